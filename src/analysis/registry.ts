@@ -39,7 +39,6 @@ export const MODULES = [
   symptoms,
   leaks,
   volumes,
-  releases,
   concurrency,
   quorum,
   coverage,
@@ -47,6 +46,7 @@ export const MODULES = [
   demand,
   series,
   diagnosis,
+  releases,
   baselines,
 ];
 

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { z } from 'zod';
+import { CAUSE_VERDICTS } from '../base/domain/release.ts';
 import { atomicList } from './rule.ts';
 import { timeSchema, uidSchema } from './scalars.ts';
 
@@ -21,6 +23,10 @@ const suspect = z.object({
   workloadUid: uidSchema.optional().describe('UID of its workload.'),
   kind: z.string().max(63).describe('Type of fault, such as Rollout or SlowQuery.'),
   percent: z.int32().min(0).max(100).describe('Probability that this is the root cause.'),
+  fact: z
+    .boolean()
+    .optional()
+    .describe('Kubernetes reports this fault, so texts show no probability.'),
 });
 
 /** Schema of `Incident.status.diagnosis`. */
@@ -32,6 +38,29 @@ export const incidentDiagnosisSchema = z.object({
   doubt: text
     .optional()
     .describe('Why the root cause is not confirmed. If set, the cause is only a guess.'),
+  release: z
+    .object({
+      template: z.string().max(320).describe('Template hash of its pods.'),
+      verdict: z.enum(CAUSE_VERDICTS).describe('Only with Cause can a rollback be automatic.'),
+      check: z.string().max(63).describe('The check that gave the verdict, such as SlowStart.'),
+    })
+    .optional()
+    .describe(
+      'Whether the last release caused the fault. Set if the fault is confirmed to be in a workload whose release is a suspect.',
+    ),
+  impact: z
+    .object({
+      workload: name.describe('The service nearest to users in which it was observed.'),
+      text: text.describe('What was observed.'),
+      severity: z
+        .int32()
+        .min(0)
+        .max(1000)
+        .describe('Failed requests per thousand. A slow request counts as a part of a failed one.'),
+      observedAt: timeSchema.describe('When it was observed.'),
+    })
+    .optional()
+    .describe('The worst harm to requests so far.'),
   others: atomicList(
     suspect.extend({
       evidence: text.optional().describe('The strongest evidence for this suspect.'),

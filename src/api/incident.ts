@@ -92,12 +92,10 @@ const invariantRef = z
   })
   .describe('The violated InvariantSpec. If set, there is no policy.');
 
-/** An outage may concern no pod. */
-const withoutPodSchema = z.object({
-  ...finding,
-  detector: z.literal(UNAVAILABLE),
-  subject: z.object({ workload }),
-});
+/** An outage, or the cause of a symptom, may have no pod. */
+const withoutPodSchema = z
+  .object({ ...finding, subject: z.object({ workload }) })
+  .refine(({ detector, since }) => detector === UNAVAILABLE || since !== undefined);
 
 const withPodSchema = z.object({ ...finding, subject: z.object({ workload, ...life }) });
 
@@ -131,7 +129,7 @@ export const anyIncidentSpecSchema = immutable(
       ),
     }),
     {
-      cel: 'has(self.invariantRef) ? !has(self.policyRef) : has(self.groupRef) || has(self.holdRef) ? has(self.policyRef) && has(self.detector) : has(self.policyRef) && has(self.detector) && has(self.trigger) && (self.detector == "Unavailable" || has(self.subject.pod) && has(self.subject.container) && has(self.subject.restartCount))',
+      cel: 'has(self.invariantRef) ? !has(self.policyRef) : has(self.groupRef) || has(self.holdRef) ? has(self.policyRef) && has(self.detector) : has(self.policyRef) && has(self.detector) && has(self.trigger) && (self.detector == "Unavailable" || has(self.since) || has(self.subject.pod) && has(self.subject.container) && has(self.subject.restartCount))',
       holds: (spec) => {
         if (spec.invariantRef !== undefined) return spec.policyRef === undefined;
         if (spec.groupRef !== undefined) return groupIncidentSpecSchema.safeParse(spec).success;

@@ -57,6 +57,12 @@ const releaseSchema = z.object({
   baseline: template('Template hash of the release that it is compared with.').optional(),
   before: requestsSchema.optional().describe('Requests of the baseline.'),
   after: requestsSchema.optional().describe('Requests of this release.'),
+  worse: z
+    .boolean()
+    .optional()
+    .describe(
+      'It did worse than the baseline, but is not known to be the cause. It is no baseline for the next release.',
+    ),
   aborted: z
     .boolean()
     .optional()

@@ -136,6 +136,7 @@ const createLoop = (
       longLists,
       hasInvariants: () => watches.hasInvariants(),
       group: (uid) => loop.group(uid),
+      changes: watches.state.changes,
       isDeadlockVictim: (uid) => loop.isDeadlockVictim(uid),
       inGit: (namespace, incident) => loop.inGit(namespace, incident),
     },

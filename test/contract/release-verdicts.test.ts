@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // From requests to the exit code of `gate`: the comparison, the stored verdict, the Event and the line in `why`.
+
 import { describe, expect, it } from 'vitest';
 import {
   MAX_RELEASES,
   releaseVerdictStatusSchema,
   VERDICTS,
 } from '../../src/api/release-verdict.ts';
+import { refuse } from '../../src/offline/simulate/answers.ts';
 import { POLICIES, ReleaseWorld } from '../model/release-world.ts';
 import { type Behaviour, BY_METRICS, COARSE } from '../unit/analysis/watched.ts';
 import { CannedTransport, say } from '../unit/cli/canned-cluster.ts';
@@ -177,6 +179,40 @@ describe('a release', () => {
     await world.pass(30);
     world.restart();
     expect(await world.gate()).toMatchObject({ code: 4, reason: 'NoBaseline' });
+  });
+});
+
+describe('a release that does worse', () => {
+  it('is inconclusive beside a surge, and no baseline, also after a restart', async () => {
+    const world = await settled();
+    await world.pass(60);
+    Object.assign(world.behaviour, { v2: { ms: 600, perSecond: 40 }, v3: { ms: 600 } });
+    world.release('v2');
+    expect(await world.gate()).toMatchObject({ code: 5, reason: 'OtherFault' });
+    world.restart();
+    await world.pass(30);
+    world.release('v3');
+    expect(await world.gate()).toMatchObject({ code: 4, reason: 'NoBaseline' });
+  });
+
+  it('is not bad because its node is lost', async () => {
+    const world = await settled();
+    const podTrouble = { state: 'NodeLost', text: '', sinceMs: world.clock.wallMs() } as const;
+    world.web.put('v2-2', { templateHash: 'v2', podReady: false, podTrouble });
+    world.release('v2', { isCanary: true });
+    expect(await world.gate({ timeoutMs: 120_000 })).toMatchObject({ code: 5, verdict: 'Pending' });
+  });
+
+  it('fails a gate that cannot wait for the verdict, and is good once it has recovered', async () => {
+    const world = await settled();
+    const handle = world.server.handle.bind(world.server);
+    world.server.handle = (user, request) =>
+      request.resource === 'replicasets' ? refuse(500, 'InternalError', '') : handle(user, request);
+    world.web.put('v2-2', { templateHash: 'v2', podReady: false });
+    world.release('v2', { isCanary: true });
+    expect(await world.gate({ timeoutMs: 90_000 })).toMatchObject({ code: 1, verdict: 'Pending' });
+    world.web.put('v2-2', { podReady: true });
+    expect(await world.gate()).toMatchObject({ code: 0 });
   });
 });
 

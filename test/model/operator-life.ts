@@ -112,6 +112,7 @@ export class OperatorLife {
         observer: tracePhases(tracer),
         approvalsChanged: options.approvalsChanged,
         group: (uid) => this.loop.group(uid),
+        changes: state.changes,
         isDeadlockVictim: (uid) => this.loop.isDeadlockVictim(uid),
         inGit: (namespace, incident) => this.loop.inGit(namespace, incident),
       },

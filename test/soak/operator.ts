@@ -130,6 +130,7 @@ export class Operator {
             signal,
           ),
         group: (uid) => this.#loop.group(uid),
+        changes: state.changes,
         isDeadlockVictim: (uid) => this.#loop.isDeadlockVictim(uid),
         inGit: (namespace, incident) => this.#loop.inGit(namespace, incident),
       },

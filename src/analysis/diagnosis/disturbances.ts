@@ -147,7 +147,10 @@ export interface Model {
 
 const victimOf = (party: Party, through: Party, findings: readonly Finding[]): Victim => {
   const symptoms = findings.filter((each) => isSymptom(each) && each.call === undefined);
-  const shown = clearest(symptoms.length > 0 ? symptoms : findings).slice(0, 2);
+  const fails = (each: Finding): number => Number(each.family === 'failing' && isEstablished(each));
+  const shown = clearest(symptoms.length > 0 ? symptoms : findings)
+    .toSorted((a, b) => fails(b) - fails(a))
+    .slice(0, 2);
   // A text belongs to one namespace, so omit what callers in other namespaces observed.
   const namespace = party.workload?.namespace ?? shown[0]?.namespace;
   const texts = shown.filter((each) => each.namespace === namespace).map(({ text }) => text);

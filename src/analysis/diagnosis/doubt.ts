@@ -5,7 +5,8 @@ import type { FaultKind, Party } from '../../base/domain/disturbance.ts';
 import { isBehind } from './blame.ts';
 import type { Candidate } from './candidates.ts';
 import { waitsOf } from './explained.ts';
-import { isCause, isEstablished, isTogether, natureOf } from './finding.ts';
+import { isCause, isEstablished, isTogether, natureOf, only } from './finding.ts';
+import { reachedFrom } from './reachable.ts';
 
 export interface Doubt {
   /** A clause, not a full sentence. */
@@ -19,6 +20,32 @@ export interface Doubt {
 }
 
 export type DoubtCheck = (candidate: Candidate) => Doubt | null;
+
+/** Requests that pile up behind a hung call also use memory and log errors. The longest silent callee is listed first. */
+const openCalls: DoubtCheck = ({
+  party,
+  findings,
+  leading,
+  situation: { calls, aliveMs, changes },
+}) => {
+  const isOpen =
+    findings.some(({ hasOpenCall }) => hasOpenCall) &&
+    only(leading.filter(isEstablished), 'delay', 'failure').length === 0;
+  if (!isOpen || only(leading, 'state').length > 0 || isBehind(leading, changes.get(party)))
+    return null;
+  const heardMs = (each: Party): number => aliveMs.get(each) || Number.MAX_SAFE_INTEGER;
+  const parties = [...reachedFrom(party, (each) => calls.get(each))]
+    .filter((each) => each !== party)
+    .sort((a, b) => heardMs(a) - heardMs(b));
+  return {
+    reason: 'its requests lack a call that they usually make, and may be waiting for it',
+    alike: {
+      parties,
+      kind: 'Silent',
+      text: `${party.name} depends on it, and a call that never ends leaves no span`,
+    },
+  };
+};
 
 const symptomsOnly: DoubtCheck = ({ leading }) =>
   leading.some((each) => isCause(each) && isEstablished(each))
@@ -176,6 +203,7 @@ const restarted: DoubtCheck = ({ party, onsetMs, situation: { restoredMs } }) =>
 
 /** Only the first check that applies is shown. */
 export const DOUBTS: Readonly<Record<string, DoubtCheck>> = {
+  openCalls,
   impatience,
   symptomsOnly,
   recovering,

@@ -100,6 +100,8 @@ export interface Finding extends Sign {
   readonly isCounted?: boolean;
   /** Of failing requests: most of them failed because their callers gave up. */
   readonly isAbandoned?: boolean;
+  /** Of slow or failing requests: most of them may have waited for a call that never ended. */
+  readonly hasOpenCall?: boolean;
   /** Of a container at its CPU limit: it has never been seen below it. */
   readonly isFromStart?: boolean;
   /** It has not been observed recently. */

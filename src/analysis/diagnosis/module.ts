@@ -2,28 +2,21 @@
 
 import type { Module } from '../core/module.ts';
 import { SignalStore } from '../signals/signal-store.ts';
-import { Triggers } from '../triggers/triggers.ts';
 import { WorkloadStore } from '../workloads/workload-store.ts';
 import { DiagnosisCache } from './diagnosis.ts';
 import { flagsForLog } from './logged-changes.ts';
-import { type Situation, situationOf } from './situation.ts';
 import { plain } from './suspect.ts';
 
 /** Groups all evidence and changed signals into faults, and ranks their root causes. */
 export const diagnosis: Module = {
   start: (use) => {
-    const cache = new DiagnosisCache();
-    let calls: Situation['calls'] = new Map();
-    const read = (nowMs: number): Situation => {
-      const situation = situationOf(use, nowMs);
-      ({ calls } = situation);
-      return situation;
-    };
+    const cache = new DiagnosisCache(use);
     return {
+      stores: [cache],
       queries: {
         disturbances: ({ kind, nowMs }) => ({
           kind,
-          disturbances: cache.at(nowMs, use(Triggers).firing(), () => read(nowMs)),
+          disturbances: cache.at(nowMs),
         }),
         changes: ({ kind, workload, edits }) => {
           const [flows, known] = [use(SignalStore), use(WorkloadStore).open(workload.uid)];
@@ -35,7 +28,7 @@ export const diagnosis: Module = {
             kind,
             isNew,
             flags: party ? flagsForLog(workload.namespace, flows.changes.of(party)) : [],
-            callees: [...((party && calls.get(party)) ?? [])].map(plain),
+            callees: [...((party && cache.calls.get(party)) ?? [])].map(plain),
           };
         },
       },

@@ -23,6 +23,7 @@ export interface PropagationPath {
  * marked as a failure, which only changes what the caller does and logs.
  */
 const isAccountedFor = (own: readonly Finding[]): boolean => {
+  if (own.some(({ hasOpenCall }) => hasOpenCall)) return false;
   const traced = own.filter((each) => isEstablished(each) && !each.isCounted && !each.isFiring);
   if (traced.some(({ family, perSecond }) => family === 'failing' && perSecond !== undefined))
     return true;

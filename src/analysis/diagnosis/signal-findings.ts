@@ -153,6 +153,10 @@ export const signalFinding = (signal: ShiftedSignal): Finding => {
     ...(family === 'failing' && {
       isAbandoned: 2 * witnesses.filter((each) => each.isAbandoned).length > witnesses.length,
     }),
+    ...((measure === 'latency' || measure === 'errors') &&
+      2 * witnesses.filter((each) => each.hasOpenCall).length > witnesses.length && {
+        hasOpenCall: true,
+      }),
     ...(callee !== undefined && callee !== party && { call: { caller: party, callee } }),
   };
 };

@@ -19,7 +19,8 @@ import { type Family, type Finding, strengthOf } from './finding.ts';
 import { fromLog } from './logged-changes.ts';
 import { withNameResolution } from './name-resolution.ts';
 import { podFindings } from './pod-findings.ts';
-import { isCleared } from './release/evidence.ts';
+import { reachedFrom } from './reachable.ts';
+import { whyCleared } from './release/evidence.ts';
 import { type ReleaseFacts, releaseFactsOf } from './release/facts.ts';
 import { isClear, type Rise, risesOf } from './rises.ts';
 import { logFindings, signalFinding } from './signal-findings.ts';
@@ -151,7 +152,7 @@ const rolloutsOf = (release: ReleaseFacts | undefined): readonly Change[] => {
       spared: release.containers
         .filter(({ templateHash }) => templateHash !== template)
         .map(({ ref }) => ref.pod.uid),
-      isCleared: isCleared(release),
+      isCleared: whyCleared(release) !== null,
     },
   ];
 };
@@ -212,6 +213,9 @@ export const situationOf = (use: Use, nowMs: UnixMs): Situation => {
   const affected = new Set(
     [...seen, ...rises.filter(isClear)].flatMap(({ at, call }) => [at, call?.caller ?? at]),
   );
+  // No service on the path of a call that hangs has a span for it.
+  for (const { at } of seen.filter(({ hasOpenCall }) => hasOpenCall))
+    for (const callee of reachedFrom(at, (each) => calls.get(each))) affected.add(callee);
   // A callee that is down sends nothing, and the traces of its callers come later than their triggers fire.
   const parties = [...new Set([...affected].flatMap((each) => [each, ...(calls.get(each) ?? [])]))];
   const failures = Map.groupBy(

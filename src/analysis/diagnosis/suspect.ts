@@ -23,6 +23,8 @@ import { releaseEvidence } from './release/evidence.ts';
 import { isClear, type Rise } from './rises.ts';
 
 const MAX_SIGNS = 4;
+/** What the API server reports. */
+const OF_PODS: readonly Family[] = ['unavailable', 'crash', 'unready'];
 /** Symptoms that merely restate evidence of the given nature. */
 const RESTATES: Partial<Record<Family, Nature>> = {
   failing: 'failure',
@@ -104,7 +106,7 @@ const suspectedRelease = (
   const evidence = releaseEvidence(facts, leading, situation.findings);
   return surge === undefined || evidence.alternatives.length > 0
     ? evidence
-    : { ...evidence, alternatives: [surge.text] };
+    : { ...evidence, alternatives: [surge.text], hasOtherFault: true };
 };
 
 /** Where no finding is conclusive, the clear rises say most about a suspect, and one of its own the kind of fault. */
@@ -114,13 +116,30 @@ const tellingRises = ({ leading, rises: { own } }: Candidate): readonly Rise[] =
   return shown.filter((each, at) => at === shown.findIndex(({ family }) => family === each.family));
 };
 
+/** Memory counts if it grew by this `factor`, and began at most one export after the fault. */
+const GROWTH = { factor: 2, lagMs: 60_000 } as const;
+
+/**
+ * Allocation, garbage collection and reclaim all use CPU, whereas computing needs little memory. Requests that queue
+ * for the CPU do need memory, but only after a while.
+ */
+const memoryBehindCpu = ({ findings, rises, onsetMs }: Candidate): Finding | undefined =>
+  [
+    ...findings,
+    ...rises.own.filter((each) => each.height * each.certainty >= Math.log(GROWTH.factor)),
+  ].find(
+    (each) => each.family === 'memory' && !each.isFading && each.onsetMs <= onsetMs + GROWTH.lagMs,
+  );
+
 export const suspectOf = (candidate: Candidate): Omit<Suspect, 'probability'> => {
   const { party, findings, leading } = candidate;
   const fault = kindOf(candidate);
   const { surge, changes } = fault;
   const rises = tellingRises(candidate);
   const isVague = fault.kind === 'Slow' || fault.kind === 'Code';
-  const kind = isVague && rises[0] ? FAMILIES[rises[0].family].kind : fault.kind;
+  const shown = isVague && rises[0] ? FAMILIES[rises[0].family].kind : fault.kind;
+  const memory = shown === 'Cpu' ? memoryBehindCpu(candidate) : undefined;
+  const kind = memory === undefined ? shown : 'Memory';
   const { signs: changed, flag } = describeChanges(candidate, changes);
   const families = [...new Set(leading.map(({ family }) => family))];
   const first = families.flatMap((family) =>
@@ -134,12 +153,18 @@ export const suspectOf = (candidate: Candidate): Omit<Suspect, 'probability'> =>
       call === undefined &&
       !first.some((each) => natureOf(each) === RESTATES[family]),
   );
-  const signs = [
-    ...new Set([...(surge === undefined ? [] : [surge]), ...rises, ...first, ...rest]),
-  ].map(signOf);
+  const signs = [...new Set([...[surge ?? memory ?? []].flat(), ...rises, ...first, ...rest])].map(
+    signOf,
+  );
   const release = suspectedRelease(candidate, fault);
   const pods = faultyPods(candidate);
+  const family = (surge ?? rises[0] ?? first[0])?.family;
+  const isFact =
+    family === 'regression'
+      ? release?.fault === 'crashes' || release?.fault === 'readiness'
+      : OF_PODS.some((each) => each === family);
   return {
+    ...(isFact && { isFact }),
     ...(pods && { pods }),
     ...(release && { release }),
     ...(flag && { flag }),

@@ -56,6 +56,8 @@ interface ReleaseAttempt {
   comparison: RolloutWatch['comparison'];
   ranAtMs: UnixMs | null;
   result: ReleaseResult;
+  /** Why the result is Bad. */
+  fault?: Finding;
   changedAtMs: UnixMs;
   isClosed: boolean;
 }
@@ -106,7 +108,7 @@ export class ReleaseWatch {
     if (current !== null) {
       if (this.isNew(watched)) this.#attempt = this.#begin(current, view?.containers ?? [], nowMs);
       this.#wasAborted = isAborted;
-      this.#wasBad = watched.isBad;
+      this.#wasBad = watched.isBad || watched.isWorse === true;
     }
     if (view === null) return;
     const attempt = this.#attempt;
@@ -114,6 +116,7 @@ export class ReleaseWatch {
     this.#hasServedAlone =
       ready.length > 0 && ready.every(({ templateHash }) => templateHash === attempt?.id.template);
     const finding = this.#watch.look({ ...view, rollout: attempt?.rollout ?? null }, nowMs);
+    if (attempt !== null && current !== null && watched.isBad) attempt.isClosed = true;
     if (attempt !== null && !attempt.isClosed) this.#compare(attempt, finding, view, nowMs);
   }
 
@@ -179,12 +182,14 @@ export class ReleaseWatch {
       isServing: reader.seen(nowMs) !== null,
       ranMs: attempt.ranAtMs === null ? null : nowMs - attempt.ranAtMs,
     });
-    if (mayReplace(attempt.result.verdict, verdict.verdict)) {
+    if (verdict.verdict === 'Bad') attempt.fault = finding;
+    // Bad is final only once it is stored: the pods may have been waiting for a migration, or for a dependency.
+    if (attempt.result.verdict === 'Bad' || mayReplace(attempt.result.verdict, verdict.verdict)) {
       const requests = { before: summaryOf(trial?.before), after: summaryOf(after) };
       attempt.result = { ...verdict, baseline: former, ...requests };
       attempt.changedAtMs = nowMs;
     }
     const now = attempt.result.verdict;
-    attempt.isClosed = now === 'Bad' || (now !== 'Pending' && this.#watch.comparison === null);
+    attempt.isClosed = now !== 'Pending' && this.#watch.comparison === null;
   }
 }

@@ -2,12 +2,17 @@
 
 import type { AnalysisAnswer, AnalysisQuery } from '../../base/domain/analysis.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
+import { isRootOf } from '../../base/domain/disturbance.ts';
+import { type Evidence, subjectKey } from '../../base/domain/evidence.ts';
 import type { ComparedRelease, WatchedRelease } from '../../base/domain/release.ts';
+import { type Suspicion, suspicionOf } from '../../base/domain/release.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
+import { DiagnosisCache } from '../diagnosis/diagnosis.ts';
 import { SLICE_MS } from '../requests/traffic/slices.ts';
 import { TrafficStore } from '../requests/traffic/traffic-store.ts';
 import { type WorkloadView, workloadView } from '../triggers/symptom.ts';
+import { Triggers } from '../triggers/triggers.ts';
 import { ReleaseWatch } from './release-watch.ts';
 
 /** Between releases, the pods of a workload without requests are read only this often. */
@@ -32,6 +37,43 @@ const viewOf = (use: Use, watched: WatchedRelease): WorkloadView | null => {
   return workload ? workloadView(use, workload, containers) : null;
 };
 
+/** Runs a diagnosis only if a trigger fires for the workload, or the release does worse. */
+const suspicionAbout = (
+  use: Use,
+  { workload }: WatchedRelease,
+  { result, fault }: NonNullable<ReleaseWatch['attempt']>,
+  { firing, nowMs }: { readonly firing: readonly Evidence[]; readonly nowMs: UnixMs },
+): Suspicion | undefined => {
+  const diagnosis = use(DiagnosisCache);
+  const all = firing.length === 0 ? [] : diagnosis.at(nowMs);
+  const diagnosed = suspicionOf(
+    all.find((each) => isRootOf(each, workload.uid)),
+    firing,
+  );
+  if (diagnosed !== undefined || result.verdict !== 'Bad') return diagnosed;
+  const { sinceMs = nowMs, measures = {} } = fault ?? {};
+  const release = diagnosis.evidenceOn(
+    workload,
+    { sinceMs, buildsUp: measures['buildsUp'] === 1, baseline: result.baseline },
+    nowMs,
+  );
+  return release && { workload, release, sinceMs, measures };
+};
+
+const reportOf = (
+  use: Use,
+  watched: WatchedRelease,
+  { attempt }: ReleaseWatch,
+  now: { readonly firing: readonly Evidence[]; readonly nowMs: UnixMs },
+): ComparedRelease[] => {
+  if (attempt === null) return [];
+  const { id, result, startedAtMs, changedAtMs } = attempt;
+  const release = { workloadUid: watched.workload.uid, startedAtMs, ...id, ...result };
+  const suspicion = watched.isBad ? undefined : suspicionAbout(use, watched, attempt, now);
+  if (suspicion?.release.template === id.template) return [{ ...release, suspicion }];
+  return watched.isWanted || now.nowMs - changedAtMs <= REPORTED_MS ? [release] : [];
+};
+
 /** Compares the releases of the workloads that the last query named, and forgets all others. */
 export class Releases {
   #followed = new Map<string, FollowedWorkload>();
@@ -42,6 +84,7 @@ export class Releases {
   ): AnalysisAnswer<'releases'> {
     const before = this.#followed;
     this.#followed = new Map();
+    const symptoms = Map.groupBy(use(Triggers).firing(), subjectKey);
     const releases = watched.flatMap((each): ComparedRelease[] => {
       const workloadUid = each.workload.uid;
       const params = JSON.stringify(each.params);
@@ -55,10 +98,10 @@ export class Releases {
         followed.evaluatedAtMs = nowMs;
         followed.watch.look(each, viewOf(use, each), nowMs);
       }
-      const { attempt } = followed.watch;
-      if (attempt === null || (!each.isWanted && nowMs - attempt.changedAtMs > REPORTED_MS))
-        return [];
-      return [{ workloadUid, startedAtMs: attempt.startedAtMs, ...attempt.id, ...attempt.result }];
+      return reportOf(use, each, followed.watch, {
+        firing: symptoms.get(workloadUid) ?? [],
+        nowMs,
+      });
     });
     return { kind, releases };
   }

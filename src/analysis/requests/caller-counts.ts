@@ -135,7 +135,8 @@ export class CallerCounts {
         ...[0, EXPORT_MS].map((marginMs) => sum(ring, ERRORS, marginMs) - errorsWithin(marginMs)),
       );
       more = Math.max(more, beyond);
-      requests = Math.max(requests, Math.min(sum(ring, REQUESTS), known + beyond));
+      // The pods' counts can have gaps, so the failures are a share of at least all calls that this source counted.
+      if (beyond > 0) requests = Math.max(requests, sum(ring, REQUESTS));
     }
     const errors = Math.max(0, errorsWithin(0)) + more;
     const unanswered = sum(this.#traced, UNANSWERED);

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns one visit into observations of its operation's signals: where the time went, what failed, which steps ran. */
+
 import { criticalPath } from '../../theory/flow/critical-path.ts';
 import type { Taken } from '../../theory/flow/form.ts';
 import type { Visit } from '../../theory/flow/path.ts';
 import { lookupOf } from '../core/lookup-errors.ts';
 import type { TraceSpan } from './held-spans.ts';
 import { calleeOf, hasFailed, isTimed, observeCall } from './observe-call.ts';
+import { mayHaveOpenCall, noteAbsences } from './open-call.ts';
 import type { KnownService } from './services.ts';
 import type { ObservationSource } from './signals.ts';
 import { HEALTHY_PRIOR, type ResolvedCall, type VisitContext } from './visit-context.ts';
@@ -69,6 +71,7 @@ const observeForm = (
     [...work, ...called],
     ({ name }) => name,
   );
+  noteAbsences(operation, steps, witness.timeMs);
   for (const { id } of [entry, ...work]) {
     for (const { name, namespace } of lines.get(id) ?? [])
       if (namespace === home) steps.set(name, LOGGED);
@@ -93,7 +96,8 @@ const observeTime = (
   );
   operation.observe({ measure: 'latency' }, entry.durationMs, witness);
   // After a failed call a request backs off and retries, which is not this service's own work.
-  if (!hasFailedCall) operation.observe({ measure: 'self' }, selfMs, witness);
+  if (!hasFailedCall && !witness.hasOpenCall)
+    operation.observe({ measure: 'self' }, selfMs, witness);
   const waits = new Map<KnownService, number>();
   for (const [index, { callee }] of calls.entries())
     if (callee !== null) waits.set(callee, (waits.get(callee) ?? 0) + (waitsMs[index] ?? 0));
@@ -101,13 +105,13 @@ const observeTime = (
     operation.observe({ measure: 'wait', callee }, waitMs, witness);
 };
 
-export const observeVisit = (visit: Visit<TraceSpan>, scene: VisitContext): void => {
+const observeRequest = (
+  visit: Visit<TraceSpan>,
+  calls: readonly ResolvedCall[],
+  scene: VisitContext,
+): void => {
   const { entry } = visit;
   const { operation, witness } = scene;
-  const calls = visit.calls.map((call): ResolvedCall => {
-    const { step, inner, answer } = call;
-    return { step, inner, answer, callee: calleeOf(call, scene) };
-  });
   const { isAbandoned } = entry;
   const ofError = entry.isFailed
     ? { ...witness, detail: errorOf(visit), rejected: rejectedOf(calls), isAbandoned }
@@ -118,7 +122,7 @@ export const observeVisit = (visit: Visit<TraceSpan>, scene: VisitContext): void
   operation.observe({ measure: 'errors', before: HEALTHY_PRIOR }, entry.isFailed, ofError);
   operation.observe(
     { measure: 'ownErrors', before: HEALTHY_PRIOR },
-    entry.isFailed && !isAbandoned && !hasFailedCall,
+    entry.isFailed && !isAbandoned && !hasFailedCall && !witness.hasOpenCall,
     ofError,
   );
   operation.observe(
@@ -130,7 +134,24 @@ export const observeVisit = (visit: Visit<TraceSpan>, scene: VisitContext): void
   if (isTimed(entry) && calls.every(({ step, answer }) => isTimed(answer ?? step)))
     observeTime(entry, calls, hasFailedCall, scene);
   // A failed request skips steps, and the failure is evidence enough.
-  if (hasFailedCall || entry.isFailed || isAbandoned || scene.isPartial) return;
+  if (hasFailedCall || entry.isFailed || isAbandoned || scene.isPartial || witness.hasOpenCall)
+    return;
   observeLastCall(calls, scene);
   observeForm(visit, calls, scene);
+};
+
+export const observeVisit = (visit: Visit<TraceSpan>, scene: VisitContext): void => {
+  const calls = visit.calls.map((call): ResolvedCall => {
+    const { step, inner, answer } = call;
+    return { step, inner, answer, callee: calleeOf(call, scene) };
+  });
+  const hasOpenCall =
+    isTimed(visit.entry) &&
+    !calls.some(hasFailed) &&
+    mayHaveOpenCall(visit.entry, calls, scene.operation);
+  observeRequest(
+    visit,
+    calls,
+    hasOpenCall ? { ...scene, witness: { ...scene.witness, hasOpenCall } } : scene,
+  );
 };

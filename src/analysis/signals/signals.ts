@@ -111,6 +111,8 @@ export interface ObservationSource {
   readonly rejected?: { readonly by: KnownService | null; readonly code: string } | undefined;
   /** Of a failed request: its caller gave up. */
   readonly isAbandoned?: boolean;
+  /** The request may have ended while a call, which then has no span, was still open. */
+  readonly hasOpenCall?: boolean;
   /** How many requests the observed mean covers. */
   readonly requests?: number;
   readonly release?: Release | undefined;
@@ -176,6 +178,8 @@ export class Operation {
   readonly answerers = new Map<string, KnownService | null>();
   /** The callee of each step of the form. */
   readonly callees = new Map<string, KnownService>();
+  /** For each of those steps that the newest requests lack: how many did in a row, and when. */
+  readonly absences = new Map<string, { requests: number; fromMs: UnixMs; toMs: UnixMs }>();
   /** Reserves quota for one entry; false: none is left. */
   readonly reserve: () => boolean;
   seenMs: UnixMs = 0;

@@ -66,8 +66,13 @@ export interface ReleaseEvidence {
    * - `NotReady`: none of its pods has been Ready. Whether the template explains that is decided from the manifests.
    * - `Pending`: the telemetry that will decide is due within a minute or two.
    * - `None`: only the time points to it.
+   * - `Cleared`: the fault is not its own. No suspect has this.
    */
-  readonly kind: 'Contrast' | 'NotReady' | 'Pending' | 'None';
+  readonly kind: 'Contrast' | 'NotReady' | 'Pending' | 'None' | 'Cleared';
+  /** What is wrong with its own pods; missing: nothing that was compared. */
+  readonly fault?: 'crashes' | 'readiness' | 'errors' | 'latency';
+  /** The workloads of its namespace that it is known to call. */
+  readonly dependencies?: readonly WorkloadRef[];
   /** What was observed, as a clause. */
   readonly text: string;
   /** Its pods are only slow, and so new that they may be warming up. */
@@ -82,6 +87,8 @@ export interface ReleaseEvidence {
   };
   /** Other changes that could explain the fault as well, each as a clause. */
   readonly alternatives: readonly string[];
+  /** One of them is a failure or a load, which cannot have been deployed with the release. */
+  readonly hasOtherFault?: boolean;
 }
 
 /** One candidate for the cause. */
@@ -100,6 +107,8 @@ export interface Suspect {
   readonly kind: FaultKind;
   /** From 0 to 1. */
   readonly probability: number;
+  /** Its first sign is a state that Kubernetes reports, not an inference. */
+  readonly isFact?: boolean;
   /** The strongest first. */
   readonly signs: readonly Sign[];
   /** Present while its last release may be the cause. */

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The verdict on a release, as the analysis worker, the status writer and the plugin share it. */
+
 import type { UnixMs } from './clock.ts';
+import { type Disturbance, isSure, type ReleaseEvidence } from './disturbance.ts';
 import type { WorkloadRef } from './entity.ts';
+import { beganAtMs, type Evidence, isReportedByCallers, subjectKey } from './evidence.ts';
 import type { ReleaseReason } from './reasons/releases.ts';
+import { isWarmingUp } from './warm-up.ts';
 
 /** In the order in which a verdict can be amended. */
 export const VERDICT_ORDER = ['Pending', 'Inconclusive', 'Good', 'Bad'] as const;
@@ -43,7 +47,45 @@ export interface ReleaseResult {
   readonly baseline?: string | undefined;
   readonly before?: RequestSummary | undefined;
   readonly after?: RequestSummary | undefined;
+  /** It does worse than the baseline, but is not known to be the cause. */
+  readonly worse?: boolean | undefined;
 }
+
+/** The answers to whether a release caused a fault. See docs/reference/rollback.md. */
+export const CAUSE_VERDICTS = ['Cause', 'Pending', 'Suspect', 'Contested', 'Cleared'] as const;
+
+/** What the analysis has against a release, and the symptom that it may have caused. */
+export interface Suspicion extends Pick<Evidence, 'measures'> {
+  readonly workload: WorkloadRef;
+  readonly release: ReleaseEvidence;
+  readonly sinceMs: UnixMs;
+  readonly podUid?: string;
+}
+
+/** Returns the suspicion on the last release of a confirmed root cause. It picks the symptom as a rollback's plan does. */
+export const suspicionOf = (
+  found: Disturbance | null | undefined,
+  firing: readonly Evidence[],
+): Suspicion | undefined => {
+  if (!found || !isSure(found)) return undefined;
+  const [{ party, release, podUid }] = found.suspects;
+  const { workload } = party;
+  if (workload === null || release === undefined) return undefined;
+  const own = firing
+    .filter((each) => each.symptom !== undefined && subjectKey(each) === workload.uid)
+    .filter((each) => each.outage === undefined && !isReportedByCallers(each))
+    .sort((a, b) => beganAtMs(a) - beganAtMs(b));
+  const symptom = own.find((each) => !isWarmingUp(each)) ?? own[0];
+  if (symptom === undefined) return { workload, release, sinceMs: found.onsetMs, measures: {} };
+  const { measures, subject } = symptom;
+  return {
+    workload,
+    release,
+    measures,
+    sinceMs: beganAtMs(symptom),
+    podUid: podUid ?? subject.pod.uid,
+  };
+};
 
 /** A selected workload, as the main thread reports it to the analysis worker. */
 export interface WatchedRelease {
@@ -58,6 +100,8 @@ export interface WatchedRelease {
   readonly params: unknown;
   /** Its stored verdict is Bad, which a worker that started since then does not know. */
   readonly isBad: boolean;
+  /** The same for `worse`. */
+  readonly isWorse?: boolean;
   /** False: its verdict is stored, so only a recent change of it is of interest. */
   readonly isWanted: boolean;
 }
@@ -66,6 +110,7 @@ export interface WatchedRelease {
 export interface ComparedRelease extends ReleaseId, ReleaseResult {
   readonly workloadUid: string;
   readonly startedAtMs: UnixMs;
+  readonly suspicion?: Suspicion;
 }
 
 /** Returns whether there was too little traffic, before or after the release, to say anything. */

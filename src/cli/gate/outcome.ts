@@ -47,6 +47,7 @@ export const releaseIn = (reading: Reading, revision: string): Release | undefin
 /** The exit code for a release. For a pending one, that after a timeout. */
 export const exitCodeOf = (release: Release, allowsNoTraffic: boolean): ExitCode => {
   if (release.verdict === 'Bad' || release.aborted === true) return EXIT.finding;
+  if (release.worse === true && release.reason !== 'OtherFault') return EXIT.finding;
   if (release.verdict === 'Good') return EXIT.fine;
   if (!lacksTraffic(release)) return EXIT.undecided;
   // A timeout never passes: the release may have been about to fail.

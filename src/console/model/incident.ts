@@ -11,6 +11,8 @@ export interface Suspect {
   /** Type of fault, such as `Rollout`. */
   readonly kind: string;
   readonly percent: number;
+  /** The percentage is not shown. */
+  readonly fact?: boolean | undefined;
   /** The strongest evidence for one of the other suspects. */
   readonly evidence?: string | undefined;
 }

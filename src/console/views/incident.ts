@@ -17,6 +17,7 @@ import {
   pullRequestText,
   shortCommit,
 } from '../../control/gitops/source-text.ts';
+import { shownCause } from '../../control/incidents/text/diagnosis.ts';
 import { factsOf, isOfTrigger, placeOf } from '../../control/incidents/text/facts.ts';
 import { furtherEvidence, summaryOf } from '../../control/incidents/text/summary.ts';
 import type { Reading } from '../../control/incidents/text/time.ts';
@@ -84,10 +85,10 @@ const traceUrlOf = (template: string | null, id: string): string | null =>
   template !== null && /^[0-9a-f]{1,32}$/i.test(id) ? template.replaceAll('{traceId}', id) : null;
 
 const diagnosisOf = (
-  { cause, doubt, chain, others }: IncidentDiagnosis,
+  { cause, doubt, chain, others, release }: IncidentDiagnosis,
   workloads: IncidentFacts['workloads'],
 ): IncidentDetail['diagnosis'] => ({
-  root: cause ?? null,
+  root: shownCause({ cause, doubt, release }) ?? null,
   doubt: doubt ?? null,
   others,
   chain: (cause === undefined ? [] : branchesOf(cause.name, chain)).map(

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** An Incident as a Markdown document: the facts of a post-mortem, with an empty section for its authors. */
+
 import type { StoredFinding } from '../../api/incident-concurrency.ts';
 import { humanDuration } from '../../base/domain/duration.ts';
 import { drawingsOf } from '../../control/incidents/concurrency-drawing.ts';
 import { findingHeadline } from '../../control/incidents/concurrency-text.ts';
+import { faultText } from '../../control/incidents/text/diagnosis.ts';
 import { labeledLines, type Summary } from '../../control/incidents/text/summary.ts';
 import { covers } from '../../control/incidents/text/words.ts';
 import type { IncidentDetail, Suspect } from '../model/incident.ts';
@@ -27,8 +29,7 @@ const table = (head: readonly string[], rows: readonly (readonly string[])[]): s
     ? []
     : [head, head.map(() => '---'), ...rows].map((cells) => `| ${cells.map(plain).join(' | ')} |`);
 
-const suspectText = ({ name, kind, percent }: Suspect): string =>
-  plain(`${name} (${kind}, ${percent} %)`);
+const suspectText = (suspect: Suspect): string => plain(faultText(suspect));
 
 const summaryLines = (detail: Detail, summary: Summary): readonly string[] => {
   const { standing, sinceMs, openedMs, closedMs, policy } = detail;

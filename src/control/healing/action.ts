@@ -20,6 +20,7 @@ import type { HealingAction, HealingActionStatus, intentSchema } from '../../api
 import type { IncidentStatus } from '../../api/incident.ts';
 import type { Suspension } from '../../api/suspension.ts';
 import type { AnalysisAnswer, AnalysisQuery } from '../../base/domain/analysis.ts';
+import type { WorkloadChange } from '../../base/domain/change.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { ApiRequest } from '../../base/domain/cluster.ts';
 import type { ReleaseEvidence } from '../../base/domain/disturbance.ts';
@@ -83,6 +84,10 @@ export interface ActionFacts<Params = unknown> {
   readonly evidence?: Pick<Evidence, 'deadlock' | 'measures'>;
   /** What the diagnosis has for and against the workload's last release; missing: that is no suspect. */
   readonly release?: ReleaseEvidence | undefined;
+  /** From the log of changes. */
+  readonly changes?:
+    | Readonly<Record<'own' | 'ofDependencies', readonly WorkloadChange[]>>
+    | undefined;
   /** True if the receiver accepts telemetry only from authenticated senders. */
   readonly isTelemetryAuthenticated?: boolean;
   /** Where Argo CD runs, and the Applications that may be suspended, as `NAMESPACE/NAME`. */

@@ -9,7 +9,7 @@ import type { Clock, UnixMs } from '../../base/domain/clock.ts';
 import type { ApiReply, ClusterPort, Leadership } from '../../base/domain/cluster.ts';
 import type { GroupLookup } from '../../base/domain/group-standing.ts';
 import type { Verdict } from '../../base/domain/verdict.ts';
-import type { Neighbours } from '../../kubernetes/cache/cluster-state.ts';
+import type { ClusterState, Neighbours } from '../../kubernetes/cache/cluster-state.ts';
 import type { BudgetLedger } from '../change/budget-ledger.ts';
 import type { LongLists } from '../gather/long-lists.ts';
 import type { GatheredFacts } from '../safety/gathered-facts.ts';
@@ -48,6 +48,8 @@ export interface ExecutionPorts {
   readonly neighbours?: (namespace: string) => Promise<Neighbours | null>;
   /** Shares the results of long lists; without it every list is read again. */
   readonly longLists?: LongLists;
+  /** Without it, only the changes that the analysis knows compete with a release. */
+  readonly changes?: Pick<ClusterState['changes'], 'of'>;
   /** Without it, a Job that was deleted is forgotten. */
   readonly jobs?: JobReader;
   /** Whether the InvariantSpec CRD is installed. Called when reading InvariantSpecs is forbidden. */

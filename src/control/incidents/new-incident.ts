@@ -3,6 +3,7 @@
  * What an Incident can be about, and the object that is created for it. Every name follows from what was found, so a
  * crash or a change of leader cannot open a second Incident for the same problem.
  */
+
 import type { HealingPolicy } from '../../api/healing-policy.ts';
 import { type Incident, REQUEST_CAUSES, type Violation } from '../../api/incident.ts';
 import type { InvariantSpec } from '../../api/invariant-spec.ts';
@@ -13,7 +14,7 @@ import { timeText } from '../../base/domain/clock.ts';
 import type { WorkloadRef } from '../../base/domain/entity.ts';
 import { beganAtMs, subjectKey } from '../../base/domain/evidence.ts';
 import { hashName } from '../../base/domain/hash-name.ts';
-import type { Diagnosis } from '../../base/domain/healing.ts';
+import type { Diagnosis, PodFacts } from '../../base/domain/healing.ts';
 
 /** A trigger fires for one run of a container, or for a whole workload. */
 interface TriggerFired {
@@ -74,7 +75,25 @@ const workloadOf = ({ apiVersion = '', kind = '', name = '', uid = '' }: Partial
   uid,
 });
 
-const forTrigger = ({ policy, diagnosis, restartCount, cause }: TriggerFired) => {
+/** The symptom of a cause is in a pod of another workload, so one of its own is named, if it has any. */
+const runOf = (
+  { diagnosis: { subject }, restartCount, cause }: TriggerFired,
+  causePod?: PodFacts,
+) => {
+  const worst = causePod?.containers.toSorted((a, b) => b.restartCount - a.restartCount)[0];
+  const [pod, run] = cause
+    ? [causePod, worst]
+    : [subject.pod, { name: subject.container, restartCount }];
+  if (!pod?.uid || run === undefined) return {};
+  return {
+    pod: { name: pod.name, uid: pod.uid },
+    container: run.name,
+    restartCount: run.restartCount,
+  };
+};
+
+const forTrigger = (fired: TriggerFired, causePod?: PodFacts) => {
+  const { policy, diagnosis, cause } = fired;
   const { subject, evidence, incident } = diagnosis;
   const policyRef = policyRefOf(policy);
   return {
@@ -93,11 +112,7 @@ const forTrigger = ({ policy, diagnosis, restartCount, cause }: TriggerFired) =>
       ...(evidence.symptom !== undefined && { since: timeText(beganAtMs(evidence)) }),
       subject: {
         workload: workloadOf(cause ?? subject.workload ?? {}),
-        ...(subject.pod.uid !== '' && {
-          pod: { name: subject.pod.name, uid: subject.pod.uid },
-          container: subject.container,
-          restartCount,
-        }),
+        ...runOf(fired, causePod),
       },
     },
   };
@@ -146,10 +161,10 @@ const forHold = ({ hold: { metadata, spec }, previous }: HoldAwaitsApproval) => 
   };
 };
 
-const contentOf = (detection: Detection) => {
+const contentOf = (detection: Detection, causePod?: PodFacts) => {
   switch (detection.kind) {
     case 'trigger':
-      return forTrigger(detection);
+      return forTrigger(detection, causePod);
     case 'invariant':
       return forInvariant(detection);
     case 'group':
@@ -160,8 +175,8 @@ const contentOf = (detection: Detection) => {
 };
 
 /** Builds the object to create. It has no status yet. */
-export const newIncident = (detection: Detection) => ({
+export const newIncident = (detection: Detection, causePod?: PodFacts) => ({
   apiVersion: API_VERSION,
   kind: 'Incident',
-  ...contentOf(detection),
+  ...contentOf(detection, causePod),
 });

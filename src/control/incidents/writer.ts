@@ -3,11 +3,13 @@
  * The only code that creates an Incident or changes its status. Controllers say what they found; the writer adds the
  * times and the text, skips writes that change nothing, and emits the Event, the log line and the metric.
  */
+
 import type { Incident, IncidentStatus, Told, Violation } from '../../api/incident.ts';
 import type { IncidentPlot } from '../../api/incident-plot.ts';
 import type { IncidentSource } from '../../api/incident-source.ts';
 import { GROUP, VERSION } from '../../api/scalars.ts';
 import type { GitBaseline } from '../../api/suspension.ts';
+import { FairMap } from '../../base/domain/bounded-cache.ts';
 import type { MonoMs } from '../../base/domain/clock.ts';
 import type { ApiReply, ClusterPort } from '../../base/domain/cluster.ts';
 import { isSameStatus, writeStatus } from '../../kubernetes/client/write-status.ts';
@@ -23,6 +25,7 @@ const INCIDENTS = { group: GROUP, version: VERSION, resource: 'incidents' } as c
 
 /** Backoff for a namespace that refused an Incident, for example because of a quota. */
 const RETRY_MS = 60_000;
+const MAX_PRUNED = 256;
 
 /** A CRD that was not upgraded drops the counts, which must not be written again in every round. */
 const countsRetryAtMs = new WeakMap<ClusterPort, MonoMs>();
@@ -34,6 +37,10 @@ export class IncidentWriter {
   readonly #ports: IncidentPorts;
   /** By namespace, oldest first. */
   readonly #retryAtMs = new Map<string, MonoMs>();
+  /** By uid, the last status of which the API server dropped some fields, and the version that it became. */
+  readonly #pruned = new FairMap<{ readonly version: unknown; readonly status: IncidentStatus }>(
+    MAX_PRUNED,
+  );
 
   constructor(ports: IncidentPorts) {
     this.#ports = ports;
@@ -44,13 +51,18 @@ export class IncidentWriter {
    * @returns false if it could not be created, or exists already: then it may be closed, which the watch will show
    */
   async open(detection: Detection): Promise<boolean> {
-    const { cluster, clock, log } = this.#ports;
-    const body = newIncident(detection);
+    const { cluster, clock, log, state } = this.#ports;
+    const cause = detection.kind === 'trigger' ? detection.cause : undefined;
+    const pod = cause && state.podsOf(cause.uid).find(({ facts }) => !facts.deleting);
+    const body = newIncident(detection, pod?.facts);
     const { namespace, name } = body.metadata;
     if (this.#isBackingOff(namespace)) return false;
     const reply = await cluster.send({ verb: 'create', ...INCIDENTS, namespace, body });
     if (reply.kind === 'ok') return true;
     if (reply.kind === 'refused' && reply.status === 409) return false;
+    // A CRD that was not upgraded requires a pod, which the affected workload has.
+    if (reply.kind === 'refused' && reply.status === 422 && detection.kind === 'trigger' && cause)
+      return this.open({ ...detection, cause: undefined });
     log.warn('an Incident could not be created', {
       incident: name,
       entity: namespace,
@@ -75,6 +87,19 @@ export class IncidentWriter {
       await this.#write(incident, { ...incident.status, ...details });
   }
 
+  /** A CRD that was not upgraded drops new fields, which is no reason to send the same status again. */
+  async #send(incident: Incident | Violation, status: IncidentStatus): Promise<ApiReply | null> {
+    const { namespace, uid, resourceVersion } = incident.metadata;
+    const last = this.#pruned.get(uid);
+    if (last && last.version === resourceVersion && isSameStatus(last.status, status)) return null;
+    const reply = await writeStatus(this.#ports.cluster, INCIDENTS.resource, incident, status);
+    const stored = reply.kind === 'ok' ? reply.body : undefined;
+    const version = at(stored, 'metadata', 'resourceVersion');
+    if (version !== undefined && !isSameStatus(at(stored, 'status'), status))
+      this.#pruned.set(namespace, uid, { version, status });
+    return reply;
+  }
+
   #isBackingOff(namespace: string): boolean {
     for (const [each, atMs] of this.#retryAtMs) {
       if (this.#ports.clock.monoMs() < atMs) break;
@@ -95,8 +120,8 @@ export class IncidentWriter {
     );
     const status = withText(facts, clock.wallMs());
     if (isSameStatus(incident.status, status)) return;
-    const reply = await writeStatus(cluster, INCIDENTS.resource, incident, status);
-    if (reply.kind !== 'ok') return;
+    const reply = await this.#send(incident, status);
+    if (reply?.kind !== 'ok') return;
     if (status.occurrences && at(reply.body, 'status', 'occurrences') === undefined)
       countsRetryAtMs.set(cluster, clock.monoMs() + RETRY_MS);
     if (incident.status?.state !== status.state) observer?.incident?.(status.state);

@@ -50,14 +50,24 @@ const isProgressDue = (stored: Release, now: Release, nowMs: UnixMs): boolean =>
   const ageMs = Math.abs(nowMs - Date.parse(stored.updatedAt));
   // A release can wait for its first pod forever, so it has no heartbeat.
   if (ageMs >= HEARTBEAT_MS && now.reason !== 'Starting') return true;
-  if (stored.reason !== now.reason) return true;
+  if (stored.reason !== now.reason || stored.worse !== now.worse) return true;
   return ageMs >= PROGRESS_MS && !isSameStatus(stored, { ...now, updatedAt: stored.updatedAt });
 };
 
 /** The stored release with what is new about it; the same object if nothing is. */
 const updated = (stored: Release, now: Release, isAborted: boolean, nowMs: UnixMs): Release => {
+  // A restart that loses the baseline does not clear a release, nor does telemetry that stops.
+  const isWorse =
+    stored.worse === true &&
+    (now.baseline === undefined ||
+      (now.reason === 'NotEnoughTraffic' && stored.after !== undefined));
   const next = mayReplace(stored.verdict, now.verdict)
-    ? { ...now, startedAt: stored.startedAt, ...(stored.aborted && { aborted: true }) }
+    ? {
+        ...now,
+        startedAt: stored.startedAt,
+        ...(stored.aborted && { aborted: true }),
+        ...(isWorse && { worse: true }),
+      }
     : stored;
   if (isAborted && stored.aborted !== true) {
     const message = 'it was aborted before the comparison ended';

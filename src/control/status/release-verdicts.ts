@@ -3,6 +3,7 @@
  * Keeps the ReleaseVerdict of every selected workload. Every replica has its analysis worker compare releases, so that
  * a new leader continues a comparison. Only the leader writes.
  */
+
 import { detectorOf } from '../../api/healing-policy.ts';
 import { selectingTarget } from '../../api/policy-target.ts';
 import {
@@ -27,7 +28,9 @@ import type { Task } from '../../base/domain/tasks.ts';
 import type { WatchedPolicy } from '../../kubernetes/cache/targets.ts';
 import { writeStatus } from '../../kubernetes/client/write-status.ts';
 import { parseReleaseVerdict } from '../../kubernetes/objects/parse-kinds.ts';
+import { VerdictReader } from '../healing/gather/release-verdict.ts';
 import { deletion } from '../incidents/retention.ts';
+import { gateResult } from './gate-result.ts';
 import type { StatusPorts } from './ports.ts';
 import { nextHistory } from './release-history.ts';
 
@@ -40,7 +43,9 @@ const REFUSED_MS = 60_000;
 /** Verdicts outlive a policy that is deleted and applied again. */
 const UNSELECTED_MS = 600_000;
 
-type Ports = Pick<StatusPorts, 'analysis' | 'clock' | 'cluster' | 'events' | 'log' | 'state'>;
+interface Ports extends Pick<StatusPorts, 'clock' | 'cluster' | 'events' | 'log' | 'state'> {
+  readonly analysis: Pick<StatusPorts['analysis'], 'query'>;
+}
 
 interface Selected extends Pick<WatchedRelease, 'containers' | 'params'> {
   readonly facts: WorkloadFacts;
@@ -72,6 +77,7 @@ const byPlace = oncePer(
 
 export class ReleaseVerdicts {
   readonly #ports: Ports;
+  readonly #causes: VerdictReader;
   #dueAtMs: MonoMs = Number.NEGATIVE_INFINITY;
   #isPolling = false;
   /** The result of the last poll, until it is handed out as tasks. */
@@ -83,6 +89,7 @@ export class ReleaseVerdicts {
 
   constructor(ports: Ports) {
     this.#ports = ports;
+    this.#causes = new VerdictReader(ports);
   }
 
   /** Advances the comparisons, if that is due. Returns at once. */
@@ -127,7 +134,8 @@ export class ReleaseVerdicts {
       ];
       return due.flatMap(([watched, release]) => {
         const isChanged = this.#historyOf(this.#storedFor(watched.workload), watched, release);
-        return isChanged ? [{ namespace, run: () => this.#write(watched, release) }] : [];
+        const run = () => this.#write(watched, release, policies);
+        return isChanged || release.suspicion ? [{ namespace, run }] : [];
       });
     });
     return [...writes, ...this.#deletions(selectedBy(policies), nowMs)];
@@ -155,7 +163,16 @@ export class ReleaseVerdicts {
       isSameRelease(newest, current) &&
       isAborted === (newest.aborted === true);
     const isBad = isStored && newest.verdict === 'Bad';
-    return { workload: facts.ref, current, isAborted, isBad, isWanted: !isStored, ...settings };
+    const isWorse = current !== null && newest?.worse === true && isSameRelease(newest, current);
+    return {
+      workload: facts.ref,
+      current,
+      isAborted,
+      isBad,
+      isWorse,
+      isWanted: !isStored,
+      ...settings,
+    };
   }
 
   #historyOf(
@@ -167,7 +184,15 @@ export class ReleaseVerdicts {
     return nextHistory(stored?.status.releases ?? [], release, { isAborted, nowMs });
   }
 
-  async #write(watched: WatchedRelease, release: ComparedRelease): Promise<void> {
+  async #write(
+    watched: WatchedRelease,
+    compared: ComparedRelease,
+    policies: readonly WatchedPolicy[],
+  ): Promise<void> {
+    const release = gateResult(
+      compared,
+      await this.#causes.verdictOn(compared.suspicion, policies),
+    );
     const { workload } = watched;
     const stored = this.#storedFor(workload) ?? (await this.#create(workload));
     const history = stored && this.#historyOf(stored, watched, release);

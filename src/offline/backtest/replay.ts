@@ -129,6 +129,7 @@ export class Replay {
         ...parts,
         evaluate: (action, input) => this.#decide(action, input),
         group: (uid) => this.#loop.group(uid),
+        changes: state.changes,
         isDeadlockVictim: (uid) => this.#loop.isDeadlockVictim(uid),
       },
       OPTIONS,

@@ -80,6 +80,11 @@ export class Form {
     return this.#steps.has(step);
   }
 
+  /** The share of the requests that took a step. */
+  shareOf(step: string): number {
+    return (this.#steps.get(step)?.seen ?? 0) / Math.max(1, this.#requests);
+  }
+
   /** Compares a request with those before, and learns it. @param takeRoom false: no further step is learned */
   compare(
     request: ReadonlyMap<string, readonly Taken[]>,

@@ -196,7 +196,7 @@ describe('a partition', () => {
       "Network partition in etcd (StatefulSet db/etcd): Open
 
       Cause     Isolated: partitioned from the majority, frozen or gone: etcd-1.
-      Impact    Members involved: etcd-1. Also affected: web.
+      Impact    Worst in web, at hh:mm: 100 % of requests fail; up to 2 % would be normal.
       Done      Nothing yet.
       To do     Check the members and the links between them.
                 homeostat quorum etcd -n db

@@ -234,7 +234,7 @@ spec:
               required:
                 - subject
               x-kubernetes-validations:
-                - rule: 'has(self.invariantRef) ? !has(self.policyRef) : has(self.groupRef) || has(self.holdRef) ? has(self.policyRef) && has(self.detector) : has(self.policyRef) && has(self.detector) && has(self.trigger) && (self.detector == "Unavailable" || has(self.subject.pod) && has(self.subject.container) && has(self.subject.restartCount))'
+                - rule: 'has(self.invariantRef) ? !has(self.policyRef) : has(self.groupRef) || has(self.holdRef) ? has(self.policyRef) && has(self.detector) : has(self.policyRef) && has(self.detector) && has(self.trigger) && (self.detector == "Unavailable" || has(self.since) || has(self.subject.pod) && has(self.subject.container) && has(self.subject.restartCount))'
                   message: must be about a container that a policy watches, or about a workload for which an InvariantSpec does not hold
                 - rule: self == oldSelf
                   message: "must not change once written: delete the object and create another one"
@@ -574,6 +574,9 @@ spec:
                           minimum: 0
                           maximum: 100
                           description: Probability that this is the root cause.
+                        fact:
+                          type: boolean
+                          description: Kubernetes reports this fault, so texts show no probability.
                       required:
                         - name
                         - kind
@@ -583,6 +586,60 @@ spec:
                       type: string
                       maxLength: 512
                       description: Why the root cause is not confirmed. If set, the cause is only a guess.
+                    release:
+                      type: object
+                      properties:
+                        template:
+                          type: string
+                          maxLength: 320
+                          description: Template hash of its pods.
+                        verdict:
+                          type: string
+                          enum:
+                            - Cause
+                            - Pending
+                            - Suspect
+                            - Contested
+                            - Cleared
+                          description: Only with Cause can a rollback be automatic.
+                        check:
+                          type: string
+                          maxLength: 63
+                          description: The check that gave the verdict, such as SlowStart.
+                      required:
+                        - template
+                        - verdict
+                        - check
+                      description: Whether the last release caused the fault. Set if the fault is confirmed to be in a workload whose release is a suspect.
+                    impact:
+                      type: object
+                      properties:
+                        workload:
+                          type: string
+                          maxLength: 253
+                          description: The service nearest to users in which it was observed.
+                        text:
+                          type: string
+                          maxLength: 512
+                          description: What was observed.
+                        severity:
+                          type: integer
+                          format: int32
+                          minimum: 0
+                          maximum: 1000
+                          description: Failed requests per thousand. A slow request counts as a part of a failed one.
+                        observedAt:
+                          type: string
+                          maxLength: 40
+                          pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                          format: date-time
+                          description: When it was observed.
+                      required:
+                        - workload
+                        - text
+                        - severity
+                        - observedAt
+                      description: The worst harm to requests so far.
                     others:
                       type: array
                       items:
@@ -607,6 +664,9 @@ spec:
                             minimum: 0
                             maximum: 100
                             description: Probability that this is the root cause.
+                          fact:
+                            type: boolean
+                            description: Kubernetes reports this fault, so texts show no probability.
                           evidence:
                             type: string
                             maxLength: 512

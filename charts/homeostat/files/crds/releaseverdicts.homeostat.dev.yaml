@@ -190,6 +190,9 @@ spec:
                         required:
                           - requests
                         description: Requests of this release.
+                      worse:
+                        type: boolean
+                        description: It did worse than the baseline, but is not known to be the cause. It is no baseline for the next release.
                       aborted:
                         type: boolean
                         description: The Argo Rollout was aborted. A retry is listed as a new release.

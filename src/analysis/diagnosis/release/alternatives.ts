@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds other changes that could explain a fault of a release's pods. Each check returns clauses for a message. */
+/** Finds other changes that could explain a fault of a release's pods. */
 
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import { WARM_UP } from '../../../base/domain/warm-up.ts';
@@ -34,7 +34,16 @@ export interface SuspectedRelease {
   readonly findings: readonly Finding[];
 }
 
-type Check = (suspected: SuspectedRelease) => readonly string[];
+/** Another explanation, as a clause. A `change` may have been deployed with the release, and a `fault` cannot. */
+interface Alternative {
+  readonly kind: 'change' | 'fault';
+  readonly text: string;
+}
+
+type Check = (suspected: SuspectedRelease) => readonly Alternative[];
+
+const otherChange = (text: string): Alternative => ({ kind: 'change', text });
+const otherFault = (text: string): Alternative => ({ kind: 'fault', text });
 
 const isNear = (
   { fromMs, toMs }: Comparison,
@@ -71,7 +80,7 @@ const ownSettings: Check = ({ facts: { settings, history, rollout }, comparison 
         each.lagMs !== undefined && each.atMs > startedMs && each.atMs <= comparison.toMs;
       return isUnread || isChangedNear(comparison, each);
     })
-    .map(({ text }) => text);
+    .map(({ text }) => otherChange(text));
 };
 
 /** The new pods may all be on nodes that are bad for every pod. */
@@ -90,7 +99,7 @@ const ownNodes: Check = ({ facts, comparison, neighbors, findings }) => {
       ({ how, nodeName }) => how === 'NodeLost' && nodeName === node,
     ),
   );
-  if (isLost) return [`its node ${node} was lost`];
+  if (isLost) return [otherFault(`its node ${node} was lost`)];
   const nodesOf = ({ history: own }: WorkloadState, uids: readonly string[]) =>
     new Set(uids.flatMap((uid) => own.nodeOf(uid) ?? []));
   const servingOn = (state: WorkloadState) =>
@@ -121,14 +130,15 @@ const ownNodes: Check = ({ facts, comparison, neighbors, findings }) => {
   });
   return affected === undefined
     ? []
-    : [`${affected.workload.name} also has a fault on its node ${node}`];
+    : [otherFault(`${affected.workload.name} also has a fault on its node ${node}`)];
 };
 
-const lossText = ({ how, nodeName }: Loss, owner: string): string =>
+/** The strategy `Recreate` removes pods too. */
+const ofLoss = ({ how, nodeName }: Loss, owner: string): Alternative =>
   ({
-    NodeLost: `node ${nodeName} was lost with a pod of ${owner}`,
-    Removed: `a pod of ${owner} was evicted or deleted`,
-    NotReady: `a pod of ${owner} stopped being Ready`,
+    NodeLost: otherFault(`node ${nodeName} was lost with a pod of ${owner}`),
+    Removed: otherChange(`a pod of ${owner} was evicted or deleted`),
+    NotReady: otherFault(`a pod of ${owner} stopped being Ready`),
   })[how];
 
 /** Fewer pods get more load each. Unready pods do not count, because the release may be the reason. */
@@ -138,10 +148,10 @@ const ownCapacity: Check = ({ facts, comparison }) =>
     : [
         ...lossesNear(facts, comparison)
           .filter(({ how }) => how !== 'NotReady')
-          .map((loss) => lossText(loss, facts.workload.name)),
+          .map((loss) => ofLoss(loss, facts.workload.name)),
         ...facts.containers
           .filter(({ podTrouble }) => podTrouble?.state === 'Unschedulable')
-          .map(({ ref }) => `its pod ${ref.pod.name} is waiting for a node`),
+          .map(({ ref }) => otherChange(`its pod ${ref.pod.name} is waiting for a node`)),
       ];
 
 const sumOf = (steps: readonly CountedStep[], field: 'requests' | 'samples'): number =>
@@ -159,7 +169,9 @@ const load: Check = ({ facts, comparison: { fault, kind, share, slowMs } }) => {
     fault === 'errors' ? Math.max(1 - share, slowMs === undefined ? 0 : 1 / JUMP.attempts) : 1;
   const rise = times * counted;
   const hasJumped = rise >= JUMP.times && Math.log(rise) >= JUMP.deviations * deviation;
-  return hasJumped ? [`it gets ${Number(times.toPrecision(2))} times as many requests`] : [];
+  return hasJumped
+    ? [otherFault(`it gets ${Number(times.toPrecision(2))} times as many requests`)]
+    : [];
 };
 
 /** The neighbour's new pods began to take requests, or were taking over more of them, when the fault began. */
@@ -198,12 +210,12 @@ const cameFirst = (
  * only these count: API server facts, its own evidence, a fault that preceded the new pods, and its release unless that
  * serves well. It can keep other pods from running only by being down.
  */
-const ofDependency = (other: Neighbor, suspected: SuspectedRelease): readonly string[] => {
+const ofDependency = (other: Neighbor, suspected: SuspectedRelease): readonly Alternative[] => {
   const { facts, comparison, findings } = suspected;
   const { workload, settings } = other;
   const isKnown = other.isCalled === true;
   const name = isKnown ? `its dependency ${workload.name}` : workload.name;
-  if (wasDown(other, comparison)) return [`${name} had no Ready pod`];
+  if (wasDown(other, comparison)) return [otherFault(`${name} had no Ready pod`)];
   if (!isKnown && (comparison.fault === 'crashes' || comparison.fault === 'readiness')) return [];
   // The released workload's findings about its own calls are the fault to be explained, not an alternative.
   const faults = findings
@@ -219,13 +231,13 @@ const ofDependency = (other: Neighbor, suspected: SuspectedRelease): readonly st
   return [
     ...lossesNear(other, comparison)
       .filter(({ how }) => isKnown || how !== 'Removed')
-      .map((loss) => lossText(loss, name)),
-    ...(isReleased ? [`${name} was released at the same time`] : []),
+      .map((loss) => ofLoss(loss, name)),
+    ...(isReleased ? [otherChange(`${name} was released at the same time`)] : []),
     ...settings
       .filter((each) => isSuspect && isChangedNear(comparison, each))
-      .map(({ text }) => `at ${name}, ${text}`),
+      .map(({ text }) => otherChange(`at ${name}, ${text}`)),
     ...(faults.some((each) => isAnyFaultEnough || isCause(each) || cameFirst(each, suspected))
-      ? [`${name} has a fault too`]
+      ? [otherFault(`${name} has a fault too`)]
       : []),
   ];
 };
@@ -239,7 +251,9 @@ const dependencies: Check = (suspected) =>
       const [first] = ofDependency(other, suspected);
       if (first === undefined || namespace === suspected.facts.workload.namespace)
         return first ?? [];
-      return `its dependency ${name} in namespace ${namespace} has changed or has a fault`;
+      return otherFault(
+        `its dependency ${name} in namespace ${namespace} has changed or has a fault`,
+      );
     });
 
 /** Finds a database or an API outside the cluster that also fails for another caller. */
@@ -255,7 +269,7 @@ const outside: Check = ({ facts: { workload }, comparison, findings }) => {
   );
   return others
     .filter((each) => own.some(({ call }) => call?.callee === each.call?.callee))
-    .map(({ call }) => `${call?.callee.name} fails ${call?.caller.name} too`);
+    .map(({ call }) => otherFault(`${call?.callee.name} fails ${call?.caller.name} too`));
 };
 
 /** A release that has not served yet may be the fix for the pods that a rollback would keep. */
@@ -269,7 +283,7 @@ const earlierFailure: Check = ({ facts: { history, rollout, containers, workload
       each.isFading !== true &&
       each.onsetMs < rollout.sinceMs - NEAR_MS.after,
   )
-    ? ['requests to the previous pods were already failing before this release']
+    ? [otherFault('requests to the previous pods were already failing before this release')]
     : [];
 
 /** Calls that no new pod can have received may fail because of the caller's own release. */
@@ -284,7 +298,7 @@ const releasedCallers: Check = ({ facts, comparison, neighbors, findings }) => {
     .filter((each) => each.workload.namespace === workload.namespace)
     .filter((each) => callers.includes(each.workload.uid))
     .filter((each) => wasReleased(each, { ...comparison, toMs: nowMs }))
-    .map((each) => `its caller ${each.workload.name} was released at the same time`);
+    .map((each) => otherChange(`its caller ${each.workload.name} was released at the same time`));
 };
 
 /** Causes that affect only the new pods. */
@@ -300,7 +314,7 @@ const OF_ALL_PODS: readonly Check[] = [
 ];
 
 /** Lists the changes that explain the fault as well as the release does. */
-export const alternativesTo = (suspected: SuspectedRelease): readonly string[] => {
+export const alternativesTo = (suspected: SuspectedRelease): readonly Alternative[] => {
   const { kind, fault } = suspected.comparison;
   // A cold pod can be slow under a load that a warm one handles.
   const ofLoad = fault === 'latency' ? [load] : [];
@@ -313,5 +327,6 @@ export const alternativesTo = (suspected: SuspectedRelease): readonly string[] =
     fault === 'latency' && warmMs > comparison.toMs
       ? [suspected, { ...suspected, comparison: { ...comparison, toMs: warmMs } }]
       : [suspected];
-  return [...new Set(checks.flatMap((check) => cases.flatMap((each) => check(each))))];
+  const all = checks.flatMap((check) => cases.flatMap((each) => check(each)));
+  return [...new Map(all.map((each) => [each.text, each])).values()];
 };

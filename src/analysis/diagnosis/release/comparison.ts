@@ -26,7 +26,7 @@ export const EXPECTED = 6;
 export interface Comparison {
   /** See {@link Contrast}. `buildsUp`: each new pod gets it after a while. `notReady`: none has been Ready. */
   readonly kind: Contrast['kind'] | 'buildsUp' | 'notReady';
-  readonly fault: 'crashes' | 'readiness' | 'errors' | 'latency';
+  readonly fault: NonNullable<ReleaseEvidence['fault']>;
   /** What was observed, as a clause. */
   readonly text: string;
   /** The fault began between these times. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** A release is blamed if a contrast points at its template, and no other change explains the fault. */
+/** Collects what speaks for and against a release. The verdict is in control/healing/actions/rollback/verdict.ts. */
 
 import type { ReleaseEvidence } from '../../../base/domain/disturbance.ts';
 import { percent } from '../../../base/domain/format.ts';
@@ -13,7 +13,7 @@ import {
   servesWell,
   startupExitsOf,
 } from './comparison.ts';
-import type { ReleaseFacts } from './facts.ts';
+import type { ReleaseFacts, WorkloadState } from './facts.ts';
 
 /** Kubernetes reports a lost node, and metrics the fault of a dependency, about this long after requests began to fail. */
 const ALTERNATIVES_MS = 60_000;
@@ -36,10 +36,38 @@ const KINDS: Readonly<Record<Comparison['kind'], ReleaseEvidence['kind']>> = {
   later: 'None',
 };
 
-/** Returns whether the requests show that a fault is not the release's: its pods first served well, or the previous ones have it too. */
-export const isCleared = (facts: ReleaseFacts): boolean => {
-  const kind = compare(facts)?.kind;
-  return kind === 'later' || kind === 'shared';
+/** The pods of a lost node keep their last status, so one that was starting there seems to be starting still. */
+const lostNodeOf = (facts: ReleaseFacts, comparison: Comparison | null): string | undefined => {
+  const { containers, history, rollout, workload } = facts;
+  const lostBy = (state: WorkloadState): readonly string[] =>
+    state.containers
+      .filter(({ podTrouble }) => podTrouble?.state === 'NodeLost')
+      .filter(({ podTrouble }) => (podTrouble?.sinceMs ?? 0) >= rollout.sinceMs - ALTERNATIVES_MS)
+      .flatMap(({ ref }) => state.history.nodeOf(ref.pod.uid) ?? []);
+  if (comparison === null) return lostBy(facts)[0];
+  if (comparison.kind !== 'notReady') return undefined;
+  const lost = [facts, ...facts.neighbors()]
+    .filter((each) => each.workload.namespace === workload.namespace)
+    .flatMap(lostBy);
+  // A container that could not be created had its own trouble before.
+  const nodes = containers
+    .filter(({ templateHash }) => templateHash === rollout.template)
+    .map(
+      ({ ref, podTrouble }) =>
+        (podTrouble?.state !== 'Waiting' && history.nodeOf(ref.pod.uid)) || '',
+    );
+  return nodes.every((node) => lost.includes(node)) ? nodes[0] : undefined;
+};
+
+/**
+ * Says why a fault is not the release's: its pods first served well, the previous ones have it too, or nothing is wrong
+ * with them but a lost node. `null`: it may be.
+ */
+export const whyCleared = (facts: ReleaseFacts): string | null => {
+  const comparison = compare(facts);
+  if (comparison?.kind === 'later' || comparison?.kind === 'shared') return comparison.text;
+  const node = lostNodeOf(facts, comparison);
+  return node === undefined ? null : `node ${node} was lost with its pods`;
 };
 
 /** One export of metrics cannot show when in its interval a fault began, but sampled traces and logs can. */
@@ -118,8 +146,8 @@ export const releaseEvidence = (
   facts: ReleaseFacts,
   leading: readonly Finding[],
   findings: readonly Finding[],
+  onsetMs = Math.min(...leading.map((each) => each.onsetMs)),
 ): ReleaseEvidence => {
-  const onsetMs = Math.min(...leading.map((each) => each.onsetMs));
   const compared = compare(facts);
   const comparison: Comparison =
     compared === null
@@ -133,13 +161,21 @@ export const releaseEvidence = (
         }
       : withOnset(compared, leading);
   const suspected = { facts, comparison, neighbors: facts.neighbors(), findings };
-  const alternatives = alternativesTo(suspected).slice(0, MAX_ALTERNATIVES);
+  const alternatives = alternativesTo(suspected);
   const isCold = comparison.fault === 'latency' && isYoung(facts);
   const startupExits = startupExitsOf(facts);
   const found = {
     template: facts.rollout.template,
     text: comparison.text,
-    alternatives,
+    alternatives: alternatives.slice(0, MAX_ALTERNATIVES).map(({ text }) => text),
+    hasOtherFault: alternatives.some(({ kind }) => kind === 'fault'),
+    dependencies: suspected.neighbors
+      .filter(
+        ({ isCalled, workload }) =>
+          isCalled === true && workload.namespace === facts.workload.namespace,
+      )
+      .map(({ workload }) => workload),
+    ...(compared && { fault: compared.fault }),
     ...(isCold && { isCold }),
     ...(startupExits && !harmsRequests(suspected) && { startupExits }),
   };

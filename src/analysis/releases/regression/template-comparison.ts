@@ -247,6 +247,7 @@ export class TemplateComparison {
   }
 
   #readyByMs({ podCreatedAtMs, startedAtMs, podTrouble }: ContainerFacts): UnixMs {
+    if (podTrouble?.state === 'NodeLost') return Infinity;
     if (this.#readyWithinMs !== null) return podCreatedAtMs + this.#readyWithinMs;
     const wantedMs = Math.max(READY_MS.least, 3 * (this.#previous.readyAfterMs ?? 0));
     const usualMs = (startedAtMs ?? podCreatedAtMs + PULL_MS) + Math.min(READY_MS.most, wantedMs);

@@ -22,10 +22,13 @@ interface Step {
   readonly command?: string;
 }
 
+export const REVERT =
+  'revert its last release at the source, or the next deploy will apply it again';
+
 const STEPS: Readonly<Record<FaultKind, Step>> = {
   Rollout: {
     check: 'compare its last release with the previous one',
-    fix: 'revert its last release at the source, or the next deploy will apply it again',
+    fix: REVERT,
     command: 'rollout history',
   },
   Configuration: {

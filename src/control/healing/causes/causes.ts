@@ -14,6 +14,7 @@ import { hashName } from '../../../base/domain/hash-name.ts';
 import { diagnosisOf } from '../../../base/domain/healing.ts';
 import type { NamespaceQueue } from '../../../base/domain/namespace-queue.ts';
 import { UNAVAILABLE } from '../../../base/domain/outage.ts';
+import { suspicionOf } from '../../../base/domain/release.ts';
 import { namespaceQueue, serveTasks, type Task } from '../../../base/domain/tasks.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
@@ -23,6 +24,7 @@ import { IncidentWriter } from '../../incidents/writer.ts';
 import { IncidentChanges } from '../changes/incident-changes.ts';
 import type { ChangeTracker } from '../changes/tracker.ts';
 import type { HealingParts } from '../controller.ts';
+import { VerdictReader } from '../gather/release-verdict.ts';
 import { hasTriggerFor } from '../leaks.ts';
 import type { HealingOptions, HealingPorts } from '../ports.ts';
 import { Submissions } from '../submissions.ts';
@@ -94,6 +96,7 @@ export class RootCauseController {
   readonly #edits: ChangeTracker;
   readonly #changes: IncidentChanges;
   readonly #shared: SharedCauses;
+  readonly #releases: VerdictReader;
   readonly #queue: NamespaceQueue;
   readonly #deadlocks = new RecentDeadlocks();
   readonly #openings = new Openings();
@@ -116,6 +119,7 @@ export class RootCauseController {
     this.#edits = changes;
     this.#changes = new IncidentChanges(ports, changes);
     this.#shared = new SharedCauses(ports);
+    this.#releases = new VerdictReader(ports);
     this.#queue = namespaceQueue(ports, 'the root cause analysis failed');
   }
 
@@ -386,6 +390,10 @@ export class RootCauseController {
       a.metadata.creationTimestamp.localeCompare(b.metadata.creationTimestamp),
     );
     const actions = ofOccurrence(incident, all);
+    const found =
+      shownOf(own, cases) ?? (evidence && this.#cases.get(symptomKey(evidence))) ?? null;
+    const suspicion = suspicionOf(found?.disturbance, found?.symptoms ?? []);
+    const verdict = await this.#releases.verdictOn(suspicion, policies.values());
     const offer = own && this.#proposals.offerFor(own, policies, actions);
     const [plan, ...later] = offer?.plans ?? [];
     if (
@@ -396,8 +404,6 @@ export class RootCauseController {
     ) {
       await this.#submissions.submit(offer.policy, plan, signal, later);
     }
-    const found =
-      shownOf(own, cases) ?? (evidence && this.#cases.get(symptomKey(evidence))) ?? null;
     const report = caseReport({
       incident: this.#changes.plain(incident),
       evidence,
@@ -416,6 +422,7 @@ export class RootCauseController {
       refusal: refusals.of(name),
       nowMs: clock.wallMs(),
       found,
+      verdict,
       lostNode: found === null ? this.#lostNodeOf(incident) : undefined,
       isWatched: isWatched(incident, watcher),
       ladder: own === undefined ? 'none' : ladderOf(offer),

@@ -20,6 +20,9 @@ import { beganAtMs, type Evidence } from '../../../base/domain/evidence.ts';
 import { withoutNumbers } from '../../../kubernetes/client/write-status.ts';
 import { withoutSubject } from '../../incidents/text/diagnosis.ts';
 import { isReplicated } from '../../incidents/text/replication.ts';
+import type { CauseVerdict } from '../actions/rollback/verdict.ts';
+import { worstImpact } from '../diagnosis/impact.ts';
+import { replacesVerdict, withVerdict } from '../diagnosis/release.ts';
 import { type AdviceFacts, adviceFor } from './advice.ts';
 import { type FaultCase, symptomsIn } from './cases.ts';
 
@@ -41,6 +44,7 @@ const suspectRow = (suspect: Suspect) => ({
   ...(suspect.party.workload && { workloadUid: suspect.party.workload.uid }),
   kind: suspect.kind,
   percent: percentOf(suspect),
+  ...(suspect.isFact && { fact: true }),
 });
 
 const uniqueBy = <T>(rows: readonly T[], keyOf: (row: T) => string, max: number): T[] =>
@@ -60,9 +64,13 @@ const buildDiagnosis = (
   namespace: string,
   found: FaultCase,
   podsOf: AdviceFacts['podsOf'],
+  verdict: CauseVerdict | undefined,
 ): IncidentDiagnosis => {
   const { symptoms } = found;
-  const disturbance = found.disturbance && visibleIn(namespace, found.disturbance);
+  const { disturbance, release } = withVerdict(
+    found.disturbance && visibleIn(namespace, found.disturbance),
+    verdict,
+  );
   const suspects = (disturbance?.suspects ?? []).filter(
     (each, at) => at === 0 || percentOf(each) > 0,
   );
@@ -104,6 +112,7 @@ const buildDiagnosis = (
     since: timeText(disturbance?.onsetMs ?? beganAtMs(symptoms[0])),
     ...(cause && { cause: suspectRow(cause) }),
     ...(doubt !== null && { doubt: doubt.slice(0, MAX.text) }),
+    ...(release && { release }),
     others: others.slice(0, MAX.others).map((each) => ({
       ...suspectRow(each),
       ...(each.signs[0] && { evidence: clause(each.signs[0].text) }),
@@ -130,6 +139,9 @@ const buildDiagnosis = (
   };
 };
 
+const hasSameDoubt = (a: IncidentDiagnosis, b: IncidentDiagnosis): boolean =>
+  withoutNumbers(a.doubt ?? '') === withoutNumbers(b.doubt ?? '');
+
 const isOfChange = ({ cause }: IncidentDiagnosis): boolean =>
   cause?.kind === 'Rollout' || cause?.kind === 'Configuration';
 
@@ -145,7 +157,7 @@ const isBetter = (now: IncidentDiagnosis, before: IncidentDiagnosis, stage: Stag
   // Callers still report failures for a while after the pods are back.
   if (before.cause?.kind === 'Unavailable' && now.cause?.kind === 'Silent') return false;
   const isFading = now.symptoms.length < before.symptoms.length;
-  if (gain > 0 || (now.doubt !== before.doubt && !isFading)) return true;
+  if (gain > 0 || (!hasSameDoubt(now, before) && !isFading)) return true;
   const known = new Set(before.evidence.map(factOf));
   const addsEvidence =
     stage === 'early' &&
@@ -163,13 +175,21 @@ const isBetter = (now: IncidentDiagnosis, before: IncidentDiagnosis, stage: Stag
 const covers = ({ cause, chain }: IncidentDiagnosis, other: IncidentDiagnosis): boolean =>
   isShared(cause?.kind) && chain.some(({ name }) => name === other.cause?.name);
 
-const replaces = (now: IncidentDiagnosis, before: IncidentDiagnosis, stage: Stage): boolean => {
+const replaces = (
+  now: IncidentDiagnosis,
+  before: IncidentDiagnosis,
+  stage: Stage,
+  templates: readonly string[],
+): boolean => {
   if (stage === 'acting' || (stage === 'refuted' && before.cause?.kind === 'Rollout')) return true;
   // No action follows from a doubt: the write that went with the action was lost.
-  if (stage === 'settled') return before.doubt !== undefined && now.doubt === undefined;
+  if (stage === 'settled' && before.release === undefined)
+    return before.doubt !== undefined && now.doubt === undefined;
+  const byVerdict = replacesVerdict(now, before, templates);
+  if (stage === 'settled') return before.doubt !== undefined && byVerdict === true;
   // Before a shared cause shows and as it ends, each of its victims looks like a cause.
   if (covers(before, now)) return isOfChange(now) && now.doubt === undefined;
-  return covers(now, before) || isBetter(now, before, stage);
+  return covers(now, before) || (byVerdict ?? isBetter(now, before, stage));
 };
 
 /**
@@ -183,9 +203,16 @@ export const updateDiagnosis = (
   {
     stage,
     podsOf = () => null,
-  }: { readonly stage: Stage; readonly podsOf?: AdviceFacts['podsOf'] },
+    verdict,
+  }: {
+    readonly stage: Stage;
+    readonly podsOf?: AdviceFacts['podsOf'];
+    readonly verdict?: CauseVerdict | undefined;
+  },
 ): IncidentDiagnosis => {
-  const latest = buildDiagnosis(namespace, found, podsOf);
+  const latest = buildDiagnosis(namespace, found, podsOf, verdict);
+  const workload = found.disturbance?.suspects[0].party.workload;
+  const templates = (workload && podsOf(workload))?.map(({ facts }) => facts.templateHash) ?? [];
   const symptomsOf = (rows: IncidentDiagnosis['symptoms']) =>
     uniqueBy(rows, ({ workload, detector }) => `${workload} ${detector}`, MAX.rows);
   const now = { ...latest, symptoms: symptomsOf(latest.symptoms) };
@@ -197,7 +224,7 @@ export const updateDiagnosis = (
     !(isOfChange(stored) && stored.doubt === undefined) &&
     stored.evidence[0]?.text !== now.evidence[0]?.text;
   const [kept, other] =
-    before === undefined || isNewOutage(before) || replaces(now, before, stage)
+    before === undefined || isNewOutage(before) || replaces(now, before, stage, templates)
       ? [now, before]
       : [before, now];
   const both =
@@ -206,15 +233,18 @@ export const updateDiagnosis = (
   const isSame =
     now.cause?.name === kept.cause?.name &&
     now.cause?.kind === kept.cause?.kind &&
-    now.doubt === kept.doubt;
+    hasSameDoubt(now, kept);
+  const chain = uniqueBy(
+    both.flatMap((each) => each.chain),
+    ({ name }) => name,
+    MAX.rows,
+  );
+  const impact = worstImpact(symptomsIn(namespace, found), chain, before?.impact);
   return {
     ...kept,
+    ...(impact && { impact }),
     ...(isSame && kept.cause?.kind !== 'SlowQuery' && { advice: now.advice }),
-    chain: uniqueBy(
-      both.flatMap(({ chain }) => chain),
-      ({ name }) => name,
-      MAX.rows,
-    ),
+    chain,
     symptoms: symptomsOf(both.flatMap(({ symptoms }) => symptoms)),
   };
 };
@@ -238,6 +268,7 @@ export const updateGroupDiagnosis = (
       ...disturbance.suspects[0],
       party: { name, workload: null },
       probability: 1,
+      isFact: true,
       kind: status?.cause?.type === 'NetworkPartition' ? 'Network' : otherwise,
     };
     const attributed: FaultCase = {

@@ -98,7 +98,9 @@ const disturbanceOfOutages = (
   ];
   return {
     onsetMs: beganAtMs(first),
-    suspects: [{ party, podUid: null, kind, probability: doubt === null ? 1 : 0.5, signs }],
+    suspects: [
+      { party, podUid: null, kind, probability: doubt === null ? 1 : 0.5, signs, isFact: true },
+    ],
     doubt,
     victims: all.filter((each) => each.party.workload?.uid !== subjectKey(first)),
   };

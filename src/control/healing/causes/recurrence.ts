@@ -26,6 +26,12 @@ const hasSameCause = ({ status }: Incident, { disturbance }: FaultCase): boolean
   return party.name === cause.name && (isOfChange || kind !== 'Rollout');
 };
 
+/** The template of a symptom says nothing about an Incident that was opened at its cause. */
+const ownTemplate = (incident: Incident, template: string): string =>
+  symptomUidOf(incident) === incident.spec.subject.workload.uid
+    ? template
+    : (incident.status?.occurrences?.template ?? '');
+
 /** Returns the Resolved Incident of a workload that a case reopens. */
 export const recurringOf = (
   incidents: readonly Incident[],
@@ -45,7 +51,7 @@ export const recurringOf = (
             trigger.trigger === each.spec.trigger &&
             subject.workload?.uid === symptomUidOf(each),
         ) &&
-        isRecurrence(each, template, nowMs) &&
+        isRecurrence(each, ownTemplate(each, template), nowMs) &&
         hasSameCause(each, found),
     )
     .sort((a, b) => closedAtMs(b) - closedAtMs(a))[0];
@@ -64,11 +70,12 @@ export const supersedesEscalation = (
 
 /** Builds the report that begins another occurrence, which gets its own evidence and diagnosis. */
 export const reopened = (
-  { spec, status }: Incident,
+  incident: Incident,
   symptoms: readonly Evidence[],
   template: string,
   nowMs: UnixMs,
 ): IncidentReport => {
+  const { spec, status } = incident;
   const now = timeText(nowMs);
   const { occurrences, outcome, needsCodeFixSince } = status ?? {};
   const isInCode = outcome === 'Healed' && isConcurrencyDetector(spec.detector);
@@ -84,7 +91,7 @@ export const reopened = (
     needsCodeFixSince: needsCodeFixSince ?? (isInCode ? now : undefined),
     occurrences: occurrences && {
       ...occurrences,
-      template,
+      template: ownTemplate(incident, template),
       count: occurrences.count + 1,
       lastOccurredAt: now,
       lastSeenAt: now,

@@ -48,6 +48,7 @@ interface Place {
   /** What shows it, as a clause. */
   readonly text: string;
   readonly doubt: string | null;
+  readonly isFact?: boolean;
   /** The workloads that have the fault there. */
   readonly victims: readonly (Pick<Sign, 'text' | 'traceIds'> & {
     readonly workload: WorkloadRef;
@@ -106,6 +107,7 @@ const lostPlaces = ({ workloads, zoneOf }: Placements): readonly Place[] => {
         onsetMs: pods[0].onsetMs,
         text: `${subject} not Ready, with ${counted(pods.length, 'pod')} of ${namesOf(victims)}`,
         doubt: null,
+        isFact: true,
         victims,
       },
     ];
@@ -193,7 +195,7 @@ const isMember = (found: Disturbance, place: Place): boolean => {
 };
 
 const joined = (place: Place, members: readonly Disturbance[], namespace: string): Disturbance => {
-  const { kind, text, doubt } = place;
+  const { kind, text, doubt, isFact = false } = place;
   const name = `${kind.toLowerCase()} ${place.name}`;
   const there = place.victims.map(({ workload, text }) => ({
     party: { name: workload.name, workload },
@@ -229,7 +231,14 @@ const joined = (place: Place, members: readonly Disturbance[], namespace: string
   return {
     onsetMs: Math.min(place.onsetMs, ...members.map(({ onsetMs }) => onsetMs)),
     suspects: [
-      { party: { name, workload: null, namespace }, podUid: null, kind, probability, signs },
+      {
+        party: { name, workload: null, namespace },
+        podUid: null,
+        kind,
+        probability,
+        signs,
+        isFact,
+      },
     ],
     doubt,
     victims: [

@@ -52,7 +52,9 @@ import {
   mergedInto,
   refused,
 } from '../../incidents/status.ts';
-import { withoutSubject } from '../../incidents/text/diagnosis.ts';
+import { faultText, withoutSubject } from '../../incidents/text/diagnosis.ts';
+import type { CauseVerdict } from '../actions/rollback/verdict.ts';
+import { withRollbacks } from '../diagnosis/release.ts';
 import { noticeOf, suspensionOf } from '../suspension/notice.ts';
 import type { AdviceFacts } from './advice.ts';
 import {
@@ -85,6 +87,7 @@ export interface FaultCaseInput extends Pick<AdviceFacts, 'podsOf'>, History {
   /** Whether a step remains to be tried; `observed` if no policy may act. */
   readonly ladder: 'step' | 'none' | 'observed';
   readonly refusal: Refusal | null;
+  readonly verdict?: CauseVerdict | undefined;
   /** A node that was lost when it began, and whose outage is not due to be reported yet. */
   readonly lostNode?: string | undefined;
   readonly nowMs: UnixMs;
@@ -301,10 +304,10 @@ const standingOf = (input: FaultCaseInput, shown: IncidentDiagnosis | null): Sta
 export const causeOf = ({ cause, doubt, evidence }: IncidentDiagnosis) => {
   const seen = evidence[0]?.text ?? '';
   if (cause === undefined) return { type: 'Unknown', summary: `The cause is not known: ${seen}` };
-  const { name, kind, percent } = cause;
+  const { name, kind } = cause;
   const fact = withoutSubject(name, seen);
   return doubt === undefined
-    ? { type: kind, summary: `The cause is ${name} (${kind}, ${percent} %): ${fact}` }
+    ? { type: kind, summary: `The cause is ${faultText(cause)}: ${fact}` }
     : {
         type: 'Unknown',
         summary: `The cause is not confirmed. The first suspect is ${name} (${kind}): ${fact}`,
@@ -393,16 +396,17 @@ const messageOf = (standing: Standing, { incident, found, actions }: FaultCaseIn
 };
 
 const ownReport = (input: FaultCaseInput): IncidentReport => {
-  const { incident, found, podsOf } = input;
+  const { incident, found, podsOf, verdict } = input;
   const before: Partial<IncidentStatus> = incident.status ?? {};
   const { namespace } = incident.metadata;
   const stage = stageOf(input);
   const finding = found !== null && isFinding(found) ? found.symptoms[0] : null;
   const diagnosis =
     found && !finding
-      ? updateDiagnosis(namespace, found, before.diagnosis, { stage, podsOf })
+      ? updateDiagnosis(namespace, found, before.diagnosis, { stage, podsOf, verdict })
       : null;
-  const known = diagnosis ?? before.diagnosis;
+  const last = diagnosis ?? before.diagnosis;
+  const known = last && withRollbacks(last, input.actions);
   const symptoms = found && symptomsIn(namespace, found);
   const findings = symptoms?.flatMap(({ concurrency = [] }) => concurrency) ?? [];
   const standing = withHistory(standingOf(input, diagnosis), before);
@@ -414,7 +418,7 @@ const ownReport = (input: FaultCaseInput): IncidentReport => {
     foldedInto: found === null ? before.foldedInto : undefined,
     ...standing,
     message: messageOf(standing, input),
-    ...(diagnosis && { cause: causeOf(diagnosis) }),
+    ...(known && known !== before.diagnosis && { cause: causeOf(known) }),
     diagnosis:
       known &&
       listingCoincidences(

@@ -65,11 +65,7 @@ const evidenceOf = ({ change, workload }: Suspect, { onsetMs }: Fault): string =
 const movedTo = (
   { name, uid }: Suspect['workload'],
   kind: string,
-  {
-    release: _,
-    doubt: __,
-    ...diagnosis
-  }: IncidentDiagnosis & { readonly release?: { verdict: string } | undefined },
+  { release: _, doubt: __, ...diagnosis }: IncidentDiagnosis,
   doubt: string | undefined,
 ): IncidentDiagnosis => {
   const { cause, chain, others } = diagnosis;

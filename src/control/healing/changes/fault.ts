@@ -31,7 +31,7 @@ const namesIn = (text: string, namespace: string): ReadonlySet<string> =>
 
 export const faultOf = (
   namespace: string,
-  diagnosis: IncidentDiagnosis & { readonly release?: { verdict: string } | undefined },
+  diagnosis: IncidentDiagnosis,
   outage: IncidentStatus['outage'],
   detectedMs: UnixMs,
 ): Fault => {

@@ -102,7 +102,7 @@ const storedIn = ({
 /** Keeps a cause that a change has given. All else, such as the verdict on a release, goes on changing. */
 const withCauseOf = (earlier: IncidentDiagnosis, plain: IncidentDiagnosis): IncidentDiagnosis =>
   ['Configuration', 'Scaling'].includes(earlier.cause?.kind ?? '')
-    ? { ...earlier, symptoms: plain.symptoms }
+    ? { ...earlier, symptoms: plain.symptoms, impact: plain.impact }
     : plain;
 
 const fieldsOf = ({ changes, unknown }: Explanation) => ({

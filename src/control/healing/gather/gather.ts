@@ -40,6 +40,7 @@ import type { GatheredFacts } from '../../safety/gathered-facts.ts';
 import type { ActionFacts } from '../action.ts';
 import type { ExecutionOptions, ExecutionPorts } from '../executor-ports.ts';
 import { type GatherRequest, gatherActionFacts, withOwnReads } from './action-facts.ts';
+import { changesAround } from './changes.ts';
 import { gatherCorroboration } from './corroboration.ts';
 import { type ActionPreview, previewAction, resolveAndPreview } from './preview.ts';
 import { gatherSurroundings } from './surroundings.ts';
@@ -338,7 +339,11 @@ const gatherOne = async (
   const input = await withOwnReads(
     ports,
     action,
-    mapFact(common, (facts) => ({ ...facts, ...more })),
+    mapFact(common, (facts) => ({
+      ...facts,
+      ...more,
+      changes: changesAround(ports.changes, facts),
+    })),
   );
   // An existing record fixes the variant, so it is not chosen again.
   const choose = request.params === undefined ? resolveAndPreview : previewAction;

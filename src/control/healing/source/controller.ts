@@ -55,6 +55,7 @@ const isAboutRelease = (
 ): boolean =>
   spec.since !== undefined &&
   (status?.cause?.type === 'Rollout' ||
+    (status?.diagnosis?.cause?.kind === 'Rollout' && status.diagnosis.release !== undefined) ||
     status?.reason === 'OwnedByGit' ||
     (status?.reason === 'FactMissing' && refusedAction === 'rollback') ||
     actions.some(isLiveRollback));

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The first two lines about an Incident: its cause and its impact. */
+
 import type { IncidentDiagnosis } from '../../../api/incident-diagnosis.ts';
 import { counted } from '../../../base/domain/format.ts';
 import { actionIdOf, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
 import { isApplied } from './action.ts';
-import { withoutSubject } from './diagnosis.ts';
+import { faultText, shownCause, withoutSubject } from './diagnosis.ts';
 import { type Exhaustion, exhaustionOf } from './exhaustion.ts';
 import {
   causingOutage,
@@ -40,16 +41,13 @@ const dated = (clause: string, atMs: number, facts: IncidentFacts, reading: Read
     ? `${clause} (as of ${clockText(atMs, reading)})`
     : clause;
 
-const diagnosedCause = (
-  { cause, doubt, evidence: [strongest] }: IncidentDiagnosis,
-  facts: IncidentFacts,
-): string => {
+const diagnosedCause = (diagnosis: IncidentDiagnosis, facts: IncidentFacts): string => {
+  const [cause, { doubt, evidence }] = [shownCause(diagnosis), diagnosis];
   if (cause === undefined) return sentence(`not known: ${doubt}`);
-  const { name, kind, percent } = cause;
   const fact = isCountedCrash(facts)
     ? `container ${placeOf(facts)?.container} keeps terminating`
-    : withoutSubject(name, strongest?.text ?? '');
-  const suspect = [`${name} (${kind}, ${percent} %)`, fact].filter(Boolean).join(': ');
+    : withoutSubject(cause.name, evidence[0]?.text ?? '');
+  const suspect = [faultText(cause), fact].filter(Boolean).join(': ');
   return doubt === undefined
     ? `${suspect}.`
     : `The first suspect is ${suspect}. Not confirmed, because ${doubt}.`;
@@ -127,20 +125,9 @@ const forecastText = (facts: IncidentFacts, running: Exhaustion, reading: Readin
     : `${subject} was expected to ${end} by ${clockText(endMs, reading)}`;
 };
 
-/** The affected service that is furthest from a confirmed cause, and so nearest to users. */
-const furthestAffected = ({ status: { diagnosis, evidence, quorum } }: IncidentFacts) =>
-  diagnosis?.doubt === undefined && quorum === undefined
-    ? diagnosis?.chain.findLast(({ name, suffers }) => suffers && name !== evidence?.[0]?.workload)
-    : undefined;
-
-/** @param named a service that the line has already */
-const affectedText = (
-  { status: { diagnosis, evidence } }: IncidentFacts,
-  named?: string,
-): string => {
-  const names = (diagnosis?.chain ?? [])
-    .map(({ name }) => name)
-    .filter((name) => name !== evidence?.[0]?.workload && name !== named);
+/** @param named the service that the line has already */
+const affectedText = ({ status: { diagnosis } }: IncidentFacts, named?: string): string => {
+  const names = (diagnosis?.chain ?? []).map(({ name }) => name).filter((name) => name !== named);
   if (names.length === 0) return '';
   const more = names.length > MAX_AFFECTED ? ` and ${names.length - MAX_AFFECTED} more` : '';
   const verb = diagnosis?.doubt === undefined ? 'Also affected' : 'Possibly affected';
@@ -153,17 +140,33 @@ const recurrenceText = (facts: IncidentFacts): string => {
   return count > 1 ? `it has occurred ${timesText(count)}` : '';
 };
 
-const symptomText = (facts: IncidentFacts, cause: string, reading: Reading): string => {
-  const { evidence: [first] = [], concurrency } = facts.status;
+/** The worst harm to requests. Without a trigger for that, what the diagnosis saw nearest to users, or the first symptom. */
+const harmOf = (facts: IncidentFacts, cause: string, reading: Reading) => {
+  const { diagnosis, evidence: [first] = [], concurrency, quorum } = facts.status;
+  if (diagnosis?.impact !== undefined) {
+    const { workload, text, observedAt } = diagnosis.impact;
+    return {
+      workload,
+      text: `worst in ${workload}, at ${clockText(Date.parse(observedAt), reading)}: ${text}`,
+    };
+  }
+  if (concurrency || quorum || isLeak(facts) || exhaustionIn(facts)) return undefined;
   const isCounted = detectorOf(facts) === 'CrashLoop' && endingsText(facts, reading) !== '';
+  const own = withoutOwnName(facts, first?.summary ?? '');
   // The cause has the newest state of an outage.
-  const isOutage = first?.classification === 'unavailable';
-  if (first === undefined || concurrency !== undefined || isCounted || isOutage) return '';
-  const clauses = withoutOwnName(facts, first.summary).split('; ');
-  // Later clauses qualify the first, and make no sense without it.
-  if (covers(cause, clauses[0] ?? '')) return '';
-  const text = clauses.filter((clause) => !covers(cause, clause)).join('; ');
-  return text && dated(text, Date.parse(first.observedAt), facts, reading);
+  if (first && first.classification !== 'unavailable' && !isCounted && !covers(cause, own))
+    return {
+      workload: first.workload,
+      text: dated(own, Date.parse(first.observedAt), facts, reading),
+    };
+  const caller =
+    diagnosis?.doubt === undefined ? diagnosis?.chain.findLast((each) => each.suffers) : undefined;
+  return (
+    caller && {
+      workload: caller.name,
+      text: `seen in ${caller.name}: ${caller.suffers.split('; ')[0]}`,
+    }
+  );
 };
 
 const outageText = ({ status }: IncidentFacts, reading: Reading): string => {
@@ -180,36 +183,50 @@ const outageText = ({ status }: IncidentFacts, reading: Reading): string => {
   return `${state} (${isPast ? 'from' : 'since'} ${since})`;
 };
 
+/** What a detector or a class of evidence means for users, if no share of the requests is known. */
+const HARMS: Readonly<Record<string, string>> = {
+  Deadlock: 'the requests involved hang or fail',
+  Livelock: 'work is repeated and does not finish',
+  Race: 'requests succeed, but data may be wrong',
+  StaleRead: 'requests succeed, but may return old data',
+  SlowQuery: 'requests that use the database take longer',
+  errors: 'more requests fail than usual',
+  unanswered: 'requests get no response',
+  slow: 'requests take longer than usual',
+};
+
 const unmeasuredText = (facts: IncidentFacts, reading: Reading): string => {
   const { spec, status } = facts;
   if ('holdRef' in spec) return 'Homeostat does not scale the workload without approved settings';
   if (status.quorum?.about.length) return `members involved: ${status.quorum.about.join(', ')}`;
   const since = clockText(Date.parse(status.diagnosis?.since ?? status.openedAt), reading);
-  const { kind, name } = spec.subject.workload;
-  return status.state === 'Resolved'
-    ? `${kind} ${name} was affected from ${since}`
-    : `${kind} ${name} has been affected since ${since}`;
+  if ('invariantRef' in spec)
+    return `the rule ${spec.invariantRef.name} was first violated at ${since}`;
+  const { classification = '' } = status.evidence?.[0] ?? {};
+  const harm =
+    HARMS[classification] ??
+    HARMS[detectorOf(facts)] ??
+    'no trigger has measured failed or slow requests';
+  return `${harm} (${status.state === 'Resolved' ? 'from' : 'since'} ${since})`;
 };
 
 /** Says what the problem has done so far, and what is expected next. @param cause the line before, which is not repeated */
 export const impactText = (facts: IncidentFacts, cause: string, reading: Reading): string => {
   const running = exhaustionIn(facts);
   const isSpared = isLeak(facts) && facts.status.occurrences?.oomKills === 0;
+  const harm = harmOf(facts, cause, reading);
   const measured = sentences(
+    harm?.text,
     !isLeak(facts) && outageText(facts, reading),
-    running === null && !isLeak(facts) && symptomText(facts, cause, reading),
     endingsText(facts, reading),
     isSpared && (facts.status.state === 'Resolved' ? 'no OOM kill' : 'no OOM kill so far'),
     running !== null && forecastText(facts, running, reading),
   );
-  // If the cause has the workload's own symptom, that of its callers says the most.
-  const caller = measured === '' ? furthestAffected(facts) : undefined;
-  const seen = caller && `seen in ${caller.name}: ${caller.suffers.split('; ')[0]}`;
   const { quorum, state } = facts.status;
   return sentences(
     state !== 'Resolved' && replicationTexts(quorum)?.impact,
-    measured || seen || unmeasuredText(facts, reading),
+    measured || unmeasuredText(facts, reading),
     recurrenceText(facts),
-    affectedText(facts, caller?.name),
+    affectedText(facts, harm?.workload),
   );
 };

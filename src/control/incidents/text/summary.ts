@@ -89,13 +89,14 @@ const titleOf = (facts: Pick<IncidentFacts, 'spec' | 'status'>): string => {
   const { name, uid } = spec.subject.workload;
   const detector = detectorOf(facts);
   const [finding] = status.concurrency ?? [];
-  const { cause, doubt } = status.diagnosis ?? {};
+  const { cause, doubt, release } = status.diagnosis ?? {};
   // The crashes that a leak causes are diagnosed too, but the leak says more.
   if (cause !== undefined && status.quorum === undefined && !isLeak(facts)) {
     const fault = `${FAULTS.get(cause.kind) ?? `${inWords(cause.kind)} in`} ${cause.name}`;
     if (doubt === undefined) return outageTitle(status) ?? fault;
-    const isElsewhere = cause.workloadUid !== uid && cause.name !== name;
-    if (isElsewhere && cause.percent >= LIKELY_PERCENT) return `${fault} (suspected)`;
+    const isElsewhere =
+      cause.workloadUid !== uid && cause.name !== name && cause.percent >= LIKELY_PERCENT;
+    if (release || isElsewhere) return `${fault} (suspected)`;
   }
   if ('invariantRef' in spec) return `Invariant ${spec.invariantRef.name} violated in ${name}`;
   const symptom = finding === undefined ? inWords(detector) : findingTitle(finding);

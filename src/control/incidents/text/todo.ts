@@ -69,7 +69,10 @@ const causeStep = (facts: IncidentFacts, program: string): Step | null => {
   const advice = diagnosis?.advice ?? concurrency?.[0]?.remedies[0];
   if (source !== undefined)
     return {
-      text: 'revert the release in Git',
+      text:
+        diagnosis?.doubt === undefined
+          ? 'revert the release in Git'
+          : 'review the commits of the release',
       commands: [`${program} fix incident/${metadata.name} -n ${metadata.namespace}`],
     };
   if (advice === undefined) return null;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { endText } from '../../../base/domain/clock.ts';
 import { blocksReplacement, DEADLOCK } from '../../../base/domain/deadlock.ts';
-import { isRootOf, isSure, percentOf } from '../../../base/domain/disturbance.ts';
+import { isRootOf, isSure } from '../../../base/domain/disturbance.ts';
 import { PASS } from '../../../base/domain/verdict.ts';
 import type { Guard } from '../guard.ts';
 import { isHarmlessLeakCure } from '../harmless-cure.ts';
@@ -29,7 +29,7 @@ export const notInhibited: Guard<'notInhibited'> = {
       if (blocksReplacement(diagnosis.evidence.deadlock)) return PASS;
       if (found === null || !isSure(found) || isRootOf(found, target.workload.uid)) return PASS;
       const [cause] = found.suspects;
-      const message = `${workloadText(target.workload)} is affected by ${cause.party.name} (${cause.kind}, ${percentOf(cause)} %), and is left alone while that lasts`;
+      const message = `${workloadText(target.workload)} is affected by ${cause.party.name} (${cause.kind}), and is left alone while that lasts`;
       const refusal = { kind: 'Refuse', reason: 'Inhibited', message } as const;
       if (!isHarmlessLeakCure(input)) return refusal;
       const untilMs = found.onsetMs + LEAK_WAITS_MS;

@@ -15,7 +15,11 @@ const failing = ({ stage }: Scripted) =>
   stage.outcome().situation.findings.filter((each) => each.family === 'failing' && !each.isFiring);
 
 /** `web` works and then queries; later, every second request is abandoned after 400 ms. */
-const abandoning = async (usualMs: number, isReleased: boolean, stuckIn: 'work' | 'query') => {
+const abandoning = async (
+  usualMs: number,
+  isReleased: boolean,
+  stuckIn: 'work' | 'query' | 'either',
+) => {
   const shop = watched();
   const usual = (request: Request) => {
     request.work(usualMs);
@@ -27,7 +31,8 @@ const abandoning = async (usualMs: number, isReleased: boolean, stuckIn: 'work' 
   const troubled = shop.service('web', (request) => {
     count += 1;
     if (count % 2 === 0) return usual(request);
-    request[stuckIn](400);
+    if (stuckIn === 'work') request.query(5);
+    request[stuckIn === 'query' ? 'query' : 'work'](400);
     request.abandon();
     return undefined;
   });
@@ -41,6 +46,8 @@ describe('abandoned requests', () => {
     ['impatient callers that come with a release', 600, true, 'work', []],
     ['a slow service', 20, false, 'work', ['web Slow']],
     ['a slow release', 20, true, 'work', ['web Rollout']],
+    ['its own work, or a query that never ended', 20, false, 'either', []],
+    ['a release with either', 20, true, 'either', ['web Rollout']],
     ['a slow database', 20, false, 'query', ['orders SlowQuery']],
   ] as const)(
     'fail for trigger and diagnosis alike: %s',

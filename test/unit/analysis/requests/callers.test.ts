@@ -286,6 +286,21 @@ describe('calls, by a metric', () => {
     expect(shop.fired.length > 0).toBe(fails);
   });
 
+  it('are a share of all that the caller counted while the pods count nothing', () => {
+    const shop = run(['ingress'], ['200', 20], []);
+    const [claim, quantity, to] = SOURCES.ingress;
+    for (let minute = 0; minute < 3; minute += 1)
+      shop
+        .run(60)
+        .export(
+          claim,
+          quantity,
+          [900, 20, { ...to, [STATUS]: '200' }],
+          [100, 1, { ...to, [STATUS]: '502' }],
+        );
+    expect(shop.run(20).fired.at(-1)?.measures['errorShare']).toBeCloseTo(0.1, 1);
+  });
+
   it('add nothing to the failures that the pod reports', () => {
     const shop = run(['ingress', 'sidecar'], ['503', 20], [[served({ status: 'error' })]]);
     expect(shop.counted).toEqual([420, 180]);

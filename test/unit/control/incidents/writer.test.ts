@@ -28,7 +28,7 @@ const setUp = () => {
         return Promise.resolve(server.reply);
       },
     },
-    state: { actions: () => [] },
+    state: { actions: () => [], podsOf: () => [] },
     events: { emit: ({ reason }) => seen.events.push(reason) },
     log: { info: () => undefined, warn: () => undefined } as unknown as IncidentPorts['log'],
     observer: { incident: (state) => seen.states.push(state) },

@@ -62,11 +62,14 @@ const SUSPECTS: readonly Column<Suspect>[] = [
   {
     title: 'Probability',
     kind: 'number',
-    cell: ({ percent }) => (
-      <>
-        {percent}% <Meter share={percent / 100} />
-      </>
-    ),
+    cell: ({ percent, fact }) =>
+      fact ? (
+        <span class="muted">Reported by Kubernetes</span>
+      ) : (
+        <>
+          {percent}% <Meter share={percent / 100} />
+        </>
+      ),
   },
 ];
 
@@ -90,7 +93,7 @@ export const Diagnosis = ({
           <div class="link root" data-health={health}>
             <strong>{root.name}</strong>
             <span class="grow">
-              {root.kind}, {root.percent}% probable
+              {root.fact ? root.kind : `${root.kind}, ${root.percent}% probable`}
             </span>
             <Status health={health} text={doubt === null ? 'Root cause' : 'Suspect'} isPlain />
           </div>

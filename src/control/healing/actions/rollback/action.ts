@@ -6,14 +6,13 @@ import type { Action, ActionFacts, Intent } from '../../action.ts';
 import { evict, evictedBy, eviction, guardedPatch, probeEviction } from '../../writes.ts';
 import { dependencies, unreadableDependencies } from './dependencies.ts';
 import { hasChange, type PatchOperation } from './difference.ts';
-import { doubtAboutRelease } from './evidence.ts';
 import { guards } from './guards.ts';
 import { handBack, handBackRequest, probeHandBack } from './hand-back.ts';
 import { preconditions, type RollbackParams, rollbackParams } from './preconditions.ts';
 import { predict, settle, stuckPods } from './progress.ts';
 import { tooManyInARow } from './repeated.ts';
 import { planRollback, reads } from './revisions.ts';
-import { jobsOfRelease, slowStart } from './slow-start.ts';
+import { jobsOfRelease } from './slow-start.ts';
 import {
   fluxChanges,
   probeSuspend,
@@ -23,6 +22,7 @@ import {
   suspension,
   suspensionReads,
 } from './suspend.ts';
+import { verdictOn } from './verdict.ts';
 import { verify } from './verify.ts';
 
 /** The most intents that a record stores; further pods are evicted while the rollback settles. */
@@ -50,6 +50,13 @@ const intents = (facts: ActionFacts<RollbackParams>): readonly Intent[] => {
     .map((intent, seq) => ({ ...intent, seq }));
 };
 
+/** Says what an approver has to weigh. In Auto, a request is withdrawn when more evidence becomes due. */
+const doubtAboutRelease = (facts: ActionFacts<RollbackParams>): string | null => {
+  const { verdict, check, text } = verdictOn(facts);
+  if (check === 'SlowStart') return facts.needsApproval === true ? text : null;
+  return verdict === 'Cause' || verdict === 'Pending' ? null : text;
+};
+
 /**
  * Rolls back like `kubectl rollout undo`: the workload's controller replaces the pods with its own strategy.
  * Whether and when there was a rollout is read from the API server, not from telemetry.
@@ -74,12 +81,7 @@ export const rollback: Action<'rollback', RollbackParams> = {
   dependencies: (facts) => ({ ...dependencies(facts), ...suspensionReads(facts) }),
   jobs: jobsOfRelease,
   approvalReason: (facts) =>
-    [
-      facts.needsApproval === true ? slowStart(facts) : null,
-      doubtAboutRelease(facts),
-      unreadableDependencies(facts),
-      tooManyInARow(facts),
-    ]
+    [doubtAboutRelease(facts), unreadableDependencies(facts), tooManyInARow(facts)]
       .filter((each) => each !== null)
       .join('; ') || null,
   guards,

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Whether the change of a template explains why its pod is not Ready. Pure. */
 import { humanDuration } from '../../../../base/domain/duration.ts';
+import type { PodFacts } from '../../../../base/domain/healing.ts';
 import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/workload-kinds.ts';
 import { isSidecar } from '../../../../kubernetes/objects/pod-facts.ts';
 import { isStuck, podCondition, startupMsOf } from '../../../../kubernetes/objects/pod-trouble.ts';
 import { at, countAt, listAt, textAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { referenceKey, referencesOf } from '../../../../kubernetes/objects/template-references.ts';
-import type { ActionFacts } from '../../action.ts';
 import { difference } from './difference.ts';
+import type { VerdictFacts } from './facts.ts';
 import type { RollbackPlan } from './revisions.ts';
 
 /** What to do about a release, and why, in a clause. */
@@ -70,7 +71,11 @@ const ofStuck = (plan: RollbackPlan, status: unknown): Decision => {
 };
 
 /** What a pod without an error is doing, until when its manifest allows that, and whether stopping it could do harm. */
-const progressOf = (plan: RollbackPlan, { rawTarget: pod, target, evidence }: ActionFacts) => {
+const progressOf = (
+  plan: RollbackPlan,
+  target: PodFacts,
+  { rawTarget: pod, evidence }: VerdictFacts,
+) => {
   const deadlineMs =
     1_000 * countAt(plan.raw, PROGRESS_DEADLINE_MS / 1_000, 'spec', 'progressDeadlineSeconds');
   const untilMs = target.createdAtMs + (evidence?.measures['readyWithinMs'] ?? deadlineMs);
@@ -112,15 +117,15 @@ const progressOf = (plan: RollbackPlan, { rawTarget: pod, target, evidence }: Ac
 };
 
 /** Decides on a release of which no pod has been Ready. */
-export const whyNotReady = (plan: RollbackPlan, facts: ActionFacts): Decision => {
+export const whyNotReady = (plan: RollbackPlan, facts: VerdictFacts): Decision => {
   const { rawTarget, target, peers, workload, nowMs } = facts;
-  if (target.templateHash !== plan.from.hash)
+  if (target?.templateHash !== plan.from.hash)
     return { kind: 'wait', text: 'its new pods are starting' };
   const stuck = ['initContainerStatuses', 'containerStatuses']
     .flatMap((field) => listAt(rawTarget, 'status', field))
     .find(isStuck);
   if (stuck !== undefined) return ofStuck(plan, stuck);
-  const { doing, untilMs, isInnocent } = progressOf(plan, facts);
+  const { doing, untilMs, isInnocent } = progressOf(plan, target, facts);
   const text = `pod ${target.name} ${doing}`;
   if (nowMs >= untilMs)
     return { kind: isInnocent ? 'ask' : 'act', text: `${text}, and its time is up` };

@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { z } from 'zod';
 import { durationFrom } from '../../../../api/scalars.ts';
-import { durationMs, humanDuration } from '../../../../base/domain/duration.ts';
 import { isMarked, NO_ROLLBACK } from '../../../../base/domain/marks.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
 import type { ActionFacts, Precondition } from '../../action.ts';
 import { missingDependencies } from './dependencies.ts';
-import { evidenceToCome } from './evidence.ts';
 import { couldBeCause } from './relevance.ts';
 import { isReleasedAgain } from './repeated.ts';
 import { planRollback, type RollbackPlan, wasRolledBack } from './revisions.ts';
-import { manualRollback, slowStart } from './slow-start.ts';
+import { manualRollback } from './slow-start.ts';
 import {
   baselineMissing,
   cannotSuspend,
@@ -21,10 +20,9 @@ import {
   suspensionChanged,
   unrecognizable,
 } from './suspend.ts';
+import { WITHIN, whyMistimed } from './timing.ts';
+import { verdictOn } from './verdict.ts';
 
-const WITHIN = '1h';
-/** An onset is the start of a bucket, and comes from a different clock than the API server's. */
-const ONSET_SLACK_MS = 60_000;
 /** The longest request body that a record stores. */
 const MAX_PATCH = 8192;
 
@@ -136,41 +134,6 @@ const neverRolledOut = ({ from, to, revisions }: RollbackPlan, facts: Facts): st
     : `never finished the rollout of revision ${to.number}, so that revision is not known to work. To return to an older one: \`kubectl rollout undo ${kind.toLowerCase()}/${name} -n ${namespace} --to-revision=${older.number}\``;
 };
 
-const mistimed = (
-  { from }: RollbackPlan,
-  { sinceMs = Number.NaN, release, params: { within = WITHIN } }: Facts,
-): string | null => {
-  const afterMs = sinceMs - from.createdAtMs;
-  // An onset in metrics is the start of an export, and a contrast shows that the previous pods were well during that.
-  const slackMs = release?.kind === 'Contrast' ? 2 * ONSET_SLACK_MS : ONSET_SLACK_MS;
-  // Written so that NaN is refused.
-  if (!(afterMs >= -slackMs))
-    return `was already failing before the rollout of revision ${from.number}`;
-  return afterMs <= durationMs(within)
-    ? null
-    : `rolled out revision ${from.number} ${humanDuration(afterMs)} before the failure began, but \`rollback.within\` is ${within}`;
-};
-
-/** The least time before a rollout that must have been free of deadlocks. */
-const MIN_QUIET_MS = 60_000;
-
-/**
- * Many programs have an occasional deadlock in the database, so one that follows a rollout proves little. The previous
- * release must have been observed without any, for longer than the new one took to have its first.
- */
-const notNew = (
-  { from }: RollbackPlan,
-  { evidence, sinceMs = Number.NaN }: Facts,
-): string | null => {
-  if (evidence?.deadlock === undefined) return null;
-  const afterMs = Math.max(0, sinceMs - from.createdAtMs);
-  const quietMs = (evidence.measures['quietBeforeMs'] ?? 0) - afterMs;
-  const neededMs = Math.max(MIN_QUIET_MS, afterMs);
-  return quietMs >= neededMs
-    ? null
-    : `is not known to have been free of deadlocks for ${humanDuration(neededMs)} before the rollout of revision ${from.number}`;
-};
-
 const annotationsOf = (object: unknown) => textsAt(object, 'metadata', 'annotations');
 
 /** A rollback restores only the template, not the data or anything else that was released with it. */
@@ -215,11 +178,18 @@ const ownedByGit = ({ raw, from, to }: RollbackPlan, facts: Facts): string | nul
 };
 
 const stillStarting = (plan: RollbackPlan, facts: Facts): string | null => {
-  const why = facts.needsApproval === true ? null : slowStart(facts);
-  if (why === null) return null;
+  const { check, text: why } = verdictOn(facts);
+  if (facts.needsApproval === true || check !== 'SlowStart') return null;
   const obstacle = missingDependencies(facts) ?? risky(plan, facts);
   const next = obstacle === null ? manualRollback(plan, facts) : `It ${obstacle}`;
   return `still serves, and is not rolled back yet: ${why}. ${next}`;
+};
+
+const evidenceToCome = (facts: Facts): string | null => {
+  const { verdict, text } = verdictOn(facts);
+  return verdict === 'Pending' && facts.needsApproval !== true
+    ? `is not rolled back yet: ${text}`
+    : null;
 };
 
 /** An owning operator would rewrite the template at once, and knows what else belongs to a release. */
@@ -263,7 +233,7 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
     title:
       'Does the API server show a rollout shortly before the failure? For deadlocks in the database: was the previous release free of them?',
     reason: 'NotCorroborated',
-    objection: withPlan((plan, facts) => mistimed(plan, facts) ?? notNew(plan, facts)),
+    objection: withPlan(whyMistimed),
   },
   // Before the next check, whose refusal leads to a pull request.
   {

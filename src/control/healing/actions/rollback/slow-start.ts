@@ -11,11 +11,9 @@ import { type JobFacts, releaseTraits } from '../../../../kubernetes/objects/job
 import { startupMsOf } from '../../../../kubernetes/objects/pod-trouble.ts';
 import { listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
-import type { ActionFacts } from '../../action.ts';
+import type { VerdictFacts as Facts } from './facts.ts';
 import { serves, unavailable } from './progress.ts';
 import { planRollback, type RollbackPlan } from './revisions.ts';
-
-type Facts = ActionFacts<{ readonly startupGrace?: string | undefined }>;
 
 /** The kubelet's longest back-off, with time to start the container. */
 const BACKOFF_MS = 330_000;

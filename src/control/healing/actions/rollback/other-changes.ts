@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Finds the logged changes that compete with a release, beyond those that the analysis has weighed. Pure. */
+import {
+  type ChangeKind,
+  changeText,
+  isOwnChange,
+  type WorkloadChange,
+} from '../../../../base/domain/change.ts';
+import type { VerdictFacts } from './facts.ts';
+
+/** An onset in metrics is the start of an export, so the change may seem to come after it. */
+const NEAR_MS = { before: 90_000, after: 60_000 } as const;
+const MAX_CHANGES = 3;
+/** These decide whether a call arrives. */
+const OF_CALLS: readonly ChangeKind[] = ['Service', 'NetworkPolicy'];
+
+const ownKinds = ({ release, evidence }: VerdictFacts): readonly ChangeKind[] => {
+  if (evidence?.deadlock !== undefined) return ['ConfigMap', 'Flag'];
+  if (release?.fault === 'readiness') return ['NetworkPolicy', 'Node'];
+  return release?.fault === 'crashes' ? ['NetworkPolicy'] : [...OF_CALLS, 'Route'];
+};
+
+/** A new Service or route takes nothing away. */
+const mayHarm = (change: WorkloadChange): boolean =>
+  !isOwnChange(change) && (change.operation !== 'Created' || change.kind === 'NetworkPolicy');
+
+/** Returns a clause for each. */
+export const otherChanges = (facts: VerdictFacts): readonly string[] => {
+  const { changes = { own: [], ofDependencies: [] }, sinceMs = Number.NaN } = facts;
+  const near = [
+    ...changes.own.filter(({ kind }) => ownKinds(facts).includes(kind)),
+    ...changes.ofDependencies.filter(({ kind }) => OF_CALLS.includes(kind)),
+  ].filter(
+    ({ effectiveMs, lagMs = 0 }) =>
+      effectiveMs !== null &&
+      effectiveMs + lagMs >= sinceMs - NEAR_MS.before &&
+      effectiveMs <= sinceMs + NEAR_MS.after,
+  );
+  return [...new Set(near.filter(mayHarm).map(changeText))].slice(0, MAX_CHANGES);
+};
