@@ -20,7 +20,7 @@ const eachOnce = (entries: readonly TarEntry[]): readonly TarEntry[] => [
 ];
 
 /** The files of a package and of all that it needs. */
-const packageTree = async (name: string): Promise<readonly TarEntry[]> => {
+export const packageTree = async (name: string): Promise<readonly TarEntry[]> => {
   const folder = join('node_modules', name);
   const manifest = JSON.parse(await readFile(join(ROOT, folder, 'package.json'), 'utf8'));
   const needed = await Promise.all(Object.keys(manifest.dependencies ?? {}).map(packageTree));
@@ -37,7 +37,8 @@ const serviceImage = async (): Promise<string> =>
     entrypoint: [PROGRAM],
   });
 
-const databaseImage = async (): Promise<string> => {
+/** Packs Debian's PostgreSQL. Only the role `app` needs a password. */
+export const databaseImage = async (): Promise<string> => {
   const versions = () => readdir('/usr/share/postgresql');
   const isThere = (await versions().catch(() => [])).length > 0;
   await ensureDebianPackages(['busybox-static', ...(isThere ? [] : ['postgresql'])]);
@@ -48,6 +49,7 @@ const databaseImage = async (): Promise<string> => {
   );
   const start = [
     `${home}/bin/initdb --no-sync --no-locale --auth=trust`,
+    'echo "host all app all scram-sha-256" >> $PGDATA/pg_hba.conf',
     'echo "host all all all trust" >> $PGDATA/pg_hba.conf',
     `exec ${home}/bin/postgres -h 0.0.0.0 -k /tmp -F -c jit=off -c max_parallel_workers_per_gather=0`,
   ];

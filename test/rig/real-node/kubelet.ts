@@ -18,6 +18,7 @@ export interface KubeletInput {
   readonly resolvConfFile: string;
   /** Time between two looks at what containers use; the kubelet's own 10 s when absent. */
   readonly statsSeconds?: number | undefined;
+  readonly overrides?: Readonly<Record<string, unknown>> | undefined;
 }
 
 /** Is the port on which the kubelet answers /healthz. */
@@ -68,6 +69,7 @@ export const kubeletConfig = (input: KubeletInput): string =>
       // Off by default before Kubernetes 1.35.
       featureGates: { KubeletCrashLoopBackOffMax: true },
       logging: { verbosity: 1 },
+      ...input.overrides,
     },
     null,
     2,

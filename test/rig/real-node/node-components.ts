@@ -185,7 +185,7 @@ const kubeconfigInside = async (
 /** Starts the kubelet; it is ready when it is healthy itself, the node becomes Ready after that. */
 export const startKubelet = async (
   site: JoinedSite,
-  { statsSeconds }: Pick<RealNodeOptions, 'statsSeconds'>,
+  { statsSeconds, kubelet }: Pick<RealNodeOptions, 'statsSeconds' | 'kubelet'>,
 ): Promise<Component> => {
   const { controlPlane, nodeName, plan, scratch, binaries } = site;
   const { pki, caFile } = controlPlane;
@@ -208,6 +208,7 @@ export const startKubelet = async (
     dnsAddress: site.dnsIp,
     resolvConfFile,
     statsSeconds,
+    overrides: kubelet,
   };
   await mkdir(input.rootFolder, { recursive: true });
   await writeFile(input.configFile, kubeletConfig(input));

@@ -46,6 +46,8 @@ export interface RealNodeOptions {
   readonly metricsServer?: boolean;
   /** How often the kubelet looks at what containers use, in seconds; 10 by default, as everywhere. */
   readonly statsSeconds?: number;
+  /** Fields of the KubeletConfiguration that replace those of the rig. */
+  readonly kubelet?: Readonly<Record<string, unknown>>;
   /** OCI archives that are imported before the node is ready. */
   readonly images?: readonly string[];
   /** Settings of the control plane. */

@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+// Traces with the SDK's defaults and the stock instrumentations of http and pg.
+import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-proto';
+import { HttpInstrumentation } from '@opentelemetry/instrumentation-http';
+import { PgInstrumentation } from '@opentelemetry/instrumentation-pg';
+import { detectResources, envDetector } from '@opentelemetry/resources';
+import { BatchSpanProcessor, NodeTracerProvider } from '@opentelemetry/sdk-trace-node';
+
+export const provider = new NodeTracerProvider({
+  resource: detectResources({ detectors: [envDetector] }),
+  spanProcessors: [new BatchSpanProcessor(new OTLPTraceExporter())],
+});
+provider.register();
+new HttpInstrumentation({ ignoreIncomingRequestHook: ({ url }) => url !== '/' }).enable();
+new PgInstrumentation().enable();

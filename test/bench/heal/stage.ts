@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+// A real node with the operator, the chart and the plugin of a checkout.
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { parse } from 'yaml';
+import { packOciArchive } from '../../../tools/image/oci-archive.ts';
+import { mustHelm, NAMESPACE } from '../../chart/helm.ts';
+import { readConnection } from '../../rig/control-plane/kubeconfig.ts';
+import { weighNodeGroup } from '../../rig/real-node/cgroups.ts';
+import type { RealNodeCluster } from '../../rig/real-node/real-node-cluster.ts';
+import { startRealNode } from '../../rig/real-node/start-real-node.ts';
+import { runCommand } from '../../rig/toolchain/run-command.ts';
+import { applicationImages } from './application.ts';
+import { mirror } from './mirror.ts';
+import type { SeenAction, SeenIncident } from './observation.ts';
+
+const NAME = 'heal';
+export const NODE_NAME = `node-${NAME}`;
+
+export interface StageOptions {
+  /** Undefined: no operator. */
+  readonly checkout: string | undefined;
+  readonly hasTraces: boolean;
+  /** Further chart values, as for `helm --set`. */
+  readonly values: readonly string[];
+  readonly log: (line: string) => void;
+}
+
+interface Counts {
+  readonly spec: { readonly replicas?: number };
+  readonly status: Readonly<Record<string, number | undefined>>;
+}
+
+interface Ingress {
+  readonly spec: { rules: { http: { paths: { backend: { service: { name: string } } }[] } }[] };
+}
+
+const watchAll = async (cluster: RealNodeCluster, signal: AbortSignal) => {
+  const connection = await readConnection(cluster.kubeconfigPath);
+  const of = <T>(path: string) => mirror<T>(connection, path, signal);
+  return {
+    deployments: of<Counts>('/apis/apps/v1/deployments'),
+    statefulSets: of<Counts>('/apis/apps/v1/statefulsets'),
+    daemonSets: of<Counts>('/apis/apps/v1/daemonsets'),
+    jobs: of<Counts>('/apis/batch/v1/jobs'),
+    services: of<{ spec: { clusterIP: string } }>('/api/v1/services'),
+    ingresses: of<Ingress>('/apis/networking.k8s.io/v1/ingresses'),
+    policies: of('/apis/networking.k8s.io/v1/networkpolicies'),
+    incidents: of<SeenIncident>('/apis/homeostat.dev/v1alpha1/incidents'),
+    actions: of<SeenAction>('/apis/homeostat.dev/v1alpha1/healingactions'),
+  };
+};
+
+/** @returns the values that were set */
+const install = async (cluster: RealNodeCluster, checkout: string, more: readonly string[]) => {
+  const { operatorImage, operatorTree } = await import(
+    join(checkout, 'tools/image/operator-image.ts')
+  );
+  const { bundlePlugin } = await import(join(checkout, 'tools/package/plugin.ts'));
+  await bundlePlugin(join(cluster.dir, 'kubectl-homeostat'));
+  const archive = join(cluster.dir, 'operator.oci.tar');
+  const { image } = await packOciArchive(operatorImage(await operatorTree()), archive);
+  await cluster.importImage(archive);
+  const [repository, tag] = image.split(/:(?=[^:/]*$)/);
+  const chart = join(checkout, 'charts/homeostat');
+  const { rbac } = parse(await readFile(join(chart, 'values.yaml'), 'utf8'));
+  const values = [
+    `image.repository=${repository},image.tag=${tag},image.pullPolicy=Never`,
+    'replicas=1,resources.requests.cpu=50m,lease.duration=120s,lease.renewDeadline=100s',
+    'recommendedPolicy.enabled=true,recommendedPolicy.version=2,recommendedPolicy.mode=Auto',
+    ...Object.keys(rbac)
+      .filter((role) => rbac[role] === false)
+      .map((role) => `rbac.${role}=true`),
+    ...more,
+  ];
+  await mustHelm(
+    [
+      'install',
+      'homeostat',
+      chart,
+      '-n',
+      NAMESPACE,
+      '--create-namespace',
+      '--wait',
+      `--set=${values}`,
+    ],
+    cluster.kubeconfigPath,
+  );
+  return values;
+};
+
+export const startStage = async ({ checkout, hasTraces, values, log }: StageOptions) => {
+  log('starting the node');
+  const cluster = await startRealNode({
+    name: NAME,
+    weight: 20,
+    statsSeconds: 20,
+    images: await applicationImages(),
+    // Kubernetes' own back-off and grace period, which the rig otherwise changes.
+    kubelet: { maxPods: 250, syncFrequency: '30s', crashLoopBackOff: {} },
+    controlPlane: { extraArgs: { 'kube-controller-manager': ['--node-monitor-grace-period=50s'] } },
+  });
+  const ending = new AbortController();
+  const stop = (): Promise<void> => {
+    ending.abort();
+    return cluster.stop();
+  };
+  const ofOperator = async (field: string): Promise<string> =>
+    (
+      await cluster.kubectl([
+        'get',
+        'pods',
+        '-n',
+        NAMESPACE,
+        `-o=jsonpath={.items[*].status.${field}}`,
+      ])
+    ).stdout;
+  try {
+    // Serving requests comes before the runtime's work on other pods.
+    await weighNodeGroup(`${cluster.netnsName}/kubepods`, 50);
+    if (checkout) log('installing the chart');
+    return {
+      cluster,
+      log,
+      stop,
+      values: checkout ? await install(cluster, checkout, values) : [],
+      // The pod's address, so that traces still arrive while DNS or the only node is down.
+      endpoint: checkout && hasTraces ? `http://${await ofOperator('podIP')}:4318` : '',
+      seen: await watchAll(cluster, ending.signal),
+      operatorRestarts: async () => Number(await ofOperator('containerStatuses[0].restartCount')),
+      plugin: (...args: string[]) =>
+        runCommand(process.execPath, [join(cluster.dir, 'kubectl-homeostat'), ...args], {
+          env: { KUBECONFIG: cluster.kubeconfigPath },
+        }),
+    };
+  } catch (error) {
+    await stop();
+    throw error;
+  }
+};
+
+export type Stage = Awaited<ReturnType<typeof startStage>>;

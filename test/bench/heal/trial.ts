@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: Apache-2.0
+import { setTimeout as sleep } from 'node:timers/promises';
+import { PASSWORD } from './application.ts';
+import { type Case, HARMLESS } from './case.ts';
+import { isRolledOut, startClient } from './client.ts';
+import { printedCommands } from './commands.ts';
+import { Injector } from './injector.ts';
+import {
+  type Health,
+  type Observation,
+  RECOVERED_SECONDS,
+  recoveryOf,
+  troubleIn,
+} from './observation.ts';
+import type { Stage } from './stage.ts';
+
+/** The time that a fix has to take effect. */
+const FIX_SECONDS = 60;
+
+/** Runs one case. It also plays the user, who approves every request and at last runs the printed commands. */
+export class Trial {
+  readonly #stage: Stage;
+  readonly #case: Case;
+  readonly #to: Injector;
+  readonly #incidents: Observation['incidents'][number][] = [];
+  readonly #commands: Observation['commands'][number][] = [];
+  readonly #versions = new Map<string, string>();
+  readonly #recorded = new WeakSet<object>();
+  readonly #requestedAt = new Map<string, number>();
+  #client: ReturnType<typeof startClient> | undefined;
+  #injectedMs = Date.now();
+  #error: string | undefined;
+
+  constructor(stage: Stage, each: Case) {
+    this.#stage = stage;
+    this.#case = each;
+    this.#to = new Injector(stage, each.name, each.app ?? {});
+  }
+
+  async start(): Promise<void> {
+    const { name, app } = this.#case;
+    await this.#attempt(async () => {
+      await this.#to.deploy();
+      await this.#stage.cluster.waitFor(
+        `the pods of ${name} are Ready`,
+        async () => isRolledOut(this.#stage, name),
+        180_000,
+      );
+      if (app?.hasDatabase)
+        await this.#to.sql(
+          `CREATE ROLE app LOGIN PASSWORD '${PASSWORD}'; CREATE TABLE items (); GRANT SELECT ON items TO app`,
+        );
+    });
+    // Until kube-proxy has added the pods.
+    await sleep(3_000);
+    this.#client = startClient(this.#stage, this.#case.name);
+  }
+
+  /** @param restores instead of printed commands, the original objects are applied if the case is marked `undo` */
+  async run(seconds: number, restores: boolean): Promise<Observation> {
+    const { row, inject, repair, changed } = this.#case;
+    const isFault = row !== HARMLESS;
+    this.#injectedMs = Date.now();
+    await this.#attempt(async () => {
+      await this.#observe(-1);
+      this.#stage.log(`${this.#case.name}: injecting`);
+      await inject(this.#to);
+      await this.#watch(seconds, () => isFault && this.#isHealed());
+      if (!isFault) return;
+      await this.#awaitRecovery();
+      if (recoveryOf(this.#health()) !== undefined) return;
+      await (restores ? this.#restore() : this.#runCommands());
+      await this.#awaitRecovery();
+    });
+    if (this.#client?.stalls.some((ms) => ms > this.#injectedMs))
+      this.#error ??= 'the client stalled, because the machine is overloaded';
+    const observation = this.#observation();
+    // A rollback can hide a broken ConfigMap behind pods that have not read it.
+    const mayRelapse = isFault && !restores && changed?.kind === 'ConfigMap' && this.#isHealed();
+    const hasRelapsed = mayRelapse && (await this.#relapses());
+    this.#client?.stop();
+    await repair?.(this.#to);
+    await this.#to.remove();
+    return { ...observation, hasRelapsed };
+  }
+
+  async #attempt(step: () => Promise<void>): Promise<void> {
+    try {
+      if (this.#error === undefined) await step();
+    } catch (error) {
+      this.#error = (error as Error).message;
+    }
+  }
+
+  #seconds(ms = Date.now()): number {
+    return Math.round((ms - this.#injectedMs) / 100) / 10;
+  }
+
+  #health(): Health {
+    const since = (times: readonly number[] = []) => times.map((ms) => this.#seconds(ms));
+    return {
+      failed: since(this.#client?.failed),
+      unready: since(this.#client?.unready),
+      end: this.#seconds(),
+    };
+  }
+
+  #actions(): Observation['actions'] {
+    return this.#stage.seen.actions(this.#case.name).map((action) => ({
+      action,
+      requestedAt: this.#requestedAt.get(action.metadata.name),
+      actedAt: action.status?.actedAt
+        ? this.#seconds(Date.parse(action.status.actedAt))
+        : undefined,
+    }));
+  }
+
+  #observation(): Observation {
+    return {
+      name: this.#case.name,
+      ...(this.#error !== undefined && { error: this.#error }),
+      ...this.#health(),
+      incidents: [...this.#incidents],
+      actions: this.#actions(),
+      commands: this.#commands,
+    };
+  }
+
+  #lastFix(): number {
+    return Math.max(
+      ...this.#actions().flatMap(({ actedAt }) => actedAt ?? []),
+      ...this.#commands.map(({ at }) => at),
+    );
+  }
+
+  #isHealed(): boolean {
+    return this.#lastFix() >= 0 && recoveryOf(this.#health()) !== undefined;
+  }
+
+  #lastTrouble(): number {
+    return troubleIn(this.#health()).at(-1) ?? 0;
+  }
+
+  #awaitRecovery(): Promise<void> {
+    const due = Math.max(this.#lastFix() + FIX_SECONDS, this.#seconds() - 5);
+    return this.#watch(
+      FIX_SECONDS + RECOVERED_SECONDS,
+      () => this.#lastFix() < 0 || this.#isHealed() || this.#lastTrouble() > due,
+    );
+  }
+
+  async #relapses(): Promise<boolean> {
+    await this.#to.deletePods('api');
+    await this.#to.wait(FIX_SECONDS);
+    return this.#seconds() - this.#lastTrouble() < 20;
+  }
+
+  async #watch(seconds: number, isDone: () => boolean): Promise<void> {
+    const end = this.#seconds() + seconds;
+    while (this.#seconds() < end && !isDone()) {
+      await sleep(1_000);
+      await this.#observe(this.#seconds());
+    }
+  }
+
+  async #observe(at: number): Promise<void> {
+    const { seen, plugin, log } = this.#stage;
+    const { name } = this.#case;
+    for (const each of seen.incidents(name).filter((one) => !this.#recorded.has(one))) {
+      this.#recorded.add(each);
+      const incident = { ...each, status: { ...each.status, plot: undefined } };
+      const version = JSON.stringify({ ...incident.status, evidence: undefined }).replace(
+        /[\da-f]{32}|[\d.]+/g,
+        '',
+      );
+      if (this.#versions.get(each.metadata.name) !== version)
+        this.#incidents.push({ at, incident });
+      this.#versions.set(each.metadata.name, version);
+    }
+    for (const { metadata, status } of seen.actions(name)) {
+      if (status?.phase !== 'AwaitingApproval' || this.#requestedAt.has(metadata.name)) continue;
+      this.#requestedAt.set(metadata.name, at);
+      const { code, stderr } = await plugin('approve', metadata.name, '-n', name);
+      log(`${name}: ${code === 0 ? 'approved a request' : `the approval failed: ${stderr}`}`);
+    }
+  }
+
+  async #runCommands(): Promise<void> {
+    for (const args of printedCommands(this.#stage.seen.incidents(this.#case.name))) {
+      const at = this.#seconds();
+      const { code, stderr } = await this.#stage.cluster.kubectl(args);
+      this.#commands.push({ at, args, ...(code !== 0 && { error: stderr }) });
+    }
+  }
+
+  async #restore(): Promise<void> {
+    const { marks, changed } = this.#case;
+    if (!marks.includes('undo')) return;
+    this.#commands.push({ at: this.#seconds(), args: ['apply'] });
+    await this.#to.deploy();
+    if (changed?.kind === 'ConfigMap' || changed?.kind === 'StatefulSet')
+      await this.#to.deletePods('api');
+  }
+}
