@@ -182,7 +182,7 @@ it('tells an assistant what changed, and takes no field manager for a command', 
     name: incident?.metadata.name,
   });
   expect(changes.rows[0]).toMatchObject({ workload: 'web', isSuspect: true });
-  expect(advice.commands).toEqual(['kubectl get serviceaccounts -n template']);
+  expect(advice.commands).toEqual(['kubectl get serviceaccounts --context=changes -n template']);
   const why = await call('why', { namespace: 'selector', workload: 'web' });
   expect(why.changes).toContainEqual(expect.objectContaining({ who: 'kubectl set', mark: 'bad' }));
 });

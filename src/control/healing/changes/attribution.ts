@@ -64,7 +64,7 @@ const evidenceOf = ({ change, workload }: Suspect, { onsetMs }: Fault): string =
 /** Makes a workload the cause. Those that were affected through the previous one now are through it. */
 const movedTo = (
   { name, uid }: Suspect['workload'],
-  kind: string,
+  fault: { readonly kind: string; readonly fact?: true },
   { release: _, doubt: __, ...diagnosis }: IncidentDiagnosis,
   doubt: string | undefined,
 ): IncidentDiagnosis => {
@@ -75,7 +75,7 @@ const movedTo = (
     cause: {
       name,
       ...(uid && { workloadUid: uid }),
-      kind,
+      ...fault,
       percent: doubt === undefined ? 99 : percent,
     },
     ...(doubt !== undefined && { doubt }),
@@ -99,7 +99,10 @@ const asCause = (
   return {
     ...movedTo(
       workload,
-      change.kind === 'Replicas' ? 'Scaling' : 'Configuration',
+      {
+        kind: change.kind === 'Replicas' ? 'Scaling' : 'Configuration',
+        ...(fit === FIT.certain && { fact: true }),
+      },
       diagnosis,
       doubt,
     ),
@@ -182,7 +185,7 @@ export const withSecrets = (
     'Homeostat does not read Secrets, and the password may as well have changed on the server';
   const advice = `${client.name}: its login is refused; check that the server accepts the credentials in ${names}, and restart the pods after correcting them`;
   return {
-    ...movedTo(client, 'Configuration', diagnosis, doubt),
+    ...movedTo(client, { kind: 'Configuration' }, diagnosis, doubt),
     advice: withCommand(
       advice,
       `describe secret/${shellQuoted(secrets[0]?.name ?? '')} -n ${client.namespace}`,

@@ -20,8 +20,6 @@ import type { ChangeTracker } from './tracker.ts';
 const MAX_INCIDENTS = 1_024;
 /** Polls and telemetry bring changes late, but only at first. */
 const EXPLAIN_MS = { early: 5_000, later: 60_000, earlyFor: 120_000 } as const;
-/** A CRD that was not upgraded drops the changes, which must not be written again in every round. */
-const DROPPED_MS = 300_000;
 
 const STANDINGS = {
   confirmed: { reason: 'NoRemedy', message: 'no action of the policy undoes this change' },
@@ -33,8 +31,6 @@ const STANDINGS = {
 
 interface Remembered {
   readonly atMs: number;
-  /** When the changes were last part of a report. */
-  readonly reportedMs: number;
   readonly report: Pick<IncidentReport, 'reason' | 'message'> & {
     readonly diagnosis: IncidentDiagnosis;
   };
@@ -150,13 +146,9 @@ export class IncidentChanges {
       : await this.#find(incident, plain, report, last);
     // The fix is a change too, and decides the outcome.
     if (isCurrent) await this.#tracker.refresh(explanation.followed, Date.parse(plain.since));
-    const { reportedMs = -Infinity } = last ?? {};
-    const areDropped =
-      incident.status?.diagnosis && !incident.status.changes && nowMs - reportedMs < DROPPED_MS;
     this.#remembered.set(incident.metadata.namespace, keyOf(incident), {
       atMs: isCurrent ? last.atMs : nowMs,
       report: { diagnosis: isCurrent ? last.report.diagnosis : plain, reason, message },
-      reportedMs: areDropped ? reportedMs : nowMs,
       explanation,
       isInherited: last
         ? last.isInherited && isSameCause(last.report.diagnosis, plain)
@@ -168,7 +160,7 @@ export class IncidentChanges {
       ...standingOf(report, plain, diagnosis),
       diagnosis,
       ...(!isSameStatus(diagnosis, plain) && { cause: causeOf(diagnosis) }),
-      ...(!areDropped && fieldsOf(explanation)),
+      ...fieldsOf(explanation),
     };
   }
 

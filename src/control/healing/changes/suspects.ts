@@ -144,10 +144,14 @@ const fitOfOutage = ({ change, role }: Candidate, fault: Fault, reason: string):
 };
 
 /** Calls do not arrive, though nothing says that the callee is down. */
-const isOfConnections = ({ kind, outage, isUnreachable }: Fault): boolean =>
-  (['Silent', 'Upstream', 'Network', 'Dns'].includes(kind) ||
-    (kind === 'Database' && isUnreachable)) &&
-  outage === undefined;
+const isOfConnections = ({ kind, outage, isUnreachable, detectors }: Fault): boolean => {
+  if (outage !== undefined) return false;
+  if (kind === 'Database') return isUnreachable;
+  // These are also the kinds of calls that are only slow.
+  if (kind === 'Upstream' || kind === 'Network')
+    return isUnreachable || detectors.includes('ErrorRate');
+  return kind === 'Silent' || kind === 'Dns';
+};
 
 /** The program fails, and nothing shows why: it may be on a call that has no span. */
 const isUnexplained = ({ kind, isConfirmed, outage }: Fault): boolean =>
@@ -218,7 +222,7 @@ const RULES: Readonly<Record<ChangeKind, Rule>> = {
     if (fault.outage !== undefined) return FIT.likely;
     // The analysis weighs releases, and has not blamed this one. But it sees none in a new workload.
     return possibleIf(
-      !fault.isConfirmed ||
+      (!fault.isConfirmed && (fault.kind !== 'Slow' || touches(change, /resources|\.env/))) ||
         change.operation === 'Recreated' ||
         (isOfConnections(fault) && touches(change, /\.env|args|dns|host|ports/)),
     );
