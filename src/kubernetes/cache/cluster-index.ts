@@ -15,7 +15,6 @@ import type { WorkloadFacts } from '../../base/domain/healing.ts';
 import { oncePer } from '../../base/domain/once-per.ts';
 import type { ReleaseId } from '../../base/domain/release.ts';
 import { isHealable, typeOf } from '../../base/domain/workload-kinds.ts';
-import { ChangeLog, type Observation } from '../changes/change-log.ts';
 import { parseIncident, parseViolation } from '../objects/parse-incident.ts';
 import {
   type FaultyPolicy,
@@ -38,6 +37,7 @@ import {
 import { textAt, textsAt } from '../objects/raw-json.ts';
 import { revisionIn } from '../objects/revision.ts';
 import { serviceFacts } from '../objects/service-facts.ts';
+import { ChangeLog, type Observation } from './changes/change-log.ts';
 import type {
   ClusterState,
   StateChanges,

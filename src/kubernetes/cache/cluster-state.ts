@@ -21,9 +21,9 @@ import type { WorkloadFacts } from '../../base/domain/healing.ts';
 import type { FieldRevert } from '../../base/domain/livelock.ts';
 import type { ReleaseId } from '../../base/domain/release.ts';
 import { ROLLOUTS } from '../../base/domain/workload-kinds.ts';
-import type { ChangeLog } from '../changes/change-log.ts';
 import type { FaultyPolicy } from '../objects/parse-kinds.ts';
 import type { ObservedPod } from '../objects/pod-facts.ts';
+import type { ChangeLog } from './changes/change-log.ts';
 import type { PodChanges } from './pod-index.ts';
 
 /** Watched only where all namespaces are, and where there are any: see `OptionalWatch`. */

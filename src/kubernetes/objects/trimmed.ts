@@ -8,8 +8,8 @@
 import { areTooLong, MAX_TESTS_LENGTH } from '../../api/invariant-spec.ts';
 import { type Fields, isRecord } from '../../base/domain/json.ts';
 import type { Unread } from '../../base/domain/unread.ts';
-import { ADAPTERS } from '../changes/adapters.ts';
-import { SNAPSHOT, snapshotOf } from '../changes/snapshot.ts';
+import { ADAPTERS } from './changes/adapters.ts';
+import { SNAPSHOT, snapshotOf } from './changes/snapshot.ts';
 import { configurationOf } from './configuration.ts';
 import { nodeTermsOf, ownTolerations } from './placement.ts';
 import {

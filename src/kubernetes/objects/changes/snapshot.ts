@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What is remembered of one version of an object, and the changes between two versions. Pure. */
-import type { ObjectName, ObservedChange } from '../../base/domain/change.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { at, listAt, textAt, timeAt } from '../objects/raw-json.ts';
+
+import type { ObjectName, ObservedChange } from '../../../base/domain/change.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import { digest } from '../../../base/domain/hash-name.ts';
+import { at, listAt, textAt, timeAt } from '../raw-json.ts';
 import { ADAPTERS, type Adapter, type Scope } from './adapters.ts';
-import { bounded, changedFields, digest, type Fields } from './fields.ts';
+import { bounded, changedFields, type Fields } from './fields.ts';
 
 /** The last write of a manager. One through `/scale` has no time. */
 type Write = readonly [manager: string, atMs: UnixMs | null];

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The bounded storage of the change log. */
-import type { ChangeKind } from '../../base/domain/change.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
+import type { ChangeKind } from '../../../base/domain/change.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { ScopedChange, Snapshot } from '../../objects/changes/snapshot.ts';
 import { keyOf } from './reach.ts';
-import type { ScopedChange, Snapshot } from './snapshot.ts';
 
 const MAX_BYTES = { all: 4 * 2 ** 20, namespace: 2 ** 19 } as const;
 /** An autoscaler or a controller that keeps writing one object must not push out the others. */

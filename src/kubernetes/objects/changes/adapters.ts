@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** One adapter for each kind of change: which fields of an object count, and which workloads they concern. */
-import type { ChangeKind } from '../../base/domain/change.ts';
-import type { Selector } from '../../base/domain/label-selector.ts';
-import { at, listAt, textAt, textsAt } from '../objects/raw-json.ts';
-import { selectingService, selectorAt } from '../objects/selecting-facts.ts';
-import { digest, type Fields, type Group, groupOf, shown } from './fields.ts';
+
+import type { ChangeKind } from '../../../base/domain/change.ts';
+import { digest } from '../../../base/domain/hash-name.ts';
+import type { Selector } from '../../../base/domain/label-selector.ts';
+import { at, listAt, textAt, textsAt } from '../raw-json.ts';
+import { selectingService, selectorAt } from '../selecting-facts.ts';
+import { type Fields, type Group, groupOf, shown } from './fields.ts';
 
 /** What an object applies to, where its kind and name do not say. */
 export interface Scope {

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The fields of an object, in a form that shows which of them change without keeping their values. */
-import { hash, randomUUID } from 'node:crypto';
-import type { ChangedField } from '../../base/domain/change.ts';
-import { isRecord } from '../../base/domain/json.ts';
+
+import type { ChangedField } from '../../../base/domain/change.ts';
+import { digest } from '../../../base/domain/hash-name.ts';
+import { isRecord } from '../../../base/domain/json.ts';
 
 /** By name: a digest, or a value after {@link SHOWN}. */
 export type Group = Readonly<Record<string, string>>;
@@ -13,11 +14,6 @@ const SHOWN = '=';
 const MAX_VALUE = 160;
 /** Of the fields of one object, as JSON. */
 const MAX_LENGTH = 1_536;
-/** With a key that only this process knows, a digest cannot be used to guess a short password. */
-const KEY = randomUUID();
-
-export const digest = (value: unknown): string =>
-  hash('sha256', KEY + JSON.stringify(value), 'base64url').slice(0, 6);
 
 /** Keeps a value that cannot be a credential. */
 export const shown = (value: unknown): string =>

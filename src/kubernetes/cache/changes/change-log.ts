@@ -4,7 +4,7 @@
  * entry for each difference. Which workloads an entry reaches is decided when it is read, because at the start the
  * objects arrive in any order.
  */
-import { setNewest } from '../../base/domain/bounded-cache.ts';
+import { setNewest } from '../../../base/domain/bounded-cache.ts';
 import {
   CHANGE_KINDS,
   type ChangeKind,
@@ -12,16 +12,16 @@ import {
   type ObjectName,
   type ObservedChange,
   type WorkloadChange,
-} from '../../base/domain/change.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ServiceFacts } from '../../base/domain/entity.ts';
-import type { WorkloadFacts } from '../../base/domain/healing.ts';
-import { configMapsOf, usesOf } from '../objects/configuration.ts';
-import type { ObservedPod } from '../objects/pod-facts.ts';
-import { ADAPTERS } from './adapters.ts';
+} from '../../../base/domain/change.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { ServiceFacts } from '../../../base/domain/entity.ts';
+import type { WorkloadFacts } from '../../../base/domain/healing.ts';
+import { ADAPTERS } from '../../objects/changes/adapters.ts';
+import { changesBetween, type Snapshot, snapshotOf } from '../../objects/changes/snapshot.ts';
+import { configMapsOf, usesOf } from '../../objects/configuration.ts';
+import type { ObservedPod } from '../../objects/pod-facts.ts';
 import { Entries, type Entry } from './entries.ts';
 import { keyOf, REACHES, type Reached, startsSince, usesOfChange } from './reach.ts';
-import { changesBetween, type Snapshot, snapshotOf } from './snapshot.ts';
 
 /** How the objects are observed. */
 export interface Observation {

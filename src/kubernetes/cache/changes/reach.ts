@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Whether a change reaches a workload, and when it takes effect there. Pure. */
-import type { ChangeKind, ObjectName, ObservedChange } from '../../base/domain/change.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import type { PodFacts } from '../../base/domain/healing.ts';
-import { type Selector, selectorMatches } from '../../base/domain/label-selector.ts';
-import type { ConfigurationUse } from '../objects/configuration.ts';
-import type { ObservedPod } from '../objects/pod-facts.ts';
-import type { ScopedChange } from './snapshot.ts';
+import type { ChangeKind, ObjectName, ObservedChange } from '../../../base/domain/change.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { PodFacts } from '../../../base/domain/healing.ts';
+import { type Selector, selectorMatches } from '../../../base/domain/label-selector.ts';
+import type { ScopedChange } from '../../objects/changes/snapshot.ts';
+import type { ConfigurationUse } from '../../objects/configuration.ts';
+import type { ObservedPod } from '../../objects/pod-facts.ts';
 
 type Labels = Readonly<Record<string, string>>;
 

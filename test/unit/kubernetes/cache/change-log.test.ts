@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { changeText } from '../../../../src/base/domain/change.ts';
 import { ClusterIndex } from '../../../../src/kubernetes/cache/cluster-index.ts';
 import type { WatchedResource } from '../../../../src/kubernetes/cache/cluster-state.ts';
-import { snapshotOf } from '../../../../src/kubernetes/changes/snapshot.ts';
+import { snapshotOf } from '../../../../src/kubernetes/objects/changes/snapshot.ts';
 import { watchedForm } from '../../../../src/kubernetes/objects/trimmed.ts';
 
 const START_MS = Date.UTC(2026, 0, 1);
