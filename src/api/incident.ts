@@ -14,6 +14,7 @@ import { incidentConcurrencySchema } from './incident-concurrency.ts';
 import { incidentDiagnosisSchema } from './incident-diagnosis.ts';
 import { occurrencesSchema } from './incident-occurrences.ts';
 import { incidentPlotSchema } from './incident-plot.ts';
+import { problemsSchema } from './incident-problems.ts';
 import { incidentSourceSchema } from './incident-source.ts';
 import { incidentTimelineSchema } from './incident-timeline.ts';
 import { policyRefSchema } from './policy-ref.ts';
@@ -282,8 +283,9 @@ export const incidentStatusSchema = z.object({
     .enum(INCIDENT_OUTCOMES)
     .optional()
     .describe(
-      'Set while Resolved: how the problem ended. Healed: by Homeostat. NoLongerObserved: it is not known to be over. Merged: see `foldedInto`.',
+      'Set while Resolved: how the problem ended, unless it is over for an unknown reason. Healed: by Homeostat. NoLongerObserved: it is not known to be over. Merged: see `foldedInto`.',
     ),
+  problems: problemsSchema.optional(),
   occurrences: occurrencesSchema.optional().describe('What has happened since `openedAt`.'),
   current: z
     .object(life)

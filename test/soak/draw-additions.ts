@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Adds sidecars, a release that waits, or a data store to some episodes. Each has dice of its own, so the rest stays as it is. */
+/** Adds sidecars, a release that waits, a data store or a scaling to zero to some episodes. Each has dice of its own, so the rest stays as it is. */
 import { seedOf } from '../../src/theory/series/random.ts';
 import { Dice } from './dice.ts';
 import { type Episode, isScraped, type Service, serviceOf } from './episode.ts';
 import type { EventKind } from './events/event-kind.ts';
+import { scaleToZero } from './events/infrastructure.ts';
 import { leak } from './events/memory.ts';
 import { badRelease, soundRelease, waitingRelease } from './events/releases.ts';
 import { STORE_KINDS } from './events/stores.ts';
@@ -64,10 +65,14 @@ const withStore = (episode: Episode, dice: Dice): Episode => {
   return withEvent({ ...episode, services: [...services, store] }, dice, event, store.name);
 };
 
+const withScalingToZero = (episode: Episode, dice: Dice): Episode =>
+  withEvent(episode, dice, scaleToZero, episode.events[0]!.service);
+
 const ADDITIONS = [
   ['sidecars', 0.2, withSidecars],
   ['waiting release', 0.12, withWaitingRelease],
   ['store', 0.2, withStore],
+  ['scaling to zero', 0.05, withScalingToZero],
 ] as const;
 
 export const withAdditions = (episode: Episode): Episode =>

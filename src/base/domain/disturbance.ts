@@ -54,6 +54,10 @@ const SHARED: readonly FaultKind[] = ['Dns', 'Node', 'Zone'];
 /** Returns whether a kind of fault is of the infrastructure that workloads share. */
 export const isShared = (kind: string | undefined): boolean => SHARED.some((each) => each === kind);
 
+/** Returns whether a kind of fault came with a release or a setting. */
+export const isOfChange = (kind: string | undefined): boolean =>
+  kind === 'Rollout' || kind === 'Configuration';
+
 /** What no change is blamed for by its time alone. */
 export const FROM_OUTSIDE: readonly FaultKind[] = ['Network', 'Upstream', 'Surge', ...SHARED];
 

@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-
-import type { Incident } from '../../api/incident.ts';
-import { policyUidOf } from '../../api/policy-ref.ts';
 import { type Evidence, subjectKey } from '../../base/domain/evidence.ts';
 import { sharingParts } from '../../base/domain/shared-parts.ts';
-import { symptomUidOf } from '../incidents/new-incident.ts';
 
 /** What a policy watches. Evidence about anything else is outdated. */
 export interface WatchedSubjects {
@@ -94,23 +90,6 @@ export class EvidenceStore {
   /** Newest evidence of a trigger about one subject; `null`: none. */
   get(policyUid: string, trigger: string, key: string): Evidence | null {
     return this.#byPolicy.get(policyUid)?.rows.get(`${trigger}/${key}`) ?? null;
-  }
-
-  /** Newest evidence of an Incident's trigger about one subject in its namespace; `null`: none. */
-  about(incident: Incident, key: string): Evidence | null {
-    const found = this.get(policyUidOf(incident), incident.spec.trigger, key);
-    return found?.subject.pod.namespace === incident.metadata.namespace ? found : null;
-  }
-
-  /** Evidence of any trigger of an Incident's policy that has not seen a recorded symptom of its workload end. */
-  recalled(incident: Incident, triggers: readonly { readonly name: string }[]): Evidence | null {
-    const { spec } = incident;
-    const rows = triggers.map(({ name: trigger }) =>
-      this.about({ ...incident, spec: { ...spec, trigger } }, symptomUidOf(incident)),
-    );
-    const isRecorded = ({ quantity }: Evidence): boolean =>
-      incident.status?.evidence?.some((row) => row.quantity === quantity) === true;
-    return rows.find((each) => each?.symptom?.isRecalled === true && isRecorded(each)) ?? null;
   }
 
   #isWatched(evidence: Evidence): boolean {

@@ -2,9 +2,11 @@
 /** Reads from the watches what has happened to the workload of an Incident. */
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { Incident } from '../../api/incident.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
 import { oncePer } from '../../base/domain/once-per.ts';
 import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
 import type { PodContainer } from '../incidents/occurrences.ts';
+import type { WorkloadHistory } from './causes/ending.ts';
 
 const byWorkload = oncePer(
   (actions: readonly HealingAction[]): ReadonlyMap<string, readonly HealingAction[]> =>
@@ -24,6 +26,23 @@ export const actionsOn = (
   namespace: string,
   workloadUid: string,
 ): readonly HealingAction[] => byWorkload(state.actions(namespace)).get(workloadUid) ?? [];
+
+/** A ConfigMap that was edited more recently has ended no symptom yet. */
+const UNREAD_MS = 30_000;
+
+/** Returns what has happened to each workload of a namespace. */
+export const historiesIn = (
+  state: ClusterState,
+  namespace: string,
+  nowMs: UnixMs,
+): readonly WorkloadHistory[] =>
+  state.workloads(namespace).map(({ ref }) => ({
+    uid: ref.uid,
+    pods: state.podsOf(ref.uid).flatMap(({ facts }) => (facts.deleting ? [] : facts)),
+    actions: actionsOn(state, namespace, ref.uid),
+    changes: state.changes.of(ref, 0),
+    unknownSince: (fromMs) => state.changes.unknown(ref, fromMs, nowMs - UNREAD_MS),
+  }));
 
 /** Groups the HealingActions of one namespace by the name of their Incident, once for each version of the list. */
 export const actionsByIncident = oncePer(

@@ -91,12 +91,14 @@ export class IncidentWriter {
   async #send(incident: Incident | Violation, status: IncidentStatus): Promise<ApiReply | null> {
     const { namespace, uid, resourceVersion } = incident.metadata;
     const last = this.#pruned.get(uid);
-    if (last && last.version === resourceVersion && isSameStatus(last.status, status)) return null;
+    // Problems that are not stored get new times in each pass.
+    const sent = incident.status?.problems ? status : { ...status, problems: [] };
+    if (last && last.version === resourceVersion && isSameStatus(last.status, sent)) return null;
     const reply = await writeStatus(this.#ports.cluster, INCIDENTS.resource, incident, status);
     const stored = reply.kind === 'ok' ? reply.body : undefined;
     const version = at(stored, 'metadata', 'resourceVersion');
     if (version !== undefined && !isSameStatus(at(stored, 'status'), status))
-      this.#pruned.set(namespace, uid, { version, status });
+      this.#pruned.set(namespace, uid, { version, status: sent });
     return reply;
   }
 
@@ -110,16 +112,19 @@ export class IncidentWriter {
 
   async #write(incident: Incident | Violation, next: IncidentStatus): Promise<void> {
     const { cluster, clock, events, log, observer, state } = this.#ports;
-    // A CRD that was not upgraded drops the text, so its absence is no reason to write.
-    if (incident.status?.summary === undefined && isSameStatus(incident.status, next)) return;
-    const isCountOnly = isSameStatus(incident.status, withoutCounts(next));
+    // A CRD that was not upgraded drops the text and the problems, so their absence is no reason to write.
+    const comparable = ({ problems, ...status }: IncidentStatus) =>
+      incident.status?.problems && problems ? { ...status, problems } : status;
+    if (incident.status?.summary === undefined && isSameStatus(incident.status, comparable(next)))
+      return;
+    const isCountOnly = isSameStatus(incident.status, withoutCounts(comparable(next)));
     if (isCountOnly && clock.monoMs() < (countsRetryAtMs.get(cluster) ?? -Infinity)) return;
     const facts = factsOf(
       { ...incident, status: next },
       state.actions(incident.metadata.namespace),
     );
     const status = withText(facts, clock.wallMs());
-    if (isSameStatus(incident.status, status)) return;
+    if (isSameStatus(incident.status, comparable(status))) return;
     const reply = await this.#send(incident, status);
     if (reply?.kind !== 'ok') return;
     if (status.occurrences && at(reply.body, 'status', 'occurrences') === undefined)

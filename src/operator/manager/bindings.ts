@@ -118,7 +118,11 @@ export class Bindings {
     return (
       before !== workloads &&
       (before.length !== workloads.length ||
-        before.some(({ ref }, at) => ref.uid !== workloads[at]?.ref.uid))
+        before.some(
+          ({ ref, desiredReplicas }, at) =>
+            ref.uid !== workloads[at]?.ref.uid ||
+            (desiredReplicas === 0) !== (workloads[at].desiredReplicas === 0),
+        ))
     );
   }
 

@@ -56,8 +56,14 @@ interface Term {
   readonly takeover: Takeover;
 }
 
+/** Detectors report nothing about a workload without pods, so after a scaling to zero its last evidence would stay. */
 const subjectsOf = oncePer(({ policy, targets }: WatchedPolicy) => ({
-  subjects: new Set([...targets.containers, ...targets.workloads.map(({ ref }) => ref.uid)]),
+  subjects: new Set([
+    ...targets.containers,
+    ...targets.workloads.flatMap(({ ref, desiredReplicas }) =>
+      desiredReplicas > 0 ? ref.uid : [],
+    ),
+  ]),
   triggers: new Set(policy.spec.triggers.map(({ name }) => name)),
 }));
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The Incident of a workload's symptoms: what joins it, and how it ends.
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
+import type { ApiRequest } from '../../../src/base/domain/cluster.ts';
 import { CauseWorld, CHAIN } from '../../model/cause-world.ts';
 
 const incidents = ({ state }: CauseWorld) =>
@@ -63,24 +64,25 @@ it('stays escalated while the fault lasts, and ends with it', async () => {
   world.recover();
   await world.pass(3);
   // The release that it blames was rolled back, so it neither claims a cure nor denies one.
-  expect(incidents(world)).toEqual(['stock Resolved NoLongerObserved']);
+  expect(incidents(world)).toEqual(['stock Resolved']);
 });
 
 it.each([
-  ['NoLongerObserved', 'stock'],
-  ['NoLongerObserved', 'web'],
-  ['GoneByItself', undefined],
-])('ends as %s without a confirmed cause, just after a release of %s', async (outcome, name) => {
+  ['Resolved', 'stock'],
+  ['Resolved', 'web'],
+  ['Resolved GoneByItself', undefined],
+])('ends as %s without a confirmed cause, just after a release of %s', async (ending, name) => {
   const world = new CauseWorld({ mode: 'Observe' });
   await world.clock.advance(600_000);
-  world.workloads.get(name ?? '')?.rollOut();
   await world.pass(20);
   world.fail('web');
   world.blame({ kind: 'Code', probability: 0.13 }, ['web']);
   await world.pass(45);
+  world.workloads.get(name ?? '')?.rollOut();
+  await world.pass(20);
   world.recover();
   await world.pass(5);
-  expect(incidents(world)).toEqual([`web Resolved ${outcome}`]);
+  expect(incidents(world)).toEqual([`web ${ending}`]);
 });
 
 it('lists an unexplained symptom that began with it, until that outlasts it', async () => {
@@ -109,4 +111,58 @@ it('stays the only one when a caller nearer to a cause without symptoms shows th
     await world.pass(40);
   }
   expect(incidents(world)).toEqual([`${far} Open`]);
+});
+
+it('keeps its victims under a new leader that has no diagnosis yet', async () => {
+  const world = await failing('Observe', 'Code');
+  world.restart();
+  world.disturbances = [];
+  await world.pass(60);
+  expect(incidents(world)).toEqual(['stock Open']);
+});
+
+it('is not written again and again if its CRD drops the problems', async () => {
+  const world = await failing('Observe', 'Code');
+  const handle = world.server.handle.bind(world.server);
+  const isWrite = ({ resource, verb }: ApiRequest) => resource === 'incidents' && verb !== 'list';
+  const pruned = (key: string, value: unknown) =>
+    ['problems', 'impact'].includes(key) && typeof value === 'object' ? undefined : value;
+  const sent = vi
+    .spyOn(world.server, 'handle')
+    .mockImplementation((user, request) =>
+      handle(user, JSON.parse(JSON.stringify(request, pruned))),
+    );
+  world.fail('stock', 'cart');
+  await world.pass(10);
+  expect(world.state.incidents()[0]?.status?.problems).toBeUndefined();
+  sent.mockClear();
+  await world.pass(20);
+  expect(sent.mock.calls.filter(([, request]) => isWrite(request))).toEqual([]);
+  world.recover();
+  await world.pass(5);
+  expect(incidents(world)).toEqual(['stock Resolved GoneByItself']);
+});
+
+it('stays folded while doubtful suspects take turns', async () => {
+  const world = new CauseWorld({ mode: 'Observe' });
+  world.fail('web', 'cart');
+  await world.pass(30);
+  for (const first of ['cart', 'web', 'cart', 'web']) {
+    world.blame({ kind: 'Code', probability: 0.6 }, [...new Set([first, 'cart', 'web'])]);
+    await world.pass(4);
+    const folded = world.state.incidents().filter(({ status }) => status?.foldedInto);
+    expect(folded.map(({ spec }) => spec.subject.workload.name)).toEqual(['web']);
+  }
+});
+
+it('ends after a scaling to zero, but not while callers fail', async () => {
+  const world = await failing('Observe', 'Code');
+  world.workloads.get('stock')!.scale(0);
+  world.blame({ kind: 'Scaling' });
+  await world.pass(150);
+  expect(incidents(world)).toEqual(['stock Open']);
+  // The last evidence about a workload without pods is never replaced.
+  world.fail('stock');
+  await world.pass(5);
+  expect(incidents(world)).toEqual(['stock Resolved NoLongerObserved']);
 });

@@ -6,6 +6,7 @@ import type { ApiRequest } from '../../../src/base/domain/cluster.ts';
 import { QUIET_S } from '../../soak/draw.ts';
 import type { Episode, Event, Service } from '../../soak/episode.ts';
 import { examine, failuresOf, shrink } from '../../soak/examine.ts';
+import { attributed } from '../../soak/oracles/ended.ts';
 import { isMaskedRollout, isPlainRelease } from '../../soak/oracles/expectations.ts';
 import { ORACLES } from '../../soak/oracles/index.ts';
 import type { Run } from '../../soak/oracles/oracle.ts';
@@ -62,6 +63,7 @@ const RELEASE = event('bad-release', 'errors', 240);
 const BAD_RELEASE = episodeOf(570, RELEASE);
 const LEAK = episodeOf(560, event('leak', 'linear', 60, { size: 480, forS: 480 }));
 const BAD_FLAG = episodeOf(360 + QUIET_S, event('bad-flag', 'errors', 240, { forS: 120 }));
+const FIXED = episodeOf(280, event('outage', 'ServiceSelector', 90, { forS: 125 }));
 
 type Bug = (request: ApiRequest) => ApiRequest;
 
@@ -180,6 +182,21 @@ describe('the oracles of the soak', () => {
     expect(await resultsOf(sound.get(episode)!)).toEqual(['passed']);
     expect(await resultsOf(examine(episode, { tamper }))).toContain('failed');
   });
+
+  it.each([
+    ['FixedBySomeone', 'passed'],
+    ['GoneByItself', 'failed'],
+    ['NoLongerObserved', 'failed'],
+    [undefined, 'failed'],
+  ] as const)(
+    'Attributed gives %s after the fix of a Service the result %s',
+    async (outcome, result) => {
+      sound.set(FIXED, sound.get(FIXED) ?? examine(FIXED));
+      const run = await sound.get(FIXED)!;
+      expect(failuresOf(run), storyOf(run)).toEqual([]);
+      expect(attributed.check(writes(() => ({ outcome }))(run))).toMatchObject([{ result }]);
+    },
+  );
 
   it('shrinks a failing episode to what it needs', async () => {
     const options = { tamper: restartsInstead };

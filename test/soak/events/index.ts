@@ -4,7 +4,15 @@ import type { Event } from '../episode.ts';
 import type { World } from '../world/world.ts';
 import { gitAgain, gitFix, gitNoise } from './commits.ts';
 import type { EventKind } from './event-kind.ts';
-import { badNode, drain, frozenPod, hpaStep, nodeLoss, SHARED_KINDS } from './infrastructure.ts';
+import {
+  badNode,
+  drain,
+  frozenPod,
+  hpaStep,
+  nodeLoss,
+  SHARED_KINDS,
+  scaleToZero,
+} from './infrastructure.ts';
 import { LASTING_KINDS } from './lasting.ts';
 import { cacheFills, heapGrows, leak, leakEverywhere } from './memory.ts';
 import { forgedSeries, namesake, operatorRestart, telemetryAway } from './observation.ts';
@@ -66,6 +74,7 @@ export const kindOf = ({ kind }: Event): EventKind => {
     waitingRelease,
     outage,
     hang,
+    scaleToZero,
     gitFix,
     gitAgain,
     gitNoise,

@@ -95,8 +95,25 @@ export const hpaStep: EventKind = {
   variants: ['up', 'down'],
   draw: (dice, variant) => ({ forS: 40, size: variant === 'up' ? dice.whole(1, 3) : -1 }),
   happen: ({ cluster }, { service, size }) => {
+    // An HPA leaves a workload without replicas alone.
+    if (cluster.workload(service).spec.replicas === 0) return;
     const replicas = Math.max(1, cluster.workload(service).spec.replicas + size);
     cluster.edit(service, { replicas }, 'kube-controller-manager');
+  },
+};
+
+/** A person stops a workload, for example to end a crash loop, and starts it again later. It has dice of its own. */
+export const scaleToZero: EventKind = {
+  name: 'scale-to-zero',
+  weight: 0,
+  changes: 'pods',
+  variants: [''],
+  draw: (dice) => ({ forS: dice.whole(240, 600) }),
+  happen: (world, { service, atS, forS }) => {
+    const { cluster } = world;
+    const { replicas } = cluster.workload(service).spec;
+    cluster.edit(service, { replicas: 0 }, 'kubectl');
+    world.at(atS + forS, () => cluster.edit(service, { replicas }, 'kubectl'));
   },
 };
 

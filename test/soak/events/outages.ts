@@ -7,6 +7,7 @@ import type { World } from '../world/world.ts';
 import type { EventKind } from './event-kind.ts';
 
 const SERVICES = { group: '', resource: 'services' } as const;
+const QUOTAS = { group: '', resource: 'resourcequotas' } as const;
 
 const breakSelector = (world: World, { service: name, atS, forS }: Event): void => {
   const select = (app: string): void =>
@@ -16,6 +17,19 @@ const breakSelector = (world: World, { service: name, atS, forS }: Event): void 
   select(`${name}-v2`);
   world.during(world.conditions, { kind: 'unselected', name }, forS);
   world.at(atS + forS, () => select(name));
+};
+
+/** The cluster refuses the pods by itself. This is the object that a person lowers, and raises again. */
+const lowerQuota = (world: World, { service: name, atS, forS }: Event): void => {
+  const { server } = world.cluster;
+  const metadata = { namespace: NAMESPACE, name };
+  const spec = { hard: { pods: '0' } };
+  server.put(QUOTAS, { apiVersion: 'v1', kind: 'ResourceQuota', metadata, spec });
+  world.at(atS + forS, () =>
+    server.update(QUOTAS, metadata, (quota) => {
+      quota.spec.hard.pods = '1000';
+    }),
+  );
 };
 
 /** Each variant is the reason that its Incident must give. Where new pods cannot start, the present ones are deleted. */
@@ -32,6 +46,7 @@ export const outage: EventKind = {
       breakSelector(world, event);
       return;
     }
+    if (variant === 'QuotaExceeded') lowerQuota(world, event);
     world.during(
       variant === 'QuotaExceeded' ? cluster.overQuota : cluster.lackConfig,
       service,

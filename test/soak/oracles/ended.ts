@@ -2,15 +2,19 @@
 /** An Incident ends when its problem has ended, and says truly who ended it. */
 import type { Incident } from '../../../src/api/incident.ts';
 import { withDependencies } from '../episode.ts';
+import { kindOf } from '../events/index.ts';
 import type { Action, Version } from '../record.ts';
 import { type Check, type Oracle, type Run, timeOf } from './oracle.ts';
 import {
+  AFTERMATH_S,
   type History,
   historiesOf,
   type Problem,
   resolutionsOf,
+  secondOf,
   soleProblemOf,
 } from './problems.ts';
+import { overlaps } from './schedule.ts';
 
 /** A container that has leaked for so long can be seen to leak. */
 const VISIBLE_S = 300;
@@ -32,7 +36,12 @@ const STEADY = new Set([
   'hanging-requests',
 ]);
 
-type Rule = (run: Run, history: History, resolution: Version<Incident>) => string | null;
+/** Says what is wrong with a resolution. `apart`: the operator could not have known better. */
+type Rule = (
+  run: Run,
+  history: History,
+  resolution: Version<Incident>,
+) => string | { readonly apart: string } | null;
 
 const actionsOn = ({ recorder }: Run, services: readonly string[], fromS: number, toS: number) =>
   recorder.actions.filter(
@@ -107,7 +116,59 @@ const whyNotHealed = (ours: readonly Action[], problem: Problem | undefined): st
   return isUnrelated ? `a restart for a leak does not end a ${problem.event.kind}` : null;
 };
 
-const whyMisattributed: Rule = (run, history, { atS, object: { status, spec } }) => {
+/** Faults that last until somebody changes an object or a flag. */
+const needsFix = ({ event: { kind, variant } }: Problem): boolean =>
+  ['bad-release', 'bad-flag', 'bad-config-map', 'outage', 'scale-to-zero'].includes(kind) ||
+  (kind === 'crash-for-hours' && variant === 'fixed');
+
+/** Beside a fault, these are no reason for an Incident. */
+const isRoutine = ({ event: { kind, variant } }: Problem): boolean =>
+  ['rollout-restart', 'rollout-undo', 'hpa-step', 'traffic-peak'].includes(kind) ||
+  (kind === 'sound-release' && variant !== 'warming-up');
+
+const occurredS = ({ object: { status } }: Version<Incident>): number =>
+  secondOf(status!.occurrences?.lastOccurredAt ?? status!.openedAt);
+
+/** However many faults overlap, an outcome is wrong if it fits none of them. */
+const whyNoFaultFits: Rule = (run, history, resolution) => {
+  const { outcome } = resolution.object.status!;
+  const faults = history
+    .during(occurredS(resolution), resolution.atS)
+    .filter((each) => !isRoutine(each));
+  if (history.isLeak || faults.length === 0) return null;
+  if (outcome === 'FixedBySomeone')
+    return faults.every(({ event }) => PASSING.has(event.kind))
+      ? 'no change ended the fault'
+      : null;
+  if (!faults.every(needsFix)) return null;
+  return faults.some(({ event }) => kindOf(event).isUnseenFault?.(run.episode, event))
+    ? { apart: 'a flag that nothing reports ended the fault' }
+    : `a ${faults[0]!.event.kind} ends only with a change`;
+};
+
+/** Observation ends with the last pod, or with the telemetry. */
+const whyStillObserved: Rule = ({ schedule }, { service }, { atS }) =>
+  schedule.some(
+    (event) =>
+      overlaps(event, atS, atS) &&
+      (event.kind === 'telemetry-away' ||
+        (event.kind === 'scale-to-zero' && event.service === service)),
+  )
+    ? null
+    : 'its workload is still observed';
+
+/** To claim nothing is right only if several things happened, which includes a restart of the operator. */
+const whyNoOutcome: Rule = ({ schedule }, _, resolution) =>
+  schedule.filter((event) => overlaps(event, occurredS(resolution) - AFTERMATH_S, resolution.atS))
+    .length > 1
+    ? { apart: 'it claims no outcome among several events' }
+    : 'it has no outcome';
+
+const whyMisattributed: Rule = (run, history, resolution) => {
+  const {
+    atS,
+    object: { status, spec },
+  } = resolution;
   const { outcome, reason } = status!;
   const sole = soleProblemOf(history);
   // A second bad release joins the open Incident, whose outcome is then about that one.
@@ -128,9 +189,11 @@ const whyMisattributed: Rule = (run, history, { atS, object: { status, spec } })
     !outcome
   )
     return 'Homeostat replaced its pod';
-  if (outcome === undefined) return 'it has no outcome';
+  if (outcome === undefined) return whyNoOutcome(run, history, resolution);
   if (outcome === 'Healed') return whyNotHealed(ours, problem);
-  if (problem === undefined || outcome === 'NoLongerObserved') return null;
+  if (outcome === 'NoLongerObserved') return whyStillObserved(run, history, resolution);
+  const misfit = whyNoFaultFits(run, history, resolution);
+  if (problem === undefined || misfit !== null) return misfit;
   if (wasCuredByOperator(run, problem, atS)) return 'Homeostat ended the fault';
   if (outcome === 'GoneByItself')
     return wasFixedByRelease(run, problem, atS) ? 'a release ended the fault' : null;
@@ -145,21 +208,25 @@ const checkResolutions = (run: Run, ruleOf: (history: History) => Rule): readonl
     resolutionsOf(history).map((resolution): Check => {
       const why = ruleOf(history)(run, history, resolution);
       const { outcome, reason } = resolution.object.status!;
+      const [result, text] =
+        typeof why === 'string' ? ['failed' as const, why] : ['apart' as const, why?.apart];
       return {
-        about: outcome ?? reason ?? '',
-        result: why === null ? 'passed' : 'failed',
-        message: `the Incident ${history.name} is Resolved (${outcome ?? reason}) at ${timeOf(resolution.atS)}, but ${why}`,
+        about: outcome ?? 'no outcome',
+        result: why === null ? 'passed' : result,
+        message: `the Incident ${history.name} is Resolved (${outcome ?? reason}) at ${timeOf(resolution.atS)}, but ${text}`,
       };
     }),
   );
 
-/** No Incident is Resolved while its problem lasts. One that says that it is no longer observed claims no recovery. */
+/** No Incident is Resolved while its problem lasts. One that is really no longer observed claims no recovery. */
 export const trulyResolved: Oracle = {
   name: 'Truly resolved',
   share: 1,
   check: (run) =>
     checkResolutions(run, ({ isLeak }) => (_, history, resolution) => {
-      const isBlind = resolution.object.status?.outcome === 'NoLongerObserved';
+      const isBlind =
+        resolution.object.status?.outcome === 'NoLongerObserved' &&
+        whyStillObserved(run, history, resolution) === null;
       return isBlind
         ? null
         : (isLeak ? whyStillLeaking : whyStillHurting)(run, history, resolution);

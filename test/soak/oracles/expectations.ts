@@ -77,7 +77,9 @@ export const isPlainRelease = (plan: Plan, event: Scheduled): boolean => {
 
 /** Every request to the service fails while the event lasts. */
 const failsAll = ({ kind, variant }: Scheduled): boolean =>
-  kind === 'outage' || ['address', 'wrong-address', 'all'].includes(variant);
+  kind === 'outage' ||
+  kind === 'scale-to-zero' ||
+  ['address', 'wrong-address', 'all'].includes(variant);
 
 /** A request ends with its first failed call, so a service gets none while each caller fails before it calls. */
 const isStarved = (episode: Episode, name: string, failing: string): boolean =>
@@ -115,6 +117,7 @@ export const mustBeReported = (plan: Plan, event: Scheduled): boolean => {
   const endS = Math.min(event.replacedS, plan.episode.seconds);
   const hides = (other: Scheduled): boolean =>
     other.changes === 'sight' ||
+    (other.kind === 'scale-to-zero' && other.service === event.service) ||
     (!cannotStart(event) &&
       failsAll(other) &&
       isStarved(plan.episode, event.service, other.service));

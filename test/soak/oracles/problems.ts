@@ -28,6 +28,8 @@ export interface History {
   readonly versions: readonly Version<Incident>[];
   /** The problems that could have opened it. */
   readonly candidates: readonly Problem[];
+  /** The problems that could have shown in it during a period. */
+  readonly during: (fromS: number, toS: number) => readonly Problem[];
 }
 
 /** Converts a stored time to a second of the episode. */
@@ -59,13 +61,16 @@ export const historiesOf = (run: Run): readonly History[] => {
     const service = object.spec.subject.workload.name;
     const isLeak = object.spec.detector === 'MemoryLeak';
     const reach = isLeak ? [service] : withDependencies(run.episode, service);
-    const mayHaveOpened = ({ event, fromS, untilS, isLeak: leaks }: Problem): boolean =>
-      fromS <= openedS &&
-      openedS <= untilS + AFTERMATH_S &&
-      event.touches.some((name) => reach.includes(name)) &&
-      (isLeak ? leaks || event.changes === 'memory' : leaks || event.changes !== 'memory');
-    const candidates = problems.filter(mayHaveOpened);
-    return { name: object.metadata.name, service, isLeak, openedS, versions, candidates };
+    const during = (beginS: number, endS: number): readonly Problem[] =>
+      problems.filter(
+        ({ event, fromS, untilS, isLeak: leaks }) =>
+          fromS <= endS &&
+          beginS <= untilS + AFTERMATH_S &&
+          event.touches.some((name) => reach.includes(name)) &&
+          (isLeak ? leaks || event.changes === 'memory' : leaks || event.changes !== 'memory'),
+      );
+    const candidates = during(openedS, openedS);
+    return { name: object.metadata.name, service, isLeak, openedS, versions, candidates, during };
   });
 };
 

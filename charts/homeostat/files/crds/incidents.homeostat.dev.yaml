@@ -306,7 +306,49 @@ spec:
                     - GoneByItself
                     - NoLongerObserved
                     - Merged
-                  description: "Set while Resolved: how the problem ended. Healed: by Homeostat. NoLongerObserved: it is not known to be over. Merged: see `foldedInto`."
+                  description: "Set while Resolved: how the problem ended, unless it is over for an unknown reason. Healed: by Homeostat. NoLongerObserved: it is not known to be over. Merged: see `foldedInto`."
+                problems:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      workload:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        description: Name of the workload.
+                      workloadUid:
+                        type: string
+                        minLength: 1
+                        maxLength: 128
+                        description: UID of the workload.
+                      detector:
+                        type: string
+                        maxLength: 63
+                        description: The detector that found the problem.
+                      state:
+                        type: string
+                        enum:
+                          - Firing
+                          - Clear
+                          - Unknown
+                        description: "Firing lasts until the detector has seen the problem end. Unknown: it has no data."
+                      lastTransitionTime:
+                        type: string
+                        maxLength: 40
+                        pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                        format: date-time
+                        description: When it last began or ceased to fire.
+                    required:
+                      - workload
+                      - workloadUid
+                      - detector
+                      - state
+                      - lastTransitionTime
+                  maxItems: 64
+                  x-kubernetes-list-type: atomic
+                  description: The problems in this namespace that belong to the Incident. Set only if `spec.since` is.
                 occurrences:
                   type: object
                   properties:

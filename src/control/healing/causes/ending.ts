@@ -1,149 +1,204 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Decides who ended a fault whose symptoms have cleared. Pure. */
+/** Decides from the changes before a recovery who ended a fault. In doubt it names nobody. Pure. */
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { Incident, IncidentOutcome } from '../../../api/incident.ts';
-import { FROM_OUTSIDE } from '../../../base/domain/disturbance.ts';
+import {
+  CHANGE_KINDS,
+  type ChangeKind,
+  changeText,
+  isOwnChange,
+  type WorkloadChange,
+} from '../../../base/domain/change.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import { FROM_OUTSIDE, isOfChange } from '../../../base/domain/disturbance.ts';
 import type { PodFacts } from '../../../base/domain/healing.ts';
 import { actedOn, actionIdOf, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
 import { symptomUidOf } from '../../incidents/new-incident.ts';
 import { hasActed, hasRolledBack, occurredAtMs } from '../../incidents/occurrences.ts';
-import { placeOf } from '../../incidents/text/facts.ts';
-import { RECOVERY_LAG_MS } from './cases.ts';
+import { isOfRequests, RECOVERY_LAG_MS } from './cases.ts';
+import { isConfirmed } from './problems.ts';
 
-/** A workload as it is now, and what Homeostat has done to it for any Incident. */
+/** What has happened to one workload. */
 export interface WorkloadHistory {
+  readonly uid: string;
   /** Those that are not being deleted. */
-  readonly pods: readonly PodFacts[];
-  /** Oldest first. */
+  readonly pods: readonly Pick<PodFacts, 'uid' | 'createdAtMs' | 'templateHash'>[];
+  /** For any Incident. Like the changes, oldest first. */
   readonly actions: readonly HealingAction[];
+  readonly changes: readonly WorkloadChange[];
+  /** The kinds of which a change since that time may be missing. */
+  readonly unknownSince: (fromMs: UnixMs) => readonly ChangeKind[];
 }
 
-/** What has happened in the Incident's namespace. */
-export interface History {
-  readonly historyOf: (workloadUid: string) => WorkloadHistory;
-  /** Those of all workloads. */
-  readonly pods: readonly { readonly facts: PodFacts }[];
-}
-
-interface Ending {
-  readonly outcome: IncidentOutcome;
-  /** What ended the fault; empty if nothing is known to have. */
+export interface Ending {
+  readonly outcome: IncidentOutcome | undefined;
+  /** What ended the fault, or why that is not known. */
   readonly cause: string;
 }
 
-/** Detectors look back this far, so a symptom may show for so long after its fault has ended. */
-const AFTERMATH_MS = 600_000;
+/** Something that was done shortly before the recovery. Without an outcome, only its time speaks for it. */
+interface Candidate extends Ending {
+  /** It revises a change that came just before the fault. */
+  readonly isCorrection?: boolean;
+}
+
+/** A symptom shows for up to this long after its fix, and begins within this time of the change that causes it. */
+const DELAY_MS = 300_000;
+/** A crash loop is reported until a container has run for ten minutes, and a release may take as long to start. */
+const POD_DELAY_MS = 900_000;
+/** The onset is an estimate, and a change is logged a little after it is made. */
+const SLACK_MS = 15_000;
+/** What the kills and the full memory of a leak are diagnosed as. */
+const OF_LEAKS = ['Crash', 'Memory', 'Silent', 'Unavailable'];
+/** These outages cannot pass, and their fix may be an object that is never read, such as a Secret. */
+const LASTING = ['ConfigMissing', 'ServiceAccountMissing', 'ServiceSelector', 'ServicePort'];
 
 /** Names an action and its object. */
 export const describeAction = (record: HealingAction): string =>
   `${actionIdOf(record)} of ${actedOn(record).kind} ${actedOn(record).name}`;
 
-const finishedMs = ({ status }: HealingAction): number =>
-  Date.parse(status?.finishedAt ?? '') || Number.POSITIVE_INFINITY;
+const actedMs = ({ status }: HealingAction): UnixMs => Date.parse(status?.actedAt ?? '');
 
-const lastSeenAtMs = (incident: Incident): number =>
-  Date.parse(incident.status?.occurrences?.lastSeenAt ?? '') || occurredAtMs(incident);
+const finishedMs = ({ status }: HealingAction): UnixMs => Date.parse(status?.finishedAt ?? '');
 
-/** Returns the workloads in which a change may have ended the fault: not that of a mere victim. */
-const suspectsOf = ({ spec, status }: Incident): ReadonlySet<string> => {
-  const { cause, doubt } = status?.diagnosis ?? {};
-  const own = spec.subject.workload.uid;
-  if (cause === undefined || doubt !== undefined || status?.actions !== undefined)
-    return new Set([cause?.workloadUid ?? own, own]);
-  const isExternal = FROM_OUTSIDE.some((kind) => kind === cause.kind);
-  return new Set(isExternal || cause.workloadUid === undefined ? [] : [cause.workloadUid]);
-};
+const ours = (incident: Incident, { actions }: WorkloadHistory, clearedMs: UnixMs): Candidate[] =>
+  actions.filter(hasActed).flatMap((each) => {
+    const { spec, status } = incident;
+    const isOwn = status?.actions?.includes(each.metadata.name) === true;
+    const isOfCrashes = spec.detector === 'CrashLoop';
+    const isOutlasted =
+      (isOwn || isOfCrashes ? finishedMs(each) : actedMs(each)) < clearedMs - DELAY_MS;
+    if (isOutlasted || finishedMs(each) < occurredAtMs(incident)) return [];
+    // A restart for a leak is no reason why an unrelated fault has ended.
+    const fits = isOwn || isOfCrashes || OF_LEAKS.includes(status?.diagnosis?.cause?.kind ?? '');
+    const helped = hasRolledBack(each)
+      ? each.status?.reason !== 'Ineffective'
+      : fits && phaseOf(each) !== 'Failed';
+    return { outcome: helped ? 'Healed' : undefined, cause: `the ${describeAction(each)} helped` };
+  });
 
-/** What the kills and the full memory of a leak are diagnosed as. */
-const OF_LEAKS: ReadonlySet<string | undefined> = new Set([
-  'Crash',
-  'Memory',
-  'Silent',
-  'Unavailable',
-]);
-
-/** A restart for a leak is no reason why an unrelated fault has ended, or one that appeared after it and lasted. */
-const mayCure = (record: HealingAction, incident: Incident): boolean => {
-  const { spec, status } = incident;
+const logged = (
+  incident: Incident,
+  { actions, changes }: WorkloadHistory,
+  clearedMs: UnixMs,
+): Candidate[] => {
+  const { diagnosis, outage } = incident.status ?? {};
   const occurredMs = occurredAtMs(incident);
-  const isOutlasted =
-    Date.parse(record.status?.actedAt ?? '') < occurredMs &&
-    lastSeenAtMs(incident) > occurredMs + RECOVERY_LAG_MS;
-  return (
-    hasRolledBack(record) ||
-    status?.actions?.includes(record.metadata.name) === true ||
-    spec.detector === 'CrashLoop' ||
-    (OF_LEAKS.has(status?.diagnosis?.cause?.kind) && !isOutlasted)
+  const onsetMs = Math.min(Date.parse(diagnosis?.since ?? '') || Infinity, occurredMs);
+  const rollbacks = actions.filter(hasRolledBack);
+  // A rollback may write under the field manager of the release. A quota reaches every workload.
+  const isIrrelevant = (each: WorkloadChange): boolean =>
+    isOwnChange(each) ||
+    (each.kind === 'Quota' && outage === undefined) ||
+    (each.kind === 'Template' &&
+      rollbacks.some((record) => Math.abs(actedMs(record) - each.atMs) <= SLACK_MS));
+  const isAmbiguous = ({ kind, fields, atMs }: WorkloadChange): boolean =>
+    (kind === 'Replicas' && fields[0]?.from !== '0' && diagnosis?.cause?.kind !== 'Scaling') ||
+    rollbacks.some((record) => actedMs(record) < atMs && atMs < finishedMs(record));
+  const suspects = changes.filter(
+    ({ atMs, loadedMs = atMs }) => atMs <= occurredMs && loadedMs >= onsetMs - DELAY_MS,
   );
+  return changes
+    .filter((each) => !isIrrelevant(each))
+    .flatMap((each): Candidate | [] => {
+      const { kind, object, atMs, loadedMs = each.effectiveMs ?? 0 } = each;
+      const delayMs =
+        kind === 'Template' || incident.spec.detector === 'CrashLoop' ? POD_DELAY_MS : DELAY_MS;
+      const isCorrection = suspects.some(
+        (other) => other.atMs < atMs && other.kind === kind && other.object.name === object.name,
+      );
+      // A quick fix comes before the detection, but so does the change that caused the fault.
+      const isQuickFix =
+        isCorrection && atMs > Math.max(onsetMs + SLACK_MS, occurredMs - RECOVERY_LAG_MS);
+      if ((atMs < occurredMs && !isQuickFix) || loadedMs < clearedMs - delayMs) return [];
+      const outcome = isAmbiguous(each) ? undefined : 'FixedBySomeone';
+      return { outcome, cause: changeText(each), isCorrection: isCorrection && atMs >= occurredMs };
+    });
 };
 
-/** Returns the change of one workload that ended the fault: one after which the symptoms did not go on. */
-const endingIn = (incident: Incident, uid: string, history: WorkloadHistory): Ending | null => {
-  const { pods, actions } = history;
-  const { diagnosis, occurrences } = incident.status ?? {};
-  const current = placeOf(incident);
+/** The log has no deleted pods, and nothing from while the operator was away. */
+const unlogged = (
+  incident: Incident,
+  { uid, actions, pods }: WorkloadHistory,
+  clearedMs: UnixMs,
+): Candidate[] => {
+  const { current, occurrences } = incident.status ?? {};
   const occurredMs = occurredAtMs(incident);
-  const lastSeenMs = lastSeenAtMs(incident);
-  const isOwn = uid === symptomUidOf(incident);
+  const fromMs = Math.max(occurredMs - RECOVERY_LAG_MS, clearedMs - POD_DELAY_MS);
+  const isOurs = actions.some((each) => hasActed(each) && !(finishedMs(each) < fromMs));
+  if (isOurs || pods.every(({ createdAtMs }) => createdAtMs < fromMs)) return [];
+  const isOwn = uid === symptomUidOf(incident) && current !== undefined;
   const template = isOwn && occurrences?.template;
-  const isTemplateGone = Boolean(template) && pods.every((pod) => pod.templateHash !== template);
-  const acted = actions.filter((each) => hasActed(each) && finishedMs(each) >= occurredMs);
-  const cure = acted.findLast(
-    (each) =>
-      mayCure(each, incident) &&
-      finishedMs(each) >= lastSeenMs - RECOVERY_LAG_MS &&
-      each.status?.reason !== 'Ineffective' &&
-      (phaseOf(each) !== 'Failed' || (hasRolledBack(each) && isTemplateGone)),
-  );
-  if (cure !== undefined) return { outcome: 'Healed', cause: `the ${describeAction(cure)} helped` };
-  const fromMs = Math.max(
-    occurredMs - RECOVERY_LAG_MS,
-    lastSeenMs - AFTERMATH_MS,
-    ...acted.map(finishedMs),
-  );
-  const hasNewPod = pods.some(({ createdAtMs }) => createdAtMs >= fromMs);
-  const isOfRelease = diagnosis?.cause?.kind === 'Rollout' && !acted.some(hasRolledBack);
-  const outcome = 'FixedBySomeone';
-  if (isTemplateGone && (hasNewPod || isOfRelease))
-    return { outcome, cause: 'another pod template was rolled out' };
-  const isFaulty = (pod: PodFacts): boolean =>
-    isOwn ? pod.uid === current?.pod.uid : pod.createdAtMs < occurredMs;
-  if (!hasNewPod || pods.some(isFaulty) || (isOwn && current === undefined)) return null;
-  const what = isOwn
-    ? `pod ${current?.pod.name} was`
-    : `the pods of ${diagnosis?.cause?.name} were`;
-  return { outcome, cause: `${what} replaced` };
+  const isReplaced =
+    pods.every((pod) => template && pod.templateHash !== template) ||
+    pods.every((pod) => (isOwn ? pod.uid !== current.pod.uid : pod.createdAtMs >= occurredMs));
+  return isReplaced
+    ? [{ outcome: 'FixedBySomeone', cause: 'the affected pods were replaced' }]
+    : [];
 };
 
-/** A fault is gone by itself only if no change is known that could have ended it, or merely hidden it. */
-const unexplained = (incident: Incident, { historyOf, pods }: History): Ending => {
-  const { cause, doubt, since = '' } = incident.status?.diagnosis ?? {};
-  const outcome = 'NoLongerObserved';
-  const rollback = historyOf(cause?.workloadUid ?? '').actions.findLast(
-    (each) => hasRolledBack(each) && finishedMs(each) >= occurredAtMs(incident),
-  );
-  if (cause?.kind === 'Rollout' && rollback !== undefined)
-    return { outcome, cause: `it is not known whether the ${describeAction(rollback)} helped` };
-  const uid = symptomUidOf(incident);
-  if (endingIn(incident, uid, historyOf(uid)) !== null)
-    return { outcome, cause: 'the cause seemed to be elsewhere, but its own pods were replaced' };
-  const beganMs = Math.min(Date.parse(since), occurredAtMs(incident) - RECOVERY_LAG_MS);
-  const fromMs = Math.max(beganMs, lastSeenAtMs(incident) - AFTERMATH_MS);
-  // A service without telemetry may only have passed on the failures of one that it calls.
-  const isConfirmed = cause !== undefined && doubt === undefined && cause.kind !== 'Silent';
-  return !isConfirmed && pods.some(({ facts }) => facts.createdAtMs >= fromMs)
-    ? { outcome, cause: 'the cause was not confirmed, and pods of the namespace have changed' }
-    : { outcome: 'GoneByItself', cause: '' };
-};
-
-/** Returns how a fault ended. */
-export const endingOf = (incident: Incident, history: History): Ending => {
-  const endings = [...suspectsOf(incident)].flatMap(
-    (uid) => endingIn(incident, uid, history.historyOf(uid)) ?? [],
-  );
+/** Picks what is known to have ended the fault. @param root the workload in which the fault was */
+const fixAmong = (
+  all: readonly (Candidate & { readonly uid: string })[],
+  incident: Incident,
+  root: string | undefined,
+): Ending | undefined => {
+  const { spec, status } = incident;
+  const { kind, workloadUid } = status?.diagnosis?.cause ?? {};
+  const isOutside =
+    FROM_OUTSIDE.some((each) => each === kind) || status?.outage?.reason === 'NodeLost';
+  const isTrusted =
+    !isOutside && (isConfirmed(incident) || !isOfRequests(spec) || isOfChange(kind));
+  const isSuspect = (uid: string): boolean =>
+    uid === spec.subject.workload.uid ||
+    uid === workloadUid ||
+    all.every((each) => each.uid === uid);
+  const atRoot = all.filter(({ outcome, uid }) => outcome && uid === root);
   return (
-    endings.find(({ outcome }) => outcome === 'Healed') ??
-    endings[0] ??
-    unexplained(incident, history)
+    atRoot.findLast(({ outcome }) => outcome === 'Healed' && (!isOutside || status?.actions)) ??
+    all.findLast(({ outcome, isCorrection, uid }) => outcome && isCorrection && isSuspect(uid)) ??
+    (isTrusted ? atRoot.at(-1) : undefined)
   );
+};
+
+const unknown = (why: string): Ending => ({
+  outcome: undefined,
+  cause: `it is not known what ended the problem (${why})`,
+});
+
+/**
+ * @param histories those of all workloads in the Incident's namespace
+ * @param clearedMs when the symptoms were last seen
+ */
+export const endingOf = (
+  incident: Incident,
+  histories: readonly WorkloadHistory[],
+  clearedMs: UnixMs,
+): Ending => {
+  const { spec, status } = incident;
+  const { cause } = status?.diagnosis ?? {};
+  const own = spec.subject.workload.uid;
+  // A service without telemetry may only have passed on the failures of one that it calls.
+  const isLocated = isConfirmed(incident) ? cause?.kind !== 'Silent' : !isOfRequests(spec);
+  const root = isConfirmed(incident) && !status?.actions ? cause?.workloadUid : own;
+  const reach = histories.filter(({ uid }) => !isLocated || uid === own || uid === root);
+  const all = reach.flatMap((history) =>
+    [unlogged, ours, logged]
+      .flatMap((find) => find(incident, history, clearedMs))
+      .map((each) => ({ ...each, uid: history.uid })),
+  );
+  const fix = fixAmong(all, incident, root);
+  if (fix !== undefined) return fix;
+  if (LASTING.includes(status?.outage?.reason ?? ''))
+    return { outcome: 'FixedBySomeone', cause: '' };
+  if (all.length > 0) return unknown(`it may be because ${all.at(-1)?.cause}`);
+  if (root && reach.every(({ uid }) => uid !== root))
+    return unknown(`changes of ${cause?.name} are not visible here`);
+  const fromMs = Math.max(occurredAtMs(incident) + SLACK_MS, clearedMs - DELAY_MS);
+  const [gap] = reach.flatMap(({ unknownSince }) => unknownSince(fromMs));
+  if (gap !== undefined) return unknown(`changes of ${CHANGE_KINDS[gap]} were not observed`);
+  // Sampled telemetry may not show that a flag was switched back.
+  return cause?.kind === 'Configuration'
+    ? unknown('the suspected change was not seen to be reverted')
+    : { outcome: 'GoneByItself', cause: '' };
 };

@@ -1,19 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Merges what the trigger `unavailable` finds with the other symptoms of the same fault. Pure. */
-import type { Incident } from '../../../api/incident.ts';
 import type { IncidentOutage } from '../../../api/unavailable.ts';
-import type { UnixMs } from '../../../base/domain/clock.ts';
 import {
   type Disturbance,
   type FaultKind,
   isRootOf,
   isSure,
 } from '../../../base/domain/disturbance.ts';
-import type { WorkloadRef } from '../../../base/domain/entity.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../../base/domain/evidence.ts';
-import { isOfProgram, isTotal, type Outage, UNAVAILABLE } from '../../../base/domain/outage.ts';
+import { isOfProgram, isTotal, type Outage } from '../../../base/domain/outage.ts';
 import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
-import { isUnresolved } from '../../incidents/status.ts';
 
 /** Symptoms of one fault, the first of which is at the workload that its Incident is about. */
 interface Group {
@@ -26,9 +22,6 @@ type Outages = readonly [OutageEvidence, ...OutageEvidence[]];
 
 /** Onsets that are further apart are those of two faults, unless more than the time links them. */
 const SAME_FAULT_MS = 600_000;
-
-/** Onsets that are this close cannot be ordered. */
-const SAME_TIME_MS = 120_000;
 
 const KINDS: Partial<Record<Outage['reason'], FaultKind>> = {
   OOMKilled: 'Memory',
@@ -146,121 +139,29 @@ const sharedKey = (each: OutageEvidence): string => {
   return `${namespaceOf(each)} ${shared ?? subjectKey(each)}`;
 };
 
-/** An earlier problem of the workload, such as a rollback that is being verified, must not hide an outage. */
-const mayCover = ({ spec, status }: Incident, each: Evidence): boolean => {
-  if (!isOutage(each) || isOfProgram(each.outage.reason)) return true;
-  const beganMs = Date.parse(status?.diagnosis?.since ?? spec.since ?? '');
-  return (
-    spec.detector === UNAVAILABLE ||
-    status?.outage?.reason === each.outage.reason ||
-    beganMs >= beganAtMs(each) - SAME_TIME_MS
-  );
-};
-
-/** What the requests to a lost node look like until Kubernetes reports it. */
-export const OF_LOSS: ReadonlySet<string> = new Set(['Network', 'Silent', 'Unavailable']);
-
-/**
- * Returns whether an Incident is about the requests that failed when a workload lost a node. They fail before the
- * outage is reported, and often recover before that too.
- */
-export const beganWithLoss = (
-  { metadata, spec, status }: Incident,
-  workload: WorkloadRef,
-  lostMs: UnixMs,
-): boolean => {
-  const { diagnosis, outage, foldedInto, actions } = status ?? {};
-  if (diagnosis === undefined || metadata.namespace !== workload.namespace) return false;
-  const { cause, doubt, chain } = diagnosis;
-  const isConcerned = [cause, ...chain].some((row) => row?.workloadUid === workload.uid);
-  const mayBeLoss =
-    doubt === undefined
-      ? ['Node', 'Zone'].includes(cause?.kind ?? '') ||
-        (isConcerned && OF_LOSS.has(cause?.kind ?? ''))
-      : ['ErrorRate', 'Latency'].includes(spec.detector) &&
-        !['Rollout', 'Configuration'].includes(cause?.kind ?? '');
-  return (
-    mayBeLoss &&
-    isUnresolved({ status }) &&
-    (foldedInto ?? actions) === undefined &&
-    (outage?.reason ?? 'NodeLost') === 'NodeLost' &&
-    Math.abs(Date.parse(diagnosis.since) - lostMs) <= SAME_TIME_MS
-  );
-};
-
-/**
- * Finds the Incident of a case with a reason of its own. The workloads of a lost node recover one after the other.
- * @param lasting the Incidents of its workload that no other symptom has
- */
-export const incidentOfOutage = (
-  { symptoms }: Group,
-  lasting: readonly Incident[],
-  { incidents, nowMs }: { readonly incidents: readonly Incident[]; readonly nowMs: number },
-): Incident | null => {
-  const [first] = symptoms;
-  const own = lasting.find((each) => !symptoms.every(isOutage) || mayCover(each, first));
-  if (own !== undefined || first.outage?.reason !== 'NodeLost') return own ?? null;
-  const isOfNode = ({ metadata, status }: Incident): boolean =>
-    metadata.namespace === namespaceOf(first) &&
-    status?.outage?.reason === 'NodeLost' &&
-    status.outage.nodes.includes(first.outage?.nodes[0] ?? '') &&
-    (isUnresolved({ status }) || nowMs - Date.parse(status.closedAt ?? '') < SAME_TIME_MS);
-  const isOfItsPlace = ({ metadata, status }: Incident): boolean =>
-    metadata.namespace === namespaceOf(first) &&
-    isUnresolved({ status }) &&
-    ['Node', 'Zone'].includes(status?.diagnosis?.cause?.kind ?? '') &&
-    status?.diagnosis?.chain.some((row) => row.workloadUid === subjectKey(first)) === true;
-  const isOfItsRequests = (each: Incident): boolean =>
-    first.subject.workload !== null &&
-    beganWithLoss(each, first.subject.workload, beganAtMs(first));
-  return (
-    incidents.find(isOfNode) ??
-    incidents.find(isOfItsPlace) ??
-    incidents.find(isOfItsRequests) ??
-    null
-  );
-};
-
-/** Adds each outage to the group of its fault, or makes it a group. The Incident that came first is kept. */
+/** Adds each outage to the group of its fault, or makes it a group. */
 export const withOutages = (
   groups: readonly Group[],
   firing: readonly Evidence[],
-  about: (workload: WorkloadRef | null) => readonly Incident[],
 ): readonly Group[] => {
-  const hasIncident = (symptom: Evidence): boolean =>
-    about(symptom.subject.workload).some(
-      (each) =>
-        each.spec.since !== undefined &&
-        isUnresolved(each) &&
-        !each.status?.foldedInto &&
-        mayCover(each, symptom),
-    );
-  const joined = new Map(groups.map((each) => [each, each]));
-  const own: Group[] = [];
+  const all = [...groups];
   for (const same of Map.groupBy(firing.filter(isOutage), sharedKey).values()) {
-    const outages = same.toSorted(
-      (a, b) => Number(hasIncident(b)) - Number(hasIncident(a)) || a.outage.ready - b.outage.ready,
-    ) as unknown as Outages;
-    const [first] = outages;
-    const host = groups.find((group) => outages.some((each) => belongsTo(group, each)));
+    const outages = same.toSorted((a, b) => a.outage.ready - b.outage.ready) as unknown as Outages;
+    const at = groups.findIndex((group) => outages.some((each) => belongsTo(group, each)));
+    const host = all[at];
     if (host === undefined) {
-      own.push({ disturbance: disturbanceOfOutages(outages), symptoms: outages });
+      all.push({ disturbance: disturbanceOfOutages(outages), symptoms: outages });
       continue;
     }
-    const { disturbance, symptoms } = joined.get(host) ?? host;
-    // The symptoms at a root cause stay first, because actions are proposed for the first.
-    const isActionable = disturbance !== null && isRootOf(disturbance, subjectKey(symptoms[0]));
-    const isHostFirst =
-      (isActionable && isSure(disturbance)) ||
-      (namespaceOf(symptoms[0]) === namespaceOf(first) &&
-        !hasIncident(first) &&
-        symptoms.some(hasIncident));
-    joined.set(host, {
+    const { disturbance, symptoms } = host;
+    const isAtCause =
+      disturbance !== null && isSure(disturbance) && isRootOf(disturbance, subjectKey(symptoms[0]));
+    all[at] = {
       disturbance,
-      symptoms: isHostFirst ? [...symptoms, ...outages] : [...outages, ...symptoms],
-    });
+      symptoms: isAtCause ? [...symptoms, ...outages] : [...outages, ...symptoms],
+    };
   }
-  return [...joined.values(), ...own];
+  return all;
 };
 
 /** Lists the outages of a case that a namespace may see, the most telling first. */

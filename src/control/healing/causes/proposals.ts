@@ -72,7 +72,8 @@ export class Proposals {
   ): Offer | undefined {
     const { clock, strategies } = this.#ports;
     const symptoms = found.symptoms.filter((each) => subjectKey(each) === workloadUid);
-    const isDue = isAtCause(found) && !actions.some(isOpen);
+    const isOwn = found.incident?.spec.subject.workload.uid === workloadUidOf(found);
+    const isDue = isOwn && isAtCause(found) && !actions.some(isOpen);
     const offers = this.#acting(symptoms, policies).map((policy): Offer => {
       if (!isDue) return { policy, plans: [] };
       const own = symptoms.filter(

@@ -12,9 +12,9 @@ import { symptomUidOf } from '../../incidents/new-incident.ts';
 import { occurredAtMs } from '../../incidents/occurrences.ts';
 import { isRecurrence } from '../../incidents/recurrence.ts';
 import type { IncidentReport } from '../../incidents/status.ts';
-import { closedAtMs, type FaultCase } from './cases.ts';
+import { closedAtMs, type Fault } from './cases.ts';
 
-const hasSameCause = ({ status }: Incident, { disturbance }: FaultCase): boolean => {
+const hasSameCause = ({ status }: Incident, { disturbance }: Fault): boolean => {
   const { cause, doubt } = status?.diagnosis ?? {};
   // A change that was taken back and is made again is a new event, with a revert of its own.
   const isOfChange = cause?.kind === 'Rollout' || cause?.kind === 'Configuration';
@@ -35,7 +35,7 @@ const ownTemplate = (incident: Incident, template: string): string =>
 /** Returns the Resolved Incident of a workload that a case reopens. */
 export const recurringOf = (
   incidents: readonly Incident[],
-  found: FaultCase,
+  found: Fault,
   template: string,
   nowMs: UnixMs,
 ): Incident | undefined =>
@@ -60,10 +60,7 @@ export const recurringOf = (
  * Returns whether the steps are tried anew for an Escalated Incident: the symptoms began after it was given up, or its
  * deadlock turns out to be a call cycle, for which there is another step.
  */
-export const supersedesEscalation = (
-  incident: Incident,
-  { symptoms: [first] }: FaultCase,
-): boolean =>
+export const supersedesEscalation = (incident: Incident, { symptoms: [first] }: Fault): boolean =>
   incident.status?.state === 'Escalated' &&
   (beganAtMs(first) > closedAtMs(incident) ||
     (first.deadlock?.kind === 'Cycle' && incident.status.cause?.type !== 'CallCycle'));
@@ -84,6 +81,7 @@ export const reopened = (
     reason: 'Detected',
     message: symptoms[0]?.summary,
     diagnosis: undefined,
+    problems: undefined,
     concurrency: undefined,
     outage: undefined,
     foldedInto: undefined,

@@ -6,10 +6,10 @@
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import {
   type Disturbance,
+  isOfChange,
   isSure,
   type Party,
   type Sign,
-  type Suspect,
   type Victim,
 } from '../../../base/domain/disturbance.ts';
 import type { WorkloadRef } from '../../../base/domain/entity.ts';
@@ -114,9 +114,6 @@ const lostPlaces = ({ workloads, zoneOf }: Placements): readonly Place[] => {
   });
 };
 
-/** A change explains a fault of some pods better than their place does. */
-const isOfChange = ({ kind }: Suspect): boolean => kind === 'Rollout' || kind === 'Configuration';
-
 /** The workloads whose own fault is confined to one place. `hasContrast`: it has pods elsewhere, which are free of it. */
 const confinedFaults = (
   disturbances: readonly Disturbance[],
@@ -126,7 +123,7 @@ const confinedFaults = (
   const suspects = new Map(
     disturbances
       .flatMap(({ suspects }) => suspects)
-      .filter((each) => each.pods && !isOfChange(each))
+      .filter((each) => each.pods && !isOfChange(each.kind))
       .map((each) => [each.party.workload?.uid, each]),
   );
   return workloads.flatMap(({ workload, pods }) => {
@@ -190,7 +187,7 @@ const isMember = (found: Disturbance, place: Place): boolean => {
   const isThere = ({ party }: { readonly party: Party }): boolean =>
     place.victims.some(({ workload }) => workload.uid === party.workload?.uid);
   const [first] = found.suspects;
-  if (isOfChange(first) || Math.abs(found.onsetMs - place.onsetMs) > TOGETHER_MS) return false;
+  if (isOfChange(first.kind) || Math.abs(found.onsetMs - place.onsetMs) > TOGETHER_MS) return false;
   return isThere(first) || (!isSure(found) && [...found.suspects, ...found.victims].some(isThere));
 };
 
@@ -203,21 +200,12 @@ const joined = (place: Place, members: readonly Disturbance[], namespace: string
     text,
     namespace,
   }));
-  const roots = members.map(
-    ({
-      suspects: [
-        {
-          party,
-          signs: [sign],
-        },
-      ],
-    }) => ({
-      party,
-      through: name,
-      text: withoutSubject(party.name, sign?.text ?? '').replace(/\.$/, ''),
-      namespace: sign?.namespace,
-    }),
-  );
+  const roots = members.map(({ suspects: [{ party, signs }] }) => ({
+    party,
+    through: name,
+    text: withoutSubject(party.name, signs[0]?.text ?? '').replace(/\.$/, ''),
+    namespace: signs[0]?.namespace,
+  }));
   const all: readonly Victim[] = [...there, ...roots, ...members.flatMap(({ victims }) => victims)];
   const signs = [
     { text: `${name}: ${text}.`, namespace, traceIds: [] },

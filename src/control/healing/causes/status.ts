@@ -20,12 +20,10 @@ import { isRootOf, isSure } from '../../../base/domain/disturbance.ts';
 import {
   beganAtMs,
   type Evidence,
-  hasCleared,
   isRefusedToCallers,
   subjectKey,
 } from '../../../base/domain/evidence.ts';
 import type { IncidentReason } from '../../../base/domain/reasons/status.ts';
-import { relearned } from '../../../base/domain/relearned.ts';
 import { withoutNumbers } from '../../../kubernetes/client/write-status.ts';
 import {
   actionIdOf,
@@ -35,7 +33,6 @@ import {
   phaseOf,
   revertedAtMs,
 } from '../../../kubernetes/objects/healing-action.ts';
-import { workloadOfEvidence } from '../../../kubernetes/objects/released-text.ts';
 import { updateConcurrency } from '../../incidents/concurrency.ts';
 import { evidenceRow } from '../../incidents/evidence.ts';
 import {
@@ -66,20 +63,15 @@ import {
 } from './cases.ts';
 import { listingCoincidences } from './coincidence.ts';
 import { doubtAbout, type Stage, updateDiagnosis } from './diagnosis.ts';
-import { describeAction, endingOf, type History } from './ending.ts';
+import { describeAction, type Ending } from './ending.ts';
 import { explainedByOutage, isOutage, outageStatus } from './outages.ts';
+import type { Update } from './reconcile.ts';
 
 /** Everything that the status is computed from. */
-export interface FaultCaseInput extends Pick<AdviceFacts, 'podsOf'>, History {
-  readonly incident: Incident;
-  /** The case with the symptoms of its workload, which may belong to another Incident; `null` without symptoms. */
-  readonly found: FaultCase | null;
-  /** The newest evidence of the trigger that opened the Incident, if any. */
-  readonly evidence: Evidence | null;
-  /** False if the workload, policy or trigger no longer exists. */
-  readonly isWatched: boolean;
-  /** Unexplained cases of other workloads that began at the same time. */
-  readonly coinciding: readonly FaultCase[];
+export interface FaultCaseInput extends Pick<AdviceFacts, 'podsOf'>, Update {
+  readonly ending: () => Ending;
+  /** The HealingActions on its workload, for any Incident. */
+  readonly workloadActions: readonly HealingAction[];
   /** The containers of its workload. */
   readonly containers: readonly PodContainer[];
   /** The HealingActions of its newest occurrence, oldest first. */
@@ -88,8 +80,6 @@ export interface FaultCaseInput extends Pick<AdviceFacts, 'podsOf'>, History {
   readonly ladder: 'step' | 'none' | 'observed';
   readonly refusal: Refusal | null;
   readonly verdict?: CauseVerdict | undefined;
-  /** A node that was lost when it began, and whose outage is not due to be reported yet. */
-  readonly lostNode?: string | undefined;
   readonly nowMs: UnixMs;
 }
 
@@ -117,53 +107,24 @@ export const inhibitedBy = ({
   message: `affected by ${status?.diagnosis?.cause?.name ?? (status?.concurrency ? spec.subject.workload.name : 'a fault elsewhere')}: kubectl homeostat explain incident/${name} -n ${namespace}`,
 });
 
-/** After this long a higher latency is the new baseline, even for an operator process that saw it begin. */
-const NEW_BASELINE_MS = 3 * 86_400_000;
-
-/** Explains why a cleared signal is not a recovery, by comparing it with the evidence stored in the Incident. */
-const stillSlow = (
-  { incident: { status }, nowMs }: FaultCaseInput,
-  now: Evidence,
-): string | null => {
-  const first = status?.evidence?.find(
-    (row) =>
-      row.quantity === now.quantity && workloadOfEvidence(row) === now.subject.workload?.name,
-  );
-  if (first === undefined || nowMs - Date.parse(first.observedAt) > NEW_BASELINE_MS) return null;
-  return relearned(first.measures, now);
-};
-
 const withoutSymptom = (input: FaultCaseInput): Standing => {
-  const { evidence, isWatched, actions } = input;
+  const { incident, recovery, actions } = input;
   const suspending = actions.find(isSuspending);
   if (suspending !== undefined) {
     const notice = noticeOf(suspending, input.incident.status?.gitBaseline);
     const { error, message = notice } = suspending.status?.suspension ?? {};
     return { state: 'Mitigating', reason: 'AwaitingRevert', message: error ?? message };
   }
-  if (!isWatched)
-    return {
-      state: 'Resolved',
-      reason: 'SubjectGone',
-      message: 'the workload was deleted or is no longer watched',
-    };
-  if (evidence === null || evidence.classification === 'unknown')
-    return open(
-      'NoData',
-      `cannot determine whether the problem is over: ${evidence?.summary ?? 'no telemetry yet'}`,
-    );
-  if (!hasCleared(evidence)) return open('Detected', evidence.summary);
-  const lasting = stillSlow(input, evidence);
-  if (lasting !== null) return open('Detected', lasting);
-  const { incident, lostNode } = input;
-  if (lostNode !== undefined)
-    return open('Detected', `the symptoms have ended, but node ${lostNode} is still not Ready`);
   const state = 'Resolved';
-  const { outcome, cause } = endingOf(incident, input);
+  if (recovery.state === 'Gone') return { state, reason: 'SubjectGone', message: recovery.message };
+  if (recovery.state === 'Firing') return open('Detected', recovery.message);
+  if (recovery.state === 'Unknown')
+    return open('NoData', `cannot determine whether the problem is over: ${recovery.message}`);
+  const { outcome, cause } = input.ending();
   // How the fault ended is told by the Incident of its root cause.
   if (incident.status?.foldedInto !== undefined && !actions.some(hasActed))
-    return { state, reason: 'SignalCleared', outcome: 'Merged', message: evidence.summary };
-  const message = [cause, evidence.summary].filter(Boolean).join(': ');
+    return { state, reason: 'SignalCleared', outcome: 'Merged', message: recovery.message };
+  const message = [cause, recovery.message].filter(Boolean).join(': ');
   return { state, reason: outcome === 'Healed' ? 'Effective' : 'SignalCleared', outcome, message };
 };
 
@@ -293,7 +254,7 @@ const standingOf = (input: FaultCaseInput, shown: IncidentDiagnosis | null): Sta
       message:
         'the rollback helped, and Git has replaced the release. What fails now gets an Incident of its own',
     };
-  const cause = found.group ?? found.deadlock ?? found.incident;
+  const cause = found.causedBy ?? found.incident;
   if (cause === null) return open('Detected', 'the root cause appears to be in another workload');
   const { uid, namespace, name } = cause.metadata;
   return uid === incident.metadata.uid
@@ -366,13 +327,12 @@ const withHistory = (standing: Standing, before: Partial<IncidentStatus>): Stand
 const SEEN_MS = 300_000;
 
 const countsOf = (input: FaultCaseInput, isWrittenAnyway: boolean) => {
-  const { incident, found, containers, historyOf, nowMs } = input;
+  const { incident, found, containers, workloadActions: actions, nowMs } = input;
   const showing = (found?.symptoms ?? []).flatMap(({ subject }) =>
     containers.filter(
       ({ pod, container }) => pod.uid === subject.pod.uid && container.name === subject.container,
     ),
   );
-  const { actions } = historyOf(incident.spec.subject.workload.uid);
   const isShowing = found?.symptoms.some(isOutage) === true;
   const counts = countOccurrences({ incident, containers, showing, isShowing, actions, nowMs });
   const before = incident.status?.occurrences;
@@ -411,6 +371,7 @@ const ownReport = (input: FaultCaseInput): IncidentReport => {
   const findings = symptoms?.flatMap(({ concurrency = [] }) => concurrency) ?? [];
   const standing = withHistory(standingOf(input, diagnosis), before);
   return {
+    problems: input.problems,
     evidence: before.evidence ?? symptoms?.slice(0, 4).map(evidenceRow),
     concurrency: updateConcurrency(namespace, before.concurrency, findings, stage === 'settled'),
     outage: outageStatus(namespace, found, before.outage),

@@ -34,6 +34,12 @@ export class ChangeTracker {
     this.configMaps = new ConfigMapPoll(ports);
   }
 
+  /** Reads the ConfigMaps and flags of a namespace after a recovery, which a change in any workload may have caused. */
+  async catchUp(namespace: string, sinceMs: UnixMs): Promise<void> {
+    const workloads = this.#ports.state.workloads(namespace).slice(0, MAX_WORKLOADS.ofNamespace);
+    await Promise.allSettled(workloads.map(({ ref }) => this.#exchange(ref, sinceMs)));
+  }
+
   /** Sends the edits of all suspects to the analysis. @returns true if one was new, so the diagnosis is outdated */
   async sendToAnalysis(disturbances: readonly Disturbance[]): Promise<boolean> {
     const ranked = disturbances

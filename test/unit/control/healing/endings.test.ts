@@ -5,7 +5,6 @@ import type { Incident } from '../../../../src/api/incident.ts';
 import { timeText } from '../../../../src/base/domain/clock.ts';
 import {
   endingOf as faultEndingOf,
-  type History,
   type WorkloadHistory,
 } from '../../../../src/control/healing/causes/ending.ts';
 import {
@@ -52,51 +51,74 @@ describe('a leak whose first replacement is verified', () => {
   });
 });
 
-describe('a fault that was detected at minute 30', () => {
-  const outcomeOf = (
-    kind: string,
-    seenMinute: number,
-    history: object,
-    pods: History['pods'] = [],
-  ) => {
+describe('a fault of web from minute 29 to 40', () => {
+  const change = (kind: string, minute: number, more = {}) => ({
+    kind,
+    object: { kind, name: 'web' },
+    fields: [],
+    manager: 'kubectl',
+    atMs: minute * MINUTE,
+    effectiveMs: minute * MINUTE,
+    ...more,
+  });
+  const edits = (kind: string, ...minutes: number[]) => ({
+    changes: minutes.map((each) => change(kind, each)),
+  });
+  const action = (type: string, minute: number, phase = 'Succeeded', reason = 'Effective') => ({
+    actions: [
+      {
+        metadata: { name: type },
+        spec: { action: { [type]: {} }, target: { name: 'earlier' }, workload: { name: 'web' } },
+        status: { phase, reason, actedAt: at(minute), finishedAt: at(minute + 1) },
+      },
+    ],
+  });
+  const [FIXED, GONE] = ['FixedBySomeone', 'GoneByItself'];
+
+  // A kind with a question mark is not confirmed.
+  it.each<[string, string, string | undefined, object, object?]>([
+    ['Code', 'nothing', GONE, {}],
+    ['Code', 'a gap in the log', undefined, { unknownSince: () => ['ConfigMap'] }],
+    ['Code', 'an edit', FIXED, edits('ConfigMap', 39)],
+    ['Code', 'an edit long before the end', GONE, edits('ConfigMap', 31)],
+    ['Code', 'an unread edit', GONE, { changes: [change('ConfigMap', 39, { effectiveMs: null })] }],
+    ['Code', 'a step of an autoscaler', undefined, edits('Replicas', 39)],
+    ['Code', 'a deleted pod', FIXED, { pods: [pod('next', 39)] }],
+    ['Code', 'a release elsewhere', GONE, {}, edits('Template', 39)],
+    ['Silent', 'a release elsewhere', undefined, {}, edits('Template', 39)],
+    ['Surge', 'a release', undefined, edits('Template', 39)],
+    ['Code?', 'a flag', undefined, edits('Flag', 39)],
+    ['Code?', 'a flag that is switched back', FIXED, edits('Flag', 29, 39)],
+    ['Code?', 'a Service that is restored elsewhere', FIXED, {}, edits('Service', 29, 39)],
+    ['Code?', 'a rollback elsewhere', undefined, {}, action('rollback', 39)],
+    ['Configuration', 'only the harmful edit', undefined, edits('ConfigMap', 29)],
+    ['Rollout', 'a slow rollback', 'Healed', action('rollback', 37, 'Failed', 'SettleTimeout')],
+    [
+      'Rollout',
+      'a useless rollback',
+      undefined,
+      { ...action('rollback', 37, 'Failed', 'Ineffective'), ...edits('Template', 29, 37) },
+    ],
+    ['Memory', 'a restart for a leak', 'Healed', action('restart', 38)],
+    ['Memory', 'a restart that it outlasted', GONE, action('restart', 29)],
+    ['Code', 'a restart for a leak', undefined, action('restart', 38)],
+  ])('of kind %s ends after %s as %s', (kind, _, outcome, own, other = {}) => {
+    const cause = { kind: kind.replace('?', ''), workloadUid: 'web' };
     const incident = {
       metadata: {},
-      spec: { subject: { workload: { uid: 'web' }, pod: { uid: 'first' } } },
+      spec: { detector: 'ErrorRate', subject: { workload: { uid: 'web' } } },
       status: {
         openedAt: at(30),
-        diagnosis: { since: at(29), cause: { kind, workloadUid: 'web' } },
-        occurrences: { template: 'old', lastSeenAt: at(seenMinute) },
+        diagnosis: { since: at(29), cause, ...(kind !== cause.kind && { doubt: 'weak' }) },
+        current: { pod: { uid: 'first' } },
+        occurrences: { template: 'old' },
       },
-    };
-    const historyOf = () => history as WorkloadHistory;
-    return faultEndingOf(incident as unknown as Incident, { historyOf, pods }).outcome;
-  };
-
-  it.each([
-    ['NoLongerObserved', 'new', pod('next', 40, 'new')],
-    ['GoneByItself', 'the same', pod('first', 0)],
-  ])('is blamed on a surge, and ends as %s with %s pods', (outcome, _, only) => {
-    expect(outcomeOf('Surge', 40, { pods: [only], actions: [] })).toBe(outcome);
-  });
-
-  it.each([
-    ['Silent', 'NoLongerObserved'],
-    ['Code', 'GoneByItself'],
-  ])('is of kind %s, ends with new pods of another workload, and so as %s', (kind, outcome) => {
-    const others = [{ facts: pod('other', 31) }] as unknown as History['pods'];
-    expect(outcomeOf(kind, 31, { pods: [pod('first', 0)], actions: [] }, others)).toBe(outcome);
-  });
-
-  it.each([
-    [31, 'Healed'],
-    [35, 'GoneByItself'],
-  ])('follows a restart for a leak, shows until minute %i, and ends as %s', (minute, outcome) => {
-    const restart = {
-      metadata: { name: 'restart' },
-      spec: { action: { restart: {} }, target: { name: 'earlier' }, workload: { name: 'web' } },
-      status: { phase: 'Succeeded', actedAt: at(29), finishedAt: at(34) },
-    };
-    const history = { pods: [pod('first', 29)], actions: [restart] };
-    expect(outcomeOf('Memory', minute, history)).toBe(outcome);
+    } as unknown as Incident;
+    const quiet = { pods: [pod('first', 0)], actions: [], changes: [], unknownSince: () => [] };
+    const histories: WorkloadHistory[] = [
+      { uid: 'web', ...quiet, ...own },
+      { uid: 'cart', ...quiet, ...other },
+    ];
+    expect(faultEndingOf(incident, histories, 40 * MINUTE).outcome).toBe(outcome);
   });
 });

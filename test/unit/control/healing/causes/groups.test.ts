@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import type { Violation } from '../../../../../src/api/incident.ts';
 import type { FaultCase } from '../../../../../src/control/healing/causes/cases.ts';
-import { withGroup } from '../../../../../src/control/healing/causes/groups.ts';
+import { isOfGroup } from '../../../../../src/control/healing/causes/known-causes.ts';
 
 const NOW_MS = Date.parse('2026-03-01T12:00:00Z');
 
@@ -36,5 +36,5 @@ it.each([
     symptoms: [symptom],
     disturbance: { doubt: null, suspects: [{ probability: 1, party: { name, workload: null } }] },
   } as unknown as FaultCase;
-  expect(withGroup(found, [incident], NOW_MS).group === incident).toBe(explains);
+  expect(isOfGroup(found, incident)).toBe(explains);
 });

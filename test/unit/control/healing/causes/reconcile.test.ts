@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+// Properties of `reconcile` over random histories, in which symptoms, diagnoses, replicas and leaders change at any time.
+import { expect, it } from 'vitest';
+import type { Incident } from '../../../../../src/api/incident.ts';
+import { timeText } from '../../../../../src/base/domain/clock.ts';
+import type { Disturbance } from '../../../../../src/base/domain/disturbance.ts';
+import { beganAtMs, type Evidence, subjectKey } from '../../../../../src/base/domain/evidence.ts';
+import { updateDiagnosis } from '../../../../../src/control/healing/causes/diagnosis.ts';
+import { firstKeyOf, problemKey } from '../../../../../src/control/healing/causes/problems.ts';
+import {
+  NO_MEMORY,
+  type Observations,
+  type Opening,
+  reconcile,
+  type Update,
+} from '../../../../../src/control/healing/causes/reconcile.ts';
+import { nextStatus } from '../../../../../src/control/incidents/status.ts';
+import { disturbanceAt, errorsIn } from '../../../../model/disturbances.ts';
+import { Dice } from '../../../../soak/dice.ts';
+
+const STEP_MS = 10_000;
+const [CALM_FROM, STEPS] = [100, 115];
+const NAMES = ['stock', 'cart', 'web', 'mail'];
+const SEEDS = Array.from({ length: 30 }, (_, at) => at + 1);
+
+/** The observations of one namespace at each step. At the end all is well. */
+const historyOf = (namespace: string, seed: number) => {
+  const dice = new Dice(seed);
+  const parties = NAMES.map((name) => ({
+    name,
+    workload: {
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      namespace,
+      name,
+      uid: `${namespace}/${name}`,
+    },
+  }));
+  const draw = (at: number, state: string, nowMs: number): Evidence => {
+    const detector = ['ErrorRate', 'Latency', 'CrashLoop'][at % 3]!;
+    const subject = { ...parties[at % 4]!, pod: { namespace, name: '', uid: '' }, container: '' };
+    const trigger = {
+      policyUid: namespace,
+      policyNamespace: namespace,
+      policyName: 'all',
+      trigger: detector,
+    };
+    return {
+      ...errorsIn(subject, trigger, state === 'firing' ? nowMs : null, nowMs),
+      detector,
+      classification: state,
+    };
+  };
+  let evidence = Array.from({ length: 12 }, (_, at) => draw(at, 'usual', 0));
+  let [disturbances, stopped] = [[] as Disturbance[], ''];
+  return Array.from({ length: STEPS }, (_, step) => {
+    const nowMs = step * STEP_MS;
+    evidence = evidence.map((each, at) => {
+      if (step >= CALM_FROM) return draw(at, 'usual', nowMs);
+      return dice.chance(0.04)
+        ? draw(at, dice.pick(['firing', 'unknown', 'usual', 'usual']), nowMs)
+        : each;
+    });
+    if (dice.chance(0.1))
+      disturbances = [...Map.groupBy(parties, () => dice.whole(0, 1)).values()].map((chain) =>
+        disturbanceAt(
+          chain,
+          {
+            kind: dice.pick(['Rollout', 'Code', 'Silent']),
+            probability: dice.pick([0.1, 0.6, 0.99]),
+          },
+          nowMs,
+        ),
+      );
+    if (step < CALM_FROM && dice.chance(0.02)) stopped = dice.pick(parties).workload.uid;
+    return {
+      evidence: evidence.filter((each) => subjectKey(each) !== stopped),
+      disturbances,
+      stopped,
+    };
+  });
+};
+
+const isEnding = ({ found, recovery }: Update): boolean =>
+  found === null && ['Clear', 'Gone'].includes(recovery.state);
+
+const created = ({ symptoms: [first] }: Opening, nowMs: number) =>
+  ({
+    metadata: {
+      namespace: first.subject.pod.namespace,
+      uid: `${problemKey(first)} ${nowMs}`,
+      creationTimestamp: timeText(nowMs),
+    },
+    spec: {
+      policyRef: { name: 'all' },
+      detector: first.detector,
+      trigger: first.detector,
+      since: timeText(beganAtMs(first)),
+      subject: first.subject,
+    },
+  }) as unknown as Incident;
+
+const written = (update: Update, nowMs: number): Incident => {
+  const { incident, found, problems } = update;
+  const { metadata, status } = incident;
+  const ofFault = found && {
+    diagnosis: updateDiagnosis(metadata.namespace, found, status?.diagnosis, { stage: 'open' }),
+    foldedInto: found.incident === incident ? undefined : found.incident?.metadata.uid,
+  };
+  const state = isEnding(update) ? 'Resolved' : 'Open';
+  return { ...incident, status: nextStatus(incident, { state, problems, ...ofFault }, nowMs) };
+};
+
+const play = (seed: number, namespaces = ['shop']) => {
+  const histories = namespaces.map((each) =>
+    historyOf(each, each === 'shop' ? seed : seed + 1_000),
+  );
+  let [incidents, memory] = [[] as Incident[], NO_MEMORY];
+  return Array.from({ length: STEPS }, (_, step) => {
+    const [now, nowMs] = [histories.map((each) => each[step]!), step * STEP_MS];
+    const seen: Observations = {
+      incidents,
+      groups: [],
+      firing: now.flatMap(({ evidence }) => evidence.filter(({ firing }) => firing)),
+      disturbances: now.flatMap(({ disturbances }) => disturbances),
+      evidenceIn: (namespace) => now[namespaces.indexOf(namespace)]!.evidence,
+      podsOf: () => [{ facts: { ready: true } }] as never,
+      replicasOf: ({ spec }) =>
+        Number(now.every(({ stopped }) => stopped !== spec.subject.workload.uid)),
+      hasRollbackStep: () => true,
+      nowMs,
+      monoMs: nowMs,
+    };
+    const result = reconcile(seen, step === 3 * seed ? NO_MEMORY : memory);
+    const updated = new Map(result.updates.map((each) => [each.incident, written(each, nowMs)]));
+    incidents = [
+      ...incidents.map((each) => updated.get(each) ?? each),
+      ...result.openings.map((each) => created(each, nowMs)),
+    ];
+    memory = result.memory;
+    return { ...result, seen, where: `seed ${seed}, step ${step}` };
+  });
+};
+
+const RUNS = SEEDS.map((seed) => play(seed));
+
+it('stores a firing problem in the Incident of its fault, and in no other', () => {
+  for (const { cases, updates, seen, where } of RUNS.flat()) {
+    expect(cases.size, where).toBe(seen.firing.length);
+    for (const { incident, symptoms } of new Set(cases.values()))
+      for (const key of symptoms.map(problemKey)) {
+        const wrong = updates.filter(
+          (each) => each.problems.map(problemKey).includes(key) !== (each.incident === incident),
+        );
+        expect(wrong, where).toEqual([]);
+      }
+  }
+});
+
+it('ends an Incident only when its first problem was seen to end, and none of its workload fires', () => {
+  const states = new Set<string>();
+  for (const { updates, seen, where } of RUNS.flat())
+    for (const { incident, problems, recovery } of updates.filter(isEnding)) {
+      const first = seen
+        .evidenceIn('shop')
+        .find((each) => problemKey(each) === firstKeyOf(incident));
+      const isStopped = seen.replicasOf(incident) === 0;
+      expect(first?.classification, where).toBe(isStopped ? undefined : 'usual');
+      // After a scaling to zero its callers count too.
+      const own = problems.filter(
+        ({ workloadUid }) => isStopped || workloadUid === incident.spec.subject.workload.uid,
+      );
+      expect(
+        seen.firing.map(problemKey).filter((key) => own.map(problemKey).includes(key)),
+        where,
+      ).toEqual([]);
+      states.add(recovery.state);
+    }
+  expect(states).toEqual(new Set(['Clear', 'Gone']));
+});
+
+it('opens no second Incident for a problem', () => {
+  for (const { updates, where } of RUNS.flat())
+    expect(new Set(updates.map(({ incident }) => firstKeyOf(incident))).size, where).toBe(
+      updates.length,
+    );
+});
+
+it('leaves no problem without an open Incident for five minutes', () => {
+  for (const run of RUNS) {
+    let steps = new Map<string, number>();
+    for (const { cases, where } of run) {
+      const without = [...cases].filter(
+        ([, { incident }]) => incident === null || incident.status?.state === 'Resolved',
+      );
+      steps = new Map(without.map(([key]) => [key, (steps.get(key) ?? 0) + 1]));
+      expect(STEP_MS * Math.max(...steps.values()), where).toBeLessThan(300_000);
+    }
+  }
+});
+
+it('never folds two Incidents into each other', () => {
+  for (const { updates, where } of RUNS.flat()) {
+    const into = new Map(updates.map(({ incident, found }) => [incident, found?.incident]));
+    expect(
+      [...into].filter(([one, other]) => other && other !== one && into.get(other) === one),
+      where,
+    ).toEqual([]);
+  }
+});
+
+it('ends every Incident once all is well', () => {
+  expect(RUNS.flatMap((run) => run.at(-1)!.updates)).toEqual([]);
+});
+
+it('decides the same beside another namespace with the same names', () => {
+  for (const seed of SEEDS.slice(0, 8)) {
+    const { incidents } = play(seed, ['market', 'shop']).at(-1)!.seen;
+    expect(incidents.filter(({ metadata }) => metadata.namespace === 'shop')).toEqual(
+      RUNS[seed - 1]!.at(-1)!.seen.incidents,
+    );
+  }
+});
