@@ -178,8 +178,10 @@ export const endingOf = (
   const { spec, status } = incident;
   const { cause } = status?.diagnosis ?? {};
   const own = spec.subject.workload.uid;
-  // A service without telemetry may only have passed on the failures of one that it calls.
-  const isLocated = isConfirmed(incident) ? cause?.kind !== 'Silent' : !isOfRequests(spec);
+  // A service without telemetry may only have passed on the failures of one that it calls, or look like a slow network.
+  const isLocated = isConfirmed(incident)
+    ? !['Silent', 'Network'].includes(cause?.kind ?? '')
+    : !isOfRequests(spec);
   const root = isConfirmed(incident) && !status?.actions ? cause?.workloadUid : own;
   const reach = histories.filter(({ uid }) => !isLocated || uid === own || uid === root);
   const all = reach.flatMap((history) =>

@@ -86,6 +86,7 @@ describe('a fault of web from minute 29 to 40', () => {
     ['Code', 'a deleted pod', FIXED, { pods: [pod('next', 39)] }],
     ['Code', 'a release elsewhere', GONE, {}, edits('Template', 39)],
     ['Silent', 'a release elsewhere', undefined, {}, edits('Template', 39)],
+    ['Network', 'a release that is replaced elsewhere', FIXED, {}, edits('Template', 29, 39)],
     ['Surge', 'a release', undefined, edits('Template', 39)],
     ['Code?', 'a flag', undefined, edits('Flag', 39)],
     ['Code?', 'a flag that is switched back', FIXED, edits('Flag', 29, 39)],
