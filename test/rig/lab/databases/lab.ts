@@ -102,6 +102,8 @@ export const startDatabaseLab = async (): Promise<DatabaseLab> => {
     images: [await emptyImage()],
     metricsServer: false,
     statsSeconds: 14,
+    // Dozens of servers with timers of a few seconds cannot share the CPU time of one program on a busy machine.
+    weight: 20,
   });
   try {
     const lab = await connect({
