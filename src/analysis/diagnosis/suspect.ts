@@ -116,19 +116,16 @@ const tellingRises = ({ leading, rises: { own } }: Candidate): readonly Rise[] =
   return shown.filter((each, at) => at === shown.findIndex(({ family }) => family === each.family));
 };
 
-/** Memory counts if it grew by this `factor`, and began at most one export after the fault. */
-const GROWTH = { factor: 2, lagMs: 60_000 } as const;
+/** Metrics show a growth of memory up to one export after the fault. */
+const EXPORT_MS = 60_000;
 
 /**
  * Allocation, garbage collection and reclaim all use CPU, whereas computing needs little memory. Requests that queue
  * for the CPU do need memory, but only after a while.
  */
-const memoryBehindCpu = ({ findings, rises, onsetMs }: Candidate): Finding | undefined =>
-  [
-    ...findings,
-    ...rises.own.filter((each) => each.height * each.certainty >= Math.log(GROWTH.factor)),
-  ].find(
-    (each) => each.family === 'memory' && !each.isFading && each.onsetMs <= onsetMs + GROWTH.lagMs,
+const memoryBehindCpu = ({ findings, onsetMs }: Candidate): Finding | undefined =>
+  findings.find(
+    (each) => each.family === 'memory' && !each.isFading && each.onsetMs <= onsetMs + EXPORT_MS,
   );
 
 export const suspectOf = (candidate: Candidate): Omit<Suspect, 'probability'> => {

@@ -17,7 +17,7 @@ const suspectWith = (findings: readonly Finding[], rises: readonly Rise[] = []) 
 
 it.each<[string, string, Finding[], Rise[]]>([
   ['Memory', 'grew with it', [seen(cart, 'memory')], []],
-  ['Memory', 'tripled', [], [rose(cart, 'memory', 3)]],
+  ['Cpu', 'rose, but not enough for a finding', [], [rose(cart, 'memory', 3)]],
   ['Cpu', 'grew a little', [], [rose(cart, 'memory', 1.3)]],
   ['Cpu', 'grew minutes later', [seen(cart, 'memory', { onsetMs: 150_000 })], []],
 ])('a busy CPU is %s if the memory %s', (kind, _, findings, rises) => {
