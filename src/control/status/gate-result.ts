@@ -10,10 +10,10 @@ const REASONS = {
   readiness: 'NeverReady',
 } as const;
 
-/** A release that does worse is bad even if the cause may be something that was deployed with it. */
+/** A release that does worse is bad unless it is cleared, since pipelines undo a release on that exit code. */
 const ofWorse = (release: ComparedRelease, { verdict, text }: CauseVerdict): ComparedRelease => {
   if (verdict === 'Cause') return release;
-  if (verdict === 'Contested' || verdict === 'Cleared')
+  if (verdict === 'Cleared')
     return {
       ...release,
       verdict: 'Inconclusive',
@@ -22,9 +22,9 @@ const ofWorse = (release: ComparedRelease, { verdict, text }: CauseVerdict): Com
       worse: true,
     };
   const message = `${release.message}; not confirmed as the cause: ${text}`;
-  return verdict === 'Suspect'
-    ? { ...release, message }
-    : { ...release, verdict, reason: 'Comparing', message, worse: true };
+  return verdict === 'Pending'
+    ? { ...release, verdict, reason: 'Comparing', message, worse: true }
+    : { ...release, message };
 };
 
 export const gateResult = (

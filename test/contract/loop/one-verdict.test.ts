@@ -102,7 +102,7 @@ const AGREED = {
   Cause: { mode: 'Auto', Bad: 'Bad', Good: 'Bad' },
   Pending: { mode: undefined, Bad: 'Pending', Good: 'Pending' },
   Suspect: { mode: 'Approve', Bad: 'Bad', Good: 'Inconclusive' },
-  Contested: { mode: 'Approve', Bad: 'Inconclusive', Good: 'Inconclusive' },
+  Contested: { mode: 'Approve', Bad: 'Bad', Good: 'Inconclusive' },
 };
 
 const agreedCheck = async (given: Case, compared: 'Good' | 'Bad') => {
