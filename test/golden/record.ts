@@ -50,8 +50,7 @@ class Recorder {
 
   answered(kind: QueryKind, answer: unknown): void {
     this.#caseComparesReleases ||= kind === 'releases' && !this.#isAsking;
-    // It repeats what the diagnoses and the saved state have.
-    if (kind !== 'changes') this.add(`query/${kind}`, answer);
+    this.add(`query/${kind}`, answer);
   }
 
   ticked(found: readonly Evidence[], nowMs: number): void {
