@@ -18,6 +18,10 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [list, watch]
+  # What changed before an Incident.
+  - apiGroups: [""]
+    resources: [limitranges]
+    verbs: [list, watch]
   # The PersistentVolumeClaims of the pod that a decision is about.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
@@ -34,6 +38,10 @@ rules:
   - apiGroups: [""]
     resources: [pods/resize]
     verbs: [patch]
+  # What changed before an Incident.
+  - apiGroups: [""]
+    resources: [resourcequotas]
+    verbs: [list, watch]
   # Watched by the control loop. Read live before each decision. Objects that InvariantSpecs bind; read only for those.
   - apiGroups: [""]
     resources: [services]
@@ -90,6 +98,10 @@ rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
+  # What changed before an Incident.
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [httproutes]
+    verbs: [list, watch]
   # Which commit a bad release came from, and whether Argo CD leaves the replicas to others.
   - apiGroups: [helm.toolkit.fluxcd.io]
     resources: [helmreleases]
@@ -170,10 +182,14 @@ rules:
   - apiGroups: [metrics.k8s.io]
     resources: [pods]
     verbs: [list]
-  # Read live before each decision.
+  # What changed before an Incident.
+  - apiGroups: [networking.k8s.io]
+    resources: [ingresses]
+    verbs: [list, watch]
+  # What changed before an Incident. Read live before each decision.
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]
-    verbs: [list]
+    verbs: [list, watch]
   # Read live before each decision. Objects that InvariantSpecs bind; read only for those.
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
@@ -206,10 +222,10 @@ rules:
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [get, list, watch]
-  # Where replicas are and could be; read only for InvariantSpecs that ask for spread, for pods that find no node, and to find the zone of a fault. Those of the members of a quorum target.
+  # What changed before an Incident. Where replicas are and could be; read only for InvariantSpecs that ask for spread, for pods that find no node, and to find the zone of a fault. Those of the members of a quorum target.
   - apiGroups: [""]
     resources: [nodes]
-    verbs: [get, list]
+    verbs: [get, list, watch]
   # Approvals count only if the admission policy verifies the approver.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [validatingadmissionpolicies]
