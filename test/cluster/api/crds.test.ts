@@ -228,10 +228,13 @@ describe('a ClusterHealingPolicy', () => {
     }
   });
 
-  it('belongs to no namespace, and shows its columns', async () => {
+  it('belongs to no namespace, and shows its columns', async ({ onTestFinished }) => {
     // Other tests share the cluster, and the kind has no namespace.
     const policy = { ...wide({ matchLabels: { team: 'nobody' } }), metadata: { name: 'shown' } };
     await cluster.request('POST', path, policy);
+    onTestFinished(async () => {
+      expect((await cluster.request('DELETE', `${path}/shown`)).status).toBe(200);
+    });
     const status = {
       effectiveMode: 'Auto',
       namespaces: 200,
