@@ -116,8 +116,10 @@ const ofCrashes = (facts: ReleaseFacts): Comparison | null => {
         `new pods exit before they are Ready, but so did ${recovered.ref.pod.name}, which has kept running since`,
       )
     );
-  if (first.lengthMs > Math.min(longestMs, FIRST_RUN_MS))
-    return found('unclear', `new pods crash, but first ran for ${seconds(first.lengthMs)}`);
+  // Exits while a pod waited to start do not make the end of its first real run a repeated crash.
+  const ranMs = Math.max(first.lengthMs, runs.find(({ wasReady }) => wasReady)?.lengthMs ?? 0);
+  if (ranMs > Math.min(longestMs, FIRST_RUN_MS))
+    return found('unclear', `new pods crash, but first ran for ${seconds(ranMs)}`);
   return history.arrivals.has(rollout.template)
     ? found('buildsUp', `each run of the new pods ends within ${seconds(longestMs)}, unlike before`)
     : found('fromStart', 'the new pods crash before they are Ready, and the previous ones did not');

@@ -130,6 +130,14 @@ export const slowStart = (facts: Facts): string | null => {
     : null;
 };
 
+/** Returns a Job that succeeded after the last attempt of the new pods began. A pod on a lost node makes no further one. */
+export const jobAfterLastAttempt = (facts: Facts): JobFacts | undefined => {
+  const lastStartMs = harmlessExits(facts)?.exits.lastStartMs ?? Infinity;
+  return facts.jobs?.find(
+    ({ endMs, isStopped }) => !isStopped && lastStartMs <= endMs && endMs <= facts.nowMs,
+  );
+};
+
 /** Says how to roll back without waiting. */
 export const manualRollback = ({ raw, to }: RollbackPlan, { workload }: Facts): string => {
   const { kind, name, namespace } = workload.ref;

@@ -11,7 +11,7 @@ import { type Decision, whyNotReady } from './not-ready.ts';
 import { otherChanges } from './other-changes.ts';
 import { couldBeCause } from './relevance.ts';
 import { planRollback, type RollbackPlan } from './revisions.ts';
-import { slowStart } from './slow-start.ts';
+import { jobAfterLastAttempt, slowStart } from './slow-start.ts';
 import { whyMistimed } from './timing.ts';
 
 interface Input {
@@ -81,6 +81,17 @@ const CHECKS = [
     'OtherChange',
     'Suspect',
     (input) => competing(input, [...input.release.alternatives, ...otherChanges(input.facts)]),
+  ],
+  [
+    'NoAttempt',
+    'Suspect',
+    ({ facts, name }) => {
+      const job = jobAfterLastAttempt(facts);
+      return (
+        job !== undefined &&
+        `the pods of ${name} are not Ready, but none has exited since Job ${job.name} ended`
+      );
+    },
   ],
   [
     'NoContrast',
