@@ -187,6 +187,8 @@ export class RootCauseController {
     const disturbances = await this.#diagnose(
       firing.filter(({ detector }) => !isConcurrencyDetector(detector)),
     );
+    // Otherwise the symptoms of other namespaces decide whether this pass reads before or after its round's writes.
+    await clock.sleep(0);
     const byNamespace = Map.groupBy(watched, ({ policy }) => policy.metadata.namespace);
     const evidenceOf = oncePer((own: readonly WatchedPolicy[]) => symptomsOf(own, 'of'));
     return {
