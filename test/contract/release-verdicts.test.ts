@@ -183,12 +183,12 @@ describe('a release', () => {
 });
 
 describe('a release that does worse', () => {
-  it('is inconclusive beside a surge, and no baseline, also after a restart', async () => {
+  it('fails the gate even beside a surge, and is no baseline, also after a restart', async () => {
     const world = await settled();
     await world.pass(60);
     Object.assign(world.behaviour, { v2: { ms: 600, perSecond: 40 }, v3: { ms: 600 } });
     world.release('v2');
-    expect(await world.gate()).toMatchObject({ code: 5, reason: 'OtherFault' });
+    expect(await world.gate()).toMatchObject({ code: 1, reason: 'Slow' });
     world.restart();
     await world.pass(30);
     world.release('v3');
