@@ -146,25 +146,23 @@ const isCuredLast = (input: EndingInput): boolean => {
   return leaked.length > 0 && leaked.every(hasEndedBefore);
 };
 
+const withoutSuccessor = ({ status, runs }: EndingInput): Standing => {
+  const state = 'Resolved';
+  if (status.occurrences.removedBy === 'Homeostat') {
+    const message = 'Homeostat replaced the leaking pod';
+    return { state, reason: 'Effective', outcome: 'Healed', message };
+  }
+  const outcome = runs.every(isSilent) ? 'NoLongerObserved' : 'FixedBySomeone';
+  const message = 'the leaking pod is gone, and no other pod leaks';
+  return { state, reason: 'SubjectGone', outcome, message };
+};
+
 const resolved = (witness: Run | undefined, input: EndingInput): Standing => {
   const { status, workloadActions, nowMs } = input;
   const { removedBy } = status.occurrences;
   const state = 'Resolved';
   const isOurs = removedBy === 'Homeostat';
-  if (witness === undefined) {
-    return isOurs
-      ? {
-          state,
-          reason: 'Effective',
-          outcome: 'Healed',
-          message: 'Homeostat replaced the leaking pod',
-        }
-      : {
-          state,
-          reason: 'SubjectGone',
-          message: 'the leaking pod is gone, and no other pod leaks',
-        };
-  }
+  if (witness === undefined) return withoutSuccessor(input);
   const proof = `pod ${witness.pod.name} has run for ${humanDuration(ageMs(witness, nowMs))} without the leak`;
   if (isCuredLast(input)) {
     const message = `Homeostat replaced the last leaking pod; ${proof}`;
@@ -196,15 +194,24 @@ const resolved = (witness: Run | undefined, input: EndingInput): Standing => {
   };
 };
 
+/** Pods that never leaked prove nothing, unless they came after those that did. A rollout may start them earlier. */
+const successorOf = (input: EndingInput): Run | undefined => {
+  const { status, runs, nowMs } = input;
+  const { template, lastOccurredAt = status.openedAt } = status.occurrences;
+  const others = runs
+    .filter((run) => leakedRunOf(run, input) === undefined)
+    .sort((a, b) => ageMs(b, nowMs) - ageMs(a, nowMs));
+  return (
+    others.find(({ pod }) => pod.createdAtMs >= Date.parse(lastOccurredAt) - 1_000) ??
+    others.find((run) => template && run.pod.templateHash && !isOldProgram(run, input))
+  );
+};
+
 /** Returns how the leak has ended, or why it is not known to be over. */
 export const endingOf = (input: EndingInput): Standing => {
   const { status, runs, cure, desiredReplicas, nowMs } = input;
   const [row] = status.evidence ?? [];
   const leaked = runs.filter((run) => leakedRunOf(run, input) !== undefined);
-  const openedMs = Date.parse(status.openedAt);
-  const successors = runs
-    .filter((run) => !leaked.includes(run) && run.pod.createdAtMs >= openedMs - 1_000)
-    .sort((a, b) => ageMs(b, nowMs) - ageMs(a, nowMs));
   const growing = runs.filter(({ evidence }) => growsLike(row, evidence));
   const suspected = runs.filter((run) => !leaked.includes(run) && mayLeak(run, input));
   // During a rollout the replacements leave before they have shown anything.
@@ -217,9 +224,7 @@ export const endingOf = (input: EndingInput): Standing => {
     const message = cure.status?.message ?? '';
     return { state: 'Resolved', reason: 'Effective', outcome: 'Healed', message };
   }
-  // Pods that never leaked prove nothing, unless they came after those that did.
-  const lastMs = Date.parse(status.occurrences.lastOccurredAt ?? status.openedAt);
-  const next = successors.find(({ pod }) => pod.createdAtMs >= lastMs - 1_000);
+  const next = successorOf(input);
   const witnesses = leaked.length > 0 || next === undefined ? leaked : [next];
   const waiting = [
     ...witnesses.filter((run) => !provesRecovery(run, input)),

@@ -51,6 +51,34 @@ describe('a leak whose first replacement is verified', () => {
   });
 });
 
+it.each([
+  ['of a rollout has no verdict yet', 'new', 'unknown', 29, 'Open', undefined],
+  ['of a rollout is flat', 'new', 'noise', 29, 'Resolved', 'FixedBySomeone'],
+  ['that remains is flat', 'old', 'noise', 0, 'Resolved', 'FixedBySomeone'],
+  ['that remains has no telemetry', 'old', 'unknown', 0, 'Resolved', 'NoLongerObserved'],
+])(
+  'ends a leak whose pod was removed, if a pod %s',
+  (_, template, classification, minute, state, outcome) => {
+    const run = {
+      pod: pod('other', minute, template),
+      container: { name: 'app', restartCount: 0, startedAtMs: minute * MINUTE },
+      evidence: { classification, measures: { ageMs: 7 * MINUTE, slopeHighBytesPerSecond: 0 } },
+    };
+    const ending = leakEndingOf({
+      status: {
+        openedAt: at(30),
+        evidence: [{ measures: { slopeBytesPerSecond: '1000', limitBytes: '1200000' } }],
+        occurrences: { count: 1, pods: 1, template: 'old', lastSeenAt: at(30), removedBy: 'Other' },
+      },
+      runs: [run],
+      workloadActions: [],
+      desiredReplicas: 1,
+      nowMs: 36 * MINUTE,
+    } as unknown as EndingInput);
+    expect([ending.state, ending.outcome]).toEqual([state, outcome]);
+  },
+);
+
 describe('a fault of web from minute 29 to 40', () => {
   const change = (kind: string, minute: number, more = {}) => ({
     kind,
@@ -111,6 +139,7 @@ describe('a fault of web from minute 29 to 40', () => {
       status: {
         openedAt: at(30),
         diagnosis: { since: at(29), cause, ...(kind !== cause.kind && { doubt: 'weak' }) },
+        problems: [{ workloadUid: 'web' }],
         current: { pod: { uid: 'first' } },
         occurrences: { template: 'old' },
       },
