@@ -73,12 +73,15 @@ const followed = (
     before === undefined
       ? recentAtFirstSight(facts, endedMs, nowMs)
       : terminations - before.terminations;
-  const isConsecutive = endedMs - (before?.timesMs.at(-1) ?? 0) <= WINDOW_MS;
+  const ranMs = endedMs - (before?.facts.startedAtMs ?? endedMs);
+  // Quick exits, as while a migration runs, have another cause than the end of the long run that follows them.
+  const isAnotherFault =
+    ranMs >= CALM_MS.most && before?.calmMs === CALM_MS.least && before.timesMs.length > 1;
+  const isConsecutive = !isAnotherFault && endedMs - (before?.timesMs.at(-1) ?? 0) <= WINDOW_MS;
   const timesMs = [
     ...(isConsecutive ? (before?.timesMs ?? []) : []),
     ...Array.from({ length: Math.min(added, MAX_CRASHES) }, () => endedMs),
   ].slice(-MAX_CRASHES);
-  const ranMs = endedMs - (before?.facts.startedAtMs ?? endedMs);
   const calmMs = Math.min(CALM_MS.most, Math.max(CALM_MS.least, 2 * ranMs));
   return { facts, terminations, timesMs, calmMs };
 };
