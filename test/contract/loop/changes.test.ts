@@ -189,6 +189,16 @@ it.each([
   },
 );
 
+it('does not confirm that pods are down while they pass their probes', async () => {
+  const { world, server, fail } = await shop();
+  const readinessProbe = { httpGet: { path: '/healthz', port: 8080 } };
+  for (const { metadata } of world.workloads.get('stock')!.pods())
+    server.update(PODS, metadata, ({ spec }) =>
+      Object.assign(spec.containers[0], { readinessProbe }),
+    );
+  expect(await fail('Silent')).toEqual({ suspects: [], cause: 'stock Silent?' });
+});
+
 it('does not write again and again to a CRD that drops the changes', async () => {
   const { world, server, fail } = await shop();
   const handle = server.handle.bind(server);

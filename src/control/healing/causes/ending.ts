@@ -16,7 +16,7 @@ import { actedOn, actionIdOf, phaseOf } from '../../../kubernetes/objects/healin
 import { symptomUidOf } from '../../incidents/new-incident.ts';
 import { hasActed, hasRolledBack, occurredAtMs } from '../../incidents/occurrences.ts';
 import { isOfRequests, RECOVERY_LAG_MS } from './cases.ts';
-import { isConfirmed } from './problems.ts';
+import { isConfirmed, problemsOf } from './problems.ts';
 
 /** What has happened to one workload. */
 export interface WorkloadHistory {
@@ -179,8 +179,12 @@ export const endingOf = (
   const { cause } = status?.diagnosis ?? {};
   const own = spec.subject.workload.uid;
   // A service without telemetry may only have passed on the failures of one that it calls, or look like a slow network.
+  const hasOwnSymptom = [
+    undefined,
+    ...problemsOf(incident).map((each) => each.workloadUid),
+  ].includes(cause?.workloadUid);
   const isLocated = isConfirmed(incident)
-    ? !['Silent', 'Network'].includes(cause?.kind ?? '')
+    ? hasOwnSymptom && !['Silent', 'Network'].includes(cause?.kind ?? '')
     : !isOfRequests(spec);
   const root = isConfirmed(incident) && !status?.actions ? cause?.workloadUid : own;
   const reach = histories.filter(({ uid }) => !isLocated || uid === own || uid === root);

@@ -88,6 +88,22 @@ const secretsToCheck = (state: State, involved: readonly Involved[], fault: Faul
   return first;
 };
 
+/** Pods that answer the kubelet are not shown to be down by one caller, whose lookups or packets may be lost. */
+const withPathInDoubt = (state: State, diagnosis: IncidentDiagnosis): IncidentDiagnosis => {
+  const { cause, chain, doubt } = diagnosis;
+  if (cause?.kind !== 'Silent' || doubt !== undefined) return diagnosis;
+  const pods = state.podsOf(cause.workloadUid ?? '');
+  const callers = chain.filter(({ through }) => through === cause.name);
+  const passesProbes = pods.length > 0 && pods.every(({ facts, probes }) => facts.ready && probes);
+  return passesProbes && callers.length <= 1
+    ? {
+        ...diagnosis,
+        doubt:
+          'its pods are Ready and only one caller fails, so DNS or the network could explain it too',
+      }
+    : diagnosis;
+};
+
 export const explanationOf = (
   state: State,
   diagnosis: IncidentDiagnosis,
@@ -132,7 +148,7 @@ export const explanationOf = (
     diagnosis:
       secrets && leading.length === 0
         ? withSecrets(diagnosis, secrets.workload, secrets.rows, fault)
-        : withSuspects(diagnosis, isUnlogged ? [] : suspects, fault),
+        : withPathInDoubt(state, withSuspects(diagnosis, isUnlogged ? [] : suspects, fault)),
     changes: listed([...leading, ...(secrets?.rows ?? [])], recentRows(candidates, fault)),
     followed: [
       ...involved.filter(({ role }) => role !== 'other'),
