@@ -86,7 +86,10 @@ const runAll = async (episodes: readonly Episode[]): Promise<Summary[]> => {
     });
     for (const [index, episode] of queue) {
       worker.postMessage(episode);
-      summaries[index] = (await once(worker, 'message'))[0];
+      const [summary] = await once(worker, 'message');
+      summaries[index] = summary;
+      for (const { oracle, message } of failuresOf(summary))
+        console.error(`seed ${episode.seed}, ${oracle}: ${message}`);
       done += 1;
       if (flags.days || done % 20 === 0) console.error(`${done} of ${episodes.length} episodes`);
     }
