@@ -182,7 +182,7 @@ export class Ceilings implements BoundDetector {
   /** Consecutive OOM kills, each within a day of the previous one, and the last run's growth rate (0: unknown). */
   readonly #kills = new TemplateHistory<{ count: number; bytesPerSecond: number }>();
   /** The memory at which a container crashed with a full heap. */
-  readonly #crashes = new TemplateHistory<number>();
+  readonly #crashes = new TemplateHistory<{ bytes: number; isProven: boolean }>();
 
   constructor(trend: BoundDetector) {
     this.resolutionMs = trend.resolutionMs;
@@ -224,9 +224,9 @@ export class Ceilings implements BoundDetector {
 
   /** The memory at which a container is expected to crash; `null` if none did, or this run has outgrown it. */
   #crashBytes(facts: ContainerFacts): number | null {
-    const bytes = this.#crashes.of(facts);
+    const { bytes = 0, isProven = false } = this.#crashes.of(facts) ?? {};
     const highBytes = this.#runs.get(keyOf(facts.ref))?.high.bytes ?? 0;
-    return bytes !== null && highBytes < OUTGROWN * bytes ? bytes : null;
+    return isProven && highBytes < OUTGROWN * bytes ? bytes : null;
   }
 
   #verdict(evidence: Evidence, facts: ContainerFacts, run: CeilingRun, nowMs: UnixMs): Evidence {
@@ -250,6 +250,12 @@ export class Ceilings implements BoundDetector {
     return wasKilled && run.bytesPerSecond >= SAME_RATE * bytesPerSecond;
   }
 
+  /** A full heap can fail a liveness probe, but so can any other hang. That counts only when it happens again. */
+  #noteCrash(facts: ContainerFacts, bytes: number, nowMs: UnixMs): void {
+    const isProven = facts.lastTermination?.isStopped !== true || this.#crashes.of(facts) !== null;
+    this.#crashes.note(facts, { bytes, isProven }, nowMs);
+  }
+
   #runOf({ facts }: ContainerView, nowMs: UnixMs): CeilingRun {
     const known = this.#runs.get(keyOf(facts.ref));
     const end = facts.lastTermination;
@@ -260,7 +266,7 @@ export class Ceilings implements BoundDetector {
       this.#kills.note(facts, { count, bytesPerSecond }, end.finishedAtMs);
     }
     if (known !== undefined && diedOfFullHeap(known, end))
-      this.#crashes.note(facts, known.high.bytes, nowMs);
+      this.#noteCrash(facts, known.high.bytes, nowMs);
     const ceiling = facts.heapCeiling as HeapCeiling;
     const runtime: HeapRuntime = HEAP_RUNTIMES[ceiling.setting];
     const run = {

@@ -80,7 +80,12 @@ export interface ContainerFacts {
   /** Requests that those probes make together. */
   readonly probesPerSecond?: number;
   /** Reason and end of the container's last termination, for example `OOMKilled`; `null`: none. */
-  readonly lastTermination: { readonly reason: string; readonly finishedAtMs: UnixMs } | null;
+  readonly lastTermination: {
+    readonly reason: string;
+    readonly finishedAtMs: UnixMs;
+    /** A signal from outside ended it, as after a failed liveness probe. */
+    readonly isStopped?: boolean;
+  } | null;
 }
 
 /** Where a pod runs, as the API server says. */

@@ -2,7 +2,7 @@
 
 import type { UnixMs } from './clock.ts';
 import type { Suspect } from './disturbance.ts';
-import type { ContainerRef, WorkloadRef } from './entity.ts';
+import type { ContainerFacts, ContainerRef, WorkloadRef } from './entity.ts';
 import type { Evidence } from './evidence.ts';
 import type { HeapCeiling } from './heap-ceiling.ts';
 import type { Selector } from './label-selector.ts';
@@ -160,7 +160,7 @@ export interface PodFacts {
     readonly memoryLimitBytes: number | null;
     readonly heapCeiling?: HeapCeiling;
     readonly cpuLimitCores?: number;
-    readonly lastTermination: { readonly reason: string; readonly finishedAtMs: UnixMs } | null;
+    readonly lastTermination: ContainerFacts['lastTermination'];
   }[];
   readonly templateHash: string;
   /** `null`: nobody controls it. */

@@ -66,12 +66,18 @@ const limitOf = (resource: 'memory' | 'cpu', spec: unknown, status: unknown): nu
   return null;
 };
 
+/** The exit codes of SIGKILL and SIGTERM. */
+const STOP_CODES = [137, 143];
+
 /** Reads the end of the container's newest ended run: the present state when it has not restarted yet. */
 const lastTermination = (status: unknown): PodFacts['containers'][number]['lastTermination'] => {
   for (const state of ['state', 'lastState']) {
     const terminated = at(status, state, 'terminated');
     const finishedAtMs = timeAt(terminated, 'finishedAt');
-    if (finishedAtMs !== null) return { reason: textAt(terminated, 'reason'), finishedAtMs };
+    if (finishedAtMs === null) continue;
+    const reason = textAt(terminated, 'reason');
+    const isStopped = reason === 'Error' && STOP_CODES.includes(countAt(terminated, 0, 'exitCode'));
+    return { reason, finishedAtMs, ...(isStopped && { isStopped }) };
   }
   return null;
 };
