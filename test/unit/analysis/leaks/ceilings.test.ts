@@ -100,6 +100,17 @@ describe('a declared heap ceiling', () => {
     expect(second?.evidence.at(-1)?.measures['limitBytes']).toBe(LIMIT_BYTES);
   });
 
+  it('is blamed for a failed liveness probe only when that happens again', () => {
+    const hanging = {
+      lengthMs: 15 * MINUTE_MS,
+      memory: rising(0.55, 15),
+      endsWith: 'Error',
+      isStopped: true,
+      ...declaring('--max-old-space-size', 0.5),
+    };
+    expect(timesLeft(hanging, hanging, hanging)).toEqual([null, null, expect.any(Number)]);
+  });
+
   it('is not blamed for a crash long after memory has levelled off', () => {
     const sound = { ...filling(0.9), ...JVM, endsWith: 'Error' };
     expect(timesLeft(sound, sound)).toEqual([null, null]);

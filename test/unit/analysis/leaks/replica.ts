@@ -21,6 +21,7 @@ export interface Run {
   readonly heap?: { readonly gauge: string; readonly at: (ageMs: number) => number };
   /** The container ends for this reason if its pod is not replaced; missing: the pod is deleted. */
   readonly endsWith?: string;
+  readonly isStopped?: boolean;
   readonly facts?: Partial<ContainerFacts>;
   /** The ages at which its pod becomes Ready, not Ready, and so on; missing: it is always Ready. */
   readonly readiness?: readonly number[];
@@ -123,7 +124,11 @@ export const playRuns = (runs: readonly Run[], options: Options = {}): Outcome[]
     }
     const leftMs = due ? startMs + run.lengthMs - nowMs : null;
     nowMs += TICK_MS;
-    const lastTermination = { reason: run.endsWith ?? '', finishedAtMs: nowMs };
+    const lastTermination = {
+      reason: run.endsWith ?? '',
+      finishedAtMs: nowMs,
+      isStopped: run.isStopped === true,
+    };
     const restarts = !due && run.endsWith !== undefined;
     crashed = restarts ? { ...facts, restartCount: facts.restartCount + 1, lastTermination } : null;
     if (!restarts) engine.apply([{ kind: 'delete', podUid }]);
