@@ -272,19 +272,26 @@ const outside: Check = ({ facts: { workload }, comparison, findings }) => {
     .map(({ call }) => otherFault(`${call?.callee.name} fails ${call?.caller.name} too`));
 };
 
-/** A release that has not served yet may be the fix for the pods that a rollback would keep. */
-const earlierFailure: Check = ({ facts: { history, rollout, containers, workload }, findings }) =>
-  !history.arrivals.has(rollout.template) &&
-  containers.some(({ podReady }) => podReady) &&
-  findings.some(
-    (each) =>
-      each.at.workload?.uid === workload.uid &&
-      each.family === 'failing' &&
-      each.isFading !== true &&
-      each.onsetMs < rollout.sinceMs - NEAR_MS.after,
-  )
-    ? [otherFault('requests to the previous pods were already failing before this release')]
+/**
+ * A rollback of a release that has not served keeps the pods that fail. If they failed first, the release may be their
+ * fix. If they began minutes after its pods did, nothing links the two.
+ */
+const failingPreviousPods: Check = ({ facts, comparison, findings }) => {
+  const { history, rollout, containers, workload } = facts;
+  if (history.arrivals.has(rollout.template) || !containers.some(({ podReady }) => podReady))
+    return [];
+  const onsets = findings
+    .filter(
+      ({ at, family, isFading }) =>
+        at.workload?.uid === workload.uid && family === 'failing' && isFading !== true,
+    )
+    .map(({ onsetMs }) => onsetMs);
+  if (onsets.some((ms) => ms < rollout.sinceMs - NEAR_MS.after))
+    return [otherFault('requests to the previous pods were already failing before this release')];
+  return onsets.length > 0 && Math.min(...onsets) > comparison.toMs + NEAR_MS.before
+    ? [otherChange('requests to the previous pods began to fail only well after this release')]
     : [];
+};
 
 /** Calls that no new pod can have received may fail because of the caller's own release. */
 const releasedCallers: Check = ({ facts, comparison, neighbors, findings }) => {
@@ -309,7 +316,7 @@ const OF_ALL_PODS: readonly Check[] = [
   load,
   dependencies,
   outside,
-  earlierFailure,
+  failingPreviousPods,
   releasedCallers,
 ];
 
