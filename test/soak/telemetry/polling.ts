@@ -29,20 +29,24 @@ export interface Polling {
   status(): PrometheusStatus;
 }
 
+const sourceOf = (request: string): string => /"homeostat\.polled".*?\}/.exec(request)?.[0] ?? '';
+
 /** Connects the poller to an engine. */
 export const connectPolling = (parts: PollingParts): Polling => {
   const { prometheus, clock, ingest, engine, intervalMs = 15_000 } = parts;
   const { matchLabels = {}, trustedNamespaces = TRUSTED_NAMESPACES } = parts;
   const filter = { matchLabels, trustedNamespaces };
-  const poller = new PrometheusPoller(prometheus, filter, (request) =>
-    ingest.accept(exportJobOf(request, clock.wallMs())),
-  );
+  const read: string[] = [];
+  const poller = new PrometheusPoller(prometheus, filter, async (request) => read.push(request));
   let dueMs = clock.wallMs();
   const round = async (): Promise<void> => {
     const nowMs = clock.wallMs();
     if (nowMs >= dueMs) {
       dueMs = nowMs + intervalMs;
       await poller.poll([...new Set(parts.namespaces())].sort(), nowMs);
+      // Which source answers first is chance. Here it would depend on the series of a neighbor, so the order is fixed.
+      for (const request of read.splice(0).sort((a, b) => sourceOf(a).localeCompare(sourceOf(b))))
+        await ingest.accept(exportJobOf(request, clock.wallMs()));
     }
     const { request } = engine.query({ kind: 'wanted-history', nowMs });
     if (request === null) return;
