@@ -50,6 +50,7 @@ export interface CountInput {
 
 /** A rollout that Homeostat began may take this much longer than its HealingAction to remove the last pod. */
 const ROLLOUT_LAG_MS = 900_000;
+const TERMINATION_MS = 180_000;
 /** Time between two writes of new counts, for each counted container: many crashing pods must not mean many writes. */
 const WRITE_MS_PER_CONTAINER = 100;
 
@@ -67,7 +68,16 @@ export const hasActed = (record: HealingAction): boolean =>
 
 /** Returns whether a HealingAction has rolled its workload back. */
 export const hasRolledBack = (record: HealingAction): boolean =>
-  changesWorkload(actionIdOf(record)) && hasActed(record);
+  actionIdOf(record) === 'rollback' && hasActed(record);
+
+/** Returns whether a rollback may still be removing pods at a time. Its verification begins when the last one is terminating. */
+export const isRollingBack = (record: HealingAction, atMs: UnixMs): boolean => {
+  const { verification, finishedAt = '' } = record.status ?? {};
+  const endMs = verification
+    ? Date.parse(verification.startedAt) + TERMINATION_MS
+    : Date.parse(finishedAt) + ROLLOUT_LAG_MS;
+  return hasRolledBack(record) && !(atMs > endMs);
+};
 
 const replacesPod = (record: HealingAction): boolean =>
   record.spec.mode !== 'DryRun' && !isStopgapRecord(record) && !changesWorkload(actionIdOf(record));
@@ -219,11 +229,7 @@ class Tally {
       totals.replacements += 1;
       totals.replacementsAfterKill += Number(entry.wasKilled === true);
     }
-    const isRolledBack = actions.some(
-      (each) =>
-        hasRolledBack(each) &&
-        !(nowMs - Date.parse(each.status?.finishedAt ?? '') > ROLLOUT_LAG_MS),
-    );
+    const isRolledBack = actions.some((each) => isRollingBack(each, nowMs));
     const isInDoubt = !isOurs && onPod.some((each) => phaseOf(each) === 'Executing');
     if (entry.run !== undefined && entry.isReplaced !== true && !isInDoubt)
       totals.removedBy = isOurs || isRolledBack ? 'Homeostat' : 'Other';

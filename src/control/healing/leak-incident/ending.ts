@@ -9,7 +9,7 @@ import type { UnixMs } from '../../../base/domain/clock.ts';
 import { humanDuration } from '../../../base/domain/duration.ts';
 import type { Evidence } from '../../../base/domain/evidence.ts';
 import { measuresOf } from '../../incidents/evidence.ts';
-import { hasRolledBack, type PodContainer } from '../../incidents/occurrences.ts';
+import { isRollingBack, type PodContainer } from '../../incidents/occurrences.ts';
 import type { IncidentReport } from '../../incidents/status.ts';
 import { fillingMs, growsLike, isFreeOf, mayGrowLike, probationMs } from './recovery.ts';
 
@@ -177,7 +177,10 @@ const resolved = (witness: Run | undefined, input: EndingInput): Standing => {
     return { state, reason: 'SignalCleared', outcome: 'GoneByItself', message };
   }
   const isNewProgram = status.occurrences.template !== undefined && !isOldProgram(witness, input);
-  if (isNewProgram && workloadActions.some(hasRolledBack)) {
+  const isRolledBack = workloadActions.some((each) =>
+    isRollingBack(each, Date.parse(status.openedAt)),
+  );
+  if (isNewProgram && isRolledBack) {
     const message = `Homeostat rolled the workload back; ${proof}`;
     return { state, reason: 'Effective', outcome: 'Healed', message };
   }
