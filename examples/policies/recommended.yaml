@@ -16,7 +16,7 @@ spec:
     - { name: slow, latency: {} }
     - { name: queries, slowQuery: {} }
     - { name: crashes, crashLoop: {} }
-    - { name: outage, unavailable: {} } # needs no telemetry, and only reports
+    - { name: outage, unavailable: {} } # needs no telemetry
     - { name: release, rolloutRegression: {} }
     - { name: stuck, deadlock: {} }
     - { name: loops, livelock: {} }
@@ -29,3 +29,4 @@ spec:
     # In Approve and Auto, rollback needs the chart value rbac.rollback=true.
     - { name: back, rollback: { startupGrace: 5m } } # lets new pods exit for that long while the previous ones serve
     - { name: restart, restart: { stateful: RequireApproval } } # asks before it restarts what may hold data
+    - { name: undo, revert: {} } # asks to undo the change behind a failure, with the chart value revert.enabled=true

@@ -10,6 +10,7 @@ import { namesOf, RESULT_REASONS } from '../base/domain/reasons/actions.ts';
 import { BLOCK_REASONS } from '../base/domain/verdict.ts';
 import { type Choosable, choiceFields, exactlyOne } from './choice.ts';
 import { policyRefSchema } from './policy-ref.ts';
+import { revertSchema } from './revert.ts';
 import { atomicList, immutable, mapOf, transitionRuled } from './rule.ts';
 import {
   conditionsSchema,
@@ -126,7 +127,9 @@ const specFields = {
       container: nameSchema.describe('The affected container.'),
       podCreatedAt: timeSchema.describe('When the pod was created.'),
     })
-    .describe("The object acted on. For a rollback, a pod that shows the workload's failure."),
+    .describe(
+      "The object acted on. For a rollback or a revert, a pod that shows the workload's failure.",
+    ),
   workload: workloadRefSchema.describe('The controller that owns the target.'),
   together: atomicList(togetherSchema, { max: MAX_TOGETHER - 1 })
     .optional()
@@ -176,7 +179,9 @@ const specFields = {
   ),
   undo: atomicList(intentSchema, { max: 8 })
     .optional()
-    .describe('Undo requests: one for each reversible request, with the same `seq`.'),
+    .describe(
+      'Undo requests: one for each reversible request, with the same `seq`. One with the next `seq` is sent after all others.',
+    ),
   undoUnavailableReason: z
     .string()
     .max(512)
@@ -190,6 +195,7 @@ const specFields = {
       'A command with which a user can undo the action: for a rollback, it brings the release back.',
     ),
   suspension: suspensionSchema.optional(),
+  revert: revertSchema.optional(),
   missingPermission: z
     .string()
     .max(1024)

@@ -3,7 +3,9 @@
  * HealingApproval: what one person says to one request for approval. The right to create it is the right to
  * approve; who made it is proven by the admission policy of `admission-policy.ts`, and by nothing else.
  */
+
 import { z } from 'zod';
+import { writtenObjectsSchema } from './revert.ts';
 import { immutable } from './rule.ts';
 import {
   conditionsSchema,
@@ -31,6 +33,11 @@ export const healingApprovalSpecSchema = immutable(
       .optional()
       .describe(
         'ID of the approval request: `status.approval.request` of a ReplicaHold or QuorumGroup, included in every command that Homeostat prints. If omitted, the pending request is decided, but a request that deletes data cannot be approved that way.',
+      ),
+    objects: writtenObjectsSchema()
+      .optional()
+      .describe(
+        'To approve a revert: its `spec.revert.objects`. You must be allowed to write each of them yourself.',
       ),
     decision: z
       .enum(['Approve', 'Reject'])

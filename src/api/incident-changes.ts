@@ -4,7 +4,14 @@ import { CHANGE_KINDS } from '../base/domain/change.ts';
 import { atomicList } from './rule.ts';
 import { timeSchema } from './scalars.ts';
 
-export const CHANGE_LIMITS = { rows: 8, fields: 8, field: 256, name: 253, manager: 128 } as const;
+export const CHANGE_LIMITS = {
+  rows: 8,
+  fields: 8,
+  field: 256,
+  name: 253,
+  manager: 128,
+  command: 512,
+} as const;
 
 const word = z.string().max(63);
 const name = z.string().max(CHANGE_LIMITS.name);
@@ -29,6 +36,13 @@ const changeSchema = z.object({
     .optional()
     .describe('When it took effect. Unset if no container has read it yet.'),
   workload: name.optional().describe('The workload that it reaches.'),
+  undoCommand: z
+    .string()
+    .max(CHANGE_LIMITS.command)
+    .optional()
+    .describe(
+      'For a NetworkPolicy, quota, taint or cordon whose previous state is known: the command that undoes the change.',
+    ),
   suspect: z
     .boolean()
     .optional()

@@ -26,7 +26,7 @@ export const unavailable = {
         ),
     })
     .describe(
-      'Watches for workloads that lack Ready replicas, or whose Service no longer leads to them. It needs no telemetry, and only reports.',
+      'Watches for workloads that lack Ready replicas, or whose Service no longer leads to them. It needs no telemetry, and leads to no action other than `revert`.',
     ),
 } as const;
 

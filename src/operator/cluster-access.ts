@@ -42,7 +42,7 @@ import { namespaceToOwn, shardLeadership } from './manager/shards/fence.ts';
 import { ShardOwnership } from './manager/shards/ownership.ts';
 import { waitForPredecessors } from './manager/shards/predecessors.ts';
 import { observeRequest } from './observers.ts';
-import { isOnlyForChanges, rbac } from './rbac.ts';
+import { isForRevert, isOnlyForChanges, rbac } from './rbac.ts';
 
 /**
  * Who may not read these hears of it where they are used, from their watch or from an action that waits: it is no
@@ -193,6 +193,7 @@ const createObservedTransport = (
         (target?.verb === 'get' &&
           ['configmaps', 'endpoints', 'serviceaccounts'].includes(target.resource)) ||
         (target !== null && isOnlyForChanges(target.verb, target.resource)) ||
+        (target !== null && isForRevert(target.verb, target.resource)) ||
         target?.resource === 'jobs' ||
         rbac.gitops.some(({ resources }) => resources.includes(target?.resource ?? '')) ||
         (target?.resource === 'configmaps' && target.namespace === config.namespace) ||

@@ -216,6 +216,14 @@ export const SETTINGS = {
     default: '',
     help: 'Argo CD Applications that a rollback may suspend, as NAMESPACE/NAME separated by commas; empty: none',
   },
+  revertSecret: {
+    schema: z
+      .string()
+      .max(253)
+      .regex(/^([a-z0-9]([-a-z0-9.]*[a-z0-9])?)?$/, 'must be the name of a Secret'),
+    default: '',
+    help: "Secret in the operator's namespace that holds the values of open reverts; empty: nothing is reverted",
+  },
   httpAddress: {
     schema: address,
     default: '0.0.0.0:8080',

@@ -143,6 +143,7 @@ const createLoop = (
     {
       operatorNamespace: config.namespace,
       operatorMaxMode: config.maxMode,
+      revertSecret: config.revertSecret,
       writeDeadlineMs,
       argocd: { namespace: config.argocdNamespace, suspendable: config.argocdSuspendable },
       isTelemetryAuthenticated: config.otlpSenders !== '' || config.otlpClientCa !== '',
@@ -178,6 +179,7 @@ const createLoop = (
       operatorNamespace: config.namespace,
       watchNamespaces: config.watchNamespaces,
       operatorMaxMode: config.maxMode,
+      revertSecret: config.revertSecret,
       resourceMetricsIntervalMs: config.resourceMetricsInterval,
       argocdNamespace: config.argocdNamespace,
       argocdSuspendable: config.argocdSuspendable,

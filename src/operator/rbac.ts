@@ -12,10 +12,11 @@ import { GROUPS } from '../api/quorum-group.ts';
 import { VERDICTS } from '../api/release-verdict.ts';
 import { HOLDS } from '../api/replica-hold.ts';
 import { claimsName } from '../base/domain/shards.ts';
-import { admissionPlace } from '../control/change/approval/admission-policy.ts';
+import { admissionPlace, permissionPlace } from '../control/change/approval/admission-policy.ts';
 import { GITOPS_KINDS } from '../control/gitops/application.ts';
 import type { RbacRule } from '../control/healing/action.ts';
 import { actions } from '../control/healing/actions/index.ts';
+import { REVERT_RULES } from '../control/healing/actions/revert/action.ts';
 import { rollback } from '../control/healing/actions/rollback/action.ts';
 import { VERTICAL_AUTOSCALERS } from '../control/status/verification-input.ts';
 import {
@@ -337,6 +338,12 @@ export const isOnlyForChanges = (verb: string, resource: string): boolean => {
   return grants.length > 0 && grants.every(({ why }) => why === FOR_CHANGES);
 };
 
+/** Returns whether a permission is one of those that are granted for `revert` by kind and namespace. */
+export const isForRevert = (verb: string, resource: string): boolean =>
+  Object.values<RbacRule>(REVERT_RULES).some(
+    ({ resources, verbs }) => resources.includes(resource) && verbs.includes(verb),
+  );
+
 /** The order in which people read verbs. */
 const VERBS = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete'];
 
@@ -395,13 +402,37 @@ export const rbac = {
   rollback: merged(
     (rollback.rbacOnRequest ?? []).map((rule) => ({ ...rule, why: 'The rollback action.' })),
   ),
-  /** Likewise with `rbac.configMaps`. */
+  /** In the namespaces of the chart value `revert.namespaces`, for the kinds of `revert.kinds`. */
+  revert: merged(
+    Object.values(REVERT_RULES).map((rule) => ({ ...rule, why: 'The revert action.' })),
+  ),
+  /** In the operator's own namespace, with `revert.enabled`. The name stands for that of the installation. */
+  revertOwn: merged([
+    {
+      apiGroups: [''],
+      resources: ['secrets'],
+      resourceNames: [`${LEASE_NAME}-revert`],
+      verbs: ['get', 'patch'],
+      why: 'The values of open reverts. The chart creates it.',
+    },
+  ]),
+  /** Cluster-wide, with `revert.enabled`. */
+  revertCluster: merged([
+    {
+      apiGroups: ['admissionregistration.k8s.io'],
+      resources: ['validatingadmissionpolicies', 'validatingadmissionpolicybindings'],
+      resourceNames: [permissionPlace(admissionPlace(OPERATOR_NAMESPACE, LEASE_NAME)).name],
+      verbs: ['get'],
+      why: "The approval of a revert counts only if this policy checks the approver's permissions.",
+    },
+  ]),
+  /** In each watched namespace, with `rbac.configMaps`. */
   configMaps: merged([
     {
       apiGroups: [''],
       resources: ['configmaps'],
       verbs: ['get'],
-      why: "Which keys change in those that pods refer to, whether those that a rollback needs exist, and Patroni's leader record; their data is not kept.",
+      why: "Which keys change in those that pods refer to, whether those that a rollback needs exist, and Patroni's leader record; their data is kept only for a revert.",
     },
   ]),
 } as const satisfies Record<string, readonly Grant[]>;

@@ -104,86 +104,86 @@ describe('the registry of actions', () => {
   });
 });
 
-describe.each((actions as readonly Action[]).map((action) => [action.id, action] as const))(
-  '%s',
-  (_, action) => {
-    let hand: Hand;
-    beforeAll(async () => {
-      hand = await Hand.over(action);
-    });
+// A revert needs a change that the operator has observed: see loop/revert.test.ts.
+const ofPods = (actions as readonly Action[]).filter(({ withValues }) => withValues === undefined);
 
-    it('takes an empty field, adds nothing to it, and says in the CRD what it does', () => {
-      const parsed = action.params.parse({});
-      expect(parsed).toEqual({});
-      expect(action.params.parse(JSON.parse(JSON.stringify(parsed)))).toEqual(parsed);
-      expect(action.params.description).toMatch(/\S/);
-      expect(action.title).toMatch(/^[A-Z].*\.$/);
-    });
+describe.each(ofPods.map((action) => [action.id, action] as const))('%s', (_, action) => {
+  let hand: Hand;
+  beforeAll(async () => {
+    hand = await Hand.over(action);
+  });
 
-    it('asks questions, each with a reason', () => {
-      for (const { title } of action.preconditions) expect(title).toMatch(/^[A-Z].*\?$/);
-    });
+  it('takes an empty field, adds nothing to it, and says in the CRD what it does', () => {
+    const parsed = action.params.parse({});
+    expect(parsed).toEqual({});
+    expect(action.params.parse(JSON.parse(JSON.stringify(parsed)))).toEqual(parsed);
+    expect(action.params.description).toMatch(/\S/);
+    expect(action.title).toMatch(/^[A-Z].*\.$/);
+  });
 
-    it('predicts the present state first, and then what it passes through', () => {
-      const [present, ...later] = action.predict(hand.facts);
-      expect(present?.pods).toEqual(hand.facts.peers);
-      expect(later.length).toBeGreaterThan(0);
-    });
+  it('asks questions, each with a reason', () => {
+    for (const { title } of action.preconditions) expect(title).toMatch(/^[A-Z].*\?$/);
+  });
 
-    it('counts its writes from 0, and says the same for the same facts', () => {
-      const intents = action.intents(hand.facts);
-      expect(intents.map(({ seq }) => seq)).toEqual(intents.map((__, index) => index));
-      expect(intents.length).toBeGreaterThan(0);
-      expect(action.intents(structuredClone(hand.facts))).toEqual(intents);
-    });
+  it('predicts the present state first, and then what it passes through', () => {
+    const [present, ...later] = action.predict(hand.facts);
+    expect(present?.pods).toEqual(hand.facts.peers);
+    expect(later.length).toBeGreaterThan(0);
+  });
 
-    it('changes nothing in a dry run', async () => {
-      const [first] = action.intents(hand.facts);
-      const before = hand.object(first!);
-      await hand.send(first!, true);
-      expect(hand.object(first!)).toEqual(before);
-    });
+  it('counts its writes from 0, and says the same for the same facts', () => {
+    const intents = action.intents(hand.facts);
+    expect(intents.map(({ seq }) => seq)).toEqual(intents.map((__, index) => index));
+    expect(intents.length).toBeGreaterThan(0);
+    expect(action.intents(structuredClone(hand.facts))).toEqual(intents);
+  });
 
-    it('knows of each write whether it is done, and takes back what can be', async () => {
-      const fresh = await Hand.over(action);
-      const { undo } = action;
-      const back = undo.intents?.(fresh.facts) ?? [];
-      const intents = action.intents(fresh.facts);
-      const before = intents.map((intent) => fresh.object(intent));
-      for (const intent of intents) {
-        expect(action.probe(intent, fresh.object(intent))).toBe('notDone');
-        await fresh.send(intent);
-        expect(action.probe(intent, fresh.object(intent))).toBe('done');
-      }
-      expect(undo.reason).toMatch(/^[A-Z].*\.$/);
-      for (const intent of back.toSorted((a, b) => b.seq - a.seq)) {
-        const touched = fresh.object(intent);
-        // What a later write has ended cannot be restored.
-        if (touched === null) continue;
-        expect(action.probe(intent, touched)).toBe('notDone');
-        await fresh.send(intent);
-        const restored = fresh.object(intent)!;
-        expect(action.probe(intent, restored)).toBe('done');
-        expect(own(restored)).toEqual(own(before[intent.seq]!));
-      }
-    });
+  it('changes nothing in a dry run', async () => {
+    const [first] = action.intents(hand.facts);
+    const before = hand.object(first!);
+    await hand.send(first!, true);
+    expect(hand.object(first!)).toEqual(before);
+  });
 
-    it('is carried out to an end, with the rights that it names', async () => {
-      const shop = await Shop.open({ action });
-      const process = await OperatorProcess.start(shop, 'operator', { ports: { evaluate } });
-      await settle(shop);
-      process.kill();
-      expect(safetyViolations(shop)).toEqual([]);
-      expect(livenessViolations(shop)).toEqual([]);
-      const calls = shop.server.audit
-        .filter(({ user }) => user === 'operator')
-        .map(({ request }) => request);
-      const granted = [...rbac.watched, ...rbac.cluster, ...rbac.rollback];
-      const named = [...action.rbac, ...(action.rbacOnRequest ?? [])];
-      expect(calls.filter((call) => !granted.some((rule) => covers(rule, call)))).toEqual([]);
-      const writes = calls.filter((call) => isWrite(call) && call.group !== 'homeostat.dev');
-      expect(writes.length).toBeGreaterThan(0);
-      expect(writes.filter((call) => !named.some((rule) => covers(rule, call)))).toEqual([]);
-    });
-  },
-);
+  it('knows of each write whether it is done, and takes back what can be', async () => {
+    const fresh = await Hand.over(action);
+    const { undo } = action;
+    const back = undo.intents?.(fresh.facts) ?? [];
+    const intents = action.intents(fresh.facts);
+    const before = intents.map((intent) => fresh.object(intent));
+    for (const intent of intents) {
+      expect(action.probe(intent, fresh.object(intent))).toBe('notDone');
+      await fresh.send(intent);
+      expect(action.probe(intent, fresh.object(intent))).toBe('done');
+    }
+    expect(undo.reason).toMatch(/^[A-Z].*\.$/);
+    for (const intent of back.toSorted((a, b) => b.seq - a.seq)) {
+      const touched = fresh.object(intent);
+      // What a later write has ended cannot be restored.
+      if (touched === null) continue;
+      expect(action.probe(intent, touched)).toBe('notDone');
+      await fresh.send(intent);
+      const restored = fresh.object(intent)!;
+      expect(action.probe(intent, restored)).toBe('done');
+      expect(own(restored)).toEqual(own(before[intent.seq]!));
+    }
+  });
+
+  it('is carried out to an end, with the rights that it names', async () => {
+    const shop = await Shop.open({ action });
+    const process = await OperatorProcess.start(shop, 'operator', { ports: { evaluate } });
+    await settle(shop);
+    process.kill();
+    expect(safetyViolations(shop)).toEqual([]);
+    expect(livenessViolations(shop)).toEqual([]);
+    const calls = shop.server.audit
+      .filter(({ user }) => user === 'operator')
+      .map(({ request }) => request);
+    const granted = [...rbac.watched, ...rbac.cluster, ...rbac.rollback];
+    const named = [...action.rbac, ...(action.rbacOnRequest ?? [])];
+    expect(calls.filter((call) => !granted.some((rule) => covers(rule, call)))).toEqual([]);
+    const writes = calls.filter((call) => isWrite(call) && call.group !== 'homeostat.dev');
+    expect(writes.length).toBeGreaterThan(0);
+    expect(writes.filter((call) => !named.some((rule) => covers(rule, call)))).toEqual([]);
+  });
+});

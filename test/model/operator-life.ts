@@ -29,6 +29,7 @@ import { observeLoop, tracePhases } from '../../src/operator/observers.ts';
 import { silentLog } from '../rig/silent-log.ts';
 import { type FaultPlan, FaultPort } from './fault-port.ts';
 import { ModelLeadership } from './lease.ts';
+import { revertOption } from './people.ts';
 import { ModelWatch } from './watch.ts';
 
 const WRITE_DEADLINE_MS = 3_000;
@@ -119,6 +120,7 @@ export class OperatorLife {
       {
         operatorNamespace: 'homeostat-system',
         operatorMaxMode: 'Auto',
+        ...revertOption(options.server),
         writeDeadlineMs: WRITE_DEADLINE_MS,
         argocd: { namespace: 'argocd', suspendable: argocdSuspendable ?? [] },
         isTelemetryAuthenticated: options.isTelemetryAuthenticated === true,
@@ -151,6 +153,7 @@ export class OperatorLife {
       {
         operatorNamespace: 'homeostat-system',
         operatorMaxMode: 'Auto',
+        ...revertOption(options.server),
         resourceMetricsIntervalMs,
         watchNamespaces,
         ...(argocdSuspendable && { argocdNamespace: 'argocd', argocdSuspendable }),

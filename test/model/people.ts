@@ -5,6 +5,8 @@ import type { Clock } from '../../src/base/domain/clock.ts';
 import {
   admissionPlace,
   admissionSpecs,
+  permissionPlace,
+  permissionSpecs,
 } from '../../src/control/change/approval/admission-policy.ts';
 import type { ExecutionPorts } from '../../src/control/healing/executor-ports.ts';
 import { requestOf } from '../../src/kubernetes/objects/approval-request.ts';
@@ -25,6 +27,24 @@ export const installAdmission = (server: ModelApiServer, change: object = {}): v
   server.put(ADMISSION, { metadata, spec: { ...policy, ...change } });
   server.put(BINDINGS, { metadata, spec: binding });
 };
+
+export const SECRETS = { group: '', resource: 'secrets' } as const;
+export const REVERT_SECRET = { namespace: 'homeostat-system', name: 'homeostat-revert' } as const;
+
+/** Installs what the chart does with `revert.enabled`. */
+export const installRevert = (server: ModelApiServer): void => {
+  const place = permissionPlace(PLACE);
+  const { policy, binding } = permissionSpecs(place);
+  server.put(ADMISSION, { metadata: { name: place.name }, spec: policy });
+  server.put(BINDINGS, { metadata: { name: place.name }, spec: binding });
+  server.put(SECRETS, { metadata: REVERT_SECRET });
+};
+
+/** Returns the option that the chart sets with it. */
+export const revertOption = (server: Pick<ModelApiServer, 'all'>) => ({
+  revertSecret: server.all(SECRETS).find(({ metadata }) => metadata.name === REVERT_SECRET.name)
+    ?.metadata.name,
+});
 
 /** What is said, apart from the usual: alice approves the pending request of this record. */
 export interface Saying {
@@ -65,7 +85,7 @@ export const say = (server: ModelApiServer, record: ModelObject, saying: Saying 
     .flatMap((resource) => server.peek({ group: APPROVALS.group, resource }))
     .find(({ metadata }) => metadata.uid === uid);
   // The ID does not depend on the kind.
-  const pending = requestOf('quorumgroup', latest ?? record).id;
+  const { id: pending, objects } = requestOf('quorumgroup', latest ?? record);
   const { decision = 'Approve', reason, request = pending } = saying;
   const approval = `approve-${server.peek(APPROVALS).length}`;
   const actionRef = { name, uid: saying.uid ?? uid };
@@ -76,6 +96,7 @@ export const say = (server: ModelApiServer, record: ModelObject, saying: Saying 
     spec: {
       actionRef,
       ...(request === null ? {} : { request }),
+      ...(objects && { objects }),
       decision,
       approver: 'alice',
       ...(reason === undefined ? {} : { reason }),

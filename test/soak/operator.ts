@@ -24,7 +24,7 @@ import {
 import { Loop } from '../../src/operator/manager/loop.ts';
 import { FaultPort } from '../model/fault-port.ts';
 import { ModelLeadership } from '../model/lease.ts';
-import { APPROVALS } from '../model/people.ts';
+import { APPROVALS, revertOption } from '../model/people.ts';
 import type { Cluster } from './cluster/cluster.ts';
 import type { Export } from './telemetry/collector.ts';
 import { connectPolling, type Polling } from './telemetry/polling.ts';
@@ -134,7 +134,11 @@ export class Operator {
         isDeadlockVictim: (uid) => this.#loop.isDeadlockVictim(uid),
         inGit: (namespace, incident) => this.#loop.inGit(namespace, incident),
       },
-      { ...OPTIONS, argocd: { namespace: 'argocd', suspendable: ['shop/shop'] } },
+      {
+        ...OPTIONS,
+        ...revertOption(server),
+        argocd: { namespace: 'argocd', suspendable: ['shop/shop'] },
+      },
     );
     const error: Log['error'] = (message, keys) => {
       if (!this.#over.signal.aborted) around.complain(`${message}: ${keys?.error ?? ''}`);
@@ -156,6 +160,7 @@ export class Operator {
       },
       {
         ...OPTIONS,
+        ...revertOption(server),
         storesPlots,
         comparesReleases: true,
         ...(around.git && { argocdNamespace: 'argocd' }),

@@ -3,6 +3,8 @@ import { stringify } from 'yaml';
 import {
   admissionPlace,
   admissionSpecs,
+  permissionPlace,
+  permissionSpecs,
 } from '../../src/control/change/approval/admission-policy.ts';
 import { LEASE_NAME, OPERATOR_NAMESPACE } from '../../src/operator/rbac.ts';
 import type { Generator } from './generator.ts';
@@ -18,10 +20,14 @@ export const chartApprovals: Generator = {
   folder: 'charts/homeostat/files',
   suffix: '-spec.yaml',
   files: () => {
-    const { policy, binding } = admissionSpecs(admissionPlace(OPERATOR_NAMESPACE, LEASE_NAME));
+    const place = admissionPlace(OPERATOR_NAMESPACE, LEASE_NAME);
+    const { policy, binding } = admissionSpecs(place);
+    const ofObjects = permissionSpecs(permissionPlace(place));
     return new Map([
       ['approvals-binding-spec.yaml', specYaml(binding)],
       ['approvals-policy-spec.yaml', specYaml(policy)],
+      ['revert-binding-spec.yaml', specYaml(ofObjects.binding)],
+      ['revert-policy-spec.yaml', specYaml(ofObjects.policy)],
     ]);
   },
 };

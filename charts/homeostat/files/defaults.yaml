@@ -10,6 +10,15 @@ maxMode: Auto
 watchNamespaces: []
 logLevel: info
 traceEndpoint: ""
+offerFixes: false
+revert:
+  enabled: false
+  kinds:
+    - ConfigMap
+    - Service
+    - Deployment
+    - StatefulSet
+  namespaces: []
 recommendedPolicy:
   enabled: false
   version: 1

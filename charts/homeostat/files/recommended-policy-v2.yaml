@@ -33,3 +33,5 @@ actions:
   - name: restart
     restart:
       stateful: RequireApproval
+  - name: undo
+    revert: {}

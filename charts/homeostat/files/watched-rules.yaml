@@ -19,7 +19,7 @@
 - apiGroups: [""]
   resources: [pods]
   verbs: [get, list, watch, patch]
-# The restart action. The rollback action.
+# The restart action. The revert action. The rollback action.
 - apiGroups: [""]
   resources: [pods/eviction]
   verbs: [create]
@@ -119,10 +119,10 @@
 - apiGroups: [homeostat.dev]
   resources: [healingpolicies/status]
   verbs: [patch]
-# Watched by the control loop. One for each detected problem. Finished ones are deleted when they expire.
+# Watched by the control loop. One for each detected problem. Finished ones are deleted when they expire. The revert action.
 - apiGroups: [homeostat.dev]
   resources: [incidents]
-  verbs: [list, watch, create, delete]
+  verbs: [get, list, watch, create, delete]
 # The observed state.
 - apiGroups: [homeostat.dev]
   resources: [incidents/status]

@@ -18,6 +18,12 @@
 {{- $_ = unset $defaults.metrics.dashboard "labels" -}}
 {{- include "homeostat.dropNulls" $values -}}
 {{- include "homeostat.fill" (list $values $defaults) -}}
+{{- if $values.offerFixes -}}
+{{- $policy := $values.recommendedPolicy -}}
+{{- $_ = mergeOverwrite $policy (dict "enabled" true "version" 2 "mode" (ternary "Approve" $policy.mode (eq $policy.mode "DryRun"))) -}}
+{{- $_ = mergeOverwrite $values.rbac (dict "rollback" true "configMaps" true) -}}
+{{- $_ = set $values.revert "enabled" true -}}
+{{- end -}}
 {{- /* `--set` makes numbers of `{0,1}`, and one empty name of `{}`. */ -}}
 {{- $_ = set $values.shards "names" ($values.shards.names | toStrings | compact) -}}
 {{- end -}}

@@ -40,6 +40,9 @@ spec:
             - --retry-period={{ .Values.lease.retryPeriod }}
             - --checkpoint-interval={{ ternary .Values.checkpoint.interval "0s" .Values.checkpoint.enabled }}
             - --max-mode={{ .Values.maxMode }}
+            {{- if .Values.revert.enabled }}
+            - --revert-secret={{ include "homeostat.installation" . }}-revert
+            {{- end }}
             - --log-level={{ .Values.logLevel }}
             {{- if .Shard }}
             {{- include "homeostat.shardArgs" . | nindent 12 }}

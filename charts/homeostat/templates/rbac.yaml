@@ -25,6 +25,9 @@ metadata:
   labels: {{- $labels | nindent 4 }}
 rules:
   {{- include "homeostat.named" (dict "text" (.Files.Get "files/cluster-rules.yaml") "root" .) | nindent 2 }}
+  {{- if .Values.revert.enabled }}
+  {{- include "homeostat.named" (dict "text" (.Files.Get "files/revert-cluster-rules.yaml") "root" .) | nindent 2 }}
+  {{- end }}
   {{- if not .Values.watchNamespaces }}
   {{- .Files.Get "files/everywhere-rules.yaml" | trim | nindent 2 }}
   {{- end }}
@@ -116,6 +119,9 @@ rules:
   {{- if $.Values.checkpoint.enabled }}
   {{- include "homeostat.named" (dict "text" ($.Files.Get "files/checkpoint-rules.yaml") "root" $) | nindent 2 }}
   {{- end }}
+  {{- end }}
+  {{- if .Values.revert.enabled }}
+  {{- include "homeostat.named" (dict "text" (.Files.Get "files/revert-own-rules.yaml") "root" .) | nindent 2 }}
   {{- end }}
   {{- if .Values.shards.names }}
   {{- include "homeostat.named" (dict "text" (.Files.Get "files/shard-rules.yaml") "root" .) | nindent 2 }}

@@ -27,6 +27,8 @@ export interface ApiRequest {
   readonly patchType?: 'merge' | 'json';
   /** Adds `dryRun=All`: judged and admitted by the server, never persisted. */
   readonly dryRun?: boolean;
+  /** The body may hold passwords, so a refusal is cut off where it could quote them. */
+  readonly isConfidential?: boolean;
   readonly labelSelector?: string;
   readonly fieldSelector?: string;
   /** For `list`: with what lists are read without otherwise, such as templates. */

@@ -7,6 +7,7 @@ import type { Evidence } from './evidence.ts';
 import type { HeapCeiling } from './heap-ceiling.ts';
 import type { Selector } from './label-selector.ts';
 import type { ServedRequests } from './measured.ts';
+import type { RevertProposal } from './revert.ts';
 
 /**
  * What is believed to be wrong, and why: one piece of evidence, with the incident that it belongs to.
@@ -47,7 +48,8 @@ export interface PlanStep {
 export const isStopgap = (action: string): boolean => action === 'resize';
 
 /** Tells whether an action is done to a whole workload; the pod of its plan only shows the trouble. */
-export const changesWorkload = (action: string): boolean => action === 'rollback';
+export const changesWorkload = (action: string): boolean =>
+  action === 'rollback' || action === 'revert';
 
 /** What is proposed for one target: judged by the guards, rehearsed, then recorded. */
 export interface Plan {
@@ -65,6 +67,8 @@ export interface Plan {
    * HealingAction, or nothing is done.
    */
   readonly together?: readonly Plan[];
+  /** What a revert is to restore, until it is recorded. */
+  readonly revert?: RevertProposal;
 }
 
 /** Returns whether a plan is for the memory leak of one container. */
@@ -299,6 +303,8 @@ export interface ActionSummary {
   readonly finishedAtMs: UnixMs | null;
   /** For a rollback that suspended Argo CD or Flux: why that ended; `null` while it lasts. */
   readonly resumedFor?: string | null;
+  /** For a revert: the digest of its values. */
+  readonly digest?: string;
   /** The other pods of a call cycle that it replaces. */
   readonly together?: readonly Pick<ActionSummary, 'policyUid' | 'workloadUid' | 'container'>[];
 }

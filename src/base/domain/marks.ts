@@ -18,6 +18,10 @@ export const PROTECTED = 'homeostat.dev/protected';
 export const HEAL = 'homeostat.dev/heal';
 /** Annotation of a workload or its template: this release is never rolled back. Any value but `false` counts. */
 export const NO_ROLLBACK = 'homeostat.dev/no-rollback';
+/** Annotation of a ConfigMap: with exactly `true`, `revert.automatic` applies to it. */
+export const AUTO_REVERT = 'homeostat.dev/auto-revert';
+/** Annotation that we set on a pod template to restart its pods. Its value names the HealingAction. */
+export const RESTARTED_BY = 'homeostat.dev/restarted-by';
 /** Namespace annotation: the most powerful mode that policies of this namespace may have. */
 export const MAX_MODE = 'homeostat.dev/max-mode';
 

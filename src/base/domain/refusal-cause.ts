@@ -36,3 +36,9 @@ export const refusalText = (status: number, message: string): string =>
   refusalCause(status, message) === 'twoBudgets'
     ? `${message} Remove one of them: \`kubectl get pdb\` in the pod's namespace lists them.`
     : message;
+
+/** Keeps who refused a request, and drops the explanation, in which validation and webhooks quote the object. */
+export const withoutQuotedValues = (message: string): string =>
+  /^\S+( "[^"]*")? is forbidden: User "[^"]*" cannot /.test(message)
+    ? message
+    : `${/^(admission webhook "[^"]*" denied the request|\S+( "[^"]*")? is (invalid|forbidden))/.exec(message)?.[0] ?? 'the request failed'}: the details are left out, because they may quote a password`;

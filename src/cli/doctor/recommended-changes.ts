@@ -17,4 +17,12 @@ export const RECOMMENDED_CHANGES = `
     - stateful
   value: RequireApproval
   comment: asks before it restarts what may hold data
+- path:
+    - actions
+    - undo
+  value:
+    name: undo
+    revert: {}
+  comment: asks to undo the change behind a failure, with the chart value
+    revert.enabled=true
 `;

@@ -40,6 +40,7 @@ import type { SeenWorkload } from '../gather/workloads.ts';
 import type { Objection } from '../safety/gathered-facts.ts';
 import type { GuardInput } from '../safety/guard.ts';
 import type { GuardedAction, Refusal } from '../safety/guard-table.ts';
+import type { Reversal, RevertFacts } from './actions/revert/edits.ts';
 
 /** One rule of a (Cluster)Role. */
 export interface RbacRule {
@@ -50,6 +51,9 @@ export interface RbacRule {
 
 /** A request that may be sent, with its preconditions; the record stores it before it is sent. */
 export type Intent = z.output<typeof intentSchema>;
+
+/** The uid in the preconditions of an object that the action creates. */
+export const NEW_OBJECT = 'new';
 
 /** The live facts an action is computed from. */
 export interface ActionFacts<Params = unknown> {
@@ -81,7 +85,8 @@ export interface ActionFacts<Params = unknown> {
   /** When the failure began, if known. */
   readonly sinceMs?: UnixMs;
   /** The finding that the action responds to. */
-  readonly evidence?: Pick<Evidence, 'deadlock' | 'measures'>;
+  readonly evidence?: Pick<Evidence, 'deadlock' | 'measures'> &
+    Partial<Pick<Evidence, 'quantity' | 'symptom' | 'detector'>>;
   /** What the diagnosis has for and against the workload's last release; missing: that is no suspect. */
   readonly release?: ReleaseEvidence | undefined;
   /** From the log of changes. */
@@ -96,6 +101,8 @@ export interface ActionFacts<Params = unknown> {
     | undefined;
   /** What the Incident has recorded about the release in Git. */
   readonly inGit?: Pick<IncidentStatus, 'source' | 'gitBaseline'> | undefined;
+  /** For a revert: its values, and its objects as they are now. */
+  readonly revert?: RevertFacts;
   /** The other pods of a call cycle. */
   readonly together?: readonly PodFacts[];
   /** Whether the action waits for approval. */
@@ -141,8 +148,8 @@ export interface ObjectPreconditions {
   readonly resourceVersion: string;
 }
 
-/** Whether an intent took effect, after its response was lost. */
-export type ProbeResult = 'done' | 'notDone' | 'unknown';
+/** Whether an intent took effect, after its response was lost. `conflict`: it did not, and must not any more. */
+export type ProbeResult = 'done' | 'notDone' | 'conflict' | 'unknown';
 
 /** The state of the workload while an effect settles. */
 export interface SettleInput extends SeenWorkload {
@@ -167,7 +174,11 @@ export type SettleResult =
       readonly unblock?: Intent;
     }
   /** The change is no longer wanted or cannot work: it is undone at once. `reason` defaults to TargetChanged. */
-  | { readonly kind: 'obsolete'; readonly what: string; readonly reason?: 'Refused' | 'OOMKilled' };
+  | {
+      readonly kind: 'obsolete';
+      readonly what: string;
+      readonly reason?: 'Refused' | 'OOMKilled' | 'Ineffective';
+    };
 
 /** Data that a verification can request: a live read, or a query to the analysis. */
 export type VerifyRequest =
@@ -219,6 +230,8 @@ export interface Action<Id extends string = string, Params = unknown>
   readonly rbac: readonly RbacRule[];
   /** Sensitive permissions, which the chart grants only if `rbac.<id>` is set. */
   readonly rbacOnRequest?: readonly RbacRule[];
+  /** The chart values that grant these, if they are others. */
+  readonly grantedBy?: string;
   /**
    * A resource of the core API group that older clusters lack, and the first version that serves it by default.
    * The policy's condition `ActionsSupported` reports it; a guard of the action must refuse there.
@@ -242,6 +255,12 @@ export interface Action<Id extends string = string, Params = unknown>
   predict(facts: ActionFacts<Params>): readonly PredictedState[];
   /** Every write in order; `seq` counts them from 0. */
   intents(facts: ActionFacts<Params>): readonly Intent[];
+  /** Returns whether a later write must pass the dry run too, because it does not depend on the earlier ones. */
+  isIndependent?(intent: Intent): boolean;
+  /** The fields of the record that only this action has. */
+  ownSpec?(facts: ActionFacts<Params>): Pick<HealingAction['spec'], 'revert'>;
+  /** For an action whose values are kept in the operator's Secret, not in its intents: the functions that know them. */
+  withValues?(values: Reversal): Pick<Action, 'request' | 'probe'>;
   /** The reconciliation that its writes suspend, which stays so after the record has ended; `null`: none. */
   suspension?(facts: ActionFacts<Params>): Suspension | null;
   /**
@@ -280,7 +299,7 @@ export interface Action<Id extends string = string, Params = unknown>
     readonly reason: string;
     /** A command with which a user can undo it. */
     command?(facts: ActionFacts<Params>): string | undefined;
-    /** The undo writes, computed before anything is sent. Each has the `seq` of the write that it reverses. */
+    /** The undo writes, computed before anything is sent. Each has the `seq` of the write that it reverses; one with the next `seq` is sent last. */
     intents?(facts: ActionFacts<Params>): readonly Intent[];
   };
 }

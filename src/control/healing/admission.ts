@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Takes a plan through the pipeline, up to its HealingAction. */
+
 import type { HealingAction } from '../../api/healing-action.ts';
 import { isActingMode, MODES, type Mode } from '../../api/healing-policy.ts';
 import type { ApiRequest, ClusterPort } from '../../base/domain/cluster.ts';
@@ -21,11 +22,12 @@ import type { GuardInput } from '../safety/guard.ts';
 import { firstRefusal, type Refusal, verdictOf } from '../safety/guard-table.ts';
 import type { GuardId } from '../safety/guards/index.ts';
 import { planGeneration } from '../safety/lineage.ts';
-import type { Action, ActionFacts } from './action.ts';
+import type { Action, ActionFacts, Intent } from './action.ts';
 import type { ExecutionOptions, ExecutionPorts, Submission } from './executor-ports.ts';
 import { type GatheredPlan, gather } from './gather/gather.ts';
 import { type ActionPreview, resolveAndPreview } from './gather/preview.ts';
 import { attemptFor, recordCreation, recordKeyOf } from './protocol/record.ts';
+import { storeValues } from './revert/stored-values.ts';
 
 /** What admitting one plan needs. */
 export interface AdmissionContext {
@@ -169,6 +171,20 @@ const create = async (context: AdmissionContext, gathered: Variant): Promise<Sub
   const { facts } = gathered;
   const creation = creationOf(context, gathered);
   if (typeof creation === 'string') return refused(gathered, missing(creation));
+  const { actFacts } = gathered.preview;
+  if (facts.plan.revert && facts.plan.live && actFacts.kind === 'known') {
+    const unstored = await storeValues({ ...ports, cluster }, context.options, actFacts.value);
+    if (unstored !== null) return refused(gathered, unstored);
+  }
+  return sendCreation(context, gathered, creation);
+};
+
+const sendCreation = async (
+  { cluster, ports }: AdmissionContext,
+  gathered: Variant,
+  creation: ApiRequest,
+): Promise<Submission> => {
+  const { facts } = gathered;
   const reply = await cluster.send(creation);
   const record = reply.kind === 'ok' ? parseHealingAction(reply.body) : null;
   if (record !== null) {
@@ -193,11 +209,14 @@ const create = async (context: AdmissionContext, gathered: Variant): Promise<Sub
   return { kind: 'inDoubt', message, facts };
 };
 
-const withRemedy = (result: DryRunResult, { id, rbacOnRequest }: Action): DryRunResult =>
+const withRemedy = (
+  result: DryRunResult,
+  { id, rbacOnRequest, grantedBy = `\`--reuse-values --set rbac.${id}=true\`` }: Action,
+): DryRunResult =>
   result.kind === 'denied' && rbacOnRequest !== undefined
     ? {
         ...result,
-        message: `${result.message}; the chart grants that with \`--reuse-values --set rbac.${id}=true\``,
+        message: `${result.message}; the chart grants that with ${grantedBy}`,
       }
     : result;
 
@@ -209,13 +228,16 @@ export const dryRunAction = async (
 ): Promise<Fact<DryRunResult>> => {
   const { namespace, name } = facts.target;
   const target = { namespace, name, workload: facts.workload.ref };
-  const [first, ...later] = action
-    .intents(facts)
-    .map((intent) =>
-      action.request(intent, target, { preconditions: intent.preconditions, dryRun: true }),
-    );
-  if (first === undefined) return unknown('a request for the dry run: the action has none');
-  return mapFact(await dryRun(ports, [first], later), (result) => withRemedy(result, action));
+  const { request } = (facts.revert && action.withValues?.(facts.revert)) ?? action;
+  const requestOf = (intent: Intent) =>
+    request(intent, target, { preconditions: intent.preconditions, dryRun: true });
+  const { true: first = [], false: later = [] } = Object.groupBy(
+    action.intents(facts),
+    (intent, at) => String(at === 0 || action.isIndependent?.(intent) === true),
+  );
+  if (first.length === 0) return unknown('a request for the dry run: the action has none');
+  const result = await dryRun(ports, first.map(requestOf), later.map(requestOf));
+  return mapFact(result, (each) => withRemedy(each, action));
 };
 
 /** Sends the dry run for each pod, and returns the first result that is not an acceptance. */

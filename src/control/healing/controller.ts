@@ -29,6 +29,7 @@ import { modeOf } from '../change/watched-facts.ts';
 import { isUnresolved } from '../incidents/status.ts';
 import { IncidentWriter } from '../incidents/writer.ts';
 import type { ActionRunner } from './action-runner.ts';
+import { unconfirmedLeak } from './actions/restart/single-source.ts';
 import { stateAtRisk } from './actions/restart/state.ts';
 import { fixesInProgress, fixKey } from './decisions.ts';
 import type { EvidenceStore } from './evidence-store.ts';
@@ -43,6 +44,7 @@ import {
 import { hasTriggerFor } from './leaks.ts';
 import type { HealingOptions, HealingPorts } from './ports.ts';
 import { type Refusals, refusalKey, runKey, stopgapKey } from './refusals.ts';
+import type { HealthyVersions } from './revert/healthy-versions.ts';
 import { Submissions } from './submissions.ts';
 
 /** Refusals that do not apply to the other pods of the workload. */
@@ -81,6 +83,7 @@ export interface HealingParts {
   readonly evidenceStore: EvidenceStore;
   readonly refusals: Refusals;
   readonly runner: ActionRunner;
+  readonly versions?: HealthyVersions | undefined;
 }
 
 /** One container run that leaks, identified by the restart count that the API server reports. */
@@ -289,18 +292,20 @@ export class HealingController {
     );
     const mode = modeOf(this.#ports, this.#options, policy);
     const input = { nowMs: clock.wallMs(), policy, mode, diagnoses, records, blockers };
-    const willNeedApproval = (plan: Plan): boolean => this.#risksState(policy, plan);
+    const willNeedApproval = (plan: Plan): boolean => this.#needsApproval(policy, plan);
     return strategies.flatMap((strategy) => strategy.plan({ ...input, willNeedApproval }));
   }
 
-  #risksState(policy: HealingPolicy, plan: Plan): boolean {
-    const { pod, workload } = plan.target;
-    const target = this.#ports.state
-      .podsOf(workload.uid)
-      .find(({ facts }) => facts.uid === pod.uid)?.facts;
+  #needsApproval(policy: HealingPolicy, plan: Plan): boolean {
+    const { pod, workload, container } = plan.target;
+    const peers = this.#ports.state.podsOf(workload.uid).map(({ facts }) => facts);
+    const target = peers.find(({ uid }) => uid === pod.uid);
+    if (target === undefined) return false;
     const isQuorumGroup = this.#ports.group(workload.uid) !== undefined;
     const policyParams = policyParamsOf(plan, policy);
-    return target !== undefined && stateAtRisk({ target, isQuorumGroup, policyParams }) !== null;
+    const { evidence } = plan.diagnosis;
+    const facts = { target, peers, container, evidence, isQuorumGroup, policyParams };
+    return (stateAtRisk(facts) ?? unconfirmedLeak(facts)) !== null;
   }
 
   /** Submits stopgaps after the guards have evaluated the fixes. */

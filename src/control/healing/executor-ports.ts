@@ -17,6 +17,7 @@ import type { GuardInput } from '../safety/guard.ts';
 import type { Refusal } from '../safety/guard-table.ts';
 import type { Action, ActionFacts, ObjectPreconditions } from './action.ts';
 import type { JobReader } from './gather/jobs.ts';
+import type { StoreOptions } from './revert/value-store.ts';
 
 /** Callbacks for the progress of execution; they must not block or throw. */
 export interface ExecutionObserver {
@@ -63,8 +64,7 @@ export interface ExecutionPorts {
 }
 
 /** Settings of execution. */
-export interface ExecutionOptions {
-  readonly operatorNamespace: string;
+export interface ExecutionOptions extends StoreOptions {
   readonly operatorMaxMode: Mode;
   /** True if the receiver accepts telemetry only from authenticated senders. */
   readonly isTelemetryAuthenticated?: boolean;

@@ -36,6 +36,7 @@ import { type Adoption, adoptOpenRecords } from './protocol/adopt.ts';
 import { type DriverPorts, driveRecord } from './protocol/driver.ts';
 import { planOfRecord, triggerOf } from './protocol/plan-of-record.ts';
 import { recoverPod } from './recover.ts';
+import { needsValues, withStoredValues } from './revert/stored-values.ts';
 
 const unknownVerdict = (missing: string): Verdict => ({ kind: 'Unknown', missing });
 
@@ -135,7 +136,13 @@ export class Executor {
             };
       },
     };
-    const drive = driveRecord(record, ports, signal);
+    const drive = needsValues(action, record)
+      ? withStoredValues(ports, this.#options, record, signal).then((loaded) =>
+          loaded === null
+            ? ({ kind: 'stopped', record } as const)
+            : driveRecord(record, { ...ports, action: loaded }, signal),
+        )
+      : driveRecord(record, ports, signal);
     const ended = drive.finally(() => this.#running.delete(uid));
     this.#running.set(uid, ended);
     return ended;
@@ -201,6 +208,8 @@ export class Executor {
   }
 
   async #newestEvidence(record: HealingAction): Promise<Evidence | null> {
+    // Its Incident says whether a revert is still needed.
+    if (record.spec.revert !== undefined) return null;
     const { uid, container } = record.spec.target;
     const trigger = triggerOf(record);
     try {
@@ -244,7 +253,7 @@ export class Executor {
     const ofGuards = refusal === null ? PASS : verdictOf(refusal);
     const decided = { target: first?.preconditions ?? null, gathered };
     const isFinal = ofGuards.kind === 'Refuse' && !needsTelemetry(ofGuards);
-    if (ifFiring(newest) !== null || isFinal)
+    if (ifFiring(newest) !== null || isFinal || record.spec.revert !== undefined)
       return { ...decided, verdict: ofGuards, decideByMs: decideByMs(record, newest) };
     const verdict =
       isAwaitingApproval(record) && isLeakPlan(plan)

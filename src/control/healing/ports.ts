@@ -15,6 +15,7 @@ import type { GitHosts } from '../gitops/git-host.ts';
 import type { IncidentObserver } from '../incidents/ports.ts';
 import type { DriveEnd, Submission } from './executor-ports.ts';
 import type { Adoption } from './protocol/adopt.ts';
+import type { StoreOptions } from './revert/value-store.ts';
 import type { Strategy } from './strategy.ts';
 
 /** The executor, as the controller uses it. */
@@ -50,7 +51,7 @@ export interface HealingPorts extends ControllerPorts {
 }
 
 /** Settings of the healing controller. */
-export interface HealingOptions extends OperatorSettings {
+export interface HealingOptions extends OperatorSettings, StoreOptions {
   /** Time between two polls of metrics.k8s.io in ms. */
   readonly resourceMetricsIntervalMs: number;
   /** Where Argo CD runs. Absent in a replay, which does not look for the source of a release. */

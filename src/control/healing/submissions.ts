@@ -110,7 +110,10 @@ export class Submissions {
     const { reason } = refusalOf(submission);
     span.end({ ok: submission.kind === 'observed', message: `${submission.kind} ${reason}` });
     const [next, ...rest] = later;
-    if (next !== undefined && ABOUT_ONE_STEP.has(reason))
+    // A revert and a rollback are two ways back, and either may exist without the other.
+    const hasOtherWay =
+      plan.revert !== undefined || (next?.revert !== undefined && reason === 'NoWayBack');
+    if (next !== undefined && (hasOtherWay || ABOUT_ONE_STEP.has(reason)))
       return this.submit(policy, next, signal, rest);
     this.#notActed(policy, plan, submission);
     return false;

@@ -174,7 +174,7 @@ const gapOf = (row: Row, isBackend: boolean): string => {
   return missing.length === 0 ? '' : `${row.workload}: ${missing.join(', ')}`;
 };
 
-/** Returns whether no memory metrics of a workload arrive, so that its leaks cannot be healed. */
+/** Returns whether no memory metrics of a workload arrive, so that its leaks are not healed without approval. */
 export const lacksMemory = ({ resources }: Row): boolean =>
   resources === 'Absent' || resources === 'Stale';
 
@@ -183,7 +183,7 @@ const memoryGap = (rows: readonly Row[]): readonly string[] => {
   const silent = rows.filter(lacksMemory);
   if (silent.length === 0) return [];
   return [
-    `no memory metrics arrive for ${silent.length} of ${rows.length} workloads: metrics.k8s.io is enough to observe and for a dry run, but not to heal; to send them, run \`${SEND_MEMORY}\``,
+    `no memory metrics arrive for ${silent.length} of ${rows.length} workloads: with metrics.k8s.io alone, a restart for a leak needs approval; to send them, run \`${SEND_MEMORY}\``,
   ];
 };
 

@@ -5,7 +5,7 @@ import type {
   ApiRequest as PortRequest,
 } from '../../base/domain/cluster.ts';
 import { FIELD_MANAGER } from '../../base/domain/cluster.ts';
-import { refusalCause } from '../../base/domain/refusal-cause.ts';
+import { refusalCause, withoutQuotedValues } from '../../base/domain/refusal-cause.ts';
 import type { Unread } from '../../base/domain/unread.ts';
 import { ApiError, apiErrorFromStatus } from './api-error.ts';
 import {
@@ -79,8 +79,11 @@ function callOf(request: PortRequest, guard: Guard): ApiRequest {
   };
 }
 
-function replyOf(error: ApiError, read: boolean): ApiReply {
-  const { message, code, reason, retryAfterMs } = error;
+function replyOf(error: ApiError, request: PortRequest): ApiReply {
+  const { code, reason, retryAfterMs } = error;
+  const read = isRead(request);
+  const message =
+    request.isConfidential && code > 0 ? withoutQuotedValues(error.message) : error.message;
   if (error.sent === 'no') return { kind: 'notSent', message: `${reason}: ${message}` };
   const isCertain = error.outcome === 'refused' || refusalCause(code, message) !== null;
   if (code === 0 || (!read && !isCertain)) {
@@ -152,10 +155,10 @@ export function createClusterPort(
         if (request.verb === 'list') return await list(request, call);
         const answer = await transport.request(call);
         // Without a code in it the outcome is unknown, as after a 500.
-        if (isFailure(answer.body)) return replyOf(apiErrorFromStatus(answer.body, 500), read);
+        if (isFailure(answer.body)) return replyOf(apiErrorFromStatus(answer.body, 500), request);
         return { kind: 'ok', status: answer.status, body: answer.body };
       } catch (error) {
-        if (error instanceof ApiError) return replyOf(error, read);
+        if (error instanceof ApiError) return replyOf(error, request);
         return { kind: 'notSent', message: error instanceof Error ? error.message : String(error) };
       }
     },

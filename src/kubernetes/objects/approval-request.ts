@@ -6,7 +6,9 @@
  * The ID is computed from what the object holds, so a request that an earlier version left pending has one too. A
  * HealingAction has one request, since its spec never changes. The other kinds last, and have one after another.
  */
+
 import type { HealingApproval } from '../../api/healing-approval.ts';
+import type { WrittenObject } from '../../api/revert.ts';
 import { hashName } from '../../base/domain/hash-name.ts';
 import { changesWorkload } from '../../base/domain/healing.ts';
 import { at, listAt, textAt } from './raw-json.ts';
@@ -35,6 +37,8 @@ export interface ApprovalRequest {
   readonly decideBy?: string;
   /** Then only an approval that names `id` counts. */
   readonly deletesData: boolean;
+  /** What an approval must name, and its approver must be allowed to write. Only a revert has it. */
+  readonly objects?: readonly WrittenObject[];
 }
 
 /** 60 bits: an ID only has to differ from the other requests of the same object. */
@@ -42,7 +46,7 @@ const ID_LENGTH = 12;
 
 const describeAction = (record: unknown): string => {
   const [action = 'action'] = Object.keys(Object(at(record, 'spec', 'action')));
-  const workload = at(record, 'spec', 'workload');
+  const workload = at(record, 'spec', 'revert') ?? at(record, 'spec', 'workload');
   const pods = [at(record, 'spec', 'target'), ...listAt(record, 'spec', 'together')];
   const what = changesWorkload(action)
     ? `${action} of ${textAt(workload, 'kind')} ${textAt(workload, 'name')}`
@@ -66,6 +70,7 @@ export const requestOf = (kind: RequestKind, record: unknown): ApprovalRequest =
   const meta = (field: string): string => textAt(record, 'metadata', field);
   const asked = (field: string): string => textAt(record, 'status', 'approval', field);
   const decideBy = textAt(record, 'status', 'decideBy');
+  const objects = listAt(record, 'spec', 'revert', 'objects') as readonly WrittenObject[];
   return {
     kind,
     name: meta('name'),
@@ -80,6 +85,7 @@ export const requestOf = (kind: RequestKind, record: unknown): ApprovalRequest =
     deadline: asked('deadline'),
     ...(decideBy !== '' && { decideBy }),
     deletesData: deletesClaims(at(record, 'status', 'repair')),
+    ...(objects.length > 0 && { objects }),
   };
 };
 
@@ -94,19 +100,25 @@ export const isApprovedButDelayed = (record: unknown): boolean =>
   textAt(record, 'status', 'phase') === 'AwaitingApproval' &&
   textAt(record, 'status', 'approval', 'approvedBy') !== '';
 
+const writeText = ({ verb, group, resource, name }: WrittenObject): string =>
+  [verb, group, resource, name].join('/');
+
 /**
  * Says why an approval that refers to the right object does not decide its request; `null`: it does. One that names no
  * request, as earlier versions made them, is taken for the pending one, unless it would let data be deleted.
  */
 export const mismatchOf = (
   { metadata, spec }: HealingApproval,
-  { id, since, deadline, deletesData }: ApprovalRequest,
+  { id, since, deadline, deletesData, objects = [] }: ApprovalRequest,
 ): string | null => {
   if (spec.request !== undefined && spec.request !== id)
     return `it names request ${spec.request}, which is not the pending one`;
   const madeMs = Date.parse(metadata.creationTimestamp);
   if (madeMs < Date.parse(since)) return 'it was created before the request';
   if (madeMs > Date.parse(deadline)) return 'it was created after the deadline';
+  const unnamed = objects.find((each) => !spec.objects?.map(writeText).includes(writeText(each)));
+  if (unnamed !== undefined && spec.decision === 'Approve')
+    return `its \`objects\` do not name ${unnamed.resource}/${unnamed.name}, which an older plugin cannot do`;
   return spec.request === undefined && deletesData && spec.decision === 'Approve'
     ? 'it names no request, and the pending one deletes data'
     : null;
@@ -124,13 +136,18 @@ export const pluginCommand = (request: ApprovalRequest, decision: Decision = 'Ap
 
 /** The HealingApproval that decides exactly this request. */
 export const approvalObject = (
-  { name, namespace, uid, id }: ApprovalRequest,
+  { name, namespace, uid, id, objects }: ApprovalRequest,
   said: { readonly decision: Decision; readonly approver: string; readonly reason?: string },
 ) => ({
   apiVersion: 'homeostat.dev/v1alpha1',
   kind: 'HealingApproval',
   metadata: { generateName: `${said.decision.toLowerCase()}-`, namespace },
-  spec: { actionRef: { name, uid }, request: id, ...said },
+  spec: {
+    actionRef: { name, uid },
+    request: id,
+    ...(objects && said.decision === 'Approve' && { objects }),
+    ...said,
+  },
 });
 
 /** The same as {@link pluginCommand} with plain kubectl, in one line; the shell fills in the user's name. */

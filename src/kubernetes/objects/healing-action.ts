@@ -30,7 +30,7 @@ export const actedOn = (
   record: HealingAction,
 ): { readonly kind: string; readonly name: string } => {
   const { workload, target, together = [] } = record.spec;
-  if (changesWorkload(actionIdOf(record))) return workload;
+  if (changesWorkload(actionIdOf(record))) return record.spec.revert ?? workload;
   const name = [target, ...together].map((pod) => pod.name).join(', ');
   return { kind: together.length === 0 ? 'pod' : 'pods', name };
 };
@@ -95,6 +95,7 @@ export const summarise = (record: HealingAction): ActionSummary => {
     replacedAtMs: timeOrNull(status?.replacement?.readyAt),
     finishedAtMs: timeOrNull(status?.finishedAt),
     ...(spec.suspension !== undefined && { resumedFor: status?.suspension?.reason ?? null }),
+    ...(spec.revert !== undefined && { digest: spec.revert.digest }),
     ...(spec.together !== undefined && {
       together: otherPartsOf(record).map((part) => ({
         policyUid: policyUidOf(part),
@@ -104,3 +105,10 @@ export const summarise = (record: HealingAction): ActionSummary => {
     }),
   };
 };
+
+/** Returns whether a restart for a symptom asks because of a doubt, which new evidence may remove at any moment. */
+export const isDoubtedRestart = (record: HealingAction): boolean =>
+  actionIdOf(record) === 'restart' &&
+  isAwaitingApproval(record) &&
+  record.spec.approvalReason !== undefined &&
+  record.spec.cause.since !== undefined;

@@ -77,7 +77,7 @@ export interface Scaler {
   readonly raw: unknown;
 }
 
-const GIT_MANAGERS: ReadonlyMap<string, GitClaim['tool']> = new Map([
+export const GIT_MANAGERS: ReadonlyMap<string, GitClaim['tool']> = new Map([
   ['argocd-controller', 'Argo CD'],
   ['argocd-application-controller', 'Argo CD'],
   ['kustomize-controller', 'Flux'],

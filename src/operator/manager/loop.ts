@@ -28,6 +28,8 @@ import { leakIncidentTasks } from '../../control/healing/leak-incident/tasks.ts'
 import { OrphanedPods } from '../../control/healing/orphaned-pods.ts';
 import { Refusals } from '../../control/healing/refusals.ts';
 import { ResourceMetricsPoll } from '../../control/healing/resource-metrics-poll.ts';
+import { HealthyVersions } from '../../control/healing/revert/healthy-versions.ts';
+import { valuePruning } from '../../control/healing/revert/stored-values.ts';
 import { SourceController } from '../../control/healing/source/controller.ts';
 import { SuspensionController } from '../../control/healing/suspension/controller.ts';
 import { Takeover } from '../../control/healing/takeover.ts';
@@ -114,6 +116,7 @@ export class Loop {
   readonly #runner: ActionRunner;
   readonly #healing: HealingController;
   readonly #changes: ChangeTracker;
+  readonly #versions: HealthyVersions | undefined;
   readonly #causes: RootCauseController;
   readonly #availability: Availability;
   readonly #scaling: ScalingController;
@@ -143,12 +146,16 @@ export class Loop {
     this.#ports = ports;
     this.#options = options;
     this.#runner = new ActionRunner(ports);
+    this.#versions = options.revertSecret
+      ? new HealthyVersions(ports, this.#evidenceStore)
+      : undefined;
     const parts = {
+      versions: this.#versions,
       evidenceStore: this.#evidenceStore,
       refusals: this.#refusals,
       runner: this.#runner,
     };
-    this.#changes = new ChangeTracker(ports);
+    this.#changes = new ChangeTracker(ports, this.#versions !== undefined);
     this.#causes = new RootCauseController(ports, options, parts, this.#changes);
     this.#availability = new Availability(ports, this.#evidenceStore);
     this.#decisions = new Decisions(ports.state, { ...parts, causes: this.#causes });
@@ -228,6 +235,7 @@ export class Loop {
       );
       const namespaces = new Set(targeting.map(({ policy }) => policy.metadata.namespace));
       this.#changes.configMaps.round(namespaces);
+      this.#versions?.round(watched);
       await this.#metricsPoll.round(namespaces);
       this.#coverage.round();
       this.#releases?.round(watched);
@@ -312,6 +320,7 @@ export class Loop {
       (watched) => this.#releases?.tasks(watched) ?? [],
       () => orphanedPods.tasks(),
       () => suspensions.tasks(),
+      valuePruning(ports, this.#options),
       () => historyCleaner.tasks(),
       () => groups.cleanupTasks(),
     ]);

@@ -63,7 +63,7 @@ const install = async (cluster: RealNodeCluster, checkout: string, more: readonl
   await cluster.importImage(archive);
   const [repository, tag] = image.split(/:(?=[^:/]*$)/);
   const chart = join(checkout, 'charts/homeostat');
-  const { rbac } = parse(await readFile(join(chart, 'values.yaml'), 'utf8'));
+  const { rbac, revert } = parse(await readFile(join(chart, 'values.yaml'), 'utf8'));
   const values = [
     `image.repository=${repository},image.tag=${tag},image.pullPolicy=Never`,
     'replicas=1,resources.requests.cpu=50m,lease.duration=120s,lease.renewDeadline=100s',
@@ -71,6 +71,7 @@ const install = async (cluster: RealNodeCluster, checkout: string, more: readonl
     ...Object.keys(rbac)
       .filter((role) => rbac[role] === false)
       .map((role) => `rbac.${role}=true`),
+    ...(revert ? ['revert.enabled=true'] : []),
     ...more,
   ];
   await mustHelm(

@@ -11,6 +11,7 @@ import type { ModelDatabase } from '../../model/replicated-database.ts';
 export type ActionId =
   | 'restart'
   | 'resize'
+  | 'revert'
   | 'rollback'
   | 'autoscale'
   | 'moveLeader'

@@ -76,8 +76,14 @@ export const NOT_COVERED: Cells = {
   'the pods are protected': ['autoscale'],
   'the pods must not be evicted': ['autoscale'],
   'the failure is widespread': ['autoscale'],
-  'fewer pods than minHealthy would be left': ['resize', 'rollback', 'autoscale up', 'steer'],
+  'fewer pods than minHealthy would be left': [
+    'resize',
+    'revert',
+    'rollback',
+    'autoscale up',
+    'steer',
+  ],
   'a restart is running on the workload': ['autoscale up', 'steer', 'fence'],
   'maxConcurrent is reached': ['autoscale', ...QUORUM],
-  'another controller and Flux manage the workload': ['restart', 'resize', 'steer'],
+  'another controller and Flux manage the workload': ['restart', 'resize', 'revert', 'steer'],
 };

@@ -193,7 +193,7 @@ export class Trial {
       const answer = handle(user, request);
       if (!user.startsWith('operator') || !isWrite(request) || request.dryRun === true)
         return answer;
-      if (request.group !== POLICIES.group && answer.status < 300)
+      if (request.group !== POLICIES.group && request.resource !== 'secrets' && answer.status < 300)
         this.writes.push(describe(request));
       this.afterWrite();
       return answer;

@@ -366,7 +366,7 @@ describe('nothing is changed', () => {
     });
     world.blame({ kind: 'Code', podUid: world.subject('stock').pod.uid });
     await world.pass(10);
-    expect(incidents(world)).toEqual(['stock Open NotCorroborated']);
+    expect(incidents(world)).toEqual(['stock Open AwaitingApproval']);
     expect(world.writes()).toEqual([]);
     world.workloads.get('stock')!.setReady(world.subject('stock').pod.name, false);
     await world.pass(30);
@@ -408,6 +408,16 @@ describe('nothing is changed', () => {
 });
 
 describe('the ladder', () => {
+  it('goes on to a rollback while a doubted restart waits for approval', async () => {
+    const world = await inCascade();
+    world.blame({ kind: 'Code', podUid: world.subject('stock').pod.uid });
+    await world.pass(10);
+    expect(incidents(world)).toEqual(['stock Open AwaitingApproval']);
+    world.blame();
+    await world.pass(4);
+    expect(world.writes()).toEqual(['deployments stock']);
+  });
+
   it('is climbed step by step, and ends with a person', async () => {
     const world = await inCascade({ mode: 'Approve' });
     approveAll(world.server, world.clock);

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Nobody sends a container's memory: a newcomer sees something all the same, and nothing is done on it. */
+/** Nobody sends a container's memory: a newcomer sees something all the same, and is asked before a restart. */
+
 import { afterEach, describe, expect, it } from 'vitest';
 import { createEngine } from '../../../src/analysis/engine.ts';
 import { DETECTORS } from '../../../src/analysis/registry.ts';
-import { SEND_MEMORY } from '../../../src/base/domain/coverage.ts';
 import type { ModelObject } from '../../../src/offline/simulate/api-server.ts';
 import { LoopWorld } from '../../model/loop-world.ts';
+import { approveAll, installAdmission } from '../../model/people.ts';
 import { factsOf } from '../../unit/analysis/view-of.ts';
 
 const HOUR = 3_600_000;
 const POLICY = {
   triggers: [{ name: 'leak', memoryLeak: {} }],
-  actions: [{ name: 'restart', restart: {} }],
   verify: {},
   safety: {},
 };
@@ -20,13 +20,11 @@ describe('a leak that only metrics.k8s.io tells of', () => {
   let world: LoopWorld;
   afterEach(() => world.stop());
 
-  const begin = (mode: string): void => {
-    const policy = { ...POLICY, mode };
+  const begin = (mode: string, restart = {}): void => {
+    const policy = { ...POLICY, mode, actions: [{ name: 'restart', restart }] };
     world = new LoopWorld({ policy, tell: () => null, sampleMs: 10_000, roundMs: 5_000 });
     world.leak(world.web.pods()[0] as ModelObject, 0.06);
   };
-  const conditions = (): string =>
-    JSON.stringify(world.all('healingpolicies')[0]?.status?.conditions ?? []);
 
   it('is rehearsed within the hour', async () => {
     begin('DryRun');
@@ -35,14 +33,21 @@ describe('a leak that only metrics.k8s.io tells of', () => {
     expect(world.evicted()).toEqual([]);
   });
 
-  it('is not healed, and the policy says with which command it would be', async () => {
-    begin('Auto');
-    const isTold = (): boolean => conditions().includes('NotCorroborated');
-    expect(await world.clock.until(isTold, HOUR)).toBe(true);
-    expect(conditions()).toContain(SEND_MEMORY);
-    await world.clock.advance(HOUR / 4);
-    expect(world.foreignWrites()).toEqual([]);
-  });
+  it.each([
+    ['Approve', undefined, true],
+    ['Approve', 'AllowAfterOOMKill', false],
+    ['Auto', 'AllowAfterOOMKill', true],
+  ])(
+    'is healed in mode %s with `metricsServerOnly: %s`; another pod was killed: %s',
+    async (mode, metricsServerOnly, wasKilled) => {
+      begin('Auto', { metricsServerOnly });
+      installAdmission(world.server);
+      approveAll(world.server, world.clock);
+      if (wasKilled) world.web.oomKill(world.web.pods()[1] as ModelObject);
+      expect(await world.clock.until(() => world.evicted().length > 0, HOUR)).toBe(true);
+      expect(world.all('healingactions').map(({ spec }) => spec.mode)).toEqual([mode]);
+    },
+  );
 });
 
 describe('figures that arrive and do not count', () => {

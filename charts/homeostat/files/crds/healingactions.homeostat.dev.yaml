@@ -176,7 +176,7 @@ spec:
                     - resourceVersion
                     - container
                     - podCreatedAt
-                  description: The object acted on. For a rollback, a pod that shows the workload's failure.
+                  description: The object acted on. For a rollback or a revert, a pod that shows the workload's failure.
                 workload:
                   type: object
                   properties:
@@ -494,7 +494,7 @@ spec:
                       - preconditions
                   maxItems: 8
                   x-kubernetes-list-type: atomic
-                  description: "Undo requests: one for each reversible request, with the same `seq`."
+                  description: "Undo requests: one for each reversible request, with the same `seq`. One with the next `seq` is sent after all others."
                 undoUnavailableReason:
                   type: string
                   maxLength: 512
@@ -564,6 +564,74 @@ spec:
                     - badTemplate
                     - escalateAfter
                   description: Reconciliation that is suspended for the rollback, until Git no longer has the bad template.
+                revert:
+                  type: object
+                  properties:
+                    kind:
+                      type: string
+                      maxLength: 63
+                      description: Kind of the object whose change is the suspect.
+                    name:
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                      description: Name of that object.
+                    objects:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          verb:
+                            type: string
+                            enum:
+                              - create
+                              - patch
+                            description: How the object is written.
+                          group:
+                            type: string
+                            enum:
+                              - ""
+                              - apps
+                            description: Its API group; empty for the core group.
+                          resource:
+                            type: string
+                            enum:
+                              - configmaps
+                              - services
+                              - deployments
+                              - statefulsets
+                            description: Its resource.
+                          name:
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            description: Its name, in the same namespace.
+                        required:
+                          - verb
+                          - group
+                          - resource
+                          - name
+                      maxItems: 4
+                      x-kubernetes-list-type: atomic
+                      description: Every object that is written. An approval must name them all.
+                    digest:
+                      type: string
+                      maxLength: 64
+                      description: Keyed digest of the values, by which a repeated change is recognized.
+                    readyReplicas:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      description: Ready replicas when the revert was planned.
+                  required:
+                    - kind
+                    - name
+                    - objects
+                    - digest
+                    - readyReplicas
+                  description: What a revert restores. The values are only in the operator's own Secret.
                 missingPermission:
                   type: string
                   maxLength: 1024
@@ -786,6 +854,12 @@ spec:
                             - ReplacementFirst
                             - EvictFirst
                           description: "ReplacementFirst: the pod is evicted only once its replacement is Ready. EvictFirst: it is evicted immediately. By default, the replacement starts first where possible; otherwise the pod is evicted first, unless the Deployment sets `maxUnavailable: 0`. A pod that holds a database lock is evicted first where possible, and the pods of a call cycle always are."
+                        metricsServerOnly:
+                          type: string
+                          enum:
+                            - RequireApproval
+                            - AllowAfterOOMKill
+                          description: "What mode Auto does about a leak that only metrics-server shows, which may be page cache. RequireApproval (the default): the restart waits for approval. AllowAfterOOMKill: it needs none while a pod of the same template reports an OOM kill of that container."
                         stateful:
                           type: string
                           enum:
@@ -793,6 +867,24 @@ spec:
                             - Allow
                           description: "What mode Auto does with a pod that may hold state: one of a StatefulSet, or with a writable volume claim, unless a policy names its workload as a `quorum` target. RequireApproval: its restart waits for approval. Allow: it is restarted like any other pod. If not set, it is restarted too, and the condition `StateProtected` names its workload."
                       description: Evicts the pod through the API server, after its replacement is Ready where possible.
+                    revert:
+                      type: object
+                      properties:
+                        healthyFor:
+                          type: string
+                          maxLength: 32
+                          pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('1h')
+                              message: must be a duration from 1s to 1h, such as 90s or 1h30m
+                          description: How long a workload must be healthy with a version of an object before a revert may return to it. Defaults to 3m.
+                        restartPods:
+                          type: boolean
+                          description: Restarts the workload if one of its containers has started with the changed ConfigMap. Defaults to true.
+                        automatic:
+                          type: boolean
+                          description: 'In mode Auto, needs no approval for a ConfigMap with the annotation `homeostat.dev/auto-revert: "true"` that only one Deployment reads, whose new pods crash beside Ready old ones. Defaults to false.'
+                      description: Undoes the change of a ConfigMap or Service, a scaling to zero or the recreation of a workload, after approval. It does nothing without the chart value `revert.enabled`.
                     rollback:
                       type: object
                       properties:
@@ -835,8 +927,8 @@ spec:
                           description: Opens a pull request that reverts the release, if the administrator has listed its repository for this namespace. Defaults to false.
                       description: Returns to the template before a rollout that is the cause; aborts the update of an Argo Rollout. In Approve and Auto it needs the chart value `rbac.rollback`.
                   x-kubernetes-validations:
-                    - rule: "[has(self.resize), has(self.restart), has(self.rollback)].filter(isSet, isSet).size() == 1"
-                      message: "must have exactly one action: `resize`, `restart` or `rollback`; without settings write `resize: {}`"
+                    - rule: "[has(self.resize), has(self.restart), has(self.revert), has(self.rollback)].filter(isSet, isSet).size() == 1"
+                      message: "must have exactly one action: `resize`, `restart`, `revert` or `rollback`; without settings write `resize: {}`"
                   description: The action with its parameters resolved.
               required:
                 - policyRef

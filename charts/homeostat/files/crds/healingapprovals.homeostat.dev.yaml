@@ -92,6 +92,45 @@ spec:
                   minLength: 1
                   maxLength: 63
                   description: "ID of the approval request: `status.approval.request` of a ReplicaHold or QuorumGroup, included in every command that Homeostat prints. If omitted, the pending request is decided, but a request that deletes data cannot be approved that way."
+                objects:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      verb:
+                        type: string
+                        enum:
+                          - create
+                          - patch
+                        description: How the object is written.
+                      group:
+                        type: string
+                        enum:
+                          - ""
+                          - apps
+                        description: Its API group; empty for the core group.
+                      resource:
+                        type: string
+                        enum:
+                          - configmaps
+                          - services
+                          - deployments
+                          - statefulsets
+                        description: Its resource.
+                      name:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        description: Its name, in the same namespace.
+                    required:
+                      - verb
+                      - group
+                      - resource
+                      - name
+                  maxItems: 4
+                  x-kubernetes-list-type: atomic
+                  description: "To approve a revert: its `spec.revert.objects`. You must be allowed to write each of them yourself."
                 decision:
                   type: string
                   enum:

@@ -492,7 +492,7 @@ spec:
                               - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('10s') && duration(self) <= duration('24h')
                                 message: must be a duration from 10s to 24h, such as 90s or 1h30m
                             description: How long a pod may wait for a node, if a node autoscaler has announced one, or if other replicas are Ready and one more node would help. Defaults to 10m.
-                        description: Watches for workloads that lack Ready replicas, or whose Service no longer leads to them. It needs no telemetry, and only reports.
+                        description: Watches for workloads that lack Ready replicas, or whose Service no longer leads to them. It needs no telemetry, and leads to no action other than `revert`.
                       detector:
                         type: object
                         properties:
@@ -586,6 +586,12 @@ spec:
                               - ReplacementFirst
                               - EvictFirst
                             description: "ReplacementFirst: the pod is evicted only once its replacement is Ready. EvictFirst: it is evicted immediately. By default, the replacement starts first where possible; otherwise the pod is evicted first, unless the Deployment sets `maxUnavailable: 0`. A pod that holds a database lock is evicted first where possible, and the pods of a call cycle always are."
+                          metricsServerOnly:
+                            type: string
+                            enum:
+                              - RequireApproval
+                              - AllowAfterOOMKill
+                            description: "What mode Auto does about a leak that only metrics-server shows, which may be page cache. RequireApproval (the default): the restart waits for approval. AllowAfterOOMKill: it needs none while a pod of the same template reports an OOM kill of that container."
                           stateful:
                             type: string
                             enum:
@@ -593,6 +599,24 @@ spec:
                               - Allow
                             description: "What mode Auto does with a pod that may hold state: one of a StatefulSet, or with a writable volume claim, unless a policy names its workload as a `quorum` target. RequireApproval: its restart waits for approval. Allow: it is restarted like any other pod. If not set, it is restarted too, and the condition `StateProtected` names its workload."
                         description: Evicts the pod through the API server, after its replacement is Ready where possible.
+                      revert:
+                        type: object
+                        properties:
+                          healthyFor:
+                            type: string
+                            maxLength: 32
+                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('1h')
+                                message: must be a duration from 1s to 1h, such as 90s or 1h30m
+                            description: How long a workload must be healthy with a version of an object before a revert may return to it. Defaults to 3m.
+                          restartPods:
+                            type: boolean
+                            description: Restarts the workload if one of its containers has started with the changed ConfigMap. Defaults to true.
+                          automatic:
+                            type: boolean
+                            description: 'In mode Auto, needs no approval for a ConfigMap with the annotation `homeostat.dev/auto-revert: "true"` that only one Deployment reads, whose new pods crash beside Ready old ones. Defaults to false.'
+                        description: Undoes the change of a ConfigMap or Service, a scaling to zero or the recreation of a workload, after approval. It does nothing without the chart value `revert.enabled`.
                       rollback:
                         type: object
                         properties:
@@ -881,15 +905,15 @@ spec:
                     required:
                       - name
                     x-kubernetes-validations:
-                      - rule: "[has(self.resize), has(self.restart), has(self.rollback), has(self.autoscale), has(self.moveLeader), has(self.steer), has(self.fence), has(self.reload), has(self.replaceMember), has(self.recoverQuorum)].filter(isSet, isSet).size() == 1"
-                        message: "must have exactly one action: `resize`, `restart`, `rollback`, `autoscale`, `moveLeader`, `steer`, `fence`, `reload`, `replaceMember` or `recoverQuorum`; without settings write `restart: {}`"
+                      - rule: "[has(self.resize), has(self.restart), has(self.revert), has(self.rollback), has(self.autoscale), has(self.moveLeader), has(self.steer), has(self.fence), has(self.reload), has(self.replaceMember), has(self.recoverQuorum)].filter(isSet, isSet).size() == 1"
+                        message: "must have exactly one action: `resize`, `restart`, `revert`, `rollback`, `autoscale`, `moveLeader`, `steer`, `fence`, `reload`, `replaceMember` or `recoverQuorum`; without settings write `restart: {}`"
                   maxItems: 8
                   minItems: 1
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
                   x-kubernetes-validations:
-                    - rule: self.filter(step, has(step.resize)).size() <= 1 && self.filter(step, has(step.restart)).size() <= 1 && self.filter(step, has(step.rollback)).size() <= 1 && self.filter(step, has(step.autoscale)).size() <= 1 && self.filter(step, has(step.moveLeader)).size() <= 1 && self.filter(step, has(step.steer)).size() <= 1 && self.filter(step, has(step.fence)).size() <= 1 && self.filter(step, has(step.reload)).size() <= 1 && self.filter(step, has(step.replaceMember)).size() <= 1 && self.filter(step, has(step.recoverQuorum)).size() <= 1
+                    - rule: self.filter(step, has(step.resize)).size() <= 1 && self.filter(step, has(step.restart)).size() <= 1 && self.filter(step, has(step.revert)).size() <= 1 && self.filter(step, has(step.rollback)).size() <= 1 && self.filter(step, has(step.autoscale)).size() <= 1 && self.filter(step, has(step.moveLeader)).size() <= 1 && self.filter(step, has(step.steer)).size() <= 1 && self.filter(step, has(step.fence)).size() <= 1 && self.filter(step, has(step.reload)).size() <= 1 && self.filter(step, has(step.replaceMember)).size() <= 1 && self.filter(step, has(step.recoverQuorum)).size() <= 1
                       message: "must not name the same action in two steps: remove one of them"
                   description: Remediation steps, each action at most once. The first that fits the cause is taken, and the next if that did not help.
                 approval:

@@ -1021,6 +1021,10 @@ spec:
                         type: string
                         maxLength: 253
                         description: The workload that it reaches.
+                      undoCommand:
+                        type: string
+                        maxLength: 512
+                        description: "For a NetworkPolicy, quota, taint or cordon whose previous state is known: the command that undoes the change."
                       suspect:
                         type: boolean
                         description: It took effect just before the failure, reaches its cause and fits the symptom.

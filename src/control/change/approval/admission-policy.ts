@@ -4,6 +4,7 @@
  * generated from here, and the operator compares the installed policy with it before an approval counts. Any
  * difference, even an extra rule, makes approvals invalid.
  */
+import { MAX_WRITTEN } from '../../../api/revert.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import { at, countAt, listAt, textAt } from '../../../kubernetes/objects/raw-json.ts';
 
@@ -60,6 +61,31 @@ export const admissionSpecs = ({ namespace, name }: AdmissionPlace) => ({
   binding: { policyName: name, validationActions: ['Deny'] },
 });
 
+/** The second policy, which the chart installs with `revert`. */
+export const permissionPlace = (place: AdmissionPlace): AdmissionPlace => ({
+  ...place,
+  name: `${place.name}-objects`,
+});
+
+/**
+ * Lets an approval name only objects that its creator may write. The authorizer knows their groups, which an approval does
+ * not record. The cost limit allows two of its checks in an expression, so each object has its own.
+ */
+export const permissionSpecs: typeof admissionSpecs = (place) => {
+  const { policy, binding } = admissionSpecs(place);
+  const validations = Array.from({ length: MAX_WRITTEN }, (_, index) => {
+    const each = `object.spec.objects[${index}]`;
+    // RBAC knows no name for a creation.
+    const check = `authorizer.group(${each}.group).resource(${each}.resource).namespace(request.namespace).name(${each}.verb == 'create' ? '' : ${each}.name).check(${each}.verb)`;
+    return {
+      expression: `(${isSameSpec}) || !has(object.spec.objects) || size(object.spec.objects) <= ${index} || ${check}.allowed()`,
+      messageExpression: `'you may not ' + ${each}.verb + ' ' + ${each}.resource + '/' + ${each}.name + ', so ask someone who may to approve this'`,
+      reason: 'Forbidden',
+    };
+  });
+  return { policy: { ...policy, validations }, binding };
+};
+
 /** Whether approvals are proven, and since when. */
 export type Admission =
   | { readonly kind: 'inForce'; readonly sinceMs: UnixMs }
@@ -99,8 +125,8 @@ const changedAtMs = (raw: unknown): UnixMs => {
 export const checkAdmissionPolicy = (
   place: AdmissionPlace,
   found: { readonly policy: unknown; readonly binding: unknown },
+  needed = admissionSpecs(place),
 ): Admission => {
-  const needed = admissionSpecs(place);
   const rows = [
     { kind: 'ValidatingAdmissionPolicy', raw: found.policy, spec: needed.policy },
     { kind: 'ValidatingAdmissionPolicyBinding', raw: found.binding, spec: needed.binding },

@@ -3,7 +3,14 @@
 import type { ApprovalRequest } from '../../../kubernetes/objects/approval-request.ts';
 import { parseHealingApproval } from '../../../kubernetes/objects/parse-kinds.ts';
 import { bothFacts, mapFact, type ReadPorts, readList, readObject } from '../../gather/reads.ts';
-import { type AdmissionPlace, checkAdmissionPolicy } from './admission-policy.ts';
+import {
+  type Admission,
+  type AdmissionPlace,
+  admissionSpecs,
+  checkAdmissionPolicy,
+  permissionPlace,
+  permissionSpecs,
+} from './admission-policy.ts';
 import { type ApprovalDecision, decisionOf } from './decision.ts';
 
 const ADMISSION = { group: 'admissionregistration.k8s.io', version: 'v1' } as const;
@@ -13,22 +20,33 @@ const APPROVALS = {
   resource: 'healingapprovals',
 } as const;
 
+const readAdmission = async (ports: ReadPorts, place: AdmissionPlace, specsOf = admissionSpecs) => {
+  const { name } = place;
+  const [policyRead, bindingRead] = await Promise.all([
+    readObject(ports, { ...ADMISSION, resource: 'validatingadmissionpolicies', name }),
+    readObject(ports, { ...ADMISSION, resource: 'validatingadmissionpolicybindings', name }),
+  ]);
+  return bothFacts(policyRead, bindingRead, (policy, binding) =>
+    checkAdmissionPolicy(place, { policy, binding }, specsOf(place)),
+  );
+};
+
+const stricter = (a: Admission, b: Admission): Admission =>
+  a.kind === 'notInForce' || (b.kind === 'inForce' && a.sinceMs > b.sinceMs) ? a : b;
+
 /** Reads the approvals of a request and the admission policy live. No approval counts if a read fails. */
 export const readApprovalDecision = async (
   ports: ReadPorts,
   request: ApprovalRequest,
   place: AdmissionPlace,
 ): Promise<ApprovalDecision> => {
-  const { name } = place;
-  const { namespace } = request;
-  const [policy, binding, approvals] = await Promise.all([
-    readObject(ports, { ...ADMISSION, resource: 'validatingadmissionpolicies', name }),
-    readObject(ports, { ...ADMISSION, resource: 'validatingadmissionpolicybindings', name }),
+  const { namespace, objects } = request;
+  const [ofApprover, ofObjects, approvals] = await Promise.all([
+    readAdmission(ports, place),
+    objects && readAdmission(ports, permissionPlace(place), permissionSpecs),
     readList(ports, { ...APPROVALS, namespace }),
   ]);
-  const admission = bothFacts(policy, binding, (policyRead, bindingRead) =>
-    checkAdmissionPolicy(place, { policy: policyRead, binding: bindingRead }),
-  );
+  const admission = bothFacts(ofApprover, ofObjects ?? ofApprover, stricter);
   const proven = admission.kind === 'known' ? admission.value : null;
   if (proven?.kind === 'inForce' && ports.clock.wallMs() < proven.sinceMs) {
     // Do not request an approval that would not count.

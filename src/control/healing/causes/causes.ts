@@ -87,7 +87,7 @@ export class RootCauseController {
     changes: ChangeTracker,
   ) {
     this.#ports = ports;
-    this.#proposals = new Proposals(ports, options);
+    this.#proposals = new Proposals(ports, options, parts.versions);
     this.#parts = parts;
     this.#incidents = new IncidentWriter(ports);
     this.#submissions = new Submissions(ports, parts);

@@ -152,7 +152,7 @@ const fixAmong = (
   const isSuspect = (uid: string): boolean =>
     uid === spec.subject.workload.uid ||
     uid === workloadUid ||
-    all.every((each) => each.uid === uid);
+    ((kind === undefined || workloadUid !== undefined) && all.every((each) => each.uid === uid));
   const atRoot = all.filter(({ outcome, uid }) => outcome && uid === root);
   return (
     atRoot.findLast(({ outcome }) => outcome === 'Healed' && (!isOutside || status?.actions)) ??
@@ -186,7 +186,13 @@ export const endingOf = (
   const isLocated = isConfirmed(incident)
     ? hasOwnSymptom && !['Silent', 'Network'].includes(cause?.kind ?? '')
     : !isOfRequests(spec);
-  const root = isConfirmed(incident) && !status?.actions ? cause?.workloadUid : own;
+  const reverted = histories.find(({ actions }) =>
+    actions.some(
+      (each) => each.spec.revert && each.spec.incidentRef.name === incident.metadata.name,
+    ),
+  );
+  const root =
+    isConfirmed(incident) && !status?.actions ? cause?.workloadUid : (reverted?.uid ?? own);
   const reach = histories.filter(({ uid }) => !isLocated || uid === own || uid === root);
   const all = reach.flatMap((history) =>
     [unlogged, ours, logged]

@@ -8,11 +8,13 @@ import { visibleIn } from '../../../base/domain/disturbance.ts';
 import { type Evidence, isReportedByCallers, subjectKey } from '../../../base/domain/evidence.ts';
 import { type Diagnosis, diagnosisOf, type Plan } from '../../../base/domain/healing.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
-import { isOpen, summarise } from '../../../kubernetes/objects/healing-action.ts';
+import { isDoubtedRestart, isOpen, summarise } from '../../../kubernetes/objects/healing-action.ts';
 import { modeOf } from '../../change/watched-facts.ts';
 import { located } from '../../safety/cures.ts';
 import type { HealingOptions, HealingPorts } from '../ports.ts';
-import { type FaultCase, isAtCause, workloadUidOf } from './cases.ts';
+import type { HealthyVersions } from '../revert/healthy-versions.ts';
+import { withRevert } from '../revert/offer.ts';
+import { type FaultCase, isAtCause, isFinding, workloadUidOf } from './cases.ts';
 import { isOutage } from './outages.ts';
 
 /** The watched policies by uid. */
@@ -38,8 +40,11 @@ const joined = ({ blockers }: Deadlock, plans: readonly Plan[]): readonly Plan[]
 export class Proposals {
   readonly #ports: HealingPorts;
   readonly #options: HealingOptions;
+  readonly #versions: HealthyVersions | undefined;
 
-  constructor(ports: HealingPorts, options: HealingOptions) {
+  /** @param versions without them, nothing is reverted */
+  constructor(ports: HealingPorts, options: HealingOptions, versions?: HealthyVersions) {
+    this.#versions = versions;
     this.#ports = ports;
     this.#options = options;
   }
@@ -51,6 +56,7 @@ export class Proposals {
     actions: readonly HealingAction[],
   ): Offer | undefined {
     const own = workloadUidOf(found);
+    if (!isFinding(found)) return this.#offerForSymptoms(found, policies, actions);
     const offer = this.#offerOn(own, found, policies, actions);
     const { deadlock } = found.symptoms[0];
     if (offer === undefined || deadlock?.kind !== 'Cycle') return offer;
@@ -62,6 +68,32 @@ export class Proposals {
       ...offer,
       plans: offer.plans.length === 0 ? [] : joined(deadlock, [...offer.plans, ...others]),
     };
+  }
+
+  /** A restart that only waits for approval must not delay a rollback or a revert that has become possible. */
+  #offerForSymptoms(
+    found: FaultCase,
+    policies: Policies,
+    all: readonly HealingAction[],
+  ): Offer | undefined {
+    const actions = all.filter((each) => !isDoubtedRestart(each));
+    const offer = this.#offerOn(workloadUidOf(found), found, policies, actions);
+    if (offer === undefined || actions.some(isOpen)) return offer;
+    const { policy } = offer;
+    const plans = offer.plans.filter(({ step }) => step.action !== 'restart' || !all.some(isOpen));
+    const [watched, versions, { incident }] = [
+      policies.get(policy.metadata.uid),
+      this.#versions,
+      found,
+    ];
+    if (!watched || !versions || incident?.metadata.namespace !== policy.metadata.namespace)
+      return { policy, plans };
+    const symptoms = found.symptoms.filter(
+      ({ trigger }) => trigger.policyUid === policy.metadata.uid,
+    );
+    const [{ state }, mode] = [this.#ports, modeOf(this.#ports, this.#options, policy)];
+    const input = { ...watched, state, versions, mode, incident, symptoms, actions };
+    return { policy, plans: withRevert(plans, input) };
   }
 
   #offerOn(

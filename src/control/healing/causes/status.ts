@@ -232,7 +232,7 @@ const isOvertaken = (last: HealingAction | undefined, { symptoms }: FaultCase): 
 /** @param shown the diagnosis in the Incident, which the message must agree with */
 const standingOf = (input: FaultCaseInput, shown: IncidentDiagnosis | null): Standing => {
   const { incident, found, actions } = input;
-  const record = actions.find(isOpen);
+  const record = actions.findLast(isOpen);
   if (record !== undefined) {
     const reason = phaseOf(record);
     const notice = noticeOf(record, incident.status?.gitBaseline);

@@ -29,7 +29,7 @@ interface Followed {
 }
 
 /** Orders them so that namespaces take turns. */
-const inTurn = (all: readonly Followed[]): readonly Followed[] =>
+export const inTurn = <T extends { readonly namespace: string }>(all: readonly T[]): readonly T[] =>
   [...Map.groupBy(all, ({ namespace }) => namespace).values()]
     .flatMap((own) => own.map((each, turn) => ({ each, turn })))
     .sort((a, b) => a.turn - b.turn)
@@ -42,9 +42,11 @@ export class ConfigMapPoll {
   readonly #deniedMs = new Map<string, number>();
   #urgentIntervalMs: number = URGENT.intervalMs;
   #sweepAtMs = -Infinity;
-  #wasAllowed: boolean = false;
+  #isByNamespace: boolean;
 
-  constructor(ports: Pick<ControllerPorts, 'state' | 'cluster' | 'clock'>) {
+  /** @param isByNamespace the permission may be granted in some namespaces only, as for `revert` */
+  constructor(ports: Pick<ControllerPorts, 'state' | 'cluster' | 'clock'>, isByNamespace = false) {
+    this.#isByNamespace = isByNamespace;
     this.#ports = ports;
   }
 
@@ -91,9 +93,9 @@ export class ConfigMapPoll {
     return !(await Promise.all(reads)).includes(false);
   }
 
-  /** The chart grants the permission everywhere or nowhere, so one denial counts for all until a read succeeds. */
+  /** `rbac.configMaps` grants the permission everywhere or nowhere, so one denial counts for all until a read succeeds. */
   #mayPoll(namespace: string): boolean {
-    return this.#wasAllowed ? !this.#deniedMs.has(namespace) : this.#deniedMs.size === 0;
+    return this.#isByNamespace ? !this.#deniedMs.has(namespace) : this.#deniedMs.size === 0;
   }
 
   #follow({ namespace, uid }: WorkloadRef): readonly Followed[] {
@@ -154,7 +156,7 @@ export class ConfigMapPoll {
         const status = 'status' in reply ? reply.status : 0;
         if (status === 403) this.#deniedMs.set(namespace, clock.monoMs());
         if (reply.kind !== 'ok' && status !== 404) return status === 403;
-        this.#wasAllowed = true;
+        this.#isByNamespace = true;
         this.#deniedMs.delete(namespace);
         if (this.#followed.get(`${namespace}/${name}`) === followed)
           state.changes.see(

@@ -8,7 +8,7 @@ import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
 import { usesOf } from '../../../kubernetes/objects/configuration.ts';
 import { withSecrets, withSuspects } from './attribution.ts';
 import type { Involved } from './fault.ts';
-import { listed, rowOf } from './rows.ts';
+import { listed, rowOf, suspectRowOf } from './rows.ts';
 import { BEFORE_MS, type Candidate, type Fault, latestMs, suspectsOf } from './suspects.ts';
 
 /** How far back changes are listed, and how far back a suspect may be. */
@@ -112,9 +112,7 @@ export const explanationOf = (
 ): Explanation => {
   const candidates = candidatesOf(state, involved, fault);
   const suspects = suspectsOf(candidates, fault);
-  const leading = suspects.map(
-    (each): IncidentChange => ({ ...rowOf(each, latestMs(fault)), suspect: true }),
-  );
+  const leading = suspects.map((each) => suspectRowOf(each, latestMs(fault)));
   const cause = involved.find(({ role }) => role === 'cause')?.workload;
   const template = candidates.findLast(
     ({ role, change }) => role === 'cause' && change.kind === 'Template',

@@ -68,7 +68,7 @@ const withEarlier = (now: Explanation, earlier: Explanation, isSameFault: boolea
     ...now,
     changes: listed(
       now.changes.filter(isLeading),
-      others.map(({ suspect: _, ...row }) => row),
+      others.map(({ suspect: _, undoCommand: __, ...row }) => row),
     ),
   };
 };

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Builds `status.changes`. Pure. */
+
 import { type IncidentChange, CHANGE_LIMITS as MAX } from '../../../api/incident-changes.ts';
 import { fieldText } from '../../../base/domain/change.ts';
 import { timeText } from '../../../base/domain/clock.ts';
 import type { Candidate } from './suspects.ts';
+import { undoCommandOf } from './undo-command.ts';
 
 /** Two replicas see the same change at about the same time. */
 const SAME_MS = 2_000;
@@ -25,6 +27,12 @@ export const rowOf = (
     ...(effectiveMs !== undefined && { effectiveTime: timeText(effectiveMs) }),
     workload: workload.name,
   };
+};
+
+export const suspectRowOf: typeof rowOf = (suspect, untilMs) => {
+  const undoCommand = undoCommandOf(suspect.change);
+  const fits = undoCommand !== undefined && undoCommand.length <= MAX.command;
+  return { ...rowOf(suspect, untilMs), ...(fits && { undoCommand }), suspect: true };
 };
 
 const msOf = ({ time }: IncidentChange): number => Date.parse(time ?? '') || 0;

@@ -9,6 +9,7 @@ import {
   isOwnChange,
   isRestartOnly,
   type ObjectName,
+  type ObservedChange,
   type WorkloadChange,
 } from '../../../base/domain/change.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
@@ -82,7 +83,7 @@ const touches = ({ fields }: WorkloadChange, paths: RegExp): boolean =>
   fields.some(({ path }) => paths.test(path));
 
 /** It has changed something, or may have. */
-export const isEdit = ({ operation, fields }: WorkloadChange): boolean =>
+export const isEdit = ({ operation, fields }: ObservedChange): boolean =>
   operation !== 'Created' && (operation !== 'Recreated' || fields.length > 0);
 
 const replicasOf = ({ fields: [field] }: WorkloadChange) => ({

@@ -29,9 +29,9 @@ export class ChangeTracker {
   /** By the uid of the workload. */
   readonly #exchanged = new FairMap<Exchanged>(MAX_WORKLOADS.all);
 
-  constructor(ports: HealingPorts) {
+  constructor(ports: HealingPorts, mayRevert = false) {
     this.#ports = ports;
-    this.configMaps = new ConfigMapPoll(ports);
+    this.configMaps = new ConfigMapPoll(ports, mayRevert);
   }
 
   /** Reads the ConfigMaps and flags of a namespace after a recovery, which a change in any workload may have caused. */

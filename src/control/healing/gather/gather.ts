@@ -43,6 +43,7 @@ import { type GatherRequest, gatherActionFacts, withOwnReads } from './action-fa
 import { changesAround } from './changes.ts';
 import { gatherCorroboration } from './corroboration.ts';
 import { type ActionPreview, previewAction, resolveAndPreview } from './preview.ts';
+import { withRevertFacts } from './revert.ts';
 import { gatherSurroundings } from './surroundings.ts';
 
 /** The snapshot, and the records in full. */
@@ -76,7 +77,10 @@ const gatherTarget = async (
     const target = unknown(`${raw.source}: the object has no identity`);
     return { target, workload: target };
   }
-  const workload = await walkOwners(ports, pod);
+  // The pod of a revert is a caller's if its workload has none.
+  const workload = await (plan.step.action === 'revert'
+    ? readWorkload(ports, plan.target.workload)
+    : walkOwners(ports, pod));
   return { target: { ...raw, value: pod.facts }, workload, rawTarget: raw.value };
 };
 
@@ -339,11 +343,14 @@ const gatherOne = async (
   const input = await withOwnReads(
     ports,
     action,
-    mapFact(common, (facts) => ({
-      ...facts,
-      ...more,
-      changes: changesAround(ports.changes, facts),
-    })),
+    mapFact(
+      action?.withValues ? await withRevertFacts(ports, options, request, common) : common,
+      (facts) => ({
+        ...facts,
+        ...more,
+        changes: changesAround(ports.changes, facts),
+      }),
+    ),
   );
   // An existing record fixes the variant, so it is not chosen again.
   const choose = request.params === undefined ? resolveAndPreview : previewAction;

@@ -10,7 +10,11 @@ import type { UnixMs } from '../../../base/domain/clock.ts';
 import { durationMs } from '../../../base/domain/duration.ts';
 import type { BlockReason, Verdict } from '../../../base/domain/verdict.ts';
 import { pluginCommand, requestOf } from '../../../kubernetes/objects/approval-request.ts';
-import { actedOn, actionIdOf } from '../../../kubernetes/objects/healing-action.ts';
+import {
+  actedOn,
+  actionIdOf,
+  isDoubtedRestart,
+} from '../../../kubernetes/objects/healing-action.ts';
 import type { ApprovalDecision } from '../../change/approval/decision.ts';
 import { type ApprovalState, approvalState } from '../../change/approval/state.ts';
 import type { GuardDecision } from '../executor-ports.ts';
@@ -237,6 +241,6 @@ export const keepAwaiting = (
     return reportWait(next, { ...times, message, problem, leaderToMove, approvedBy }, now);
   }
   const isAsking = answer.kind === 'nothing' && answer.canBeApproved;
-  const everyMs = isAsking ? POLL_EVERY_MS : RETRY_EVERY_MS;
+  const everyMs = isAsking && !isDoubtedRestart(record) ? POLL_EVERY_MS : RETRY_EVERY_MS;
   return waitFor(next, Math.min(everyMs, leftMs(state, now)), 'approvals');
 };

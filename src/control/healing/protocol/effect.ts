@@ -14,7 +14,7 @@ import { refusalCause, refusalText } from '../../../base/domain/refusal-cause.ts
 import { phaseOf } from '../../../kubernetes/objects/healing-action.ts';
 import { textAt } from '../../../kubernetes/objects/raw-json.ts';
 import { isFailedTest } from '../../change/dry-run.ts';
-import type { Intent, ProbeResult } from '../action.ts';
+import { type Intent, NEW_OBJECT, type ProbeResult } from '../action.ts';
 import { canUndo, type DueWrite, doneTimes, dueIntent } from './record.ts';
 import {
   announceStep,
@@ -159,7 +159,8 @@ const readChanged = (
   const due = dueIntent(state.record);
   // The operator never writes such a record, so wait for whoever did to correct it.
   if (due === null) return retryLater(state);
-  const { group, version, resource, namespace, name } = requestOf(state, due);
+  const { group, version, resource, namespace, body, ...write } = requestOf(state, due);
+  const name = write.name ?? textAt(body, 'metadata', 'name');
   const place = { ...(namespace && { namespace }), ...(name && { name }) };
   const request: ApiRequest = { verb: 'get', group, version, resource, ...place };
   return callApi({ ...state, announced: null }, awaiting, request);
@@ -209,7 +210,9 @@ const onDone = (
     return writeStatus(state, now, { phase: 'Settling', steps, actedAt, doneAt: [...before, at] });
   }
   const doneAt = before.slice(0, -1);
-  if (doneAt.length > 0) return writeStatus(state, now, { phase: 'Undoing', steps, doneAt });
+  const hasLast = record.spec.undo?.some(({ seq }) => seq === record.spec.intents.length);
+  if ((hasLast ? before : doneAt).length > 0)
+    return writeStatus(state, now, { phase: 'Undoing', steps, doneAt });
   const { reason = 'Timeout', message = '' } = record.status ?? {};
   const ending = { phase: 'Undone', reason, message: `undone: ${message}` } as const;
   return finish(state, ending, now, { steps, doneAt });
@@ -329,6 +332,7 @@ export const onProbe = (
   switch (probeResultOf(state, reply)) {
     case 'unknown':
       return retryLater(state);
+    case 'conflict':
     case 'notDone':
       return onNotDone({ ...state, failures: 0 }, ifNotDone, now);
     case 'done': {
@@ -358,8 +362,10 @@ export const onPreconditions = (
   if (probed === 'done') return onDone(recovered, now, { httpStatus: null, note: 'probe: done' });
   const object = reply.kind === 'ok' ? reply.body : null;
   const uid = textAt(object, 'metadata', 'uid');
-  if (uid !== dueIntent(state.record)?.intent.preconditions.uid) {
-    const message = 'the object of the next request was deleted or replaced by another client';
+  const planned = dueIntent(state.record)?.intent.preconditions.uid;
+  if (probed === 'conflict' || (uid !== planned && planned !== NEW_OBJECT)) {
+    const how = probed === 'conflict' ? 'changed' : 'deleted or replaced';
+    const message = `the object of the next request was ${how} by another client`;
     return finishOrUndo(recovered, { phase: 'Failed', reason: 'TargetChanged', message }, now);
   }
   const resourceVersion = textAt(object, 'metadata', 'resourceVersion');

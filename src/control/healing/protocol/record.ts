@@ -91,7 +91,7 @@ export const dueIntent = (record: HealingAction): DueWrite | null => {
   const done = doneTimes(record).length;
   const isUndo = phaseOf(record) === 'Undoing';
   const intent = isUndo
-    ? undo.find(({ seq }) => seq === done - 1)
+    ? undo.find(({ seq }) => seq === (done === 0 ? intents.length : done - 1))
     : (record.status?.extraIntent ?? intents[done]);
   return intent === undefined ? null : { intent, isUndo };
 };
@@ -274,6 +274,7 @@ const specOf = (parts: RecordParts): HealingActionSpec | null => {
     intents: [...action.intents(actFacts)],
     ...undoOf(action, actFacts),
     ...(suspension && { suspension }),
+    ...action.ownSpec?.(actFacts),
     ...(parts.fallbackReason === null
       ? {}
       : { fallback: parts.fallbackReason.slice(0, MAX_SUMMARY) }),

@@ -8,7 +8,7 @@ import { type Leak, leaksFor } from '../leaks.ts';
 import type { Strategy, StrategyInput } from '../strategy.ts';
 
 const endsLeak = (action: string): boolean =>
-  !['autoscale', 'rollback', ...GROUP_ACTIONS.map(({ id }) => id)].includes(action) &&
+  !['autoscale', 'revert', 'rollback', ...GROUP_ACTIONS.map(({ id }) => id)].includes(action) &&
   !isStopgap(action);
 
 const SIMULATE_AGAIN_MS = 600_000;

@@ -86,6 +86,16 @@ const causeStep = (facts: IncidentFacts, program: string): Step | null => {
   );
 };
 
+const undoStep = ({ status }: IncidentFacts): Step | null => {
+  const { kind, name, undoCommand } = status.changes?.find(({ suspect }) => suspect) ?? {};
+  return undoCommand === undefined
+    ? null
+    : {
+        text: `undo the change to ${kind} ${name} only if it was a mistake`,
+        commands: [undoCommand],
+      };
+};
+
 const groupStep = ({ metadata, spec }: IncidentFacts, program: string): Step | null => {
   const place = `-n ${metadata.namespace}`;
   if ('invariantRef' in spec)
@@ -125,6 +135,7 @@ const openSteps = (facts: IncidentFacts, reading: Reading, program: string) => {
   return [
     own === undefined ? null : manualStep(own),
     groupStep(facts, program) ?? causeStep(facts, program),
+    undoStep(facts),
     first === undefined ? null : manualStep(first),
     further.length === 0
       ? null
@@ -143,6 +154,12 @@ const closedSteps = (facts: IncidentFacts, program: string) => {
   if (outcome === undefined ? reason !== 'Effective' : outcome !== 'Healed') return [];
   const cure = facts.actions.findLast((each) => phaseOf(each) === 'Succeeded');
   if (cure?.status?.suspension?.reason === 'FixedInGit') return [];
+  if (cure?.spec.revert !== undefined)
+    return [
+      {
+        text: `correct the manifest of ${cure.spec.revert.kind} ${cure.spec.revert.name}, or the next deploy may repeat the change`,
+      },
+    ];
   const isCauseLeft = facts.status.concurrency || (cure && actionIdOf(cure) === 'rollback');
   return [isCauseLeft ? causeStep(facts, program) : null, codeStep(facts)];
 };

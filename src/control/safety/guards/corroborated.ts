@@ -15,13 +15,13 @@ import { memoryDisagreement } from '../memory-agreement.ts';
 import { podText } from '../object-names.ts';
 import { withFacts } from '../required-facts.ts';
 
-/** Without memory telemetry, metrics.k8s.io is the only source, and it cannot corroborate itself. */
-const checkSingleSource = ({ live, target }: Plan): Verdict =>
-  live
+/** Without memory telemetry, metrics.k8s.io is the only source, and it cannot corroborate itself. A restart asks for approval instead. */
+const checkSingleSource = ({ live, target, step }: Plan): Verdict =>
+  live && step.action !== 'restart'
     ? {
         kind: 'Refuse',
         reason: 'NotCorroborated',
-        message: `${podText(target.pod)}, container ${target.container}: its memory is known from metrics.k8s.io alone, which is enough for a dry run but not to act; \`${SEND_MEMORY}\` sends it`,
+        message: `${podText(target.pod)}, container ${target.container}: its memory is known from metrics.k8s.io alone, which is enough for a dry run but not for a ${step.action}; \`${SEND_MEMORY}\` sends it`,
       }
     : PASS;
 
@@ -58,7 +58,7 @@ const checkDeadlock = ({ plan, approvalReason }: GuardInput): Verdict =>
 export const corroborated: Guard<'corroborated'> = {
   id: 'corroborated',
   title:
-    'Does metrics.k8s.io show the same growth, or was the container OOMKilled in that time? For a symptom: is the pod not Ready, is approval required, or is the action a rollback? For a deadlock: does a probe fail, do authenticated senders of two workloads agree, or is approval required?',
+    'Does metrics.k8s.io show the same growth, or was the container OOMKilled in that time? If it is the only source: is the action a restart, which then asks? For a symptom: is the pod not Ready, is approval required, or is the action a rollback? For a deadlock: does a probe fail, do authenticated senders of two workloads agree, or is approval required?',
   check: (input) => {
     const { nowMs, plan, corroboration } = input;
     if (plan.diagnosis.cause === DEADLOCK && !changesWorkload(plan.step.action))

@@ -57,7 +57,7 @@ const isAboutLeader = (refusals: Admission['refusals']): boolean =>
 
 /**
  * A policy that selects by labels meets workloads that its defaults rightly leave alone, such as a single replica or a
- * release with persistent data. That is a note. So is a leader, which may change by itself, and a rollback that only
+ * release that opts out of rollbacks. That is a note. So is a leader, which may change by itself, and a rollback that only
  * advises because Git owns the template.
  */
 const levelOf = (model: Model, policy: HealingPolicy, { plan, refusals }: Admission) => {
@@ -157,7 +157,8 @@ const deadHealingSteps = ({ model, graph }: Explored, policy: Parsed<HealingPoli
   const plans = model.problems.flatMap((each) => (each.policy === policy ? each.plans : []));
   return policy.value.spec.actions.flatMap((step, index) => {
     const { type } = actionOf(step);
-    if (!actions.some(({ id }) => id === type)) return [];
+    // The model has no edits of ConfigMaps and Services, so it cannot show that a revert never runs.
+    if (type === 'revert' || !actions.some(({ id }) => id === type)) return [];
     if (!plans.some((plan) => plan.step.index === index)) {
       const why = `no trigger of the policy detects a problem that a ${type} is used for`;
       return neverFires(policy, index, why, ['step']);

@@ -118,6 +118,11 @@ export class ChangeLog {
     for (const each of [snapshots, reads]) each?.delete(keyOf({ kind: 'ConfigMap', name }));
   }
 
+  /** Identifies the version of an object that was seen last; `undefined`: it is gone, or not followed. */
+  snapshot(object: ObjectName): Snapshot | undefined {
+    return this.#namespaces.get(object.namespace)?.snapshots.get(keyOf(object));
+  }
+
   /** The changes to the objects of a namespace since a time, whatever they reach. */
   in(namespace: string, fromMs: UnixMs): readonly ObservedChange[] {
     return this.#entries

@@ -3,7 +3,7 @@
 import { PODS } from '../../../../src/offline/simulate/api-server.ts';
 import { SLO } from '../../../model/scaling-world.ts';
 import { controlOf, MARGIN_SECONDS } from '../control.ts';
-import { resize, restart, rollback } from '../fixtures/healing.ts';
+import { resize, restart, revert, rollback } from '../fixtures/healing.ts';
 import { obstacle, outcome, type Scenario, SENT } from '../scenario.ts';
 import { own, type Trial } from '../trial.ts';
 
@@ -132,11 +132,15 @@ export const breakerOpen = obstacle('BreakerOpen', (trial) => {
   const finishedAt = new Date(trial.world.model.clock.wallMs()).toISOString();
   const status = { phase: 'Failed', reason: 'Ineffective', finishedAt };
   const earlier = { policyUid: trial.policy.metadata.uid, workload: ownWorkload(trial), status };
-  return addHealingAction(trial, earlier, trial.fixture === rollback ? rollback : alike(trial));
+  return addHealingAction(
+    trial,
+    earlier,
+    [rollback, revert].includes(trial.fixture) ? trial.fixture : alike(trial),
+  );
 });
 
 export const restartRunning = obstacle(
-  { usual: 'TargetBusy', restart: 'Cooldown', rollback: 'Cooldown' },
+  { usual: 'TargetBusy', restart: 'Cooldown', revert: 'Cooldown', rollback: 'Cooldown' },
   // One for the same leak would show in the Incident instead of the refusal.
   (trial) =>
     addHealingAction(trial, {

@@ -86,6 +86,7 @@ export const invariantBroken = obstacle(
   {
     usual: 'InvariantViolated',
     resize: 'InvariantUnknown',
+    revert: 'InvariantUnknown',
     moveLeader: 'InvariantUnknown',
     replaceMember: 'InvariantUnknown',
   },

@@ -23,6 +23,7 @@ import { type RestartParams, resolveOrder, restartParams } from './order.ts';
 import { preconditions } from './preconditions.ts';
 import { giveBack, probeRelease, release, releaseAnnotationOf } from './release.ts';
 import { settleRelease, settleRestart } from './settle.ts';
+import { unconfirmedLeak, unconfirmedSymptom } from './single-source.ts';
 import { stateAtRisk } from './state.ts';
 
 const isReplacementFirst = ({ params }: ActionFacts<RestartParams>): boolean =>
@@ -89,7 +90,10 @@ export const restart: Action<'restart', RestartParams> = {
   guards,
   preconditions,
   approvalReason: (facts) =>
-    [unconfirmedDeadlock(facts), stateAtRisk(facts)].filter(Boolean).join('; ') || null,
+    [unconfirmedDeadlock, unconfirmedSymptom, unconfirmedLeak, stateAtRisk]
+      .map((check) => check(facts))
+      .filter(Boolean)
+      .join('; ') || null,
   resolve: resolveOrder,
   predict,
   intents: (facts) =>

@@ -24,6 +24,12 @@ export const restartParams = z
       .describe(
         'ReplacementFirst: the pod is evicted only once its replacement is Ready. EvictFirst: it is evicted immediately. By default, the replacement starts first where possible; otherwise the pod is evicted first, unless the Deployment sets `maxUnavailable: 0`. A pod that holds a database lock is evicted first where possible, and the pods of a call cycle always are.',
       ),
+    metricsServerOnly: z
+      .enum(['RequireApproval', 'AllowAfterOOMKill'])
+      .optional()
+      .describe(
+        'What mode Auto does about a leak that only metrics-server shows, which may be page cache. RequireApproval (the default): the restart waits for approval. AllowAfterOOMKill: it needs none while a pod of the same template reports an OOM kill of that container.',
+      ),
     stateful: z
       .enum(['RequireApproval', 'Allow'])
       .optional()

@@ -8,7 +8,7 @@ import { dependencies, unreadableDependencies } from './dependencies.ts';
 import { hasChange, type PatchOperation } from './difference.ts';
 import { guards } from './guards.ts';
 import { handBack, handBackRequest, probeHandBack } from './hand-back.ts';
-import { preconditions, type RollbackParams, rollbackParams } from './preconditions.ts';
+import { leftBehind, preconditions, type RollbackParams, rollbackParams } from './preconditions.ts';
 import { predict, settle, stuckPods } from './progress.ts';
 import { tooManyInARow } from './repeated.ts';
 import { planRollback, reads } from './revisions.ts';
@@ -81,7 +81,12 @@ export const rollback: Action<'rollback', RollbackParams> = {
   dependencies: (facts) => ({ ...dependencies(facts), ...suspensionReads(facts) }),
   jobs: jobsOfRelease,
   approvalReason: (facts) =>
-    [doubtAboutRelease(facts), unreadableDependencies(facts), tooManyInARow(facts)]
+    [
+      doubtAboutRelease(facts),
+      leftBehind(facts),
+      unreadableDependencies(facts),
+      tooManyInARow(facts),
+    ]
       .filter((each) => each !== null)
       .join('; ') || null,
   guards,

@@ -136,31 +136,35 @@ const neverRolledOut = ({ from, to, revisions }: RollbackPlan, facts: Facts): st
 
 const annotationsOf = (object: unknown) => textsAt(object, 'metadata', 'annotations');
 
-/** A rollback restores only the template, not the data or anything else that was released with it. */
-const risky = ({ raw, from, to, revisions }: RollbackPlan, facts: Facts): string | null => {
+const optedOut = ({ raw, from, to, revisions }: RollbackPlan): string | null => {
   const left = [from, ...revisions.filter(({ number }) => number > to.number)];
-  if (
-    [raw, ...left.map(({ template }) => template)].some((each) =>
-      isMarked(annotationsOf(each), NO_ROLLBACK),
-    )
+  return [raw, ...left.map(({ template }) => template)].some((each) =>
+    isMarked(annotationsOf(each), NO_ROLLBACK),
   )
-    return `has the annotation \`${NO_ROLLBACK}\``;
-  if (facts.needsApproval === true || isAbort(facts)) return null;
-  const ask = 'a rollback requires `mode: Approve`';
-  if (
-    facts.peers.some(
-      ({ claims, templateHash, phase }) =>
-        claims.length > 0 && templateHash === from.hash && phase !== 'Pending',
-    )
-  ) {
-    return `has persistent data that revision ${from.number} may have changed: ${ask}`;
-  }
+    ? `has the annotation \`${NO_ROLLBACK}\``
+    : null;
+};
+
+/** A rollback restores only the template, not the data or anything else that was released with it. */
+const notRestored = ({ from, to }: RollbackPlan, facts: Facts): string | null => {
+  if (isAbort(facts)) return null;
+  const hasRunOnClaim = facts.peers.some(
+    ({ claims, templateHash, phase }) =>
+      claims.length > 0 && templateHash === from.hash && phase !== 'Pending',
+  );
+  if (hasRunOnClaim) return `has persistent data that revision ${from.number} may have changed`;
   const sum = Object.entries(annotationsOf(from.template)).find(
     ([name, value]) => /checksum/i.test(name) && annotationsOf(to.template)[name] !== value,
   );
   return sum === undefined
     ? null
-    : `also has a changed configuration (\`${sum[0]}\`), which would not be reverted: ${ask}`;
+    : `also has a changed configuration (\`${sum[0]}\`), which would not be reverted`;
+};
+
+/** Says what an approver has to weigh because a rollback leaves it as it is; `null`: nothing. */
+export const leftBehind = (facts: Facts): string | null => {
+  const plan = planRollback(facts);
+  return typeof plan === 'string' ? null : sentence(facts, notRestored(plan, facts));
 };
 
 const ownedByGit = ({ raw, from, to }: RollbackPlan, facts: Facts): string | null => {
@@ -180,7 +184,7 @@ const ownedByGit = ({ raw, from, to }: RollbackPlan, facts: Facts): string | nul
 const stillStarting = (plan: RollbackPlan, facts: Facts): string | null => {
   const { check, text: why } = verdictOn(facts);
   if (facts.needsApproval === true || check !== 'SlowStart') return null;
-  const obstacle = missingDependencies(facts) ?? risky(plan, facts);
+  const obstacle = missingDependencies(facts) ?? optedOut(plan) ?? notRestored(plan, facts);
   const next = obstacle === null ? manualRollback(plan, facts) : `It ${obstacle}`;
   return `still serves, and is not rolled back yet: ${why}. ${next}`;
 };
@@ -259,9 +263,9 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
     objection: (facts) => sentence(facts, missingDependencies(facts)),
   },
   {
-    title: 'Did the release change only the template, or does the rollback require approval?',
+    title: `Is the release free of the annotation \`${NO_ROLLBACK}\`?`,
     reason: 'NoWayBack',
-    objection: withPlan(risky),
+    objection: withPlan(optedOut),
   },
   {
     title:

@@ -253,12 +253,17 @@ describe('corroborated', () => {
     ],
   );
 
-  it('lets what metrics.k8s.io alone tells of be rehearsed, and not done', () => {
+  it('allows only a dry run of a resize on metrics.k8s.io alone', () => {
     const { plan } = valid;
     const evidence = { ...plan.diagnosis.evidence, quantity: RESOURCE_METRICS } as const;
     const alone = (live: boolean) => ({
       ...valid,
-      plan: { ...plan, live, diagnosis: { ...plan.diagnosis, evidence } },
+      plan: {
+        ...plan,
+        live,
+        step: { ...plan.step, action: 'resize' },
+        diagnosis: { ...plan.diagnosis, evidence },
+      },
     });
     expect(corroborated.check(alone(false))).toEqual({ kind: 'Pass' });
     expect(corroborated.check(alone(true))).toMatchObject({

@@ -129,15 +129,6 @@ describe('rollback', () => {
       }),
     ],
     [
-      'a changed configuration',
-      released({
-        releases: [
-          ['one', 600],
-          ['two', 2, { 'checksum/config': 'b' }],
-        ],
-      }),
-    ],
-    [
       'too large to record',
       released({
         releases: [
@@ -158,7 +149,6 @@ describe('rollback', () => {
     ],
     ['never finished the rollout of revision 2', third(600, 'one')],
     ['--to-revision=1', third(1.5, 'three')],
-    ['has persistent data', withData],
     [
       'is paused',
       {
@@ -171,6 +161,22 @@ describe('rollback', () => {
     ],
   ])('objects: %s', (text, facts) => {
     expect(objectionTo(facts)).toContain(text);
+  });
+
+  it.each([
+    ['has persistent data', withData],
+    [
+      'a changed configuration',
+      released({
+        releases: [
+          ['one', 600],
+          ['two', 2, { 'checksum/config': 'b' }],
+        ],
+      }),
+    ],
+  ])('asks for approval: %s', (text, facts) => {
+    expect(objectionTo(facts)).toBe('');
+    expect(rollback.approvalReason?.(facts)).toContain(text);
   });
 
   it.each([

@@ -1,0 +1,6 @@
+# Generated from src/operator/rbac.ts and the registered actions by `npm run gen`; do not edit.
+# The values of open reverts. The chart creates it.
+- apiGroups: [""]
+  resources: [secrets]
+  resourceNames: [LEASE_NAME-revert]
+  verbs: [get, patch]

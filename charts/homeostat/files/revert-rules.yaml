@@ -1,0 +1,17 @@
+# Generated from src/operator/rbac.ts and the registered actions by `npm run gen`; do not edit.
+# The revert action.
+- apiGroups: [""]
+  resources: [configmaps]
+  verbs: [get, create, patch]
+# The revert action.
+- apiGroups: [""]
+  resources: [services]
+  verbs: [get, create, patch]
+# The revert action.
+- apiGroups: [apps]
+  resources: [deployments]
+  verbs: [patch]
+# The revert action.
+- apiGroups: [apps]
+  resources: [statefulsets]
+  verbs: [patch]

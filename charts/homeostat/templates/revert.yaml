@@ -1,0 +1,63 @@
+{{- include "homeostat.defaults" . -}}
+{{- if .Values.revert.enabled -}}
+{{- $name := include "homeostat.name" . -}}
+{{- $cluster := printf "%s-%s" .Release.Namespace $name -}}
+{{- $labels := include "homeostat.labels" . -}}
+{{- $rules := list -}}
+{{- range $rule := .Files.Get "files/revert-rules.yaml" | fromYamlArray -}}
+{{- range $.Values.revert.kinds -}}
+{{- if has (printf "%ss" (lower .)) $rule.resources -}}
+{{- $rules = append $rules $rule -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- /* Its data belongs to the operator, so an upgrade or a sync leaves it as it is. */ -}}
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ $name }}-revert
+  namespace: {{ .Release.Namespace }}
+  labels: {{- $labels | nindent 4 }}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $cluster }}-approvals-objects
+  labels: {{- $labels | nindent 4 }}
+spec:
+  {{- include "homeostat.named" (dict "text" (.Files.Get "files/revert-policy-spec.yaml") "root" .) | nindent 2 }}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ $cluster }}-approvals-objects
+  labels: {{- $labels | nindent 4 }}
+spec:
+  {{- include "homeostat.named" (dict "text" (.Files.Get "files/revert-binding-spec.yaml") "root" .) | nindent 2 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ $cluster }}-revert
+  labels: {{- $labels | nindent 4 }}
+rules: {{- toYaml $rules | nindent 2 }}
+{{- range compact .Values.revert.namespaces | default .Values.watchNamespaces | default (list "") }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: {{ if not . }}Cluster{{ end }}RoleBinding
+metadata:
+  name: {{ $cluster }}-revert
+  {{- with . }}
+  namespace: {{ quote . }}
+  {{- end }}
+  labels: {{- $labels | nindent 4 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: {{ $cluster }}-revert
+subjects:
+  - kind: ServiceAccount
+    name: {{ include "homeostat.serviceAccountName" $ }}
+    namespace: {{ $.Release.Namespace }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+/** A restart that only one source speaks for asks for approval. Each check returns what the approver has to weigh. */
+import { isConcurrencyDetector } from '../../../../base/domain/deadlock.ts';
+import { RESOURCE_METRICS } from '../../../../base/domain/telemetry.ts';
+import { at } from '../../../../kubernetes/objects/raw-json.ts';
+import type { ActionFacts } from '../../action.ts';
+
+/** While a release is a suspect, its rollback is what to wait for. */
+export const unconfirmedSymptom = (facts: ActionFacts): string | null => {
+  const { evidence, target, peers, release } = facts;
+  if (evidence?.symptom === undefined || isConcurrencyDetector(evidence.detector ?? ''))
+    return null;
+  if (!target.ready || release !== undefined) return null;
+  const others =
+    peers.length > 1
+      ? 'the other replicas do not have it, so a restart may help'
+      : 'there is no other replica to show that a restart would help';
+  return `pod ${target.name} is Ready and only telemetry reports a problem; ${others}`;
+};
+
+/** The kernel reclaims page cache before it kills, so a kill shows that the growth is the program's. */
+export const unconfirmedLeak = (
+  facts: Pick<ActionFacts, 'evidence' | 'target' | 'peers' | 'container' | 'policyParams'>,
+): string | null => {
+  const { evidence, target, peers, container, policyParams } = facts;
+  if (evidence?.quantity !== RESOURCE_METRICS) return null;
+  const wasKilled = peers
+    .filter(({ templateHash }) => templateHash === target.templateHash)
+    .flatMap(({ containers }) => containers)
+    .some(({ name, lastTermination: end }) => name === container && end?.reason === 'OOMKilled');
+  return wasKilled && at(policyParams, 'metricsServerOnly') === 'AllowAfterOOMKill'
+    ? null
+    : `only metrics-server shows the growth of pod ${target.name}, and it may be page cache, which is harmless`;
+};

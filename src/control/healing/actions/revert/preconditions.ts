@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+import { isDeepStrictEqual } from 'node:util';
+import {
+  DOWNSCALER_SAVED,
+  isMarked,
+  NO_ROLLBACK,
+  protectingMark,
+} from '../../../../base/domain/marks.ts';
+import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
+import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { GIT_MANAGERS } from '../../../../kubernetes/objects/replica-owner.ts';
+import type { Intent, Precondition } from '../../action.ts';
+import { type Edit, hasValues, isDeleted } from './edits.ts';
+import type { RevertParams } from './params.ts';
+import { editsOf, type Facts, restoresTemplate } from './pods.ts';
+import { intents, writtenObjects } from './requests.ts';
+
+/** Field managers of programs that reconcile what they write. `manager` is the default of kubebuilder. */
+const CONTROLLERS =
+  /controller|operator|^manager$|patroni|keda|flagger|scaler|kube-green|rollouts/i;
+
+const annotationsOf = (raw: unknown) => textsAt(raw, 'metadata', 'annotations');
+
+/** Asks about each object as it is now or, if it was deleted, as it was. */
+const ofEach =
+  (ask: (edit: Edit, raw: unknown) => string | null) =>
+  (facts: Facts): string | null =>
+    editsOf(facts).flatMap((edit, index) => {
+      const { kind, namespace, name } = edit.object;
+      const clause = ask(edit, facts.revert?.live[index] ?? edit.manifest);
+      return clause === null ? [] : `${kind} ${namespace}/${name} ${clause}`;
+    })[0] ?? null;
+
+const protectedBy = ({ kinds }: Edit, raw: unknown): string | null => {
+  const isFinal = [raw, at(raw, 'spec', 'template')].some((each) =>
+    isMarked(annotationsOf(each), NO_ROLLBACK),
+  );
+  if (isFinal && kinds.includes('Template')) return `has the annotation \`${NO_ROLLBACK}\``;
+  const labels = textsAt(raw, 'metadata', 'labels');
+  const mark = protectingMark({ labels, annotations: annotationsOf(raw) });
+  return mark && `has ${mark}`;
+};
+
+/** Undoing an edit by hand agrees with Git. But nothing records who has deleted an object or a field. */
+const fromGit = ({ manager }: Edit, raw: unknown): string | null => {
+  const all = listAt(raw, 'metadata', 'managedFields').map((each) => textAt(each, 'manager'));
+  const [tool] = (manager === '' ? all : [manager]).flatMap((each) => GIT_MANAGERS.get(each) ?? []);
+  return tool === undefined
+    ? null
+    : `comes from ${tool}, which would undo a revert: revert the commit in Git or, if Git is right, sync it`;
+};
+
+const controlled = ({ manager, kinds }: Edit, raw: unknown): string | null => {
+  const owner = controllerOf(raw);
+  if (owner !== null)
+    return `is controlled by ${owner.kind} ${owner.name}, which would overwrite a revert: correct it there`;
+  const isDownscaled = kinds.includes('Replicas') && DOWNSCALER_SAVED in annotationsOf(raw);
+  return isDownscaled || CONTROLLERS.test(manager)
+    ? 'was changed by a controller, which would change it again: check the settings of that controller'
+    : null;
+};
+
+/** A scaling to zero leaves no field manager. KEDA keeps an HPA for each of its targets. */
+const autoscaled = (facts: Facts): string | null => {
+  const { kind, namespace, name } = facts.workload.ref;
+  const scaler = listAt(facts.read, 'autoscalers').find((each) => {
+    const target = at(each, 'spec', 'scaleTargetRef');
+    return at(target, 'kind') === kind && at(target, 'name') === name;
+  });
+  return scaler !== undefined && editsOf(facts).some(({ kinds }) => kinds.includes('Replicas'))
+    ? `the replicas of ${kind} ${namespace}/${name} belong to HorizontalPodAutoscaler ${textAt(scaler, 'metadata', 'name')}: check it, or scale the workload yourself`
+    : null;
+};
+
+const changedSince = (facts: Facts): string | null => {
+  const { revert, record } = facts;
+  const stale = revert?.edits.find((edit, at) => !hasValues(edit, 'changed', revert.live[at]));
+  if (stale !== undefined)
+    return `${stale.object.kind} ${stale.object.name} was changed again, so it is left as it is`;
+  if (record.spec === undefined) return null;
+  const requests = (all: readonly Intent[]) => all.map(({ verb, path }) => [verb, path]);
+  return isDeepStrictEqual(
+    [requests(record.spec.intents), record.spec.revert?.objects, record.spec.revert?.digest],
+    [requests(intents(facts)), writtenObjects(facts), revert?.digest],
+  )
+    ? null
+    : 'the revert now needs other requests than those that were planned, so it is planned again';
+};
+
+const repeated = ({ history, record, revert }: Facts): string | null => {
+  const earlier = history.find(
+    ({ name, digest, phase, actedAtMs }) =>
+      name !== record.name &&
+      digest === revert?.digest &&
+      (phase === 'Rejected' || (actedAtMs !== null && phase !== 'Blocked')),
+  );
+  return earlier === undefined
+    ? null
+    : `the same change was already ${earlier.phase === 'Rejected' ? 'kept by an approver' : 'reverted once'}, so it is taken as intended; see HealingAction ${earlier.name}`;
+};
+
+const hasProblem = ({ revert }: Facts, state: string): boolean =>
+  revert?.problems.some((each) => each.state === state) === true;
+
+/** What must hold before a change is reverted. */
+export const preconditions: readonly Precondition<RevertParams>[] = [
+  {
+    title: 'Does an object differ from a version with which the workload was healthy?',
+    reason: 'NoWayBack',
+    objection: (facts) =>
+      editsOf(facts).some((edit) => isDeleted(edit) || edit.fields.length > 0)
+        ? null
+        : `no other version is known with which ${facts.workload.ref.name} was healthy: undo the change from your own manifests`,
+  },
+  {
+    title: 'Has the failure not ended?',
+    reason: 'SignalCleared',
+    objection: (facts) =>
+      hasProblem(facts, 'Clear') && !hasProblem(facts, 'Firing')
+        ? 'the revert is no longer needed: the symptoms have ended'
+        : null,
+  },
+  {
+    title: 'Are the fields, and the requests that restore them, as they were when it was planned?',
+    reason: 'TargetChanged',
+    objection: changedSince,
+  },
+  {
+    title: 'Is every object free of a protecting label or annotation?',
+    reason: 'Protected',
+    objection: ofEach(protectedBy),
+  },
+  {
+    title: 'Was the change made by someone other than Argo CD or Flux?',
+    reason: 'OwnedByGit',
+    objection: ofEach(fromGit),
+  },
+  {
+    title: 'Is every object free of a controller that owns it or has made the change?',
+    reason: 'OwnedByController',
+    objection: (facts) => ofEach(controlled)(facts) ?? autoscaled(facts),
+  },
+  {
+    title: 'Is it the first time that this change is reverted, or that an approver decides on it?',
+    reason: 'Recurrence',
+    objection: repeated,
+  },
+  {
+    title: "Would the workload's controller roll out a restored template?",
+    reason: 'TargetBusy',
+    objection: (facts) =>
+      restoresTemplate(facts) && facts.workload.update.mode !== 'Rolling'
+        ? `${facts.workload.ref.name} would not replace its pods (${facts.workload.update.mode}): deploy its previous manifest`
+        : null,
+  },
+  {
+    title: 'Does a problem of the Incident fire now?',
+    reason: 'StaleData',
+    objection: (facts) =>
+      hasProblem(facts, 'Firing') ? null : 'it is not known at the moment that the failure goes on',
+  },
+];

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The command with which a user can undo the change of a control, which Homeostat never loosens itself. Pure. */
+import type { ChangedField, ObservedChange } from '../../../base/domain/change.ts';
+import { shellQuoted } from '../../../base/domain/shell-quote.ts';
+
+const below = (prefix: string, fields: readonly ChangedField[]): readonly ChangedField[] =>
+  fields.every(({ path }) => path.startsWith(prefix))
+    ? fields.map((each) => ({ ...each, path: each.path.slice(prefix.length) }))
+    : [];
+
+const isAdded = ({ how }: ChangedField): boolean => how === 'added';
+
+const ofNode = ({ object: { name }, fields }: ObservedChange): readonly string[] => {
+  if (!fields.every(isAdded)) return [];
+  const taints = below('spec.taints.', fields).map(({ path }) => `${path}-`);
+  if (taints.length > 0) return ['taint', `node/${name}`, ...taints];
+  return below('spec.unschedulable', fields).length > 0 ? ['uncordon', name] : [];
+};
+
+const ofNamespaced = ({ object, operation, fields }: ObservedChange): readonly string[] => {
+  const target = [`${object.kind.toLowerCase()}/${object.name}`, '-n', object.namespace];
+  if (operation === 'Created') return ['delete', ...target];
+  const limits = below('spec.hard.', fields);
+  if (limits.length === 0 || !limits.every((each) => isAdded(each) || each.from)) return [];
+  const hard = Object.fromEntries(limits.map(({ path, from = null }) => [path, from]));
+  return ['patch', ...target, '--type=merge', '-p', JSON.stringify({ spec: { hard } })];
+};
+
+/** Returns `undefined` if the log does not have the whole previous state. */
+export const undoCommandOf = (change: ObservedChange): string | undefined => {
+  if (!['NetworkPolicy', 'Quota', 'Node'].includes(change.kind)) return undefined;
+  const words = change.kind === 'Node' ? ofNode(change) : ofNamespaced(change);
+  return words.length === 0 ? undefined : `kubectl ${words.map(shellQuoted).join(' ')}`;
+};

@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+// Reverts on a real API server, with the roles, the Secret and the admission policies that the chart renders.
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { parseAllDocuments } from 'yaml';
+import { CHART, mustHelm } from '../../chart/helm.ts';
+import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
+import {
+  apply,
+  fastPolicy,
+  namespaceObject,
+  ourObjects,
+  podsReady,
+  webDeployment,
+} from '../../rig/operator/objects.ts';
+import { type OperatorProcess, startOperatorProcess } from '../../rig/operator/operator-process.ts';
+import { runCommand } from '../../rig/toolchain/run-command.ts';
+import { sharedControlPlane } from '../shared-control-plane.ts';
+
+const OWN = 'op-revert';
+const [EDITED, DELETED, RECREATED] = ['revert-edited', 'revert-deleted', 'revert-recreated'];
+const SHOPS = [EDITED, DELETED, RECREATED];
+const PASSWORD = 'hunter2';
+
+let cluster: ControlPlane;
+let operator: OperatorProcess;
+
+const kubectl = async (namespace: string, command: string): Promise<string> => {
+  const { stdout, stderr, code } = await cluster.kubectl([...command.split(' '), '-n', namespace]);
+  expect(code, stderr).toBe(0);
+  return stdout;
+};
+
+/** Installs or upgrades with Helm, which applies server-side. */
+const deploy = (namespace: string, version: string, selector: object = { app: 'web' }) => {
+  const web = webDeployment(namespace);
+  Object.assign(web.spec.template.spec.containers[0]!, {
+    envFrom: [{ configMapRef: { name: 'web' } }],
+  });
+  const common = { apiVersion: 'v1', metadata: { ...web.metadata, labels: { version } } };
+  const objects = [
+    web,
+    { ...common, kind: 'ConfigMap', data: { URL: `${PASSWORD}-${version}` } },
+    { ...common, kind: 'Service', spec: { selector, ports: [{ port: 80 }] } },
+  ];
+  const chart = join(cluster.dir, namespace);
+  mkdirSync(join(chart, 'templates'), { recursive: true });
+  writeFileSync(join(chart, 'Chart.yaml'), 'apiVersion: v2\nname: web\nversion: 1.0.0\n');
+  for (const each of objects)
+    writeFileSync(join(chart, `templates/${each.kind}.yaml`), JSON.stringify(each, null, 1));
+  return mustHelm(['upgrade', '--install', 'web', chart, '-n', namespace], cluster.kubeconfigPath);
+};
+
+const actionIn = (namespace: string, phase: string) =>
+  cluster.waitFor(
+    `the revert in ${namespace} is ${phase}`,
+    async () =>
+      (await ourObjects(cluster, 'healingactions', namespace)).find(
+        ({ status }) => status?.phase === phase,
+      ) ?? false,
+    180_000,
+  );
+
+const approve = async (namespace: string, user: string, ...groups: string[]) => {
+  const { metadata } = await actionIn(namespace, 'AwaitingApproval');
+  return runCommand(process.execPath, [
+    join(import.meta.dirname, '../../../src/cli/main.ts'),
+    'approve',
+    metadata.name,
+    '-n',
+    namespace,
+    `--kubeconfig=${await cluster.kubeconfigFor({ user, groups })}`,
+  ]);
+};
+
+beforeAll(async () => {
+  cluster = await sharedControlPlane();
+  await apply(cluster, [OWN, ...SHOPS].map(namespaceObject));
+  const rendered = await mustHelm([
+    'template',
+    'homeostat',
+    CHART,
+    '-n',
+    OWN,
+    '--kube-version=1.33.0',
+    `--set=revert.enabled=true,watchNamespaces={${SHOPS}}`,
+    ...['serviceaccount', 'lease', 'rbac', 'approvals', 'revert'].map(
+      (name) => `--show-only=templates/${name}.yaml`,
+    ),
+  ]);
+  await apply(cluster, [
+    ...parseAllDocuments(rendered).flatMap((each) => each.toJS() ?? []),
+    ...SHOPS.map((namespace) =>
+      fastPolicy(namespace, {
+        triggers: [{ name: 'down', unavailable: { after: '10s' } }],
+        actions: [{ name: 'undo', revert: { healthyFor: '6s' } }],
+      }),
+    ),
+  ]);
+  await Promise.all(SHOPS.map((each) => deploy(each, 'a')));
+  await podsReady(cluster, SHOPS, 3);
+  operator = await startOperatorProcess({
+    kubeconfig: await cluster.kubeconfigFor({
+      serviceAccount: { namespace: OWN, name: 'homeostat' },
+    }),
+    namespace: OWN,
+    args: [`--watch-namespaces=${SHOPS}`, '--revert-secret=homeostat-revert', '--log-level=debug'],
+    logFile: join(cluster.dir, 'operator-revert.log'),
+    watchdog: cluster.watchdog,
+  });
+  await cluster.waitFor(
+    'the healthy version of every object was read',
+    async () =>
+      operator.log().filter((line) => JSON.stringify(line).includes('healthy version')).length >=
+      3 * SHOPS.length,
+  );
+}, 20 * 60_000);
+
+afterAll(() => operator?.stop());
+
+it.concurrent('undoes a whole Helm upgrade for an approver whose group may write its objects', async () => {
+  await deploy(EDITED, 'b', { app: 'wbe' });
+  const roles = {
+    approvers: '--verb=get,list,create --resource=healingapprovals,healingactions',
+    services: '--verb=patch --resource=services --resource-name=web',
+    settings: '--verb=patch --resource=configmaps',
+  };
+  for (const [name, rule] of Object.entries(roles)) {
+    await kubectl(EDITED, `create role ${name} ${rule}`);
+    await kubectl(EDITED, `create rolebinding ${name} --role=${name} --group=${name}`);
+  }
+  const refused = await approve(EDITED, 'revert-bob', 'approvers', 'services');
+  expect(refused.stderr).toContain('may not patch configmaps/web');
+  expect(await approve(EDITED, 'revert-alice', ...Object.keys(roles))).toMatchObject({ code: 0 });
+  await actionIn(EDITED, 'Succeeded');
+  expect(
+    await kubectl(EDITED, 'get cm/web svc/web -o=jsonpath={..data.URL},{..selector.app}'),
+  ).toBe(`${PASSWORD}-a,web`);
+  await deploy(EDITED, 'c', { app: 'next' });
+});
+
+it.concurrent('creates a deleted ConfigMap again, as part of its Helm release', async () => {
+  await kubectl(DELETED, 'delete configmap/web');
+  await kubectl(DELETED, 'set selector service/web app=wbe');
+  await approve(DELETED, 'revert-carol', 'system:masters');
+  await actionIn(DELETED, 'Succeeded');
+  expect(await kubectl(DELETED, 'get cm/web -o=jsonpath={.data.URL}')).toBe(`${PASSWORD}-a`);
+  await deploy(DELETED, 'c', { app: 'next' });
+});
+
+it.concurrent('restores the template of a recreated Deployment', async () => {
+  const template = () => kubectl(RECREATED, 'get deployment/web -o=jsonpath={.spec.template}');
+  const [before, web] = [await template(), webDeployment(RECREATED)];
+  Object.assign(web.spec.template.spec, { nodeSelector: { there: 'is-none' } });
+  Object.assign(web.spec.template.spec.containers[0]!, { env: [{ name: 'KEY', value: PASSWORD }] });
+  await kubectl(RECREATED, 'delete deployment/web');
+  await apply(cluster, [web]);
+  await approve(RECREATED, 'revert-dave', 'system:masters');
+  await actionIn(RECREATED, 'Succeeded');
+  expect(await template()).toBe(before);
+});
+
+it('writes and logs no password', async () => {
+  const kinds = 'incidents,healingactions,healingapprovals,healingpolicies,events,configmaps';
+  const written = await Promise.all([
+    kubectl(OWN, `get ${kinds} -o=json`),
+    ...SHOPS.map((each) => kubectl(each, `get ${kinds.replace(',configmaps', '')} -o=json`)),
+  ]);
+  expect(JSON.stringify([written, operator.log()])).not.toContain(PASSWORD);
+});

@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The real operator without telemetry, and modelled controllers. A pod crashes if it was created with a bad setting. */
+import type { ApiRequest } from '../../../src/base/domain/cluster.ts';
+import { parseReceivers } from '../../../src/control/notifications/receivers.ts';
+import { healingPolicySpecSchema } from '../../../src/control/registered.ts';
+import { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
+import { isWrite } from '../../model/fault-port.ts';
+import { installAdmission, installRevert, say } from '../../model/people.ts';
+import { Cluster } from '../../soak/cluster/cluster.ts';
+import { DEPLOYMENTS, type Json, noteWrite } from '../../soak/cluster/objects.ts';
+import { START_MS } from '../../soak/episode.ts';
+import { Operator } from '../../soak/operator.ts';
+
+export const WEB = { namespace: 'shop', name: 'web' };
+export const MAPS = { group: '', resource: 'configmaps' };
+export const SERVICES = { group: '', resource: 'services' };
+export const [GOOD, BAD] = ['hunter2-good', 'hunter2-bad'];
+export const ours = (resource: string) => ({ group: 'homeostat.dev', resource });
+
+export class RevertStage {
+  readonly clock = new VirtualClock(START_MS);
+  readonly cluster: Cluster = new Cluster(this.clock, {
+    nodes: 3,
+    provisionS: 60,
+    programOf: () => ({ startS: 3, ...(this.crashes() && { crashAfterS: 1 }) }),
+  });
+  readonly server = this.cluster.server;
+  /** The operator's accepted writes. */
+  readonly writes: ApiRequest[] = [];
+  readonly messages: unknown[] = [];
+  crashes = (): boolean => this.get(MAPS)?.data.URL !== GOOD;
+  afterWrite = (_: ApiRequest): void => undefined;
+  isDenied = (_: ApiRequest): boolean => false;
+  #operator: Operator | undefined;
+  #epoch = 0;
+
+  /** @param options `policy` goes over the spec of the policy, and `metadata` over that of the ConfigMap */
+  static async healthy({ revert = {}, policy, metadata: more, strategy }: Json = {}) {
+    const stage = new RevertStage();
+    const { server } = stage;
+    const labels = { app: 'web' };
+    const metadata = { ...WEB, labels };
+    server.put({ group: '', resource: 'namespaces' }, { metadata: { name: WEB.namespace } });
+    installAdmission(server);
+    installRevert(server);
+    server.put(MAPS, { metadata: { ...metadata, ...more }, data: { URL: GOOD, LOG: 'a' } } as Json);
+    server.put(SERVICES, { metadata, spec: { selector: labels, ports: [{ port: 80 }] } });
+    const container = {
+      name: 'app',
+      image: 'web:1',
+      envFrom: [{ configMapRef: { name: 'web' } }],
+      readinessProbe: { periodSeconds: 1 },
+      resources: { limits: { memory: '256Mi' } },
+    };
+    server.put(DEPLOYMENTS, {
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata,
+      spec: {
+        replicas: 3,
+        selector: { matchLabels: labels },
+        progressDeadlineSeconds: 600,
+        strategy: strategy ?? {
+          type: 'RollingUpdate',
+          rollingUpdate: { maxSurge: 1, maxUnavailable: 0 },
+        },
+        template: { metadata: { labels }, spec: { containers: [container] } },
+      },
+    });
+    const spec = healingPolicySpecSchema.parse({
+      mode: 'Auto',
+      targets: [{ name: 'all', kind: 'Deployment', selector: {} }],
+      triggers: [
+        { name: 'outage', unavailable: { after: '10s' } },
+        { name: 'crashes', crashLoop: {} },
+      ],
+      actions: [
+        { name: 'back', rollback: {} },
+        { name: 'undo', revert: { healthyFor: '20s', ...revert } },
+      ],
+      verify: { initialDelay: '5s', window: '20s', interval: '5s' },
+      ...policy,
+    });
+    server.put(ours('healingpolicies'), { metadata: WEB, spec });
+    await stage.run(90);
+    return stage;
+  }
+
+  get(kind: typeof MAPS): Json {
+    return this.server.find(kind, WEB);
+  }
+
+  get records(): readonly Json[] {
+    return this.server.peek(ours('healingactions'));
+  }
+
+  /** The status of the newest HealingAction. */
+  get action(): Json {
+    return this.records.at(-1)?.status;
+  }
+
+  get incident(): Json {
+    return this.server.peek(ours('incidents')).at(-1)?.status;
+  }
+
+  /** Which of the user's objects were given new values, in order. */
+  get changed(): readonly string[] {
+    return this.writes
+      .filter(({ group, resource }) => group !== 'homeostat.dev' && resource !== 'secrets')
+      .filter(({ body }) => Object.keys(Object(body)).some((key) => key !== 'metadata'))
+      .map(({ resource }) => resource);
+  }
+
+  edit(data: object, manager = 'kubectl-edit'): void {
+    this.server.update(MAPS, WEB, (map: Json) => {
+      Object.assign(map.data, data);
+      noteWrite(map, { manager, fieldsV1: { 'f:data': {} } }, this.clock.wallMs());
+    });
+  }
+
+  select(app: string): void {
+    this.server.update(SERVICES, WEB, ({ spec }) => Object.assign(spec.selector, { app }));
+  }
+
+  restartPods(): void {
+    const { template } = this.get(DEPLOYMENTS).spec;
+    const restartedAt = { 'kubectl.kubernetes.io/restartedAt': String(this.clock.wallMs()) };
+    template.metadata.annotations = { ...template.metadata.annotations, ...restartedAt };
+    this.cluster.edit('web', { template }, 'kubectl-rollout');
+  }
+
+  /** Edits the ConfigMap and restarts the pods, then waits for a request for approval. */
+  async misconfigure(value = BAD, manager?: string): Promise<this> {
+    this.edit({ URL: value }, manager);
+    this.restartPods();
+    return this.asked();
+  }
+
+  asked(): Promise<this> {
+    return this.run(180, () => this.action?.phase === 'AwaitingApproval');
+  }
+
+  async decide(decision: 'Approve' | 'Reject' = 'Approve'): Promise<void> {
+    const { length } = this.records;
+    say(this.server, this.records.at(-1), { decision });
+    await this.run(1_200, () => this.records[length - 1].status.finishedAt);
+    await this.run(15);
+  }
+
+  /** The next operator starts a second later, and remembers nothing. */
+  kill(): void {
+    this.#operator?.kill();
+    this.#operator = undefined;
+  }
+
+  async run(seconds: number, isDone: () => unknown = () => false): Promise<this> {
+    for (let left = seconds; left > 0 && !isDone(); left -= 1) {
+      this.cluster.step();
+      this.#operator ??= this.#start();
+      await this.#operator.step([]);
+      await this.clock.advance(1_000);
+    }
+    return this;
+  }
+
+  #start(): Operator {
+    const send = async (request: ApiRequest) => {
+      if (this.isDenied(request))
+        return {
+          kind: 'refused',
+          status: 403,
+          reason: 'Forbidden',
+          message: 'no',
+          retryAfterMs: null,
+        } as const;
+      const reply = this.server.handle('homeostat', request);
+      if (reply.kind !== 'ok' || !isWrite(request) || request.dryRun) return reply;
+      this.writes.push(request);
+      this.afterWrite(request);
+      return reply;
+    };
+    const notifier = {
+      receivers: async () =>
+        parseReceivers('receivers: [{ name: all, webhook: { url: "http://chat.test" } }]'),
+      post: async (message: unknown) => {
+        this.messages.push(message);
+        return { kind: 'taken', body: '' } as const;
+      },
+    };
+    const complain = (message: string) => {
+      throw new Error(message);
+    };
+    const around = { cluster: this.cluster, port: { send }, scrapes: null, storesPlots: false };
+    return new Operator({ ...around, notifier, complain }, ++this.#epoch);
+  }
+}
