@@ -130,10 +130,10 @@ rules:
   - apiGroups: [homeostat.dev]
     resources: [healingpolicies/status]
     verbs: [patch]
-  # Watched by the control loop. One for each detected problem. Finished ones are deleted when they expire. The revert action.
+  # Watched by the control loop. One for each detected problem. Finished ones are deleted when they expire.
   - apiGroups: [homeostat.dev]
     resources: [incidents]
-    verbs: [get, list, watch, create, delete]
+    verbs: [list, watch, create, delete]
   # The observed state.
   - apiGroups: [homeostat.dev]
     resources: [incidents/status]

@@ -16,7 +16,7 @@ import { admissionPlace, permissionPlace } from '../control/change/approval/admi
 import { GITOPS_KINDS } from '../control/gitops/application.ts';
 import type { RbacRule } from '../control/healing/action.ts';
 import { actions } from '../control/healing/actions/index.ts';
-import { REVERT_RULES } from '../control/healing/actions/revert/action.ts';
+import { revert } from '../control/healing/actions/revert/action.ts';
 import { rollback } from '../control/healing/actions/rollback/action.ts';
 import { VERTICAL_AUTOSCALERS } from '../control/status/verification-input.ts';
 import {
@@ -340,9 +340,7 @@ export const isOnlyForChanges = (verb: string, resource: string): boolean => {
 
 /** Returns whether a permission is one of those that are granted for `revert` by kind and namespace. */
 export const isForRevert = (verb: string, resource: string): boolean =>
-  Object.values<RbacRule>(REVERT_RULES).some(
-    ({ resources, verbs }) => resources.includes(resource) && verbs.includes(verb),
-  );
+  rbac.revert.some(({ resources, verbs }) => resources.includes(resource) && verbs.includes(verb));
 
 /** The order in which people read verbs. */
 const VERBS = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete'];
@@ -404,7 +402,7 @@ export const rbac = {
   ),
   /** In the namespaces of the chart value `revert.namespaces`, for the kinds of `revert.kinds`. */
   revert: merged(
-    Object.values(REVERT_RULES).map((rule) => ({ ...rule, why: 'The revert action.' })),
+    (revert.rbacOnRequest ?? []).map((rule) => ({ ...rule, why: 'The revert action.' })),
   ),
   /** In the operator's own namespace, with `revert.enabled`. The name stands for that of the installation. */
   revertOwn: merged([

@@ -55,6 +55,32 @@ const objects = async (args: readonly string[]): Promise<readonly Rendered[]> =>
 };
 
 describe('the chart', () => {
+  const ofRevert = async (values: string) =>
+    (await objects(['--set', values])).filter(({ metadata }) => metadata.name.endsWith('-revert'));
+
+  it('grants `revert` nothing by default, and only the listed kinds and namespaces', async () => {
+    expect(await ofRevert('revert.kinds={Service}')).toEqual([]);
+    const all = await ofRevert('revert.enabled=true,revert.kinds={Service},revert.namespaces={a}');
+    expect(all).toMatchObject([
+      { kind: 'Secret' },
+      { kind: 'ClusterRole' },
+      { kind: 'RoleBinding', metadata: { namespace: 'a' } },
+    ]);
+    const rules = at(all[1], 'rules') as { resources: string[] }[];
+    expect(new Set(rules.flatMap(({ resources }) => resources))).toEqual(
+      new Set(['services', 'incidents']),
+    );
+  });
+
+  it('renders `offerFixes` as the values that it stands for', async () => {
+    expect(await objects(['--set=offerFixes=true'])).toEqual(
+      await objects([
+        '--set=recommendedPolicy.enabled=true,recommendedPolicy.version=2,recommendedPolicy.mode=Approve',
+        '--set=rbac.rollback=true,rbac.configMaps=true,revert.enabled=true',
+      ]),
+    );
+  });
+
   it('mounts the Secret of `quorum.existingSecret` where the operator is told to read it', async () => {
     const all = await objects(['--set', 'quorum.existingSecret=etcd-access']);
     const pod = all.find(({ kind }) => kind === 'Deployment')?.spec.template.spec;

@@ -15,3 +15,7 @@
 - apiGroups: [apps]
   resources: [statefulsets]
   verbs: [patch]
+# The revert action.
+- apiGroups: [homeostat.dev]
+  resources: [incidents]
+  verbs: [get]

@@ -5,7 +5,7 @@
 {{- $labels := include "homeostat.labels" . -}}
 {{- $rules := list -}}
 {{- range $rule := .Files.Get "files/revert-rules.yaml" | fromYamlArray -}}
-{{- range $.Values.revert.kinds -}}
+{{- range append $.Values.revert.kinds "Incident" | uniq -}}
 {{- if has (printf "%ss" (lower .)) $rule.resources -}}
 {{- $rules = append $rules $rule -}}
 {{- end -}}

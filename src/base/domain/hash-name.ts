@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { hash, hash as hashOnce, randomUUID } from 'node:crypto';
+import { createHmac, hash, randomBytes } from 'node:crypto';
 
 /** RFC 4648 base32 in lower case: every character may stand anywhere in a DNS label. */
 const ALPHABET = 'abcdefghijklmnopqrstuvwxyz234567';
@@ -42,8 +42,14 @@ const labelPrefix = (text: string): string =>
 export const hashName = (prefix: string, parts: readonly (string | number | boolean)[]): string =>
   `${labelPrefix(prefix)}-${base32(hash('sha256', JSON.stringify(parts), 'buffer'), HASH_LENGTH)}`;
 
-const KEY = randomUUID();
+export const newDigestKey = (): string => randomBytes(32).toString('base64');
+
+/** Identifies a value to those who have the key, and to nobody else. */
+export const digestWith = (key: string, value: unknown): string =>
+  createHmac('sha256', key).update(JSON.stringify(value)).digest('hex').slice(0, 32);
+
+const KEY = newDigestKey();
 
 /** Shows whether a value has changed. Only this process knows the key, so a digest does not help to guess a password. */
 export const digest = (value: unknown): string =>
-  hashOnce('sha256', KEY + JSON.stringify(value), 'base64url').slice(0, 6);
+  hash('sha256', KEY + JSON.stringify(value), 'base64url').slice(0, 6);

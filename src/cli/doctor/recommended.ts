@@ -25,7 +25,9 @@ const valueAt = (policy: KubeObject, path: Change['path']): unknown =>
 /** In a copy of the example, another value or a removed step is the user's choice. */
 const lacks = (policy: KubeObject, { path, value }: Change): boolean => {
   const present = valueAt(policy, path);
-  if (present === undefined) return valueAt(policy, path.slice(0, -1)) !== undefined;
+  const parent = valueAt(policy, path.slice(0, -1));
+  if (present === undefined)
+    return Array.isArray(parent) ? isOfChart(policy) : parent !== undefined;
   return isOfChart(policy) && typeof value !== 'object' && present !== value;
 };
 

@@ -30,7 +30,6 @@ import { isUnresolved } from '../incidents/status.ts';
 import { IncidentWriter } from '../incidents/writer.ts';
 import type { ActionRunner } from './action-runner.ts';
 import { unconfirmedLeak } from './actions/restart/single-source.ts';
-import { stateAtRisk } from './actions/restart/state.ts';
 import { fixesInProgress, fixKey } from './decisions.ts';
 import type { EvidenceStore } from './evidence-store.ts';
 import { policyParamsOf } from './gather/action-facts.ts';
@@ -45,6 +44,7 @@ import { hasTriggerFor } from './leaks.ts';
 import type { HealingOptions, HealingPorts } from './ports.ts';
 import { type Refusals, refusalKey, runKey, stopgapKey } from './refusals.ts';
 import type { HealthyVersions } from './revert/healthy-versions.ts';
+import { stateAtRisk } from './state-at-risk.ts';
 import { Submissions } from './submissions.ts';
 
 /** Refusals that do not apply to the other pods of the workload. */

@@ -3,8 +3,9 @@
  * The operator's own Secret, which holds both values of each open revert. The next leader continues from it, and no
  * custom resource has to hold a password. It is the only Secret that the operator reads or writes.
  */
-import { createHmac, randomBytes } from 'node:crypto';
+
 import { type Fact, unknown } from '../../../base/domain/fact.ts';
+import { digestWith, newDigestKey } from '../../../base/domain/hash-name.ts';
 import { parseJson } from '../../../base/domain/json.ts';
 import { textAt, textsAt } from '../../../kubernetes/objects/raw-json.ts';
 import { type ReadPorts, readObject } from '../../gather/reads.ts';
@@ -46,7 +47,7 @@ export class ValueStore {
   private constructor({ cluster }: ReadPorts, options: StoreOptions, secret: unknown) {
     const metadata = { resourceVersion: textAt(secret, 'metadata', 'resourceVersion') };
     this.#data = textsAt(secret, 'data');
-    this.key = this.#data[KEY] ?? randomBytes(32).toString('base64');
+    this.key = this.#data[KEY] ?? newDigestKey();
     this.#write = (data) =>
       cluster.send({
         ...placeOf(options),
@@ -76,7 +77,7 @@ export class ValueStore {
 
   digest({ edits }: Reversal): string {
     const values = edits.map(({ object, fields }) => [object, fields]);
-    return createHmac('sha256', this.key).update(JSON.stringify(values)).digest('hex').slice(0, 32);
+    return digestWith(this.key, values);
   }
 
   get({ namespace, name }: RecordName): Entry | undefined {

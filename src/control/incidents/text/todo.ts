@@ -134,8 +134,8 @@ const openSteps = (facts: IncidentFacts, reading: Reading, program: string) => {
   const [first, ...further] = quorum?.manualSteps ?? [];
   return [
     own === undefined ? null : manualStep(own),
-    groupStep(facts, program) ?? causeStep(facts, program),
     undoStep(facts),
+    groupStep(facts, program) ?? causeStep(facts, program),
     first === undefined ? null : manualStep(first),
     further.length === 0
       ? null

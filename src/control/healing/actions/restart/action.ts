@@ -6,6 +6,7 @@ import type { PodFacts, PredictedState } from '../../../../base/domain/healing.t
 import { isLiving } from '../../../gather/population.ts';
 import type { SeenWorkload } from '../../../gather/workloads.ts';
 import type { Action, ActionFacts, Intent } from '../../action.ts';
+import { stateAtRisk } from '../../state-at-risk.ts';
 import { checkSymptom } from '../../symptom-check.ts';
 import {
   evict,
@@ -24,7 +25,6 @@ import { preconditions } from './preconditions.ts';
 import { giveBack, probeRelease, release, releaseAnnotationOf } from './release.ts';
 import { settleRelease, settleRestart } from './settle.ts';
 import { unconfirmedLeak, unconfirmedSymptom } from './single-source.ts';
-import { stateAtRisk } from './state.ts';
 
 const isReplacementFirst = ({ params }: ActionFacts<RestartParams>): boolean =>
   params.order === 'ReplacementFirst';

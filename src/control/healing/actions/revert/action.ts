@@ -2,7 +2,7 @@
 
 import { readyReplicasIn } from '../../../../base/domain/healing.ts';
 import { SCALERS } from '../../../../kubernetes/objects/replica-owner.ts';
-import type { Action, RbacRule } from '../../action.ts';
+import type { Action } from '../../action.ts';
 import { placeOf } from './adapters.ts';
 import { approvalReason } from './approval.ts';
 import { guards } from './guards.ts';
@@ -12,24 +12,18 @@ import { predict, restarts } from './pods.ts';
 import { preconditions } from './preconditions.ts';
 import { intents, requestsWith, undoIntents, writtenObjects } from './requests.ts';
 
-/** By the name in the chart value `revert.kinds`. Writing a ConfigMap can run code, and writing a Service redirects traffic. */
-export const REVERT_RULES = {
-  ConfigMap: { apiGroups: [''], resources: ['configmaps'], verbs: ['get', 'create', 'patch'] },
-  Service: { apiGroups: [''], resources: ['services'], verbs: ['get', 'create', 'patch'] },
-  Deployment: { apiGroups: ['apps'], resources: ['deployments'], verbs: ['patch'] },
-  StatefulSet: { apiGroups: ['apps'], resources: ['statefulsets'], verbs: ['patch'] },
-} as const satisfies Readonly<Record<string, RbacRule>>;
-
 /** Writes only values that the operator has read itself, and only into fields that still have the changed ones. */
 export const revert: Action<'revert', RevertParams> = {
   id: 'revert',
   title: 'Restores the last version of a changed object with which its workload was healthy.',
   params: revertParams,
-  rbac: [
+  rbac: [{ apiGroups: [''], resources: ['pods/eviction'], verbs: ['create'] }],
+  // Writing a ConfigMap or a template can run code, and writing a Service redirects traffic.
+  rbacOnRequest: [
+    { apiGroups: [''], resources: ['configmaps', 'services'], verbs: ['get', 'create', 'patch'] },
+    { apiGroups: ['apps'], resources: ['deployments', 'statefulsets'], verbs: ['patch'] },
     { apiGroups: ['homeostat.dev'], resources: ['incidents'], verbs: ['get'] },
-    { apiGroups: [''], resources: ['pods/eviction'], verbs: ['create'] },
   ],
-  rbacOnRequest: Object.values(REVERT_RULES),
   grantedBy: 'the values `revert.kinds` and `revert.namespaces`',
   reads: ({ ref }) => ({
     workload: placeOf(ref),

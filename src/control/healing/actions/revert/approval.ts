@@ -2,7 +2,7 @@
 /** A quarantine or a kill switch looks exactly like a fault, so a revert asks, except in one case. Pure. */
 import { AUTO_REVERT } from '../../../../base/domain/marks.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
-import { whyStateful } from '../restart/state.ts';
+import { whyStateful } from '../../state-at-risk.ts';
 import { type Facts, hasStartedSince, needsRestart, restarts, restoresTemplate } from './pods.ts';
 
 /** One exit may be a dependency that was not up yet. */

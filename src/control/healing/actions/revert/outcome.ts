@@ -9,7 +9,7 @@ import { durationMs } from '../../../../base/domain/duration.ts';
 import { phaseOf, RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import type { SettleInput, SettleResult, VerifyInput, VerifyResult } from '../../action.ts';
-import { serves, settle as settleRollout } from '../rollback/progress.ts';
+import { serves, settleRollout } from '../../rollout/progress.ts';
 import { MIN_CRASHES } from './approval.ts';
 
 export const INCIDENTS = { ...RECORDS, resource: 'incidents' } as const;

@@ -8,8 +8,8 @@ import {
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts } from '../../action.ts';
+import { serves, unavailable } from '../../rollout/progress.ts';
 import { replacementOf } from '../../writes.ts';
-import { serves, unavailable } from '../rollback/progress.ts';
 import { isRevertibleWorkload } from './adapters.ts';
 import type { Edit } from './edits.ts';
 import type { RevertParams } from './params.ts';

@@ -3,13 +3,14 @@
 import { collectionOf } from '../../../../base/domain/workload-kinds.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { Action, ActionFacts, Intent } from '../../action.ts';
+import { handBack, handBackRequest, probeHandBack } from '../../rollout/hand-back.ts';
+import { stuckPods } from '../../rollout/progress.ts';
 import { evict, evictedBy, eviction, guardedPatch, probeEviction } from '../../writes.ts';
 import { dependencies, unreadableDependencies } from './dependencies.ts';
 import { hasChange, type PatchOperation } from './difference.ts';
 import { guards } from './guards.ts';
-import { handBack, handBackRequest, probeHandBack } from './hand-back.ts';
 import { leftBehind, preconditions, type RollbackParams, rollbackParams } from './preconditions.ts';
-import { predict, settle, stuckPods } from './progress.ts';
+import { predict, settle } from './progress.ts';
 import { tooManyInARow } from './repeated.ts';
 import { planRollback, reads } from './revisions.ts';
 import { jobsOfRelease } from './slow-start.ts';

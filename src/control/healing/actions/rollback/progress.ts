@@ -1,48 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The progress of a rollback: predicted beforehand, and observed while it settles. */
-import { durationMs } from '../../../../base/domain/duration.ts';
-import {
-  MAX_PODS_TO_COME,
-  type PodFacts,
-  type PredictedState,
-  type WorkloadFacts,
-} from '../../../../base/domain/healing.ts';
-import { revertedAtMs } from '../../../../kubernetes/objects/healing-action.ts';
-import { at } from '../../../../kubernetes/objects/raw-json.ts';
-import type { ActionFacts, Intent, SettleInput, SettleResult } from '../../action.ts';
-import { evict, replacementOf } from '../../writes.ts';
+import { MAX_PODS_TO_COME, type PredictedState } from '../../../../base/domain/healing.ts';
+import type { ActionFacts, SettleInput, SettleResult } from '../../action.ts';
+import { serves, settleRollout, unavailable } from '../../rollout/progress.ts';
+import { replacementOf } from '../../writes.ts';
 import { planRollback } from './revisions.ts';
 import { settleSuspension } from './suspend.ts';
-
-export const serves = ({ ready, deleting }: PodFacts): boolean => ready && !deleting;
-
-const podsIn = (text: string, whole: number): number =>
-  text.endsWith('%') ? (whole * Number.parseFloat(text)) / 100 : Number(text);
-
-/** How many replicas the update strategy allows to be unavailable. */
-export const unavailable = (
-  { ref, rollout, desiredReplicas }: WorkloadFacts,
-  raw: unknown,
-): number => {
-  if (ref.kind === 'StatefulSet') {
-    if (at(raw, 'spec', 'updateStrategy', 'type') === 'Recreate') return desiredReplicas;
-    return Math.ceil(
-      podsIn(
-        String(at(raw, 'spec', 'updateStrategy', 'rollingUpdate', 'maxUnavailable') ?? 1),
-        desiredReplicas,
-      ),
-    );
-  }
-  if (rollout === null) {
-    const canary = at(raw, 'spec', 'strategy', 'canary');
-    return canary === undefined
-      ? 0
-      : Math.floor(podsIn(String(at(canary, 'maxUnavailable') ?? '25%'), desiredReplicas));
-  }
-  if (rollout.strategy === 'Recreate') return desiredReplicas;
-  const least = podsIn(rollout.maxSurge, desiredReplicas) === 0 ? 1 : 0;
-  return Math.max(least, Math.floor(podsIn(rollout.maxUnavailable, desiredReplicas)));
-};
 
 /** Predicts the current state, the worst state that the strategy allows, and the final state. */
 export const predict = (facts: ActionFacts): readonly PredictedState[] => {
@@ -69,98 +32,7 @@ export const predict = (facts: ActionFacts): readonly PredictedState[] => {
   );
 };
 
-const isComplete = (workload: WorkloadFacts, pods: readonly PodFacts[]): boolean => {
-  const { ref, update, desiredReplicas, updatedReplicas, presentReplicas } = workload;
-  const serving = pods.filter(serves);
-  if (ref.kind === 'Rollout')
-    return (
-      serving.filter(({ templateHash }) => templateHash === update.revision).length >=
-      desiredReplicas
-    );
-  return (
-    serving.length >= desiredReplicas &&
-    presentReplicas <= desiredReplicas &&
-    updatedReplicas >= desiredReplicas - update.partition
-  );
-};
-
-const ordinalOf = ({ name }: PodFacts): number => Number(name.slice(name.lastIndexOf('-') + 1));
-
-/**
- * The unready pods of other revisions, which a StatefulSet would wait for indefinitely (kubernetes#67250). They
- * are sorted by ordinal, the order in which it recreates them. Pods below the partition would come back unchanged.
- */
-export const stuckPods = (
-  { update }: WorkloadFacts,
-  pods: readonly PodFacts[],
-  revision: string,
-): readonly PodFacts[] => {
-  const start = pods.reduce((least, pod) => Math.min(least, ordinalOf(pod)), Infinity);
-  return pods
-    .filter(({ ready, deleting, templateHash }) => !ready && !deleting && templateHash !== revision)
-    .filter((pod) => update.partition === 0 || ordinalOf(pod) >= start + update.partition)
-    .toSorted((a, b) => ordinalOf(a) - ordinalOf(b));
-};
-
-/** A pod's timestamp is in whole seconds, and comes from a different clock than ours. */
-const CLOCK_SLACK_MS = 5_000;
-
-/**
- * Evicts a pod of the bad release that got stuck after the rollback was planned. It waits while another pod is
- * being replaced, since group members may be unready just because of that, and skips pods created after the
- * rollback.
- */
-const unblocking = (
-  record: SettleInput['record'],
-  workload: WorkloadFacts,
-  pods: readonly PodFacts[],
-): { readonly unblock?: Intent } => {
-  const { mode, revision } = workload.update;
-  if (workload.ref.kind !== 'StatefulSet' || mode !== 'Rolling' || revision === '') return {};
-  if (pods.some((pod) => pod.deleting || (!pod.ready && pod.templateHash === revision))) return {};
-  const { spec, status } = record;
-  const revertedMs = revertedAtMs(record) ?? Date.parse(status?.actedAt ?? '');
-  const target = stuckPods(workload, pods, revision).find(
-    ({ createdAtMs }) => createdAtMs <= revertedMs + CLOCK_SLACK_MS,
-  );
-  return target === undefined ? {} : { unblock: evict({ target }, spec.intents.length) };
-};
-
-/** A rollback has settled when all replicas are updated and Ready. `limits.settle` applies to each pod. */
-export const settle = ({
-  record,
-  workload,
-  pods: seen,
-  done,
-  nowMs,
-}: SettleInput): SettleResult => {
-  const { spec } = record;
-  const next = spec.intents[done];
-  if (workload === null)
-    return { kind: 'obsolete', what: `${spec.workload.kind} ${spec.workload.name} was deleted` };
-  if (next?.verb === 'revert') return settleSuspension(record, nowMs);
-  // A deploy fails until the fields are handed back, so that write is not delayed.
-  if (next?.verb === 'handBack') return { kind: 'settled' };
-  if (workload.observedGeneration < workload.generation)
-    return { kind: 'waiting', what: "the workload's controller has not seen the change" };
-  const pods = seen.map(({ facts }) => facts);
-  // A pod that has become Ready blocks nothing, and its controller replaces it in turn.
-  const isDue =
-    next === undefined
-      ? isComplete(workload, pods)
-      : !pods.some((pod) => pod.uid === next.preconditions.uid && serves(pod));
-  if (isDue) return { kind: 'settled' };
-  const { desiredReplicas, readyReplicas, updatedReplicas } = workload;
-  const isMoving = pods.some(
-    (pod) =>
-      serves(pod) &&
-      !spec.peersBefore.includes(pod.uid) &&
-      nowMs - pod.createdAtMs < 2 * durationMs(spec.limits.settle),
-  );
-  return {
-    kind: 'waiting',
-    what: `${updatedReplicas} of ${desiredReplicas} replicas are up to date and ${readyReplicas} are Ready`,
-    keepWaiting: isMoving,
-    ...unblocking(record, workload, pods),
-  };
-};
+export const settle = (input: SettleInput): SettleResult =>
+  input.workload !== null && input.record.spec.intents[input.done]?.verb === 'revert'
+    ? settleSuspension(input.record, input.nowMs)
+    : settleRollout(input);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The templates that a workload has had, and the one to return to. */
+
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
 import { collectionOf } from '../../../../base/domain/workload-kinds.ts';
@@ -16,13 +17,11 @@ import { managersOf } from '../../../../kubernetes/objects/replica-owner.ts';
 import type { Place } from '../../../gather/reads.ts';
 import { labelled } from '../../../gather/workloads.ts';
 import type { ActionFacts } from '../../action.ts';
+import { CHANGE_CAUSE } from '../../rollout/hand-back.ts';
 import { difference, type PatchOperation } from './difference.ts';
 
 /** A template that was replaced sooner was one step of a release, such as `set image` before `set env`. */
 const MIN_REVISION_AGE_MS = 60_000;
-
-/** What `kubectl rollout history` shows of a revision. */
-export const CHANGE_CAUSE = 'kubernetes.io/change-cause';
 
 export interface Revision {
   readonly number: number;

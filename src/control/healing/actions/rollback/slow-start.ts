@@ -11,8 +11,8 @@ import { type JobFacts, releaseTraits } from '../../../../kubernetes/objects/job
 import { startupMsOf } from '../../../../kubernetes/objects/pod-trouble.ts';
 import { listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
+import { serves, unavailable } from '../../rollout/progress.ts';
 import type { VerdictFacts as Facts } from './facts.ts';
-import { serves, unavailable } from './progress.ts';
 import { planRollback, type RollbackPlan } from './revisions.ts';
 
 /** The kubelet's longest back-off, with time to start the container. */

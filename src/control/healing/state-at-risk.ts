@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which restarts may lose state. No list of programs is complete, so only the way in which a pod is deployed counts. */
-import { actionOf, type HealingPolicy } from '../../../../api/healing-policy.ts';
-import type { PodFacts } from '../../../../base/domain/healing.ts';
-import { at } from '../../../../kubernetes/objects/raw-json.ts';
-import type { ActionFacts } from '../../action.ts';
+import { actionOf, type HealingPolicy } from '../../api/healing-policy.ts';
+import type { PodFacts } from '../../base/domain/healing.ts';
+import { at } from '../../kubernetes/objects/raw-json.ts';
+import type { ActionFacts } from './action.ts';
 
 /** Says why a pod may hold state, as a clause; `null`: nothing suggests it. */
 export const whyStateful = ({ controller, writableVolume }: PodFacts): string | null => {

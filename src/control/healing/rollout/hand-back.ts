@@ -3,17 +3,18 @@
  * The second write of a rollback returns field ownership to the deployer, whose next server-side apply would
  * otherwise conflict.
  */
-import type { ApiRequest } from '../../../../base/domain/cluster.ts';
+import type { ApiRequest } from '../../../base/domain/cluster.ts';
 import {
   handBackPatch,
   type PreviousManager,
   previousManagers,
-} from '../../../../kubernetes/objects/field-managers.ts';
-import { listAt } from '../../../../kubernetes/objects/raw-json.ts';
-import type { Place } from '../../../gather/reads.ts';
-import type { Intent, ObjectPreconditions, ProbeResult } from '../../action.ts';
-import { CHANGE_CAUSE } from './revisions.ts';
+} from '../../../kubernetes/objects/field-managers.ts';
+import { listAt } from '../../../kubernetes/objects/raw-json.ts';
+import type { Place } from '../../gather/reads.ts';
+import type { Intent, ObjectPreconditions, ProbeResult } from '../action.ts';
 
+/** What `kubectl rollout history` shows of a revision. */
+export const CHANGE_CAUSE = 'kubernetes.io/change-cause';
 const TEMPLATE = ['spec', 'template'];
 /** Fields other than the template that a rollback may write. */
 const OTHER_PATHS = [
