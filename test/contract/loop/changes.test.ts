@@ -199,6 +199,16 @@ it('does not confirm that pods are down while they pass their probes', async () 
   expect(await fail('Silent')).toEqual({ suspects: [], cause: 'stock Silent?' });
 });
 
+it.each(['timed out', 'ETIMEDOUT', 'DEADLINE_EXCEEDED', 'SocketTimeoutException'])(
+  'does not confirm that Ready pods are down because one caller reports %s',
+  async (error) => {
+    const { fail } = await shop();
+    expect((await fail('Silent', 'stock', `calls fail with "${error}"`)).cause).toBe(
+      'stock Silent?',
+    );
+  },
+);
+
 it('does not write again and again to a CRD that drops the changes', async () => {
   const { world, server, fail } = await shop();
   const handle = server.handle.bind(server);

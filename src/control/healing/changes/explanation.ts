@@ -88,14 +88,21 @@ const secretsToCheck = (state: State, involved: readonly Involved[], fault: Faul
   return first;
 };
 
-/** Pods that answer the kubelet are not shown to be down by one caller, whose lookups or packets may be lost. */
+const TIMEOUT = /time(?:d[ _]?)?out|deadline[ _]?exceeded/i;
+
+/**
+ * One caller, whose lookups or packets may be lost, does not show that Ready pods are down if they answer the kubelet,
+ * or if its calls only time out.
+ */
 const withPathInDoubt = (state: State, diagnosis: IncidentDiagnosis): IncidentDiagnosis => {
-  const { cause, chain, doubt } = diagnosis;
+  const { cause, chain, doubt, evidence } = diagnosis;
   if (cause?.kind !== 'Silent' || doubt !== undefined) return diagnosis;
   const pods = state.podsOf(cause.workloadUid ?? '');
   const callers = chain.filter(({ through }) => through === cause.name);
-  const passesProbes = pods.length > 0 && pods.every(({ facts, probes }) => facts.ready && probes);
-  return passesProbes && callers.length <= 1
+  const isTimeout = evidence.some(({ text }) => TIMEOUT.test(text));
+  const mayBeUp =
+    pods.length > 0 && pods.every(({ facts, probes }) => facts.ready && (probes || isTimeout));
+  return mayBeUp && callers.length <= 1
     ? {
         ...diagnosis,
         doubt:
