@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // What the scenarios `rollout` and `cascade` share: the shop gets a bad release, which is to be rolled back.
-import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Incident } from '../src/api/incident.ts';
 import type { Fault } from '../test/rig/cascade/faults.ts';
-import { IMAGES } from '../test/rig/cascade/images.ts';
-import { Shop } from '../test/rig/cascade/shop.ts';
+import type { Shop } from '../test/rig/cascade/shop.ts';
 import type { AuditEvent } from '../test/rig/control-plane/audit.ts';
-import { apply } from '../test/rig/operator/objects.ts';
 import type { Check } from './check.ts';
 import type { Narrator } from './narrator.ts';
 import {
@@ -23,12 +20,17 @@ import {
 } from './observed.ts';
 import { examplePolicy } from './policy.ts';
 import type { Outcome, Scenario } from './scenario.ts';
+import {
+  learnBaseline,
+  NAMESPACE,
+  POLICY,
+  recovered,
+  SHOP,
+  SHORT_VERIFY,
+  startShop,
+  traffic,
+} from './shop.ts';
 import { type Stage, setStage } from './stage.ts';
-
-const [NAMESPACE, POLICY] = ['shop', 'shop'];
-/** Some 75 s of requests: a baseline takes 45 s, and a template that lasted under a minute is not rolled back to. */
-const BASELINE_REQUESTS = 750;
-const RECENT_REQUESTS = 50;
 
 /** One bad release. */
 interface Release {
@@ -52,9 +54,6 @@ export interface ReleaseFacts {
   readonly audit: readonly AuditEvent[];
 }
 
-const failedOf = (answers: readonly number[]): number =>
-  answers.filter((status) => status !== 200).length;
-
 /** Checks that the release of `root` was found and undone, and nothing else was touched. */
 export const releaseChecks = (
   root: string,
@@ -63,7 +62,6 @@ export const releaseChecks = (
 ): readonly Check[] => {
   const { cause, doubt, chain = [] } = incidents[0]?.status?.diagnosis ?? {};
   const names = chain.map(({ name }) => name);
-  const recent = answers.slice(-RECENT_REQUESTS);
   return [
     {
       claim: 'one Incident names the root cause',
@@ -85,11 +83,7 @@ export const releaseChecks = (
       detail: `its pod template ${isTemplateRestored ? 'equals' : 'differs from'} the one before the release`,
     },
     onlyChanged(operatorWrites(audit, NAMESPACE), `deployments/${root}`),
-    {
-      claim: 'requests failed, and succeed again',
-      hasPassed: failedOf(answers) > 0 && failedOf(recent) === 0,
-      detail: `${failedOf(answers)} of ${answers.length} failed, ${failedOf(recent)} of the last ${recent.length}`,
-    },
+    recovered(answers),
     wasVerified(actions[0]),
   ];
 };
@@ -129,16 +123,7 @@ const play = async (
   const template = async () =>
     (await read<{ spec: { template: object } }>(stage, NAMESPACE, 'deployments', fault.root)).spec
       .template;
-  const traffic = (): string => {
-    const recent = shop.answers.slice(-RECENT_REQUESTS);
-    return `${failedOf(recent)} of the last ${recent.length} requests failed`;
-  };
-  await narrator.progress(
-    'homeostat',
-    () => `learns the normal behaviour: ${shop.answers.length} of ${BASELINE_REQUESTS} requests`,
-    waitFor('the shop has served its baseline', () => shop.answers.length >= BASELINE_REQUESTS),
-  );
-  narrator.say('app', traffic());
+  await learnBaseline(stage, shop, narrator);
   const [before, earlierWrites] = [await template(), (await audit.read()).length];
   const earlierAnswers = shop.answers.length;
   narrator.say('demo', `deploys the bad release of ${fault.root}`);
@@ -152,7 +137,7 @@ const play = async (
     const isClosed = incidents.length > 0 && incidents.every(({ status }) => status?.closedAt);
     return isClosed && actions.every(hasEnded) && { incidents, actions };
   });
-  const { incidents, actions } = await narrator.progress('app', traffic, over);
+  const { incidents, actions } = await narrator.progress('app', () => traffic(shop), over);
   const checks = releaseChecks(fault.root, affected, {
     incidents,
     actions,
@@ -168,29 +153,18 @@ export const badRelease = (release: Release): Scenario => {
   const policy = examplePolicy(
     release.example,
     { name: POLICY, namespace: NAMESPACE },
-    { verify: { initialDelay: '15s', window: '30s', interval: '5s' } },
+    SHORT_VERIFY,
   );
   return {
     title: release.title,
-    introduction: `A shop of five services sends OpenTelemetry traces. Requests go from frontend through checkout and orders to inventory, and to catalog. ${release.story}`,
+    introduction: `${SHOP} ${release.story}`,
     namespace: NAMESPACE,
     policy,
     policyNote: `This is examples/${release.example} in mode Auto. \`verify\` is added so that the fix is watched for 45 seconds, not ten minutes.`,
     startCluster: setStage,
     prepare: async (stage) => {
-      const main = join(import.meta.dirname, '../test/rig/cascade/program.ts');
-      await stage.addProgram(IMAGES.service, main);
-      const shop = new Shop(stage.cluster, NAMESPACE, stage.endpoint, { hasDatabase: false });
-      await shop.build();
-      await apply(stage.cluster, [policy]);
-      const serving = shop.serve(1);
-      return {
-        play: (narrator) => play(stage, shop, release, narrator),
-        stop: () => {
-          shop.close();
-          return serving;
-        },
-      };
+      const { shop, stop } = await startShop(stage, policy);
+      return { play: (narrator) => play(stage, shop, release, narrator), stop };
     },
   };
 };

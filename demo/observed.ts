@@ -101,7 +101,7 @@ export interface ObservedAction {
 
 /** Lists the HealingActions of a policy, oldest first. */
 export const actionsOf = async (stage: Stage, namespace: string, policy: string) =>
-  (await list<ObservedAction>(stage, namespace, 'healingactions'))
+  (await list<ObservedAction & { metadata: { name: string } }>(stage, namespace, 'healingactions'))
     .filter(({ spec }) => spec.policyRef.name === policy)
     .sort((a, b) => a.spec.cause.observedAt.localeCompare(b.spec.cause.observedAt));
 

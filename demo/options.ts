@@ -2,7 +2,14 @@
 import { parseArgs } from 'node:util';
 
 /** The scenarios; each is a file or a folder of `demo/scenarios`. */
-export const SCENARIO_NAMES = ['leak', 'rollout', 'cascade', 'surge', 'partition'] as const;
+export const SCENARIO_NAMES = [
+  'leak',
+  'rollout',
+  'cascade',
+  'config',
+  'surge',
+  'partition',
+] as const;
 /** One of {@link SCENARIO_NAMES}. */
 export type ScenarioName = (typeof SCENARIO_NAMES)[number];
 

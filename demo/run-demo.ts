@@ -8,6 +8,7 @@ import { type Options, SCENARIO_NAMES, type ScenarioName } from './options.ts';
 import { policyLines } from './policy.ts';
 import type { Outcome, Run, Scenario } from './scenario.ts';
 import { cascade } from './scenarios/cascade.ts';
+import { config } from './scenarios/config.ts';
 import { leak } from './scenarios/leak/index.ts';
 import { partition } from './scenarios/partition.ts';
 import { rollout } from './scenarios/rollout.ts';
@@ -18,6 +19,7 @@ const SCENARIOS: Readonly<Record<ScenarioName, Scenario>> = {
   leak,
   rollout,
   cascade,
+  config,
   surge,
   partition,
 };

@@ -57,6 +57,8 @@ export interface StageOptions {
   readonly isDemo?: boolean;
   /** The chart value `rbac.rollback`; by default only the demo has it. */
   readonly canRollBack?: boolean;
+  /** The chart value `revert.enabled`. */
+  readonly canRevert?: boolean;
   /** Name of the cluster, unique among the running ones. */
   readonly name?: string;
   /** Archives of images for a real node. */
@@ -73,14 +75,16 @@ const etcdOf = ({ isDemo }: StageOptions) =>
 /** Installs the chart as a user would. */
 const helmInstall = async (
   cluster: Stage['cluster'],
-  { isDemo = false, canRollBack = isDemo }: StageOptions,
+  { isDemo = false, canRollBack = isDemo, canRevert = false }: StageOptions,
   values: readonly string[],
 ): Promise<void> => {
   const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
   await apply(cluster, [
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: OPERATOR_NAMESPACE, labels } },
   ]);
-  const settings = [...values, `rbac.rollback=${canRollBack}`].map((value) => `--set=${value}`);
+  const settings = [...values, `rbac.rollback=${canRollBack}`, `revert.enabled=${canRevert}`].map(
+    (value) => `--set=${value}`,
+  );
   await mustHelm(
     ['install', RELEASE, CHART, '-n', OPERATOR_NAMESPACE, '--wait', '--timeout=5m', ...settings],
     cluster.kubeconfigPath,
@@ -155,6 +159,7 @@ const startOperator = async (cluster: ControlPlane, options: StageOptions) => {
     }),
     namespace: OPERATOR_NAMESPACE,
     leaseName: RELEASE,
+    args: options.canRevert ? [`--revert-secret=${RELEASE}-revert`] : [],
     logFile: join(cluster.dir, 'operator.log'),
     watchdog: cluster.watchdog,
   });

@@ -103,9 +103,12 @@ it('heals a leak and a bad release, and with KEEP=1 leaves a cluster on which it
   await nothingIsLeftIn(demo.folder);
 });
 
-it.each(['cascade', 'surge'])('passes the checks of %s on a process node', async (name) => {
-  expect(await makeDemo(`SCENARIO=${name}`, 'NODE=process').exited).toBe(0);
-});
+it.each(['cascade', 'config', 'surge'])(
+  'passes the checks of %s on a process node',
+  async (name) => {
+    expect(await makeDemo(`SCENARIO=${name}`, 'NODE=process').exited).toBe(0);
+  },
+);
 
 it.skipIf(skip !== undefined)('passes the checks of the partition', async () => {
   expect(await makeDemo('SCENARIO=partition').exited).toBe(0);

@@ -43,7 +43,8 @@ export interface Release {
   /** Where OTLP/HTTP goes. */
   readonly endpoint: string;
   readonly version: string;
-  readonly defect: Defect;
+  /** `null`: it is read from the ConfigMap when the program starts. */
+  readonly defect: Defect | null;
   readonly nodeName?: string;
   /** False: `inventory` answers without PostgreSQL. */
   readonly hasDatabase?: boolean;
@@ -70,7 +71,9 @@ export const serviceObjects = ({
       env: [
         { name: 'POD_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
         { name: 'POD_UID', valueFrom: { fieldRef: { fieldPath: 'metadata.uid' } } },
-        { name: 'DEFECT', value: JSON.stringify(defect) },
+        defect === null
+          ? { name: 'DEFECT', valueFrom: { configMapKeyRef: { name, key: 'defect' } } }
+          : { name: 'DEFECT', value: JSON.stringify(defect) },
         ...(hasDatabase ? [] : [{ name: 'DATABASE', value: 'none' }]),
         { name: 'OTEL_SERVICE_NAME', value: name },
         { name: 'OTEL_EXPORTER_OTLP_ENDPOINT', value: endpoint },

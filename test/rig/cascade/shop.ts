@@ -42,6 +42,7 @@ export class Shop {
   readonly answers: number[] = [];
   readonly #cluster: Cluster;
   readonly #hasDatabase: boolean;
+  readonly #hasSettingsInEnv: boolean;
   readonly #endpoint: string;
   #releases = 0;
   #isClosed: boolean = false;
@@ -50,8 +51,14 @@ export class Shop {
    * @param endpoint where OTLP/HTTP goes
    * @param options without a database it needs nothing but Node.js, and also runs on a process node
    */
-  constructor(cluster: Cluster, namespace: string, endpoint: string, { hasDatabase = true } = {}) {
+  constructor(
+    cluster: Cluster,
+    namespace: string,
+    endpoint: string,
+    { hasDatabase = true, hasSettingsInEnv = false } = {},
+  ) {
     this.#hasDatabase = hasDatabase;
+    this.#hasSettingsInEnv = hasSettingsInEnv;
     this.#cluster = cluster;
     this.namespace = namespace;
     this.#endpoint = endpoint;
@@ -132,7 +139,14 @@ export class Shop {
   #objects(name: ServiceName, defect: Defect): readonly object[] {
     const [{ namespace }, version] = [this, `1.${this.#releases}.0`];
     const [endpoint, hasDatabase] = [this.#endpoint, this.#hasDatabase];
-    return serviceObjects({ namespace, name, endpoint, version, defect, hasDatabase });
+    return serviceObjects({
+      namespace,
+      name,
+      endpoint,
+      version,
+      defect: this.#hasSettingsInEnv ? null : defect,
+      hasDatabase,
+    });
   }
 
   async #address(name: string): Promise<string> {

@@ -20,7 +20,10 @@ export interface ContainerSpec {
   readonly env?: readonly {
     readonly name: string;
     readonly value?: string;
-    readonly valueFrom?: { readonly fieldRef?: { readonly fieldPath: string } };
+    readonly valueFrom?: {
+      readonly fieldRef?: { readonly fieldPath: string };
+      readonly configMapKeyRef?: { readonly name: string; readonly key: string };
+    };
   }[];
   readonly ports?: readonly { readonly name?: string; readonly containerPort: number }[];
   readonly resources?: { readonly limits?: { readonly memory?: string } };
@@ -47,6 +50,11 @@ export interface Pod {
     readonly containers: readonly ContainerSpec[];
   };
   readonly status?: { readonly phase?: string };
+}
+
+export interface ConfigMap {
+  readonly metadata: { readonly name: string };
+  readonly data?: Readonly<Record<string, string>>;
 }
 
 /** Memory limit in bytes; `null`: none. */
@@ -79,12 +87,22 @@ export const environmentOf = (
   pod: Pod,
   container: ContainerSpec,
   podIp: string,
+  configMaps: readonly ConfigMap[] = [],
 ): Readonly<Record<string, string>> => {
   const environment: Record<string, string> = {};
   for (const { name, value, valueFrom } of container.env ?? []) {
+    const ref = valueFrom?.configMapKeyRef;
+    const setting =
+      ref && configMaps.find(({ metadata }) => metadata.name === ref.name)?.data?.[ref.key];
+    if (setting !== undefined) {
+      environment[name] = setting;
+      continue;
+    }
     const path = valueFrom?.fieldRef?.fieldPath;
     if (valueFrom !== undefined && path === undefined) {
-      throw new Error(`env ${name}: only value and fieldRef are understood by the process node`);
+      throw new Error(
+        `env ${name}: only value, fieldRef and existing keys of ConfigMaps are understood by the process node`,
+      );
     }
     environment[name] =
       path === undefined

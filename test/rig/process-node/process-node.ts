@@ -12,7 +12,7 @@ import {
   registerMetricsApi,
 } from '../control-plane/metrics-api.ts';
 import { ContainerProcess, type Program } from './container-process.ts';
-import { environmentOf, type Pod } from './pod-spec.ts';
+import { type ConfigMap, environmentOf, type Pod } from './pod-spec.ts';
 import { type ConditionTimes, podStatus, type RunningContainer } from './pod-status.ts';
 import { type Service, ServiceProxy } from './service-proxy.ts';
 
@@ -190,7 +190,7 @@ class NodeAgent implements ProcessNode {
     const present = new Set<string>();
     for (const pod of list.body.items) {
       present.add(pod.metadata.uid);
-      const running = this.#pods.get(pod.metadata.uid) ?? this.#startPod(pod);
+      const running = this.#pods.get(pod.metadata.uid) ?? (await this.#startPod(pod));
       // Its labels may have changed, and with them the Services that select it.
       running.pod = pod;
       if (pod.metadata.deletionTimestamp !== undefined) this.#stopPod(running, pod);
@@ -214,7 +214,11 @@ class NodeAgent implements ProcessNode {
     await this.#proxy.update(list.body.items, ready);
   }
 
-  #startPod(pod: Pod): RunningPod {
+  async #startPod(pod: Pod): Promise<RunningPod> {
+    const { body } = await this.#controlPlane.request<{ items: ConfigMap[] }>(
+      'GET',
+      `/api/v1/namespaces/${pod.metadata.namespace}/configmaps`,
+    );
     this.#nextIp = (this.#nextIp % 254) + 1;
     // Every address of 127/8 is loopback on Linux, so pods may use the same ports.
     const podIp = `${this.#network}.${this.#nextIp}`;
@@ -229,7 +233,7 @@ class NodeAgent implements ProcessNode {
           program: this.#programOf(spec.image),
           environment: {
             ...this.#proxy?.environmentOf({ pod, podIp }),
-            ...environmentOf(pod, spec, podIp),
+            ...environmentOf(pod, spec, podIp, body.items),
           },
           podIp,
           logFile: this.logFile(pod.metadata, spec.name),
