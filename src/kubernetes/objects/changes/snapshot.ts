@@ -3,6 +3,7 @@
 
 import type { ObjectName, ObservedChange } from '../../../base/domain/change.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
+import { FIELD_MANAGER } from '../../../base/domain/cluster.ts';
 import { digest } from '../../../base/domain/hash-name.ts';
 import { at, listAt, textAt, timeAt } from '../raw-json.ts';
 import { ADAPTERS, type Adapter, type Scope } from './adapters.ts';
@@ -107,6 +108,11 @@ const between = (
     now.writes.findLast((write) => !before.writes.some((each) => each.join() === write.join())) ??
     now.writes.findLast(([, ms]) => isJustNow(ms) && fields.some(({ how }) => how !== 'removed')) ??
     [];
+  // A poll can miss a revert, and find only the older entry that its fields were handed back to.
+  const isHandedBack =
+    atMs !== null && before.writes.some(([, ms]) => (ms ?? 0) > atMs + JUST_NOW_MS);
+  if (kind === 'ConfigMap' && !isRecreated && isHandedBack)
+    return [{ operation: 'Updated', fields, manager: FIELD_MANAGER, ...seen }];
   const when = atMs === null ? seen : { atMs: isJustNow(atMs) ? seen.atMs : atMs };
   return [{ operation: isRecreated ? 'Recreated' : 'Updated', fields, manager, ...when }];
 };
