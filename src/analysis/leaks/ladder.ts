@@ -37,6 +37,7 @@ import {
   type LevelSettings,
   MINIMUM_AGE_BUCKETS,
 } from './level.ts';
+import { unlessSamplesLeaveTime } from './measured-headroom.ts';
 import { evidenceOfPace, PACE_POINTS } from './pace.ts';
 import { growsOnlyAsPageCache } from './page-cache.ts';
 import { evidenceOfRepeat, matchingPace, PreviousRuns, RunGrowth } from './previous-runs.ts';
@@ -434,8 +435,11 @@ export class Ladder implements BoundDetector {
           ? evaluation
           : adjustedToGrowth(unlessFallen(evaluation, source.gauge), source.gauge),
       );
-    const evaluation = chooseEvaluation(evaluations, nowMs);
-    if (evaluation === undefined) return [];
+    const chosen = chooseEvaluation(evaluations, nowMs);
+    if (chosen === undefined) return [];
+    const mayBeCache =
+      this.#horizonMs === null && burst === null && this.#leaked.of(watched.facts) === null;
+    const evaluation = mayBeCache ? unlessSamplesLeaveTime(chosen, subject) : chosen;
     const { firing, classification } = evaluation.evidence;
     const canWait =
       reported !== null &&

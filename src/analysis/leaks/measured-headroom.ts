@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Checks a prediction against the samples themselves. A fitted trend runs ahead of them, and a bend widens its interval,
+ * so by the prediction alone a cache that has just become full would lose its pods.
+ */
+import { at } from '../../theory/series/element.ts';
+import { type ContainerSnapshot, type Evaluation, measureOf, untilActMs } from './evaluation.ts';
+import { samplesSince } from './pace.ts';
+import { COUNTDOWN_STEP_MS, SPARE_SHARE } from './urgency.ts';
+
+/** Noise makes the fastest of many rises look faster, so this fraction of the needed time is enough. */
+const ENOUGH = 0.88;
+/** Memory that has fallen by this fraction of the limit has peaks, which the samples may miss. */
+const DROP_SHARE = 0.02;
+
+/** Returns the time to the limit at the fastest rise over a replacement time; 0 if the samples cannot tell. */
+const measuredLeftMs = ({ source, fine: { facts }, neededMs }: ContainerSnapshot): number => {
+  const { startedAtMs, memoryLimitBytes: limit } = facts;
+  if (source === null || startedAtMs === null || limit === null) return 0;
+  const { buckets, newestValue, newestSampleMs } = source.gauge;
+  const { x, y } = samplesSince(buckets, Math.max(startedAtMs, newestSampleMs - 3 * neededMs));
+  let [high, fastest] = [0, 0];
+  for (const [index, bytes] of y.entries()) {
+    high = Math.max(high, bytes);
+    if (high - bytes > DROP_SHARE * limit) return 0;
+    const from = x.findLastIndex((ms) => ms <= at(x, index) - neededMs / 2);
+    if (from >= 0)
+      fastest = Math.max(fastest, (bytes - at(y, from)) / (at(x, index) - at(x, from)));
+  }
+  const headroom = limit - Math.max(high, newestValue);
+  return fastest > 0 && headroom > 2 * SPARE_SHARE * limit ? headroom / fastest : 0;
+};
+
+/** Postpones an action that is due by one step of the countdown, if the samples leave the needed time. */
+export const unlessSamplesLeaveTime = (
+  evaluation: Evaluation,
+  subject: ContainerSnapshot,
+): Evaluation => {
+  const { evidence, atMs } = evaluation;
+  const dueInMs = untilActMs(evaluation, subject.nowMs);
+  const canWait =
+    evidence.firing &&
+    dueInMs <= 0 &&
+    evidence.classification !== 'staircase' &&
+    // A longer horizon allows for peaks from before these samples.
+    measureOf(evidence, 'horizonMs') <= subject.neededMs &&
+    measuredLeftMs(subject) > ENOUGH * subject.neededMs;
+  return canWait ? { evidence, atMs: atMs - dueInMs + COUNTDOWN_STEP_MS } : evaluation;
+};
