@@ -118,7 +118,10 @@ it('is the only code that addresses Incidents, besides what reads or deletes the
       'control/incidents/writer.ts',
       // The type of the resources that have a status.
       'kubernetes/client/write-status.ts',
-      // These two name a permission.
+      // It reads one, to verify a revert.
+      'control/healing/actions/revert/outcome.ts',
+      // These name a permission.
+      'control/healing/actions/revert/action.ts',
       'operator/rbac.ts',
       'operator/tenant-queries/access-reviews.ts',
     ].sort(),
