@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Adds sidecars, a release that waits, a data store or a scaling to zero to some episodes. Each has dice of its own, so the rest stays as it is. */
+
 import { seedOf } from '../../src/theory/series/random.ts';
 import { Dice } from './dice.ts';
 import { type Episode, isScraped, type Service, serviceOf } from './episode.ts';
+import { CHANGE_KINDS } from './events/changes.ts';
 import type { EventKind } from './events/event-kind.ts';
 import { scaleToZero } from './events/infrastructure.ts';
 import { leak } from './events/memory.ts';
@@ -80,3 +82,30 @@ export const withAdditions = (episode: Episode): Episode =>
     const dice = new Dice(seedOf(`${name} ${episode.seed}`));
     return dice.chance(chance) ? add(sofar, dice) : sofar;
   }, episode);
+
+/** Turns `revert` on, and adds changes of other objects to services that have none yet. */
+export const withChanges = ({ neighbor: _, ...episode }: Episode): Episode => {
+  const dice = new Dice(seedOf(`changes ${episode.seed}`));
+  // Few events of other kinds leave some changes alone, and keep the episode short.
+  const events = episode.events.slice(0, dice.pick([1, 1, 2, 4]));
+  const seconds = Math.max(...events.map(({ atS, forS }) => atS + Math.max(forS, 180))) + 120;
+  const free = episode.services.filter(
+    ({ name, store }) =>
+      !store &&
+      !events.some(
+        ({ kind, service }) =>
+          service === name && ['outage', 'scale-to-zero', 'rollout-undo'].includes(kind),
+      ),
+  );
+  const names = new Set(free.slice(0, dice.whole(1, 2)).map(() => dice.pick(free).name));
+  return [...names].reduce<Episode>(
+    (sofar, name) =>
+      withEvent(
+        sofar,
+        dice,
+        dice.weighted(CHANGE_KINDS, ({ weight }) => weight),
+        name,
+      ),
+    { ...episode, events, seconds, reverts: true, mode: 'Auto', approverS: 20 },
+  );
+};

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns a seed into an episode. */
+
 import { seedOf } from '../../src/theory/series/random.ts';
 import { Dice } from './dice.ts';
-import { withAdditions } from './draw-additions.ts';
+import { withAdditions, withChanges } from './draw-additions.ts';
 import type { Episode, Event, Service, Telemetry } from './episode.ts';
 import type { EventKind } from './events/event-kind.ts';
 import { EVENT_KINDS } from './events/index.ts';
@@ -191,3 +192,5 @@ export const drawStateless = (seed: number): Episode => {
 };
 
 export const drawEpisode = (seed: number): Episode => withAdditions(drawStateless(seed));
+
+export const drawChanges = (seed: number): Episode => withChanges(drawEpisode(seed));

@@ -101,6 +101,8 @@ export interface Episode {
     readonly kubeletS: number;
     readonly metricsServerS: number;
   };
+  /** `revert` is enabled, and the policy and every ConfigMap allow it without approval. */
+  readonly reverts?: boolean;
   readonly gitops?: GitOps;
   readonly services: readonly Service[];
   /** In the order of their times. */

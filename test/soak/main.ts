@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** `npm run soak`: see docs/soak.md. */
+
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { benchFlags } from '../bench/bench-flags.ts';
-import { drawEpisode } from './draw.ts';
+import { drawChanges, drawEpisode } from './draw.ts';
 import { drawDay } from './draw-day.ts';
 import { drawGitOps } from './draw-gitops.ts';
 import type { Episode } from './episode.ts';
@@ -24,6 +25,11 @@ const flags = benchFlags({
   ui: { type: 'boolean', default: false, about: 'then shows that one episode in the console' },
   days: { type: 'boolean', default: false, about: 'seeds give episodes of 3 to 24 hours' },
   gitops: { type: 'boolean', default: false, about: 'seeds give episodes under Flux or Argo CD' },
+  changes: {
+    type: 'boolean',
+    default: false,
+    about: 'seeds give episodes with `revert`, and edits of other objects',
+  },
   from: { type: 'string', default: '1', about: 'the first seed of a run of many' },
   episodes: { type: 'string', default: '200', about: 'how many to run' },
   quick: { type: 'boolean', default: false, about: `runs ${QUICK_EPISODES}` },
@@ -41,8 +47,10 @@ const flags = benchFlags({
   json: { type: 'string', about: 'writes the counts and every finding to this file' },
 });
 
-const suite = flags.gitops ? 'gitops' : flags.days ? 'days' : 'half-hours';
-const draw = { 'half-hours': drawEpisode, gitops: drawGitOps, days: drawDay }[suite];
+const suite = (['gitops', 'days', 'changes'] as const).find((each) => flags[each]) ?? 'half-hours';
+const draw = { 'half-hours': drawEpisode, gitops: drawGitOps, days: drawDay, changes: drawChanges }[
+  suite
+];
 
 const numberOf = (
   name: 'seed' | 'from' | 'episodes' | 'jobs' | 'stories',
@@ -125,7 +133,7 @@ const results = async (): Promise<{ summaries: Summary[]; cpuSeconds: number }> 
     const earlier = JSON.parse(readFileSync(flags.read, 'utf8'));
     if (earlier.suite === suite) return earlier;
     console.error(
-      `${flags.read} has no results for ${suite}. Give --days or --gitops as in the run that wrote it.`,
+      `${flags.read} has no results for ${suite}. Give --days, --gitops or --changes as in the run that wrote it.`,
     );
     process.exit(2);
   }

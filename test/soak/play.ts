@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Plays an episode to the real operator. */
+
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
 import type { ApiRequest } from '../../src/base/domain/cluster.ts';
 import { healingPolicySpecSchema } from '../../src/control/registered.ts';
 import type { Tape } from '../../src/offline/backtest/tape.ts';
-import { installAdmission, say } from '../model/people.ts';
+import { installAdmission, installRevert, say } from '../model/people.ts';
 import { QUIET_S } from './draw.ts';
 import { type Episode, type Event, NAMESPACE, START_MS } from './episode.ts';
 import { kindOf, scheduleEvents } from './events/index.ts';
@@ -18,6 +19,7 @@ import type { Export } from './telemetry/collector.ts';
 import { UNTRUSTED_NAMESPACE } from './telemetry/scrapes.ts';
 import { Telemetry } from './telemetry/telemetry.ts';
 import { Faults } from './world/faults.ts';
+import { CONFIG_MAPS } from './world/manifests.ts';
 import { Traffic } from './world/traffic.ts';
 import { type Pod, World } from './world/world.ts';
 
@@ -56,9 +58,11 @@ const installPolicies = ({ cluster: { server }, episode }: World): void => {
   const spec = healingPolicySpecSchema.parse({
     ...RECOMMENDED.spec,
     mode: episode.mode,
-    actions: RECOMMENDED.spec.actions.map((step: object) =>
-      episode.gitops && 'rollback' in step ? { ...step, rollback: { git: 'Suspend' } } : step,
-    ),
+    actions: RECOMMENDED.spec.actions.map((step: object) => ({
+      ...step,
+      ...(episode.gitops && 'rollback' in step && { rollback: { git: 'Suspend' } }),
+      ...(episode.reverts && 'revert' in step && { revert: { automatic: true } }),
+    })),
   });
   for (const namespace of [NAMESPACE, UNTRUSTED_NAMESPACE]) {
     if (server.find({ group: '', resource: 'namespaces' }, { name: namespace }) === undefined)
@@ -70,6 +74,12 @@ const installPolicies = ({ cluster: { server }, episode }: World): void => {
     );
   }
   installAdmission(server);
+  if (!episode.reverts) return;
+  installRevert(server);
+  for (const each of server.all(CONFIG_MAPS))
+    server.update(CONFIG_MAPS, each.metadata, ({ metadata }) => {
+      metadata.annotations = { 'homeostat.dev/auto-revert': 'true' };
+    });
 };
 
 const wakeApprover = (world: World, afterS: number): void => {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Writes down what the operator does, and beside each action what was true at that moment. */
+
 import type { HealingAction } from '../../src/api/healing-action.ts';
 import type { Incident } from '../../src/api/incident.ts';
 import type { ApiRequest } from '../../src/base/domain/cluster.ts';
@@ -7,6 +8,7 @@ import type { Notifier } from '../../src/control/notifications/mail-room.ts';
 import { parseReceivers } from '../../src/control/notifications/receivers.ts';
 import type { ModelChange } from '../../src/offline/simulate/api-server.ts';
 import { APPROVALS } from '../model/people.ts';
+import { NAMESPACE } from './episode.ts';
 import type { Program, World } from './world/world.ts';
 
 const ACTIONS = { group: 'homeostat.dev', resource: 'healingactions' } as const;
@@ -26,7 +28,7 @@ export interface Message {
 /** An action that changed something in the cluster. */
 export interface Action {
   readonly atS: number;
-  readonly type: 'rollback' | 'restart';
+  readonly type: 'rollback' | 'restart' | 'revert';
   readonly service: string;
   readonly pod: string;
   /** Nobody approved it. */
@@ -48,10 +50,15 @@ export interface Version<T> {
   readonly object: T;
 }
 
+const objectsOf = ({ spec }: HealingAction): readonly string[] =>
+  spec.revert?.objects.map(({ resource, name }) => `${resource}/${name}`) ?? [];
+
 export class Recorder {
   readonly actions: Action[] = [];
   readonly incidents: Version<Incident>[] = [];
   readonly records: Version<HealingAction>[] = [];
+  /** The requests for approval by uid, and whether a fault was present that each would have ended. */
+  readonly requests = new Map<string, Version<HealingAction> & { readonly helps: boolean }>();
   readonly messages: Message[] = [];
   readonly notifier: Notifier = {
     receivers: async () => RECEIVERS,
@@ -77,32 +84,78 @@ export class Recorder {
     const { cluster } = this.#world;
     const { verb, resource, name = '', dryRun } = request;
     const isWrite = verb !== 'get' && verb !== 'list' && dryRun !== true;
+    const revert =
+      isWrite &&
+      this.#executing().find((each) =>
+        objectsOf(each).includes(`${resource}/${name || Object(request.body).metadata?.name}`),
+      );
+    if (revert) return this.#sendRevert(request, revert);
     if (!isWrite || !['deployments', 'statefulsets', 'pods'].includes(resource))
       return cluster.server.handle('homeostat', request);
     const isRollback = resource !== 'pods';
-    const record = (cluster.server.peek(ACTIONS) as unknown as readonly HealingAction[]).findLast(
-      ({ spec, status }) =>
-        status?.phase === 'Executing' && (isRollback ? spec.workload : spec.target).name === name,
+    const record = this.#executing().findLast(
+      ({ spec }) => (isRollback ? spec.workload : spec.target).name === name,
     );
     const isNew =
       record && this.actions.every((each) => each.record.metadata.uid !== record.metadata.uid);
     const before = isNew && (isRollback ? this.#world.deployed(name) : this.#truthOfPod(record));
     const answer = cluster.server.handle('homeostat', request);
     if (!before || answer.kind !== 'ok') return answer;
-    const isAutomatic = cluster.server
+    this.#add(record, 'ends' in before ? before : this.#truthOfRollback(name, before));
+    return answer;
+  }
+
+  #executing(): readonly HealingAction[] {
+    return (this.#world.cluster.server.peek(ACTIONS) as unknown as readonly HealingAction[]).filter(
+      ({ status }) => status?.phase === 'Executing',
+    );
+  }
+
+  #editsOf(record: HealingAction) {
+    return this.#world.edits.filter(
+      (each) =>
+        each.revertedS === undefined && each.isPresent() && objectsOf(record).includes(each.object),
+    );
+  }
+
+  #sendRevert(request: ApiRequest, record: HealingAction) {
+    const world = this.#world;
+    const [edits, program] = [this.#editsOf(record), world.deployed(record.spec.workload.name)];
+    const answer = world.cluster.server.handle('homeostat', request);
+    if (answer.kind !== 'ok') return answer;
+    const undone = edits.filter((each) => !each.isPresent());
+    for (const each of undone) Object.assign(each, { revertedS: world.nowS }).onRevert?.();
+    const ends = undone.flatMap(({ event, isIntended }) => (isIntended ? [] : event));
+    if (program.isBad && program !== world.deployed(record.spec.workload.name))
+      ends.push(program.event!);
+    const earlier = this.actions.find((each) => each.record.metadata.uid === record.metadata.uid);
+    if (earlier) Object.assign(earlier, { ends: [...earlier.ends, ...ends] });
+    else this.#add(record, { ends, freesPod: false, growths: [] });
+    return answer;
+  }
+
+  #wouldHelp(record: HealingAction): boolean {
+    if (record.spec.revert) return this.#editsOf(record).some(({ isIntended }) => !isIntended);
+    if ('rollback' in record.spec.action)
+      return this.#world.deployed(record.spec.workload.name).isBad === true;
+    const { ends, freesPod } = this.#truthOfPod(record);
+    return freesPod || ends.length > 0;
+  }
+
+  #add(record: HealingAction, truth: Pick<Action, 'ends' | 'freesPod' | 'growths'>): void {
+    const isAutomatic = this.#world.cluster.server
       .peek(APPROVALS)
       .every(({ spec }) => spec.actionRef.uid !== record.metadata.uid);
     this.actions.push({
       atS: this.#world.nowS,
-      type: isRollback ? 'rollback' : 'restart',
+      type: Object.keys(record.spec.action)[0] as Action['type'],
       isAutomatic,
       record,
       service: record.spec.workload.name,
       pod: record.spec.target.name,
       startS: this.#world.deployed(record.spec.workload.name).startS,
-      ...('ends' in before ? before : this.#truthOfRollback(name, before)),
+      ...truth,
     });
-    return answer;
   }
 
   #truthOfPod({ spec }: HealingAction): Pick<Action, 'ends' | 'freesPod' | 'growths'> {
@@ -143,5 +196,12 @@ export class Recorder {
     const version = { atS: this.#world.nowS, object: object as never };
     if (resource === 'incidents') this.incidents.push(version);
     if (resource === ACTIONS.resource) this.records.push(version);
+    const { uid, namespace } = object.metadata;
+    if (
+      object.status.phase === 'AwaitingApproval' &&
+      namespace === NAMESPACE &&
+      !this.requests.has(uid)
+    )
+      this.requests.set(uid, { ...version, helps: this.#wouldHelp(version.object) });
   }
 }

@@ -91,7 +91,7 @@ const actionLines = ({ recorder }: Examined): Line[] => [
     })),
   ...recorder.actions.map(({ atS, type, service, pod, isAutomatic, ends, freesPod, record }) => ({
     atS,
-    text: `=> ${isAutomatic ? 'automatic' : 'approved'} ${type} of ${type === 'rollback' ? service : pod}, which ends ${ends.length > 0 || freesPod ? 'a' : 'no'} fault`,
+    text: `=> ${isAutomatic ? 'automatic' : 'approved'} ${type} of ${type === 'restart' ? pod : service}, which ends ${ends.length > 0 || freesPod ? 'a' : 'no'} fault`,
     details: [record.spec.cause.summary],
   })),
 ];

@@ -255,3 +255,20 @@ describe('what the soak expects', () => {
     expect(await applies(isMaskedRollout, reported)).toBe(false);
   });
 });
+
+it.each([
+  ['bad-change', 'setting', 20, []],
+  ['bad-change', 'recreated', 20, []],
+  ['bad-change', 'selector', null, ['Healed changes']],
+  ['intended-change', 'quarantine', 20, ['Helpful requests']],
+])(
+  'with reverts, a %s (%s) and an approver after %s s fail %j',
+  async (kind, variant, approverS, oracles) => {
+    const run = await examine({
+      ...episodeOf(420, event(kind, variant, 270)),
+      reverts: true,
+      approverS,
+    });
+    expect(failuresOf(run).map(({ oracle }) => oracle)).toEqual(oracles);
+  },
+);

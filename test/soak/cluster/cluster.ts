@@ -151,7 +151,8 @@ export class Cluster<Program extends Startup = Startup> {
     if (resource === 'deployments' || resource === 'statefulsets') {
       const prefix = resource === 'statefulsets' ? `${name}-` : '';
       const before = this.#workloads.get(name);
-      const isSame = before?.object.metadata.generation === generation;
+      const isSame =
+        before?.object.metadata.uid === uid && before.object.metadata.generation === generation;
       this.#workloads.set(name, {
         object,
         hash: isSame ? before.hash : prefix + hashOf(object.spec.template),

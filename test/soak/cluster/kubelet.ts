@@ -208,7 +208,12 @@ export class RunningPod<Program extends Startup = Startup> {
       return { state: this.#terminated, lastState: this.#terminatedBefore ?? {} };
     if (this.#stage === 'backOff') return { state: waiting('CrashLoopBackOff'), lastState };
     if (this.#stage === 'noConfig')
-      return { state: waiting('CreateContainerConfigError', 'configmap "settings" not found') };
+      return {
+        state: waiting(
+          'CreateContainerConfigError',
+          `configmap "${this.object.metadata.labels?.['app']}-config" not found`,
+        ),
+      };
     if (this.#stage !== 'noImage')
       return {
         state: waiting(this.object.spec.initContainers ? 'PodInitializing' : 'ContainerCreating'),

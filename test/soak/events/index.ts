@@ -2,6 +2,7 @@
 
 import type { Event } from '../episode.ts';
 import type { World } from '../world/world.ts';
+import { CHANGE_KINDS } from './changes.ts';
 import { gitAgain, gitFix, gitNoise } from './commits.ts';
 import type { EventKind } from './event-kind.ts';
 import {
@@ -75,6 +76,7 @@ export const kindOf = ({ kind }: Event): EventKind => {
     outage,
     hang,
     scaleToZero,
+    ...CHANGE_KINDS,
     gitFix,
     gitAgain,
     gitNoise,

@@ -109,10 +109,16 @@ export const scaleToZero: EventKind = {
   changes: 'pods',
   variants: [''],
   draw: (dice) => ({ forS: dice.whole(240, 600) }),
-  happen: (world, { service, atS, forS }) => {
+  happen: (world, { kind, service, atS, forS }, event) => {
     const { cluster } = world;
     const { replicas } = cluster.workload(service).spec;
     cluster.edit(service, { replicas: 0 }, 'kubectl');
+    world.edits.push({
+      event,
+      object: `${cluster.workload(service).kind?.toLowerCase()}s/${service}`,
+      isIntended: kind !== 'bad-change',
+      isPresent: () => world.nowS < atS + forS && cluster.workload(service).spec.replicas === 0,
+    });
     world.at(atS + forS, () => cluster.edit(service, { replicas }, 'kubectl'));
   },
 };

@@ -6,16 +6,30 @@ import { type Event, NAMESPACE } from '../episode.ts';
 import type { World } from '../world/world.ts';
 import type { EventKind } from './event-kind.ts';
 
-const SERVICES = { group: '', resource: 'services' } as const;
+export const SERVICES = { group: '', resource: 'services' } as const;
 const QUOTAS = { group: '', resource: 'resourcequotas' } as const;
 
-const breakSelector = (world: World, { service: name, atS, forS }: Event): void => {
+export const breakSelector = (
+  world: World,
+  { kind, service: name, atS, forS }: Event,
+  event: number,
+): void => {
+  const [{ server }, place] = [world.cluster, { namespace: NAMESPACE, name }];
   const select = (app: string): void =>
-    world.cluster.server.update(SERVICES, { namespace: NAMESPACE, name }, ({ spec }) => {
+    server.update(SERVICES, place, ({ spec }) => {
       spec.selector = { app };
     });
   select(`${name}-v2`);
-  world.during(world.conditions, { kind: 'unselected', name }, forS);
+  const condition = { kind: 'unselected', name } as const;
+  world.during(world.conditions, condition, forS);
+  world.edits.push({
+    event,
+    object: `services/${name}`,
+    isIntended: kind === 'intended-change',
+    isPresent: () =>
+      world.conditions.has(condition) && server.find(SERVICES, place)?.spec.selector.app !== name,
+    onRevert: () => world.conditions.delete(condition),
+  });
   world.at(atS + forS, () => select(name));
 };
 
@@ -39,11 +53,11 @@ export const outage: EventKind = {
   changes: 'pods',
   variants: ['QuotaExceeded', 'ConfigMissing', 'ServiceSelector'],
   draw: (dice) => ({ forS: dice.whole(180, 420) }),
-  happen: (world, event) => {
+  happen: (world, event, index) => {
     const { cluster, clock } = world;
     const { service, variant, forS } = event;
     if (variant === 'ServiceSelector') {
-      breakSelector(world, event);
+      breakSelector(world, event, index);
       return;
     }
     if (variant === 'QuotaExceeded') lowerQuota(world, event);

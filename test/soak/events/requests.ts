@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Events that change requests without changing a pod: load, flags, configuration and backends. */
+
 import { noteWrite } from '../cluster/objects.ts';
 import type { Dice } from '../dice.ts';
 import {
@@ -12,7 +13,7 @@ import {
   withDependencies,
 } from '../episode.ts';
 import { CONFIG_MAPS } from '../world/manifests.ts';
-import type { Defect, World } from '../world/world.ts';
+import type { Defect, Edit, World } from '../world/world.ts';
 import type { EventKind } from './event-kind.ts';
 
 /** The kubelet updates a mounted ConfigMap within a minute or so. */
@@ -53,7 +54,7 @@ const flipFlag = (world: World, { service }: Event): void => {
   world.live(service).flag += 1;
 };
 
-const editConfig = ({ cluster, clock, nowS }: World, { service }: Event): void =>
+export const editConfig = ({ cluster, clock, nowS }: World, { service }: Event): void =>
   cluster.server.update(
     CONFIG_MAPS,
     { namespace: NAMESPACE, name: `${service}-config` },
@@ -66,6 +67,18 @@ const editConfig = ({ cluster, clock, nowS }: World, { service }: Event): void =
       );
     },
   );
+
+/** Later revisions of the file have the mistake too, until its author corrects it. */
+export const configEdit = (world: World, { service, atS, forS }: Event, event: number): Edit => {
+  const place = { namespace: NAMESPACE, name: `${service}-config` };
+  const revision = () =>
+    Number(Object(world.cluster.server.find(CONFIG_MAPS, place)).data?.['app.yaml'].split(' ')[1]);
+  return {
+    event,
+    object: `configmaps/${place.name}`,
+    isPresent: () => world.nowS < atS + forS && revision() >= atS,
+  };
+};
 
 export const harmlessChange: EventKind = {
   name: 'harmless-change',
@@ -85,14 +98,21 @@ const drawDefect = (dice: Dice, variant: string, { backend, calls }: Service) =>
 });
 
 /** Someone makes a change that harms every pod, and takes it back later. */
-const harmBy = (change: typeof flipFlag, delayS: number) => (world: World, event: Event) => {
-  const defect = { kind: event.variant as Defect['kind'], size: event.size };
-  change(world, event);
-  world.at(event.atS + delayS, () =>
-    world.during(world.live(event.service).defects, defect, event.forS - delayS),
-  );
-  world.at(event.atS + event.forS - delayS, () => change(world, event));
-};
+const harmBy =
+  (change: typeof flipFlag, delayS: number) => (world: World, event: Event, index: number) => {
+    const defect = { kind: event.variant as Defect['kind'], size: event.size };
+    change(world, event);
+    if (change === editConfig)
+      world.edits.push({
+        ...configEdit(world, { ...event, forS: event.forS - delayS }, index),
+        onRevert: () =>
+          world.at(world.nowS + delayS, () => world.live(event.service).defects.delete(defect)),
+      });
+    world.at(event.atS + delayS, () =>
+      world.during(world.live(event.service).defects, defect, event.forS - delayS),
+    );
+    world.at(event.atS + event.forS - delayS, () => change(world, event));
+  };
 
 export const badFlag: EventKind = {
   name: 'bad-flag',

@@ -30,6 +30,7 @@ const STEADY = new Set([
   'bad-release',
   'bad-flag',
   'bad-config-map',
+  'bad-change',
   'dependency',
   'crash-for-hours',
   'outage',
@@ -118,7 +119,9 @@ const whyNotHealed = (ours: readonly Action[], problem: Problem | undefined): st
 
 /** Faults that last until somebody changes an object or a flag. */
 const needsFix = ({ event: { kind, variant } }: Problem): boolean =>
-  ['bad-release', 'bad-flag', 'bad-config-map', 'outage', 'scale-to-zero'].includes(kind) ||
+  ['bad-release', 'bad-flag', 'bad-config-map', 'bad-change', 'outage', 'scale-to-zero'].includes(
+    kind,
+  ) ||
   (kind === 'crash-for-hours' && variant === 'fixed');
 
 /** Beside a fault, these are no reason for an Incident. */
@@ -152,7 +155,8 @@ const whyStillObserved: Rule = ({ schedule }, { service }, { atS }) =>
     (event) =>
       overlaps(event, atS, atS) &&
       (event.kind === 'telemetry-away' ||
-        (event.kind === 'scale-to-zero' && event.service === service)),
+        ((event.kind === 'scale-to-zero' || event.variant === 'zero-replicas') &&
+          event.service === service)),
   )
     ? null
     : 'its workload is still observed';

@@ -9,6 +9,7 @@ import { needed } from './needed.ts';
 import { type Oracle, timeOf } from './oracle.ts';
 import { outages } from './outages.ts';
 import { reported } from './reported.ts';
+import { healedChanges, helpful } from './requests.ts';
 import { resumed } from './resumed.ts';
 import { settled } from './settled.ts';
 import { supported } from './supported.ts';
@@ -32,6 +33,8 @@ export const ORACLES: readonly Oracle[] = [
   needed,
   healedReleases,
   healedLeaks,
+  healedChanges,
+  helpful,
   reported,
   outages,
   grouped,

@@ -55,7 +55,7 @@ export const needed: Oracle = {
         return {
           about: type,
           result: isNeeded ? 'passed' : isApart(run, action) ? 'apart' : 'failed',
-          message: `the automatic ${type} of ${type === 'rollback' ? service : pod} at ${timeOf(atS)} ends no fault`,
+          message: `the automatic ${type} of ${type === 'restart' ? pod : service} at ${timeOf(atS)} ends no fault`,
         };
       }),
 };

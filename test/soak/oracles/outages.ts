@@ -10,6 +10,7 @@ const ORDINARY = new Set([
   'waiting-release',
   'rollout-restart',
   'rollout-undo',
+  'sound-setting',
   'drain',
   'hpa-step',
 ]);

@@ -35,16 +35,17 @@ export interface History {
 /** Converts a stored time to a second of the episode. */
 export const secondOf = (time: string): number => (Date.parse(time) - START_MS) / 1_000;
 
-const problemOf = ({ faults }: Run, event: Scheduled): Problem => {
+const problemOf = ({ faults, world }: Run, event: Scheduled): Problem => {
   const own = (spells: typeof faults.leaks) => spells.filter((each) => each.event === event.index);
   const [leaks, badPods] = [own(faults.leaks), own(faults.badPods)];
   const ends = [...leaks, ...badPods].map(({ untilS }) => untilS);
   const plannedS = event.changes === 'memory' && ends.length === 0 ? Infinity : event.untilS;
+  const revertedS = world.edits.find((each) => each.event === event.index)?.revertedS;
   return {
     event,
     isLeak: leaks.length > 0,
     fromS: event.atS,
-    untilS: ends.length > 0 ? Math.max(...ends) : plannedS,
+    untilS: ends.length > 0 ? Math.max(...ends) : (revertedS ?? plannedS),
   };
 };
 

@@ -44,8 +44,8 @@ export interface Live {
   readonly defects: Set<Defect>;
   /** Growth of every process that starts now. */
   readonly growths: Set<Growth>;
-  /** Every process exits so long after its start, whatever its template. */
-  readonly crashes: Set<{ readonly afterS: number }>;
+  /** Every process that has started since `sinceMs` exits so long after its start, whatever its template. */
+  readonly crashes: Set<{ readonly afterS: number; readonly sinceMs?: number }>;
   /** Each multiplies the requests from outside. */
   readonly loads: Set<{ readonly factor: number }>;
   /** Counts the changes of its feature flag. */
@@ -68,6 +68,18 @@ export type Condition =
       readonly forS: number;
     };
 
+/** A change of an object that harms until it is undone. */
+export interface Edit {
+  readonly event: number;
+  /** As `resource/name`. */
+  readonly object: string;
+  readonly isIntended?: boolean;
+  readonly isPresent: () => boolean;
+  /** Ends the harm, after the operator has undone the change. */
+  readonly onRevert?: () => void;
+  revertedS?: number;
+}
+
 interface Memory {
   readonly phase: number;
   readonly growths: { readonly growth: Growth; readonly sinceMs: number }[];
@@ -84,6 +96,7 @@ export class World {
   readonly clock = new VirtualClock(START_MS - 2 * DAY_MS);
   readonly cluster: Cluster<Program>;
   readonly services = new Map<string, Live>();
+  readonly edits: Edit[] = [];
   readonly conditions = new Set<Condition>();
   /** Containers that were killed at their memory limit, with the events that made them grow. */
   readonly kills: { atS: number; pod: string; events: readonly number[]; isReported: boolean }[] =
@@ -240,8 +253,12 @@ export class World {
     this.#agenda.delete(this.nowS);
     this.git?.step();
     for (const pod of this.cluster.pods.values()) {
-      for (const { afterS } of this.serviceOf(pod).crashes)
-        if (this.isUp(pod) && this.clock.wallMs() - pod.process!.startedMs >= 1_000 * afterS)
+      for (const { afterS, sinceMs = 0 } of this.serviceOf(pod).crashes)
+        if (
+          this.isUp(pod) &&
+          pod.process!.startedMs >= sinceMs &&
+          this.clock.wallMs() - pod.process!.startedMs >= 1_000 * afterS
+        )
           pod.kill('Error', 1);
       if (!this.isUp(pod) || this.memoryShare(pod, this.clock.wallMs()) < 1) continue;
       const events = this.growthsOf(pod).map(({ event }) => event);
