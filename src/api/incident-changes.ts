@@ -10,7 +10,7 @@ export const CHANGE_LIMITS = {
   field: 256,
   name: 253,
   manager: 128,
-  command: 512,
+  command: 1024,
 } as const;
 
 const word = z.string().max(63);
@@ -41,7 +41,7 @@ const changeSchema = z.object({
     .max(CHANGE_LIMITS.command)
     .optional()
     .describe(
-      'For a NetworkPolicy, quota, taint or cordon whose previous state is known: the command that undoes the change.',
+      'For a NetworkPolicy, route, quota, taint or cordon whose previous state is known: the command that undoes the change.',
     ),
   suspect: z
     .boolean()

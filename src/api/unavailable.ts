@@ -26,7 +26,7 @@ export const unavailable = {
         ),
     })
     .describe(
-      'Watches for workloads that lack Ready replicas, or whose Service no longer leads to them. It needs no telemetry, and leads to no action other than `revert`.',
+      'Watches for workloads that lack Ready replicas, or whose Service no longer leads to them. It needs no telemetry, and leads only to a `revert`, or to a request to restart the one pod that is no longer Ready.',
     ),
 } as const;
 

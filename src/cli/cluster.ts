@@ -130,7 +130,7 @@ export const isAllowed = async (
     ...attributes
   }: {
     readonly verb: string;
-    readonly type: ResourceType;
+    readonly type: Pick<ResourceType, 'group' | 'resource'>;
     readonly namespace?: string | undefined;
     readonly name?: string | undefined;
   },

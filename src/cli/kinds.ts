@@ -26,6 +26,7 @@ export const KINDS = {
   verdicts: own('releaseverdicts', 'ReleaseVerdict'),
   incidents: own('incidents', 'Incident'),
   daemonSets: type('apps', 'v1', ['daemonsets', 'DaemonSet']),
+  secrets: type('', 'v1', ['secrets', 'Secret']),
   events: type('', 'v1', ['events', 'Event']),
   autoscalers: type('autoscaling', 'v2', ['horizontalpodautoscalers', 'HorizontalPodAutoscaler']),
   verticalAutoscalers: type('autoscaling.k8s.io', 'v1', [

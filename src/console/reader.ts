@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Where the console's data comes from: a cluster now, or a recording at one time. No read throws; it says what is missing. */
+
 import type { UnixMs } from '../base/domain/clock.ts';
 import type { WatchedCoverage } from '../base/domain/coverage.ts';
+import type { ObjectDifference } from '../base/domain/revert.ts';
 import type { Series, SeriesQuery } from '../base/domain/series.ts';
 import type { ServiceGraph, ServiceWorkload } from '../base/domain/service-graph.ts';
 import type { GuardedAction } from '../control/safety/guard-table.ts';
@@ -59,6 +61,8 @@ export interface ConsoleSettings {
   readonly isRecording?: boolean;
   /** True in the console with a login, whose users may have neither a terminal nor a kubeconfig. */
   readonly isShared?: boolean;
+  /** True where the output goes to a language model, which must not get the values of ConfigMaps and variables. */
+  readonly hidesValues?: boolean;
   /** A URL with `{traceId}`; `null`: traces are not linked. */
   readonly traceUrl: string | null;
   /** The actions with their guard tables. */
@@ -85,6 +89,8 @@ export interface Reader {
   why(
     workload: WorkloadId,
   ): Promise<Part<{ readonly facts: WhyFacts; readonly missing: readonly Missing[] }>>;
+  /** What a pending revert would write. A recording has no values. */
+  difference?(action: ObjectId): Promise<Part<readonly ObjectDifference[]>>;
   may(access: Access): Promise<Permission>;
   /** Only in the shared console, where each request has the scope that it asks for. */
   reach?(): Promise<Reach>;

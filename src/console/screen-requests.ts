@@ -43,9 +43,14 @@ const requestsOf = async (
   );
   const details = await Promise.all(
     rows.map(async (row) => {
-      const { namespace } = row.request;
+      const { namespace, uid } = row.request;
       const permission = await data.reader.may({ verb: 'create', kind: 'approvals', namespace });
-      return { ...row, permission };
+      const isRevert = facts.actions.some(
+        ({ metadata, spec }) => metadata.uid === uid && spec.revert,
+      );
+      const difference =
+        isRevert && !data.settings.hidesValues && (await data.reader.difference?.(row.request));
+      return { ...row, permission, ...(difference && { difference }) };
     }),
   );
   const others = rows

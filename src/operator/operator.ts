@@ -13,6 +13,7 @@ import { LongLists } from '../control/gather/long-lists.ts';
 import type { GitHosts } from '../control/gitops/git-host.ts';
 import { createGitHosts } from '../control/gitops/hosts/listed-hosts.ts';
 import { Executor } from '../control/healing/executor.ts';
+import { ValueStore } from '../control/healing/revert/value-store.ts';
 import { strategies } from '../control/healing/strategies/index.ts';
 import { createDatabases } from '../control/quorum/adapters/databases.ts';
 import { RequestedPermissions } from '../control/status/requested-permissions.ts';
@@ -237,7 +238,7 @@ const probes = (
 /** Serves the shared console. Every replica does, since a standby has the leader's telemetry. */
 const serveNamespaces = (
   { config, log, telemetry, memory, scaling }: Parts,
-  { election, watches, shard }: ClusterAccess,
+  { election, watches, shard, cluster }: ClusterAccess,
   endpoint: Endpoint,
 ): ReturnType<typeof startNamespaceListener> =>
   startNamespaceListener(config, {
@@ -247,6 +248,11 @@ const serveNamespaces = (
     memory,
     scaling,
     analysis: telemetry.analysis,
+    reverts: () =>
+      ValueStore.read(
+        { cluster, clock },
+        { operatorNamespace: config.namespace, revertSecret: config.revertSecret },
+      ),
     status: () => {
       const holder = election.holder();
       return { shard: config.shard, hasLeader: holder === null ? null : holder.identity !== '' };

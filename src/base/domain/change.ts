@@ -48,6 +48,8 @@ export interface ObservedChange {
   readonly atMs: UnixMs;
   /** It was seen at `atMs`, but may have been made since this time. */
   readonly earliestMs?: UnixMs | undefined;
+  /** Of a NetworkPolicy, route or quota: its `spec` before the change, as JSON, if that is small. */
+  readonly previousSpec?: string;
 }
 
 /** A change as it has reached one workload. */

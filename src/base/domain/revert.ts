@@ -36,3 +36,11 @@ export interface RevertProposal {
   /** What an approver has to weigh. With any, the revert is never automatic. */
   readonly doubts: readonly string[];
 }
+
+/** What a revert changes in one object. */
+export interface ObjectDifference {
+  readonly kind: string;
+  readonly name: string;
+  /** As in a unified diff of YAML, in which `+` is restored; `null`: the user may not read the object. */
+  readonly lines: readonly string[] | null;
+}

@@ -6,6 +6,7 @@ import { approve } from './approve.ts';
 import { backtest } from './backtest.ts';
 import { completion } from './completion.ts';
 import { demo } from './demo.ts';
+import { diff } from './diff.ts';
 import { doctor } from './doctor.ts';
 import { explain } from './explain.ts';
 import { fix } from './fix.ts';
@@ -34,6 +35,7 @@ export const commands: readonly Subcommand[] = [
   ui,
   mcp,
   quorum,
+  diff,
   approve,
   reject,
   pause,

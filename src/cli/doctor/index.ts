@@ -16,6 +16,7 @@ import { permissions } from './permissions.ts';
 import { prometheus } from './prometheus.ts';
 import { queries } from './queries.ts';
 import { recommended } from './recommended.ts';
+import { reverts } from './reverts.ts';
 import { shards } from './shards.ts';
 import { stores } from './stores.ts';
 import { telemetry } from './telemetry.ts';
@@ -30,6 +31,7 @@ export const checks: readonly Check[] = [
   collector,
   permissions,
   approvals,
+  reverts,
   metricsServer,
   prometheus,
   telemetry,

@@ -8,7 +8,12 @@ import { installationOfPod, shardNamesOf } from '../shards.ts';
 import type { Patient } from './check.ts';
 
 /** How the operator was installed, as one of its pods says. */
-export const installationOf = async ({ cluster, operator }: Patient): Promise<Installation> => {
+export const installationOf = async ({
+  cluster,
+  operator,
+}: Pick<Patient, 'cluster' | 'operator'>): Promise<
+  Installation & { readonly revertSecret: string }
+> => {
   const { items } = await cluster.list({
     type: BUILT_IN.pods,
     namespace: operator,
@@ -19,6 +24,7 @@ export const installationOf = async ({ cluster, operator }: Patient): Promise<In
     namespace: operator,
     account: textAt(items[0], 'spec', 'serviceAccountName') || DEFAULT_NAME,
     leaseName: installationOfPod(items[0]) || DEFAULT_NAME,
+    revertSecret: flag('revert-secret'),
     shards: shardNamesOf(items),
     watched: flag('watch-namespaces').split(',').filter(Boolean),
   };

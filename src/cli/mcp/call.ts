@@ -57,7 +57,7 @@ export class Call {
     const scope = namespace ?? (mayReadAll ? null : cluster.namespace);
     const options = { ...this.operator, program, traceUrl: null, scope, isWatching: false };
     const backend = liveBackend(cluster, options);
-    return { reader: backend.reader({}), settings: backend.settings };
+    return { reader: backend.reader({}), settings: { ...backend.settings, hidesValues: true } };
   }
 
   /** For running a subcommand on the read-only cluster. @throws Failure if `-n` names another namespace */

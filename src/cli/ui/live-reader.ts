@@ -4,9 +4,10 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { WatchedCoverage } from '../../base/domain/coverage.ts';
 import type { ReadCache } from '../../base/domain/read-cache.ts';
+import type { ObjectDifference } from '../../base/domain/revert.ts';
 import type { Series, SeriesQuery } from '../../base/domain/series.ts';
 import { systemClock } from '../../base/instrumentation/system-clock.ts';
-import type { Missing, Part, Permission, WorkloadId } from '../../console/model/parts.ts';
+import type { Missing, ObjectId, Part, Permission, WorkloadId } from '../../console/model/parts.ts';
 import type { SessionView } from '../../console/model/session.ts';
 import {
   type Access,
@@ -19,7 +20,7 @@ import {
 } from '../../console/reader.ts';
 import { mapPart, missingIn } from '../../console/views/parts.ts';
 import { BUILT_IN, type KubeObject } from '../../kubernetes/client/resource.ts';
-import { at } from '../../kubernetes/objects/raw-json.ts';
+import { at, listAt } from '../../kubernetes/objects/raw-json.ts';
 import { type Cluster, isAllowed, whoAmI } from '../cluster.ts';
 import { gatherWhy } from '../gather-why.ts';
 import { LISTED, workloadNotFound, workloadTypeOf } from './kinds.ts';
@@ -128,6 +129,25 @@ export class LiveReader implements Reader {
       }),
     );
     return { value: { facts: found.value.facts, missing } };
+  }
+
+  async difference({ namespace, name }: ObjectId): Promise<Part<readonly ObjectDifference[]>> {
+    const what = 'the values of the revert';
+    const reply = await this.#read(`difference ${namespace}/${name}`, what, () =>
+      this.#parts.operator.difference({ namespace, name }),
+    );
+    if (reply.missing) return reply;
+    const { page, problem } = reply.value;
+    return page === undefined
+      ? {
+          missing: {
+            what,
+            reason: 'NotRecorded',
+            message: `The values are not shown: ${problem}.`,
+            command: null,
+          },
+        }
+      : { value: listAt(page, 'objects') as readonly ObjectDifference[] };
   }
 
   async may({ verb, kind, namespace, name }: Access): Promise<Permission> {

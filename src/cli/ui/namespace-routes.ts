@@ -132,6 +132,10 @@ export class NamespaceRoutes {
   linkFor(headers: UserHeaders, scope: string | null): OperatorLink {
     return {
       presence: async () => presenceOf(await this.#ask(headers, '/status', DEADLINE_MS.status)),
+      difference: async ({ namespace, name }) => {
+        const { route } = routeOf(`/revert?${new URLSearchParams({ name })}`, namespace);
+        return mergedReply(await this.#ask(headers, route, DEADLINE_MS.status), namespace);
+      },
       query: async (path, presence) => {
         const { namespace, route } = routeOf(path, scope);
         const replies = await this.#ask(headers, route, DEADLINE_MS.query, presence?.leaderless);

@@ -11,6 +11,7 @@ import {
   operatorSentence,
   operatorState,
 } from '../operator-state.ts';
+import { readDifference } from '../revert-difference.ts';
 
 /** Whether the operator runs. */
 export interface Presence {
@@ -23,11 +24,13 @@ export interface Presence {
   readonly leaderless: readonly string[];
 }
 
-/** The operator as one user reaches it. Both methods may throw an ApiError of the API server. */
+/** The operator as one user reaches it. Its methods may throw an ApiError of the API server. */
 export interface OperatorLink {
   presence(): Promise<Presence>;
   /** Merges the responses of all shards. @param path of a query route, such as `/telemetry/graph?limit=5` */
   query(path: string, presence: Presence | undefined): Promise<PodReply>;
+  /** What the revert of a HealingAction changes in the objects that the user may read. */
+  difference(action: { readonly namespace: string; readonly name: string }): Promise<PodReply>;
 }
 
 type Settings = Pick<ConsoleSettings, 'program' | 'operatorNamespace'>;
@@ -86,6 +89,7 @@ export const forwardedLink = (
       leaderless: leaderlessShards(state),
     };
   },
+  difference: (action) => readDifference(cluster, settings.operatorNamespace, action),
   query: (path, presence) =>
     askOneReplica(
       cluster,

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import type { ObjectDifference } from '../../base/domain/revert.ts';
 import type { Badge, ObjectId, Part, Permission, Rows, ViewBase, WorkloadId } from './parts.ts';
 
 /** Identifies exactly one approval request. The page sends it back unchanged. */
@@ -33,6 +34,8 @@ export interface ApprovalDetail extends ApprovalRow {
     readonly path: string | null;
     readonly body: string | null;
   }[];
+  /** Only of a revert. */
+  readonly difference?: Part<readonly ObjectDifference[]>;
   /** The expected effect, in sentences. */
   readonly predictions: readonly string[];
   /** What to check first, what cannot be undone, and what else blocks the action. */

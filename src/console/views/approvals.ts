@@ -74,6 +74,15 @@ const STEPS: ReadonlyMap<string, string> = new Map([
   ['abort', 'abort the Rollout'],
 ]);
 
+const stepText = ({ spec }: HealingAction, verb: string, path: string): string => {
+  if (spec.revert === undefined) return STEPS.get(verb) ?? verb;
+  const object = path.split('/').slice(-2).join('/');
+  if (verb === 'handBack') return 'return its fields to their previous manager';
+  return verb === 'restore'
+    ? `restore the last healthy version of ${object}`
+    : `replace the pods of ${object} by a rollout`;
+};
+
 const ofAction = (action: HealingAction): Particulars => {
   const { metadata, spec, status } = action;
   return {
@@ -81,7 +90,7 @@ const ofAction = (action: HealingAction): Particulars => {
     why: sentence(observedText(spec.cause, spec.target.container)),
     incident: { namespace: metadata.namespace, name: spec.incidentRef.name },
     steps: spec.intents.map(({ verb, path, body }) => ({
-      summary: STEPS.get(verb) ?? verb,
+      summary: stepText(action, verb, path),
       path,
       body: body === undefined ? null : indented(body),
     })),

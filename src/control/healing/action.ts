@@ -89,6 +89,8 @@ export interface ActionFacts<Params = unknown> {
     Partial<Pick<Evidence, 'quantity' | 'symptom' | 'detector'>>;
   /** What the diagnosis has for and against the workload's last release; missing: that is no suspect. */
   readonly release?: ReleaseEvidence | undefined;
+  /** True while the diagnosis confirms no root cause. */
+  readonly isUnconfirmed?: boolean;
   /** From the log of changes. */
   readonly changes?:
     | Readonly<Record<'own' | 'ofDependencies', readonly WorkloadChange[]>>

@@ -5,6 +5,7 @@ import type { HealingAction } from '../../api/healing-action.ts';
 import type { ApiReply, ClusterPort } from '../../base/domain/cluster.ts';
 import { type Evidence, hasCleared, isReportedByCallers } from '../../base/domain/evidence.ts';
 import { isLeakPlan, type Plan } from '../../base/domain/healing.ts';
+import { UNAVAILABLE } from '../../base/domain/outage.ts';
 import { PASS, type Verdict } from '../../base/domain/verdict.ts';
 import { requestOf } from '../../kubernetes/objects/approval-request.ts';
 import {
@@ -39,6 +40,10 @@ import { recoverPod } from './recover.ts';
 import { needsValues, withStoredValues } from './revert/stored-values.ts';
 
 const unknownVerdict = (missing: string): Verdict => ({ kind: 'Unknown', missing });
+
+/** A precondition of these checks on live objects that the problem goes on. */
+const needsNoTelemetry = ({ spec }: HealingAction): boolean =>
+  spec.revert !== undefined || spec.cause.type === UNAVAILABLE;
 
 const ifFiring = (evidence: Evidence | null | undefined): Evidence | null =>
   evidence?.firing === true && !isReportedByCallers(evidence) ? evidence : null;
@@ -208,8 +213,7 @@ export class Executor {
   }
 
   async #newestEvidence(record: HealingAction): Promise<Evidence | null> {
-    // Its Incident says whether a revert is still needed.
-    if (record.spec.revert !== undefined) return null;
+    if (needsNoTelemetry(record)) return null;
     const { uid, container } = record.spec.target;
     const trigger = triggerOf(record);
     try {
@@ -253,7 +257,7 @@ export class Executor {
     const ofGuards = refusal === null ? PASS : verdictOf(refusal);
     const decided = { target: first?.preconditions ?? null, gathered };
     const isFinal = ofGuards.kind === 'Refuse' && !needsTelemetry(ofGuards);
-    if (ifFiring(newest) !== null || isFinal || record.spec.revert !== undefined)
+    if (ifFiring(newest) !== null || isFinal || needsNoTelemetry(record))
       return { ...decided, verdict: ofGuards, decideByMs: decideByMs(record, newest) };
     const verdict =
       isAwaitingApproval(record) && isLeakPlan(plan)

@@ -111,8 +111,10 @@ export class Submissions {
     span.end({ ok: submission.kind === 'observed', message: `${submission.kind} ${reason}` });
     const [next, ...rest] = later;
     // A revert and a rollback are two ways back, and either may exist without the other.
+    const hasYielded = next !== undefined && next.step.index < plan.step.index;
     const hasOtherWay =
-      plan.revert !== undefined || (next?.revert !== undefined && reason === 'NoWayBack');
+      plan.revert !== undefined ||
+      ((next?.revert !== undefined || hasYielded) && reason === 'NoWayBack');
     if (next !== undefined && (hasOtherWay || ABOUT_ONE_STEP.has(reason)))
       return this.submit(policy, next, signal, rest);
     this.#notActed(policy, plan, submission);

@@ -3,13 +3,14 @@
 
 import { scalingStepOf } from '../../api/autoscale.ts';
 import type { HealingPolicy } from '../../api/healing-policy.ts';
-import { detectorOf } from '../../api/healing-policy.ts';
+import { actionOf, detectorOf } from '../../api/healing-policy.ts';
 import type { InvariantSpec } from '../../api/invariant-spec.ts';
 import type { OtherCluster } from '../../base/domain/cluster-labels.ts';
 import { type WorkloadCoverage, whyInapplicable } from '../../base/domain/coverage.ts';
 import type { Evidence } from '../../base/domain/evidence.ts';
 import { type IgnoredCounters, ignoredCountersText } from '../../base/domain/ignored-counters.ts';
 import { UNAVAILABLE } from '../../base/domain/outage.ts';
+import { ADAPTERS } from '../../control/healing/actions/revert/adapters.ts';
 import { isTemporal } from '../../control/safety/evaluate-invariants.ts';
 import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
 import { otherClusterNote } from './other-clusters.ts';
@@ -29,6 +30,19 @@ const unknownNote = ({ metadata: { namespace, name }, status }: InvariantSpec): 
   (status?.conditions ?? [])
     .filter((each) => each.type === 'Holds' && each.status === 'Unknown')
     .map(({ message }) => `InvariantSpec ${namespace}/${name} is Unknown at the end: ${message}`);
+
+/** Names the suspect changes of the kinds that `revert` undoes. */
+const revertibleIn = (state: ClusterState, namespace: string): string => {
+  const names = state
+    .incidents(namespace)
+    .flatMap(({ status }) => status?.changes ?? [])
+    .filter(
+      ({ suspect, type, operation }) =>
+        suspect && (type === 'Template' ? operation === 'Recreated' : type in ADAPTERS),
+    )
+    .map(({ kind, name }) => `${kind} ${name}`);
+  return [...new Set(names)].slice(0, MAX_NAMED).join(', ');
+};
 
 export class Sight {
   readonly #state: ClusterState;
@@ -123,6 +137,11 @@ export class Sight {
         return why ? `trigger ${name} could never evaluate ${named.join(', ')}${more}: ${why}` : [];
       });
     });
+    const changed = revertibleIn(this.#state, metadata.namespace);
+    if (changed !== '' && spec.actions.some((step) => actionOf(step).type === 'revert'))
+      notes.push(
+        `revert is not evaluated, because a replay keeps no values; it might be offered for ${changed}`,
+      );
     if (scalingStepOf(spec.actions)) notes.push('autoscale is not evaluated here: use `simulate`');
     if (spec.targets.some(({ quorum }) => quorum !== undefined)) {
       notes.push('quorum is not evaluated: the past state of its members cannot be probed');

@@ -40,12 +40,29 @@ export class Refusal extends Error {
   }
 }
 
+interface Access {
+  readonly verb: string;
+  readonly group: string;
+  readonly resource: string;
+  /** Empty: all. */
+  readonly namespace: string;
+  readonly name?: string;
+}
+
+const listingIn = (namespace: string): Access => ({
+  verb: 'list',
+  group: GROUP,
+  resource: 'incidents',
+  namespace,
+});
+
 /** Somebody whom the API server has authenticated. The methods throw a {@link Refusal} when a review has no result. */
 export interface Caller {
   /** The same for the same credentials. */
   readonly id: string;
   readonly mayReadAll: boolean;
   mayRead(namespace: string): Promise<boolean>;
+  mayGet(object: Required<Omit<Access, 'verb'>>): Promise<boolean>;
   /** Those of the namespaces that the caller may read. */
   among(namespaces: readonly string[]): Promise<readonly string[]>;
 }
@@ -116,6 +133,7 @@ export class AccessReviews {
       id: sender.id,
       mayReadAll,
       mayRead,
+      mayGet: (object) => this.#send(sender, { ...object, verb: 'get' }, 'known', sender.id),
       among: async (namespaces) => {
         if (mayReadAll) return namespaces;
         const found = await Promise.all(namespaces.map(isFound));
@@ -135,7 +153,7 @@ export class AccessReviews {
       if (count(1) > MAX.strangersOfAddress) throw busy();
       // For no time: requests that arrive together share it, and `#reviews` keeps the result.
       const isAllowed = await this.#firstReviews.get(sender.id, 0, () =>
-        this.#send(sender, '', 'unknown', address),
+        this.#send(sender, listingIn(''), 'unknown', address),
       );
       setNewest(this.#known, sender.id, true, MAX.callers);
       return await this.#reviews.get(`${sender.id} `, REVIEW_MS, async () => isAllowed);
@@ -147,24 +165,23 @@ export class AccessReviews {
   /** @param namespace empty: all */
   #review(sender: Sender, namespace: string): Promise<boolean> {
     return this.#reviews.get(`${sender.id} ${namespace}`, REVIEW_MS, () =>
-      this.#send(sender, namespace, 'known', sender.id),
+      this.#send(sender, listingIn(namespace), 'known', sender.id),
     );
   }
 
   /** Each group queues by itself first, so the groups take turns in their lane. */
-  #send(sender: Sender, namespace: string, lane: keyof typeof RATES, group: string) {
+  #send(sender: Sender, access: Access, lane: keyof typeof RATES, group: string) {
     const { signal } = sender;
     return this.#slots.run(`${lane} ${group}`, signal, () =>
       this.#slots.run(lane, signal, async () => {
         if (!signal.aborted) await this.#limiters[lane].take('normal', signal);
         if (signal.aborted) throw busy();
-        return this.#ask(sender, namespace);
+        return this.#ask(sender, access);
       }),
     );
   }
 
-  async #ask({ headers, id, signal }: Sender, namespace: string): Promise<boolean> {
-    const resourceAttributes = { verb: 'list', group: GROUP, resource: 'incidents', namespace };
+  async #ask({ headers, id, signal }: Sender, resourceAttributes: Access): Promise<boolean> {
     const body = { spec: { resourceAttributes } };
     let status = 0;
     try {

@@ -3,10 +3,14 @@
  * The routes of the shared console. A caller gets the data of the namespaces in which they may list Incidents, and
  * nothing of the others: no name, no count, and not whether one exists.
  */
+
 import type { Analysis, AnalysisAnswer, AnalysisQuery } from '../../base/domain/analysis.ts';
 import type { Clock } from '../../base/domain/clock.ts';
+import type { Fact } from '../../base/domain/fact.ts';
 import { ReadCache } from '../../base/domain/read-cache.ts';
 import { serviceIn } from '../../base/domain/service-graph.ts';
+import { differencesOf } from '../../control/healing/revert/difference.ts';
+import type { ValueStore } from '../../control/healing/revert/value-store.ts';
 import type { EventMemory } from '../../kubernetes/cache/event-memory.ts';
 import { serveHistory } from '../serve/history.ts';
 import { json, type Page, text } from '../serve/page.ts';
@@ -23,17 +27,20 @@ export interface RouteSources {
   readonly clock: Clock;
   /** `shard` is empty without shards; `hasLeader` is `null` if the Lease cannot be read. */
   status(): { readonly shard: string; readonly hasLeader: boolean | null };
+  /** Reads the values of the open reverts. */
+  reverts?(): Promise<Fact<ValueStore | null>>;
   /** The namespaces that this replica watches. */
   namespaces(): readonly string[];
 }
 
-const ONE_NAMESPACE = /^\/namespaces\/([a-z0-9][-a-z0-9]{0,62})\/(coverage|graph|series|history)$/;
+const ONE_NAMESPACE =
+  /^\/namespaces\/([a-z0-9][-a-z0-9]{0,62})\/(coverage|graph|series|history|revert)$/;
 /** The lists of all workloads are computed once for all callers in this time. */
 const SHARED_MS = 2_000;
 
 const NOT_FOUND = text(
   404,
-  'served here: /status /namespaces /coverage /graph /namespaces/NAME/{coverage,graph,series,history}\n',
+  'served here: /status /namespaces /coverage /graph /namespaces/NAME/{coverage,graph,series,history,revert}\n',
 );
 
 type Query = Analysis['query'];
@@ -67,6 +74,7 @@ export class NamespacePages {
       throw new Refusal(403, `you may not list Incidents in namespace ${namespace}`);
     if (!sources.namespaces().includes(namespace))
       return text(421, `this replica does not watch namespace ${namespace}\n`);
+    if (route === 'revert') return this.#revert(namespace, url, caller);
     const own = new URL(url);
     own.searchParams.set('namespace', namespace);
     if (route === 'series') return serveSeries(sources, own, sources.clock.wallMs());
@@ -74,6 +82,18 @@ export class NamespacePages {
     // The time of the last Event that was dropped may be that of another namespace's.
     const find: EventMemory['find'] = (query) => sources.memory.find(query);
     return serveHistory({ find, forgottenUntilMs: null }, own);
+  }
+
+  async #revert(namespace: string, { searchParams }: URL, caller: Caller): Promise<Page> {
+    // Callers must not use up the operator's own budget of requests.
+    const store = await this.#shared.throttle('reverts', SHARED_MS, async () =>
+      this.#sources.reverts?.(),
+    );
+    if (store?.kind === 'unknown') return text(503, 'the operator cannot read its Secret\n');
+    const entry = store?.value?.get({ namespace, name: searchParams.get('name') ?? '' });
+    return entry === undefined
+      ? text(404, 'no open revert has that name\n')
+      : json(200, { objects: await differencesOf(entry.edits, caller.mayGet) });
   }
 
   /** @param namespaces `null`: all */

@@ -83,6 +83,22 @@ const chartObjects = async (mode: Mode, origin: string, issuer: string) => {
   return parseAllDocuments(rendered).flatMap((document) => document.toJS() ?? []);
 };
 
+const enableReverts = async (cluster: ControlPlane): Promise<void> => {
+  const rendered = await mustHelm([
+    'template',
+    OPERATOR,
+    CHART,
+    '-n',
+    NAMESPACE,
+    `--set=revert.enabled=true,watchNamespaces={${BANK}}`,
+    ...['rbac', 'revert'].map((name) => `--show-only=templates/${name}.yaml`),
+  ]);
+  await apply(
+    cluster,
+    parseAllDocuments(rendered).flatMap((document) => document.toJS() ?? []),
+  );
+};
+
 /** Sends each request to the next replica, as a Service would. */
 const startBalancer = async () => {
   const ports: number[] = [];
@@ -206,7 +222,7 @@ export const expectUsable = async (page: Page, name: string): Promise<void> => {
 };
 
 /** @param stops gets what ends each part, in the order in which they started */
-export const startSharedStage = async (mode: Mode, stops: (() => unknown)[]) => {
+export const startSharedStage = async (mode: Mode, stops: (() => unknown)[], reverts = false) => {
   const folder = await mkdtemp(join(tmpdir(), 'homeostat-shared-console-'));
   const [balancer, receiver] = [await startBalancer(), await NoticeReceiver.start()];
   const { origin } = balancer;
@@ -226,6 +242,7 @@ export const startSharedStage = async (mode: Mode, stops: (() => unknown)[]) => 
     writeFile(join(folder, 'key'), randomBytes(32).toString('base64')),
   ]);
   stops.push(() => cluster.stop());
+  if (reverts) await enableReverts(cluster);
   const main = join(folder, 'image/app/main.mjs');
   const tls = await cluster.pki.issue({
     name: 'queries',
@@ -242,6 +259,7 @@ export const startSharedStage = async (mode: Mode, stops: (() => unknown)[]) => 
     namespace: NAMESPACE,
     args: [
       `--watch-namespaces=${SHOP},${BANK}`,
+      ...(reverts ? [`--revert-secret=${OPERATOR}-revert`, '--log-level=debug'] : []),
       '--resource-metrics-interval=2s',
       `--notices=${receiver.path}`,
       `--console-url=${origin}`,
@@ -282,6 +300,7 @@ export const startSharedStage = async (mode: Mode, stops: (() => unknown)[]) => 
   stops.push(async () => (await browser)?.close());
   return {
     cluster,
+    operator,
     provider,
     origin,
     balancer,

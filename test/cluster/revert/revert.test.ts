@@ -62,17 +62,21 @@ const actionIn = (namespace: string, phase: string) =>
     180_000,
   );
 
-const approve = async (namespace: string, user: string, ...groups: string[]) => {
-  const { metadata } = await actionIn(namespace, 'AwaitingApproval');
-  return runCommand(process.execPath, [
-    join(import.meta.dirname, '../../../src/cli/main.ts'),
-    'approve',
-    metadata.name,
-    '-n',
-    namespace,
-    `--kubeconfig=${await cluster.kubeconfigFor({ user, groups })}`,
-  ]);
-};
+const plugin =
+  (...words: string[]) =>
+  async (namespace: string, user: string, ...groups: string[]) => {
+    const { metadata } = await actionIn(namespace, 'AwaitingApproval');
+    return runCommand(process.execPath, [
+      join(import.meta.dirname, '../../../src/cli/main.ts'),
+      ...words,
+      metadata.name,
+      '-n',
+      namespace,
+      `--kubeconfig=${await cluster.kubeconfigFor({ user, groups })}`,
+    ]);
+  };
+
+const [approve, diff] = [plugin('approve'), plugin('diff', `--operator=${OWN}`)];
 
 beforeAll(async () => {
   cluster = await sharedControlPlane();
@@ -130,6 +134,10 @@ it.concurrent('undoes a whole Helm upgrade for an approver whose group may write
     await kubectl(EDITED, `create role ${name} ${rule}`);
     await kubectl(EDITED, `create rolebinding ${name} --role=${name} --group=${name}`);
   }
+  expect((await diff(EDITED, 'revert-root', 'system:masters')).stdout).toContain(
+    `-  URL: ${PASSWORD}-b\n+  URL: ${PASSWORD}-a`,
+  );
+  expect(await diff(EDITED, 'revert-eve', 'approvers')).toMatchObject({ code: 1, stdout: '' });
   const refused = await approve(EDITED, 'revert-bob', 'approvers', 'services');
   expect(refused.stderr).toContain('may not patch configmaps/web');
   expect(await approve(EDITED, 'revert-alice', ...Object.keys(roles))).toMatchObject({ code: 0 });

@@ -181,6 +181,13 @@ describe('a wrong selector', () => {
     return stage.asked();
   };
 
+  it('keeps its request while pods are replaced', async () => {
+    const stage = await unselected();
+    stage.server.remove(PODS, stage.records[0].spec.target);
+    await (await stage.run(30)).decide();
+    expect(stage.records.map(({ status }) => status.phase)).toEqual(['Succeeded']);
+  });
+
   it('is not asked about again after a rejection', async () => {
     const stage = await unselected();
     await stage.decide('Reject');

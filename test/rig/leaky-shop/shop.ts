@@ -47,6 +47,8 @@ export interface Shop {
 
 const LOOK_MS = 300;
 const SEND_MS = 400;
+/** Sending all history each time would exceed the rate limit of a container within a minute. */
+const RESENT_MS = 20_000;
 
 interface RawPod {
   readonly metadata: {
@@ -175,14 +177,16 @@ class OpenShop implements Shop {
   #figures(pod: ShopPod, sinceMs: number, nowMs: number): readonly MemoryFigure[] {
     const { namespace, name: podName, uid: podUid } = pod;
     const isLeaking = this.#leaking.has(podUid);
-    return sampleTimes(Math.max(pod.startedAtMs, sinceMs), nowMs).map((timeMs) => ({
-      namespace,
-      podName,
-      podUid,
-      container: CONTAINER,
-      timeMs,
-      bytes: bytesAt(pod, isLeaking, timeMs),
-    }));
+    return sampleTimes(Math.max(pod.startedAtMs, sinceMs, nowMs - RESENT_MS), nowMs).map(
+      (timeMs) => ({
+        namespace,
+        podName,
+        podUid,
+        container: CONTAINER,
+        timeMs,
+        bytes: bytesAt(pod, isLeaking, timeMs),
+      }),
+    );
   }
 
   /** The true value at the last whole second: the API tells times in seconds. */

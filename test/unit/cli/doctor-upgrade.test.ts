@@ -37,6 +37,25 @@ const findings = async (
   return (JSON.parse(out) as Finding[]).filter(({ says }) => says.includes(about));
 };
 
+it.each([
+  [1, [], []],
+  [2, [], ['fine']],
+  [2, ['--revert-secret=homeostat-revert'], ['problem']],
+])(
+  'says of reverts with version %i, the flags %j and no admission policy: %j',
+  async (version, args, states) => {
+    const metadata = { ...OF_CHART, namespace: 'homeostat-system' };
+    const cluster = new CannedTransport([
+      { in: 'healingpolicies', object: { metadata: COPY, spec: specOf(version) } },
+      { in: 'pods', object: { metadata, spec: { containers: [{ args }] } } },
+    ]);
+    const all: Finding[] = JSON.parse((await say(cluster, ['doctor', '-ojson'])).out);
+    expect(all.filter(({ says }) => says.startsWith('reverts')).map(({ state }) => state)).toEqual(
+      states,
+    );
+  },
+);
+
 it('names every field that version 2 of the recommended policy adds to a step', async () => {
   const [found] = await findings('version 2', { metadata: OF_CHART, spec: specOf(1) });
   expect(found).toMatchObject({

@@ -179,7 +179,6 @@ describe('the plugin with shards', () => {
     const installation = await installationOf({
       cluster,
       operator: OPERATOR,
-      program: 'homeostat',
     });
     const names = grantsOf(installation)
       .flatMap(({ grants }) => grants)

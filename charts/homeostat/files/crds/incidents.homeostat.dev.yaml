@@ -1023,8 +1023,8 @@ spec:
                         description: The workload that it reaches.
                       undoCommand:
                         type: string
-                        maxLength: 512
-                        description: "For a NetworkPolicy, quota, taint or cordon whose previous state is known: the command that undoes the change."
+                        maxLength: 1024
+                        description: "For a NetworkPolicy, route, quota, taint or cordon whose previous state is known: the command that undoes the change."
                       suspect:
                         type: boolean
                         description: It took effect just before the failure, reaches its cause and fits the symptom.

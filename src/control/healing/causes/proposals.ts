@@ -16,6 +16,7 @@ import type { HealthyVersions } from '../revert/healthy-versions.ts';
 import { withRevert } from '../revert/offer.ts';
 import { type FaultCase, isAtCause, isFinding, workloadUidOf } from './cases.ts';
 import { isOutage } from './outages.ts';
+import { plausibleDiagnoses, withRestartRequest } from './plausible.ts';
 
 /** The watched policies by uid. */
 export type Policies = ReadonlyMap<string, WatchedPolicy>;
@@ -80,7 +81,14 @@ export class Proposals {
     const offer = this.#offerOn(workloadUidOf(found), found, policies, actions);
     if (offer === undefined || actions.some(isOpen)) return offer;
     const { policy } = offer;
-    const plans = offer.plans.filter(({ step }) => step.action !== 'restart' || !all.some(isOpen));
+    // While the pending restart is still the policy's first choice, there is no second request.
+    const isFirstChoice = offer.plans[0]?.step.action === 'restart';
+    const plans = all.some(isOpen)
+      ? offer.plans.filter(
+          ({ step, needsApproval }) =>
+            step.action !== 'restart' && !(isFirstChoice && needsApproval),
+        )
+      : offer.plans;
     const [watched, versions, { incident }] = [
       policies.get(policy.metadata.uid),
       this.#versions,
@@ -102,10 +110,10 @@ export class Proposals {
     policies: Policies,
     actions: readonly HealingAction[],
   ): Offer | undefined {
-    const { clock, strategies } = this.#ports;
+    const { clock, state, strategies } = this.#ports;
     const symptoms = found.symptoms.filter((each) => subjectKey(each) === workloadUid);
     const isOwn = found.incident?.spec.subject.workload.uid === workloadUidOf(found);
-    const isDue = isOwn && isAtCause(found) && !actions.some(isOpen);
+    const isDue = isOwn && !actions.some(isOpen);
     const offers = this.#acting(symptoms, policies).map((policy): Offer => {
       if (!isDue) return { policy, plans: [] };
       const own = symptoms.filter(
@@ -116,10 +124,17 @@ export class Proposals {
         nowMs: clock.wallMs(),
         policy,
         mode: modeOf(this.#ports, this.#options, policy),
-        diagnoses: this.#diagnoses(found, own, policy.metadata.namespace),
         records: actions.map(summarise),
       };
-      return { policy, plans: strategies.flatMap((strategy) => strategy.plan(input)) };
+      const plansFor = (diagnoses: readonly Diagnosis[]) =>
+        strategies.flatMap((strategy) => strategy.plan({ ...input, diagnoses }));
+      const plans = isAtCause(found)
+        ? plansFor(this.#diagnoses(found, own, policy.metadata.namespace))
+        : [];
+      if (plans.length > 0) return { policy, plans: withRestartRequest(plans, found) };
+      const pods = state.podsOf(workloadUid).map(({ facts }) => facts);
+      const asked = plansFor(plausibleDiagnoses({ ...input, found, symptoms: own, pods }));
+      return { policy, plans: asked.map((plan) => ({ ...plan, needsApproval: true })) };
     });
     return offers.find(({ plans }) => plans.length > 0) ?? offers[0];
   }
@@ -147,7 +162,7 @@ export class Proposals {
     const { state } = this.#ports;
     const { disturbance, incident } = found;
     if (incident === null) return [];
-    // An outage is only reported.
+    // An outage is no evidence for an automatic action.
     const plain = symptoms
       .filter((each) => !isOutage(each))
       .map((evidence) => diagnosisOf(incident.metadata.name, evidence));

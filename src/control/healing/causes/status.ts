@@ -175,7 +175,7 @@ const whyNoStep = (found: FaultCase, shown: IncidentDiagnosis | null): Standing 
   if (isFinding(found)) return open('NoRemedy', whyNoRemedy(found.symptoms[0]));
   const { disturbance } = found;
   if (found.outage !== undefined)
-    return open('NoRemedy', 'an outage is only reported, and needs a manual fix');
+    return open('NoRemedy', 'no action of the policy ends this outage, so it needs a manual fix');
   if (disturbance === null || !isSure(disturbance)) return inDoubt(found, shown);
   const { name, workload } = disturbance.suspects[0].party;
   const isRefused = found.symptoms.some(
@@ -307,9 +307,14 @@ const withMistake = (message: string, rollback: HealingAction | undefined): stri
 const stageOf = ({ incident, found, actions, ladder, refusal, nowMs }: FaultCaseInput): Stage => {
   if (ladder === 'step' && refusal === null) return 'acting';
   if (needlessRollback(actions, found) !== undefined) return 'refuted';
-  const hasLedToAction = actions.some(
-    (each) => isOpen(each) || phaseOf(each) === 'Simulated' || each.status?.actedAt !== undefined,
-  );
+  const { doubt, release } = incident.status?.diagnosis ?? {};
+  // The approver of an unconfirmed fix should see a better diagnosis.
+  const isUnconfirmed = doubt !== undefined && release === undefined;
+  const hasLedToAction = actions
+    .filter((each) => !(isUnconfirmed && isAwaitingApproval(each)))
+    .some(
+      (each) => isOpen(each) || phaseOf(each) === 'Simulated' || each.status?.actedAt !== undefined,
+    );
   if (hasLedToAction) return 'settled';
   return incident.status && nowMs - occurredAtMs(incident) < EARLY_MS ? 'early' : 'open';
 };

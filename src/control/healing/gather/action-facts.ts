@@ -2,6 +2,7 @@
 
 import type { HealingAction } from '../../../api/healing-action.ts';
 import { actionOf, type HealingPolicy } from '../../../api/healing-policy.ts';
+import { isSure } from '../../../base/domain/disturbance.ts';
 import { durationMs } from '../../../base/domain/duration.ts';
 import { beganAtMs } from '../../../base/domain/evidence.ts';
 import { type Fact, known, unknown } from '../../../base/domain/fact.ts';
@@ -133,7 +134,7 @@ const releaseOf = (
 
 /** Combines the reads into the action's input, which is unknown if a required read is. */
 export const gatherActionFacts = (request: GatherRequest, read: CommonReads): Fact<ActionFacts> => {
-  const { policy, target, workload, peers, records, surroundings, nowMs } = read;
+  const { policy, target, workload, peers, records, surroundings, disturbance, nowMs } = read;
   const about = `what ${request.plan.step.action} would do`;
   if (request.action === undefined) return unknown(`${about}: there is no such action`);
   // Without the diagnosis a rollback would ask for approval, though its evidence may be conclusive.
@@ -165,6 +166,8 @@ export const gatherActionFacts = (request: GatherRequest, read: CommonReads): Fa
       sinceMs: beganAtMs(request.plan.diagnosis.evidence),
       evidence: request.plan.diagnosis.evidence,
       release: releaseOf(request.plan, read.disturbance),
+      isUnconfirmed:
+        disturbance.kind === 'known' && (disturbance.value === null || !isSure(disturbance.value)),
       needsApproval: request.plan.needsApproval === true,
       history: records.value.filter(({ spec }) => spec.workload.uid === ref.uid).map(summarise),
       record: recordOf(request, policy.value, { records: records.value, nowMs }),

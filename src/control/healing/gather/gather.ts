@@ -70,7 +70,10 @@ const gatherTarget = async (
   }
   if (raw.value === null) {
     const workload = await readWorkload(ports, plan.target.workload);
-    return { target: { ...raw, value: null }, workload };
+    if (plan.step.action !== 'revert') return { target: { ...raw, value: null }, workload };
+    // It is about no pod in particular, and its request must outlast a rollout.
+    const owned = await gatherOwned(ports, plan, workload);
+    return { target: mapFact(owned, ([first]) => first?.facts ?? null), workload };
   }
   const pod = observedPod(raw.value);
   if (pod === null) {

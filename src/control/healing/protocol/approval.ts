@@ -84,6 +84,15 @@ const approvalPrompt = (record: HealingAction): string =>
 const leftMs = (state: ProtocolState, now: ClockReading): number =>
   timeoutMs(state.record) - since(state, state.record.metadata.creationTimestamp, now);
 
+/** Evidence that removes a doubt usually comes within this time, such as the telemetry that a new leader lacked. */
+const EARLY_MS = 300_000;
+
+const mayBecomeAutomatic = (state: ProtocolState, now: ClockReading): boolean => {
+  const { spec, metadata } = state.record;
+  const isEarly = since(state, metadata.creationTimestamp, now) < EARLY_MS;
+  return isDoubtedRestart(state.record) || (spec.approvalReason !== undefined && isEarly);
+};
+
 const stateOf = (
   state: ProtocolState,
   answer: ApprovalDecision | null,
@@ -241,6 +250,6 @@ export const keepAwaiting = (
     return reportWait(next, { ...times, message, problem, leaderToMove, approvedBy }, now);
   }
   const isAsking = answer.kind === 'nothing' && answer.canBeApproved;
-  const everyMs = isAsking && !isDoubtedRestart(record) ? POLL_EVERY_MS : RETRY_EVERY_MS;
+  const everyMs = isAsking && !mayBecomeAutomatic(state, now) ? POLL_EVERY_MS : RETRY_EVERY_MS;
   return waitFor(next, Math.min(everyMs, leftMs(state, now)), 'approvals');
 };

@@ -4,13 +4,13 @@
 import type { HealingAction } from '../../../api/healing-action.ts';
 import { isActingMode, type Mode } from '../../../api/healing-policy.ts';
 import type { Incident } from '../../../api/incident.ts';
-import { containerKey } from '../../../base/domain/entity.ts';
+import { containerKey, type WorkloadRef } from '../../../base/domain/entity.ts';
 import { type Evidence, subjectKey } from '../../../base/domain/evidence.ts';
 import { diagnosisOf, type Plan } from '../../../base/domain/healing.ts';
 import { isWarmingUp } from '../../../base/domain/warm-up.ts';
 import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
-import { summarise } from '../../../kubernetes/objects/healing-action.ts';
+import { isOpen, phaseOf, summarise } from '../../../kubernetes/objects/healing-action.ts';
 import { type HealthyVersions, revertStepOf } from './healthy-versions.ts';
 import { proposalFor } from './proposal.ts';
 
@@ -36,6 +36,18 @@ const podFor = ({ state, symptoms, targets }: RevertInput, workloadUid: string) 
     .find(({ pod, container }) => watched.has(containerKey(pod.uid, container)));
 };
 
+/** Two Incidents may suspect the same change, as those of a workload before and after its recreation do. */
+const isBeingReverted = ({ state }: RevertInput, { namespace, uid }: WorkloadRef): boolean =>
+  state
+    .actions(namespace)
+    .some(
+      (each) =>
+        each.spec.revert &&
+        each.spec.workload.uid === uid &&
+        isOpen(each) &&
+        phaseOf(each) !== 'Verifying',
+    );
+
 /** Plans for the first suspect that can be reverted, and belongs to a target of the policy. It is tried once. */
 const revertPlan = (input: RevertInput): Plan | undefined => {
   const { policy, targets, mode, incident, symptoms, actions } = input;
@@ -49,7 +61,8 @@ const revertPlan = (input: RevertInput): Plan | undefined => {
   const { name } = incident.metadata;
   for (const row of incident.status?.changes?.filter(({ suspect }) => suspect) ?? []) {
     const workload = targets.workloads.find(({ ref }) => ref.name === row.workload)?.ref;
-    const revert = workload && proposalFor(input, incident, row, workload);
+    const revert =
+      workload && !isBeingReverted(input, workload) && proposalFor(input, incident, row, workload);
     const pod = revert && podFor(input, workload.uid);
     if (!pod) continue;
     return {

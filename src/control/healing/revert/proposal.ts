@@ -98,6 +98,10 @@ const doubtsAbout = (
   ].filter((each) => each !== false);
 };
 
+/** An unknown manager links nothing, and these commands of kubectl change one object at a time. */
+const isOfSameDeploy = (change: ObservedChange, { manager }: ObservedChange): boolean =>
+  change.manager === manager && !['', 'kubectl-edit', 'kubectl-patch'].includes(manager);
+
 /** Returns the newest change of each object that was written with a suspect; none if one belongs to another workload. */
 const madeWith = (
   { state }: Sources,
@@ -110,7 +114,7 @@ const madeWith = (
   const near = state.changes
     .in(workload.namespace, fromMs)
     .filter(({ atMs, earliestMs = atMs }) => earliestMs <= suspect.atMs + TOGETHER_MS)
-    .filter((each) => reached.has(sourceOf(each)) || each.manager === suspect.manager)
+    .filter((each) => reached.has(sourceOf(each)) || isOfSameDeploy(each, suspect))
     .filter((each) => !isRelease(each) || matters(each));
   const newest = [...new Map([suspect, ...near].map((each) => [sourceOf(each), each])).values()];
   const together = newest.filter(matters);

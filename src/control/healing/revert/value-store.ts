@@ -38,6 +38,15 @@ const placeOf = ({ operatorNamespace: namespace, revertSecret: name = '' }: Stor
   name,
 });
 
+export const storedEntry = (
+  data: Readonly<Record<string, string>>,
+  { namespace, name }: RecordName,
+): Entry | undefined => {
+  const text = Buffer.from(data[`${namespace}.${name}`] ?? '', 'base64').toString();
+  const entry = parseJson(text) as Entry | undefined;
+  return Array.isArray(entry?.edits) ? entry : undefined;
+};
+
 /** One version of the Secret. A write fails if there is a newer one. */
 export class ValueStore {
   readonly key: string;
@@ -80,10 +89,8 @@ export class ValueStore {
     return digestWith(this.key, values);
   }
 
-  get({ namespace, name }: RecordName): Entry | undefined {
-    const text = Buffer.from(this.#data[`${namespace}.${name}`] ?? '', 'base64').toString();
-    const entry = parseJson(text) as Entry | undefined;
-    return Array.isArray(entry?.edits) ? entry : undefined;
+  get(record: RecordName): Entry | undefined {
+    return storedEntry(this.#data, record);
   }
 
   /** Returns why the values were not stored; `null`: they were. */

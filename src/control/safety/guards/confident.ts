@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { isConcurrencyDetector } from '../../../base/domain/deadlock.ts';
-import { isRootOf, isSure, SURE } from '../../../base/domain/disturbance.ts';
+import { type Disturbance, isRootOf, isSure, SURE } from '../../../base/domain/disturbance.ts';
+import type { Plan } from '../../../base/domain/healing.ts';
+import { UNAVAILABLE } from '../../../base/domain/outage.ts';
 import { PASS, type Verdict } from '../../../base/domain/verdict.ts';
 import { cures, located, whyNoCure } from '../cures.ts';
 import type { Guard } from '../guard.ts';
@@ -10,10 +13,24 @@ import { withFacts } from '../required-facts.ts';
 
 const refuse = (message: string): Verdict => ({ kind: 'Refuse', reason: 'NotConfident', message });
 
+const checkFinding = (plan: Plan): Verdict => {
+  const why = whyNoCure(plan);
+  return why === null ? PASS : refuse(`${workloadText(plan.target.workload)}: ${why}`);
+};
+
+/** The restart of a pod that is not Ready always asks. */
+const isLeftToApprover = (
+  { diagnosis, step, needsApproval }: Plan,
+  found: Disturbance | null,
+): boolean =>
+  step.action === 'restart'
+    ? diagnosis.cause === UNAVAILABLE
+    : step.action === 'rollback' && needsApproval === true && (found === null || !isSure(found));
+
 /** A symptom says that something is wrong, not where. A leak or a deadlock is its own diagnosis. */
 export const confident: Guard<'confident'> = {
   id: 'confident',
-  title: `For a symptom: is the root cause in this workload with at least ${100 * SURE} % confidence, and can the action fix it, which a restart cannot during a livelock? For a deadlock: is the pod a blocker, and is a call cycle replaced as a whole?`,
+  title: `For a symptom: is the root cause in this workload with at least ${100 * SURE} % confidence, and can the action fix it, which a restart cannot during a livelock? An approver decides instead on an unconfirmed release, and on a pod that is no longer Ready. For a deadlock: is the pod a blocker, and is a call cycle replaced as a whole?`,
   check: ({ plan, disturbance, peers, livelocks }) =>
     withFacts({ disturbance, peers, livelocks }, ({ disturbance: found, peers: pods, ...seen }) => {
       const { diagnosis, step, target } = plan;
@@ -21,10 +38,8 @@ export const confident: Guard<'confident'> = {
       if (objection !== null) return refuse(objection);
       if (diagnosis.evidence.symptom === undefined) return PASS;
       const name = workloadText(target.workload);
-      if (isConcurrencyDetector(diagnosis.cause)) {
-        const why = whyNoCure(plan);
-        return why === null ? PASS : refuse(`${name}: ${why}`);
-      }
+      if (isConcurrencyDetector(diagnosis.cause)) return checkFinding(plan);
+      if (isLeftToApprover(plan, found)) return PASS;
       if (found === null || !isRootOf(found, target.workload.uid) || !isSure(found))
         return refuse(`it is not certain that the root cause is in ${name}`);
       const [cause] = found.suspects;

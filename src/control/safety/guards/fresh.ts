@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { humanDuration } from '../../../base/domain/duration.ts';
+import { UNAVAILABLE } from '../../../base/domain/outage.ts';
 import { PASS, type Verdict } from '../../../base/domain/verdict.ts';
 import { maxStalenessMs } from '../evidence-age.ts';
 import type { Guard } from '../guard.ts';
@@ -16,6 +18,8 @@ export const fresh: Guard<'fresh'> = {
   title: 'Is the newest sample at most max(60 s, 3 x the observed interval) old?',
   check: ({ nowMs, plan }) => {
     const { evidence } = plan.diagnosis;
+    // It has no samples: the pods have just been read.
+    if (evidence.detector === UNAVAILABLE) return PASS;
     const name = `the newest sample of ${podText(plan.target.pod)}`;
     const ageMs = nowMs - evidence.newestSampleMs;
     const limitMs = maxStalenessMs(evidence);

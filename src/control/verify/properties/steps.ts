@@ -1,9 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Properties of a policy's steps: each problem is healed eventually, and each step can run. */
-import { actionOf, type HealingPolicy } from '../../../api/healing-policy.ts';
+import {
+  actionOf,
+  detectorOf,
+  type HealingPolicy,
+  isGroupTrigger,
+} from '../../../api/healing-policy.ts';
 import { selectingTarget } from '../../../api/policy-target.ts';
 import { safetySchema } from '../../../api/safety.ts';
+import { isConcurrencyDetector } from '../../../base/domain/deadlock.ts';
 import { isStopgap } from '../../../base/domain/healing.ts';
+import { UNAVAILABLE } from '../../../base/domain/outage.ts';
 import { findLasso } from '../../../theory/checking/lasso.ts';
 import { shortestTrace } from '../../../theory/checking/search.ts';
 import { actions } from '../../healing/actions/index.ts';
@@ -150,6 +157,17 @@ const neverFires = (
   message: `step ${policy.value.spec.actions[index]?.name} can never run: ${why}`,
 });
 
+/** The model has no edits of ConfigMaps and Services, and no pod that stops being Ready by itself. */
+const runsOutsideModel = ({ spec }: HealingPolicy, action: string): boolean =>
+  spec.triggers
+    .filter((each) => !isGroupTrigger(each))
+    .map(detectorOf)
+    .some(({ type }) =>
+      action === 'revert'
+        ? type !== 'MemoryLeak' && !isConcurrencyDetector(type)
+        : action === 'restart' && type === UNAVAILABLE,
+    );
+
 const deadHealingSteps = ({ model, graph }: Explored, policy: Parsed<HealingPolicy>) => {
   const admissions = graph.states
     .filter(({ problem }) => problem?.policy === policy)
@@ -157,8 +175,7 @@ const deadHealingSteps = ({ model, graph }: Explored, policy: Parsed<HealingPoli
   const plans = model.problems.flatMap((each) => (each.policy === policy ? each.plans : []));
   return policy.value.spec.actions.flatMap((step, index) => {
     const { type } = actionOf(step);
-    // The model has no edits of ConfigMaps and Services, so it cannot show that a revert never runs.
-    if (type === 'revert' || !actions.some(({ id }) => id === type)) return [];
+    if (runsOutsideModel(policy.value, type) || !actions.some(({ id }) => id === type)) return [];
     if (!plans.some((plan) => plan.step.index === index)) {
       const why = `no trigger of the policy detects a problem that a ${type} is used for`;
       return neverFires(policy, index, why, ['step']);

@@ -22,6 +22,8 @@ export interface Adapter {
   readonly managed: readonly (readonly string[])[];
   /** Its managers write much else, so the time of their last write does not show an earlier change. */
   readonly needsPrevious?: true;
+  /** Its `spec` is kept, for the command that restores it. */
+  readonly keepsSpec?: true;
   fields(raw: object): Fields;
   scope?(raw: object): Scope;
 }
@@ -126,6 +128,7 @@ const service: Adapter = {
 /** @param backendsOf the name and port of each Service */
 const route = (backendsOf: (raw: object) => readonly (readonly [string, unknown])[]): Adapter => ({
   kind: 'Route',
+  keepsSpec: true,
   managed: SPEC,
   fields: (raw) => ({
     spec: {
@@ -164,6 +167,7 @@ const httpRoute = route((raw) =>
 
 const networkPolicy: Adapter = {
   kind: 'NetworkPolicy',
+  keepsSpec: true,
   managed: SPEC,
   fields: (raw) => ({ spec: groupOf(at(raw, 'spec')) }),
   scope: (raw) => ({ pods: selectorAt(raw, 'podSelector') }),
@@ -171,6 +175,7 @@ const networkPolicy: Adapter = {
 
 const quota: Adapter = {
   kind: 'Quota',
+  keepsSpec: true,
   managed: SPEC,
   fields: (raw) => ({
     'spec.hard': groupOf(at(raw, 'spec', 'hard'), shown),

@@ -12,7 +12,7 @@ import { bounded, changedFields, type Fields } from './fields.ts';
 /** The last write of a manager. One through `/scale` has no time. */
 type Write = readonly [manager: string, atMs: UnixMs | null];
 /** What one adapter has read. */
-type Part = readonly [fields: Fields, writes: readonly Write[], scope: Scope];
+type Part = readonly [fields: Fields, writes: readonly Write[], scope: Scope, spec?: string];
 type Parsed = readonly [uid: string, createdMs: UnixMs, ...parts: Part[]];
 
 /** JSON, which takes a fraction of the memory of its objects. */
@@ -27,11 +27,14 @@ export interface ScopedChange {
 /** The member in which a trimmed object carries its snapshot. No custom resource can know the name, and forge one. */
 export const SNAPSHOT = `snapshot-${digest('')}`;
 
-const MAX = { writes: 4, fields: 16, scopeLength: 4_096 } as const;
+const MAX = { writes: 4, fields: 16, scopeLength: 4_096, specLength: 768 } as const;
 /** The API server records whole seconds. */
 const JUST_NOW_MS = 2_000;
 /** An older write that is found at the first sight of an object explains nothing, unless pods have yet to read it. */
 const RECALLED_MS = 3_600_000;
+
+/** A route can match or set a header with a token. */
+const MAY_HAVE_TOKEN = /"(?:filters|headers|queryParams)":/;
 
 const partOf = (adapter: Adapter, raw: object): Part => {
   const writes = listAt(raw, 'metadata', 'managedFields')
@@ -40,7 +43,15 @@ const partOf = (adapter: Adapter, raw: object): Part => {
     .sort(([, a], [, b]) => (a ?? 0) - (b ?? 0));
   const scope = adapter.scope?.(raw) ?? {};
   const isSmall = JSON.stringify(scope).length <= MAX.scopeLength;
-  return [bounded(adapter.fields(raw)), writes.slice(-MAX.writes), isSmall ? scope : {}];
+  const part = [
+    bounded(adapter.fields(raw)),
+    writes.slice(-MAX.writes),
+    isSmall ? scope : {},
+  ] as const;
+  const spec = adapter.keepsSpec && JSON.stringify(at(raw, 'spec'));
+  return spec && spec.length <= MAX.specLength && !MAY_HAVE_TOKEN.test(spec)
+    ? [...part, spec]
+    : part;
 };
 
 export const snapshotOf = (resource: string, raw: object): Snapshot => {
@@ -61,12 +72,20 @@ interface Version {
   readonly fields: Fields;
   readonly writes: readonly Write[];
   readonly scope: Scope;
+  readonly spec: string | undefined;
 }
 
 const versionsIn = (snapshot: Snapshot | undefined): readonly Version[] => {
   if (snapshot === undefined) return [];
   const [uid, createdMs, ...parts] = JSON.parse(snapshot) as Parsed;
-  return parts.map(([fields, writes, scope]) => ({ uid, createdMs, fields, writes, scope }));
+  return parts.map(([fields, writes, scope, spec]) => ({
+    uid,
+    createdMs,
+    fields,
+    writes,
+    scope,
+    spec,
+  }));
 };
 
 /** When a version was seen and, if it was polled, when the previous one last was. */
@@ -137,7 +156,12 @@ export const changesBetween = (
     const found =
       now && (before ? between(adapter, before, now, seen) : atFirstSight(adapter, now, seen));
     return (found ?? deletion(adapter, seen)).map((each) => ({
-      change: { kind: adapter.kind, object, ...each },
+      change: {
+        kind: adapter.kind,
+        object,
+        ...each,
+        ...(before?.spec && { previousSpec: before.spec }),
+      },
       scopes,
     }));
   });

@@ -72,6 +72,7 @@ const spansOf = ({ from, to, target, isFailed, durationMs }: Call, index: number
 const callerOf = (readable: readonly string[]): Caller => ({
   id: '',
   mayReadAll: false,
+  mayGet: async () => false,
   mayRead: async (namespace) => readable.includes(namespace),
   among: async (all) => all.filter((each) => readable.includes(each)),
 });

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { ApprovalDetail } from '../../../model/approvals.ts';
 import { capitalized } from '../../format.ts';
 import { sendWrite } from '../../state/api.ts';
@@ -16,6 +17,7 @@ import { Prose } from '../../ui/prose.tsx';
 import { Status } from '../../ui/status.tsx';
 import { Scroller } from '../../ui/table.tsx';
 import { Time } from '../../ui/time.tsx';
+import { Difference } from './difference.tsx';
 
 const Steps = ({ steps }: Pick<ApprovalDetail, 'steps'>) => (
   <ol class="numbered">
@@ -186,6 +188,7 @@ export const RequestCard = (props: { detail: ApprovalDetail; hasBackground: bool
             {predictions.length > 0 && <p class="muted">{predictions.join(' ')}</p>}
           </Clamp>
         </div>
+        {detail.difference && <Difference objects={detail.difference} />}
         {warnings.length > 0 && (
           <Callout health="warning" title="Before you approve">
             <Clamp lines={3} of="the warnings">

@@ -3,6 +3,7 @@
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { DEADLOCK } from '../../../../base/domain/deadlock.ts';
 import type { PodFacts, PredictedState } from '../../../../base/domain/healing.ts';
+import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
 import { isLiving } from '../../../gather/population.ts';
 import type { SeenWorkload } from '../../../gather/workloads.ts';
 import type { Action, ActionFacts, Intent } from '../../action.ts';
@@ -25,6 +26,7 @@ import { preconditions } from './preconditions.ts';
 import { giveBack, probeRelease, release, releaseAnnotationOf } from './release.ts';
 import { settleRelease, settleRestart } from './settle.ts';
 import { unconfirmedLeak, unconfirmedSymptom } from './single-source.ts';
+import { checkReady, unreadyOnPurpose } from './unready.ts';
 
 const isReplacementFirst = ({ params }: ActionFacts<RestartParams>): boolean =>
   params.order === 'ReplacementFirst';
@@ -90,7 +92,7 @@ export const restart: Action<'restart', RestartParams> = {
   guards,
   preconditions,
   approvalReason: (facts) =>
-    [unconfirmedDeadlock, unconfirmedSymptom, unconfirmedLeak, stateAtRisk]
+    [unconfirmedDeadlock, unconfirmedSymptom, unconfirmedLeak, unreadyOnPurpose, stateAtRisk]
       .map((check) => check(facts))
       .filter(Boolean)
       .join('; ') || null,
@@ -115,6 +117,7 @@ export const restart: Action<'restart', RestartParams> = {
   verify: (input) => {
     const { type, since } = input.record.spec.cause;
     if (type === DEADLOCK) return checkDeadlock(input);
+    if (type === UNAVAILABLE) return checkReady(input);
     return since === undefined ? check(input) : checkSymptom(input);
   },
   undo: {

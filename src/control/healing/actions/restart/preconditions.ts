@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { Precondition } from '../../action.ts';
 import { exceededBudget } from './deadlock.ts';
 import { blockingBudget, type RestartParams, surgeBlocker } from './order.ts';
 import { blockingRollout } from './rollout.ts';
+import { stillUnready } from './unready.ts';
 
 /** Controllers that replace an evicted pod from the same template. */
 const SUPPORTED: ReadonlySet<string> = new Set(['Deployment', 'StatefulSet']);
@@ -21,6 +23,7 @@ export const preconditions: readonly Precondition<RestartParams>[] = [
       return `${ref.kind} ${ref.namespace}/${ref.name} (${ref.apiVersion}) is not a Deployment or StatefulSet: the operator does not know how it replaces a pod`;
     },
   },
+  stillUnready,
   {
     // An eviction now would interfere with a change in progress.
     title: 'Is the workload free of a rollout in progress?',

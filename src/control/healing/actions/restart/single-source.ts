@@ -5,12 +5,12 @@ import { RESOURCE_METRICS } from '../../../../base/domain/telemetry.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts } from '../../action.ts';
 
-/** While a release is a suspect, its rollback is what to wait for. */
+/** While a release is a suspect, its rollback is tried first. */
 export const unconfirmedSymptom = (facts: ActionFacts): string | null => {
   const { evidence, target, peers, release } = facts;
   if (evidence?.symptom === undefined || isConcurrencyDetector(evidence.detector ?? ''))
     return null;
-  if (!target.ready || release !== undefined) return null;
+  if (!target.ready || (release !== undefined && facts.needsApproval !== true)) return null;
   const others =
     peers.length > 1
       ? 'the other replicas do not have it, so a restart may help'

@@ -55,6 +55,8 @@ const intents = (facts: ActionFacts<RollbackParams>): readonly Intent[] => {
 const doubtAboutRelease = (facts: ActionFacts<RollbackParams>): string | null => {
   const { verdict, check, text } = verdictOn(facts);
   if (check === 'SlowStart') return facts.needsApproval === true ? text : null;
+  if (facts.isUnconfirmed && facts.needsApproval && facts.evidence?.deadlock === undefined)
+    return `the failure began after the release, but its root cause is not confirmed: ${text}`;
   return verdict === 'Cause' || verdict === 'Pending' ? null : text;
 };
 

@@ -9,17 +9,39 @@ import {
 } from '../../../../../src/kubernetes/objects/changes/snapshot.ts';
 
 const TAINT = { key: 'a/b', effect: 'NoSchedule' };
+const replacing = (kind: string, value: object) =>
+  `patch|${kind}/x|-n|shop|--type=json|-p|${JSON.stringify([{ op: 'replace', path: '/spec', value }])}|`;
 
 it.each([
   ['networkpolicies', undefined, {}, 'delete|networkpolicy/x|-n|shop|'],
-  ['networkpolicies', { ingress: [{}] }, {}, undefined],
+  ['networkpolicies', { ingress: [{}] }, {}, replacing('networkpolicy', { ingress: [{}] })],
+  ['networkpolicies', { ingress: Array(300).fill({}) }, {}, undefined],
+  [
+    'networkpolicies',
+    { podSelector: {} },
+    undefined,
+    'create|-f|-|{"apiVersion":"networking.k8s.io/v1","kind":"NetworkPolicy","metadata":{"name":"x","namespace":"shop"},"spec":{"podSelector":{}}}\n',
+  ],
+  [
+    'ingresses',
+    { rules: [{ host: "'$(id)" }] },
+    {},
+    replacing('ingress', { rules: [{ host: "'$(id)" }] }),
+  ],
+  ['ingresses', {}, undefined, undefined],
+  ['httproutes', { rules: [{ matches: [{ headers: [{ value: 'token' }] }] }] }, {}, undefined],
   [
     'resourcequotas',
     { hard: { 'requests.cpu': '4' } },
     { hard: { 'requests.cpu': '1', "'$HOME": '0' } },
     `patch|resourcequota/x|-n|shop|--type=merge|-p|{"spec":{"hard":{"requests.cpu":"4","'$HOME":null}}}|`,
   ],
-  ['resourcequotas', { hard: { pods: '4' } }, { hard: { pods: '1' }, scopes: ['a'] }, undefined],
+  [
+    'resourcequotas',
+    { hard: { pods: '4' } },
+    { hard: { pods: '1' }, scopes: ['a'] },
+    replacing('resourcequota', { hard: { pods: '4' } }),
+  ],
   ['nodes', {}, { taints: [TAINT] }, 'taint|node/x|a/b:NoSchedule-|'],
   ['nodes', {}, { unschedulable: true }, 'uncordon|x|'],
   ['nodes', { taints: [TAINT] }, {}, undefined],
@@ -32,7 +54,9 @@ it.each([
     const command = undoCommandOf(
       changesBetween(resource, object, [before, now], { atMs: 0 })[0]!.change,
     );
-    const script = command?.replace(/^kubectl/, "printf '%s|'");
-    expect(script && String(execFileSync('sh', ['-c', script]))).toBe(expected);
+    const script = command && `kubectl() { printf '%s|' "$@"; cat; }; ${command}`;
+    expect(script && String(execFileSync('bash', ['--norc', '-c', script], { input: '' }))).toBe(
+      expected,
+    );
   },
 );

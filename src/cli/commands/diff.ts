@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+import { waitingNames } from '../decide.ts';
+import { EXIT, Failure } from '../exit.ts';
+import { DEFAULT_PLACE } from '../operator-pages.ts';
+import type { Span } from '../page.ts';
+import { readDifference } from '../revert-difference.ts';
+import type { Subcommand } from '../subcommand.ts';
+
+const colored = (line: string): Span => {
+  if (line.startsWith('+')) return { good: line };
+  return line.startsWith('-') ? { bad: line } : line;
+};
+
+export const diff: Subcommand = {
+  name: 'diff',
+  args: '<action>',
+  summary: 'Show the values that a pending revert would restore',
+  examples: [['Check a revert before you approve it', 'diff web-5f2c9a7d10 -n shop']],
+  more: "You must be allowed to read the changed objects and the operator's Secret for reverts. The output may contain passwords.",
+  options: [['--operator <namespace>', `namespace of the operator (default: ${DEFAULT_PLACE})`]],
+  run: async (asked) => {
+    const cluster = await asked.cluster();
+    const action = { namespace: cluster.namespace, name: asked.args[0]?.split('/').at(-1) ?? '' };
+    const read = await readDifference(
+      cluster,
+      String(asked.options['operator'] ?? DEFAULT_PLACE),
+      action,
+    );
+    if ('problem' in read) throw new Failure(EXIT.finding, read.problem);
+    return {
+      data: read.page,
+      print: (page) => {
+        for (const { kind, name, lines } of read.page.objects) {
+          page.line({ strong: `${kind} ${name}` }, { faint: ' (- now, + after the revert)' });
+          for (const line of lines ?? ['You may not read this object.']) page.line(colored(line));
+        }
+      },
+    };
+  },
+  complete: waitingNames,
+};

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The restart of one pod that has stopped being Ready among Ready ones. The live pods are all its evidence. Pure. */
+import { isNotReadyYet, type PodFacts } from '../../../../base/domain/healing.ts';
+import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
+import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+import type { ActionFacts, Precondition, VerifyInput, VerifyResult } from '../../action.ts';
+
+/** If others fail too, or a new process did, the cause is not in this process. */
+export const isOnlyUnready = (pod: PodFacts, peers: readonly PodFacts[]): boolean => {
+  const others = peers.filter(
+    ({ uid, deleting, phase }) =>
+      uid !== pod.uid && !deleting && phase !== 'Failed' && phase !== 'Succeeded',
+  );
+  return (
+    !pod.ready &&
+    !isNotReadyYet(pod) &&
+    pod.containers.every(({ startedAtMs }) => startedAtMs !== null) &&
+    others.length > 0 &&
+    others.every(({ ready, templateHash }) => ready && templateHash === pod.templateHash)
+  );
+};
+
+const isForOutage = ({ evidence }: ActionFacts): boolean => evidence?.detector === UNAVAILABLE;
+
+export const unreadyOnPurpose = (facts: ActionFacts): string | null =>
+  isForOutage(facts)
+    ? `pod ${facts.target.name} is no longer Ready while the other replicas are, so a restart may help, unless it is a standby or busy with long work`
+    : null;
+
+export const stillUnready: Precondition = {
+  title:
+    'For the trigger `unavailable`: is the pod still the only one that has stopped being Ready?',
+  reason: 'SignalCleared',
+  objection: (facts) =>
+    isForOutage(facts) && !isOnlyUnready(facts.target, facts.peers)
+      ? `pod ${facts.target.name} has recovered or restarted, or other replicas are not Ready either`
+      : null,
+};
+
+export const checkReady = (input: VerifyInput): VerifyResult => {
+  const { record, answers, elapsedMs, windowMs } = input;
+  if (elapsedMs < windowMs) return { kind: 'continue' };
+  const [{ name, uid } = {}, { pod: read }] = [record.status?.replacement, answers];
+  if (name !== undefined && read === undefined) {
+    const place = {
+      group: '',
+      version: 'v1',
+      resource: 'pods',
+      namespace: record.metadata.namespace,
+      name,
+    };
+    return {
+      kind: 'ask',
+      as: 'pod',
+      question: { kind: 'read', request: { verb: 'get', ...place } },
+    };
+  }
+  const pod = read?.kind === 'object' ? observedPod(read.object)?.facts : undefined;
+  if (pod === undefined || pod.uid !== uid || pod.deleting)
+    return {
+      kind: 'end',
+      phase: 'Inconclusive',
+      reason: 'TooFewSamples',
+      message: 'the replacement is gone',
+    };
+  return pod.ready
+    ? {
+        kind: 'end',
+        phase: 'Succeeded',
+        reason: 'Effective',
+        message: `the replacement ${name} is still Ready`,
+      }
+    : {
+        kind: 'end',
+        phase: 'Failed',
+        reason: 'Ineffective',
+        message: `the replacement ${name} has stopped being Ready too`,
+      };
+};

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Faults that the analysis does not confirm, but for which one fix is plausible enough to ask for approval. Pure. */
+
+import { actionOf, type HealingPolicy } from '../../../api/healing-policy.ts';
+import { isSure } from '../../../base/domain/disturbance.ts';
+import type { Evidence } from '../../../base/domain/evidence.ts';
+import {
+  type Diagnosis,
+  diagnosisOf,
+  type Plan,
+  type PodFacts,
+} from '../../../base/domain/healing.ts';
+import { occurredAtMs } from '../../incidents/occurrences.ts';
+import { isOnlyUnready } from '../actions/restart/unready.ts';
+import type { FaultCase } from './cases.ts';
+
+/** Most doubts end by themselves within this time, and asking is not free. */
+const DOUBT_MS = 60_000;
+
+interface Input {
+  readonly found: FaultCase;
+  readonly policy: HealingPolicy;
+  /** Those that the policy has found in the workload of the case. */
+  readonly symptoms: readonly Evidence[];
+  readonly pods: readonly PodFacts[];
+  readonly nowMs: number;
+}
+
+const unreadyPod = ({ symptoms, pods }: Input): Evidence | undefined =>
+  symptoms.find(
+    ({ outage, subject }) =>
+      outage?.reason === 'NotReady' &&
+      pods.some((pod) => pod.uid === subject.pod.uid && isOnlyUnready(pod, pods)),
+  );
+
+/** A request leads to a pull request, where the policy has those, and that needs a confirmed cause. */
+const failureAfterRelease = ({ found, policy, symptoms, nowMs }: Input): Evidence | undefined => {
+  const { incident, disturbance } = found;
+  const [only, ...others] = incident?.status?.changes?.filter(({ suspect }) => suspect) ?? [];
+  const isOnlySuspect =
+    incident !== null &&
+    only?.type === 'Template' &&
+    only.operation === 'Updated' &&
+    only.name === incident.spec.subject.workload.name &&
+    others.length === 0 &&
+    (disturbance === null || !isSure(disturbance)) &&
+    nowMs - occurredAtMs(incident) >= DOUBT_MS &&
+    !policy.spec.actions.some((step) => Object(actionOf(step).params).pullRequest === true);
+  return isOnlySuspect ? symptoms.find(({ detector }) => detector === 'ErrorRate') : undefined;
+};
+
+export const plausibleDiagnoses = (input: Input): readonly Diagnosis[] => {
+  const name = input.found.incident?.metadata.name ?? '';
+  const [unready, failure] = [unreadyPod(input), failureAfterRelease(input)];
+  if (failure) return [{ ...diagnosisOf(name, failure), fault: { kind: 'Rollout', podUid: null } }];
+  return unready
+    ? [
+        {
+          ...diagnosisOf(name, unready),
+          fault: { kind: 'Silent', podUid: unready.subject.pod.uid },
+        },
+      ]
+    : [];
+};
+
+/** The restart of a Ready pod yields to the rollback of a suspect release. It is offered last, in case there is no way back. */
+export const withRestartRequest = (
+  plans: readonly Plan[],
+  { incident }: FaultCase,
+): readonly Plan[] => {
+  const restart = plans.find(
+    ({ step, diagnosis }) => step.action === 'restart' && diagnosis.fault?.release,
+  );
+  const { verdict = 'Pending' } = incident?.status?.diagnosis?.release ?? {};
+  const isRollbackDue =
+    plans.some(({ step }) => step.action === 'rollback') &&
+    (verdict === 'Pending' || verdict === 'Cause');
+  return restart?.live && !restart.needsApproval && !isRollbackDue
+    ? [...plans, { ...restart, needsApproval: true }]
+    : plans;
+};
