@@ -34,7 +34,7 @@ import { type Fault, type FaultCase, namespaceOf, symptomsIn, workloadUidOf } fr
 import { updateDiagnosis, updateGroupDiagnosis } from './diagnosis.ts';
 import { endingOf } from './ending.ts';
 import { isLeak } from './membership.ts';
-import { isNodeLoss, isOutage, withMissingPods } from './outages.ts';
+import { isNodeLoss, isOutage, withMissingPods, withSuccessor } from './outages.ts';
 import { type Offer, type Policies, Proposals } from './proposals.ts';
 import {
   NO_MEMORY,
@@ -217,7 +217,9 @@ export class RootCauseController {
     const first = symptoms.every(isOutage) ? [] : await diagnose();
     const newest = (await this.#edits.sendToAnalysis(first)) ? await diagnose() : first;
     return this.#shared.join(
-      newest.map((each) => withMissingPods(this.#edits.withDoubt(each), state)),
+      newest.map((each) =>
+        withMissingPods(withSuccessor(this.#edits.withDoubt(each), state), state),
+      ),
       new Set(symptoms.filter(isNodeLoss).map(({ subject }) => subject.pod.namespace)),
     );
   }

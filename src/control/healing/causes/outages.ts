@@ -115,6 +115,23 @@ export const withMissingPods = (
   return isMissing ? { ...found, suspects: [{ ...first, kind: 'Unavailable' }, ...others] } : found;
 };
 
+/** The analysis knows a callee by the pods that last answered, which belong to the predecessor of a recreated workload. */
+export const withSuccessor = (
+  found: Disturbance,
+  state: Pick<ClusterState, 'workloads'>,
+): Disturbance => {
+  const [first, ...others] = found.suspects;
+  const known = first.party.workload;
+  const workload =
+    known &&
+    state
+      .workloads(known.namespace)
+      .find(({ ref }) => ref.kind === known.kind && ref.name === known.name)?.ref;
+  return !workload || workload.uid === known?.uid
+    ? found
+    : { ...found, suspects: [{ ...first, party: { ...first.party, workload } }, ...others] };
+};
+
 const isOfPlace = ({ suspects: [{ kind }] }: Disturbance): boolean =>
   kind === 'Node' || kind === 'Zone';
 

@@ -34,15 +34,27 @@ const unreadyPod = ({ symptoms, pods }: Input): Evidence | undefined =>
   );
 
 /** A request leads to a pull request, where the policy has those, and that needs a confirmed cause. */
-const failureAfterRelease = ({ found, policy, symptoms, nowMs }: Input): Evidence | undefined => {
+const failureAfterRelease = ({
+  found,
+  policy,
+  symptoms,
+  pods,
+  nowMs,
+}: Input): Evidence | undefined => {
   const { incident, disturbance } = found;
-  const [only, ...others] = incident?.status?.changes?.filter(({ suspect }) => suspect) ?? [];
+  const { name } = incident?.spec.subject.workload ?? {};
+  // After another recent release, this one may be its fix.
+  const [only, ...others] = (incident?.status?.changes ?? []).filter(
+    (each) => each.suspect || (each.type === 'Template' && each.name === name),
+  );
   const isOnlySuspect =
     incident !== null &&
-    only?.type === 'Template' &&
+    only?.suspect === true &&
+    only.type === 'Template' &&
     only.operation === 'Updated' &&
-    only.name === incident.spec.subject.workload.name &&
+    only.name === name &&
     others.length === 0 &&
+    pods.every(({ templateHash }) => templateHash === pods[0]?.templateHash) &&
     (disturbance === null || !isSure(disturbance)) &&
     nowMs - occurredAtMs(incident) >= DOUBT_MS &&
     !policy.spec.actions.some((step) => Object(actionOf(step).params).pullRequest === true);
