@@ -40,10 +40,10 @@ it("lets only a user whose group may edit the objects see a revert's values and 
   );
   await kubectl('create rolebinding edit --role=edit --group=on-call');
   await cluster.waitFor(
-    'the healthy versions were read',
+    'the healthy versions of these and of the ledger were read',
     () =>
       stage.operator.log().filter(({ message }) => message === 'a healthy version was read')
-        .length >= 3,
+        .length >= 4,
   );
   await apply(cluster, settings('hunter3', 'wbe'));
 

@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Reverts on a real API server, with the roles, the Secret and the admission policies that the chart renders.
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
+import { connect } from '../../../src/cli/cluster.ts';
+import { Call } from '../../../src/cli/mcp/call.ts';
+import { TOOLS } from '../../../src/cli/mcp/tools.ts';
 import { CHART, mustHelm } from '../../chart/helm.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
 import {
@@ -78,6 +82,21 @@ const plugin =
 
 const [approve, diff] = [plugin('approve'), plugin('diff', `--operator=${OWN}`)];
 
+/** With an administrator's credentials. */
+const incidentOverMcp = async (namespace: string): Promise<string> => {
+  const [incident] = await ourObjects(cluster, 'incidents', namespace);
+  const asked = { program: '', cluster: () => connect({ kubeconfig: cluster.kubeconfigPath }, {}) };
+  const call = new Call(
+    asked as never,
+    { operatorNamespace: OWN, operatorUrl: null },
+    new AbortController().signal,
+  );
+  const { run } = TOOLS.find(({ name }) => name === 'get_incident')!;
+  return JSON.stringify(
+    await call.resultOf(() => run({ namespace, name: incident?.metadata.name } as never, call)),
+  );
+};
+
 beforeAll(async () => {
   cluster = await sharedControlPlane();
   await apply(cluster, [OWN, ...SHOPS].map(namespaceObject));
@@ -138,6 +157,8 @@ it.concurrent('undoes a whole Helm upgrade for an approver whose group may write
     `-  URL: ${PASSWORD}-b\n+  URL: ${PASSWORD}-a`,
   );
   expect(await diff(EDITED, 'revert-eve', 'approvers')).toMatchObject({ code: 1, stdout: '' });
+  const told = await incidentOverMcp(EDITED);
+  expect([told.includes('"steps"'), told.includes(PASSWORD)]).toEqual([true, false]);
   const refused = await approve(EDITED, 'revert-bob', 'approvers', 'services');
   expect(refused.stderr).toContain('may not patch configmaps/web');
   expect(await approve(EDITED, 'revert-alice', ...Object.keys(roles))).toMatchObject({ code: 0 });

@@ -134,7 +134,14 @@ export const proposalFor = (
   const together = suspect === undefined ? [] : madeWith(sources, suspect, workload);
   const byObject = Map.groupBy(together, ({ object }) => keyOf(object));
   const objects = [...byObject.values()].flatMap((own) => changedObject(sources, own) ?? []);
-  if (together.every(isRelease) || objects.length < byObject.size || objects.length > MAX_REVERTED)
+  // No trigger of a rollback sees Ready pods that a Service no longer reaches.
+  const isForRollback = together.every(isRelease) && status?.outage?.service === undefined;
+  if (
+    objects.length === 0 ||
+    isForRollback ||
+    objects.length < byObject.size ||
+    objects.length > MAX_REVERTED
+  )
     return undefined;
   const rivals = (status?.changes ?? []).filter(
     (each) => each.suspect && each.type !== 'Flag' && !byObject.has(keyOf(each)),

@@ -19,6 +19,8 @@ import { intents, writtenObjects } from './requests.ts';
 const CONTROLLERS =
   /controller|operator|^manager$|patroni|keda|flagger|scaler|kube-green|rollouts/i;
 
+const ONE_POD = /(?:^|\/)pod-(?:name|index)$/;
+
 const annotationsOf = (raw: unknown) => textsAt(raw, 'metadata', 'annotations');
 
 /** Asks about each object as it is now or, if it was deleted, as it was. */
@@ -50,10 +52,12 @@ const fromGit = ({ manager }: Edit, raw: unknown): string | null => {
     : `comes from ${tool}, which would undo a revert: revert the commit in Git or, if Git is right, sync it`;
 };
 
-const controlled = ({ manager, kinds }: Edit, raw: unknown): string | null => {
+const controlled = ({ manager, kinds, fields }: Edit, raw: unknown): string | null => {
   const owner = controllerOf(raw);
   if (owner !== null)
     return `is controlled by ${owner.kind} ${owner.name}, which would overwrite a revert: correct it there`;
+  if (kinds.includes('Service') && fields.some(({ path }) => ONE_POD.test(path.at(-1) ?? '')))
+    return 'selects one pod by name, as a failover does, and the previous pod may no longer be the primary: check which one is';
   const isDownscaled = kinds.includes('Replicas') && DOWNSCALER_SAVED in annotationsOf(raw);
   return isDownscaled || CONTROLLERS.test(manager)
     ? 'was changed by a controller, which would change it again: check the settings of that controller'
