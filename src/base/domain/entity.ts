@@ -119,6 +119,8 @@ export interface ServiceFacts {
   readonly selector: Readonly<Record<string, string>>;
   /** The numbers or names of the pods' ports that it forwards to; missing: none. */
   readonly targetPorts?: readonly (number | string)[];
+  /** Present if none of its ports is for TCP. */
+  readonly protocol?: string;
 }
 
 /** A change of the Services that the analysis worker may know of. */

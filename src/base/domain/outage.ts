@@ -15,6 +15,8 @@ export const OUTAGE_TITLES = {
   AffinityUnmet: 'No node matches',
   TaintNotTolerated: 'Tainted nodes block',
   Unschedulable: 'No node is found for',
+  NotScheduled: 'No scheduler has seen the pods of',
+  VolumeUnavailable: 'Cannot mount a volume of',
   ImageUnavailable: 'Cannot pull the image of',
   ConfigMissing: 'Missing ConfigMap or Secret of',
   ContainerNotCreated: 'Cannot create a container of',
@@ -23,6 +25,8 @@ export const OUTAGE_TITLES = {
   NodeLost: 'Lost node of',
   ServiceSelector: 'Service selects no pod of',
   ServicePort: 'Service port does not match',
+  ServiceProtocol: 'Service protocol does not match',
+  KilledByProbe: 'A probe kills the containers of',
   OOMKilled: 'OOM kills in',
   Crashing: 'Crashes in',
   NotReady: 'Pods are not Ready in',
@@ -49,7 +53,7 @@ export interface Outage {
 
 /** Returns whether a reason only says how the program behaves, which a release, a leak or a callee may explain. */
 export const isOfProgram = (reason: string): boolean =>
-  ['OOMKilled', 'Crashing', 'NotReady'].includes(reason);
+  ['OOMKilled', 'KilledByProbe', 'Crashing', 'NotReady'].includes(reason);
 
 /** Returns whether no request reaches the workload. */
 export const isTotal = ({

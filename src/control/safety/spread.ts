@@ -28,7 +28,7 @@ const isMet = ({ key, operator, values }: Expression, labels: NodeFacts['labels'
   OPERATORS.has(operator) &&
   selectorMatches({ matchExpressions: [{ key, operator: operator as 'In', values }] }, labels);
 
-const isTolerated = (taint: Taint, tolerations: readonly Toleration[]): boolean =>
+export const isTolerated = (taint: Taint, tolerations: readonly Toleration[]): boolean =>
   tolerations.some(
     ({ key, operator, value, effect }) =>
       (effect === '' || effect === taint.effect) &&

@@ -14,6 +14,8 @@ export const PROBE_HANDLERS = ['httpGet', 'tcpSocket', 'grpc'] as const;
 export interface PodPorts {
   /** Numbers and names. A container may listen on others too. */
   readonly declared: readonly Port[];
+  /** It declares a port for UDP or SCTP. */
+  readonly hasOtherProtocol?: true;
   readonly probed: readonly {
     readonly container: string;
     readonly probe: (typeof PROBE_FIELDS)[number];
@@ -23,6 +25,8 @@ export interface PodPorts {
 
 export const isPort = (value: unknown): value is Port =>
   typeof value === 'number' || (typeof value === 'string' && value !== '');
+
+export const isTcp = (port: unknown): boolean => (at(port, 'protocol') ?? 'TCP') === 'TCP';
 
 /** Reads the ports of raw containers; nothing if they have none. */
 export const portsOf = (containers: readonly unknown[]): { readonly ports?: PodPorts } => {
@@ -37,5 +41,8 @@ export const portsOf = (containers: readonly unknown[]): { readonly ports?: PodP
         .map((port) => ({ container: textAt(each, 'name'), probe, port })),
     ),
   );
-  return declared.length + probed.length === 0 ? {} : { ports: { declared, probed } };
+  const hasOtherProtocol = containers.some((each) => !listAt(each, 'ports').every(isTcp));
+  return declared.length + probed.length === 0
+    ? {}
+    : { ports: { declared, probed, ...(hasOtherProtocol && { hasOtherProtocol }) } };
 };

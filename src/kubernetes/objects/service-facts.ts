@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import { isTcp } from './pod-ports.ts';
 import type { ServiceFacts } from '../../base/domain/entity.ts';
 import { isPort } from './pod-ports.ts';
 import { at, listAt, textAt, textsAt } from './raw-json.ts';
@@ -21,11 +22,13 @@ export const serviceFacts = (raw: unknown): ServiceFacts | null => {
     .map((port) => at(port, 'targetPort') ?? at(port, 'port'))
     .filter(isPort)
     .filter((port) => typeof port === 'string' || !ips.includes(HEADLESS));
+  const ports = listAt(raw, 'spec', 'ports');
   return {
     namespace,
     name,
     selector,
     ...(targetPorts.length > 0 && { targetPorts }),
+    ...(ports.length > 0 && !ports.some(isTcp) && { protocol: textAt(ports[0], 'protocol') }),
     ips: [...new Set(ips)].filter((ip) => ip !== '' && ip !== HEADLESS),
   };
 };

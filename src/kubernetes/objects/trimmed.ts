@@ -5,6 +5,7 @@
  * computed from a trimmed object: their targets are read again.
  */
 
+import { isTcp } from './pod-ports.ts';
 import { areTooLong, MAX_TESTS_LENGTH } from '../../api/invariant-spec.ts';
 import { type Fields, isRecord } from '../../base/domain/json.ts';
 import type { Unread } from '../../base/domain/unread.ts';
@@ -92,9 +93,10 @@ const probesOf = (container: unknown): Fields =>
   );
 
 const trimmedContainer = (raw: object, container: unknown): Fields => {
-  const ports = listAt(container, 'ports').map((port) =>
-    pick(port, 'name', 'containerPort', 'hostPort'),
-  );
+  const ports = listAt(container, 'ports').map((port) => ({
+    ...pick(port, 'name', 'containerPort', 'hostPort'),
+    ...(!isTcp(port) && pick(port, 'protocol')),
+  }));
   return {
     ...pick(container, 'name', 'restartPolicy'),
     ...limitsOf(container),
@@ -116,7 +118,9 @@ const trimmedState = (state: unknown): Fields => {
   const [running, terminated] = [at(state, 'running'), at(state, 'terminated')];
   return {
     ...(running === undefined ? {} : { running: pick(running, 'startedAt') }),
-    ...(terminated === undefined ? {} : { terminated: pick(terminated, 'reason', 'finishedAt') }),
+    ...(terminated === undefined
+      ? {}
+      : { terminated: pick(terminated, 'reason', 'exitCode', 'finishedAt') }),
   };
 };
 

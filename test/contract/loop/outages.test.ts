@@ -83,6 +83,16 @@ const LOST = {
   },
 };
 
+const CRASHING: PodState = { waiting: ['CrashLoopBackOff'], lastTermination: 'Error' };
+const killedBy = (kind: string) =>
+  ['Killing', `Container app failed ${kind} probe, will be restarted`] as const;
+const overUdp = ({ server }: OutageStage) =>
+  server.update(
+    { group: '', resource: 'services' },
+    { namespace: 'shop', name: 'web' },
+    ({ spec }) => Object.assign(spec.ports[0], { protocol: 'UDP' }),
+  );
+
 const OUTAGES: readonly (readonly [OutageReason, words: string, Scene])[] = [
   ['QuotaExceeded', 'exceeded quota: team', refused(QUOTA)],
   ['QuotaExceeded', 'requested: pods=1', refused(QUOTA, 1)],
@@ -211,6 +221,69 @@ const OUTAGES: readonly (readonly [OutageReason, words: string, Scene])[] = [
         ),
   ],
   ['NodeLost', 'node-1', only(LOST)],
+  [
+    'KilledByProbe',
+    'statuscode: 404',
+    only(
+      { ...CRASHING, container: { ...HTTP, livenessProbe: probe(8080) } },
+      ['Unhealthy', 'Liveness probe failed: statuscode: 404'],
+      killedBy('liveness'),
+    ),
+  ],
+  [
+    'KilledByProbe',
+    'startup probe',
+    only({ ...CRASHING, container: { ...HTTP, startupProbe: probe(15_020) } }, killedBy('startup')),
+  ],
+  [
+    'OOMKilled',
+    'OOMKilled',
+    only({ ...CRASHING, lastTermination: 'OOMKilled' }, killedBy('liveness')),
+  ],
+  ['NotScheduled', 'no scheduler', only({ unschedulable: '-', status: { conditions: [] } })],
+  [
+    'VolumeUnavailable',
+    'not a directory',
+    only(
+      { waiting: ['ContainerCreating'] },
+      ['FailedMount', 'hostPath type check failed: /data is not a directory'],
+      ['FailedMount', 'Unable to attach or mount volumes: timed out'],
+    ),
+  ],
+  [
+    'TaintNotTolerated',
+    'taint(s)',
+    (each) => {
+      each
+        .node('a', 'gpu')
+        .node('b', 'node-role.kubernetes.io/control-plane', 'node.kubernetes.io/unschedulable');
+      only(pending('1 node(s) had untolerated taint(s), 1 node(s) were unschedulable'))(each);
+    },
+  ],
+  [
+    'AffinityUnmet',
+    'pod affinity',
+    only(pending("1 node(s) were unschedulable, 2 node(s) didn't match pod affinity rules")),
+  ],
+  [
+    'Evicted',
+    'replacements too',
+    (each) =>
+      [1, 2, 3].reduce((on, n) => evicted(on, `web-${n + 1}`, n * 2_400, 2_400), served(each)),
+  ],
+  [
+    'ServiceProtocol',
+    'only UDP',
+    async (each) => overUdp(await served(each).service('web', { app: 'web' }, 8080).run(20)),
+  ],
+  [
+    'ServiceProtocol',
+    'only UDP',
+    (each) =>
+      overUdp(
+        served(each, { ...HTTP, readinessProbe: probe(8080) }).service('web', { app: 'web' }, 8080),
+      ),
+  ],
   [
     'Evicted',
     'low on resource',
@@ -415,6 +488,21 @@ const ORDINARY: readonly (readonly [string, seconds: number, Scene])[] = [
     only(pending('3 Insufficient cpu'), ['Nominated', 'Pod should schedule on: nodeclaim/a']),
   ],
   ['a first start', 240, only({})],
+  [
+    'a start behind the probe of a mesh',
+    240,
+    only({ container: { ...HTTP, readinessProbe: probe(15_020) } }),
+  ],
+  [
+    'a UDP port whose protocol is not declared',
+    120,
+    (each) => overUdp(served(each).service('web', { app: 'web' }, 8080)),
+  ],
+  [
+    'two evictions that are far apart',
+    120,
+    (each) => evicted(evicted(served(each), 'web-2', 4_800, 2_400), 'web-3', 2_400, 2_400),
+  ],
   [
     'a start within its startup probe',
     600,

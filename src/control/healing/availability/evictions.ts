@@ -5,7 +5,7 @@ import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
 import { type Evaluation, type Finding, quoted } from './finding.ts';
 
 /** A replacement has escaped when it has lived twice as long as the last evicted pod, within these bounds. */
-const CALM_MS = { least: 120_000, most: 600_000 } as const;
+const CALM_MS = { least: 120_000, most: 600_000, afterThree: 86_400_000 } as const;
 const MAX_EVICTIONS = 8;
 /** A replacement is created, and the status of the evicted pod is written, within this time. */
 const SAME_TIME_MS = 60_000;
@@ -62,21 +62,31 @@ export class Evictions {
   /** Finds that a replacement was evicted as well. The workload may have all its replicas in between. */
   loop(evaluation: Evaluation): Finding | null {
     const { nowMs } = evaluation;
-    const [last, ...earlier] = this.#known;
+    const [last] = this.#known;
     if (last === undefined) return null;
     const livedMs = last.atMs - last.pod.createdAtMs;
-    const calmMs = Math.min(CALM_MS.most, Math.max(CALM_MS.least, 2 * livedMs));
-    const replaced = earlier.find(
-      ({ pod, atMs }) =>
-        pod.createdAtMs < last.pod.createdAtMs &&
-        Math.abs(last.pod.createdAtMs - atMs) <= SAME_TIME_MS,
-    );
+    const replaced = this.#replacedBy(last);
+    // Two evictions that are hours apart may be chance.
+    const mostMs = replaced && this.#replacedBy(replaced) ? CALM_MS.afterThree : CALM_MS.most;
+    const calmMs = Math.min(mostMs, Math.max(CALM_MS.least, 2 * livedMs));
     if (replaced === undefined || livedMs >= calmMs || nowMs - last.atMs >= calmMs) return null;
     // The words of the earlier one bridge the time in which the Events of the last are read.
     const [words, before] = [last, replaced].map((each) => wordsOf(each, evaluation));
     if ((words ?? before) === undefined) return null;
     const sequel = 'that happens to the replacements too';
-    return findingOf(words ? last : replaced, replaced.atMs, `${words ?? before}; ${sequel}`);
+    const found = findingOf(
+      words ? last : replaced,
+      replaced.atMs,
+      `${words ?? before}; ${sequel}`,
+    );
+    return { ...found, isLatent: nowMs - last.atMs >= CALM_MS.most };
+  }
+
+  #replacedBy({ pod: { createdAtMs } }: Eviction): Eviction | undefined {
+    return this.#known.find(
+      ({ pod, atMs }) =>
+        pod.createdAtMs < createdAtMs && Math.abs(createdAtMs - atMs) <= SAME_TIME_MS,
+    );
   }
 
   /** Puts the eviction first, if the pod that finds no node replaces an evicted one. */

@@ -13,6 +13,8 @@ export interface Finding extends Pick<Outage, 'reason' | 'message' | 'service' |
   /** The pods that have this reason; the message is about the first. */
   readonly pods?: readonly PodFacts[];
   readonly container?: string;
+  /** It is only expected to recur, so it must not hide what is wrong now. */
+  readonly isLatent?: boolean;
 }
 
 /** An Event of Kubernetes. */

@@ -35,6 +35,14 @@ const CONFIG_FIX =
   'create the ConfigMap or Secret with that name and key, or correct the reference';
 const START_FAILURES = ['FailedMount', 'FailedAttachVolume', 'FailedCreatePodSandBox'];
 
+/** Unlike a volume that is still attached to another node, these do not pass. */
+const BROKEN_VOLUME =
+  /hostPath type check failed|no such file|does not exist|access denied|bad superblock/i;
+/** The kubelet's summary, which follows the Event with the cause. */
+const MOUNT_TIMEOUT = 'Unable to attach or mount volumes';
+/** Events are read less often than pods. */
+const KILL_SLACK_MS = 300_000;
+
 /** When the last of a pod's containers started; `null`: none runs. */
 export const startedAtMs = ({ facts }: ObservedPod): UnixMs | null => {
   const times = facts.containers.flatMap((each) => each.startedAtMs ?? []);
@@ -56,6 +64,10 @@ const ofStuck = ({ facts, obstacle }: ObservedPod): Reason | null => {
   return { reason: 'ContainerNotCreated', message, fix, container };
 };
 
+/** Istio and Consul point the probes at these ports of their proxies. */
+const isOfMesh = (port: Port): boolean =>
+  port === 15_020 || port === 15_021 || (Number(port) >= 20_300 && Number(port) < 20_600);
+
 /** Finds a probe on a port that the pod does not declare, unless something has answered there. */
 const ofProbePort = (
   { facts, ports }: ObservedPod,
@@ -64,7 +76,11 @@ const ofProbePort = (
 ): Reason | null => {
   const { declared = [], probed = [] } = ports ?? {};
   const undeclared = probed.filter(
-    ({ port }) => declared.length > 0 && !declared.includes(port) && !provenPorts.includes(port),
+    ({ port }) =>
+      declared.length > 0 &&
+      !declared.includes(port) &&
+      !provenPorts.includes(port) &&
+      !isOfMesh(port),
   );
   for (const { container, probe, port } of undeclared) {
     const kind = probe.replace('Probe', '');
@@ -79,6 +95,32 @@ const ofProbePort = (
       reason: 'ProbePort',
       message: `the ${probe} of container ${container} uses port ${port}, but pod ${facts.name} declares ${declared.slice(0, 8).join(', ')}${words}`,
       fix: `point the ${probe} at the port on which the container listens`,
+      container,
+    };
+  }
+  return null;
+};
+
+/** The kubelet limits how often it repeats an Event, so the last one may be about an earlier kill. */
+const ofProbeKill = (
+  { facts, graceMs = 30_000 }: ObservedPod,
+  events: readonly ObjectEvent[],
+): Reason | null => {
+  for (const { name: container, lastTermination: end } of facts.containers) {
+    const kill = events.find(
+      ({ reason, message }) =>
+        reason === 'Killing' && message.startsWith(`Container ${container} failed `),
+    );
+    const kind = /failed (liveness|startup) probe/.exec(kill?.message ?? '')?.[1];
+    if (!kill || !kind || end === null || end.reason === 'OOMKilled') continue;
+    if (!end.isStopped && kill.lastMs < end.finishedAtMs - graceMs - KILL_SLACK_MS) continue;
+    const failure = events.find(
+      ({ reason, message }) => reason === 'Unhealthy' && message.toLowerCase().startsWith(kind),
+    );
+    return {
+      reason: 'KilledByProbe',
+      message: `the kubelet keeps killing container ${container} of pod ${facts.name}, because its ${kind} probe fails${failure ? `: ${quoted(failure)}` : ''}`,
+      fix: `check the path and timeout of its ${kind}Probe; if it only starts slowly, give it more time with a startupProbe`,
       container,
     };
   }
@@ -105,17 +147,28 @@ const ofUnstarted = (
   isOverdue: boolean,
   events: readonly ObjectEvent[],
 ): Reason | null => {
-  const newest = events.find(
+  const steps = events.filter(
     ({ reason }) => /^Pull|^Started/.test(reason) || START_FAILURES.includes(reason),
   );
+  const newest = steps.find(({ message }) => !message.startsWith(MOUNT_TIMEOUT)) ?? steps[0];
   const failure = newest && START_FAILURES.includes(newest.reason) ? newest : undefined;
   const message = `pod ${facts.name} has not started${failure ? `: ${quoted(failure)}` : ''}`;
   if (MISSING_CONFIG.test(failure?.message ?? ''))
     return { reason: 'ConfigMissing', message, fix: CONFIG_FIX };
+  if (
+    failure &&
+    /Mount|Volume/.test(failure.reason) &&
+    (isOverdue || BROKEN_VOLUME.test(failure.message))
+  )
+    return {
+      reason: 'VolumeUnavailable',
+      message,
+      fix: 'check the volume, its driver, and whether another node still has it',
+    };
   if (!isOverdue) return null;
   return failure === undefined
     ? { reason: 'NotReady', message, fix: 'check its init containers, its image pull and its node' }
-    : { reason: 'ContainerNotCreated', message, fix: 'check its volumes and its node' };
+    : { reason: 'ContainerNotCreated', message, fix: 'check its node and the network plugin' };
 };
 
 const ofUnready = ({ facts, trouble }: ObservedPod, events: readonly ObjectEvent[]): Reason => {
@@ -153,11 +206,19 @@ const reasonOf = (pod: ObservedPod, context: PodContext, evaluation: Evaluation)
       fix: 'repair the node, or delete it so that its pods are replaced',
       command: `describe node/${facts.nodeName}`,
     };
+  // A scheduler that has tried leaves a condition.
+  if (facts.nodeName === null && facts.phase === 'Pending')
+    return {
+      reason: 'NotScheduled',
+      message: `pod ${facts.name} is Pending, and no scheduler has tried to place it`,
+      fix: 'check its schedulerName, and that this scheduler runs',
+    };
   const stuck = ofStuck(pod);
   if (stuck !== null) return stuck;
   const events = eventsOf(facts);
   if (events === null) return null;
-  if (context.isCrashing) return ofProbePort(pod, context, events) ?? ofCrash(pod);
+  if (context.isCrashing)
+    return ofProbePort(pod, context, events) ?? ofProbeKill(pod, events) ?? ofCrash(pod);
   const startedMs = facts.phase === 'Pending' ? null : startedAtMs(pod);
   return startedMs === null
     ? ofUnstarted(pod, nowMs - context.sinceMs >= context.deadlineMs, events)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the scheduler's verdict on a pod, and decides whether its wait for a node is ordinary. Pure. */
+import { isTolerated } from '../../safety/spread.ts';
 import type { NodeFacts, PodFacts } from '../../../base/domain/healing.ts';
 import { oncePer } from '../../../base/domain/once-per.ts';
 import type { OutageReason } from '../../../base/domain/outage.ts';
@@ -34,6 +35,11 @@ const OF_LATE_FILTERS: readonly Obstacle[] = [
     fix: 'add capacity, or lower what the pod requests',
     mayPass: true,
   },
+  {
+    reason: 'AffinityUnmet',
+    pattern: /match pod affinity/,
+    fix: 'correct its podAffinity, or start the pods that it asks for',
+  },
 ];
 
 /** The most telling first. */
@@ -53,7 +59,7 @@ const OBSTACLES: readonly Obstacle[] = [
   },
   {
     reason: 'AffinityUnmet',
-    pattern: /(?<!anti-)affinity/,
+    pattern: /(?<!anti-|pod )affinity/,
     fix: 'correct its nodeSelector or affinity, or label a node',
   },
   {
@@ -72,6 +78,11 @@ const MAX_RULE_CHARS = 2_048;
 
 const verdictsFor = oncePer((_: readonly NodeFacts[]) => new Map<string, string>());
 
+const isControlPlane = ({ labels, taints }: NodeFacts): boolean =>
+  [...Object.keys(labels), ...taints.map(({ key }) => key)].some((key) =>
+    /^node-role\.kubernetes\.io\/(?:control-plane|master)$/.test(key),
+  );
+
 /** Says in the scheduler's words what keeps a pod off the nodes that it selects; empty: that is not known. */
 const verdictOn = (nodes: readonly NodeFacts[], pod: PodFacts): string => {
   const rules = JSON.stringify(pod.placement ?? {});
@@ -79,7 +90,13 @@ const verdictOn = (nodes: readonly NodeFacts[], pod: PodFacts): string => {
   const known = verdictsFor(nodes).get(rules);
   if (known !== undefined) return known;
   const selected = nodes.filter((node) => isSelectedNode(node, pod));
-  const keys = new Set(selected.flatMap(({ taints }) => taints.map(({ key }) => key)));
+  const workers = selected.filter((node) => !isControlPlane(node));
+  const keys = new Set(
+    (workers.length > 0 ? workers : selected)
+      .flatMap(({ taints }) => taints)
+      .filter((taint) => !isTolerated(taint, pod.placement?.tolerations ?? []))
+      .map(({ key }) => key),
+  );
   const words = [...keys].map((key) =>
     key === 'node.kubernetes.io/unschedulable' ? 'were unschedulable' : `taint {${key}}`,
   );

@@ -60,6 +60,7 @@ interface Match {
   /** How many of its target ports the pods had, and lacked. */
   readonly found: number;
   readonly lacking: number;
+  readonly isTcp: boolean;
 }
 
 /** What a Service is compared with. */
@@ -121,7 +122,7 @@ export class ServiceWatch {
     const broken = services.flatMap((service) => {
       const { name } = service;
       const mismatch = served.pods.some(({ facts }) => isPartOf(service.selector, facts.labels))
-        ? this.#ofPorts(service, served, newest)
+        ? (this.#ofProtocol(service, served, newest) ?? this.#ofPorts(service, served, newest))
         : this.#ofSelector(service, served, newest);
       const sinceMs = this.#brokenSinceMs.get(name) ?? nowMs;
       const command = `describe service/${name}`;
@@ -159,6 +160,24 @@ export class ServiceWatch {
     return null;
   }
 
+  /** Many containers leave out the protocol of a UDP port, so a change or a probe must show that it is for TCP. */
+  #ofProtocol(
+    { name, protocol, targetPorts = [] }: ServiceFacts,
+    served: Served,
+    pod: ObservedPod,
+  ): Mismatch | null {
+    const port = targetPorts.find((each) => listensOn(pod, each));
+    if (protocol === undefined || port === undefined || pod.ports?.hasOtherProtocol) return null;
+    const hasChanged = name === served.recalled || this.#matches.get(name)?.isTcp === true;
+    if (!hasChanged && !pod.ports?.probed.some((each) => each.port === port)) return null;
+    return {
+      reason: 'ServiceProtocol',
+      message: `Service ${name} forwards only ${protocol} to port ${port}, but the pods declare TCP`,
+      fix: "correct the protocol of the Service's port, or of the container's",
+      ...(!hasChanged && { doubt: 'a container may use a protocol that it does not declare' }),
+    };
+  }
+
   #ofPorts(service: ServiceFacts, served: Served, pod: ObservedPod): Mismatch | null {
     const { name, selector, targetPorts = [] } = service;
     const { declared = [], probed = [] } = pod.ports ?? {};
@@ -189,7 +208,13 @@ export class ServiceWatch {
         facts.templateHash === pod.facts.templateHash && isPartOf(selector, facts.labels),
     );
     const match = { selector: pairsOf(selector).join(), template: pod.facts.templateHash };
-    if (isSettled) this.#matches.set(name, { ...match, found, lacking: lacking.length });
+    if (isSettled)
+      this.#matches.set(name, {
+        ...match,
+        found,
+        lacking: lacking.length,
+        isTcp: !service.protocol,
+      });
     return null;
   }
 }

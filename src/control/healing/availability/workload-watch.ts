@@ -103,8 +103,8 @@ export class WorkloadWatch {
 
   #verdict(findings: readonly Finding[], isWell: boolean, nowMs: UnixMs): Omit<Verdict, 'ready'> {
     const before = this.#outage?.finding;
-    const rank = ({ reason }: Finding): number =>
-      2 * Number(isOfProgram(reason)) + Number(reason !== before?.reason);
+    const rank = ({ reason, isLatent = false }: Finding): number =>
+      4 * Number(isLatent) + 2 * Number(isOfProgram(reason)) + Number(reason !== before?.reason);
     const [first] = findings.toSorted((a, b) => rank(a) - rank(b));
     this.#overdueSinceMs = first && (this.#overdueSinceMs ?? nowMs);
     if (first === undefined) return { state: isWell && !this.#outage ? 'available' : 'waiting' };

@@ -26,6 +26,7 @@ const SAME_FAULT_MS = 600_000;
 const KINDS: Partial<Record<Outage['reason'], FaultKind>> = {
   OOMKilled: 'Memory',
   Crashing: 'Crash',
+  KilledByProbe: 'Crash',
 };
 
 /** Returns whether evidence is of the trigger `unavailable`, and fires. */
@@ -218,7 +219,7 @@ export const explainedByOutage = <Case extends Group>(
   const kind = disturbance?.suspects[0].kind ?? '';
   const saysMore =
     (isOfProgram(outage.reason)
-      ? outage.reason === 'OOMKilled' && isRoot
+      ? ['OOMKilled', 'KilledByProbe'].includes(outage.reason) && isRoot
       : isRoot || !isConfirmed) && !(isConfirmed && ['Rollout', 'Configuration'].includes(kind));
   const isAlone = symptoms.every(isOutage);
   if (!saysMore && !isAlone) return found;

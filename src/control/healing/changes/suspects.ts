@@ -126,6 +126,9 @@ const OF_OUTAGES: Readonly<Record<string, readonly Explains[]>> = {
   AffinityUnmet: [placement, scaledUp, node(/./)],
   TaintNotTolerated: [node(/taints/), placement],
   Unschedulable: [placement, node(/./)],
+  NotScheduled: [template(/scheduler/)],
+  VolumeUnavailable: [template(/volume/)],
+  ServiceProtocol: [service, template(/ports/)],
   ImageUnavailable: [template(/image/)],
   ConfigMissing: [missingConfigMap, template(/\.env|volume/)],
   ContainerNotCreated: [missingConfigMap, template(/template\.spec/)],
@@ -161,7 +164,7 @@ const isUnexplained = ({ kind, isConfirmed, outage }: Fault): boolean =>
 
 /** Without traces, what a workload depends on is unknown. A program that cannot reach it may exit, or fail its probe. */
 const mayBeAnywhere = ({ isConfirmed, outage }: Fault): boolean =>
-  !isConfirmed || ['Crashing', 'NotReady'].includes(outage?.reason ?? '');
+  !isConfirmed || ['Crashing', 'KilledByProbe', 'NotReady'].includes(outage?.reason ?? '');
 
 /** A caller with a wrong address or password makes its callee look broken. */
 const mayMisdial = ({ role }: Candidate, fault: Fault): boolean =>

@@ -64,7 +64,7 @@ export const causingOutage = ({ outage, diagnosis }: IncidentStatus) => {
     doubt === undefined &&
     outage?.workload === cause?.name &&
     ['Unavailable', 'Memory', 'Crash'].includes(cause?.kind ?? '') &&
-    (cause?.kind === 'Crash') === (outage?.reason === 'Crashing');
+    (cause?.kind === 'Crash') === ['Crashing', 'KilledByProbe'].includes(outage?.reason ?? '');
   return isCause ? outage : undefined;
 };
 

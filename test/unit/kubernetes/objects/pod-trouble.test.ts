@@ -112,3 +112,21 @@ describe('the CPU limit of a container', () => {
     ).toEqual([0.25, 0.5, 2, undefined]);
   });
 });
+
+it('sees in a trimmed pod that its container was stopped, as after a failed probe', () => {
+  const time = '2026-03-01T12:00:00Z';
+  const lastState = { terminated: { reason: 'Error', exitCode: 137, finishedAt: time } };
+  const raw = {
+    metadata: {
+      namespace: 'shop',
+      name: 'web',
+      uid: 'a',
+      resourceVersion: '1',
+      creationTimestamp: time,
+    },
+    spec: { containers: [{ name: 'app' }] },
+    status: { containerStatuses: [{ name: 'app', lastState }] },
+  };
+  const pod = observedPod(trimmed({ group: '', resource: 'pods' }, raw));
+  expect(pod?.facts.containers[0]?.lastTermination?.isStopped).toBe(true);
+});
