@@ -50,10 +50,10 @@ rules:
   - apiGroups: [apps]
     resources: [controllerrevisions]
     verbs: [list]
-  # Objects that InvariantSpecs bind; read only for those.
+  # Their changes, and policies that target them. Objects that InvariantSpecs bind; read only for those.
   - apiGroups: [apps]
     resources: [daemonsets]
-    verbs: [get, list]
+    verbs: [get, list, watch]
   # Watched by the control loop. Read live before each decision. Objects that InvariantSpecs bind; read only for those.
   - apiGroups: [apps]
     resources: [deployments]

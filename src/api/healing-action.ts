@@ -126,6 +126,11 @@ const specFields = {
         .describe('Resource version of the pod when the action was planned.'),
       container: nameSchema.describe('The affected container.'),
       podCreatedAt: timeSchema.describe('When the pod was created.'),
+      nodeName: z
+        .string()
+        .max(253)
+        .optional()
+        .describe('For a DaemonSet: the node, on which the replacement runs too.'),
     })
     .describe(
       "The object acted on. For a rollback or a revert, a pod that shows the workload's failure.",

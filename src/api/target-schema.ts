@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { z } from 'zod';
+import { WORKLOAD_KINDS } from '../base/domain/workload-kinds.ts';
 import { FIELD_SYSTEMS, type QuorumTarget, quorumTargetSchema } from './quorum.ts';
 import { ruled, setOf } from './rule.ts';
 import { nameSchema, objectNameSchema } from './scalars.ts';
@@ -9,6 +11,10 @@ import { selectionFields, selectionRule } from './workload-selection.ts';
 export const APPS = 'apps/v1';
 /** That of an Argo Rollout. */
 export const ARGO = 'argoproj.io/v1alpha1';
+
+const APPS_KINDS: readonly string[] = WORKLOAD_KINDS.filter(({ group }) => group === 'apps').map(
+  ({ kind }) => kind,
+);
 
 /** Schema of one of `HealingPolicy.spec.targets`. */
 export const targetSchema = ruled(
@@ -28,7 +34,7 @@ export const targetSchema = ruled(
       .min(1)
       .max(63)
       .describe(
-        'Deployment or StatefulSet. `rollback` also supports an Argo Rollout. A policy that only scales supports any kind with the scale subresource.',
+        'Deployment, StatefulSet or DaemonSet. `rollback` also supports an Argo Rollout. A policy that only scales supports any kind with the scale subresource.',
       ),
     exclude: z
       .object({
@@ -59,13 +65,13 @@ export const targetSchema = ruled(
     message: `must have \`quorum.system\` ${systems.join(' or ')} for \`quorum.${field}\`: remove the field, which no other database has`,
   })),
   {
-    cel: `self.apiVersion == '${APPS}' ? self.kind in ['Deployment', 'StatefulSet'] : has(self.resourceName)`,
+    cel: `self.apiVersion == '${APPS}' ? self.kind in ['${APPS_KINDS.join("', '")}'] : has(self.resourceName) || self.apiVersion == '${ARGO}' && self.kind == 'Rollout'`,
     holds: ({ apiVersion, kind, resourceName }) =>
       apiVersion === APPS
-        ? selectionFields.kind.safeParse(kind).success
-        : resourceName !== undefined,
+        ? APPS_KINDS.includes(kind)
+        : resourceName !== undefined || (apiVersion === ARGO && kind === 'Rollout'),
     message:
-      '`kind` must be "Deployment" or "StatefulSet"; name an Argo Rollout, or for `autoscale` one of any kind, by its `apiVersion` and `resourceName`',
+      '`kind` must be "Deployment", "StatefulSet" or "DaemonSet", or an Argo Rollout with its `apiVersion`; for `autoscale`, name one of any kind by its `apiVersion` and `resourceName`',
   },
   {
     cel: '!has(self.resourceName) || !has(self.exclude) || !(self.resourceName in self.exclude.names)',

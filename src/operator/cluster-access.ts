@@ -71,7 +71,7 @@ const GRANTED_GROUPS: ReadonlySet<string> = new Set(
 );
 
 /** Watches that are kept open in each namespace of a shard or of `watchNamespaces`, with some to spare. */
-const WATCHES_PER_NAMESPACE = 23;
+const WATCHES_PER_NAMESPACE = 24;
 
 /** What the access is made of. */
 export interface ClusterAccessOptions {

@@ -45,6 +45,7 @@ export const OPERATOR_NAMESPACE = 'OPERATOR_NAMESPACE';
 
 const OWN = ['homeostat.dev'];
 const FOR_CHANGES = 'What changed before an Incident.';
+const FOR_DAEMON_SETS = 'Their changes, and policies that target them.';
 
 const watches = (isNamespaced: boolean): readonly Grant[] =>
   [...WATCHED, ...LOGGED]
@@ -133,6 +134,7 @@ const watched: readonly Grant[] = [
     verbs: ['get'],
     why: "Patroni's leader record; read only for quorum targets.",
   },
+  { apiGroups: ['apps'], resources: ['daemonsets'], verbs: ['watch'], why: FOR_DAEMON_SETS },
   { apiGroups: [''], resources: ['pods'], verbs: ['patch'], why: 'The steer action.' },
   { apiGroups: [''], resources: ['pods'], verbs: ['get', 'list'], why: whileGathering },
   {
@@ -335,7 +337,9 @@ export const isOnlyForChanges = (verb: string, resource: string): boolean => {
   const grants = [...watched, ...cluster].filter(
     ({ resources, verbs }) => resources.includes(resource) && verbs.includes(verb),
   );
-  return grants.length > 0 && grants.every(({ why }) => why === FOR_CHANGES);
+  return (
+    grants.length > 0 && grants.every(({ why }) => why === FOR_CHANGES || why === FOR_DAEMON_SETS)
+  );
 };
 
 /** Returns whether a permission is one of those that are granted for `revert` by kind and namespace. */

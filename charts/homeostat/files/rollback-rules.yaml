@@ -5,6 +5,10 @@
   verbs: [get]
 # The rollback action.
 - apiGroups: [apps]
+  resources: [daemonsets]
+  verbs: [patch]
+# The rollback action.
+- apiGroups: [apps]
   resources: [deployments]
   verbs: [patch]
 # The rollback action.

@@ -205,6 +205,8 @@ export interface UpdateFacts {
   readonly mode: 'Rolling' | 'OnDelete' | 'Paused';
   /** Only of an Argo Rollout. */
   readonly isAborted?: true;
+  /** Only of a DaemonSet. */
+  readonly maxUnavailable?: string;
   /** How many pods are to keep the old one: `partition` of a StatefulSet. */
   readonly partition: number;
   /** Hash of a template: of a StatefulSet the newest (see {@link REVISION_LABEL}), of an Argo Rollout the stable one. */

@@ -1,27 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The kinds of workloads that a policy can heal, and where the API server has them. */
 
-/** There only where Argo Rollouts is installed. */
-export const ROLLOUTS = {
-  group: 'argoproj.io',
-  version: 'v1alpha1',
-  resource: 'rollouts',
-  kind: 'Rollout',
-  namespaced: true,
-} as const;
+import { DAEMON_SETS } from './workloads/daemon-set.ts';
+import { DEPLOYMENTS } from './workloads/deployment.ts';
+import { ROLLOUTS } from './workloads/rollout.ts';
+import { STATEFUL_SETS } from './workloads/stateful-set.ts';
+import type { WorkloadKind } from './workloads/workload-kind.ts';
 
-const KINDS = [
-  { group: 'apps', version: 'v1', resource: 'deployments', kind: 'Deployment' },
-  { group: 'apps', version: 'v1', resource: 'statefulsets', kind: 'StatefulSet' },
-  ROLLOUTS,
-] as const;
+export const WORKLOAD_KINDS = [DEPLOYMENTS, STATEFUL_SETS, ROLLOUTS, DAEMON_SETS] as const;
+
+export const workloadKind = (kind: string | undefined): WorkloadKind | undefined =>
+  WORKLOAD_KINDS.find((each) => each.kind === kind);
 
 /** Tells whether workloads of a kind can be healed. */
-export const isHealable = (kind: string): boolean => KINDS.some((each) => each.kind === kind);
+export const isHealable = (kind: string): boolean => workloadKind(kind) !== undefined;
+
+export const hasOrdinals = (kind: string | undefined): boolean =>
+  workloadKind(kind)?.podIdentity === 'ordinal';
+
+export const isOnEachNode = (kind: string): boolean => workloadKind(kind)?.podIdentity === 'node';
+
+/** Tells whether a kind can be healed, and has a number of replicas that can be set. */
+export const hasReplicas = (kind: string): boolean => isHealable(kind) && !isOnEachNode(kind);
+
+export const isUndoneByAbort = (kind: string): boolean => workloadKind(kind)?.undo === 'abort';
 
 /** Finds the collection of such a kind. @throws for any other */
 export const collectionOf = (kind: string) => {
-  const found = KINDS.find((each) => each.kind === kind);
+  const found = workloadKind(kind);
   if (found === undefined) throw new Error(`${kind} is not a workload kind that can be healed`);
   const { group, version, resource } = found;
   return { group, version, resource };
@@ -35,3 +41,9 @@ export const typeOf = (kind: string) => {
 
 /** The default of a Deployment's `progressDeadlineSeconds`, which is also used for kinds that have no such field. */
 export const PROGRESS_DEADLINE_MS = 600_000;
+
+/** The kinds whose reconciliation from Git a HealingAction can record as suspended. */
+export const SUSPENDABLE = [DEPLOYMENTS.kind, STATEFUL_SETS.kind] as const;
+
+export const isSuspendable = (kind: string): kind is (typeof SUSPENDABLE)[number] =>
+  SUSPENDABLE.some((each) => each === kind);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { durationMs } from '../../base/domain/duration.ts';
-import { ROLLOUTS } from '../../base/domain/workload-kinds.ts';
+import { ROLLOUTS } from '../../base/domain/workloads/rollout.ts';
 import { systemClock } from '../../base/instrumentation/system-clock.ts';
 import { BUILT_IN, type ResourceType } from '../../kubernetes/client/resource.ts';
 import { EXIT, Failure } from '../exit.ts';

@@ -99,7 +99,12 @@ const readCandidates = async (
     return mapFact(fact, (workload) => (workload === null ? [] : [workload]));
   }
   const place = { ...collectionOf(kind), namespace };
-  const fact = await readList(ports, { ...place, ...labelled(selector?.matchLabels ?? {}) });
+  const mayBeAbsent = place.group !== APPS.group;
+  const fact = await readList(
+    ports,
+    { ...place, ...labelled(selector?.matchLabels ?? {}) },
+    mayBeAbsent,
+  );
   const type = typeOf(kind);
   return mapFact(fact, (items) =>
     items.map((item) => workloadFacts(item, type)).filter((each) => each !== null),

@@ -6,6 +6,7 @@
 
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { Unfinished } from '../../base/domain/unfinished.ts';
+import { hasOrdinals } from '../../base/domain/workload-kinds.ts';
 
 /** Describes the remaining writes of a rollback; `null` if there are none, or if it has changed nothing. */
 export const unfinishedAction = ({ metadata, spec, status }: HealingAction): Unfinished | null => {
@@ -18,7 +19,7 @@ export const unfinishedAction = ({ metadata, spec, status }: HealingAction): Unf
   const { kind, name } = spec.workload;
   const left = spec.intents.slice(Math.max(revert + 1, done));
   const hasConflict = left.some(({ verb }) => verb === 'handBack');
-  const canStall = kind === 'StatefulSet';
+  const canStall = hasOrdinals(kind);
   if (!hasConflict && !canStall) return null;
   const consequences = [
     ...(canStall

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { HealingPolicy } from '../../api/healing-policy.ts';
 import type { Clock, MonoMs } from '../../base/domain/clock.ts';
 import type { ClusterPort } from '../../base/domain/cluster.ts';
-import { collectionOf, isHealable } from '../../base/domain/workload-kinds.ts';
+import { collectionOf, isHealable, isUndoneByAbort } from '../../base/domain/workload-kinds.ts';
 import { at } from '../../kubernetes/objects/raw-json.ts';
 
 const TTL_MS = 60_000;
@@ -29,7 +30,7 @@ export class RequestedPermissions {
         resource,
         namespace,
         name: resourceName,
-        ...(kind === 'Rollout' && { subresource: 'status' }),
+        ...(isUndoneByAbort(kind) && { subresource: 'status' }),
       };
       if (await this.#isDenied(call, spec.mode))
         return [

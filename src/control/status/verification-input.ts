@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Gathers the objects of one namespace for the model checker. Nothing of another namespace is read. */
+
 import type { HealingPolicy } from '../../api/healing-policy.ts';
 import { API_VERSION } from '../../api/scalars.ts';
 import { type Fact, known, unknown } from '../../base/domain/fact.ts';
-import { ROLLOUTS } from '../../base/domain/workload-kinds.ts';
+import { ROLLOUTS } from '../../base/domain/workloads/rollout.ts';
 import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
 import { at, listAt } from '../../kubernetes/objects/raw-json.ts';
 import { SCALERS } from '../../kubernetes/objects/replica-owner.ts';

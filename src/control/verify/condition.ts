@@ -56,6 +56,14 @@ export const conditionOf = (
     const message = `${objectText(open.workload)}: ${open.bounds}; ${details}`;
     return { type: VERIFIED, holds: null, reason: 'SearchIncomplete', message };
   }
+  const unmodelled = report.unchecked.find(
+    ({ cause, object, path }) =>
+      cause === 'Unreadable' &&
+      path[1] === 'targets' &&
+      objectText(object) === objectText(policy.id),
+  );
+  if (unmodelled !== undefined)
+    return { type: VERIFIED, holds: null, reason: 'SearchIncomplete', message: unmodelled.message };
   if (given.length === 0) {
     const message = 'the policy selects no workload, so none was checked';
     return { type: VERIFIED, holds: null, reason: 'NoTargets', message };

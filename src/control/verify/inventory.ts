@@ -7,7 +7,7 @@ import type { UnixMs } from '../../base/domain/clock.ts';
 import { selectorMatches } from '../../base/domain/label-selector.ts';
 import { isNeverHealed } from '../../base/domain/marks.ts';
 import { oncePer } from '../../base/domain/once-per.ts';
-import { isHealable } from '../../base/domain/workload-kinds.ts';
+import { hasReplicas } from '../../base/domain/workload-kinds.ts';
 import { at, listAt, textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';
 import { isKedasOwn } from '../../kubernetes/objects/replica-owner.ts';
 import { selectingBudget, selectorAt } from '../../kubernetes/objects/selecting-facts.ts';
@@ -68,7 +68,7 @@ export const targetableOf = oncePer(
 
 /** A Kustomize patch has the kind and name of a workload, but not its selector. */
 const isWorkload = ({ id, raw }: Manifest): boolean =>
-  isHealable(id.kind) &&
+  hasReplicas(id.kind) &&
   at(raw, 'spec', 'selector') !== undefined &&
   listAt(raw, 'spec', 'template', 'spec', 'containers').length > 0;
 
@@ -86,7 +86,7 @@ export const isUsable = (manifest: Manifest): boolean =>
   isKnownKind(manifest) &&
   manifest.id.name !== '' &&
   !hasBrokenSelector(manifest) &&
-  (!isHealable(manifest.id.kind) || isWorkload(manifest));
+  (!hasReplicas(manifest.id.kind) || isWorkload(manifest));
 
 const referenceOf = ({ id, raw }: Manifest) => {
   const field = id.kind === 'VerticalPodAutoscaler' ? 'targetRef' : 'scaleTargetRef';

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the parts of the input that no search covers. With any of them, the answer cannot be that all holds. */
+
 import { isAbout } from '../../api/invariant-spec.ts';
 import { isSelected, type WorkloadSelection } from '../../api/workload-selection.ts';
-import { isHealable } from '../../base/domain/workload-kinds.ts';
-import { at } from '../../kubernetes/objects/raw-json.ts';
+import { hasReplicas, isOnEachNode } from '../../base/domain/workload-kinds.ts';
+import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { objectText, type Unchecked } from './finding.ts';
 import { type Circumstances, type Inventory, isUsable, targetableOf } from './inventory.ts';
 import { isKnownKind, type Manifest } from './manifest.ts';
@@ -32,6 +33,12 @@ const ofPolicy = (policy: Manifest, selected: readonly Inventory[]): readonly Un
     const message = `step ${step} has no action that this version knows: remove it, or upgrade Homeostat`;
     return [{ cause: 'Unreadable', object: policy.id, path: ['spec', 'actions'], message }];
   }
+  const kinds = listAt(policy.raw, 'spec', 'targets').map((each) => textAt(each, 'kind'));
+  const index = kinds.findIndex(isOnEachNode);
+  if (index >= 0) {
+    const message = `the model has no ${kinds[index]}: move that target to a policy of its own, to have the others verified`;
+    return [{ cause: 'Unreadable', object: policy.id, path: ['spec', 'targets', index], message }];
+  }
   const parsed = selected[0]?.policies.find(({ id }) => objectText(id) === objectText(policy.id));
   if (parsed === undefined) return [selectsNothing(policy, ['spec', 'targets'])];
   // A selector may well match nothing beside others that do, and so may a name in one of many namespaces.
@@ -50,12 +57,12 @@ const ofFragments = (manifests: readonly Manifest[]): readonly Unchecked[] => {
   const whole = new Set(manifests.filter(isUsable).map(keyOf));
   return manifests
     .filter((each) => isKnownKind(each) && !whole.has(keyOf(each)))
-    .filter(({ id }) => isHealable(id.kind) || id.kind === 'PodDisruptionBudget')
+    .filter(({ id }) => hasReplicas(id.kind) || id.kind === 'PodDisruptionBudget')
     .map(({ id }) => ({
       cause: 'Unreadable',
       object: id,
       path: ['spec'],
-      message: `it has no ${isHealable(id.kind) ? 'name, valid selector or containers' : 'name or valid selector'} of its own`,
+      message: `it has no ${hasReplicas(id.kind) ? 'name, valid selector or containers' : 'name or valid selector'} of its own`,
     }));
 };
 
@@ -97,7 +104,7 @@ export const uncheckedIn = (
       .map((each) => selectsNothing(each, ['spec', 'target'], wantedText(each.value.spec.target))),
     // An autoscaler may also scale a kind that Homeostat does not know.
     ...inventories
-      .filter(({ isAssumed, workload }) => isAssumed && isHealable(workload.id.kind))
+      .filter(({ isAssumed, workload }) => isAssumed && hasReplicas(workload.id.kind))
       .flatMap(({ workload: { id }, autoscalers }) =>
         autoscalers.map((each) =>
           selectsNothing(each, ['spec', 'scaleTargetRef'], `${id.kind} ${id.name}`),
@@ -123,5 +130,5 @@ export const isRulesAlone = (manifests: readonly Manifest[]): boolean =>
   manifests.some((each) => isPolicy(each) || each.id.kind === 'InvariantSpec') &&
   !manifests.some(
     ({ id, raw }) =>
-      isHealable(id.kind) || ABOUT_PODS.some((field) => at(raw, 'spec', field) !== undefined),
+      hasReplicas(id.kind) || ABOUT_PODS.some((field) => at(raw, 'spec', field) !== undefined),
   );

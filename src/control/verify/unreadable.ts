@@ -4,7 +4,7 @@
  * readers trust the API server and would take a default instead, so the result would be about another workload.
  */
 import { parseQuantity } from '../../base/domain/quantity-text.ts';
-import { isHealable } from '../../base/domain/workload-kinds.ts';
+import { hasReplicas } from '../../base/domain/workload-kinds.ts';
 import { at, countAt, listAt } from '../../kubernetes/objects/raw-json.ts';
 import { SCALERS } from '../../kubernetes/objects/replica-owner.ts';
 import { type Field, pathText, type Unchecked } from './finding.ts';
@@ -78,7 +78,7 @@ const MEMORY_LIMIT = ['resources', 'limits', 'memory'];
 type Value = readonly [path: Field['path'], value: unknown, expectation: Expectation];
 
 const valuesOf = ({ id: { kind }, raw }: Manifest): readonly Value[] => [
-  ...Object.entries(isHealable(kind) ? WORKLOAD : (OTHERS[kind] ?? {})).map(
+  ...Object.entries(hasReplicas(kind) ? WORKLOAD : (OTHERS[kind] ?? {})).map(
     ([field, expectation]): Value => {
       const path = ['spec', ...field.split('.')];
       return [path, at(raw, ...path), expectation];

@@ -14,7 +14,7 @@ import type { ServiceFacts } from '../../base/domain/entity.ts';
 import type { WorkloadFacts } from '../../base/domain/healing.ts';
 import { oncePer } from '../../base/domain/once-per.ts';
 import type { ReleaseId } from '../../base/domain/release.ts';
-import { isHealable, typeOf } from '../../base/domain/workload-kinds.ts';
+import { hasOrdinals, typeOf, WORKLOAD_KINDS } from '../../base/domain/workload-kinds.ts';
 import { parseIncident, parseViolation } from '../objects/parse-incident.ts';
 import {
   type FaultyPolicy,
@@ -94,8 +94,7 @@ class RevisionIndex {
 
   /** The release that a workload rolls out or runs; `null`: its controller has not reported one. */
   releaseOf({ ref, annotations, update }: WorkloadFacts): ReleaseId | null {
-    if (ref.kind === 'StatefulSet')
-      return update.revision === '' ? null : { template: update.revision };
+    if (hasOrdinals(ref.kind)) return update.revision === '' ? null : { template: update.revision };
     const revision = revisionIn(annotations);
     const template = this.#templates.get(`${ref.namespace}/${ref.uid}/${revision}`);
     return template === undefined ? null : { template, revision };
@@ -124,11 +123,9 @@ export class ClusterIndex implements ClusterState {
   readonly #revisions = new RevisionIndex();
   readonly #namespaces = new ObjectStore<NamespaceFacts>();
   readonly #services = new ObjectStore<ServiceFacts>();
-  readonly #byKind = {
-    Deployment: new ObjectStore<WorkloadFacts>(),
-    StatefulSet: new ObjectStore<WorkloadFacts>(),
-    Rollout: new ObjectStore<WorkloadFacts>(),
-  };
+  readonly #byKind = new Map<string, ObjectStore<WorkloadFacts>>(
+    WORKLOAD_KINDS.map(({ kind }) => [kind, new ObjectStore()]),
+  );
   readonly #replicaSets = new ObjectStore<string>();
   readonly #pods = new ObjectStore<ObservedPod>();
   readonly #owned = new PodIndex();
@@ -184,9 +181,12 @@ export class ClusterIndex implements ClusterState {
       this.#clusterPolicies.set(namespace, name, policy);
       this.#invalid.set(namespace, name, policy === null ? faultyPolicy(object) : null);
     },
-    deployments: (place, object) => this.#applyWorkload('Deployment', place, object),
-    statefulsets: (place, object) => this.#applyWorkload('StatefulSet', place, object),
-    rollouts: (place, object) => this.#applyWorkload('Rollout', place, object),
+    ...Object.fromEntries(
+      WORKLOAD_KINDS.map(({ resource, kind }) => [
+        resource,
+        (place: Place, object: object | null) => this.#applyWorkload(kind, place, object),
+      ]),
+    ),
     replicasets: ({ namespace, name }, object) => {
       const uid = object && textAt(object, 'metadata', 'uid');
       const before = this.#replicaSets.set(namespace, name, uid);
@@ -204,12 +204,10 @@ export class ClusterIndex implements ClusterState {
 
   /** @param operatorNamespace where no ClusterHealingPolicy works */
   constructor(operatorNamespace = '', observation: Observation = UNOBSERVED) {
-    const stores: Readonly<Record<string, ObjectStore<WorkloadFacts>>> = this.#byKind;
     this.changes = new ChangeLog(
       {
         hasNamespace: (name) => this.namespace(name) !== undefined,
-        workload: ({ kind, namespace, name }) =>
-          isHealable(kind) ? stores[kind]?.get(namespace, name) : undefined,
+        workload: ({ kind, namespace, name }) => this.#byKind.get(kind)?.get(namespace, name),
         service: (namespace, name) => this.#services.get(namespace, name),
         podsOf: (uid) => this.podsOf(uid),
       },
@@ -309,11 +307,11 @@ export class ClusterIndex implements ClusterState {
   }
 
   workloads(namespace: string): readonly WorkloadFacts[] {
-    return Object.values(this.#byKind).flatMap((store) => store.list(namespace));
+    return [...this.#byKind.values()].flatMap((store) => store.list(namespace));
   }
 
   statefulSet(namespace: string, name: string): WorkloadFacts | undefined {
-    return this.#byKind.StatefulSet.get(namespace, name);
+    return this.#byKind.get('StatefulSet')?.get(namespace, name);
   }
 
   pods(namespace: string): readonly ObservedPod[] {
@@ -354,14 +352,10 @@ export class ClusterIndex implements ClusterState {
     return changes;
   }
 
-  #applyWorkload(
-    kind: 'Deployment' | 'StatefulSet' | 'Rollout',
-    place: Place,
-    object: object | null,
-  ): boolean {
-    const store = this.#byKind[kind];
+  #applyWorkload(kind: string, place: Place, object: object | null): boolean {
+    const store = this.#byKind.get(kind);
     const workload = object && workloadFacts(object, typeOf(kind));
-    const before = store.set(place.namespace, place.name, workload);
+    const before = store?.set(place.namespace, place.name, workload);
     if (before !== undefined && before.ref.uid !== workload?.ref.uid) {
       this.#workloads.set(before.ref.uid, null);
       this.#reverts.forget(before.ref.uid);

@@ -20,7 +20,8 @@ import type { ServiceFacts } from '../../base/domain/entity.ts';
 import type { WorkloadFacts } from '../../base/domain/healing.ts';
 import type { FieldRevert } from '../../base/domain/livelock.ts';
 import type { ReleaseId } from '../../base/domain/release.ts';
-import { ROLLOUTS } from '../../base/domain/workload-kinds.ts';
+import { DAEMON_SETS } from '../../base/domain/workloads/daemon-set.ts';
+import { ROLLOUTS } from '../../base/domain/workloads/rollout.ts';
 import type { FaultyPolicy } from '../objects/parse-kinds.ts';
 import type { ObservedPod } from '../objects/pod-facts.ts';
 import type { ChangeLog } from './changes/change-log.ts';
@@ -71,6 +72,7 @@ export const OPTIONAL = [
   QUORUM_GROUPS,
   RELEASE_VERDICTS,
   ROLLOUTS,
+  { ...DAEMON_SETS, mayLackWatch: true },
 ] as const;
 
 const logged = <Resource extends string>(group: string, resource: Resource, kind: string) =>

@@ -13,6 +13,8 @@ import type {
 import { isNotReadyYet } from '../../base/domain/healing.ts';
 import type { HeapCeiling } from '../../base/domain/heap-ceiling.ts';
 import { parseQuantity } from '../../base/domain/quantity-text.ts';
+import { isOnEachNode, workloadKind } from '../../base/domain/workload-kinds.ts';
+import { REPLICAS } from '../../base/domain/workloads/workload-kind.ts';
 import { configurationOf } from './configuration.ts';
 import { heapCeilingOf } from './heap-ceiling.ts';
 import { placementOf } from './placement.ts';
@@ -335,13 +337,18 @@ const rolloutFacts = (raw: unknown): RolloutFacts => {
   };
 };
 
-const updateFacts = (raw: unknown): UpdateFacts => {
+const updateFacts = (raw: unknown, kind: string): UpdateFacts => {
   const isOnDelete = textAt(raw, 'spec', 'updateStrategy', 'type') === 'OnDelete';
   const isPaused = at(raw, 'spec', 'paused') === true;
   return {
     mode: isPaused ? 'Paused' : isOnDelete ? 'OnDelete' : 'Rolling',
     partition: countAt(raw, 0, 'spec', 'updateStrategy', 'rollingUpdate', 'partition'),
     revision: textAt(raw, 'status', 'updateRevision') || textAt(raw, 'status', 'stableRS'),
+    ...(isOnEachNode(kind) && {
+      maxUnavailable: String(
+        at(raw, 'spec', 'updateStrategy', 'rollingUpdate', 'maxUnavailable') ?? 1,
+      ),
+    }),
     ...(at(raw, 'status', 'abort') === true && { isAborted: true }),
   };
 };
@@ -361,7 +368,7 @@ const progressFacts = (
 };
 
 /**
- * Reads a raw Deployment, StatefulSet or Argo Rollout; `null` when it has no identity.
+ * Reads a raw workload; `null` when it has no identity.
  * @param type `apiVersion` and `kind`, which items of a list do not carry
  */
 export const workloadFacts = (
@@ -370,15 +377,16 @@ export const workloadFacts = (
 ): WorkloadFacts | null => {
   const id = identity(raw);
   if (id === null) return null;
+  const { counts = REPLICAS } = workloadKind(type.kind) ?? {};
   return {
     ref: { ...type, namespace: id.namespace, name: id.name, uid: id.uid },
     resourceVersion: id.resourceVersion,
     createdAtMs: timeAt(raw, 'metadata', 'creationTimestamp') ?? undefined,
-    desiredReplicas: countAt(raw, 1, 'spec', 'replicas'),
-    presentReplicas: countAt(raw, 0, 'status', 'replicas'),
-    readyReplicas: countAt(raw, 0, 'status', 'readyReplicas'),
-    updatedReplicas: countAt(raw, 0, 'status', 'updatedReplicas'),
-    update: updateFacts(raw),
+    desiredReplicas: countAt(raw, 1, ...counts.desired),
+    presentReplicas: countAt(raw, 0, ...counts.present),
+    readyReplicas: countAt(raw, 0, ...counts.ready),
+    updatedReplicas: countAt(raw, 0, ...counts.updated),
+    update: updateFacts(raw, type.kind),
     generation: countAt(raw, 0, 'metadata', 'generation'),
     // Argo Rollouts writes it as text.
     observedGeneration: countAt(

@@ -5,10 +5,10 @@
  * computed from a trimmed object: their targets are read again.
  */
 
-import { isTcp } from './pod-ports.ts';
 import { areTooLong, MAX_TESTS_LENGTH } from '../../api/invariant-spec.ts';
 import { type Fields, isRecord } from '../../base/domain/json.ts';
 import type { Unread } from '../../base/domain/unread.ts';
+import { hasReplicas, WORKLOAD_KINDS } from '../../base/domain/workload-kinds.ts';
 import { ADAPTERS } from './changes/adapters.ts';
 import { SNAPSHOT, snapshotOf } from './changes/snapshot.ts';
 import { configurationOf } from './configuration.ts';
@@ -21,7 +21,7 @@ import {
   isSidecar,
   isWritableClaim,
 } from './pod-facts.ts';
-import { PROBE_FIELDS, PROBE_HANDLERS } from './pod-ports.ts';
+import { isTcp, PROBE_FIELDS, PROBE_HANDLERS } from './pod-ports.ts';
 import { isStuck, MAX_STATUS_MESSAGE, PROBE_TIMING, podCondition } from './pod-trouble.ts';
 import { at, listAt, textAt } from './raw-json.ts';
 import { writtenFieldsOf } from './written-fields.ts';
@@ -252,6 +252,15 @@ const CONTAINER_STATUS = members(
   'user',
 );
 
+/** A list of DaemonSets keeps its templates, which an InvariantSpec may read. */
+const ofWorkloads = <T>(value: T): Readonly<Record<string, T>> =>
+  Object.fromEntries(
+    WORKLOAD_KINDS.filter(({ kind }) => hasReplicas(kind)).map(({ group, resource }) => [
+      `${group}/${resource}`,
+      value,
+    ]),
+  );
+
 const OWNER: Unread = { metadata: META, spec: members('template') };
 
 /** What makes objects long, and is dropped by {@link trimmed} in any case: it need not even be parsed. */
@@ -265,10 +274,8 @@ const BULK: Readonly<Record<string, Unread>> = {
       ephemeralContainerStatuses: true,
     },
   },
-  'apps/deployments': OWNER,
+  ...ofWorkloads(OWNER),
   'apps/replicasets': OWNER,
-  'apps/statefulsets': OWNER,
-  'argoproj.io/rollouts': OWNER,
   // Their managed fields tell whether Git owns the minimum.
   'autoscaling/horizontalpodautoscalers': {},
   'keda.sh/scaledobjects': {},
@@ -282,10 +289,8 @@ const TRIMMERS: Readonly<Record<string, (raw: object) => Fields>> = {
   '/nodes': trimmedNode,
   '/pods': trimmedPod,
   '/services': (raw) => ({ ...raw, metadata: trimmedMeta(raw) }),
-  'apps/deployments': trimmedOwner,
+  ...ofWorkloads(trimmedOwner),
   'apps/replicasets': trimmedOwner,
-  'apps/statefulsets': trimmedOwner,
-  'argoproj.io/rollouts': trimmedOwner,
   'homeostat.dev/invariantspecs': trimmedInvariant,
 };
 
@@ -327,9 +332,7 @@ const watchedWorkload = (raw: object): Fields => ({
 
 /** What the cache reads of these collections, where that differs from what decisions read of their lists. */
 const WATCHED_PARTS: Readonly<Record<string, (raw: object) => Fields>> = {
-  deployments: watchedWorkload,
-  statefulsets: watchedWorkload,
-  rollouts: watchedWorkload,
+  ...Object.fromEntries(WORKLOAD_KINDS.map(({ resource }) => [resource, watchedWorkload])),
   replicasets: (raw) => identityOf(raw, 'labels', 'annotations', 'ownerReferences'),
   services: (raw) => ({
     ...identityOf(raw),

@@ -45,7 +45,7 @@ export class OutageStage {
     this.server.put(core('namespaces'), { metadata: { name: namespace } });
     const spec = healingPolicySpecSchema.parse({
       mode: 'Auto',
-      targets: ['Deployment', 'StatefulSet'].map((kind) => ({
+      targets: ['Deployment', 'StatefulSet', 'DaemonSet'].map((kind) => ({
         name: kind.toLowerCase(),
         kind,
         selector: {},
@@ -186,7 +186,11 @@ export class OutageStage {
   }
 
   #find(name: string): Json {
-    return [PODS, DEPLOYMENTS, { ...DEPLOYMENTS, resource: 'statefulsets' }]
+    return [
+      PODS,
+      DEPLOYMENTS,
+      ...['statefulsets', 'daemonsets'].map((resource) => ({ ...DEPLOYMENTS, resource })),
+    ]
       .map((kind) => this.server.find(kind, { namespace, name }))
       .find(Boolean);
   }

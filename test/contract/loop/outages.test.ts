@@ -86,6 +86,13 @@ const LOST = {
 const CRASHING: PodState = { waiting: ['CrashLoopBackOff'], lastTermination: 'Error' };
 const killedBy = (kind: string) =>
   ['Killing', `Container app failed ${kind} probe, will be restarted`] as const;
+const onTwoNodes =
+  (state: PodState): Scene =>
+  (each) =>
+    each
+      .workload('web', 0, { kind: 'DaemonSet', status: { desiredNumberScheduled: 2 } })
+      .pod('web-1')
+      .pod('web-2', { ageS: 0, ...state });
 const overUdp = ({ server }: OutageStage) =>
   server.update(
     { group: '', resource: 'services' },
@@ -221,6 +228,7 @@ const OUTAGES: readonly (readonly [OutageReason, words: string, Scene])[] = [
         ),
   ],
   ['NodeLost', 'node-1', only(LOST)],
+  ['Crashing', 'web-2', onTwoNodes(CRASHING)],
   [
     'KilledByProbe',
     'statuscode: 404',
@@ -488,6 +496,8 @@ const ORDINARY: readonly (readonly [string, seconds: number, Scene])[] = [
     only(pending('3 Insufficient cpu'), ['Nominated', 'Pod should schedule on: nodeclaim/a']),
   ],
   ['a first start', 240, only({})],
+  ['a DaemonSet on a node that shuts down', 300, onTwoNodes(LOST)],
+  ['a DaemonSet on a node that joins', 300, onTwoNodes({ waiting: ['ContainerCreating'] })],
   [
     'a start behind the probe of a mesh',
     240,

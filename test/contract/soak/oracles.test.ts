@@ -162,8 +162,9 @@ const MISWRITTEN: Record<string, (run: Run) => Run> = {
 describe('the oracles of the soak', () => {
   const sound = new Map<Episode, ReturnType<typeof examine>>();
 
-  // Isolated needs two runs, and has a file of its own.
-  it.each(ORACLES.filter(({ name }) => !(name in PLANTED) && name !== 'Isolated'))(
+  // Isolated needs two runs, and has a file of its own. The other two need reverts, and are tested below.
+  const apart = ['Isolated', 'Healed changes', 'Helpful requests'];
+  it.each(ORACLES.filter(({ name }) => !(name in PLANTED) && !apart.includes(name)))(
     '$name catches a wrong record',
     async ({ name, check }) => {
       sound.set(NIGHT, sound.get(NIGHT) ?? examine(NIGHT));

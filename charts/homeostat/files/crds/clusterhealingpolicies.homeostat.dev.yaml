@@ -128,7 +128,7 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 63
-                        description: Deployment or StatefulSet. `rollback` also supports an Argo Rollout. A policy that only scales supports any kind with the scale subresource.
+                        description: Deployment, StatefulSet or DaemonSet. `rollback` also supports an Argo Rollout. A policy that only scales supports any kind with the scale subresource.
                       resourceName:
                         type: string
                         minLength: 1
@@ -266,8 +266,8 @@ spec:
                         message: "must have `quorum.system` sentinel for `quorum.sentinelPort`: remove the field, which no other database has"
                       - rule: "!has(self.quorum) || !has(self.quorum.clusterName) || self.quorum.system in ['patroni', 'sentinel']"
                         message: "must have `quorum.system` patroni or sentinel for `quorum.clusterName`: remove the field, which no other database has"
-                      - rule: "self.apiVersion == 'apps/v1' ? self.kind in ['Deployment', 'StatefulSet'] : has(self.resourceName)"
-                        message: '`kind` must be "Deployment" or "StatefulSet"; name an Argo Rollout, or for `autoscale` one of any kind, by its `apiVersion` and `resourceName`'
+                      - rule: "self.apiVersion == 'apps/v1' ? self.kind in ['Deployment', 'StatefulSet', 'DaemonSet'] : has(self.resourceName) || self.apiVersion == 'argoproj.io/v1alpha1' && self.kind == 'Rollout'"
+                        message: '`kind` must be "Deployment", "StatefulSet" or "DaemonSet", or an Argo Rollout with its `apiVersion`; for `autoscale`, name one of any kind by its `apiVersion` and `resourceName`'
                       - rule: "!has(self.resourceName) || !has(self.exclude) || !(self.resourceName in self.exclude.names)"
                         message: "must not exclude the workload that `resourceName` names: remove one of the two"
                   maxItems: 32
@@ -1331,6 +1331,8 @@ spec:
                   message: "must have a target with `quorum` for `networkPartition` and the other quorum triggers: add `quorum: { system: etcd }`"
                 - rule: self.triggers.size() == 0 || self.targets.all(target, target.apiVersion == 'apps/v1' || target.apiVersion == 'argoproj.io/v1alpha1' && target.kind == 'Rollout')
                   message: "must have `apiVersion: apps/v1` in all `targets` to heal, or a Rollout of `argoproj.io/v1alpha1`: other kinds are only scaled, by a policy without `triggers`"
+                - rule: "!self.actions.exists(step, has(step.autoscale)) || self.targets.all(t, t.apiVersion == 'apps/v1' ? t.kind != 'DaemonSet' : has(t.resourceName))"
+                  message: "must not have `autoscale` for a DaemonSet, or for a Rollout without `resourceName`: move that target to another policy"
                 - rule: "!has(self.windows) || self.windows.all(w, !has(w.actions) || w.actions.all(name, self.actions.exists(step, step.name == name)))"
                   message: must name in `windows[].actions` only actions of the policy, by their `name`
               description: The desired behavior.

@@ -167,6 +167,10 @@ spec:
                       pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
                       format: date-time
                       description: When the pod was created.
+                    nodeName:
+                      type: string
+                      maxLength: 253
+                      description: "For a DaemonSet: the node, on which the replacement runs too."
                   required:
                     - apiVersion
                     - kind

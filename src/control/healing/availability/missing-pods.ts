@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Says why the controller of a workload does not create its pods. Pure. */
+
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { WorkloadFacts } from '../../../base/domain/healing.ts';
+import { workloadKind } from '../../../base/domain/workload-kinds.ts';
 import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
 import { type Evaluation, type Finding, quoted } from './finding.ts';
 
@@ -40,9 +42,9 @@ export const missingPodsFinding = (
   const waitedMs = nowMs - sinceMs - Math.max(0, ...leaving.map(({ graceMs = 30_000 }) => graceMs));
   if (waitedMs < afterMs) return null;
   const command = `describe ${ref.kind.toLowerCase()}/${ref.name}`;
-  // A StatefulSet has no condition for it.
+  // Only a ReplicaSet has a condition for it.
   const newestMs = pods.reduce((most, { facts }) => Math.max(most, facts.createdAtMs), 0);
-  const events = ref.kind === 'StatefulSet' ? eventsOf(ref) : [];
+  const events = workloadKind(ref.kind)?.revisions === 'controllerrevisions' ? eventsOf(ref) : [];
   if (events === null) return null;
   const refusal =
     createFailure ??

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the scheduler's verdict on a pod, and decides whether its wait for a node is ordinary. Pure. */
-import { isTolerated } from '../../safety/spread.ts';
+
 import type { NodeFacts, PodFacts } from '../../../base/domain/healing.ts';
 import { oncePer } from '../../../base/domain/once-per.ts';
 import type { OutageReason } from '../../../base/domain/outage.ts';
 import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
-import { isSelectedNode } from '../../safety/spread.ts';
+import { isSelectedNode, isTolerated } from '../../safety/spread.ts';
 import { type Evaluation, type Finding, quoted } from './finding.ts';
 
 interface Obstacle {
@@ -86,6 +86,8 @@ const isControlPlane = ({ labels, taints }: NodeFacts): boolean =>
 /** Says in the scheduler's words what keeps a pod off the nodes that it selects; empty: that is not known. */
 const verdictOn = (nodes: readonly NodeFacts[], pod: PodFacts): string => {
   const rules = JSON.stringify(pod.placement ?? {});
+  // Which node the pod of a DaemonSet names is not kept.
+  if (pod.placement?.nodeTerms?.some(({ hasFields }) => hasFields)) return '';
   if (nodes.length === 0 || rules.length > MAX_RULE_CHARS) return '';
   const known = verdictsFor(nodes).get(rules);
   if (known !== undefined) return known;

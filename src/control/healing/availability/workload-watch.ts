@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Decides whether one workload is unavailable. It reads no clock and does no I/O. */
+
 import { type IncidentOutage, OUTAGE_LIMITS } from '../../../api/unavailable.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { WorkloadFacts } from '../../../base/domain/healing.ts';
 import { isOfProgram } from '../../../base/domain/outage.ts';
-import { PROGRESS_DEADLINE_MS } from '../../../base/domain/workload-kinds.ts';
+import { isOnEachNode, PROGRESS_DEADLINE_MS } from '../../../base/domain/workload-kinds.ts';
 import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
 import { withoutNumbers } from '../../../kubernetes/client/write-status.ts';
 import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
@@ -164,7 +165,7 @@ export class WorkloadWatch {
 
   /** Evaluates the oldest pod of each template and state, which keeps the reads of Events few. */
   #ofPods(
-    { progressDeadlineMs = PROGRESS_DEADLINE_MS }: WorkloadFacts,
+    { ref, progressDeadlineMs = PROGRESS_DEADLINE_MS }: WorkloadFacts,
     pods: readonly ObservedPod[],
     isDown: boolean,
     evaluation: Evaluation,
@@ -175,6 +176,13 @@ export class WorkloadWatch {
         const since = isCrashing ? this.#unsettled.get(pod.facts.uid) : pod.trouble;
         return since === undefined ? [] : [{ pod, isCrashing, sinceMs: since.sinceMs }];
       })
+      // A node that is being removed shuts down with the pods of its DaemonSets.
+      .filter(
+        ({ pod, sinceMs }) =>
+          !isOnEachNode(ref.kind) ||
+          pod.trouble?.state !== 'NodeLost' ||
+          evaluation.nowMs - sinceMs >= evaluation.nodeWithinMs,
+      )
       .sort((a, b) => a.sinceMs - b.sinceMs || a.pod.facts.name.localeCompare(b.pod.facts.name));
     const alike = Map.groupBy(
       troubled,

@@ -25,6 +25,7 @@ import {
   type PredictedState,
   readyReplicasIn,
 } from '../../../base/domain/healing.ts';
+import { isOnEachNode } from '../../../base/domain/workload-kinds.ts';
 import { isOpen, phaseOf, RECORDS } from '../../../kubernetes/objects/healing-action.ts';
 import type { GatheredFacts } from '../../safety/gathered-facts.ts';
 import type { Action, ActionFacts, Intent } from '../action.ts';
@@ -249,6 +250,8 @@ const specOf = (parts: RecordParts): HealingActionSpec | null => {
       resourceVersion,
       container: plan.target.container,
       podCreatedAt: iso(target.createdAtMs),
+      ...(isOnEachNode(plan.target.workload.kind) &&
+        target.nodeName && { nodeName: target.nodeName }),
     },
     workload: {
       apiVersion: plan.target.workload.apiVersion,

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The progress of the rollout that follows a write to a pod template. */
+
 import { durationMs } from '../../../base/domain/duration.ts';
 import type { PodFacts, WorkloadFacts } from '../../../base/domain/healing.ts';
+import { hasOrdinals, isUndoneByAbort } from '../../../base/domain/workload-kinds.ts';
 import { revertedAtMs } from '../../../kubernetes/objects/healing-action.ts';
 import { at } from '../../../kubernetes/objects/raw-json.ts';
 import type { Intent, SettleInput, SettleResult } from '../action.ts';
@@ -14,10 +16,12 @@ const podsIn = (text: string, whole: number): number =>
 
 /** How many replicas the update strategy allows to be unavailable. */
 export const unavailable = (
-  { ref, rollout, desiredReplicas }: WorkloadFacts,
+  { ref, rollout, update, desiredReplicas }: WorkloadFacts,
   raw: unknown,
 ): number => {
-  if (ref.kind === 'StatefulSet') {
+  if (update.maxUnavailable !== undefined)
+    return Math.ceil(podsIn(update.maxUnavailable, desiredReplicas));
+  if (hasOrdinals(ref.kind)) {
     if (at(raw, 'spec', 'updateStrategy', 'type') === 'Recreate') return desiredReplicas;
     return Math.ceil(
       podsIn(
@@ -40,7 +44,7 @@ export const unavailable = (
 const isComplete = (workload: WorkloadFacts, pods: readonly PodFacts[]): boolean => {
   const { ref, update, desiredReplicas, updatedReplicas, presentReplicas } = workload;
   const serving = pods.filter(serves);
-  if (ref.kind === 'Rollout')
+  if (isUndoneByAbort(ref.kind))
     return (
       serving.filter(({ templateHash }) => templateHash === update.revision).length >=
       desiredReplicas
@@ -84,7 +88,7 @@ const unblocking = (
   pods: readonly PodFacts[],
 ): { readonly unblock?: Intent } => {
   const { mode, revision } = workload.update;
-  if (workload.ref.kind !== 'StatefulSet' || mode !== 'Rolling' || revision === '') return {};
+  if (!hasOrdinals(workload.ref.kind) || mode !== 'Rolling' || revision === '') return {};
   if (pods.some((pod) => pod.deleting || (!pod.ready && pod.templateHash === revision))) return {};
   const { spec, status } = record;
   const revertedMs = revertedAtMs(record) ?? Date.parse(status?.actedAt ?? '');

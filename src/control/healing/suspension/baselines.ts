@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Keeps `Incident.status.gitBaseline` current until a rollback suspends, so that no guard waits for a Git host. */
+
 import { actionOf, type HealingPolicy } from '../../../api/healing-policy.ts';
 import type { Incident } from '../../../api/incident.ts';
 import { SUSPENDED_BY } from '../../../base/domain/marks.ts';
 import type { Task } from '../../../base/domain/tasks.ts';
-import { collectionOf } from '../../../base/domain/workload-kinds.ts';
+import { collectionOf, isSuspendable } from '../../../base/domain/workload-kinds.ts';
 import { isSameStatus } from '../../../kubernetes/client/write-status.ts';
 import { isSuspending, revertedAtMs } from '../../../kubernetes/objects/healing-action.ts';
 import { at } from '../../../kubernetes/objects/raw-json.ts';
@@ -52,7 +53,7 @@ export const baselineTasks = (ports: HealingPorts): readonly Task[] => {
   return state
     .incidents()
     .filter(({ status }) => status?.source !== undefined && status.state !== 'Resolved')
-    .filter((each) => each.spec.subject.workload.kind !== 'Rollout' && !isFinal(ports, each))
+    .filter((each) => isSuspendable(each.spec.subject.workload.kind) && !isFinal(ports, each))
     .filter(({ metadata: { namespace } }) =>
       state.policies().some((each) => each.metadata.namespace === namespace && maySuspend(each)),
     )

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds holds by their markers, for those whose HealingAction was deleted, and ends all of them at uninstall. */
+
 import type { HealingAction } from '../../../api/healing-action.ts';
 import { SUSPENDED_BY } from '../../../base/domain/marks.ts';
-import { collectionOf } from '../../../base/domain/workload-kinds.ts';
+import { collectionOf, SUSPENDABLE } from '../../../base/domain/workload-kinds.ts';
 import type { Log } from '../../../base/instrumentation/log.ts';
 import { isSuspending, RECORDS } from '../../../kubernetes/objects/healing-action.ts';
 import { parseHealingAction } from '../../../kubernetes/objects/parse-kinds.ts';
@@ -77,7 +78,7 @@ export const releaseSuspensions = async (
   }
   const found = await readApplicationHolds(ports, scope);
   const holds = [...found.holds];
-  for (const kind of ['Deployment', 'StatefulSet'] as const) {
+  for (const kind of SUSPENDABLE) {
     const list = await readList(ports, { ...collectionOf(kind), labelSelector: SUSPENDED_BY });
     if (list.kind === 'unknown') left.push(list.missing);
     else holds.push(...list.value.flatMap((each) => holdsOn(kind, each)));

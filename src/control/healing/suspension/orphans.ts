@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { SUSPENDED_BY } from '../../../base/domain/marks.ts';
+import { isSuspendable } from '../../../base/domain/workload-kinds.ts';
 import type { ControllerPorts } from '../../../kubernetes/cache/ports.ts';
 import { RECORDS } from '../../../kubernetes/objects/healing-action.ts';
 import { readObject } from '../../gather/reads.ts';
@@ -20,9 +21,7 @@ const workloadHolds = ({ state }: ControllerPorts): readonly Hold[] =>
     .flatMap((namespace) => state.workloads(namespace))
     .filter(({ labels }) => Object.hasOwn(labels, SUSPENDED_BY))
     .flatMap(({ ref, labels }) =>
-      ref.kind === 'Deployment' || ref.kind === 'StatefulSet'
-        ? holdsOn(ref.kind, { metadata: { ...ref, labels } })
-        : [],
+      isSuspendable(ref.kind) ? holdsOn(ref.kind, { metadata: { ...ref, labels } }) : [],
     );
 
 /**

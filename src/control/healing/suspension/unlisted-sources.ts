@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Warns a policy with `git: Suspend`, before any bad release, that a fix in Git would not be recognized. It asks no Git host. */
+
 import type { ConditionResult } from '../../../api/conditions.ts';
 import { actionOf } from '../../../api/healing-policy.ts';
 import type { MonoMs } from '../../../base/domain/clock.ts';
 import type { WorkloadFacts } from '../../../base/domain/healing.ts';
+import { isSuspendable } from '../../../base/domain/workload-kinds.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import { at } from '../../../kubernetes/objects/raw-json.ts';
 import { applicationPlaces, nameOf, readApplication } from '../../gitops/application.ts';
@@ -66,7 +68,7 @@ export class UnlistedSources {
   async conditionFor({ policy, targets }: WatchedPolicy): Promise<ConditionResult | undefined> {
     const keyOf = (workload: WorkloadFacts): string =>
       Object.keys(applicationPlaces(objectOf(workload), this.#argocdNamespace)).join();
-    const suspendable = targets.workloads.filter(({ ref }) => ref.kind !== 'Rollout');
+    const suspendable = targets.workloads.filter(({ ref }) => isSuspendable(ref.kind));
     const before = this.#checked.get(policy.metadata.uid);
     const oldestFirst = [...new Map(suspendable.map((each) => [keyOf(each), each]))]
       .map(([key, workload]) => ({ key, workload, last: before?.get(key) ?? UNCHECKED }))

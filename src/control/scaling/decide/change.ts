@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** One change of the replicas, as the guards see it. */
+
 import type { ReplicaChange, ReplicaHoldStatus } from '../../../api/replica-hold.ts';
 import type { Fact } from '../../../base/domain/fact.ts';
 import {
@@ -8,6 +9,7 @@ import {
   type PredictedState,
 } from '../../../base/domain/healing.ts';
 import type { Why } from '../../../base/domain/reasons/controllers.ts';
+import { hasOrdinals } from '../../../base/domain/workload-kinds.ts';
 import { type ChangeFacts, proposing } from '../../safety/change-facts.ts';
 import type { InvariantInputs } from '../../safety/gathered-facts.ts';
 import type { StepBudget } from '../../safety/step-budget.ts';
@@ -80,7 +82,7 @@ export const predicted = ({
 }: AutoscaleFacts): readonly PredictedState[] => {
   // A StatefulSet removes its highest ordinals first; a ReplicaSet, among equal pods, the youngest.
   const rank = ({ name, createdAtMs }: PodFacts): number =>
-    workload.ref.kind === 'StatefulSet' ? Number(name.split('-').at(-1)) : createdAtMs;
+    hasOrdinals(workload.ref.kind) ? Number(name.split('-').at(-1)) : createdAtMs;
   const staying = pods.toSorted((a, b) => rank(a) - rank(b)).slice(0, desiredReplicas);
   const coming = pods.slice(0, 1).flatMap((like) =>
     Array.from({ length: Math.min(desiredReplicas - staying.length, MAX_PODS_TO_COME) }, () => ({

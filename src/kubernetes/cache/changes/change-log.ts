@@ -38,7 +38,7 @@ interface Objects {
   podsOf(workloadUid: string): readonly ObservedPod[];
 }
 
-/** The uid is needed only for a kind that is not watched, such as a DaemonSet. */
+/** The uid is needed only for a kind that is not watched, such as a Job. */
 type Workload = ObjectName & { readonly uid?: string | undefined };
 
 interface Remembered {

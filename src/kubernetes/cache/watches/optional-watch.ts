@@ -22,7 +22,7 @@ const ONLY_LOGGED = { probes: 3, retryMs: 1_800_000 } as const;
 
 /** Options of the watch. */
 export interface OptionalWatchOptions {
-  readonly type: ResourceType & { readonly isOnlyLogged?: true };
+  readonly type: ResourceType & { readonly isOnlyLogged?: true; readonly mayLackWatch?: true };
   /** Empty or missing: all. */
   readonly namespace?: string;
   readonly reflector: Pick<Reflector, 'start' | 'stop'>;
@@ -95,7 +95,8 @@ export class OptionalWatch {
 
   #retryMs(): number {
     this.#misses += 1;
-    const isRare = this.#options.type.isOnlyLogged && this.#misses >= ONLY_LOGGED.probes;
+    const { isOnlyLogged, mayLackWatch } = this.#options.type;
+    const isRare = (isOnlyLogged || mayLackWatch) && this.#misses >= ONLY_LOGGED.probes;
     return isRare ? ONLY_LOGGED.retryMs : RETRY_MS;
   }
 
@@ -103,7 +104,7 @@ export class OptionalWatch {
     const { log, type } = this.#options;
     // Most clusters lack the kinds of other projects, and miss nothing.
     if (status !== 403 && type.group !== 'homeostat.dev') return;
-    if (type.isOnlyLogged)
+    if (type.isOnlyLogged || type.mayLackWatch)
       log.info(`changes of ${type.resource} are unknown`, {
         reason: `the operator may not list and watch ${type.resource}. To have Incidents name them, upgrade the roles of the operator to those of this version`,
       });
@@ -125,7 +126,8 @@ export class OptionalWatch {
     try {
       // The roles of earlier versions may list some of these, but not watch them.
       const query = { watch: 'true', fieldSelector: 'metadata.name=-', resourceVersion: '0' };
-      if (type.isOnlyLogged) (await transport.watch({ path, query, signal })).close();
+      if (type.isOnlyLogged || type.mayLackWatch)
+        (await transport.watch({ path, query, signal })).close();
       await transport.request({ method: 'GET', path, query: { limit: '1' }, signal });
       return 200;
     } catch (error) {

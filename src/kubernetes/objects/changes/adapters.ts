@@ -4,6 +4,7 @@
 import type { ChangeKind } from '../../../base/domain/change.ts';
 import { digest } from '../../../base/domain/hash-name.ts';
 import type { Selector } from '../../../base/domain/label-selector.ts';
+import { WORKLOAD_KINDS } from '../../../base/domain/workload-kinds.ts';
 import { at, listAt, textAt, textsAt } from '../raw-json.ts';
 import { selectingService, selectorAt } from '../selecting-facts.ts';
 import { type Fields, type Group, groupOf, shown } from './fields.ts';
@@ -208,10 +209,8 @@ const node: Adapter = {
 };
 
 /** By resource: the kind of its objects, and their adapters. */
-export const ADAPTERS: ReadonlyMap<string, readonly [string, ...Adapter[]]> = new Map([
-  ['deployments', ['Deployment', template, replicas]],
-  ['statefulsets', ['StatefulSet', template, replicas]],
-  ['rollouts', ['Rollout', template, replicas]],
+export const ADAPTERS = new Map<string, readonly [string, ...Adapter[]]>([
+  ...WORKLOAD_KINDS.map(({ resource, kind }) => [resource, [kind, template, replicas]] as const),
   ['configmaps', ['ConfigMap', configMap]],
   ['services', ['Service', service]],
   ['ingresses', ['Ingress', ingress]],

@@ -7,6 +7,7 @@ import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
 import { isLiving } from '../../../gather/population.ts';
 import type { SeenWorkload } from '../../../gather/workloads.ts';
 import type { Action, ActionFacts, Intent } from '../../action.ts';
+import { nodeAtRisk } from '../../node-at-risk.ts';
 import { stateAtRisk } from '../../state-at-risk.ts';
 import { checkSymptom } from '../../symptom-check.ts';
 import {
@@ -92,7 +93,14 @@ export const restart: Action<'restart', RestartParams> = {
   guards,
   preconditions,
   approvalReason: (facts) =>
-    [unconfirmedDeadlock, unconfirmedSymptom, unconfirmedLeak, unreadyOnPurpose, stateAtRisk]
+    [
+      unconfirmedDeadlock,
+      unconfirmedSymptom,
+      unconfirmedLeak,
+      unreadyOnPurpose,
+      stateAtRisk,
+      nodeAtRisk,
+    ]
       .map((check) => check(facts))
       .filter(Boolean)
       .join('; ') || null,

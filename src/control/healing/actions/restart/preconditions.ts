@@ -1,26 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { workloadKind } from '../../../../base/domain/workload-kinds.ts';
 import type { Precondition } from '../../action.ts';
 import { exceededBudget } from './deadlock.ts';
+import { withinMaxUnavailable } from './node-agent.ts';
 import { blockingBudget, type RestartParams, surgeBlocker } from './order.ts';
 import { blockingRollout } from './rollout.ts';
 import { stillUnready } from './unready.ts';
-
-/** Controllers that replace an evicted pod from the same template. */
-const SUPPORTED: ReadonlySet<string> = new Set(['Deployment', 'StatefulSet']);
 
 /** What must hold before a pod is replaced. */
 export const preconditions: readonly Precondition<RestartParams>[] = [
   {
     title:
-      'Is the pod owned by a Deployment or StatefulSet, which replaces it from the same template?',
+      'Is the pod owned by a Deployment, StatefulSet or DaemonSet, which replaces it from the same template?',
     reason: 'UnsupportedOwner',
     objection: ({ target, workload: { ref } }) => {
       if (target.isStatic) {
         return `pod ${target.namespace}/${target.name} is a static pod: the kubelet owns it, and an eviction removes only its mirror pod`;
       }
-      if (ref.apiVersion === 'apps/v1' && SUPPORTED.has(ref.kind)) return null;
-      return `${ref.kind} ${ref.namespace}/${ref.name} (${ref.apiVersion}) is not a Deployment or StatefulSet: the operator does not know how it replaces a pod`;
+      if (ref.apiVersion === 'apps/v1' && workloadKind(ref.kind)?.canRestart) return null;
+      return `${ref.kind} ${ref.namespace}/${ref.name} (${ref.apiVersion}) is not a Deployment, StatefulSet or DaemonSet: the operator does not know how it replaces a pod`;
     },
   },
   stillUnready,
@@ -30,6 +29,7 @@ export const preconditions: readonly Precondition<RestartParams>[] = [
     reason: 'TargetBusy',
     objection: blockingRollout,
   },
+  withinMaxUnavailable,
   {
     title: 'Do the PodDisruptionBudgets allow the eviction once the replacement is Ready?',
     reason: 'PDBBlocked',

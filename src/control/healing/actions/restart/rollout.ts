@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { REVISION_LABEL } from '../../../../base/domain/healing.ts';
+import { isOnEachNode } from '../../../../base/domain/workload-kinds.ts';
 import type { ActionFacts } from '../../action.ts';
 
 /**
@@ -21,7 +23,8 @@ export const blockingRollout = ({
       // Each of its ReplicaSets still replaces a pod from its own template.
       return null;
     case 'OnDelete':
-      return target.labels[REVISION_LABEL] === update.revision
+      return target.labels[REVISION_LABEL] === update.revision ||
+        (isOnEachNode(ref.kind) && workload.updatedReplicas >= workload.desiredReplicas)
         ? null
         : `${name} has \`updateStrategy: OnDelete\` and a newer template, which a restart would apply to pod ${target.name}: delete the pod when you are ready for that update, which also frees the leaked memory`;
     case 'Rolling': {

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { DEADLOCK } from '../../../../base/domain/deadlock.ts';
 import { durationMs } from '../../../../base/domain/duration.ts';
+import { hasOrdinals } from '../../../../base/domain/workload-kinds.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { SeenWorkload } from '../../../gather/workloads.ts';
 import type { SettleInput, SettleResult } from '../../action.ts';
@@ -24,7 +26,7 @@ const beganAtMs = ({ metadata, spec, status }: HealingAction): UnixMs => {
 
 /**
  * Finds the replacement: a pod of the same workload that was created after the record, and for a StatefulSet has
- * the same name. A Ready pod is preferred, then the oldest.
+ * the same name, for a DaemonSet the same node. A Ready pod is preferred, then the oldest.
  */
 export const findReplacement = (
   record: HealingAction,
@@ -38,7 +40,8 @@ export const findReplacement = (
       !peersBefore.includes(pod.facts.uid) &&
       !pod.facts.deleting &&
       pod.facts.createdAtMs >= sinceMs &&
-      (workload.kind !== 'StatefulSet' || pod.facts.name === target.name),
+      (!hasOrdinals(workload.kind) || pod.facts.name === target.name) &&
+      (target.nodeName === undefined || pod.facts.nodeName === target.nodeName),
   );
   const order = candidates.toSorted(
     (a, b) =>

@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** One adapter for each kind of change that can be reverted. Nothing else is ever written. */
+
 import type { ChangeKind, ObjectName, ObservedChange } from '../../../../base/domain/change.ts';
-import { collectionOf } from '../../../../base/domain/workload-kinds.ts';
+import {
+  collectionOf,
+  hasReplicas,
+  isUndoneByAbort,
+} from '../../../../base/domain/workload-kinds.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 
 interface Adapter {
@@ -30,7 +35,7 @@ export const ADAPTERS: Readonly<Partial<Record<ChangeKind, Adapter>>> = {
 };
 
 export const isRevertibleWorkload = (kind: string): boolean =>
-  kind === 'Deployment' || kind === 'StatefulSet';
+  hasReplicas(kind) && !isUndoneByAbort(kind);
 
 export const placeOf = ({ kind, namespace, name }: ObjectName) => ({
   ...(kind === 'ConfigMap' || kind === 'Service'

@@ -20,7 +20,7 @@ const isAutomatic = (facts: Facts): boolean => {
   return (
     Object(policyParams).automatic === true &&
     textAt(revert?.live[0], 'metadata', 'annotations', AUTO_REVERT) === 'true' &&
-    workload.ref.kind === 'Deployment' &&
+    workload.rollout !== null &&
     old.length > 0 &&
     old.every(({ ready }) => ready) &&
     started.every(({ ready }) => !ready) &&

@@ -1,8 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { collectionOf } from '../../../../base/domain/workload-kinds.ts';
+import {
+  collectionOf,
+  hasOrdinals,
+  isUndoneByAbort,
+  WORKLOAD_KINDS,
+} from '../../../../base/domain/workload-kinds.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { Action, ActionFacts, Intent } from '../../action.ts';
+import { nodeAtRisk } from '../../node-at-risk.ts';
 import { handBack, handBackRequest, probeHandBack } from '../../rollout/hand-back.ts';
 import { stuckPods } from '../../rollout/progress.ts';
 import { evict, evictedBy, eviction, guardedPatch, probeEviction } from '../../writes.ts';
@@ -37,15 +43,17 @@ const intents = (facts: ActionFacts<RollbackParams>): readonly Intent[] => {
   const path = `/apis/${group}/${version}/namespaces/${namespace}/${resource}/${name}`;
   const patch = {
     seq: 0,
-    ...(kind === 'Rollout' ? { verb: 'abort', path: `${path}/status` } : { verb: 'revert', path }),
+    ...(isUndoneByAbort(kind)
+      ? { verb: 'abort', path: `${path}/status` }
+      : { verb: 'revert', path }),
     preconditions: { uid, resourceVersion: textAt(plan.raw, 'metadata', 'resourceVersion') },
     body: JSON.stringify([...plan.changes, ...fluxChanges(facts)]),
   };
-  if (kind === 'Rollout') return [patch];
+  if (isUndoneByAbort(kind)) return [patch];
   const patches = [suspendIntent(facts), patch, handBack(patch, plan.raw)].filter(
     (each) => each !== null,
   );
-  const stuck = kind === 'StatefulSet' ? stuckPods(facts.workload, facts.peers, plan.to.hash) : [];
+  const stuck = hasOrdinals(kind) ? stuckPods(facts.workload, facts.peers, plan.to.hash) : [];
   return [...patches, ...stuck.map((target) => evict({ target }, 0))]
     .slice(0, MAX_INTENTS)
     .map((intent, seq) => ({ ...intent, seq }));
@@ -76,7 +84,13 @@ export const rollback: Action<'rollback', RollbackParams> = {
   ],
   // Permission to write a template allows running anything under any ServiceAccount of the namespace.
   rbacOnRequest: [
-    { apiGroups: ['apps'], resources: ['deployments', 'statefulsets'], verbs: ['patch'] },
+    {
+      apiGroups: ['apps'],
+      resources: WORKLOAD_KINDS.filter(({ undo }) => undo === 'template').map(
+        ({ resource }) => resource,
+      ),
+      verbs: ['patch'],
+    },
     { apiGroups: ['argoproj.io'], resources: ['rollouts/status'], verbs: ['patch'] },
     { apiGroups: [''], resources: ['serviceaccounts'], verbs: ['get'] },
   ],
@@ -87,6 +101,7 @@ export const rollback: Action<'rollback', RollbackParams> = {
     [
       doubtAboutRelease(facts),
       leftBehind(facts),
+      nodeAtRisk(facts),
       unreadableDependencies(facts),
       tooManyInARow(facts),
     ]
@@ -132,7 +147,7 @@ export const rollback: Action<'rollback', RollbackParams> = {
       const plan = planRollback(facts);
       const { kind, namespace, name } = facts.workload.ref;
       if (typeof plan === 'string') return undefined;
-      return kind === 'Rollout'
+      return isUndoneByAbort(kind)
         ? `kubectl argo rollouts retry rollout ${name} -n ${namespace}`
         : `kubectl rollout undo ${kind.toLowerCase()}/${name} -n ${namespace} --to-revision=${plan.from.number}`;
     },

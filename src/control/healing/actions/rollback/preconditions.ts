@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { durationFrom } from '../../../../api/scalars.ts';
 import { isMarked, NO_ROLLBACK } from '../../../../base/domain/marks.ts';
+import { isUndoneByAbort } from '../../../../base/domain/workload-kinds.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
@@ -80,7 +81,7 @@ const withPlan = (ask: (plan: RollbackPlan, facts: Facts) => string | null) => (
   return sentence(facts, typeof plan === 'string' ? plan : ask(plan, facts));
 };
 
-const isAbort = ({ workload }: Facts): boolean => workload.ref.kind === 'Rollout';
+const isAbort = ({ workload }: Facts): boolean => isUndoneByAbort(workload.ref.kind);
 
 const controllerBlocked = ({ workload, read }: Facts): string | null => {
   const { generation, observedGeneration, update, ref } = workload;
@@ -89,7 +90,7 @@ const controllerBlocked = ({ workload, read }: Facts): string | null => {
     return 'has a change that its controller has not seen yet';
   if (update.mode === 'Paused') return 'is paused: resume it first';
   return update.mode === 'OnDelete'
-    ? `has \`updateStrategy: OnDelete\`, so its pods are not replaced automatically. To roll back manually: \`kubectl rollout undo statefulset/${ref.name} -n ${ref.namespace}\``
+    ? `has \`updateStrategy: OnDelete\`, so its pods are not replaced automatically. To roll back manually: \`kubectl rollout undo ${ref.kind.toLowerCase()}/${ref.name} -n ${ref.namespace}\``
     : null;
 };
 

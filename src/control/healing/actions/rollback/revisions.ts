@@ -3,7 +3,12 @@
 
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
-import { collectionOf } from '../../../../base/domain/workload-kinds.ts';
+import {
+  collectionOf,
+  hasOrdinals,
+  isUndoneByAbort,
+  workloadKind,
+} from '../../../../base/domain/workload-kinds.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
 import {
   at,
@@ -61,7 +66,7 @@ export const reads = ({
     namespace,
     isWhole: true,
     ...labelled(podLabels),
-    resource: kind === 'StatefulSet' ? 'controllerrevisions' : 'replicasets',
+    resource: workloadKind(kind)?.revisions ?? 'replicasets',
   },
 });
 
@@ -86,6 +91,7 @@ const revisionOf = (raw: unknown): Revision => {
     hash:
       labels['pod-template-hash'] ??
       labels['rollouts-pod-template-hash'] ??
+      labels['controller-revision-hash'] ??
       textAt(raw, 'metadata', 'name'),
     createdAtMs: timeAt(raw, 'metadata', 'creationTimestamp') ?? Number.NaN,
     replicas: countAt(raw, 0, 'spec', 'replicas'),
@@ -160,7 +166,7 @@ export const planRollback = ({
     .map(revisionOf)
     .filter(({ number, template }) => number > 0 && at(template, 'spec') !== undefined)
     .toSorted((a, b) => b.number - a.number);
-  if (ref.kind === 'Rollout') return abort(raw, revisions);
+  if (isUndoneByAbort(ref.kind)) return abort(raw, revisions);
   const [newest, ...previous] = revisions;
   const hasLasted = ({ createdAtMs }: Revision, index: number): boolean =>
     (revisions[index]?.createdAtMs ?? 0) - createdAtMs >= MIN_REVISION_AGE_MS;
@@ -173,7 +179,7 @@ export const planRollback = ({
     previous.some(({ createdAtMs }) => createdAtMs > newest.createdAtMs);
   const changes = [
     ...difference(at(raw, 'spec', 'template'), to.template, '/spec/template'),
-    ...(ref.kind === 'StatefulSet' ? recreateFromTemplate(raw, to) : changeCauseBack(raw, to)),
+    ...(hasOrdinals(ref.kind) ? recreateFromTemplate(raw, to) : changeCauseBack(raw, to)),
   ];
   // The ReplicaSet of a release that comes again is older than its rollout, which only its pods date.
   const isAgain = isReused && newest.createdAtMs > to.createdAtMs;

@@ -3,10 +3,11 @@
  * New pods often exit until a migration has run. While the previous pods serve, waiting costs nothing, whereas a rollback
  * leaves the previous code on the new schema. Pure.
  */
+
 import { timeText, type UnixMs } from '../../../../base/domain/clock.ts';
 import { durationMs } from '../../../../base/domain/duration.ts';
 import { isNotReadyYet, type PodFacts } from '../../../../base/domain/healing.ts';
-import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/workload-kinds.ts';
+import { isUndoneByAbort, PROGRESS_DEADLINE_MS } from '../../../../base/domain/workload-kinds.ts';
 import { type JobFacts, releaseTraits } from '../../../../kubernetes/objects/job-facts.ts';
 import { startupMsOf } from '../../../../kubernetes/objects/pod-trouble.ts';
 import { listAt } from '../../../../kubernetes/objects/raw-json.ts';
@@ -141,7 +142,7 @@ export const jobAfterLastAttempt = (facts: Facts): JobFacts | undefined => {
 /** Says how to roll back without waiting. */
 export const manualRollback = ({ raw, to }: RollbackPlan, { workload }: Facts): string => {
   const { kind, name, namespace } = workload.ref;
-  if (kind === 'Rollout')
+  if (isUndoneByAbort(kind))
     return `To abort now: \`kubectl argo rollouts abort ${name} -n ${namespace}\``;
   const tool = gitToolOf(raw, 'template');
   const lead = tool === null ? '' : `, revert the commit, or until ${tool} syncs again`;

@@ -3,10 +3,12 @@
  * `git: Suspend`: keeps Argo CD or Flux from undoing the rollback. For Flux a label goes into the same patch as the
  * template. An Application is a write of its own, before the template. `healing/suspension` resumes them.
  */
+
 import type { GitBaseline, Suspension } from '../../../../api/suspension.ts';
 import type { ApiRequest } from '../../../../base/domain/cluster.ts';
 import { durationMs } from '../../../../base/domain/duration.ts';
 import { SUSPENDED_BY } from '../../../../base/domain/marks.ts';
+import { isSuspendable } from '../../../../base/domain/workload-kinds.ts';
 import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
 import type { Place } from '../../../gather/reads.ts';
@@ -58,7 +60,7 @@ const workloadOf = ({ read }: Facts): unknown => at(read, 'workload');
 /** An Argo Rollout is aborted through its status, which Git does not have. */
 const isWanted = (facts: Facts): boolean =>
   facts.params.git === 'Suspend' &&
-  facts.workload.ref.kind !== 'Rollout' &&
+  isSuspendable(facts.workload.ref.kind) &&
   gitToolOf(workloadOf(facts), 'template') !== null;
 
 const argocdNamespace = ({ argocd }: Facts): string => argocd?.namespace ?? 'argocd';
@@ -93,8 +95,7 @@ export const suspension = (facts: Facts): Suspension | null => {
   if (isSkippedByFlux(workload, label)) return null;
   const previous = textsAt(workload, 'metadata', 'labels')[label];
   const { namespace, name, uid } = ref;
-  const kind = ref.kind === 'StatefulSet' ? 'StatefulSet' : 'Deployment';
-  const object = { kind, namespace, name, uid } as const;
+  const object = { kind: ref.kind as Suspension['object']['kind'], namespace, name, uid };
   return { object, label, ...(previous !== undefined && { previous }), ...common };
 };
 
@@ -132,6 +133,8 @@ const argoRefusal = (application: Application, facts: Facts): string | null => {
 
 /** Says why reconciliation cannot be suspended, as a clause about the workload; `null` if it can, or need not be. */
 export const cannotSuspend = (facts: Facts): string | null => {
+  if (!isSuspendable(facts.workload.ref.kind))
+    return 'gets its template from Git, and reconciliation cannot be suspended for this kind: revert the commit';
   const application = applicationFor(facts);
   if (typeof application === 'string')
     return `gets its template from Git, and reconciliation cannot be suspended, because ${application}`;

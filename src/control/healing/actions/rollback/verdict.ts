@@ -6,6 +6,7 @@
 
 import type { ReleaseEvidence } from '../../../../base/domain/disturbance.ts';
 import type { CAUSE_VERDICTS } from '../../../../base/domain/release.ts';
+import { isUndoneByAbort } from '../../../../base/domain/workload-kinds.ts';
 import type { VerdictFacts } from './facts.ts';
 import { type Decision, whyNotReady } from './not-ready.ts';
 import { otherChanges } from './other-changes.ts';
@@ -48,7 +49,7 @@ const CHECKS = [
     'Suspect',
     ({ plan, facts, name }) =>
       plan !== null &&
-      facts.workload.ref.kind !== 'Rollout' &&
+      !isUndoneByAbort(facts.workload.ref.kind) &&
       !couldBeCause(plan.from.template, plan.to.template) &&
       `${name} only restarted the same containers, so what they read at startup may have changed`,
   ],

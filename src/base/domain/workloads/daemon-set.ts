@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { WorkloadKind } from './workload-kind.ts';
+
+export const DAEMON_SETS = {
+  group: 'apps',
+  version: 'v1',
+  resource: 'daemonsets',
+  kind: 'DaemonSet',
+  namespaced: true,
+  counts: {
+    desired: ['status', 'desiredNumberScheduled'],
+    present: ['status', 'currentNumberScheduled'],
+    ready: ['status', 'numberReady'],
+    updated: ['status', 'updatedNumberScheduled'],
+  },
+  revisions: 'controllerrevisions',
+  podIdentity: 'node',
+  canRestart: true,
+  undo: 'template',
+} as const satisfies WorkloadKind;

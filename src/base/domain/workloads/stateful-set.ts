@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+import { REPLICAS, type WorkloadKind } from './workload-kind.ts';
+
+export const STATEFUL_SETS = {
+  group: 'apps',
+  version: 'v1',
+  resource: 'statefulsets',
+  kind: 'StatefulSet',
+  namespaced: true,
+  counts: REPLICAS,
+  revisions: 'controllerrevisions',
+  podIdentity: 'ordinal',
+  canRestart: true,
+  undo: 'template',
+} as const satisfies WorkloadKind;

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/** What healing needs to know about one kind of workload. To add one, list it in ../workload-kinds.ts. */
+export interface WorkloadKind {
+  readonly group: string;
+  readonly version: string;
+  readonly resource: string;
+  readonly kind: string;
+  readonly namespaced: true;
+  /** The path of each number of pods. */
+  readonly counts: Readonly<Record<'desired' | 'present' | 'ready' | 'updated', readonly string[]>>;
+  /** Where it keeps its previous templates. Without ReplicaSets, it owns its pods directly. */
+  readonly revisions: 'replicasets' | 'controllerrevisions';
+  /** What a replacement has in common with the pod that it replaces. */
+  readonly podIdentity: 'none' | 'ordinal' | 'node';
+  readonly canRestart: boolean;
+  /** `template`: the previous one is written back. `abort`: its controller is told to end the update. */
+  readonly undo: 'template' | 'abort';
+}
+
+export const REPLICAS: WorkloadKind['counts'] = {
+  desired: ['spec', 'replicas'],
+  present: ['status', 'replicas'],
+  ready: ['status', 'readyReplicas'],
+  updated: ['status', 'updatedReplicas'],
+};
