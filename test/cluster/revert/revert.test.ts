@@ -8,6 +8,9 @@ import { parseAllDocuments } from 'yaml';
 import { connect } from '../../../src/cli/cluster.ts';
 import { Call } from '../../../src/cli/mcp/call.ts';
 import { TOOLS } from '../../../src/cli/mcp/tools.ts';
+import { undoCommandOf } from '../../../src/control/healing/changes/undo-command.ts';
+import { ADAPTERS } from '../../../src/kubernetes/objects/changes/adapters.ts';
+import { changesBetween, snapshotOf } from '../../../src/kubernetes/objects/changes/snapshot.ts';
 import { CHART, mustHelm } from '../../chart/helm.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
 import {
@@ -188,6 +191,43 @@ it.concurrent('restores the template of a recreated Deployment', async () => {
   await approve(RECREATED, 'revert-dave', 'system:masters');
   await actionIn(RECREATED, 'Succeeded');
   expect(await template()).toBe(before);
+});
+
+const backend = (name: string) => ({ defaultBackend: { service: { name, port: { number: 80 } } } });
+
+it.concurrent.each([
+  [
+    'nodes',
+    { unschedulable: true },
+    { unschedulable: true, taints: [{ key: 'a/b', effect: 'NoSchedule' }] },
+  ],
+  ['resourcequotas', { hard: { secrets: '40' } }, { hard: { secrets: '10' } }],
+  ['ingresses', backend('web'), backend('wbe')],
+  ['networkpolicies', { podSelector: {}, ingress: [{}] }, undefined],
+])('prints a command with which kubectl undoes a change of %s', async (resource, from, to) => {
+  const [kind] = ADAPTERS.get(resource)!;
+  const metadata = { namespace: OWN, name: 'undone' };
+  const apiVersion = /nodes|quotas/.test(resource) ? 'v1' : 'networking.k8s.io/v1';
+  const read = async () =>
+    snapshotOf(resource, JSON.parse(await kubectl(OWN, `get ${resource}/undone -o=json`)));
+  const changes = (...versions: [string, string | undefined]) =>
+    changesBetween(resource, { kind, ...metadata }, versions, { atMs: 0 });
+  await apply(cluster, [{ apiVersion, kind, metadata, spec: from }]);
+  const before = await read();
+  await kubectl(
+    OWN,
+    to
+      ? `patch ${resource}/undone --type=merge -p=${JSON.stringify({ spec: to })}`
+      : `delete ${resource}/undone`,
+  );
+  const command = undoCommandOf(changes(before, to && (await read()))[0]!.change);
+  const [line, manifest = ''] = String(command).replaceAll("'", '').split(' <<< ');
+  const { code, stderr } = await cluster.kubectl(String(line).split(' ').slice(1), {
+    input: manifest,
+  });
+  const left = changes(before, await read()).flatMap(({ change }) => change.fields);
+  await kubectl(OWN, `delete ${resource}/undone`);
+  expect([code, left], stderr).toEqual([0, []]);
 });
 
 it('writes and logs no password', async () => {

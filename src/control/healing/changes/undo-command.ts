@@ -13,7 +13,7 @@ const isAdded = ({ how }: ChangedField): boolean => how === 'added';
 const ofNode = ({ object: { name }, fields }: ObservedChange): readonly string[] => {
   if (!fields.every(isAdded)) return [];
   const taints = below('spec.taints.', fields).map(({ path }) => `${path}-`);
-  if (taints.length > 0) return ['taint', `node/${name}`, ...taints];
+  if (taints.length > 0) return ['taint', 'nodes', name, ...taints];
   return below('spec.unschedulable', fields).length > 0 ? ['uncordon', name] : [];
 };
 

@@ -42,7 +42,7 @@ it.each([
     { hard: { pods: '1' }, scopes: ['a'] },
     replacing('resourcequota', { hard: { pods: '4' } }),
   ],
-  ['nodes', {}, { taints: [TAINT] }, 'taint|node/x|a/b:NoSchedule-|'],
+  ['nodes', {}, { taints: [TAINT] }, 'taint|nodes|x|a/b:NoSchedule-|'],
   ['nodes', {}, { unschedulable: true }, 'uncordon|x|'],
   ['nodes', { taints: [TAINT] }, {}, undefined],
   ['services', undefined, {}, undefined],

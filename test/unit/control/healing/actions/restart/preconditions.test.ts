@@ -25,7 +25,6 @@ describe('the preconditions of a restart', () => {
   });
 
   it.each([
-    ['DaemonSet', 'apps/v1'],
     ['ReplicaSet', 'apps/v1'],
     ['Job', 'batch/v1'],
     ['Deployment', 'example.com/v1'],
