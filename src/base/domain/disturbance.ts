@@ -77,6 +77,8 @@ export interface ReleaseEvidence {
   readonly fault?: 'crashes' | 'readiness' | 'errors' | 'latency';
   /** The workloads of its namespace that it is known to call. */
   readonly dependencies?: readonly WorkloadRef[];
+  /** Requests are harmed, and without traces any workload of its namespace may be a callee that explains it. */
+  readonly hasUnknownCallees?: true;
   /** What was observed, as a clause. */
   readonly text: string;
   /** Its pods are only slow, and so new that they may be warming up. */

@@ -137,6 +137,13 @@ const harmsRequests = ({ facts, findings }: SuspectedRelease): boolean => {
   );
 };
 
+/** Previous pods that serve well beside the new ones show that the callees work. Those that merely do not crash show nothing. */
+const hasUnknownCallees = (suspected: SuspectedRelease): boolean => {
+  const { facts, comparison } = suspected;
+  const isRuledOut = comparison.kind === 'sideBySide' && comparison.fault !== 'crashes';
+  return !facts.isTraced && !isRuledOut && harmsRequests(suspected);
+};
+
 /**
  * Evaluates a release as the cause of a fault.
  * @param leading the most informative findings about the fault
@@ -176,6 +183,7 @@ export const releaseEvidence = (
       )
       .map(({ workload }) => workload),
     ...(compared && { fault: compared.fault }),
+    ...(hasUnknownCallees(suspected) && { hasUnknownCallees: true as const }),
     ...(isCold && { isCold }),
     ...(startupExits && !harmsRequests(suspected) && { startupExits }),
   };

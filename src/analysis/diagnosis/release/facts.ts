@@ -50,6 +50,7 @@ export interface ReleaseFacts extends WorkloadState {
   readonly buildsUp: boolean;
   /** Its requests are known only as equal shares of what an ingress controller counted. */
   readonly isCountedByIngress: boolean;
+  readonly isTraced: boolean;
   /** These are read only for the few releases that are suspects. */
   load(): readonly CountedStep[];
   neighbors(): readonly Neighbor[];
@@ -116,6 +117,7 @@ export const releaseFactsOf = (
       ({ subject, measures }) =>
         subject.workload?.uid === workload.uid && measures['buildsUp'] === 1,
     ),
+    isTraced: sources.flows.parties.ofWorkload(workload)?.isTraced === true,
     isCountedByIngress: use(PodDirectory)
       .podsOf(workload)
       .some((uid) => use(RequestLedger).find(uid)?.sources.get('requests')?.metric(nowMs)?.isShare),

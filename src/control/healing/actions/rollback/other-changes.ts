@@ -20,6 +20,10 @@ const ownKinds = ({ release, evidence }: VerdictFacts): readonly ChangeKind[] =>
   return release?.fault === 'crashes' ? ['NetworkPolicy'] : [...OF_CALLS, 'Route'];
 };
 
+/** The analysis does not know a workload that has no pods. */
+const isRemoval = ({ kind, operation, fields }: WorkloadChange): boolean =>
+  kind === 'Replicas' ? fields[0]?.to === '0' : kind === 'Template' && operation === 'Deleted';
+
 /** A new Service or route takes nothing away. */
 const mayHarm = (change: WorkloadChange): boolean =>
   !isOwnChange(change) && (change.operation !== 'Created' || change.kind === 'NetworkPolicy');
@@ -29,7 +33,7 @@ export const otherChanges = (facts: VerdictFacts): readonly string[] => {
   const { changes = { own: [], ofDependencies: [] }, sinceMs = Number.NaN } = facts;
   const near = [
     ...changes.own.filter(({ kind }) => ownKinds(facts).includes(kind)),
-    ...changes.ofDependencies.filter(({ kind }) => OF_CALLS.includes(kind)),
+    ...changes.ofDependencies.filter((each) => OF_CALLS.includes(each.kind) || isRemoval(each)),
   ].filter(
     ({ effectiveMs, lagMs = 0 }) =>
       effectiveMs !== null &&
