@@ -139,6 +139,8 @@ const MAY_IMPORT = {
   ],
   'operator/tenant-queries': [
     'base/domain',
+    'control/healing/revert/difference.ts',
+    'control/healing/revert/value-store.ts',
     'base/errors.ts',
     'base/instrumentation',
     'api',
@@ -188,6 +190,8 @@ const MAY_IMPORT = {
     'base/instrumentation',
     'control/safety',
     'control/change/approval/admission-policy.ts',
+    'control/healing/revert/difference.ts',
+    'control/healing/revert/value-store.ts',
     'control/healing/unfinished-action.ts',
     'control/incidents/text',
     'control/gitops/source-text.ts',

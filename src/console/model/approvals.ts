@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { ObjectDifference } from '../../base/domain/revert.ts';
 import type { Badge, ObjectId, Part, Permission, Rows, ViewBase, WorkloadId } from './parts.ts';
 
 /** Identifies exactly one approval request. The page sends it back unchanged. */
@@ -34,8 +33,14 @@ export interface ApprovalDetail extends ApprovalRow {
     readonly path: string | null;
     readonly body: string | null;
   }[];
-  /** Only of a revert. */
-  readonly difference?: Part<readonly ObjectDifference[]>;
+  /** Only of a revert: a unified diff of each object, or `null` if the user may not read it. */
+  readonly difference?: Part<
+    readonly {
+      readonly kind: string;
+      readonly name: string;
+      readonly lines: readonly string[] | null;
+    }[]
+  >;
   /** The expected effect, in sentences. */
   readonly predictions: readonly string[];
   /** What to check first, what cannot be undone, and what else blocks the action. */

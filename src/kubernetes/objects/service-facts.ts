@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import { isTcp } from './pod-ports.ts';
+
 import type { ServiceFacts } from '../../base/domain/entity.ts';
-import { isPort } from './pod-ports.ts';
+import { isPort, isTcp } from './pod-ports.ts';
 import { at, listAt, textAt, textsAt } from './raw-json.ts';
 
 /** What a headless Service has instead of an address. */

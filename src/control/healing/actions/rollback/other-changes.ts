@@ -40,5 +40,10 @@ export const otherChanges = (facts: VerdictFacts): readonly string[] => {
       effectiveMs + lagMs >= sinceMs - NEAR_MS.before &&
       effectiveMs <= sinceMs + NEAR_MS.after,
   );
-  return [...new Set(near.filter(mayHarm).map(changeText))].slice(0, MAX_CHANGES);
+  // A release during a stop often comes with a migration, and no previous pod has run since to compare with.
+  const starts = changes.own.filter(
+    ({ kind, fields, atMs }) =>
+      kind === 'Replicas' && fields[0]?.from === '0' && atMs >= sinceMs - NEAR_MS.before,
+  );
+  return [...new Set([...starts, ...near.filter(mayHarm)].map(changeText))].slice(0, MAX_CHANGES);
 };
