@@ -79,6 +79,8 @@ export interface ReleaseEvidence {
   readonly dependencies?: readonly WorkloadRef[];
   /** Requests are harmed, and without traces any workload of its namespace may be a callee that explains it. */
   readonly hasUnknownCallees?: true;
+  /** Its pods exit before they are Ready, which might be a slow start if requests did not fail meanwhile. */
+  readonly failsDuringStartup?: true;
   /** What was observed, as a clause. */
   readonly text: string;
   /** Its pods are only slow, and so new that they may be warming up. */

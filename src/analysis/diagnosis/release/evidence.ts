@@ -185,7 +185,8 @@ export const releaseEvidence = (
     ...(compared && { fault: compared.fault }),
     ...(hasUnknownCallees(suspected) && { hasUnknownCallees: true as const }),
     ...(isCold && { isCold }),
-    ...(startupExits && !harmsRequests(suspected) && { startupExits }),
+    ...(startupExits &&
+      (harmsRequests(suspected) ? { failsDuringStartup: true as const } : { startupExits })),
   };
   if (mayBeUnreported(suspected, leading)) {
     const text = `${found.text}, but a lost node or a failed dependency takes a minute to show`;

@@ -16,6 +16,7 @@ const OF_CALLS: readonly ChangeKind[] = ['Service', 'NetworkPolicy'];
 
 const ownKinds = ({ release, evidence }: VerdictFacts): readonly ChangeKind[] => {
   if (evidence?.deadlock !== undefined) return ['ConfigMap', 'Flag'];
+  if (release?.failsDuringStartup) return [...OF_CALLS, 'Route'];
   if (release?.fault === 'readiness') return ['NetworkPolicy', 'Node'];
   return release?.fault === 'crashes' ? ['NetworkPolicy'] : [...OF_CALLS, 'Route'];
 };
@@ -31,6 +32,8 @@ const mayHarm = (change: WorkloadChange): boolean =>
 /** Returns a clause for each. */
 export const otherChanges = (facts: VerdictFacts): readonly string[] => {
   const { changes = { own: [], ofDependencies: [] }, sinceMs = Number.NaN } = facts;
+  // The failing requests are then the reason to act, and they may have begun long after the first exit.
+  const untilMs = facts.release?.failsDuringStartup ? facts.nowMs : sinceMs + NEAR_MS.after;
   const near = [
     ...changes.own.filter(({ kind }) => ownKinds(facts).includes(kind)),
     ...changes.ofDependencies.filter((each) => OF_CALLS.includes(each.kind) || isRemoval(each)),
@@ -38,7 +41,7 @@ export const otherChanges = (facts: VerdictFacts): readonly string[] => {
     ({ effectiveMs, lagMs = 0 }) =>
       effectiveMs !== null &&
       effectiveMs + lagMs >= sinceMs - NEAR_MS.before &&
-      effectiveMs <= sinceMs + NEAR_MS.after,
+      effectiveMs <= untilMs,
   );
   // A release during a stop often comes with a migration, and no previous pod has run since to compare with.
   const starts = changes.own.filter(
