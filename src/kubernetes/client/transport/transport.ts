@@ -61,6 +61,8 @@ export interface ApiRequest {
   readonly beforeSend?: (() => void) | undefined;
   /** Members of the answer that are left out; nothing by default. */
   readonly unread?: Unread | undefined;
+  /** The body of a successful answer is text, such as a log. */
+  readonly isText?: boolean | undefined;
   /** Instead of the transport's own setting. */
   readonly waitsForLogin?: boolean | undefined;
 }
@@ -322,7 +324,8 @@ class HttpTransport implements Transport, PortForwarding {
         beforeSend: request.beforeSend,
       };
       const { status, headers: fields, bytes } = await collect(exchange, dispatcher);
-      const body = parseBody(bytes, request.unread);
+      const body =
+        request.isText && status < 300 ? String(bytes) : parseBody(bytes, request.unread);
       if (status >= 300) {
         const wait = retryAfterOf(fields['retry-after'], this.#clock.wallMs());
         throw apiErrorFromStatus(redactStatus(body, headers), status, wait);
