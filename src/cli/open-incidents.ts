@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The section of `status` about open Incidents. */
+import { worstImpactFirst } from '../base/domain/impact-level.ts';
 import { PARSERS } from '../console/views/objects.ts';
+import { impactLevelOf } from '../control/incidents/impact-level.ts';
 import { factsOf } from '../control/incidents/text/facts.ts';
 import { summaryOf } from '../control/incidents/text/summary.ts';
 import type { KubeObject } from '../kubernetes/client/resource.ts';
@@ -19,7 +21,7 @@ interface Listed {
   readonly isWide: boolean;
 }
 
-/** Prints each Incident with its title and its four lines. */
+/** Prints each Incident with its title and its four lines, the worst impact first. */
 export const printOpenIncidents = (
   page: Page,
   { open, actions, isWide }: Listed,
@@ -30,7 +32,9 @@ export const printOpenIncidents = (
   const isFull = isWide || open.length <= MAX_IN_FULL;
   page.line();
   page.line({ strong: 'Open incidents' });
-  for (const raw of open) {
+  const levelOf = (raw: KubeObject) =>
+    PARSERS.incidents(raw).map((each) => impactLevelOf(each, now))[0] ?? 'Unknown';
+  for (const raw of open.toSorted((a, b) => worstImpactFirst(levelOf(a), levelOf(b)))) {
     const { name, namespace } = raw.metadata;
     const [summary] = PARSERS.incidents(raw).map((each) =>
       summaryOf(factsOf(each, parsed), { nowMs: now, medium: 'screen' }, program),

@@ -4,6 +4,8 @@
  * may come from a workload (a span name, a log line, an annotation): the page shows it as text, never as markup.
  */
 
+import type { ImpactLevel } from '../../base/domain/impact-level.ts';
+
 /** Why a part of a view could not be read. */
 export type MissingReason =
   | 'NoOperator'
@@ -90,6 +92,7 @@ export interface IncidentRow extends ObjectId {
   /** The root cause, or what was observed. */
   readonly cause: string;
   readonly impact: string;
+  readonly impactLevel: ImpactLevel;
   /** Machine-readable reason for the state; empty: none. */
   readonly reason: string;
   /** What was done, or why nothing is done. */

@@ -2,6 +2,8 @@
 
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { IncidentState } from '../../api/incident.ts';
+import { worstImpactFirst } from '../../base/domain/impact-level.ts';
+import { impactLevelOf } from '../../control/incidents/impact-level.ts';
 import { detectorOf, factsOf } from '../../control/incidents/text/facts.ts';
 import { stateText } from '../../control/incidents/text/response.ts';
 import { summaryOf } from '../../control/incidents/text/summary.ts';
@@ -46,6 +48,7 @@ export const incidentRow = (
     title,
     cause,
     impact,
+    impactLevel: impactLevelOf(incident, reading.nowMs),
     workload: { namespace, kind: spec.subject.workload.kind, name: spec.subject.workload.name },
     state: { health: incidentHealth(incident), text: status.state },
     standing: stateText(status),
@@ -56,8 +59,9 @@ export const incidentRow = (
   };
 };
 
-/** Sorts Incidents: escalated ones, then root causes before their symptoms, then by state and age. */
+/** Sorts Incidents by impact. Among equals: escalated ones, then root causes before their symptoms, then by state and age. */
 export const byUrgency = (a: IncidentRow, b: IncidentRow): number =>
+  worstImpactFirst(a.impactLevel, b.impactLevel) ||
   Number(b.state.text === 'Escalated') - Number(a.state.text === 'Escalated') ||
   Number(a.reason === 'Inhibited') - Number(b.reason === 'Inhibited') ||
   worstFirst(a.state.health, b.state.health) ||

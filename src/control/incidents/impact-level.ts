@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Rates the present harm of an Incident from its stored status, and only from what its own namespace shows. Pure. */
+import type { Incident, IncidentStatus, Violation } from '../../api/incident.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { type ImpactLevel, outageLevel, worstLevel } from '../../base/domain/impact-level.ts';
+import { UNAVAILABLE } from '../../base/domain/outage.ts';
+import type { QuorumVerdict } from '../../base/domain/reasons/controllers.ts';
+import { detectorOf } from './text/facts.ts';
+
+/** Longer than the kubelet's longest backoff and a short run, so that a crash loop keeps its level. */
+const AFTER_KILL_MS = 15 * 60_000;
+
+const OF_VERDICT: Readonly<Record<QuorumVerdict, ImpactLevel>> = {
+  NoMajority: 'Outage',
+  Stalled: 'Outage',
+  NoPrimary: 'Outage',
+  TwoPrimaries: 'Failing',
+  Crashed: 'Degraded',
+  Isolated: 'Degraded',
+  Partial: 'Degraded',
+  Asymmetric: 'Degraded',
+  NotReplicating: 'Degraded',
+  Lagging: 'Degraded',
+  ObserverPartition: 'Unknown',
+  ObserverSuspect: 'Unknown',
+  MinorityView: 'Unknown',
+  Unknown: 'Unknown',
+  CannotFailOver: 'AtRisk',
+  Healthy: 'None',
+};
+
+type Rating = (status: Partial<IncidentStatus>, nowMs: UnixMs) => ImpactLevel;
+
+const shows = ({ evidence = [] }: Partial<IncidentStatus>, classification: string): boolean =>
+  evidence.some((each) => each.classification === classification);
+
+/** The errors and outages that follow from a kill get no Incident of their own, so the kill stands for them. */
+const ofLeak: Rating = ({ occurrences, openedAt }, nowMs) => {
+  const { lastKilledAt, crashes = 0, lastOccurredAt = openedAt } = occurrences ?? {};
+  const ends = [lastKilledAt, crashes > 0 ? lastOccurredAt : undefined];
+  return ends.some((time = '') => nowMs - Date.parse(time) < AFTER_KILL_MS) ? 'Failing' : 'AtRisk';
+};
+
+/** A detector that is not listed means Degraded. */
+const OF_DETECTOR: ReadonlyMap<string, Rating> = new Map(
+  Object.entries<Rating>({
+    [UNAVAILABLE]: ({ outage, diagnosis }) =>
+      outage === undefined ? 'Unknown' : outageLevel({ ...outage, doubt: diagnosis?.doubt }),
+    ErrorRate: () => 'Failing',
+    RolloutRegression: (status) => (shows(status, 'errors') ? 'Failing' : 'Degraded'),
+    // The database ends its own deadlocks.
+    Deadlock: ({ concurrency }) =>
+      concurrency?.every(({ kind }) => kind === 'DatabaseDeadlock') ? 'Degraded' : 'Failing',
+    MemoryLeak: ofLeak,
+    VolumeFilling: (status) => (shows(status, 'full') ? 'Failing' : 'AtRisk'),
+    Alert: () => 'Unknown',
+    Race: () => 'AtRisk',
+    AutoscaleApproval: () => 'None',
+  }),
+);
+
+/** Returns the level of the worst problem of an Incident that has not ended. */
+export const impactLevelOf = (incident: Incident | Violation, nowMs: UnixMs): ImpactLevel => {
+  const status: Partial<IncidentStatus> = incident.status ?? {};
+  const { state, reason, problems = [], quorum, diagnosis } = status;
+  if (state === 'Resolved') return 'None';
+  const rate = (detector: string) => OF_DETECTOR.get(detector)?.(status, nowMs) ?? 'Degraded';
+  if (problems.length > 0)
+    return worstLevel(
+      problems
+        .filter((each) => each.state !== 'Clear')
+        .map((each) => (each.state === 'Firing' ? rate(each.detector) : 'Unknown')),
+    );
+  const own = quorum === undefined ? rate(detectorOf(incident)) : OF_VERDICT[quorum.verdict];
+  if (reason === 'NoData' && diagnosis !== undefined) return 'Unknown';
+  const symptoms = (diagnosis?.symptoms ?? []).filter(({ workload }) =>
+    workload.startsWith(`${incident.metadata.namespace}/`),
+  );
+  return worstLevel([own, ...symptoms.map(({ detector }) => rate(detector))]);
+};
