@@ -1,4 +1,4 @@
-# The recommended policy, version 2: it watches every Deployment and StatefulSet of one namespace for the usual faults.
+# The recommended policy, version 2: it watches every workload of one namespace for the usual faults.
 # It changes nothing until you raise its mode. Apply it with: kubectl apply -n NAMESPACE -f recommended.yaml
 # The chart values recommendedPolicy.enabled=true,recommendedPolicy.version=2 install it for all namespaces.
 # Setup: docs/howto/heal-the-cause.md
@@ -11,6 +11,8 @@ spec:
   targets:
     - { name: deployments, kind: Deployment, selector: {} }
     - { name: statefulsets, kind: StatefulSet, selector: {} }
+    - { name: daemonsets, kind: DaemonSet, selector: {} }
+    - { name: rollouts, apiVersion: argoproj.io/v1alpha1, kind: Rollout, selector: {} }
   triggers:
     - { name: errors, errorRate: {} }
     - { name: slow, latency: {} }

@@ -7,6 +7,13 @@ targets:
   - name: statefulsets
     kind: StatefulSet
     selector: {}
+  - name: daemonsets
+    kind: DaemonSet
+    selector: {}
+  - name: rollouts
+    apiVersion: argoproj.io/v1alpha1
+    kind: Rollout
+    selector: {}
 triggers:
   - name: errors
     errorRate: {}

@@ -15,6 +15,10 @@ export const workloadKind = (kind: string | undefined): WorkloadKind | undefined
 /** Tells whether workloads of a kind can be healed. */
 export const isHealable = (kind: string): boolean => workloadKind(kind) !== undefined;
 
+/** Returns whether the operator works without a kind, whose CRD or permissions may be absent. Its targets then select nothing. */
+export const isOptionalKind = (kind: string): boolean =>
+  kind !== DEPLOYMENTS.kind && kind !== STATEFUL_SETS.kind;
+
 export const hasOrdinals = (kind: string | undefined): boolean =>
   workloadKind(kind)?.podIdentity === 'ordinal';
 

@@ -4,6 +4,23 @@
 /** The fields that version 2 of the recommended policy sets, in YAML, each with its comment in the example. */
 export const RECOMMENDED_CHANGES = `
 - path:
+    - targets
+    - daemonsets
+  value:
+    name: daemonsets
+    kind: DaemonSet
+    selector: {}
+  comment: ""
+- path:
+    - targets
+    - rollouts
+  value:
+    name: rollouts
+    apiVersion: argoproj.io/v1alpha1
+    kind: Rollout
+    selector: {}
+  comment: ""
+- path:
     - actions
     - back
     - rollback

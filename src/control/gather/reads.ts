@@ -50,11 +50,11 @@ const objectFact = (ports: ReadPorts, place: Place, reply: ApiReply): Fact<unkno
 export const readList = async (
   ports: ReadPorts,
   place: Place,
-  mayLackCrd = false,
+  isOptional = false,
 ): Promise<Fact<readonly unknown[]>> => {
   const reply = await ports.cluster.send({ verb: 'list', ...place });
   const source = `LIST ${placeText(place)}`;
-  if (mayLackCrd && reply.kind === 'refused' && reply.status === 404)
+  if (isOptional && reply.kind === 'refused' && [403, 404].includes(reply.status))
     return known([], ports.clock.wallMs(), source);
   if (reply.kind !== 'ok') return unknown(`${source}: ${failure(reply)}`);
   return known(listAt(reply.body, 'items'), ports.clock.wallMs(), source);

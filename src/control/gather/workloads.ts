@@ -6,7 +6,12 @@ import { selectingTarget } from '../../api/policy-target.ts';
 import type { WorkloadRef } from '../../base/domain/entity.ts';
 import { type Fact, known } from '../../base/domain/fact.ts';
 import type { WorkloadFacts } from '../../base/domain/healing.ts';
-import { collectionOf, isHealable, typeOf } from '../../base/domain/workload-kinds.ts';
+import {
+  collectionOf,
+  isHealable,
+  isOptionalKind,
+  typeOf,
+} from '../../base/domain/workload-kinds.ts';
 import {
   observedPods,
   replicaSetOwners,
@@ -99,11 +104,10 @@ const readCandidates = async (
     return mapFact(fact, (workload) => (workload === null ? [] : [workload]));
   }
   const place = { ...collectionOf(kind), namespace };
-  const mayBeAbsent = place.group !== APPS.group;
   const fact = await readList(
     ports,
     { ...place, ...labelled(selector?.matchLabels ?? {}) },
-    mayBeAbsent,
+    isOptionalKind(kind),
   );
   const type = typeOf(kind);
   return mapFact(fact, (items) =>

@@ -3,7 +3,12 @@
 import type { HealingPolicy } from '../../api/healing-policy.ts';
 import type { Clock, MonoMs } from '../../base/domain/clock.ts';
 import type { ClusterPort } from '../../base/domain/cluster.ts';
-import { collectionOf, isHealable, isUndoneByAbort } from '../../base/domain/workload-kinds.ts';
+import {
+  collectionOf,
+  isHealable,
+  isOptionalKind,
+  isUndoneByAbort,
+} from '../../base/domain/workload-kinds.ts';
 import { at } from '../../kubernetes/objects/raw-json.ts';
 
 const TTL_MS = 60_000;
@@ -22,7 +27,12 @@ export class RequestedPermissions {
   /** Lists the opt-in permissions that a policy needs in order to act, and that the operator lacks. */
   async missingFor({ metadata: { namespace }, spec }: HealingPolicy): Promise<readonly string[]> {
     if (!spec.actions.some((step) => 'rollback' in step)) return [];
-    for (const { kind, resourceName } of spec.targets.filter((each) => isHealable(each.kind))) {
+    // Roles from before a kind was supported must not make a policy for all workloads unready.
+    const isBroad = spec.targets.some(({ kind }) => !isOptionalKind(kind));
+    const needed = spec.targets.filter(
+      ({ kind, selector }) => isHealable(kind) && !(isBroad && selector && isOptionalKind(kind)),
+    );
+    for (const { kind, resourceName } of needed) {
       const { group, resource } = collectionOf(kind);
       const call = {
         verb: 'patch',

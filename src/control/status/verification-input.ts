@@ -46,6 +46,7 @@ export const UNWATCHED: readonly Listed[] = [
 const OTHERS: readonly Listed[] = [
   v1('apps', 'deployments', 'Deployment'),
   v1('apps', 'statefulsets', 'StatefulSet'),
+  v1('apps', 'daemonsets', 'DaemonSet'),
   ROLLOUTS,
   v1('', 'services', 'Service'),
   v1('networking.k8s.io', 'networkpolicies', 'NetworkPolicy'),

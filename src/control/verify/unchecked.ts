@@ -27,14 +27,20 @@ const selectsNothing = (
   message: `there is no ${wanted}${id.namespace === '' ? '' : ` in namespace ${id.namespace}`}`,
 });
 
-const ofPolicy = (policy: Manifest, selected: readonly Inventory[]): readonly Unchecked[] => {
+const ofPolicy = (
+  policy: Manifest,
+  selected: readonly Inventory[],
+  all: readonly Manifest[],
+): readonly Unchecked[] => {
   const step = unknownStepIn(policy);
   if (step !== undefined) {
     const message = `step ${step} has no action that this version knows: remove it, or upgrade Homeostat`;
     return [{ cause: 'Unreadable', object: policy.id, path: ['spec', 'actions'], message }];
   }
   const kinds = listAt(policy.raw, 'spec', 'targets').map((each) => textAt(each, 'kind'));
-  const index = kinds.findIndex(isOnEachNode);
+  const index = kinds.findIndex(
+    (kind) => isOnEachNode(kind) && all.some(({ id }) => id.kind === kind),
+  );
   if (index >= 0) {
     const message = `the model has no ${kinds[index]}: move that target to a policy of its own, to have the others verified`;
     return [{ cause: 'Unreadable', object: policy.id, path: ['spec', 'targets', index], message }];
@@ -95,6 +101,7 @@ export const uncheckedIn = (
         ofPolicy(
           policy,
           selected.get(objectText(policy.id))?.map(({ inventory }) => inventory) ?? [],
+          manifests,
         ),
       ),
     ...usable

@@ -2,6 +2,7 @@
 
 import type { Clock } from '../../base/domain/clock.ts';
 import type { ApiReply, ApiRequest, ClusterPort } from '../../base/domain/cluster.ts';
+import { WORKLOAD_KINDS } from '../../base/domain/workload-kinds.ts';
 import { WATCHED } from '../../kubernetes/cache/cluster-state.ts';
 import { refuse } from '../simulate/answers.ts';
 import { ModelApiServer, type ModelObject } from '../simulate/api-server.ts';
@@ -12,7 +13,7 @@ export const NOT_RECORDED = 'are not among the objects';
 
 /** Kinds that many namespaces do without: no such object is taken to mean that there was none. */
 const MAY_BE_NONE = [
-  ...WATCHED.map(({ resource }) => resource),
+  ...[...WATCHED, ...WORKLOAD_KINDS].map(({ resource }) => resource),
   'poddisruptionbudgets',
   'networkpolicies',
 ];

@@ -26,7 +26,9 @@ it.each([
     kind: each,
     selector: {},
   }));
-  expect(reportOf(manifestsOf([set, policy(set, { targets })])).unchecked).toHaveLength(count);
+  expect(
+    reportOf(manifestsOf([set, { ...set, kind }, policy(set, { targets })])).unchecked,
+  ).toHaveLength(count);
 });
 
 it.each([
