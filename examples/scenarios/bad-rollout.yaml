@@ -1,4 +1,4 @@
-# Roll back a release that performs worse than the previous one: docs/scenarios/bad-rollout.md
+# Roll back a release that performs worse than the previous one: docs/scenarios/README.md
 apiVersion: homeostat.dev/v1alpha1
 kind: HealingPolicy
 metadata: { name: shop, namespace: bad-rollout }

@@ -1,4 +1,4 @@
-# Watch all services, and act only on the one that makes the others fail: docs/scenarios/cascade.md
+# Watch all services, and act only on the one that makes the others fail: docs/scenarios/README.md
 apiVersion: homeostat.dev/v1alpha1
 kind: HealingPolicy
 metadata: { name: shop, namespace: cascade }

@@ -1,4 +1,4 @@
-# Name the statement that has become slow, and restart nothing for it: docs/scenarios/slow-query.md
+# Name the statement that has become slow, and restart nothing for it: docs/scenarios/README.md
 apiVersion: homeostat.dev/v1alpha1
 kind: HealingPolicy
 metadata: { name: shop, namespace: slow-query }

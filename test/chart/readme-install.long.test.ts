@@ -37,7 +37,9 @@ describe.skipIf(skip !== undefined)('the install of README.md', () => {
 
   beforeAll(async () => {
     tutorial = await startTutorialCluster('readme');
-    await tutorial.shell(`${helmCommandsOf('README.md').join('\n')}
+    // The node has imported the image that the README pushes.
+    await tutorial.shell(`IMAGE=homeostat
+      ${helmCommandsOf('README.md').join('\n')}
       kubectl create namespace tutorial
       kubectl create deployment web -n tutorial --replicas=2 --image=node:24-slim -- \\
         /usr/local/bin/node -e 'process.env.BROKEN ? process.exit(1) : setInterval(() => 0, 1e6)'

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The command of docs/scenarios/deadlock.md: from recorded OTLP alone, through the detector and the guards, to a plan.
+// The command of docs/scenarios/README.md: from recorded OTLP alone, through the detector and the guards, to a plan.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

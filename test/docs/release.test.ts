@@ -16,6 +16,7 @@ describe('the version', () => {
       app: chart['appVersion'],
       image: /image\.version=(\S+)/.exec(textOf('Dockerfile'))?.[1],
     }).toEqual({ manifest: VERSION, lock: VERSION, chart: VERSION, app: VERSION, image: VERSION });
+    expect(textOf('README.md')).toContain(`{IMAGE}:${VERSION}"`);
   });
 });
 
