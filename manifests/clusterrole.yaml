@@ -78,7 +78,7 @@ rules:
   - apiGroups: [argoproj.io]
     resources: [applications]
     verbs: [get]
-  # The rollback action.
+  # Their changes, and policies that target them. The rollback action.
   - apiGroups: [argoproj.io]
     resources: [rollouts]
     verbs: [get, list, watch]
@@ -90,10 +90,14 @@ rules:
   - apiGroups: [autoscaling.k8s.io]
     resources: [verticalpodautoscalers]
     verbs: [list]
-  # The rollback action.
+  # Their changes, and policies that target them.
+  - apiGroups: [batch]
+    resources: [cronjobs]
+    verbs: [list, watch]
+  # Their changes, and policies that target them. The rollback action.
   - apiGroups: [batch]
     resources: [jobs]
-    verbs: [list]
+    verbs: [list, watch]
   # Emitted on the target and the Incident; repeats become a series.
   - apiGroups: [events.k8s.io]
     resources: [events]

@@ -13,6 +13,9 @@ spec:
     - { name: statefulsets, kind: StatefulSet, selector: {} }
     - { name: daemonsets, kind: DaemonSet, selector: {} }
     - { name: rollouts, apiVersion: argoproj.io/v1alpha1, kind: Rollout, selector: {} }
+    - { name: cronjobs, apiVersion: batch/v1, kind: CronJob, selector: {} }
+    - { name: jobs, apiVersion: batch/v1, kind: Job, selector: {} }
+    - { name: others, apiVersion: v1, kind: Pod, selector: {} } # pods of other controllers; only reported
   triggers:
     - { name: errors, errorRate: {} }
     - { name: slow, latency: {} }

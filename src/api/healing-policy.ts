@@ -32,7 +32,7 @@ import {
   observedGenerationSchema,
   timeSchema,
 } from './scalars.ts';
-import { APPS, ARGO, targetSchema } from './target-schema.ts';
+import { APPS, targetSchema, WATCHABLE } from './target-schema.ts';
 import { unavailable } from './unavailable.ts';
 
 /** Modes from the least to the most powerful; a cap takes the lower of two. */
@@ -302,14 +302,9 @@ const specSchema = (trigger: z.ZodType<PolicyTrigger>, steps: z.ZodType<PolicyAc
         'must have a target with `quorum` for `networkPartition` and the other quorum triggers: add `quorum: { system: etcd }`',
     },
     {
-      cel: `self.triggers.size() == 0 || self.targets.all(target, target.apiVersion == '${APPS}' || target.apiVersion == '${ARGO}' && target.kind == 'Rollout')`,
-      holds: ({ triggers, targets }) =>
-        triggers.length === 0 ||
-        targets.every(
-          ({ apiVersion, kind }) =>
-            apiVersion === APPS || (apiVersion === ARGO && kind === 'Rollout'),
-        ),
-      message: `must have \`apiVersion: ${APPS}\` in all \`targets\` to heal, or a Rollout of \`${ARGO}\`: other kinds are only scaled, by a policy without \`triggers\``,
+      cel: `self.triggers.size() == 0 || self.targets.all(t, ${WATCHABLE.cel('t')})`,
+      holds: ({ triggers, targets }) => triggers.length === 0 || targets.every(WATCHABLE.holds),
+      message: `must have one of ${WATCHABLE.text} in all \`targets\` to heal: other kinds are only scaled, by a policy without \`triggers\``,
     },
     {
       cel: `!self.actions.exists(step, has(step.autoscale)) || self.targets.all(t, t.apiVersion == '${APPS}' ? t.kind != 'DaemonSet' : has(t.resourceName))`,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { WorkloadFacts } from '../base/domain/healing.ts';
+import { OTHER_PODS } from '../base/domain/workload-kinds.ts';
 import { autoscale } from './autoscale.ts';
 import {
   detectorOf,
@@ -12,10 +13,16 @@ import {
 import { isSelected } from './workload-selection.ts';
 
 /** As much of a workload as decides who targets it. */
-export type Targetable = Pick<WorkloadFacts, 'ref' | 'labels'>;
+export type Targetable = Pick<WorkloadFacts, 'ref' | 'labels' | 'isInferred'>;
 
 const targetSelects = (target: PolicyTarget, workload: Targetable): boolean =>
-  target.exclude?.names.includes(workload.ref.name) !== true && isSelected(target, workload);
+  target.exclude?.names.includes(workload.ref.name) !== true &&
+  isSelected(
+    target,
+    workload.isInferred
+      ? { labels: workload.labels, ref: { ...workload.ref, ...OTHER_PODS } }
+      : workload,
+  );
 
 /** A policy as far as it says what it targets. */
 type Targeting = Pick<HealingPolicy, 'metadata' | 'spec' | 'cluster'>;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { z } from 'zod';
-import { WORKLOAD_KINDS } from '../base/domain/workload-kinds.ts';
+import { OTHER_PODS, WATCHED_KINDS } from '../base/domain/workload-kinds.ts';
 import { FIELD_SYSTEMS, type QuorumTarget, quorumTargetSchema } from './quorum.ts';
 import { ruled, setOf } from './rule.ts';
 import { nameSchema, objectNameSchema } from './scalars.ts';
@@ -9,12 +9,20 @@ import { selectionFields, selectionRule } from './workload-selection.ts';
 
 /** API version of Deployments and StatefulSets. */
 export const APPS = 'apps/v1';
-/** That of an Argo Rollout. */
-export const ARGO = 'argoproj.io/v1alpha1';
 
-const APPS_KINDS: readonly string[] = WORKLOAD_KINDS.filter(({ group }) => group === 'apps').map(
-  ({ kind }) => kind,
-);
+const TYPES = [
+  ...WATCHED_KINDS.map(({ group, version, kind }) => `${group}/${version} ${kind}`),
+  `${OTHER_PODS.apiVersion} ${OTHER_PODS.kind}`,
+];
+
+/** The test for a target that triggers can watch. */
+export const WATCHABLE = {
+  cel: (target: string) =>
+    `(${target}.apiVersion + ' ' + ${target}.kind) in ['${TYPES.join("', '")}']`,
+  holds: (target: Record<'apiVersion' | 'kind', string>) =>
+    TYPES.includes(`${target.apiVersion} ${target.kind}`),
+  text: TYPES.join(', '),
+};
 
 /** Schema of one of `HealingPolicy.spec.targets`. */
 export const targetSchema = ruled(
@@ -34,7 +42,7 @@ export const targetSchema = ruled(
       .min(1)
       .max(63)
       .describe(
-        'Deployment, StatefulSet or DaemonSet. `rollback` also supports an Argo Rollout. A policy that only scales supports any kind with the scale subresource.',
+        `With its API version, one of ${WATCHABLE.text}. Pod stands for the pods of any other controller, grouped by their owner. A policy that only scales supports any kind with the scale subresource.`,
       ),
     exclude: z
       .object({
@@ -65,13 +73,10 @@ export const targetSchema = ruled(
     message: `must have \`quorum.system\` ${systems.join(' or ')} for \`quorum.${field}\`: remove the field, which no other database has`,
   })),
   {
-    cel: `self.apiVersion == '${APPS}' ? self.kind in ['${APPS_KINDS.join("', '")}'] : has(self.resourceName) || self.apiVersion == '${ARGO}' && self.kind == 'Rollout'`,
-    holds: ({ apiVersion, kind, resourceName }) =>
-      apiVersion === APPS
-        ? APPS_KINDS.includes(kind)
-        : resourceName !== undefined || (apiVersion === ARGO && kind === 'Rollout'),
-    message:
-      '`kind` must be "Deployment", "StatefulSet" or "DaemonSet", or an Argo Rollout with its `apiVersion`; for `autoscale`, name one of any kind by its `apiVersion` and `resourceName`',
+    cel: `${WATCHABLE.cel('self')} || self.apiVersion != '${APPS}' && has(self.resourceName)`,
+    holds: (target) =>
+      WATCHABLE.holds(target) || (target.apiVersion !== APPS && target.resourceName !== undefined),
+    message: `\`apiVersion\` and \`kind\` must be one of ${WATCHABLE.text}; for \`autoscale\`, name one of any kind by its \`apiVersion\` and \`resourceName\``,
   },
   {
     cel: '!has(self.resourceName) || !has(self.exclude) || !(self.resourceName in self.exclude.names)',

@@ -26,7 +26,7 @@ export const unavailable = {
         ),
     })
     .describe(
-      'Watches for workloads that lack Ready replicas, or whose Service no longer leads to them. It needs no telemetry, and leads only to a `revert`, or to a request to restart the one pod that is no longer Ready.',
+      'Watches for workloads that lack Ready replicas, or whose Service no longer leads to them, and for Jobs that fail, hang or do not start. It needs no telemetry, and leads only to a `revert`, or to a request to restart the one pod that is no longer Ready.',
     ),
 } as const;
 
@@ -41,7 +41,10 @@ export const incidentOutageSchema = z.object({
     .describe(`One of ${Object.keys(OUTAGE_TITLES).join(', ')}.`),
   message: z.string().max(OUTAGE_LIMITS.message).describe('What Kubernetes says.'),
   ready: z.int32().min(0).describe('Replicas that are Ready and do not keep crashing.'),
-  desired: z.int32().min(0).describe('Replicas that the workload asks for.'),
+  desired: z
+    .int32()
+    .min(0)
+    .describe('Replicas that the workload asks for; 0 for a CronJob or a Job.'),
   nodes: atomicList(name, { max: OUTAGE_LIMITS.nodes }).describe('Nodes of the affected pods.'),
   service: name.optional().describe('The Service that no longer leads to the pods.'),
 });

@@ -12,6 +12,7 @@ import {
   MAX_SHARD_NAMESPACES,
   type ShardIdentity,
 } from '../base/domain/shards.ts';
+import { OPTIONAL_KINDS } from '../base/domain/workload-kinds.ts';
 import type { Log } from '../base/instrumentation/log.ts';
 import type { Metrics } from '../base/instrumentation/metrics.ts';
 import type { DecisionTracer } from '../base/instrumentation/trace.ts';
@@ -57,7 +58,7 @@ const TOLD_ELSEWHERE: ReadonlySet<string> = new Set([
   GROUPS.resource,
   VERDICTS.resource,
   `${VERDICTS.resource}/status`,
-  'rollouts',
+  ...OPTIONAL_KINDS.map(({ resource }) => resource),
   'rollouts/status',
   'validatingadmissionpolicies',
   'validatingadmissionpolicybindings',
@@ -194,7 +195,6 @@ const createObservedTransport = (
           ['configmaps', 'endpoints', 'serviceaccounts'].includes(target.resource)) ||
         (target !== null && isOnlyForChanges(target.verb, target.resource)) ||
         (target !== null && isForRevert(target.verb, target.resource)) ||
-        target?.resource === 'jobs' ||
         rbac.gitops.some(({ resources }) => resources.includes(target?.resource ?? '')) ||
         (target?.resource === 'configmaps' && target.namespace === config.namespace) ||
         isAbsent(target?.resource ?? '') ||

@@ -12,6 +12,7 @@ import { GROUPS } from '../api/quorum-group.ts';
 import { VERDICTS } from '../api/release-verdict.ts';
 import { HOLDS } from '../api/replica-hold.ts';
 import { claimsName } from '../base/domain/shards.ts';
+import { isHealable, OPTIONAL_KINDS } from '../base/domain/workload-kinds.ts';
 import { admissionPlace, permissionPlace } from '../control/change/approval/admission-policy.ts';
 import { GITOPS_KINDS } from '../control/gitops/application.ts';
 import type { RbacRule } from '../control/healing/action.ts';
@@ -45,7 +46,7 @@ export const OPERATOR_NAMESPACE = 'OPERATOR_NAMESPACE';
 
 const OWN = ['homeostat.dev'];
 const FOR_CHANGES = 'What changed before an Incident.';
-const FOR_DAEMON_SETS = 'Their changes, and policies that target them.';
+const FOR_TARGETS = 'Their changes, and policies that target them.';
 
 const watches = (isNamespaced: boolean): readonly Grant[] =>
   [...WATCHED, ...LOGGED]
@@ -134,7 +135,12 @@ const watched: readonly Grant[] = [
     verbs: ['get'],
     why: "Patroni's leader record; read only for quorum targets.",
   },
-  { apiGroups: ['apps'], resources: ['daemonsets'], verbs: ['watch'], why: FOR_DAEMON_SETS },
+  ...OPTIONAL_KINDS.map(({ group, resource, kind }) => ({
+    apiGroups: [group],
+    resources: [resource],
+    verbs: [...(isHealable(kind) ? ['get'] : []), 'list', 'watch'],
+    why: FOR_TARGETS,
+  })),
   { apiGroups: [''], resources: ['pods'], verbs: ['patch'], why: 'The steer action.' },
   { apiGroups: [''], resources: ['pods'], verbs: ['get', 'list'], why: whileGathering },
   {
@@ -332,14 +338,12 @@ const own: readonly Grant[] = [
   },
 ];
 
-/** Returns whether only the change log needs a permission. The roles of earlier versions lack these. */
+/** Returns whether only the change log or an optional kind of workload needs a permission. The roles of earlier versions lack these. */
 export const isOnlyForChanges = (verb: string, resource: string): boolean => {
   const grants = [...watched, ...cluster].filter(
     ({ resources, verbs }) => resources.includes(resource) && verbs.includes(verb),
   );
-  return (
-    grants.length > 0 && grants.every(({ why }) => why === FOR_CHANGES || why === FOR_DAEMON_SETS)
-  );
+  return grants.length > 0 && grants.every(({ why }) => why === FOR_CHANGES || why === FOR_TARGETS);
 };
 
 /** Returns whether a permission is one of those that are granted for `revert` by kind and namespace. */

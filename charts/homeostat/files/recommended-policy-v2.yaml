@@ -14,6 +14,18 @@ targets:
     apiVersion: argoproj.io/v1alpha1
     kind: Rollout
     selector: {}
+  - name: cronjobs
+    apiVersion: batch/v1
+    kind: CronJob
+    selector: {}
+  - name: jobs
+    apiVersion: batch/v1
+    kind: Job
+    selector: {}
+  - name: others
+    apiVersion: v1
+    kind: Pod
+    selector: {}
 triggers:
   - name: errors
     errorRate: {}

@@ -8,6 +8,7 @@ import type { HeapCeiling } from './heap-ceiling.ts';
 import type { Selector } from './label-selector.ts';
 import type { ServedRequests } from './measured.ts';
 import type { RevertProposal } from './revert.ts';
+import type { CronFacts } from './workloads/batch.ts';
 
 /**
  * What is believed to be wrong, and why: one piece of evidence, with the incident that it belongs to.
@@ -241,6 +242,9 @@ export interface WorkloadFacts {
   readonly createFailure?: string;
   /** Missing: its manifest has none. */
   readonly progressDeadlineMs?: number;
+  readonly cron?: CronFacts;
+  /** Its object is not read: all of this follows from its pods. */
+  readonly isInferred?: true;
 }
 
 /** What else in the namespace goes by the labels of pods, and the volume claims of one of them. */

@@ -31,6 +31,8 @@ export const outageLevel = (
     readonly doubt?: string | undefined;
   },
 ): ImpactLevel => {
+  // A Job has no replicas, and serves no requests.
+  if (outage.desired === 0) return 'Degraded';
   if (isTotal(outage)) return outage.ready > 0 && outage.doubt !== undefined ? 'Unknown' : 'Outage';
   return outage.ready < outage.desired ? 'Degraded' : 'AtRisk';
 };

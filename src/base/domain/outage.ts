@@ -30,6 +30,10 @@ export const OUTAGE_TITLES = {
   OOMKilled: 'OOM kills in',
   Crashing: 'Crashes in',
   NotReady: 'Pods are not Ready in',
+  JobFailed: 'Failed run of',
+  RunTooLong: 'Overdue run of',
+  RunsPileUp: 'Unfinished runs of',
+  ScheduleMissed: 'Missed schedule of',
 } as const;
 
 export type OutageReason = keyof typeof OUTAGE_TITLES;

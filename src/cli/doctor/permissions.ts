@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Asks the API server for each right of the operator's account whether it has it. */
+
+import { OPTIONAL_KINDS } from '../../base/domain/workload-kinds.ts';
 import { conditionOf, neededToAct } from '../../console/views/policy-state.ts';
 import { ApiError } from '../../kubernetes/client/api-error.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
@@ -76,9 +78,14 @@ const isForChanges = ({ grant, verb }: Permission): boolean =>
 
 const effectOf = (missing: readonly Permission[]): string => {
   const effects = [
-    missing.some(({ grant }) => isForJobs(grant)) &&
+    missing.some(({ grant, verb }) => isForJobs(grant) && verb === 'list') &&
       'a rollback sees a migration Job only by its pods',
     missing.some(isForChanges) && 'Incidents cannot name some kinds of changes',
+    ...OPTIONAL_KINDS.map(
+      ({ resource, kind }) =>
+        missing.some(({ grant }) => grant.resources[0] === resource) &&
+        `policies select no ${kind}`,
+    ),
   ].filter(Boolean);
   return effects.length === 0
     ? 'nothing in this cluster needs that yet'

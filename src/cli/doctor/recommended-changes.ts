@@ -21,6 +21,33 @@ export const RECOMMENDED_CHANGES = `
     selector: {}
   comment: ""
 - path:
+    - targets
+    - cronjobs
+  value:
+    name: cronjobs
+    apiVersion: batch/v1
+    kind: CronJob
+    selector: {}
+  comment: ""
+- path:
+    - targets
+    - jobs
+  value:
+    name: jobs
+    apiVersion: batch/v1
+    kind: Job
+    selector: {}
+  comment: ""
+- path:
+    - targets
+    - others
+  value:
+    name: others
+    apiVersion: v1
+    kind: Pod
+    selector: {}
+  comment: pods of other controllers; only reported
+- path:
     - actions
     - back
     - rollback

@@ -9,6 +9,7 @@ import type { UnixMs } from '../../base/domain/clock.ts';
 import type { TriggerFinding, WatchedCoverage } from '../../base/domain/coverage.ts';
 import { EXHAUSTION } from '../../base/domain/exhaustion.ts';
 import { isTotal, UNAVAILABLE } from '../../base/domain/outage.ts';
+import { isBatch } from '../../base/domain/workloads/batch.ts';
 import { detectorOf } from '../../control/incidents/text/facts.ts';
 import { inWords } from '../../control/incidents/text/words.ts';
 import { type StateName, WORKLOAD_STATES, type WorkloadState } from '../model/workload-state.ts';
@@ -107,6 +108,7 @@ const reasonOf = ({ incident, role, isSubject }: Involvement): string => {
       ? `Affected by ${cause.name}`
       : 'Affected, root cause not confirmed';
   const outage = outageOf(incident);
+  if (outage !== undefined && isBatch(spec.subject.workload)) return inWords(outage.reason);
   if (outage?.service !== undefined) return `Service ${outage.service} does not lead to its pods`;
   if (outage !== undefined)
     return `${outage.ready} of ${outage.desired} replicas Ready: ${outage.reason}`;

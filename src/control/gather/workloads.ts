@@ -99,6 +99,7 @@ const readCandidates = async (
   namespace: string,
   { kind, resourceName, selector }: PolicyTarget,
 ): Promise<Fact<readonly WorkloadFacts[]>> => {
+  if (!isHealable(kind)) return known([], ports.clock.wallMs(), kind);
   if (resourceName !== undefined) {
     const fact = await readWorkload(ports, { kind, namespace, name: resourceName });
     return mapFact(fact, (workload) => (workload === null ? [] : [workload]));

@@ -18,6 +18,7 @@ import {
 import { oncePer } from '../../base/domain/once-per.ts';
 import { stackOf } from '../../base/domain/tasks.ts';
 import { WorkerPool } from '../../base/domain/worker-pool.ts';
+import { isOnlyWatched } from '../../base/domain/workload-kinds.ts';
 import type { WatchedPolicy } from '../../kubernetes/cache/targets.ts';
 import {
   isAwaitingApproval,
@@ -261,7 +262,8 @@ export class HealingController {
     const diagnoses: Diagnosis[] = [];
     for (const own of Map.groupBy(runs, ({ evidence }) => leakKey(evidence)).values()) {
       const incident = await this.#ensureIncident(policy, own);
-      if (incident !== null)
+      const workload = own[0]?.evidence.subject.workload;
+      if (incident !== null && workload && !isOnlyWatched(workload))
         diagnoses.push(...own.map(({ evidence }) => diagnosisOf(incident, evidence)));
     }
     if (diagnoses.length === 0) return;

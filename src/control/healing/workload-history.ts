@@ -4,6 +4,7 @@ import type { HealingAction } from '../../api/healing-action.ts';
 import type { Incident } from '../../api/incident.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { oncePer } from '../../base/domain/once-per.ts';
+import { isBatch } from '../../base/domain/workloads/batch.ts';
 import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
 import type { PodContainer } from '../incidents/occurrences.ts';
 import type { WorkloadHistory } from './causes/ending.ts';
@@ -30,13 +31,16 @@ export const actionsOn = (
 /** A ConfigMap that was edited more recently has ended no symptom yet. */
 const UNREAD_MS = 30_000;
 
-/** Returns what has happened to each workload of a namespace. */
+/** Returns what has happened to each workload that can be healed in the namespace of an Incident, or to its CronJob. */
 export const historiesIn = (
   state: ClusterState,
-  namespace: string,
+  { metadata: { namespace }, spec: { subject } }: Incident,
   nowMs: UnixMs,
 ): readonly WorkloadHistory[] =>
-  state.workloads(namespace).map(({ ref }) => ({
+  (isBatch(subject.workload)
+    ? [{ ref: { ...subject.workload, namespace } }]
+    : state.workloads(namespace)
+  ).map(({ ref }) => ({
     uid: ref.uid,
     pods: state.podsOf(ref.uid).flatMap(({ facts }) => (facts.deleting ? [] : facts)),
     actions: actionsOn(state, namespace, ref.uid),

@@ -76,7 +76,7 @@ export const unwatchedTasks = (ports: ControllerPorts & IncidentPorts): readonly
     const { kind, name, uid } = spec.subject.workload;
     const exists =
       state.podsOf(uid).length > 0 ||
-      state.workloads(metadata.namespace).some(({ ref }) => ref.uid === uid);
+      state.allWorkloads(metadata.namespace).some(({ ref }) => ref.uid === uid);
     return exists ? null : `${kind} ${name} was deleted`;
   };
   return unresolved.flatMap((incident) => {

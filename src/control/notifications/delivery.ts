@@ -227,7 +227,7 @@ export class Delivery {
       covers: this.#covers,
       coversWorkload: (uid) =>
         receiver.namespaces?.some((each) =>
-          state.workloads(each).some(({ ref }) => ref.uid === uid),
+          state.allWorkloads(each).some(({ ref }) => ref.uid === uid),
         ) ?? true,
     };
     const notification = notificationOf(message, {

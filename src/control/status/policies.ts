@@ -12,9 +12,12 @@ import type { WorkloadFacts } from '../../base/domain/healing.ts';
 import { protectingMark } from '../../base/domain/marks.ts';
 import { oncePer } from '../../base/domain/once-per.ts';
 import type { Task } from '../../base/domain/tasks.ts';
+import { isOnlyWatched } from '../../base/domain/workload-kinds.ts';
+import { isBatch } from '../../base/domain/workloads/batch.ts';
 import { chargesIn } from '../../kubernetes/cache/charges.ts';
 import { freezesIn } from '../../kubernetes/cache/freezes.ts';
 import type { WatchedPolicy } from '../../kubernetes/cache/targets.ts';
+import { healableIn } from '../../kubernetes/cache/targets.ts';
 import { policyResource, writeStatus } from '../../kubernetes/client/write-status.ts';
 import { summarise } from '../../kubernetes/objects/healing-action.ts';
 import type { FaultyPolicy } from '../../kubernetes/objects/parse-kinds.ts';
@@ -245,7 +248,7 @@ export class PolicyStatuses {
     const status = this.#statusOf(watched, missing, { support, gitFix });
     if (policy.cluster === undefined) return { untilMs: await this.#writer.write(policy, status) };
     const { namespace } = policy.metadata;
-    const overridden = this.#ports.state.workloads(namespace).flatMap((workload) => {
+    const overridden = this.#ports.state.allWorkloads(namespace).flatMap((workload) => {
       const own = ownPolicyOf(policy, workload);
       const { kind, name } = workload.ref;
       return own === undefined ? [] : [`${kind} ${name} (${own.metadata.name})`];
@@ -324,7 +327,7 @@ export class PolicyStatuses {
     const { state, clock, denials, isForActing } = this.#ports;
     const records = state.actions(policy.metadata.namespace);
     const { total, healthy, failed } = population(
-      targets.workloads,
+      healableIn(targets),
       targets.pods.map(({ pod, workload }) => ({
         ...pod,
         workloadUid: workload.ref.uid,
@@ -345,7 +348,10 @@ export class PolicyStatuses {
       freezes: freezesIn(state, namespace, this.#options.operatorNamespace),
       scaled: this.#scaling.of(policyUid),
       groups: this.#groups.conditionOf({ policy, targets }),
-      stores: unprotectedStores(targets.pods, this.#ports.group),
+      stores: unprotectedStores(
+        targets.pods.filter(({ workload }) => !isOnlyWatched(workload.ref)),
+        this.#ports.group,
+      ),
       holds: chargesIn(state, namespace),
       targets: {
         workloads: targets.workloads.length,
@@ -366,7 +372,7 @@ export class PolicyStatuses {
       coverage: this.#coverage.newest,
       ...this.#coverage.lossesIn(namespace),
       telemetry: coverageStatus(
-        targets.workloads.map(({ ref }) => ref),
+        targets.workloads.flatMap(({ ref }) => (isBatch(ref) ? [] : ref)),
         this.#coverage.newest,
       ),
       nowMs: clock.wallMs(),

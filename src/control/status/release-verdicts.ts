@@ -26,6 +26,7 @@ import {
 } from '../../base/domain/release.ts';
 import type { Task } from '../../base/domain/tasks.ts';
 import type { WatchedPolicy } from '../../kubernetes/cache/targets.ts';
+import { healableIn } from '../../kubernetes/cache/targets.ts';
 import { writeStatus } from '../../kubernetes/client/write-status.ts';
 import { parseReleaseVerdict } from '../../kubernetes/objects/parse-kinds.ts';
 import { VerdictReader } from '../healing/gather/release-verdict.ts';
@@ -55,7 +56,7 @@ interface Selected extends Pick<WatchedRelease, 'containers' | 'params'> {
 const selectedBy = oncePer((watched: readonly WatchedPolicy[]) => {
   const rows = watched.map(({ policy, targets }) => ({
     policy,
-    workloads: targets.workloads,
+    workloads: healableIn(targets),
     trigger: policy.spec.triggers.map(detectorOf).find(({ type }) => type === 'RolloutRegression'),
   }));
   const selected = new Map<string, Selected>();

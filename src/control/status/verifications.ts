@@ -11,6 +11,7 @@ import type { MonoMs } from '../../base/domain/clock.ts';
 import { hashName } from '../../base/domain/hash-name.ts';
 import { stackOf } from '../../base/domain/tasks.ts';
 import type { WatchedPolicy } from '../../kubernetes/cache/targets.ts';
+import { healableIn } from '../../kubernetes/cache/targets.ts';
 import { at } from '../../kubernetes/objects/raw-json.ts';
 import { VERIFIED } from '../verify/condition.ts';
 import { objectText } from '../verify/finding.ts';
@@ -111,7 +112,7 @@ export class Verifications {
     for (const name of this.#entries.keys()) if (!byNamespace.has(name)) this.#entries.delete(name);
     for (const [name, all] of byNamespace) {
       const policies = all.map(({ policy }) => policy);
-      const workloads = all.flatMap(({ targets }) => targets.workloads);
+      const workloads = all.flatMap(({ targets }) => healableIn(targets));
       const watchedKey = [
         ...[...policies, ...(invariants.get(name) ?? [])].map(versionOf),
         ...new Set(workloads.map(({ ref, generation }) => `${ref.uid} ${generation}`)),

@@ -10,11 +10,12 @@ import type { QuorumGroup } from '../../api/quorum-group.ts';
 import type { ReleaseVerdict } from '../../api/release-verdict.ts';
 import type { ReplicaHold } from '../../api/replica-hold.ts';
 import type { ObjectMeta } from '../../api/scalars.ts';
-import type { ServiceFacts } from '../../base/domain/entity.ts';
+import type { ServiceFacts, WorkloadRef } from '../../base/domain/entity.ts';
 import type { WorkloadFacts } from '../../base/domain/healing.ts';
 import { oncePer } from '../../base/domain/once-per.ts';
 import type { ReleaseId } from '../../base/domain/release.ts';
 import { hasOrdinals, typeOf, WORKLOAD_KINDS } from '../../base/domain/workload-kinds.ts';
+import { CRON_JOBS, JOBS, type Run } from '../../base/domain/workloads/batch.ts';
 import { parseIncident, parseViolation } from '../objects/parse-incident.ts';
 import {
   type FaultyPolicy,
@@ -45,6 +46,7 @@ import type {
   WatchedResource,
 } from './cluster-state.ts';
 import { FieldReverts } from './field-reverts.ts';
+import { JobIndex } from './job-index.ts';
 import { ObjectStore } from './object-store.ts';
 import { PodIndex } from './pod-index.ts';
 import { PolicyExpansion } from './policy-expansion.ts';
@@ -129,6 +131,14 @@ export class ClusterIndex implements ClusterState {
   readonly #replicaSets = new ObjectStore<string>();
   readonly #pods = new ObjectStore<ObservedPod>();
   readonly #owned = new PodIndex();
+  readonly #jobs = new JobIndex();
+  /** The workloads that no action applies to, by namespace and uid. */
+  readonly #onlyWatched = new ObjectStore<WorkloadFacts>();
+  /** Namespaces in which those have to be listed again. */
+  readonly #outdated = new Set<string>();
+  /** The workload of each uid. A pod can name any uid as that of its owner, also one of another namespace. */
+  readonly #byUid = new Map<string, WorkloadFacts>();
+  readonly #observation: Observation;
   readonly #reverts = new FieldReverts();
   readonly #expansion: PolicyExpansion;
   #workloads = new Map<string, WorkloadFacts | null>();
@@ -187,6 +197,10 @@ export class ClusterIndex implements ClusterState {
         (place: Place, object: object | null) => this.#applyWorkload(kind, place, object),
       ]),
     ),
+    cronjobs: ({ namespace, name }, object) =>
+      this.#jobs.setCronJob(namespace, name, object, this.#observation.nowMs()),
+    jobs: ({ namespace, name }, object) =>
+      this.#jobs.setJob(namespace, name, object, this.#observation.nowMs()),
     replicasets: ({ namespace, name }, object) => {
       const uid = object && textAt(object, 'metadata', 'uid');
       const before = this.#replicaSets.set(namespace, name, uid);
@@ -213,6 +227,7 @@ export class ClusterIndex implements ClusterState {
       },
       observation,
     );
+    this.#observation = observation;
     this.#expansion = new PolicyExpansion(operatorNamespace);
   }
 
@@ -221,6 +236,7 @@ export class ClusterIndex implements ClusterState {
     const handler = this.#handlers[resource];
     const isRelevant = handler !== undefined && handler(place, object) !== false;
     this.changes.see(resource, place.namespace, place.name, object);
+    if (isRelevant) this.#outdated.add(place.namespace);
     return isRelevant;
   }
 
@@ -310,6 +326,18 @@ export class ClusterIndex implements ClusterState {
     return [...this.#byKind.values()].flatMap((store) => store.list(namespace));
   }
 
+  allWorkloads(namespace: string): readonly WorkloadFacts[] {
+    this.#refresh(namespace);
+    return [...this.workloads(namespace), ...this.#onlyWatched.list(namespace)];
+  }
+
+  runsOf(ref: WorkloadRef): readonly Run[] | null {
+    const isCurrent = [JOBS, ...(ref.kind === JOBS.kind ? [] : [CRON_JOBS])].every(
+      ({ resource }) => this.#observation.watchedSince(resource, ref.namespace) !== null,
+    );
+    return isCurrent || this.#observation === UNOBSERVED ? this.#jobs.runsOf(ref) : null;
+  }
+
   statefulSet(namespace: string, name: string): WorkloadFacts | undefined {
     return this.#byKind.get('StatefulSet')?.get(namespace, name);
   }
@@ -335,7 +363,13 @@ export class ClusterIndex implements ClusterState {
   }
 
   podsOf(workloadUid: string): readonly ObservedPod[] {
-    return this.#owned.of(workloadUid);
+    const pods = this.#owned.of(workloadUid);
+    const { ref, isInferred } = this.#byUid.get(workloadUid) ?? {};
+    return ref === undefined
+      ? pods
+      : pods.filter(
+          (pod) => pod.facts.namespace === ref.namespace && !(isInferred && pod.runsToCompletion),
+        );
   }
 
   services(): readonly ServiceFacts[] {
@@ -343,6 +377,7 @@ export class ClusterIndex implements ClusterState {
   }
 
   takeChanges(): StateChanges {
+    for (const namespace of this.#outdated) this.#refresh(namespace);
     const changes = {
       ...this.#owned.takeChanges(),
       workloads: this.#workloads,
@@ -352,18 +387,52 @@ export class ClusterIndex implements ClusterState {
     return changes;
   }
 
+  #refresh(namespace: string): void {
+    if (!this.#outdated.delete(namespace)) return;
+    const open = this.incidents(namespace).filter(({ status }) => status?.state !== 'Resolved');
+    const isFree = ({ ref }: WorkloadFacts): boolean => {
+      const known = this.#byUid.get(ref.uid);
+      return (
+        known === undefined || (known.isInferred === true && known.ref.namespace === namespace)
+      );
+    };
+    const present = new Map(
+      [
+        ...this.#owned.otherOwners(namespace).filter(isFree),
+        ...this.#jobs.workloads(
+          namespace,
+          new Set(open.map(({ spec }) => spec.subject.workload.uid)),
+        ),
+      ].map((each) => [each.ref.uid, each]),
+    );
+    for (const before of this.#onlyWatched.list(namespace)) {
+      const { uid } = before.ref;
+      if (present.has(uid)) continue;
+      this.#onlyWatched.set(namespace, uid, null);
+      if (this.#byUid.get(uid) === before) this.#report(uid, null);
+    }
+    for (const [uid, now] of present)
+      if (this.#onlyWatched.set(namespace, uid, now) !== now) this.#report(uid, now);
+  }
+
+  #report(uid: string, workload: WorkloadFacts | null): void {
+    this.#workloads.set(uid, workload);
+    if (workload === null) this.#byUid.delete(uid);
+    else this.#byUid.set(uid, workload);
+  }
+
   #applyWorkload(kind: string, place: Place, object: object | null): boolean {
     const store = this.#byKind.get(kind);
     const workload = object && workloadFacts(object, typeOf(kind));
     const before = store?.set(place.namespace, place.name, workload);
     if (before !== undefined && before.ref.uid !== workload?.ref.uid) {
-      this.#workloads.set(before.ref.uid, null);
+      this.#report(before.ref.uid, null);
       this.#reverts.forget(before.ref.uid);
     }
     if (object === null || workload === null) return true;
     this.#reverts.see(workload.ref.uid, object);
     if (isUnchanged(before, workload)) return false;
-    this.#workloads.set(workload.ref.uid, workload);
+    this.#report(workload.ref.uid, workload);
     return true;
   }
 }

@@ -16,12 +16,12 @@ import { type ReleaseVerdict, VERDICTS } from '../../api/release-verdict.ts';
 import { HOLDS, type ReplicaHold } from '../../api/replica-hold.ts';
 import type { ObjectMeta } from '../../api/scalars.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ServiceFacts } from '../../base/domain/entity.ts';
+import type { ServiceFacts, WorkloadRef } from '../../base/domain/entity.ts';
 import type { WorkloadFacts } from '../../base/domain/healing.ts';
 import type { FieldRevert } from '../../base/domain/livelock.ts';
 import type { ReleaseId } from '../../base/domain/release.ts';
-import { DAEMON_SETS } from '../../base/domain/workloads/daemon-set.ts';
-import { ROLLOUTS } from '../../base/domain/workloads/rollout.ts';
+import { OPTIONAL_KINDS } from '../../base/domain/workload-kinds.ts';
+import type { Run } from '../../base/domain/workloads/batch.ts';
 import type { FaultyPolicy } from '../objects/parse-kinds.ts';
 import type { ObservedPod } from '../objects/pod-facts.ts';
 import type { ChangeLog } from './changes/change-log.ts';
@@ -71,8 +71,10 @@ export const OPTIONAL = [
   REPLICA_HOLDS,
   QUORUM_GROUPS,
   RELEASE_VERDICTS,
-  ROLLOUTS,
-  { ...DAEMON_SETS, mayLackWatch: true },
+  // The roles of earlier versions may list a built-in kind, but not watch it.
+  ...OPTIONAL_KINDS.map((type) =>
+    type.group.includes('.') ? type : { ...type, mayLackWatch: true as const },
+  ),
 ] as const;
 
 const logged = <Resource extends string>(group: string, resource: Resource, kind: string) =>
@@ -175,7 +177,12 @@ export interface ClusterState {
   namespace(name: string): NamespaceFacts | undefined;
   /** Annotations of a namespace; `null`: not seen. */
   namespaceAnnotations(name: string): Readonly<Record<string, string>> | null;
+  /** Those that can be healed. */
   workloads(namespace: string): readonly WorkloadFacts[];
+  /** Also CronJobs, Jobs, and other owners of pods. */
+  allWorkloads(namespace: string): readonly WorkloadFacts[];
+  /** Of a CronJob or a Job, oldest first; `null`: they are not watched now. */
+  runsOf(workload: WorkloadRef): readonly Run[] | null;
   /** `undefined`: not seen, or gone. */
   statefulSet(namespace: string, name: string): WorkloadFacts | undefined;
   pods(namespace: string): readonly ObservedPod[];

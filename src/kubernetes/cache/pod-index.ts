@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { WorkloadRef } from '../../base/domain/entity.ts';
-import type { Controller } from '../../base/domain/healing.ts';
+import type { Controller, WorkloadFacts } from '../../base/domain/healing.ts';
 import { RELEASED, SERVING, WITHDRAWN } from '../../base/domain/marks.ts';
 import { FORCE } from '../../base/domain/repair-site.ts';
 import { sharingParts } from '../../base/domain/shared-parts.ts';
 import type { ObservedPod } from '../objects/pod-facts.ts';
+import { ObjectStore } from './object-store.ts';
+import { inferredWorkloads, isOfOtherOwner, type OtherPod } from './other-owners.ts';
 
 /** A pod with its owner, as it is sent to the analysis worker, whether or not a policy selects it. */
 export interface KnownPod {
@@ -71,6 +73,8 @@ export class PodIndex {
   readonly #released = new Set<string>();
   readonly #withdrawn = new Set<string>();
   readonly #forced = new Set<string>();
+  /** Pods that {@link isOfOtherOwner}, by namespace and uid. */
+  readonly #others = new ObjectStore<OtherPod>();
   #changed = new Set<string>();
   #owners = new Set<string>();
 
@@ -122,6 +126,7 @@ export class PodIndex {
     else this.#forced.delete(uid);
     this.#changed.add(uid);
     this.#touch(controller);
+    this.#classify(now);
     return true;
   }
 
@@ -131,6 +136,7 @@ export class PodIndex {
     const controller = this.#pods.get(uid)?.facts.controller;
     if (controller != null) this.#unlink(uid, controller);
     this.#pods.delete(uid);
+    this.#others.set(facts.namespace, uid, null);
     this.#released.delete(uid);
     this.#withdrawn.delete(uid);
     this.#forced.delete(uid);
@@ -151,7 +157,21 @@ export class PodIndex {
       this.#replicaSetsOf.add(owner.uid, replicaSetUid);
       this.#owners.add(owner.uid);
     }
-    for (const uid of this.#controlled.of(replicaSetUid)) this.#changed.add(uid);
+    for (const pod of this.#read(this.#controlled.of(replicaSetUid))) {
+      this.#changed.add(pod.facts.uid);
+      this.#classify(pod);
+    }
+  }
+
+  /** The owners of kinds that are not watched; the same array until one of their pods changes. */
+  otherOwners(namespace: string): readonly WorkloadFacts[] {
+    return inferredWorkloads(this.#others.list(namespace));
+  }
+
+  #classify(pod: ObservedPod): void {
+    const owner = this.#ownerOf(pod);
+    const { namespace, uid } = pod.facts;
+    this.#others.set(namespace, uid, owner && isOfOtherOwner(pod, owner) ? { pod, owner } : null);
   }
 
   /** What changed since the last call. */

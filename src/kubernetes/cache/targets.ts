@@ -4,6 +4,8 @@ import { selectingTarget } from '../../api/policy-target.ts';
 import { containerKey } from '../../base/domain/entity.ts';
 import type { WorkloadFacts } from '../../base/domain/healing.ts';
 import { oncePer } from '../../base/domain/once-per.ts';
+import { isOnlyWatched } from '../../base/domain/workload-kinds.ts';
+import { isBatch } from '../../base/domain/workloads/batch.ts';
 import type { ObservedPod } from '../objects/pod-facts.ts';
 import type { ClusterState, StateChanges } from './cluster-state.ts';
 import {
@@ -35,6 +37,12 @@ export interface WatchedPolicy {
   readonly overLimit?: string;
 }
 
+/** Leaves out the workloads that no action applies to. */
+export const healableIn = ({
+  workloads,
+}: Pick<ResolvedTargets, 'workloads'>): readonly WorkloadFacts[] =>
+  workloads.filter(({ ref }) => !isOnlyWatched(ref));
+
 /** A workload with its pods. */
 interface WorkloadPods {
   readonly workload: WorkloadFacts;
@@ -53,7 +61,8 @@ interface Resolved extends WatchedPolicy {
 }
 
 const workloadPodsOf = (state: ClusterState, workload: WorkloadFacts): WorkloadPods => {
-  const pods = state.podsOf(workload.ref.uid);
+  // The containers of a Job may grow, exit and be retried: only the result of a run counts.
+  const pods = isBatch(workload.ref) ? [] : state.podsOf(workload.ref.uid);
   return {
     workload,
     pods: pods.map((pod) => ({ pod, workload })),

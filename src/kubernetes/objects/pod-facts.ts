@@ -35,6 +35,9 @@ export interface ObservedPod {
   readonly readySinceMs: UnixMs | null;
   /** It is on its way to being Ready for the first time, and nothing in it has crashed. */
   readonly isStarting?: true;
+  readonly runsToCompletion?: true;
+  /** Of such a pod: the container that has failed, with its reason and exit code. */
+  readonly exit?: { readonly container: string; readonly reason: string; readonly code: number };
   readonly trouble?: PodTrouble;
   readonly obstacle?: PodObstacle;
   readonly ports?: PodPorts;
@@ -297,6 +300,27 @@ const isStarting = (pod: PodFacts): boolean => {
   return !pod.deleting && !hasCrashed && isNotReadyYet(pod);
 };
 
+export const runsToCompletion = (raw: unknown): boolean =>
+  ['Never', 'OnFailure'].includes(textAt(raw, 'spec', 'restartPolicy'));
+
+const completionOf = (raw: unknown): Pick<ObservedPod, 'runsToCompletion' | 'exit'> => {
+  if (!runsToCompletion(raw)) return {};
+  const exit = [
+    ...failingInits(raw).map(({ status }) => status),
+    ...listAt(raw, 'status', 'containerStatuses'),
+  ]
+    .map((status) => {
+      const end = at(status, 'state', 'terminated') ?? at(status, 'lastState', 'terminated');
+      return {
+        container: textAt(status, 'name'),
+        reason: textAt(end, 'reason'),
+        code: countAt(end, 0, 'exitCode'),
+      };
+    })
+    .find(({ code }) => code !== 0);
+  return { runsToCompletion: true, ...(exit && { exit }) };
+};
+
 /** Reads a raw Pod with its owner and the beginning of its readiness; `null` as {@link podFacts}. */
 export const observedPod = (raw: unknown): ObservedPod | null => {
   const facts = podFacts(raw);
@@ -318,6 +342,7 @@ export const observedPod = (raw: unknown): ObservedPod | null => {
     ...(startupMs > 0 && { startupMs }),
     ...portsOf(specs),
     ...configurationOf(raw),
+    ...completionOf(raw),
     ...graceOf(raw),
     ...probesOf(raw),
     ...resizeObstacleOf(raw),

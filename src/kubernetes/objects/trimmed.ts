@@ -8,22 +8,25 @@
 import { areTooLong, MAX_TESTS_LENGTH } from '../../api/invariant-spec.ts';
 import { type Fields, isRecord } from '../../base/domain/json.ts';
 import type { Unread } from '../../base/domain/unread.ts';
-import { hasReplicas, WORKLOAD_KINDS } from '../../base/domain/workload-kinds.ts';
+import { hasReplicas, WATCHED_KINDS, WORKLOAD_KINDS } from '../../base/domain/workload-kinds.ts';
 import { ADAPTERS } from './changes/adapters.ts';
 import { SNAPSHOT, snapshotOf } from './changes/snapshot.ts';
 import { configurationOf } from './configuration.ts';
 import { nodeTermsOf, ownTolerations } from './placement.ts';
 import {
   ceilingIn,
+  controllerOf,
   failingInits,
   isResizeObstacle,
   isSharedVolume,
   isSidecar,
   isWritableClaim,
+  runsToCompletion,
 } from './pod-facts.ts';
 import { isTcp, PROBE_FIELDS, PROBE_HANDLERS } from './pod-ports.ts';
 import { isStuck, MAX_STATUS_MESSAGE, PROBE_TIMING, podCondition } from './pod-trouble.ts';
 import { at, listAt, textAt } from './raw-json.ts';
+import { cronFacts, finalCondition } from './run-facts.ts';
 import { writtenFieldsOf } from './written-fields.ts';
 
 /** Marks of ours are short; what is longer is somebody's data, such as the last applied configuration. */
@@ -184,6 +187,7 @@ const trimmedPod = (raw: object): Fields => {
     ...configurationOf(raw),
     spec: {
       ...pick(spec, 'nodeName', 'hostNetwork', 'terminationGracePeriodSeconds'),
+      ...(runsToCompletion(raw) && pick(spec, 'restartPolicy')),
       ...trimmedPlacement(raw),
       ...limitsOf(spec),
       containers: listAt(spec, 'containers').map((each) => trimmedContainer(raw, each)),
@@ -330,9 +334,27 @@ const watchedWorkload = (raw: object): Fields => ({
   writtenFields: writtenFieldsOf(raw),
 });
 
+const watchedJob = (raw: object): Fields => {
+  const end = finalCondition(raw);
+  const kept = {
+    ...pick(end, 'type', 'status', 'lastTransitionTime'),
+    ...(at(end, 'type') === 'Failed' && reasonOf(end)),
+  };
+  return {
+    ...identityOf(raw, 'creationTimestamp', controllerOf(raw) ? 'ownerReferences' : 'labels'),
+    spec: pick(at(raw, 'spec'), 'suspend', 'managedBy', 'activeDeadlineSeconds'),
+    status: { ...pick(at(raw, 'status'), 'startTime'), conditions: end ? [kept] : [] },
+  };
+};
+
 /** What the cache reads of these collections, where that differs from what decisions read of their lists. */
 const WATCHED_PARTS: Readonly<Record<string, (raw: object) => Fields>> = {
   ...Object.fromEntries(WORKLOAD_KINDS.map(({ resource }) => [resource, watchedWorkload])),
+  cronjobs: (raw) => ({
+    ...identityOf(raw, 'labels', 'annotations', 'creationTimestamp'),
+    cron: cronFacts(raw),
+  }),
+  jobs: watchedJob,
   replicasets: (raw) => identityOf(raw, 'labels', 'annotations', 'ownerReferences'),
   services: (raw) => ({
     ...identityOf(raw),
@@ -346,9 +368,10 @@ export const watchedForm = (type: Collection) => {
   const isLogged = ADAPTERS.has(resource);
   const keep =
     WATCHED_PARTS[resource] ?? (isLogged ? identityOf : (raw: object) => trimmed(type, raw));
-  const unread: Unread = { ...WITH_MANAGERS, ...(keep !== watchedWorkload && members('status')) };
+  const isWorkload = WATCHED_KINDS.some((each) => each.resource === resource);
+  const unread: Unread = { ...WITH_MANAGERS, ...(!isWorkload && members('status')) };
   return {
-    unread: isLogged ? unread : bulkOf(type),
+    unread: isLogged ? unread : keep === watchedJob ? OWNER : bulkOf(type),
     trim: <T extends object>(raw: T): T =>
       (isLogged ? { ...keep(raw), [SNAPSHOT]: snapshotOf(resource, raw) } : keep(raw)) as T,
   };

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The real operator without telemetry, on a virtual clock. A test writes the objects that controllers and kubelets would. */
+import { readFileSync } from 'node:fs';
+import { parse } from 'yaml';
 import type { Incident } from '../../../src/api/incident.ts';
 import type { ApiRequest } from '../../../src/base/domain/cluster.ts';
 import { parseReceivers } from '../../../src/control/notifications/receivers.ts';
@@ -11,6 +13,9 @@ import { DEPLOYMENTS, type Json, timestamp } from '../../soak/cluster/objects.ts
 import { START_MS } from '../../soak/episode.ts';
 import { Operator } from '../../soak/operator.ts';
 
+const TARGETS = parse(
+  readFileSync(new URL('../../../examples/policies/recommended.yaml', import.meta.url), 'utf8'),
+).spec.targets;
 const namespace = 'shop';
 const ours = (resource: string) => ({ group: 'homeostat.dev', resource });
 const core = (resource: string) => ({ group: '', resource });
@@ -45,11 +50,7 @@ export class OutageStage {
     this.server.put(core('namespaces'), { metadata: { name: namespace } });
     const spec = healingPolicySpecSchema.parse({
       mode: 'Auto',
-      targets: ['Deployment', 'StatefulSet', 'DaemonSet'].map((kind) => ({
-        name: kind.toLowerCase(),
-        kind,
-        selector: {},
-      })),
+      targets: TARGETS,
       triggers,
       actions: [
         { name: 'back', rollback: {} },

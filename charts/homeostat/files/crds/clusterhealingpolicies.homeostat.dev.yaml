@@ -128,7 +128,7 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 63
-                        description: Deployment, StatefulSet or DaemonSet. `rollback` also supports an Argo Rollout. A policy that only scales supports any kind with the scale subresource.
+                        description: With its API version, one of apps/v1 Deployment, apps/v1 StatefulSet, argoproj.io/v1alpha1 Rollout, apps/v1 DaemonSet, batch/v1 CronJob, batch/v1 Job, v1 Pod. Pod stands for the pods of any other controller, grouped by their owner. A policy that only scales supports any kind with the scale subresource.
                       resourceName:
                         type: string
                         minLength: 1
@@ -266,8 +266,8 @@ spec:
                         message: "must have `quorum.system` sentinel for `quorum.sentinelPort`: remove the field, which no other database has"
                       - rule: "!has(self.quorum) || !has(self.quorum.clusterName) || self.quorum.system in ['patroni', 'sentinel']"
                         message: "must have `quorum.system` patroni or sentinel for `quorum.clusterName`: remove the field, which no other database has"
-                      - rule: "self.apiVersion == 'apps/v1' ? self.kind in ['Deployment', 'StatefulSet', 'DaemonSet'] : has(self.resourceName) || self.apiVersion == 'argoproj.io/v1alpha1' && self.kind == 'Rollout'"
-                        message: '`kind` must be "Deployment", "StatefulSet" or "DaemonSet", or an Argo Rollout with its `apiVersion`; for `autoscale`, name one of any kind by its `apiVersion` and `resourceName`'
+                      - rule: (self.apiVersion + ' ' + self.kind) in ['apps/v1 Deployment', 'apps/v1 StatefulSet', 'argoproj.io/v1alpha1 Rollout', 'apps/v1 DaemonSet', 'batch/v1 CronJob', 'batch/v1 Job', 'v1 Pod'] || self.apiVersion != 'apps/v1' && has(self.resourceName)
+                        message: "`apiVersion` and `kind` must be one of apps/v1 Deployment, apps/v1 StatefulSet, argoproj.io/v1alpha1 Rollout, apps/v1 DaemonSet, batch/v1 CronJob, batch/v1 Job, v1 Pod; for `autoscale`, name one of any kind by its `apiVersion` and `resourceName`"
                       - rule: "!has(self.resourceName) || !has(self.exclude) || !(self.resourceName in self.exclude.names)"
                         message: "must not exclude the workload that `resourceName` names: remove one of the two"
                   maxItems: 32
@@ -500,7 +500,7 @@ spec:
                               - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('10s') && duration(self) <= duration('24h')
                                 message: must be a duration from 10s to 24h, such as 90s or 1h30m
                             description: How long a pod may wait for a node, if a node autoscaler has announced one, or if other replicas are Ready and one more node would help. Defaults to 10m.
-                        description: Watches for workloads that lack Ready replicas, or whose Service no longer leads to them. It needs no telemetry, and leads only to a `revert`, or to a request to restart the one pod that is no longer Ready.
+                        description: Watches for workloads that lack Ready replicas, or whose Service no longer leads to them, and for Jobs that fail, hang or do not start. It needs no telemetry, and leads only to a `revert`, or to a request to restart the one pod that is no longer Ready.
                       detector:
                         type: object
                         properties:
@@ -1329,8 +1329,8 @@ spec:
                   message: "must have a target with `quorum.system: sentinel` for `fence`: remove the action, which no other database has"
                 - rule: "!self.triggers.exists(t, has(t.quorumLoss) || has(t.networkPartition) || has(t.replicationFailure)) || self.targets.exists(target, has(target.quorum))"
                   message: "must have a target with `quorum` for `networkPartition` and the other quorum triggers: add `quorum: { system: etcd }`"
-                - rule: self.triggers.size() == 0 || self.targets.all(target, target.apiVersion == 'apps/v1' || target.apiVersion == 'argoproj.io/v1alpha1' && target.kind == 'Rollout')
-                  message: "must have `apiVersion: apps/v1` in all `targets` to heal, or a Rollout of `argoproj.io/v1alpha1`: other kinds are only scaled, by a policy without `triggers`"
+                - rule: self.triggers.size() == 0 || self.targets.all(t, (t.apiVersion + ' ' + t.kind) in ['apps/v1 Deployment', 'apps/v1 StatefulSet', 'argoproj.io/v1alpha1 Rollout', 'apps/v1 DaemonSet', 'batch/v1 CronJob', 'batch/v1 Job', 'v1 Pod'])
+                  message: "must have one of apps/v1 Deployment, apps/v1 StatefulSet, argoproj.io/v1alpha1 Rollout, apps/v1 DaemonSet, batch/v1 CronJob, batch/v1 Job, v1 Pod in all `targets` to heal: other kinds are only scaled, by a policy without `triggers`"
                 - rule: "!self.actions.exists(step, has(step.autoscale)) || self.targets.all(t, t.apiVersion == 'apps/v1' ? t.kind != 'DaemonSet' : has(t.resourceName))"
                   message: "must not have `autoscale` for a DaemonSet, or for a Rollout without `resourceName`: move that target to another policy"
                 - rule: "!has(self.windows) || self.windows.all(w, !has(w.actions) || w.actions.all(name, self.actions.exists(step, step.name == name)))"

@@ -1054,7 +1054,7 @@ spec:
                     reason:
                       type: string
                       maxLength: 63
-                      description: One of QuotaExceeded, ServiceAccountMissing, PodsNotCreated, ClaimUnbound, NoCapacity, NodesCordoned, AffinityUnmet, TaintNotTolerated, Unschedulable, NotScheduled, VolumeUnavailable, ImageUnavailable, ConfigMissing, ContainerNotCreated, ProbePort, Evicted, NodeLost, ServiceSelector, ServicePort, ServiceProtocol, KilledByProbe, OOMKilled, Crashing, NotReady.
+                      description: One of QuotaExceeded, ServiceAccountMissing, PodsNotCreated, ClaimUnbound, NoCapacity, NodesCordoned, AffinityUnmet, TaintNotTolerated, Unschedulable, NotScheduled, VolumeUnavailable, ImageUnavailable, ConfigMissing, ContainerNotCreated, ProbePort, Evicted, NodeLost, ServiceSelector, ServicePort, ServiceProtocol, KilledByProbe, OOMKilled, Crashing, NotReady, JobFailed, RunTooLong, RunsPileUp, ScheduleMissed.
                     message:
                       type: string
                       maxLength: 448
@@ -1068,7 +1068,7 @@ spec:
                       type: integer
                       format: int32
                       minimum: 0
-                      description: Replicas that the workload asks for.
+                      description: Replicas that the workload asks for; 0 for a CronJob or a Job.
                     nodes:
                       type: array
                       items:

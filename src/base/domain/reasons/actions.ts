@@ -30,7 +30,7 @@ export const GUARD_REASONS = {
   Recurrence: 'The problem came back after too many replacements. The Incident is Escalated.',
   Cooldown: 'The cooldown after the previous action has not ended.',
   BudgetExhausted: 'A budget is used up, or the limit of concurrent actions is reached.',
-  UnsupportedOwner: 'No Deployment or StatefulSet would replace the pod.',
+  UnsupportedOwner: 'The pod has no owner, or one of a kind that is not healed.',
   NotResizable: 'The memory limit of this container cannot be raised in place, or not again.',
   NoWayBack: 'There is no previous pod template that is safe to roll back to.',
   OwnedByGit: 'Argo CD or Flux would undo the rollback. Revert the change in Git.',

@@ -6,6 +6,7 @@ export const DAEMON_SETS = {
   version: 'v1',
   resource: 'daemonsets',
   kind: 'DaemonSet',
+  shortName: 'ds',
   namespaced: true,
   counts: {
     desired: ['status', 'desiredNumberScheduled'],

@@ -6,6 +6,7 @@ export const DEPLOYMENTS = {
   version: 'v1',
   resource: 'deployments',
   kind: 'Deployment',
+  shortName: 'deploy',
   namespaced: true,
   counts: REPLICAS,
   revisions: 'replicasets',

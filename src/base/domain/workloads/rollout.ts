@@ -6,6 +6,7 @@ export const ROLLOUTS = {
   version: 'v1alpha1',
   resource: 'rollouts',
   kind: 'Rollout',
+  shortName: 'ro',
   namespaced: true,
   counts: REPLICAS,
   revisions: 'replicasets',

@@ -6,6 +6,7 @@ export const STATEFUL_SETS = {
   version: 'v1',
   resource: 'statefulsets',
   kind: 'StatefulSet',
+  shortName: 'sts',
   namespaced: true,
   counts: REPLICAS,
   revisions: 'controllerrevisions',

@@ -6,6 +6,8 @@ export interface WorkloadKind {
   readonly version: string;
   readonly resource: string;
   readonly kind: string;
+  /** As kubectl accepts it. */
+  readonly shortName?: string;
   readonly namespaced: true;
   /** The path of each number of pods. */
   readonly counts: Readonly<Record<'desired' | 'present' | 'ready' | 'updated', readonly string[]>>;

@@ -9,6 +9,7 @@ import type { Evidence, TriggerRef } from '../../../base/domain/evidence.ts';
 import type { WorkloadFacts } from '../../../base/domain/healing.ts';
 import { oncePer } from '../../../base/domain/once-per.ts';
 import { type Outage, UNAVAILABLE } from '../../../base/domain/outage.ts';
+import { isBatch } from '../../../base/domain/workloads/batch.ts';
 import type { ControllerPorts } from '../../../kubernetes/cache/ports.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import { isUnresolved } from '../../incidents/status.ts';
@@ -43,11 +44,18 @@ const triggersOf = oncePer(({ metadata, spec, cluster }: HealingPolicy) =>
 const recalledIn = oncePer(
   (incidents: readonly Incident[]): ReadonlyMap<string, Recalled> =>
     new Map(
-      incidents.filter(isUnresolved).flatMap(({ metadata, status }) => {
+      incidents.filter(isUnresolved).flatMap(({ metadata, spec, status }) => {
         const { outage, diagnosis } = status ?? {};
         if (outage === undefined || diagnosis === undefined) return [];
         const recalled = { service: outage.service, sinceMs: Date.parse(diagnosis.since) };
-        return [[`${metadata.namespace}/${outage.workload}`, recalled] as const];
+        // A CronJob often has the name of a Deployment.
+        const { workload } = spec.subject;
+        return [
+          [
+            `${metadata.namespace}/${isBatch(workload) ? workload.uid : outage.workload}`,
+            recalled,
+          ] as const,
+        ];
       }),
     ),
 );
@@ -60,7 +68,7 @@ const outageOf = (found: Finding, ready: number, workload: WorkloadFacts): Outag
     message,
     advice: `${fix}: kubectl ${command} -n ${workload.ref.namespace}`,
     ready,
-    desired: workload.desiredReplicas,
+    desired: isBatch(workload.ref) ? 0 : workload.desiredReplicas,
     nodes: [...nodes].slice(0, OUTAGE_LIMITS.nodes),
     ...(service !== undefined && { service }),
     ...(doubt !== undefined && { doubt }),
@@ -70,7 +78,7 @@ const outageOf = (found: Finding, ready: number, workload: WorkloadFacts): Outag
 const evidenceOf = (
   trigger: TriggerRef,
   workload: WorkloadFacts,
-  { state, ready, finding }: Verdict,
+  { state, ready, finding, note }: Verdict,
   nowMs: UnixMs,
 ): Evidence => {
   const { ref, desiredReplicas } = workload;
@@ -98,7 +106,7 @@ const evidenceOf = (
     newestSampleMs: nowMs,
     sampleIntervalMs: INTERVAL_MS,
     samples: 1,
-    summary: `${ref.name}: ${count}${detail}`,
+    summary: `${ref.name}: ${note === undefined ? count + detail : (finding?.message ?? note)}`,
     measures: { ready, desired: desiredReplicas, confirmations: Number(state !== 'available') },
   };
 };
@@ -132,7 +140,9 @@ export class Availability {
         const evidence = targets.workloads.map((workload) => {
           const { uid, namespace, name } = workload.ref;
           const key = `${uid} ${limits.afterMs} ${limits.nodeWithinMs}`;
-          const recalled = recalledIn(state.incidents()).get(`${namespace}/${name}`);
+          const recalled = recalledIn(state.incidents()).get(
+            `${namespace}/${isBatch(workload.ref) ? uid : name}`,
+          );
           const watch = before.get(key)?.watch ?? new WorkloadWatch(recalled, nowMs);
           const verdict =
             this.#watches.get(key)?.verdict ??
@@ -146,10 +156,12 @@ export class Availability {
     this.#lookups.refresh(isLeading);
   }
 
-  #isNews({ trigger, subject, summary, newestSampleMs }: Evidence): boolean {
+  #isNews({ trigger, subject, summary, classification, newestSampleMs }: Evidence): boolean {
     const stored = this.#store.get(trigger.policyUid, trigger.trigger, subject.workload?.uid ?? '');
     return (
-      stored?.summary !== summary || Math.abs(newestSampleMs - stored.newestSampleMs) >= RENEWAL_MS
+      stored?.summary !== summary ||
+      stored.classification !== classification ||
+      Math.abs(newestSampleMs - stored.newestSampleMs) >= RENEWAL_MS
     );
   }
 }

@@ -15,7 +15,7 @@ export interface Vacancy {
   readonly pods: readonly ObservedPod[];
 }
 
-const ofRefusal = (refusal: string, describe: string): Omit<Finding, 'sinceMs'> => {
+export const ofRefusal = (refusal: string, describe: string): Omit<Finding, 'sinceMs'> => {
   // Each attempt has another pod name, which says nothing.
   const words = refusal.replace(/^.*?pods "[^"]*" is /, '');
   const message = `its pods cannot be created: ${quoted({ reason: 'FailedCreate', message: words })}`;

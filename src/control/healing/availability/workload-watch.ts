@@ -6,6 +6,7 @@ import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { WorkloadFacts } from '../../../base/domain/healing.ts';
 import { isOfProgram } from '../../../base/domain/outage.ts';
 import { isOnEachNode, PROGRESS_DEADLINE_MS } from '../../../base/domain/workload-kinds.ts';
+import { isBatch } from '../../../base/domain/workloads/batch.ts';
 import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
 import { withoutNumbers } from '../../../kubernetes/client/write-status.ts';
 import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
@@ -14,6 +15,7 @@ import { Evictions, hasEnded } from './evictions.ts';
 import type { Evaluation, Finding } from './finding.ts';
 import { missingPodsFinding } from './missing-pods.ts';
 import { podFinding, startedAtMs } from './pod-findings.ts';
+import { evaluateRuns, type RunsResult } from './runs.ts';
 import { type Served, ServiceWatch } from './services.ts';
 
 /** A pod that has been Ready for this long has started, and a workload that has been available has recovered. */
@@ -30,6 +32,8 @@ export interface Verdict {
   readonly ready: number;
   /** Present while it is unavailable. */
   readonly finding?: Finding;
+  /** Stands for the number of Ready replicas, if the workload runs to completion. */
+  readonly note?: string;
 }
 
 /** What an open Incident records of the workload. */
@@ -71,10 +75,15 @@ export class WorkloadWatch {
   }
 
   look(
-    given: Omit<Served, 'pods'> & { readonly state: Pick<ClusterState, 'podsOf'> },
+    given: Omit<Served, 'pods'> & { readonly state: Pick<ClusterState, 'podsOf' | 'runsOf'> },
     evaluation: Evaluation,
   ): Verdict {
     const { state, workload } = given;
+    if (isBatch(workload.ref))
+      return this.#ofRuns(
+        evaluateRuns(state, workload, evaluation, this.#outage?.sinceMs),
+        evaluation,
+      );
     const all = state.podsOf(workload.ref.uid);
     const pods = all.filter(({ facts }) => !hasEnded(facts));
     this.#evictions.follow(all);
@@ -100,6 +109,15 @@ export class WorkloadWatch {
     if (this.#outage && !isWell) this.#outage.seenMs = evaluation.nowMs;
     if (this.#outage && evaluation.nowMs - this.#outage.seenMs >= CALM_MS) this.#outage = undefined;
     return { ...this.#verdict(findings, isWell, evaluation.nowMs), ready };
+  }
+
+  #ofRuns({ finding, isWell, note }: RunsResult, { nowMs }: Evaluation): Verdict {
+    // The Events behind a finding may not have been read yet.
+    if (!finding && isWell && nowMs - (this.#outage?.seenMs ?? 0) >= CONFIRMATION_MS)
+      this.#outage = undefined;
+    // The Job that the last finding names may have been deleted.
+    if (this.#outage && finding?.reason === 'JobFailed') delete this.#outage.finding;
+    return { ...this.#verdict(finding ? [finding] : [], isWell, nowMs), ready: 0, note };
   }
 
   #verdict(findings: readonly Finding[], isWell: boolean, nowMs: UnixMs): Omit<Verdict, 'ready'> {

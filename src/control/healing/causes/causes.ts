@@ -331,7 +331,7 @@ export class RootCauseController {
       podsOf: ({ uid }) => state.podsOf(uid),
       containers: containersOf(state, incident),
       ending: () =>
-        endingOf(incident, historiesIn(state, namespace, clock.wallMs()), update.clearedMs),
+        endingOf(incident, historiesIn(state, incident, clock.wallMs()), update.clearedMs),
       workloadActions: actionsOn(state, namespace, incident.spec.subject.workload.uid),
       refusal: refusals.of(name),
       nowMs: clock.wallMs(),

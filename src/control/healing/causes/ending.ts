@@ -12,6 +12,7 @@ import {
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import { FROM_OUTSIDE, isOfChange } from '../../../base/domain/disturbance.ts';
 import type { PodFacts } from '../../../base/domain/healing.ts';
+import { isBatch } from '../../../base/domain/workloads/batch.ts';
 import { actedOn, actionIdOf, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
 import { symptomUidOf } from '../../incidents/new-incident.ts';
 import { hasActed, hasRolledBack, occurredAtMs } from '../../incidents/occurrences.ts';
@@ -166,11 +167,18 @@ const unknown = (why: string): Ending => ({
   cause: `it is not known what ended the problem (${why})`,
 });
 
+/** The next run may be a day after the fix. What else a Job depends on is not observed. */
+const endingOfRuns = (incident: Incident, [own]: readonly WorkloadHistory[]): Ending => {
+  const failedMs = Date.parse(incident.status?.diagnosis?.since ?? '');
+  const fix = own?.changes.findLast(({ kind, atMs }) => kind === 'Template' && atMs > failedMs);
+  return { outcome: fix && 'FixedBySomeone', cause: fix ? changeText(fix) : '' };
+};
+
 /**
  * @param histories those of all workloads in the Incident's namespace
  * @param clearedMs when the symptoms were last seen
  */
-export const endingOf = (
+const endingOfPods = (
   incident: Incident,
   histories: readonly WorkloadHistory[],
   clearedMs: UnixMs,
@@ -214,3 +222,8 @@ export const endingOf = (
     ? unknown('the suspected change was not seen to be reverted')
     : { outcome: 'GoneByItself', cause: '' };
 };
+
+export const endingOf: typeof endingOfPods = (incident, histories, clearedMs) =>
+  isBatch(incident.spec.subject.workload)
+    ? endingOfRuns(incident, histories)
+    : endingOfPods(incident, histories, clearedMs);

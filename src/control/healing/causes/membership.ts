@@ -11,6 +11,7 @@ import {
   subjectKey,
 } from '../../../base/domain/evidence.ts';
 import { isOfProgram, UNAVAILABLE } from '../../../base/domain/outage.ts';
+import { isBatch } from '../../../base/domain/workloads/batch.ts';
 import { symptomUidOf } from '../../incidents/new-incident.ts';
 import { occurredAtMs, openedAtMs } from '../../incidents/occurrences.ts';
 import { isUnresolved } from '../../incidents/status.ts';
@@ -130,6 +131,7 @@ const coincides = (incident: Incident, found: Fault, nowMs: UnixMs): boolean => 
   const { spec, status } = incident;
   const beganMs = beganAtMs(found.symptoms[0]);
   if (subjectOf(incident) === workloadUidOf(found) || status?.foldedInto) return false;
+  if (isBatch(spec.subject.workload)) return false;
   if (!isLeak(incident))
     return (
       (isOfRequests(spec) || HURTS_CALLERS.includes(spec.detector)) && beganAt(incident, beganMs)

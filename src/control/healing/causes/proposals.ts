@@ -7,6 +7,7 @@ import { blockingWorkloads, type Deadlock, MAX_TOGETHER } from '../../../base/do
 import { visibleIn } from '../../../base/domain/disturbance.ts';
 import { type Evidence, isReportedByCallers, subjectKey } from '../../../base/domain/evidence.ts';
 import { type Diagnosis, diagnosisOf, type Plan } from '../../../base/domain/healing.ts';
+import { isOnlyWatched } from '../../../base/domain/workload-kinds.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import { isDoubtedRestart, isOpen, summarise } from '../../../kubernetes/objects/healing-action.ts';
 import { modeOf } from '../../change/watched-facts.ts';
@@ -113,7 +114,10 @@ export class Proposals {
     const { clock, state, strategies } = this.#ports;
     const symptoms = found.symptoms.filter((each) => subjectKey(each) === workloadUid);
     const isOwn = found.incident?.spec.subject.workload.uid === workloadUidOf(found);
-    const isDue = isOwn && !actions.some(isOpen);
+    const isHealable = symptoms.every(
+      ({ subject: { workload } }) => !workload || !isOnlyWatched(workload),
+    );
+    const isDue = isOwn && isHealable && !actions.some(isOpen);
     const offers = this.#acting(symptoms, policies).map((policy): Offer => {
       if (!isDue) return { policy, plans: [] };
       const own = symptoms.filter(

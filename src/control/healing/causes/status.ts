@@ -24,6 +24,7 @@ import {
   subjectKey,
 } from '../../../base/domain/evidence.ts';
 import type { IncidentReason } from '../../../base/domain/reasons/status.ts';
+import { isOnlyWatched, whyOnlyWatched } from '../../../base/domain/workload-kinds.ts';
 import { withoutNumbers } from '../../../kubernetes/client/write-status.ts';
 import {
   actionIdOf,
@@ -197,7 +198,7 @@ const whyNoStep = (found: FaultCase, shown: IncidentDiagnosis | null): Standing 
 const UNSUCCESSFUL: ReadonlySet<string> = new Set(['Failed', 'Undone', 'Inconclusive']);
 
 const withSymptom = (
-  { actions, ladder, refusal }: FaultCaseInput,
+  { incident, actions, ladder, refusal }: FaultCaseInput,
   found: FaultCase,
   shown: IncidentDiagnosis | null,
 ): Standing => {
@@ -207,6 +208,9 @@ const withSymptom = (
     return { state: refusal.reason === 'Recurrence' ? 'Escalated' : 'Open', ...refused(refusal) };
   }
   const last = actions.at(-1);
+  const { workload } = incident.spec.subject;
+  if (isOnlyWatched(workload) && workload.uid === workloadUidOf(found))
+    return open('NoRemedy', whyOnlyWatched(workload));
   if (last?.status === undefined) return whyNoStep(found, shown);
   const { phase, reason = phase, message = '', suspension } = last.status;
   if (suspension?.reason === 'Redeployed')

@@ -4,6 +4,7 @@ import type { Incident, IncidentStatus } from '../../../api/incident.ts';
 import type { IncidentDiagnosis } from '../../../api/incident-diagnosis.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { Party } from '../../../base/domain/disturbance.ts';
+import { isHealable, isOnlyWatched } from '../../../base/domain/workload-kinds.ts';
 import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
 import { BEFORE_MS, type Candidate, type Fault, type Role } from './suspects.ts';
 
@@ -59,7 +60,7 @@ export const faultOf = (
 export const involvedIn = (
   { metadata: { namespace }, spec }: Incident,
   { cause, chain, since }: IncidentDiagnosis,
-  state: Pick<ClusterState, 'workloads' | 'changes'>,
+  state: Pick<ClusterState, 'allWorkloads' | 'changes'>,
   calleesOf: (workloadUid: string) => readonly Party[],
 ): readonly Involved[] => {
   const subject = spec.subject.workload.uid;
@@ -81,8 +82,10 @@ export const involvedIn = (
   const changes = state.changes.in(namespace, Date.parse(since) - BEFORE_MS.connections);
   const deleted = changes
     .filter(({ kind, operation }) => kind === 'Template' && operation === 'Deleted')
-    .map(({ object }) => object);
-  const present = state.workloads(namespace).map(({ ref }) => ref);
+    .flatMap(({ object }) => (isHealable(object.kind) ? object : []));
+  const present = state
+    .allWorkloads(namespace)
+    .flatMap(({ ref }) => (!isOnlyWatched(ref) || ref.uid === subject ? ref : []));
   const gone = deleted.filter(({ name }) => !present.some((each) => each.name === name));
   const roleOf = ({ name, uid = '' }: Involved['workload']): Role => {
     const isReplacedCause = name === cause?.name && deleted.some((each) => each.name === name);

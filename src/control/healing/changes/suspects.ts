@@ -134,6 +134,7 @@ const OF_OUTAGES: Readonly<Record<string, readonly Explains[]>> = {
   ContainerNotCreated: [missingConfigMap, template(/template\.spec/)],
   ProbePort: [template(/Probe|ports/)],
   Evicted: [node(/NoExecute/), template(/resources|volumes/)],
+  JobFailed: [template(/./)],
   ServiceSelector: [service, template(/labels/)],
   ServicePort: [service, template(/ports/)],
 } satisfies Partial<Record<OutageReason, readonly Explains[]>>;

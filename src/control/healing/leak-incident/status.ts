@@ -15,6 +15,7 @@ import type { HealingAction } from '../../../api/healing-action.ts';
 import type { Incident, IncidentStatus } from '../../../api/incident.ts';
 import { timeText, type UnixMs } from '../../../base/domain/clock.ts';
 import type { Evidence } from '../../../base/domain/evidence.ts';
+import { isOnlyWatched, whyOnlyWatched } from '../../../base/domain/workload-kinds.ts';
 import { withoutNumbers } from '../../../kubernetes/client/write-status.ts';
 import {
   actionIdOf,
@@ -109,6 +110,9 @@ const inProgress = ({ actions, firing }: Leak): Standing | null => {
 
 /** Says why the most urgent run is not being healed. */
 const whileFiring = ({ pod, container, evidence, refusal }: FiringRun, leak: Leak): Standing => {
+  const { workload } = evidence.subject;
+  if (workload && isOnlyWatched(workload))
+    return { state: 'Open', reason: 'UnsupportedOwner', message: whyOnlyWatched(workload) };
   const last = leak.actions.findLast(
     (record) =>
       isFix(record) &&

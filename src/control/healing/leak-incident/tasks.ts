@@ -105,7 +105,7 @@ class LeakUpdate {
     const { metadata, spec } = incident;
     const { uid } = spec.subject.workload;
     const workload = this.#ports.state
-      .workloads(metadata.namespace)
+      .allWorkloads(metadata.namespace)
       .find(({ ref }) => ref.uid === uid);
     const selects = ({ targets }: WatchedPolicy): boolean =>
       targets.pods.some((each) => each.workload.ref.uid === uid)

@@ -14,6 +14,7 @@ import type { HealthyVersion } from '../../../base/domain/revert.ts';
 import { keyOf } from '../../../kubernetes/cache/changes/reach.ts';
 import type { ControllerPorts } from '../../../kubernetes/cache/ports.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
+import { healableIn } from '../../../kubernetes/cache/targets.ts';
 import { snapshotOf } from '../../../kubernetes/objects/changes/snapshot.ts';
 import { configMapsOf } from '../../../kubernetes/objects/configuration.ts';
 import { isUnresolved } from '../../incidents/status.ts';
@@ -101,7 +102,7 @@ export class HealthyVersions {
     const { healthyFor = HEALTHY_FOR } = revertParams.parse(revertStepOf(policy)?.params);
     const firing = new Set(this.#evidence.firing(uid).map(subjectKey));
     const services = state.services().filter((each) => each.namespace === namespace);
-    return targets.workloads.flatMap((workload) => {
+    return healableIn(targets).flatMap((workload) => {
       const { ref } = workload;
       const pods = state.podsOf(ref.uid);
       const labels = pods[0]?.facts.labels ?? {};

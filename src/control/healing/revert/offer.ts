@@ -10,6 +10,7 @@ import { diagnosisOf, type Plan } from '../../../base/domain/healing.ts';
 import { isWarmingUp } from '../../../base/domain/warm-up.ts';
 import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
+import { healableIn } from '../../../kubernetes/cache/targets.ts';
 import { isOpen, phaseOf, summarise } from '../../../kubernetes/objects/healing-action.ts';
 import { type HealthyVersions, revertStepOf } from './healthy-versions.ts';
 import { proposalFor } from './proposal.ts';
@@ -60,7 +61,7 @@ const revertPlan = (input: RevertInput): Plan | undefined => {
   if (step === undefined || evidence === undefined || isTried) return undefined;
   const { name } = incident.metadata;
   for (const row of incident.status?.changes?.filter(({ suspect }) => suspect) ?? []) {
-    const workload = targets.workloads.find(({ ref }) => ref.name === row.workload)?.ref;
+    const workload = healableIn(targets).find(({ ref }) => ref.name === row.workload)?.ref;
     const revert =
       workload && !isBeingReverted(input, workload) && proposalFor(input, incident, row, workload);
     const pod = revert && podFor(input, workload.uid);

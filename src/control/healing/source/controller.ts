@@ -11,6 +11,7 @@ import { GROUP, VERSION } from '../../../api/scalars.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { Task } from '../../../base/domain/tasks.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
+import { healableIn } from '../../../kubernetes/cache/targets.ts';
 import { isSameStatus } from '../../../kubernetes/client/write-status.ts';
 import { modeOf } from '../../change/watched-facts.ts';
 import { holdsBadTemplate } from '../../gitops/bad-template.ts';
@@ -198,7 +199,7 @@ export class SourceController {
       .filter(({ policy }) => isActingMode(modeOf(this.#ports, this.#options, policy)))
       .toSorted((a, b) => b.policy.spec.priority - a.policy.spec.priority)
       .flatMap(({ policy, targets }) =>
-        targets.workloads
+        healableIn(targets)
           .filter(({ ref }) => ref.uid === spec.subject.workload.uid)
           .map((workload) => ({ policy, workload })),
       )[0];

@@ -7,6 +7,7 @@ import type { MonoMs } from '../../../base/domain/clock.ts';
 import type { WorkloadFacts } from '../../../base/domain/healing.ts';
 import { isSuspendable } from '../../../base/domain/workload-kinds.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
+import { healableIn } from '../../../kubernetes/cache/targets.ts';
 import { at } from '../../../kubernetes/objects/raw-json.ts';
 import { applicationPlaces, nameOf, readApplication } from '../../gitops/application.ts';
 import { readDesiredState } from '../../gitops/desired-state.ts';
@@ -68,7 +69,7 @@ export class UnlistedSources {
   async conditionFor({ policy, targets }: WatchedPolicy): Promise<ConditionResult | undefined> {
     const keyOf = (workload: WorkloadFacts): string =>
       Object.keys(applicationPlaces(objectOf(workload), this.#argocdNamespace)).join();
-    const suspendable = targets.workloads.filter(({ ref }) => isSuspendable(ref.kind));
+    const suspendable = healableIn(targets).filter(({ ref }) => isSuspendable(ref.kind));
     const before = this.#checked.get(policy.metadata.uid);
     const oldestFirst = [...new Map(suspendable.map((each) => [keyOf(each), each]))]
       .map(([key, workload]) => ({ key, workload, last: before?.get(key) ?? UNCHECKED }))

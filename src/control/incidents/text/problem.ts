@@ -3,6 +3,7 @@
 
 import type { IncidentDiagnosis } from '../../../api/incident-diagnosis.ts';
 import { counted } from '../../../base/domain/format.ts';
+import { isBatch } from '../../../base/domain/workloads/batch.ts';
 import { actionIdOf, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
 import { isApplied } from './action.ts';
 import { faultText, shownCause, withoutSubject } from './diagnosis.ts';
@@ -169,11 +170,13 @@ const harmOf = (facts: IncidentFacts, cause: string, reading: Reading) => {
   );
 };
 
-const outageText = ({ status }: IncidentFacts, reading: Reading): string => {
+const outageText = ({ spec, status }: IncidentFacts, reading: Reading): string => {
   const outage = causingOutage(status);
   if (outage === undefined) return '';
   const { workload, ready, desired, service } = outage;
   const since = clockText(Date.parse(status.diagnosis?.since ?? status.openedAt), reading);
+  if (isBatch(spec.subject.workload))
+    return `the work of ${spec.subject.workload.kind} ${workload} ${status.state === 'Resolved' ? 'was delayed (from' : 'is not done (since'} ${since})`;
   // With this reason the outage has ended, and the recovery is being confirmed.
   const isPast = status.state === 'Resolved' || status.reason === 'Detected';
   const state =

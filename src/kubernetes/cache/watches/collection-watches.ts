@@ -2,6 +2,7 @@
 /** The watches of some collections in one namespace, or in all. They start, are shown and stop together. */
 
 import type { Clock, UnixMs } from '../../../base/domain/clock.ts';
+import { OPTIONAL_KINDS } from '../../../base/domain/workload-kinds.ts';
 import type { Log } from '../../../base/instrumentation/log.ts';
 import { ApiError } from '../../client/api-error.ts';
 import type { ResourceType } from '../../client/resource.ts';
@@ -13,6 +14,9 @@ import { isNeededToHeal, type WatchedChange, type WatchedResource } from '../clu
 import type { NamespaceGate } from './namespace-gate.ts';
 import { OptionalWatch } from './optional-watch.ts';
 import { logWatchNote } from './watch-log.ts';
+
+/** A kind whose list keeps failing must not keep the others from being healed. */
+const OPTIONAL_WAIT_MS = 20_000;
 
 type WatchedType = ResourceType & { readonly resource: WatchedResource };
 
@@ -63,6 +67,14 @@ export class CollectionWatches {
     });
     for (const each of this.optional.values()) void each.start();
     await Promise.all(listed);
+    // The Incident of a workload that is not listed yet would be resolved as if that were deleted.
+    const settled = OPTIONAL_KINDS.map(({ resource }) => this.optional.get(resource)?.settled);
+    const done = new AbortController();
+    await Promise.race([
+      Promise.all(settled),
+      this.#options.clock.sleep(OPTIONAL_WAIT_MS, done.signal),
+    ]);
+    done.abort();
   }
 
   /** The collections that healing needs and whose first list is not in yet. */

@@ -106,7 +106,7 @@ export class OptionalWatch {
     if (status !== 403 && type.group !== 'homeostat.dev') return;
     if (type.isOnlyLogged || type.mayLackWatch)
       log.info(`changes of ${type.resource} are unknown`, {
-        reason: `the operator may not list and watch ${type.resource}. To have Incidents name them, upgrade the roles of the operator to those of this version`,
+        reason: `the operator may not list and watch ${type.resource}. To have ${type.isOnlyLogged ? 'Incidents name' : 'policies select'} them, upgrade the roles of the operator to those of this version`,
       });
     else log.warn(`${type.kind} has no effect`, { reason: reasonOf(type, status) });
   }

@@ -91,6 +91,17 @@ const template: Adapter = {
   },
 };
 
+const jobTemplate: Adapter = {
+  ...template,
+  managed: [['f:spec', 'f:jobTemplate']],
+  fields: (raw) =>
+    Object.fromEntries(
+      Object.entries(template.fields(Object(at(raw, 'spec', 'jobTemplate')))).map(
+        ([path, group]) => [`spec.jobTemplate.${path}`, group],
+      ),
+    ),
+};
+
 const replicas: Adapter = {
   kind: 'Replicas',
   managed: [['f:spec', 'f:replicas']],
@@ -211,6 +222,7 @@ const node: Adapter = {
 /** By resource: the kind of its objects, and their adapters. */
 export const ADAPTERS = new Map<string, readonly [string, ...Adapter[]]>([
   ...WORKLOAD_KINDS.map(({ resource, kind }) => [resource, [kind, template, replicas]] as const),
+  ['cronjobs', ['CronJob', jobTemplate]],
   ['configmaps', ['ConfigMap', configMap]],
   ['services', ['Service', service]],
   ['ingresses', ['Ingress', ingress]],
