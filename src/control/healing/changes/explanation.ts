@@ -9,7 +9,14 @@ import { usesOf } from '../../../kubernetes/objects/configuration.ts';
 import { withSecrets, withSuspects } from './attribution.ts';
 import type { Involved } from './fault.ts';
 import { listed, rowOf, suspectRowOf } from './rows.ts';
-import { BEFORE_MS, type Candidate, type Fault, latestMs, suspectsOf } from './suspects.ts';
+import {
+  BEFORE_MS,
+  type Candidate,
+  type Fault,
+  type FaultTimes,
+  latestMs,
+  suspectsOf,
+} from './suspects.ts';
 
 /** How far back changes are listed, and how far back a suspect may be. */
 const BACK_MS = { listed: 1_800_000, suspect: 86_400_000 } as const;
@@ -30,7 +37,7 @@ export interface Explanation {
 const candidatesOf = (
   state: State,
   involved: readonly Involved[],
-  fault: Pick<Fault, 'onsetMs' | 'detectedMs'>,
+  fault: FaultTimes,
 ): readonly Candidate[] =>
   involved.flatMap(({ workload, role }) => {
     const { createdAtMs = 0 } =
@@ -50,7 +57,7 @@ const candidatesOf = (
 /** The rows of the recent changes to the workloads that take part in a fault. */
 const recentRows = (
   candidates: readonly Candidate[],
-  fault: Pick<Fault, 'onsetMs' | 'detectedMs'>,
+  fault: FaultTimes,
 ): readonly IncidentChange[] =>
   candidates
     .filter(({ role }) => role !== 'other')

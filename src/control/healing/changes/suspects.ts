@@ -55,15 +55,18 @@ export interface Suspect extends Candidate {
 
 /** How long before the onset a change counts. Open connections outlive a Service, and the rule that allowed them. */
 export const BEFORE_MS = { usual: 180_000, connections: 600_000 } as const;
-/** Clocks differ, and an onset in metrics is the start of an export. */
-const AFTER_MS = { clocks: 5_000, undetected: 60_000 } as const;
+/** Clocks differ. An onset in counted requests is the start of a rate's window, which may span two scrapes of a minute. */
+const AFTER_MS = { clocks: 5_000, undetected: 60_000, counted: 150_000 } as const;
 const MAX_SUSPECTS = 3;
 
+export type FaultTimes = Pick<Fault, 'onsetMs' | 'detectedMs'> & Partial<Pick<Fault, 'detectors'>>;
+
 /** The latest time at which a change counts as made before a fault. */
-export const latestMs = ({ onsetMs, detectedMs }: Pick<Fault, 'onsetMs' | 'detectedMs'>): UnixMs =>
-  detectedMs < onsetMs
-    ? onsetMs + AFTER_MS.clocks
-    : Math.min(onsetMs + AFTER_MS.undetected, detectedMs);
+export const latestMs = ({ onsetMs, detectedMs, detectors }: FaultTimes): UnixMs => {
+  if (detectedMs < onsetMs) return onsetMs + AFTER_MS.clocks;
+  const isCounted = detectors?.every((each) => each === 'ErrorRate' || each === 'Latency');
+  return Math.min(onsetMs + (isCounted ? AFTER_MS.counted : AFTER_MS.undetected), detectedMs);
+};
 
 const isLoadedJustBefore = ({ loadedMs = Infinity }: WorkloadChange, fault: Fault): boolean =>
   loadedMs >= fault.onsetMs - BEFORE_MS.usual && loadedMs <= latestMs(fault);
@@ -192,7 +195,7 @@ const fitOfRemoval = ({ change, role, workload }: Candidate, fault: Fault): numb
   if (role === 'cause') return isUnanswered ? FIT.likely : possibleIf(!fault.isConfirmed);
   if (isCalled && isUnexplained(fault)) return FIT.likely;
   if (role === 'callee') return possibleIf(isUnanswered || isUnexplained(fault));
-  return possibleIf(role === 'other' && mayBeAnywhere(fault));
+  return possibleIf(role !== 'caller' && mayBeAnywhere(fault));
 };
 
 /** @param all the changes just before the fault */

@@ -70,6 +70,12 @@ it.each<[string, Partial<Fault>, readonly Candidate[], readonly string[]]>([
     [changed('Route', 'web', 'cause')],
     ['web'],
   ],
+  [
+    'the deleted Service of a workload that has a symptom too',
+    { isConfirmed: false },
+    [changed('Service', 'cart', 'affected', { operation: 'Deleted' })],
+    ['cart'],
+  ],
   ['no route when the program fails', {}, [changed('Route', 'web', 'cause')], []],
   [
     'the cordon, and not the release that met it',
