@@ -41,9 +41,9 @@ const onOneLine = (span: Span): Span =>
     : Object.fromEntries(Object.entries(span).map(([style, text]) => [style, visible(text)]));
 
 /** Breaks a text between words, but not before `%`; a word that is longer than the line stays whole, so that it can be copied. */
-const wrapped = (text: string, width: number): readonly string[] => {
+const wrapped = (text: string | readonly string[], width: number): readonly string[] => {
   const lines = [''];
-  for (const word of text.split(/ (?!%)/)) {
+  for (const word of typeof text === 'string' ? text.split(/ (?!%)/) : text) {
     const line = lines.at(-1) as string;
     if (line !== '' && line.length + 1 + word.length > width) lines.push(word);
     else lines[lines.length - 1] = line === '' ? word : `${line} ${word}`;
@@ -86,6 +86,17 @@ export class Page {
       typeof text === 'string' ? line : { [Object.keys(text)[0] as 'faint']: line };
     this.line(...head, ' '.repeat(Math.max(0, margin - used)), like(lines[0] as string));
     for (const line of lines.slice(1)) this.line(' '.repeat(margin), like(line));
+  }
+
+  /** Writes a shell command. Its lines end with a backslash, so that it can still be pasted. */
+  command(margin: number, head: readonly Span[], text: string): void {
+    const words = text.match(/(?:-[a-z] )?(?:'[^']*'|\\.|\S)+/g) ?? [];
+    const lines = wrapped(words, this.#width - margin - 4);
+    const padding = ' '.repeat(Math.max(0, margin - head.map(textOf).join('').length));
+    for (const [index, line] of lines.entries()) {
+      const start = index === 0 ? [...head, padding] : [' '.repeat(margin + 2)];
+      this.line(...start, { good: index < lines.length - 1 ? `${line} \\` : line });
+    }
   }
 
   /** Writes rows in columns, under their names. */

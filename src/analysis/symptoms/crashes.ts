@@ -13,6 +13,8 @@ const CALM_MS = { least: 20_000, most: 600_000 } as const;
 /** The kubelet backs off this long only after several consecutive crashes. */
 const BACK_OFF_MS = 40_000;
 export const MAX_CRASHES = 10;
+/** How many make a crash loop by default. */
+export const CRASHES = 3;
 
 export interface Crashed {
   readonly facts: ContainerFacts;
@@ -58,6 +60,21 @@ const recentAtFirstSight = (facts: ContainerFacts, endedMs: UnixMs, nowMs: UnixM
   return isBackedOff || nowMs - facts.podCreatedAtMs <= WINDOW_MS ? terminationsOf(facts) : 1;
 };
 
+const calmAfter = (ranMs: number): number =>
+  Math.min(CALM_MS.most, Math.max(CALM_MS.least, 2 * ranMs));
+
+/** Counts the consecutive crashes of a container that is seen only once; 0: it has recovered. @param ranMs its last run */
+export const crashesAtOneSight = (facts: ContainerFacts, ranMs: number, nowMs: UnixMs): number => {
+  const { lastTermination: end, podReady, podLeaving } = facts;
+  if (end === null || podLeaving || end.reason === 'Unknown') return 0;
+  if (hasRun(facts, podReady ? calmAfter(ranMs) : CALM_MS.most, nowMs)) return 0;
+  if (ranMs > WINDOW_MS) return 1;
+  // A short run that ended recently began with a recent restart.
+  return podReady && ranMs < CALM_MS.most
+    ? recentAtFirstSight(facts, end.finishedAtMs, nowMs)
+    : terminationsOf(facts);
+};
+
 const followed = (
   facts: ContainerFacts,
   before: TrackedCrashes | undefined,
@@ -82,7 +99,7 @@ const followed = (
     ...(isConsecutive ? (before?.timesMs ?? []) : []),
     ...Array.from({ length: Math.min(added, MAX_CRASHES) }, () => endedMs),
   ].slice(-MAX_CRASHES);
-  const calmMs = Math.min(CALM_MS.most, Math.max(CALM_MS.least, 2 * ranMs));
+  const calmMs = calmAfter(ranMs);
   return { facts, terminations, timesMs, calmMs };
 };
 

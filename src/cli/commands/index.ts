@@ -18,6 +18,7 @@ import { pause } from './pause.ts';
 import { quorum } from './quorum.ts';
 import { reject } from './reject.ts';
 import { resume } from './resume.ts';
+import { scan } from './scan.ts';
 import { simulate } from './simulate.ts';
 import { status } from './status.ts';
 import { ui } from './ui.ts';
@@ -27,6 +28,7 @@ import { why } from './why.ts';
 
 /** Every subcommand, in the order of the help. */
 export const commands: readonly Subcommand[] = [
+  scan,
   why,
   explain,
   fix,

@@ -10,6 +10,7 @@ import { actionsByIncident, isFailure, isUnresolved } from '../../console/views/
 import { firstRows, mapPart, missingIn, worstFirst } from '../../console/views/parts.ts';
 import { why } from '../commands/why.ts';
 import { EXIT, Failure } from '../exit.ts';
+import { scanCluster } from '../scan/run.ts';
 import { readClusterObjects } from '../verify/cluster-objects.ts';
 import { manifestsInText } from '../verify/documents.ts';
 import { generalGaps } from '../verify/result.ts';
@@ -241,6 +242,14 @@ const verify = tool(
   },
 );
 
+const scan = tool(
+  'scan',
+  'What is broken now, worst first, from the objects of Kubernetes alone: cause, impact, last change and the command that fixes it. It works where Homeostat is not installed. `unseen` says what could not be read, and the verdict Inconclusive is not a pass.',
+  { namespace: anyNamespace },
+  // Results go to the provider of a model, and masking cannot find every secret in a log.
+  ({ namespace }, call) => scanCluster(call.commandLine(namespace, { options: { logs: false } })),
+);
+
 /** All tools, in the order in which they are listed. */
 export const TOOLS: readonly Tool[] = [
   status,
@@ -249,4 +258,5 @@ export const TOOLS: readonly Tool[] = [
   whyTool,
   serviceGraph,
   verify,
+  scan,
 ];

@@ -36,14 +36,14 @@ export interface Fault extends Place {
 const MANIFEST = /\.(ya?ml|json)$/;
 
 /** Lists the manifests below a folder, or the one file. @throws Failure when there is nothing of that name */
-const filesOf = async (path: string): Promise<readonly string[]> => {
+export const filesOf = async (path: string, pattern = MANIFEST): Promise<readonly string[]> => {
   if (path === '-') return [path];
   const found = await stat(path).catch(() => null);
   if (found === null) throw new Failure(EXIT.usage, `no such file or directory: ${path}`);
   if (!found.isDirectory()) return [path];
   const names = await readdir(path, { recursive: true });
   return names
-    .filter((name) => MANIFEST.test(name) && !/(^|\/)(node_modules|\.git)\//.test(name))
+    .filter((name) => pattern.test(name) && !/(^|\/)(node_modules|\.git)\//.test(name))
     .toSorted()
     .map((name) => join(path, name));
 };
@@ -91,7 +91,7 @@ const isObject = ({ raw }: Written): boolean =>
 const CR_DOCUMENTS =
   'has lines that end with CR alone, so kubectl ignores all documents from here on: save the file with LF or CRLF line ends';
 
-const parseManifest = (file: string, saved: string) => {
+export const parseManifest = (file: string, saved: string) => {
   // CR alone ends a line in YAML and for kubectl, but not for our parser.
   const text = saved.replace(/\r(?!\n)/g, '\n');
   const lines = new LineCounter();
@@ -139,13 +139,15 @@ export const manifestsInText = (name: string, text: string) => {
   );
 };
 
-const readManifest = async (file: string) => {
+/** Reads a file, or standard input for `-`. @throws Failure */
+export const bytesOf = (file: string): Promise<Buffer> => {
   const reading = file === '-' ? buffer(process.stdin) : readFile(file);
-  const bytes = await reading.catch((error: NodeJS.ErrnoException) => {
+  return reading.catch((error: NodeJS.ErrnoException) => {
     throw new Failure(EXIT.usage, `${file} cannot be read: ${error.code}`);
   });
-  return parseManifest(file, decodeText(bytes));
 };
+
+const readManifest = async (file: string) => parseManifest(file, decodeText(await bytesOf(file)));
 
 /**
  * Reads everything that these files and folders hold.

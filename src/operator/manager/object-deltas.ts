@@ -8,7 +8,7 @@ import type { KnownPod, PodChanges } from '../../kubernetes/cache/pod-index.ts';
 const ENDED = ['Succeeded', 'Failed'];
 
 /** Gives the facts of every container of a pod, as the analysis worker wants them. */
-const containerFacts = ({ pod, owner }: KnownPod): readonly ContainerFacts[] =>
+export const containerFacts = ({ pod, owner }: KnownPod): readonly ContainerFacts[] =>
   pod.facts.containers.map((container) => ({
     ref: {
       pod: { namespace: pod.facts.namespace, name: pod.facts.name, uid: pod.facts.uid },

@@ -10,6 +10,7 @@ import {
   type WorkloadView,
 } from '../../triggers/symptom.ts';
 import {
+  CRASHES,
   Crashes,
   crashText,
   evaluationsSince,
@@ -17,8 +18,6 @@ import {
   hasRun,
   MAX_CRASHES,
 } from '../crashes.ts';
-
-const CRASHES = 3;
 
 class CrashWatch implements Watch {
   readonly #crashes = new Crashes();

@@ -2,6 +2,7 @@
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { NodeFacts, PodFacts } from '../../../base/domain/healing.ts';
 import type { Outage } from '../../../base/domain/outage.ts';
+import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
 
 /** One reason for which a workload is unavailable, and has been for long enough. */
 export interface Finding extends Pick<Outage, 'reason' | 'message' | 'service' | 'doubt'> {
@@ -30,12 +31,23 @@ export type EventsOf = (object: {
   readonly uid: string;
 }) => readonly ObjectEvent[] | null;
 
+/** What the timestamps of the objects say, for a scan, which has no earlier evaluation to remember. */
+export interface Past {
+  /** The pods of the workload, also those whose ReplicaSet was not read. */
+  readonly pods: readonly ObservedPod[];
+  /** When an object of the workload's namespace last changed. */
+  changedAtMs(kind: string, name: string): UnixMs;
+  /** By the uid of each pod that is in a crash loop. */
+  readonly crashingSinceMs: ReadonlyMap<string, UnixMs>;
+}
+
 /** What is the same for all pods of a workload in one evaluation. */
 export interface Evaluation {
   readonly nowMs: UnixMs;
   readonly afterMs: number;
   readonly nodeWithinMs: number;
   readonly eventsOf: EventsOf;
+  readonly past?: Past;
   /** `null`: they were not read yet. Empty if they cannot be read. */
   readonly nodes: () => readonly NodeFacts[] | null;
 }

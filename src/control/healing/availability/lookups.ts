@@ -23,7 +23,7 @@ interface Entry<T = unknown> {
   items: readonly T[] | null;
 }
 
-const eventOf = (raw: unknown): ObjectEvent => ({
+export const eventOf = (raw: unknown): ObjectEvent => ({
   reason: textAt(raw, 'reason').slice(0, 63),
   message: textAt(raw, 'message').slice(0, MAX_STATUS_MESSAGE),
   lastMs:

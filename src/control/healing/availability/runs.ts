@@ -14,7 +14,7 @@ import { nextRunMs } from './next-run.ts';
 import { podFinding } from './pod-findings.ts';
 
 /** A Job without a CronJob that failed longer ago is no news. */
-const NEWS_MS = 86_400_000;
+export const NEWS_MS = 86_400_000;
 /** A run is overdue at this multiple of the longest recent success, if there are enough of those. */
 const USUAL = { factor: 3, leastRuns: 3, leastMs: 600_000 } as const;
 /** Without them, a run may keep the next from starting for this long. */

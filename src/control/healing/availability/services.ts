@@ -113,7 +113,7 @@ export class ServiceWatch {
   #brokenSinceMs = new Map<string, UnixMs>();
 
   /** Returns a mismatch that has lasted; `pending`: there is only a new one. */
-  look(served: Served, { nowMs, afterMs }: Evaluation): Finding | 'pending' | null {
+  look(served: Served, { nowMs, afterMs, past }: Evaluation): Finding | 'pending' | null {
     const [newest] = served.pods.toSorted((a, b) => b.facts.createdAtMs - a.facts.createdAtMs);
     if (newest === undefined) return null;
     const services = this.#candidates(served, newest);
@@ -124,7 +124,7 @@ export class ServiceWatch {
       const mismatch = served.pods.some(({ facts }) => isPartOf(service.selector, facts.labels))
         ? (this.#ofProtocol(service, served, newest) ?? this.#ofPorts(service, served, newest))
         : this.#ofSelector(service, served, newest);
-      const sinceMs = this.#brokenSinceMs.get(name) ?? nowMs;
+      const sinceMs = this.#brokenSinceMs.get(name) ?? past?.changedAtMs('Service', name) ?? nowMs;
       const command = `describe service/${name}`;
       return mismatch === null ? [] : [{ ...mismatch, service: name, sinceMs, command }];
     });

@@ -79,15 +79,16 @@ export class WorkloadWatch {
     evaluation: Evaluation,
   ): Verdict {
     const { state, workload } = given;
+if (evaluation.past) this.#overdueSinceMs = Number.NEGATIVE_INFINITY;
     if (isBatch(workload.ref))
       return this.#ofRuns(
         evaluateRuns(state, workload, evaluation, this.#outage?.sinceMs),
         evaluation,
       );
-    const all = state.podsOf(workload.ref.uid);
+    const all = evaluation.past?.pods ?? state.podsOf(workload.ref.uid);
     const pods = all.filter(({ facts }) => !hasEnded(facts));
     this.#evictions.follow(all);
-    this.#follow(pods, evaluation.nowMs);
+    this.#follow(pods, evaluation);
     const serving = pods.filter(
       (each) => each.facts.ready && !each.facts.deleting && !this.#isCrashing(each),
     );
@@ -103,11 +104,13 @@ export class WorkloadWatch {
       service === 'pending' ? null : service,
       this.#evictions.loop(evaluation),
       this.#ofMissing(workload, pods, evaluation),
-      ...(isShort ? this.#ofPods(workload, pods, ready === 0, evaluation) : []),
+      // In the operator, `rolloutRegression` reports a new pod that is stuck beside Ready ones.
+      ...(isShort || evaluation.past ? this.#ofPods(workload, pods, ready === 0, evaluation) : []),
     ].filter((each) => each !== null);
     const isWell = !isShort && service === null && findings.length === 0;
     if (this.#outage && !isWell) this.#outage.seenMs = evaluation.nowMs;
     if (this.#outage && evaluation.nowMs - this.#outage.seenMs >= CALM_MS) this.#outage = undefined;
+    
     return { ...this.#verdict(findings, isWell, evaluation.nowMs), ready };
   }
 
@@ -142,7 +145,7 @@ export class WorkloadWatch {
     return { state: 'unavailable', finding };
   }
 
-  #follow(pods: readonly ObservedPod[], nowMs: UnixMs): void {
+  #follow(pods: readonly ObservedPod[], { nowMs, past }: Evaluation): void {
     const unsettled = pods.filter(({ readySinceMs }) => nowMs - (readySinceMs ?? nowMs) < CALM_MS);
     this.#unsettled = new Map(
       unsettled.map((pod) => [
@@ -153,6 +156,8 @@ export class WorkloadWatch {
         },
       ]),
     );
+    for (const [uid, sinceMs] of past?.crashingSinceMs ?? [])
+      this.#unsettled.set(uid, { sinceMs, restarts: Number.NEGATIVE_INFINITY });
   }
 
   /** Without a readiness probe, a pod in a crash loop is Ready for a moment after each start. */
@@ -242,7 +247,8 @@ export class WorkloadWatch {
     const uids = pods.map(({ facts }) => facts.uid).join();
     if (this.#vacancy?.pods !== uids) this.#vacancy = { pods: uids, sinceMs: evaluation.nowMs };
     const deadlineMs = workload.progressDeadlineMs ?? PROGRESS_DEADLINE_MS;
-    const { sinceMs } = this.#vacancy;
+    const { kind, name } = workload.ref;
+    const sinceMs = evaluation.past?.changedAtMs(kind, name) ?? this.#vacancy.sinceMs;
     return missingPodsFinding(workload, { sinceMs, deadlineMs, pods }, evaluation);
   }
 }

@@ -22,7 +22,7 @@ const ROLES: readonly Role[] = ['cause', 'caller', 'callee', 'affected', 'other'
 export type Involved = Omit<Candidate, 'change'>;
 
 /** A host of the namespace also counts by the name of its Service. */
-const namesIn = (text: string, namespace: string): ReadonlySet<string> =>
+export const namesIn = (text: string, namespace: string): ReadonlySet<string> =>
   new Set(
     (text.match(/\w(?:[\w.-]*\w)?/g) ?? []).flatMap((word) => {
       const [first = '', second] = word.split('.');

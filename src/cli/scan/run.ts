@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+import { UNAVAILABLE_DEFAULTS } from '../../api/unavailable.ts';
+import { durationMs } from '../../base/domain/duration.ts';
+import { counted } from '../../base/domain/format.ts';
+import { WATCHED_KINDS } from '../../base/domain/workload-kinds.ts';
+import { withContext } from '../../console/model/with-context.ts';
+import { ApiError } from '../../kubernetes/client/api-error.ts';
+import type { ScanReport } from '../../offline/scan/report.ts';
+import { scan } from '../../offline/scan/scan.ts';
+import type { Source } from '../../offline/scan/source.ts';
+import { EXIT, Failure } from '../exit.ts';
+import type { Answer, Asked } from '../subcommand.ts';
+import { clusterSource, scopeOf } from './cluster-source.ts';
+import { readSaved } from './files.ts';
+import { HOW_TO_SAVE } from './saved-text.ts';
+import { printReport } from './text.ts';
+
+interface Options {
+  readonly filename?: readonly string[];
+  readonly at?: string;
+  readonly after?: string;
+  readonly logs?: boolean;
+}
+
+const CODES = { NoProblems: EXIT.fine, Problems: EXIT.finding, Inconclusive: EXIT.inconclusive };
+const HINTS: Readonly<Record<number, string>> = {
+  401: '; your credentials may have expired: log in again',
+  403: '; use -n with a namespace in which you have the role view',
+};
+
+const afterMsOf = ({ after }: Options, otherwise: string = UNAVAILABLE_DEFAULTS.after): number => {
+  try {
+    return after === '0' ? 0 : durationMs(after ?? otherwise);
+  } catch (error) {
+    throw new Failure(EXIT.usage, `--after ${(error as Error).message}`);
+  }
+};
+
+const timeOf = (text: string, { now }: Asked): number => {
+  if (text.toLowerCase() === 'now') return now;
+  if (/^\d{4}-\d\d-\d\d[T ]\d/.test(text) && Date.parse(text) > 0) return Date.parse(text);
+  throw new Failure(
+    EXIT.usage,
+    `--at ${text} is not a time: write now, or such as 2026-03-01T14:00:00Z`,
+  );
+};
+
+const limited = (source: Source, { logs }: Options): Source =>
+  logs === false ? { list: source.list } : source;
+
+/** @throws ApiError, Failure */
+export const scanCluster = async (asked: Asked): Promise<ScanReport> => {
+  const afterMs = afterMsOf(asked.options);
+  const cluster = await asked.cluster();
+  const { isNarrowed, ...scope } = await scopeOf(cluster, asked);
+  // The role `view` covers a custom kind only if its chart says so.
+  const builtIn = WATCHED_KINDS.filter(({ group }) => !group.includes('.'));
+  const needs = ['services', ...builtIn.map(({ resource }) => resource)];
+  const source = limited(clusterSource(cluster, asked.progress), asked.options);
+  const report = await scan(source, { ...scope, afterMs, needs });
+  const others = isNarrowed ? [{ what: 'other namespaces', why: 'no permission' }] : [];
+  return { ...report, unseen: [...others, ...report.unseen] };
+};
+
+const scanFiles = async (asked: Asked, paths: readonly string[]): Promise<ScanReport> => {
+  const options: Options = asked.options;
+  const namespace = (!asked.allNamespaces && asked.namespace) || undefined;
+  const atMs = options.at === undefined ? undefined : timeOf(options.at, asked);
+  const mayBeLater = atMs === undefined;
+  // A pod that is stuck writes no timestamps, so the newest one may be the start of its failure.
+  const afterMs = afterMsOf(options, mayBeLater ? '0s' : undefined);
+  const { saved, faults } = await readSaved(paths, namespace, asked.progress);
+  const nowMs = Math.max(atMs ?? 0, saved.newestMs);
+  const report = await scan(limited(saved, options), {
+    namespace,
+    nowMs,
+    afterMs,
+    mayBeLater,
+    needs: ['pods'],
+  });
+  if (report.scanned.workloads + report.problems.length === 0) {
+    const what =
+      saved.manifests > 0
+        ? 'manifests without a status, which do not say what runs'
+        : `no pods or workloads${namespace ? ` of namespace ${namespace}` : ''}`;
+    throw new Failure(EXIT.usage, faults[0] ?? `the input has ${what}: ${HOW_TO_SAVE}`);
+  }
+  const skipped = faults.map((why) => ({ what: 'a file', why }));
+  if (saved.manifests > 0)
+    skipped.push({ what: counted(saved.manifests, 'object'), why: 'no status' });
+  const isOpen = skipped.length > 0 && report.verdict === 'NoProblems';
+  return {
+    ...report,
+    ...(isOpen && { verdict: 'Inconclusive' }),
+    unseen: [...skipped, ...report.unseen],
+  };
+};
+
+/** Pasted without `--context`, a command would change another cluster than the one that was scanned. */
+const inContext = (report: ScanReport, context: string): ScanReport => ({
+  ...report,
+  problems: report.problems.map((each) => ({
+    ...each,
+    fix: { ...each.fix, commands: each.fix.commands.map((line) => withContext(line, context)) },
+    inspect: { command: withContext(each.inspect.command, context) },
+  })),
+});
+
+const answerOf = (data: ScanReport, context: string | null): Answer => ({
+  data,
+  code: CODES[data.verdict],
+  print: (page, isWide) => printReport(page, data, { context, isWide }),
+});
+
+export const runScan = async (asked: Asked): Promise<Answer> => {
+  const { filename, at }: Options = asked.options;
+  if (filename) return answerOf(await scanFiles(asked, filename), null);
+  if (at) throw new Failure(EXIT.usage, '--at says when files were saved: use it with -f');
+  const report = await scanCluster(asked).catch((error: unknown) => {
+    if (!(error instanceof ApiError) || error.code === 0) throw error;
+    // For a script, 1 must mean that something is broken.
+    throw new Failure(
+      EXIT.unreachable,
+      `cannot list pods: ${error.message}${HINTS[error.code] ?? ''}`,
+    );
+  });
+  // In a pod there is no kubeconfig.
+  const chosen = (await asked.contexts().catch(() => undefined))?.chosen;
+  return answerOf(chosen ? inContext(report, chosen) : report, (await asked.cluster()).context);
+};

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Objects from files, made to look as the API server lists them. People remove uids, and save only some kinds. */
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { isRecord } from '../../base/domain/json.ts';
+import { maskedLines } from '../../base/domain/log-text.ts';
+import { WATCHED_KINDS } from '../../base/domain/workload-kinds.ts';
+import { at, listAt, textAt, timeAt } from '../../kubernetes/objects/raw-json.ts';
+import { keyOf, nameIn, SCANNED } from '../../offline/scan/inventory.ts';
+import type { Source } from '../../offline/scan/source.ts';
+import { newestTimeMs } from '../../offline/scan/timestamps.ts';
+
+/** kubectl prints nothing for a kind without objects, so only the absence of these says that they were left out. */
+const IN_EVERY_CLUSTER = ['Pod', 'Deployment', 'ReplicaSet', 'Service', 'Event', 'Node'];
+const ABSENT = 'not in the input';
+
+/** Converts one of `events.k8s.io`. */
+const coreEvent = (raw: object) => ({
+  involvedObject: at(raw, 'regarding'),
+  message: at(raw, 'note'),
+  lastTimestamp: at(raw, 'deprecatedLastTimestamp'),
+  ...raw,
+});
+
+/** A placeholder such as `REDACTED` is the same for all objects. */
+const uidIn = (holder: unknown): string | undefined =>
+  /[1-9]/.test(textAt(holder, 'uid')) ? textAt(holder, 'uid') : undefined;
+
+const typeOf = (raw: unknown, kind: string) => {
+  const [, group] = /^(.*)\//.exec(textAt(raw, 'apiVersion')) ?? [];
+  // Knative has a Service too, and OpenKruise a StatefulSet.
+  const isBuiltIn = group === undefined || ['events.k8s.io', 'extensions'].includes(group);
+  return SCANNED.find((each) => each.kind === kind && (isBuiltIn || each.group === group));
+};
+
+const isManifest = (raw: object, kind: string): boolean =>
+  Object.keys(at(raw, 'status') ?? {}).length === 0 &&
+  (kind === 'Pod' || (WATCHED_KINDS.some((each) => each.kind === kind) && newestTimeMs(raw) === 0));
+
+export class SavedObjects implements Source {
+  readonly logs = new Map<string, string>();
+  newestMs: UnixMs = 0;
+  /** Of any kind. */
+  count = 0;
+  /** Pods and workloads that have no status, as in a manifest. */
+  manifests = 0;
+  /** By kind, then by `keyOf`. */
+  readonly #objects = new Map<string, Map<string, object>>();
+  readonly #namespace: string;
+
+  /** @param namespace of objects that name none */
+  constructor(namespace = 'default') {
+    this.#namespace = namespace;
+  }
+
+  /** Takes an object, a list, or an event of a watch. The items of a typed list do not repeat their kind. */
+  add(raw: unknown, kindOfItems = ''): void {
+    const kind = textAt(raw, 'kind') || kindOfItems;
+    const items = Array.isArray(raw) ? raw : at(raw, 'items');
+    const watched = at(raw, 'object');
+    if (Array.isArray(items)) for (const each of items) this.add(each, kind.replace(/List$/, ''));
+    else if (kind !== '' && isRecord(raw)) this.#addObject(raw, kind);
+    else if (isRecord(watched))
+      this.#addObject(watched, textAt(watched, 'kind'), at(raw, 'type') === 'DELETED');
+  }
+
+  readonly list: Source['list'] = async ({ type, namespace, name }, take) => {
+    const all = this.#objects.get(type.kind);
+    if (all === undefined) return IN_EVERY_CLUSTER.includes(type.kind) ? ABSENT : null;
+    for (const raw of all.values()) {
+      const own = nameIn(at(raw, 'metadata'));
+      if (own.namespace === (namespace ?? own.namespace) && own.name === (name ?? own.name))
+        take(this.#linked(raw, own.namespace));
+    }
+    return null;
+  };
+
+  readonly log: NonNullable<Source['log']> = async ({ namespace, pod, container }) => {
+    const log = this.logs.get(`${namespace}/${pod}/${container}`);
+    return log === undefined ? ABSENT : maskedLines(log);
+  };
+
+  #addObject(raw: object, kind: string, isDeleted = false): void {
+    const type = typeOf(raw, kind);
+    const { name, namespace: given } = nameIn(at(raw, 'metadata'));
+    if (name === '') return;
+    this.count += 1;
+    const ownMs = newestTimeMs(raw);
+    if (type || kind === 'Lease') this.newestMs = Math.max(this.newestMs, ownMs);
+    if (type === undefined) return;
+    if (isManifest(raw, kind)) {
+      this.manifests += 1;
+      return;
+    }
+    const namespace = type.namespaced ? given || this.#namespace : '';
+    const key = keyOf({ kind, namespace, name });
+    const createdMs =
+      timeAt(raw, 'metadata', 'creationTimestamp') ?? timeAt(raw, 'status', 'startTime');
+    const metadata = {
+      ...Object(at(raw, 'metadata')),
+      namespace,
+      uid: uidIn(at(raw, 'metadata')) ?? key,
+      resourceVersion: '0',
+      creationTimestamp: new Date(createdMs ?? ownMs).toISOString(),
+    };
+    const same = this.#objects.get(kind) ?? new Map<string, object>();
+    this.#objects.set(kind, same);
+    if (isDeleted) same.delete(key);
+    else same.set(key, { ...(kind === 'Event' ? coreEvent(raw) : raw), metadata });
+  }
+
+  /** Where either side of a reference has no uid, the name decides. */
+  #linked(raw: object, namespace: string): object {
+    const link = (reference: unknown) => {
+      const to = { ...nameIn(reference), namespace };
+      const key = keyOf(to);
+      const target = textAt(this.#objects.get(to.kind)?.get(key), 'metadata', 'uid');
+      return {
+        ...Object(reference),
+        uid: target === key ? key : (uidIn(reference) ?? (target || key)),
+      };
+    };
+    const about = at(raw, 'involvedObject');
+    if (about) return { ...raw, involvedObject: link(about) };
+    const ownerReferences = listAt(raw, 'metadata', 'ownerReferences').map(link);
+    return { ...raw, metadata: { ...Object(at(raw, 'metadata')), ownerReferences } };
+  }
+}

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+import { humanDuration } from '../../base/domain/duration.ts';
+import { countedWithCommas } from '../../base/domain/format.ts';
+import type { Problem, ScanReport } from '../../offline/scan/report.ts';
+import type { Page } from '../page.ts';
+
+/** Of each list, without `-o wide`. */
+const SHOWN = { problems: 10, titles: 30, others: 5 } as const;
+const MARGIN = 10;
+const DAY_MS = 86_400_000;
+const LEVELS: Readonly<Record<string, string>> = { AtRisk: 'At risk', Unknown: 'Possible' };
+
+const ageOf = (time: string, { at }: ScanReport): string => {
+  const ms = Math.max(1_000, Date.parse(at) - Date.parse(time));
+  return ms < 2 * DAY_MS ? humanDuration(ms) : `${Math.floor(ms / DAY_MS)} days`;
+};
+
+const some = (names: readonly string[], limit: number): readonly string[] => [
+  ...names.slice(0, limit),
+  ...(names.length > limit ? [`and ${names.length - limit} more`] : []),
+];
+
+const printTitle = (page: Page, { impact: { level }, title }: Problem): void => {
+  const word = (LEVELS[level] ?? level).toUpperCase();
+  page.beside(MARGIN, [level === 'Outage' ? { bad: word } : { warn: word }], { strong: title });
+};
+
+const printProblem = (
+  page: Page,
+  problem: Problem,
+  alike: readonly string[],
+  report: ScanReport,
+): void => {
+  const { cause, doubt, impact, since, events, log, change, fix, inspect, ifInstalled } = problem;
+  const row = (label: string, ...texts: readonly string[]): void => {
+    for (const [index, text] of texts.entries())
+      page.beside(MARGIN, index === 0 ? [{ faint: `  ${label}` }] : [], text);
+  };
+  page.line();
+  printTitle(page, problem);
+  row('Cause', doubt === undefined ? cause : `${cause}; not certain, because ${doubt}`);
+  row('Events', ...events);
+  for (const [index, line] of log.entries())
+    page.beside(MARGIN + 2, [{ faint: `${(index === 0 ? '  Log' : '').padEnd(MARGIN)}|` }], line);
+  row(
+    'Impact',
+    since < report.at ? `${impact.text}, for at least ${ageOf(since, report)}` : impact.text,
+  );
+  if (alike.length > 0) row('Also', alike.join(', '));
+  if (change)
+    row(
+      'Change',
+      `${ageOf(change.at, report)} ago, ${change.text}; ${change.suspect ? 'this fits the fault' : 'it may be unrelated'}`,
+    );
+  row('Fix', fix.text);
+  for (const command of fix.commands) page.command(MARGIN, [], command);
+  if (fix.commands.length === 0) page.command(MARGIN, [{ faint: '  Check' }], inspect.command);
+  page.beside(2, [], { faint: `Homeostat would ${ifInstalled.text}.` });
+};
+
+const printProblems = (page: Page, report: ScanReport, isWide: boolean): void => {
+  const faults = [
+    ...Map.groupBy(report.problems, (each) =>
+      each.reason === 'NodeLost' && !isWide ? each.nodes[0] : each,
+    ).values(),
+  ] as [Problem, ...Problem[]][];
+  const rest = isWide ? [] : faults.splice(SHOWN.problems).flat();
+  for (const [first, ...others] of faults) {
+    const names = others.map(({ workload }) => `${workload.namespace}/${workload.name}`);
+    printProblem(page, first, some(names, SHOWN.others), report);
+  }
+  if (rest.length === 0) return;
+  page.line();
+  page.line(`${rest.length} more, which -o wide shows in full:`);
+  for (const each of rest.slice(0, SHOWN.titles)) printTitle(page, each);
+  if (rest.length > SHOWN.titles) page.line(`and ${rest.length - SHOWN.titles} more`);
+};
+
+const printVerdict = (
+  page: Page,
+  { verdict, problems, waiting }: ScanReport,
+  isLive: boolean,
+): void => {
+  const outages = problems.filter(({ impact }) => impact.level === 'Outage').length;
+  const again = isLive
+    ? 'scan again in a minute, or with --after 0s'
+    : 'if the files were saved later, give that time with --at';
+  const text = {
+    Problems: {
+      bad: `${countedWithCommas(problems.length, 'problem')} found${outages > 0 ? ` (${countedWithCommas(outages, 'outage')})` : ''}.`,
+    },
+    NoProblems: { good: `No problems found${waiting.length > 0 ? ' so far' : ''}.` },
+    Inconclusive: {
+      warn: `Inconclusive: ${waiting.length > 0 ? again : 'too little could be read'}.`,
+    },
+  };
+  page.line();
+  page.beside(0, [], text[verdict]);
+};
+
+/** @param context `null`: files were scanned */
+export const printReport = (
+  page: Page,
+  report: ScanReport,
+  { context, isWide }: { readonly context: string | null; readonly isWide: boolean },
+): void => {
+  const { scanned, waiting, notes, unseen, at } = report;
+  const section = (title: string, lines: readonly string[], limit: number = SHOWN.others): void => {
+    if (lines.length === 0) return;
+    page.line();
+    page.line({ strong: title });
+    for (const line of isWide ? lines : some(lines, limit)) page.beside(4, ['  -'], line);
+  };
+  const scope = scanned.namespace === null ? 'all namespaces' : `namespace ${scanned.namespace}`;
+  const where = context === null ? `as of ${at.replace(/\.\d+/, '')}` : `in ${scope} of ${context}`;
+  page.beside(
+    0,
+    [],
+    `Scanned ${countedWithCommas(scanned.workloads, 'workload')} and ${countedWithCommas(scanned.pods, 'pod')} ${where}.`,
+  );
+  printProblems(page, report, isWide);
+  section(
+    'Too early to tell',
+    waiting.map(
+      ({ workload: { kind, namespace, name }, ready, desired, state }) =>
+        `${kind} ${namespace}/${name}, ${ready} of ${desired} Ready: ${state}`,
+    ),
+  );
+  for (const { what, names } of notes) section(`${what} (not counted as problems)`, names);
+  const gaps = [...Map.groupBy(unseen, ({ why }) => why)].map(
+    ([why, same]) => `${same.map(({ what }) => what).join(', ')}: ${why}`,
+  );
+  section(
+    'Not seen',
+    [...gaps, 'failing or slow requests, leaks and deadlocks: these need the operator'],
+    SHOWN.titles,
+  );
+  printVerdict(page, report, context !== null);
+};

@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Runs the operator's evaluation of a workload once, with timestamps in place of its memory. Pure. */
+import { CRASHES, crashesAtOneSight, crashText } from '../../analysis/symptoms/crashes.ts';
+import { UNAVAILABLE_DEFAULTS } from '../../api/unavailable.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { durationMs } from '../../base/domain/duration.ts';
+import { isBatch } from '../../base/domain/workloads/batch.ts';
+import { hasEnded } from '../../control/healing/availability/evictions.ts';
+import { type Finding, quoted } from '../../control/healing/availability/finding.ts';
+import { NEWS_MS } from '../../control/healing/availability/runs.ts';
+import { WorkloadWatch } from '../../control/healing/availability/workload-watch.ts';
+import { containerFacts } from '../../operator/manager/object-deltas.ts';
+import { type Inventory, keyOf } from './inventory.ts';
+import type { Waiting } from './report.ts';
+import type { Subject } from './subjects.ts';
+
+export interface Timing {
+  readonly nowMs: UnixMs;
+  /** How long a failure must have lasted. */
+  readonly afterMs: number;
+}
+
+export interface Evaluated extends Subject {
+  readonly ready: number;
+  readonly finding?: Finding;
+  /** `isFailing`: it lacks only the time of `afterMs` to be a finding. */
+  readonly waiting?: Pick<Waiting, 'reason' | 'state'> & { readonly isFailing?: boolean };
+}
+
+const NODE_WITHIN_MS = durationMs(UNAVAILABLE_DEFAULTS.nodeWithin);
+/** Every pod is without a word from the scheduler at first. */
+const SCHEDULING_MS = 10_000;
+/** Longer than any start. */
+const LATER_MS = 86_400_000;
+
+const crashesOf = ({ runs }: Inventory, { pods }: Subject, nowMs: UnixMs) =>
+  pods
+    .filter(({ facts }) => facts.containers.some(({ lastTermination }) => lastTermination))
+    .flatMap((pod) => containerFacts({ pod, owner: null }))
+    .flatMap((facts) => {
+      const { ref, lastTermination, podTrouble, restartCount, podCreatedAtMs } = facts;
+      const endedMs = lastTermination?.finishedAtMs ?? nowMs;
+      const startedMs = runs.get(`${ref.pod.uid}/${ref.container}`)?.startedAtMs ?? endedMs;
+      const count = crashesAtOneSight(facts, endedMs - startedMs, nowMs);
+      // The kubelet waits 10 s before a restart, then twice as long each time, up to five minutes.
+      const loopMs =
+        Math.min(20_000 * 2 ** restartCount, 330_000 * restartCount) +
+        restartCount * (endedMs - startedMs);
+      const isFromStart = startedMs - podCreatedAtMs <= loopMs;
+      const sinceMs = Math.min(
+        isFromStart ? podCreatedAtMs : startedMs,
+        podTrouble?.sinceMs ?? nowMs,
+      );
+      return count === 0 ? [] : [{ facts, count, sinceMs }];
+    });
+
+/** Pods are overdue since the last of them came or went, and a Service cannot have missed pods before there were any. */
+const lastChangeMs =
+  ({ changedMs }: Inventory, { workload, pods }: Subject, nowMs: UnixMs) =>
+  (kind: string, name: string): UnixMs => {
+    const { ref, generation, observedGeneration } = workload;
+    const ownMs = changedMs.get(keyOf({ kind, name, namespace: ref.namespace })) ?? 0;
+    if (kind !== ref.kind)
+      return Math.max(
+        ownMs,
+        pods.reduce((ms, { facts }) => Math.min(ms, facts.createdAtMs), nowMs),
+      );
+    if (generation > observedGeneration) return nowMs;
+    return pods.reduce(
+      (ms, { facts }) =>
+        Math.max(ms, facts.createdAtMs, changedMs.get(keyOf({ ...facts, kind: 'Pod' })) ?? 0),
+      ownMs || nowMs,
+    );
+  };
+
+/** Without its pods, only its controller's verdict is known. */
+const withoutPods = (inventory: Inventory, subject: Subject, nowMs: UnixMs): Evaluated => {
+  const { ref, readyReplicas: ready, desiredReplicas } = subject.workload;
+  const state = 'its pods, which would say why, were not read';
+  const overdue = inventory.failedConditions
+    .get(keyOf(ref))
+    ?.find(({ reason }) => reason === 'ProgressDeadlineExceeded');
+  if (overdue === undefined)
+    return { ...subject, ready, ...(ready < desiredReplicas && { waiting: { state } }) };
+  const finding: Finding = {
+    reason: 'NotReady',
+    message: `${quoted(overdue)}; ${state}`,
+    fix: 'scan its pods and Events too',
+    command: 'get pods,events',
+    sinceMs: inventory.changedMs.get(keyOf(ref)) ?? nowMs,
+  };
+  return { ...subject, ready, finding };
+};
+
+/** The finding of a run names no pod, but the log and the Events of its last one say more. */
+const withPodOfRun = (finding: Finding, { workload, pods }: Subject): Finding => {
+  const [pod] = pods
+    .filter(({ facts }) => facts.phase === (finding.reason === 'JobFailed' ? 'Failed' : 'Pending'))
+    .sort((a, b) => b.facts.createdAtMs - a.facts.createdAtMs);
+  return pod && isBatch(workload.ref)
+    ? { ...finding, pods: [pod.facts], ...(pod.exit && { container: pod.exit.container }) }
+    : finding;
+};
+
+/** Nothing replaces a pod without an owner, so it counts as a Job with one attempt. */
+const ofFailedPod = ({ pods: [pod] }: Subject, nowMs: UnixMs): Finding | undefined => {
+  if (pod?.facts.controller !== null || pod.facts.phase !== 'Failed' || pod.facts.deleting)
+    return undefined;
+  const { facts, exit, obstacle } = pod;
+  const sinceMs = facts.notReadySinceMs ?? facts.createdAtMs;
+  if (nowMs - sinceMs >= NEWS_MS) return undefined;
+  const ofExit =
+    exit && `container ${exit.container} exited with code ${exit.code} (${exit.reason})`;
+  return {
+    reason: obstacle?.reason === 'Evicted' ? 'Evicted' : 'JobFailed',
+    message: `pod ${facts.name} has failed: ${obstacle ? quoted(obstacle) : (ofExit ?? 'no reason is given')}`,
+    fix: 'fix the cause, then delete the pod and create it again',
+    command: `describe pod/${facts.name}`,
+    pods: [facts],
+    sinceMs,
+    ...(exit && { container: exit.container }),
+  };
+};
+
+/** @param later what is found if nothing changes */
+const waitingOf = ({ events }: Inventory, { pods }: Subject, later: Finding | undefined) => {
+  const pod = pods.find(({ facts }) => facts.uid === later?.pods?.[0]?.uid);
+  const isWarned =
+    pod?.obstacle || events.get(pod?.facts.uid ?? '')?.some((each) => each.isWarning);
+  if (later && isWarned) return { reason: later.reason, state: later.message };
+  if (later?.reason === 'NotScheduled') return { state: later.message };
+  return {
+    state: pod?.trouble
+      ? `pod ${pod.facts.name} is ${pod.trouble.text}`
+      : 'pods are yet to be created',
+  };
+};
+
+const finderOf = (
+  inventory: Inventory,
+  subject: Subject,
+  loops: ReturnType<typeof crashesOf>,
+  nowMs: UnixMs,
+) => {
+  const { workload, pods } = subject;
+  const past = {
+    pods,
+    changedAtMs: lastChangeMs(inventory, subject, nowMs),
+    crashingSinceMs: new Map(loops.map(({ facts, sinceMs }) => [facts.ref.pod.uid, sinceMs])),
+  };
+  return (when: Timing): Finding | undefined => {
+    const { finding } = new WorkloadWatch(undefined, nowMs).look(
+      { state: inventory.state, workload, recalled: undefined },
+      {
+        ...when,
+        nodeWithinMs: NODE_WITHIN_MS,
+        eventsOf: ({ uid }) => inventory.events.get(uid) ?? [],
+        nodes: () => inventory.nodes,
+        past,
+      },
+    );
+    const isNew =
+      finding?.reason === 'NotScheduled' && when.nowMs - finding.sinceMs < SCHEDULING_MS;
+    return isNew ? undefined : finding;
+  };
+};
+
+export const evaluate = (inventory: Inventory, subject: Subject, timing: Timing): Evaluated => {
+  const { workload, pods } = subject;
+  const { nowMs } = timing;
+  const isUnseen = pods.length === 0 && workload.presentReplicas > 0;
+  if (isUnseen && workload.createFailure === undefined)
+    return withoutPods(inventory, subject, nowMs);
+  const crashes = crashesOf(inventory, subject, nowMs);
+  const loops = crashes.filter(({ count }) => count >= CRASHES);
+  const find = finderOf(inventory, subject, loops, nowMs);
+  const ready = isUnseen
+    ? workload.readyReplicas
+    : pods.filter(({ facts }) => facts.ready && !facts.deleting && !hasEnded(facts)).length;
+  const result = { ...subject, ready };
+  const ended = ofFailedPod(subject, nowMs);
+  if (ended) return { ...result, finding: ended };
+  const failure = find({ nowMs, afterMs: 0 });
+  if (failure) {
+    // The trigger `crashLoop` counts crashes, and does not wait.
+    const finding = loops.length > 0 ? failure : find(timing);
+    const waiting = { reason: failure.reason, state: failure.message, isFailing: true };
+    return finding ? { ...result, finding } : { ...result, waiting };
+  }
+  if (crashes[0])
+    return { ...result, waiting: { state: crashText({ ...crashes[0], timesMs: [], calmMs: 0 }) } };
+  const isWell = ready >= workload.desiredReplicas && pods.every(({ trouble }) => !trouble);
+  if (isWell || isBatch(workload.ref)) return result;
+  return {
+    ...result,
+    waiting: waitingOf(inventory, subject, find({ nowMs: nowMs + LATER_MS, afterMs: 0 })),
+  };
+};

@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Lists the objects into the operator's cache, and keeps beside it the times that the operator would have observed. */
+import type { ObjectName } from '../../base/domain/change.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { NodeFacts } from '../../base/domain/healing.ts';
+import { isHealable, WATCHED_KINDS } from '../../base/domain/workload-kinds.ts';
+import type { ObjectEvent } from '../../control/healing/availability/finding.ts';
+import { eventOf } from '../../control/healing/availability/lookups.ts';
+import { ClusterIndex } from '../../kubernetes/cache/cluster-index.ts';
+import { LOGGED, WATCHED, type WatchedResource } from '../../kubernetes/cache/cluster-state.ts';
+import { BUILT_IN, type ResourceType } from '../../kubernetes/client/resource.ts';
+import { nodeFacts } from '../../kubernetes/objects/placement.ts';
+import { podCondition } from '../../kubernetes/objects/pod-trouble.ts';
+import { at, listAt, textAt, timeAt } from '../../kubernetes/objects/raw-json.ts';
+import { bulkOf, watchedForm } from '../../kubernetes/objects/trimmed.ts';
+import type { Source } from './source.ts';
+import { changedAtMs, deletedAtMs } from './timestamps.ts';
+
+const EVENTS = { ...BUILT_IN.events, group: '' };
+/** Beyond this many namespaces, one list of all Events is cheaper. */
+const MAX_EVENT_LISTS = 20;
+
+const AROUND_PODS: readonly ResourceType[] = [
+  ...WATCHED_KINDS,
+  ...WATCHED.filter(({ group, kind }) => !group.includes('.') && !isHealable(kind)).filter(
+    ({ kind }) => kind !== 'Pod' && kind !== 'Namespace',
+  ),
+  ...LOGGED,
+];
+
+/** All kinds that a scan may read. */
+export const SCANNED: readonly ResourceType[] = [
+  BUILT_IN.pods,
+  ...AROUND_PODS,
+  EVENTS,
+  BUILT_IN.configMaps,
+  { ...BUILT_IN.replicaSets, resource: 'controllerrevisions', kind: 'ControllerRevision' },
+];
+
+/** The last run of a container that has ended. */
+interface Run {
+  readonly startedAtMs: UnixMs | null;
+  readonly exitCode: unknown;
+  readonly message: string;
+  /** Its log is that of `--previous`. */
+  readonly isPrevious: boolean;
+}
+
+export const keyOf = ({ kind, namespace, name }: ObjectName): string =>
+  `${kind}/${namespace}/${name}`;
+
+export const nameIn = (reference: unknown, kind = textAt(reference, 'kind')): ObjectName => ({
+  kind,
+  namespace: textAt(reference, 'namespace'),
+  name: textAt(reference, 'name'),
+});
+
+export class Inventory {
+  readonly source: Source;
+  readonly state: ClusterIndex;
+  readonly namespaces = new Set<string>();
+  readonly nodes: (NodeFacts & { readonly isLost: boolean })[] = [];
+  /** Why a resource could not be read. */
+  readonly unseen = new Map<string, string>();
+  /** By `keyOf`. Of a pod, only its deletion. */
+  readonly changedMs = new Map<string, UnixMs>();
+  /** By `keyOf`: the conditions of a workload that are False. */
+  readonly failedConditions = new Map<string, readonly ObjectEvent[]>();
+  /** By the pod's uid and the container's name. */
+  readonly runs = new Map<string, Run>();
+  /** By the uid of their object, or by `keyOf` for a volume claim; newest first. */
+  readonly events = new Map<string, (ObjectEvent & { readonly isWarning: boolean })[]>();
+
+  constructor(source: Source, nowMs: UnixMs) {
+    this.source = source;
+    this.state = new ClusterIndex('', {
+      nowMs: () => nowMs,
+      watchedSince: (resource) => (this.unseen.has(resource) ? null : 0),
+    });
+  }
+
+  /** Pods come first, so that the owner of each is known, and a change in between shows in the owner's timestamps. */
+  async read(namespace: string | undefined): Promise<void> {
+    const read = (type: ResourceType) => {
+      const { unread } = watchedForm(type);
+      const place = type.namespaced ? { namespace, unread } : { unread: bulkOf(type) };
+      return this.list({ type, ...place }, (raw) => this.add(type, raw));
+    };
+    await read(BUILT_IN.pods);
+    await Promise.all(AROUND_PODS.map(read));
+  }
+
+  /** @param wanted by namespace, the uids of the objects whose Events are needed */
+  async readEvents(wanted: ReadonlyMap<string, ReadonlySet<string>>): Promise<void> {
+    const take = (raw: object): void => {
+      const about = nameIn(at(raw, 'involvedObject'));
+      const isClaim = about.kind === 'PersistentVolumeClaim';
+      const key = isClaim ? keyOf(about) : textAt(raw, 'involvedObject', 'uid');
+      if (!isClaim && !wanted.get(textAt(raw, 'metadata', 'namespace'))?.has(key)) return;
+      const known = this.events.get(key) ?? [];
+      known.push({ ...eventOf(raw), isWarning: at(raw, 'type') === 'Warning' });
+      this.events.set(key, known);
+    };
+    const namespaces = wanted.size > MAX_EVENT_LISTS ? [undefined] : [...wanted.keys()];
+    await Promise.all(
+      namespaces.map((namespace) =>
+        this.list({ type: EVENTS, namespace, unread: bulkOf(EVENTS) }, take),
+      ),
+    );
+    for (const each of this.events.values()) each.sort((a, b) => b.lastMs - a.lastMs);
+  }
+
+  async list(...[query, take]: Parameters<Source['list']>): Promise<void> {
+    const why = await this.source.list(query, take);
+    if (why !== null) this.unseen.set(query.type.resource, why);
+  }
+
+  /** Reads whole objects, of which the cache keeps too little. */
+  async whole(resource: string, place: Omit<Parameters<Source['list']>[0], 'type'>) {
+    const type = SCANNED.find((each) => each.resource === resource);
+    const found: object[] = [];
+    if (type) await this.list({ ...place, type }, (raw) => found.push(raw));
+    return found;
+  }
+
+  add(type: ResourceType, raw: object): void {
+    const id = nameIn(at(raw, 'metadata'), type.kind);
+    const { namespace, name, kind } = id;
+    const object = watchedForm(type).trim(raw);
+    this.state.apply({ resource: type.resource as WatchedResource, namespace, name, object });
+    if (type.namespaced) this.namespaces.add(namespace);
+    const changedMs = kind === 'Pod' ? deletedAtMs(raw) : changedAtMs(raw);
+    if (changedMs > 0) this.changedMs.set(keyOf(id), changedMs);
+    if (kind === 'Pod') this.#addRuns(raw);
+    else if (kind === 'Node') {
+      const isLost = /False|Unknown/.test(textAt(podCondition(raw, 'Ready'), 'status'));
+      this.nodes.push({ ...nodeFacts(raw), isLost });
+    } else {
+      const failed = listAt(raw, 'status', 'conditions').filter(
+        (each) => at(each, 'status') === 'False',
+      );
+      if (failed.length > 0) this.failedConditions.set(keyOf(id), failed.map(eventOf));
+    }
+  }
+
+  #addRuns(pod: object): void {
+    const lists = ['containerStatuses', 'initContainerStatuses'];
+    for (const status of lists.flatMap((list) => listAt(pod, 'status', list))) {
+      const present = at(status, 'state', 'terminated');
+      const end = present ?? at(status, 'lastState', 'terminated');
+      if (end === undefined) continue;
+      this.runs.set(`${textAt(pod, 'metadata', 'uid')}/${textAt(status, 'name')}`, {
+        // A container that could not be started has the year 1970.
+        startedAtMs: timeAt(end, 'startedAt') || null,
+        exitCode: at(end, 'exitCode'),
+        message: textAt(end, 'message'),
+        isPrevious: present === undefined,
+      });
+    }
+  }
+}

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Finds the changes that the objects still show, and weighs them as the operator does. */
+import { isRestartOnly, type WorkloadChange } from '../../base/domain/change.ts';
+import { isOfProgram } from '../../base/domain/outage.ts';
+import { isHealable } from '../../base/domain/workload-kinds.ts';
+import {
+  planRollback,
+  type RollbackPlan,
+  reads,
+} from '../../control/healing/actions/rollback/revisions.ts';
+import type { Finding } from '../../control/healing/availability/finding.ts';
+import { namesIn } from '../../control/healing/changes/fault.ts';
+import { FIT, suspectsOf } from '../../control/healing/changes/suspects.ts';
+import { ADAPTERS } from '../../kubernetes/objects/changes/adapters.ts';
+import { changedFields } from '../../kubernetes/objects/changes/fields.ts';
+import { configMapsOf } from '../../kubernetes/objects/configuration.ts';
+import type { Inventory } from './inventory.ts';
+import type { Subject } from './subjects.ts';
+
+export interface LastChange {
+  readonly change: WorkloadChange;
+  readonly isSuspect: boolean;
+  /** Present if the change is a suspected release. */
+  readonly plan?: RollbackPlan;
+}
+
+const MAX_CONFIG_MAPS = 8;
+/** A fault is dated by a pod, whose cause may have been written a moment later. */
+const SLACK_MS = 5_000;
+
+const readRelease = async (inventory: Inventory, { workload, pods }: Subject) => {
+  if (workload.isInferred || !isHealable(workload.ref.kind)) return undefined;
+  const places = reads(workload);
+  const entries = Object.entries(places).map(async ([key, { resource, ...place }]) => {
+    const found = await inventory.whole(resource, place);
+    return [key, place.name === undefined ? found : found[0]] as const;
+  });
+  const read = Object.fromEntries(await Promise.all(entries));
+  const plan = planRollback({ read, workload, peers: pods.map(({ facts }) => facts) });
+  if (typeof plan === 'string' || Number.isNaN(plan.from.createdAtMs)) return undefined;
+  const { from, to } = plan;
+  const [, adapter] = ADAPTERS.get(places['workload']?.resource ?? '') ?? [];
+  const [before = {}, now = {}] = [to, from].map(({ template }) =>
+    adapter?.fields({ spec: { template } }),
+  );
+  // Nothing dates the return to an older revision, and undoing that would bring back what was rolled back.
+  if (from.createdAtMs < to.createdAtMs) return undefined;
+  const change: WorkloadChange = {
+    kind: 'Template',
+    object: workload.ref,
+    operation: 'Updated',
+    fields: changedFields(before, now).filter(({ path }) => !path.endsWith('pod-template-hash')),
+    manager: '',
+    atMs: from.createdAtMs,
+    effectiveMs: from.createdAtMs,
+  };
+  return { plan, change };
+};
+
+export const readLastChange = async (
+  inventory: Inventory,
+  subject: Subject,
+  finding: Finding,
+): Promise<LastChange | undefined> => {
+  const {
+    workload: { ref },
+    pods,
+  } = subject;
+  const { namespace } = ref;
+  const { changes } = inventory.state;
+  const [release] = await Promise.all([
+    readRelease(inventory, subject),
+    ...configMapsOf(pods)
+      .slice(0, MAX_CONFIG_MAPS)
+      .map(async (name) => {
+        for (const raw of await inventory.whole('configmaps', { namespace, name }))
+          changes.see('configmaps', namespace, name, raw);
+      }),
+  ]);
+  const all = [...changes.of(ref, 0), ...(release ? [release.change] : [])]
+    // What was installed with the workload has not changed.
+    .filter(
+      ({ operation, atMs }) =>
+        operation !== 'Created' || atMs > (subject.workload.createdAtMs ?? Infinity) + SLACK_MS,
+    )
+    .sort((a, b) => b.atMs - a.atMs);
+  const older = pods.filter(({ facts }) => facts.templateHash !== release?.plan.from.hash);
+  const isOlderFailing = older.some(({ trouble }) => trouble !== undefined);
+  const isStuckRelease =
+    release !== undefined && !isOlderFailing && older.some(({ facts }) => facts.ready);
+  const detectedMs = finding.sinceMs + SLACK_MS;
+  const [suspect] = suspectsOf(
+    all
+      .filter(({ atMs, kind }) => atMs <= detectedMs && !(kind === 'Template' && isOlderFailing))
+      .map((change) => ({ change, workload: ref, role: 'cause' })),
+    {
+      onsetMs: finding.sinceMs,
+      detectedMs,
+      kind: isStuckRelease && isOfProgram(finding.reason) ? 'Rollout' : 'Unavailable',
+      isConfirmed: true,
+      release: undefined,
+      outage: finding,
+      detectors: [],
+      isLoginRefused: false,
+      isUnreachable: false,
+      quoted: namesIn(finding.message, namespace),
+    },
+  );
+  const change = suspect?.change ?? all[0];
+  if (change === undefined) return undefined;
+  const isRelease = change === release?.change && !isRestartOnly(change);
+  const isSuspect =
+    (suspect?.fit ?? FIT.none) >= (isRelease && isStuckRelease ? FIT.possible : FIT.likely);
+  return { change, isSuspect, ...(isSuspect && isRelease && { plan: release.plan }) };
+};

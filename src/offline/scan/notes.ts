@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Lists what the operator reports only when callers or pods fail, because it may be intended. Pure. */
+import { selectorMatches } from '../../base/domain/label-selector.ts';
+import { hasReplicas } from '../../base/domain/workload-kinds.ts';
+import { isBatch } from '../../base/domain/workloads/batch.ts';
+import type { Evaluated } from './evaluate.ts';
+import type { Inventory } from './inventory.ts';
+import type { ScanReport } from './report.ts';
+
+export const notesOf = (
+  { state, nodes, unseen }: Inventory,
+  all: readonly Evaluated[],
+): ScanReport['notes'] => {
+  const byNamespace = Map.groupBy(all, ({ workload }) => workload.ref.namespace);
+  const empty = (unseen.has('pods') ? [] : state.services()).flatMap(
+    ({ namespace, name, selector }) => {
+      const selects = (labels: typeof selector) =>
+        selectorMatches({ matchLabels: selector }, labels);
+      if (state.pods(namespace).some(({ facts }) => selects(facts.labels))) return [];
+      const behind = (byNamespace.get(namespace) ?? []).filter(
+        ({ workload, finding }) => finding?.service === name || selects(workload.podLabels),
+      );
+      if (behind.some(({ finding, waiting }) => finding ?? waiting)) return [];
+      const { ref } = behind.find(({ workload }) => workload.desiredReplicas === 0)?.workload ?? {};
+      return `${namespace}/${name}${ref && hasReplicas(ref.kind) ? ` (${ref.kind} ${ref.name} is scaled to zero)` : ''}`;
+    },
+  );
+  const failed = all
+    .filter(({ finding, workload }) => !finding && (workload.isInferred || isBatch(workload.ref)))
+    .flatMap(({ pods }) =>
+      pods.every(({ facts }) => facts.phase === 'Failed') ? pods.slice(-1) : [],
+    )
+    .map(({ facts, obstacle }) => {
+      const ends = facts.containers.flatMap(({ lastTermination }) => lastTermination?.reason ?? []);
+      return `${facts.namespace}/${facts.name} (${obstacle?.reason ?? ends.find((each) => each !== 'Completed') ?? 'Failed'})`;
+    });
+  return [
+    {
+      what: 'Nodes that are not Ready',
+      names: nodes.filter(({ isLost }) => isLost).map(({ name }) => name),
+    },
+    { what: 'Services that select no pod', names: empty },
+    { what: 'Pods that have failed', names: failed },
+  ].filter(({ names }) => names.length > 0);
+};

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Describes a finding, with what the operator does not read: the log, and the Events of volume claims. */
+import { changeText } from '../../base/domain/change.ts';
+import { counted, wholeMib } from '../../base/domain/format.ts';
+import { outageLevel } from '../../base/domain/impact-level.ts';
+import { maskedLines, tellingLines } from '../../base/domain/log-text.ts';
+import { isOfProgram, OUTAGE_TITLES } from '../../base/domain/outage.ts';
+import { redact } from '../../base/domain/redact.ts';
+import { isBatch, JOBS } from '../../base/domain/workloads/batch.ts';
+import { type Finding, quoted } from '../../control/healing/availability/finding.ts';
+import type { Evaluated } from './evaluate.ts';
+import { type Inventory, keyOf, nameIn } from './inventory.ts';
+import { readLastChange } from './last-change.ts';
+import { fixOf, ifInstalled, inspectCommand } from './remedy.ts';
+import type { Problem } from './report.ts';
+
+export type Broken = Evaluated & { readonly finding: Finding };
+
+const MAX = { logLines: 5, events: 2, pods: 10 } as const;
+/** These only repeat the status of the pod. */
+const REPEATS = /^(?:BackOff|FailedScheduling|NodeNotReady|Failed \(Error: \w+\))/;
+
+export const impactOf = ({ workload, ready, finding }: Broken): Problem['impact'] => {
+  const { service, doubt, pods = [] } = finding;
+  const desired = workload.desiredReplicas;
+  if (isBatch(workload.ref) || workload.ref.kind === JOBS.kind || desired === 0) {
+    const none = { ready: 0, desired: 0 };
+    return { level: outageLevel(none), ...none, text: 'its work is not done' };
+  }
+  const crashing = pods.filter((each) => each.ready).length;
+  const level =
+    crashing > 0 && ready - crashing < desired
+      ? 'Degraded'
+      : outageLevel({ ...finding, ready, desired });
+  const count = `${ready} of ${desired} ${workload.isInferred ? 'pods' : 'replicas'} are Ready`;
+  const [text = count] = [
+    service !== undefined &&
+      `requests to Service ${service} ${doubt ? 'may' : 'do'} not reach the pods`,
+    crashing > 0 && `${count}, ${crashing} of them only between crashes`,
+    level === 'AtRisk' && `${count}, but new pods fail`,
+  ].filter((each) => each !== false);
+  return { level, ready, desired, text };
+};
+
+const eventsOf = ({ events }: Inventory, { pods: [pod] = [], message, reason }: Finding) => {
+  if (pod === undefined) return [];
+  const ofClaims = (reason === 'ClaimUnbound' ? pod.claims : []).flatMap((name) => {
+    const [last] = events.get(keyOf({ ...pod, kind: 'PersistentVolumeClaim', name })) ?? [];
+    return last ? `PersistentVolumeClaim ${name}: ${quoted(last)}` : [];
+  });
+  const own = (events.get(pod.uid) ?? [])
+    .filter(
+      (each) =>
+        each.isWarning &&
+        !message.includes(each.message.trim().slice(-40, -1)) &&
+        !message.includes(`${each.reason} (`),
+    )
+    .map(quoted)
+    .filter((text) => !REPEATS.test(text));
+  return [...new Set([...ofClaims, ...own])].slice(0, MAX.events).map((text) => redact(text));
+};
+
+const causeOf = (
+  { runs }: Inventory,
+  { pods: [pod] = [], container, message, reason }: Finding,
+) => {
+  const own = pod?.containers.find(({ name }) => name === container);
+  if (!own || (reason !== 'Crashing' && reason !== 'OOMKilled')) return message;
+  const code = runs.get(`${pod?.uid}/${container}`)?.exitCode;
+  const facts = [
+    reason === 'Crashing' && typeof code === 'number' && `exit code ${code}`,
+    reason === 'OOMKilled' && own.memoryLimitBytes && `limit ${wholeMib(own.memoryLimitBytes)}`,
+    counted(own.restartCount, 'restart'),
+  ];
+  return `${message} (${facts.filter(Boolean).join(', ')})`;
+};
+
+const readLog = async ({ source, runs, unseen }: Inventory, finding: Finding) => {
+  const [pod] = finding.pods ?? [];
+  const container =
+    finding.container ??
+    (pod?.phase === 'Running' && pod.containers.length === 1 ? pod.containers[0]?.name : undefined);
+  const run = finding.container === undefined ? undefined : runs.get(`${pod?.uid}/${container}`);
+  if (!source.log || !pod || !container || !(run || isOfProgram(finding.reason))) return [];
+  const log = await source.log({
+    namespace: pod.namespace,
+    pod: pod.name,
+    container,
+    previous: run?.isPrevious ?? false,
+  });
+  if (typeof log === 'string') unseen.set('logs', log);
+  // The termination message has the runtime's error if the program never ran.
+  const lines = [...(typeof log === 'string' ? [] : log), ...maskedLines(run?.message ?? '')];
+  return tellingLines(lines, MAX.logLines);
+};
+
+/** @param mayRead false: without the change and the log, which cost requests */
+export const problemOf = async (
+  inventory: Inventory,
+  broken: Broken,
+  mayRead: boolean,
+): Promise<Problem> => {
+  const {
+    finding,
+    workload: { ref },
+  } = broken;
+  const { reason, doubt, container, service, pods = [] } = finding;
+  const [last, log = []] = mayRead
+    ? await Promise.all([readLastChange(inventory, broken, finding), readLog(inventory, finding)])
+    : [];
+  return {
+    workload: nameIn(ref),
+    reason,
+    title: `${OUTAGE_TITLES[reason]} ${ref.kind} ${ref.namespace}/${ref.name}`,
+    cause: redact(causeOf(inventory, finding)),
+    doubt,
+    impact: impactOf(broken),
+    since: new Date(finding.sinceMs).toISOString(),
+    pods: pods.slice(0, MAX.pods).map(({ name }) => name),
+    nodes: [...new Set(pods.flatMap(({ nodeName }) => nodeName ?? []))].slice(0, MAX.pods),
+    container,
+    service,
+    events: eventsOf(inventory, finding),
+    log,
+    change: last && {
+      at: new Date(last.change.atMs).toISOString(),
+      text: changeText(last.change),
+      suspect: last.isSuspect,
+    },
+    fix: fixOf({ ...broken, last }, inventory),
+    inspect: { command: inspectCommand({ ...broken, last }) },
+    ifInstalled: ifInstalled({ ...broken, last }),
+  };
+};

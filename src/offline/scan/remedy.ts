@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The commands that fix a problem, where the objects show what to write, and what the operator would do. Pure. */
+import { isNeverHealed } from '../../base/domain/marks.ts';
+import type { OutageReason } from '../../base/domain/outage.ts';
+import { shellQuoted } from '../../base/domain/shell-quote.ts';
+import { hasOrdinals, isOnlyWatched } from '../../base/domain/workload-kinds.ts';
+import { isOnlyUnready } from '../../control/healing/actions/restart/unready.ts';
+import type { RollbackPlan } from '../../control/healing/actions/rollback/revisions.ts';
+import type { Finding } from '../../control/healing/availability/finding.ts';
+import { isSelectedNode } from '../../control/safety/spread.ts';
+import type { Inventory } from './inventory.ts';
+import type { LastChange } from './last-change.ts';
+import type { Problem } from './report.ts';
+import type { Subject } from './subjects.ts';
+
+interface Case extends Subject {
+  readonly finding: Finding;
+  readonly last: LastChange | undefined;
+}
+
+type Words = readonly string[];
+
+/** Names in a file can be anything, and the command is pasted into a shell. */
+const kubectl = (words: Words, namespace: string): string =>
+  [
+    'kubectl',
+    ...words,
+    ...(/^(?:uncordon |\w+ node\/)/.test(words.join(' ')) ? [] : ['-n', namespace]),
+  ]
+    .map((word) => (/^[\w@:./=,-]+$/.test(word) ? word : shellQuoted(word)))
+    .join(' ');
+
+const targetOf = ({ workload: { ref } }: Case): string => `${ref.kind.toLowerCase()}/${ref.name}`;
+
+/** `kubectl set` and `kubectl rollout` know no other group. */
+const isOfApps = ({ workload }: Case): boolean => workload.ref.apiVersion === 'apps/v1';
+
+const ofOnlyPort = (
+  { finding, workload }: Case,
+  { state }: Inventory,
+  field: string,
+  value: unknown,
+): Words | undefined => {
+  const service = state
+    .services()
+    .find(
+      ({ namespace, name }) => namespace === workload.ref.namespace && name === finding.service,
+    );
+  if (service?.targetPorts?.length !== 1 || service.ips.length === 0) return undefined;
+  const patch = [{ op: 'add', path: `/spec/ports/0/${field}`, value }];
+  return ['patch', `service/${service.name}`, '--type=json', '-p', JSON.stringify(patch)];
+};
+
+const FIXES: Partial<Record<OutageReason, (of: Case, inventory: Inventory) => Words | undefined>> =
+  {
+    ServiceSelector: ({ finding, workload }) => {
+      const selector = Object.entries(workload.podLabels)
+        .map((pair) => pair.join('='))
+        .join();
+      return selector ? ['set', 'selector', `service/${finding.service}`, selector] : undefined;
+    },
+    ServicePort: (of, inventory) => {
+      const declared = of.pods.flatMap(({ ports }) => ports?.declared ?? []);
+      const numbers = [...new Set(declared.filter((port) => typeof port === 'number'))];
+      return numbers.length === 1 ? ofOnlyPort(of, inventory, 'targetPort', numbers[0]) : undefined;
+    },
+    ServiceProtocol: (of, inventory) => ofOnlyPort(of, inventory, 'protocol', 'TCP'),
+    ServiceAccountMissing: ({ workload }) => {
+      const [, name] = /serviceaccount "(\w[^"]*)"/.exec(workload.createFailure ?? '') ?? [];
+      return name ? ['create', 'serviceaccount', name] : undefined;
+    },
+    NodesCordoned: ({ finding: { pods: [pod] = [] } }, { nodes }) => {
+      const node = nodes.find(
+        (each) =>
+          pod &&
+          isSelectedNode(each, pod) &&
+          each.taints.map(({ key }) => key).join() === 'node.kubernetes.io/unschedulable',
+      );
+      return node && ['uncordon', node.name];
+    },
+    OOMKilled: (of) => {
+      const killed = of.finding.pods?.[0]?.containers.find(
+        ({ name }) => name === of.finding.container,
+      );
+      if (!killed?.memoryLimitBytes || !isOfApps(of)) return undefined;
+      const limit = `--limits=memory=${Math.ceil((2 * killed.memoryLimitBytes) / 2 ** 20)}Mi`;
+      return ['set', 'resources', targetOf(of), '-c', killed.name, limit];
+    },
+  };
+
+const undo = (of: Case, { to }: RollbackPlan): readonly Words[] => {
+  const { ref, update } = of.workload;
+  const revision = `--to-revision=${to.number}`;
+  if (!isOfApps(of)) return [['argo', 'rollouts', 'undo', ref.name, revision]];
+  // A StatefulSet does not replace a pod that is not Ready.
+  const stuck =
+    hasOrdinals(ref.kind) || update.mode === 'OnDelete'
+      ? (of.finding.pods ?? []).filter(({ ready }) => !ready)
+      : [];
+  return [
+    ['rollout', 'undo', targetOf(of), revision],
+    ...stuck.slice(0, 3).map(({ name }) => ['delete', `pod/${name}`]),
+  ];
+};
+
+/** The command of any other finding only reads. */
+const isRerun = ({ command }: Finding): boolean => command.startsWith('create ');
+
+export const inspectCommand = (of: Case): string =>
+  kubectl(
+    isRerun(of.finding) ? ['describe', targetOf(of)] : of.finding.command.split(' '),
+    of.workload.ref.namespace,
+  );
+
+export const fixOf = (of: Case, inventory: Inventory): Problem['fix'] => {
+  const { finding, last, workload } = of;
+  const command = (words: Words) => kubectl(words, workload.ref.namespace);
+  if (last?.plan)
+    return {
+      text: `${finding.fix}; or go back to revision ${last.plan.to.number}`,
+      commands: undo(of, last.plan).map(command),
+    };
+  const words = isRerun(finding)
+    ? finding.command.split(' ')
+    : FIXES[finding.reason]?.(of, inventory);
+  return { text: finding.fix, commands: words ? [command(words)] : [] };
+};
+
+/** With the recommended policy. Its guards need live facts and a history, so they are not evaluated. */
+export const ifInstalled = ({
+  workload: { ref },
+  pods,
+  finding,
+  last,
+}: Case): Problem['ifInstalled'] => {
+  const report = { action: 'report', text: 'open an Incident and notify you' } as const;
+  if (ref.kind === 'Pod') return { action: 'none', text: 'not watch a pod without a controller' };
+  if (isNeverHealed(ref.namespace, ''))
+    return { action: 'none', text: `leave ${ref.namespace} alone` };
+  if (isOnlyWatched(ref)) return report;
+  if (last?.plan && finding.pods)
+    return { action: 'rollback', text: 'roll this release back, or ask you first if in doubt' };
+  if (last?.isSuspect && ['Service', 'ConfigMap'].includes(last.change.kind))
+    return {
+      action: 'revert',
+      text: `offer to restore ${last.change.kind} ${last.change.object.name}`,
+    };
+  const [pod] = finding.pods ?? [];
+  if (
+    finding.reason === 'NotReady' &&
+    pod &&
+    isOnlyUnready(
+      pod,
+      pods.map(({ facts }) => facts),
+    )
+  )
+    return { action: 'restart', text: `offer to restart pod ${pod.name}` };
+  return finding.reason === 'OOMKilled'
+    ? { ...report, text: `${report.text}; if it is a leak, replace each pod before it is killed` }
+    : report;
+};

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Gives every pod a workload, also where its owners were not read or it has none. */
+import type { WorkloadRef } from '../../base/domain/entity.ts';
+import type { PodFacts, WorkloadFacts } from '../../base/domain/healing.ts';
+import { typeOf } from '../../base/domain/workload-kinds.ts';
+import { isBatch } from '../../base/domain/workloads/batch.ts';
+import { hasEnded } from '../../control/healing/availability/evictions.ts';
+import { type ObservedPod, workloadFacts } from '../../kubernetes/objects/pod-facts.ts';
+import { type Inventory, keyOf } from './inventory.ts';
+
+export interface Subject {
+  readonly workload: WorkloadFacts;
+  readonly pods: readonly ObservedPod[];
+}
+
+/** A ReplicaSet has the name of its owner and the hash of its template. */
+const ownerOf = (pod: PodFacts): WorkloadRef => {
+  const { controller, namespace, name, uid, labels, templateHash, isStatic } = pod;
+  if (controller === null || isStatic)
+    return { apiVersion: 'v1', kind: 'Pod', namespace, name, uid };
+  if (controller.kind !== 'ReplicaSet' || !controller.name.endsWith(`-${templateHash}`))
+    return { ...controller, namespace };
+  return {
+    ...typeOf('pod-template-hash' in labels ? 'Deployment' : 'Rollout'),
+    namespace,
+    name: controller.name.slice(0, -templateHash.length - 1),
+    uid: controller.uid,
+  };
+};
+
+/** A pod that runs to completion need not be Ready, and those of a CI runner or a workflow may queue. */
+const isExpectedReady = ({ facts, trouble, obstacle, runsToCompletion }: ObservedPod): boolean => {
+  if (hasEnded(facts) || (facts.deleting && trouble === undefined)) return false;
+  if (!runsToCompletion || obstacle?.container !== undefined) return true;
+  return facts.phase === 'Pending' && (facts.controller === null || isBatch(facts.controller));
+};
+
+/** It wants as many pods as it has. Without its object a Job has no runs, so it is judged by its pods too. */
+const inferred = (all: readonly ObservedPod[]): readonly Subject[] => {
+  const owner = ownerOf((all[0] as ObservedPod).facts);
+  const type = { kind: owner.kind, apiVersion: isBatch(owner) ? '' : owner.apiVersion };
+  const pods = all.filter(
+    (pod) => isExpectedReady(pod) || hasEnded(pod.facts) || pod.facts.deleting,
+  );
+  const desiredReplicas = pods.filter(isExpectedReady).length;
+  const facts = workloadFacts({ metadata: { ...owner, resourceVersion: '0' } }, type);
+  return facts ? [{ workload: { ...facts, desiredReplicas, isInferred: true }, pods }] : [];
+};
+
+/** The uids of the objects that create the pods of a workload. */
+export const creatorsOf = ({ state }: Inventory, { ref }: WorkloadFacts): readonly string[] =>
+  isBatch(ref) ? (state.runsOf(ref) ?? []).map(({ uid }) => uid) : [ref.uid];
+
+export const subjectsIn = (inventory: Inventory, namespace: string): readonly Subject[] => {
+  const { state } = inventory;
+  const workloads = state.allWorkloads(namespace).filter(({ isInferred }) => !isInferred);
+  const podsOf = (workload: WorkloadFacts) =>
+    creatorsOf(inventory, workload)
+      .flatMap((uid) => state.podsOf(uid))
+      .filter(({ facts }) => facts.namespace === namespace);
+  const owned = new Set(workloads.flatMap(podsOf).map(({ facts }) => facts.uid));
+  const others = Map.groupBy(
+    state.pods(namespace).filter(({ facts }) => !owned.has(facts.uid)),
+    ({ facts }) => keyOf(ownerOf(facts)),
+  );
+  const known = workloads.map((workload) => {
+    const pods = [...podsOf(workload), ...(others.get(keyOf(workload.ref)) ?? [])];
+    others.delete(keyOf(workload.ref));
+    return { workload, pods };
+  });
+  return [...known, ...[...others.values()].flatMap(inferred)];
+};
