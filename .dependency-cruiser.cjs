@@ -159,8 +159,13 @@ const MAY_IMPORT = {
     'base/errors.ts',
   ],
   'offline/simulate': ['base/domain', 'theory', 'api', 'analysis'],
-  'offline/scan': [...BELOW_CONTROLLERS, 'analysis', 'control/healing', 'operator/manager/object-deltas.ts'],
-'offline/backtest': [
+  'offline/scan': [
+    ...BELOW_CONTROLLERS,
+    'analysis',
+    'control/healing',
+    'operator/manager/object-deltas.ts',
+  ],
+  'offline/backtest': [
     ...BELOW_CONTROLLERS,
     'ingestion',
     'analysis',

@@ -49,6 +49,12 @@ export interface Observation extends Health {
     readonly args: readonly string[];
     readonly error?: string;
   }[];
+  /** What `homeostat scan` said, each cause as "workload reason". */
+  readonly scans?: readonly {
+    readonly at: number;
+    readonly problems: readonly string[];
+    readonly waiting: readonly string[];
+  }[];
   /** It recovered, but not after its pods were replaced: the fault is still there. */
   readonly hasRelapsed?: boolean;
 }

@@ -60,6 +60,7 @@ const caseRow = (each: Score) => ({
   Healed: each.healed && `${each.healed}, ${each.secondsToHeal} s`,
   'Helpful requests': each.requests > 0 ? `${each.helpfulRequests} of ${each.requests}` : '',
   'Wrong causes and actions': [...each.wrongCauses, ...each.wrongActions].join('; '),
+  Scan: [each.scan.verdict, ...each.scan.found].join('; '),
 });
 
 export const report = (scores: readonly Score[]): string => {
@@ -81,6 +82,18 @@ export const report = (scores: readonly Score[]): string => {
       groups
         .filter(([, own]) => own.length > 0)
         .map(([name, own]) => ({ Group: name, ...totals(own) })),
+    ),
+    table(
+      [
+        ...Map.groupBy(
+          scores.filter((each) => !each.invalid),
+          ({ scan }) => scan.verdict,
+        ),
+      ].map(([verdict, same]) => ({
+        'Cause by `scan`, against the operator': verdict,
+        Faults: same.filter(({ row }) => row !== HARMLESS).length,
+        'Harmless changes': same.filter(({ row }) => row === HARMLESS).length,
+      })),
     ),
     ...scores.flatMap(({ name, invalid }) =>
       invalid ? `${name} is invalid, and not counted: ${invalid}.` : [],

@@ -8,6 +8,7 @@ import {
   type SeenIncident,
   troubleIn,
 } from './observation.ts';
+import { compareScans } from './scans.ts';
 
 type Status = NonNullable<SeenIncident['status']>;
 
@@ -156,6 +157,7 @@ export const score = (truth: Truth, seen: Observation) => {
     /** Confirmed at any time. */
     wrongCauses: wrongAmong(versions.map(({ incident }) => incident.status ?? {})),
     endsWithWrongCause: wrongAmong(final).length > 0,
+    scan: compareScans(seen),
     ...healed,
     secondsToHeal: healed.healed && since(recovery),
   };

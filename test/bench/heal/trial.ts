@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { ScanReport } from '../../../src/offline/scan/report.ts';
 import { PASSWORD } from './application.ts';
 import { type Case, HARMLESS } from './case.ts';
 import { isRolledOut, startClient } from './client.ts';
@@ -24,6 +25,8 @@ export class Trial {
   readonly #to: Injector;
   readonly #incidents: Observation['incidents'][number][] = [];
   readonly #commands: Observation['commands'][number][] = [];
+  readonly #scans: NonNullable<Observation['scans']>[number][] = [];
+  #scannedCauses = '';
   readonly #versions = new Map<string, string>();
   readonly #recorded = new WeakSet<object>();
   readonly #requestedAt = new Map<string, number>();
@@ -66,6 +69,7 @@ export class Trial {
       this.#stage.log(`${this.#case.name}: injecting`);
       await inject(this.#to);
       await this.#watch(seconds, () => isFault && this.#isHealed());
+      if (this.#lastFix() < 0) await this.#scan();
       if (!isFault) return;
       await this.#awaitRecovery();
       if (recoveryOf(this.#health()) !== undefined) return;
@@ -123,6 +127,7 @@ export class Trial {
       incidents: [...this.#incidents],
       actions: this.#actions(),
       commands: this.#commands,
+      scans: this.#scans,
     };
   }
 
@@ -177,12 +182,47 @@ export class Trial {
         this.#incidents.push({ at, incident });
       this.#versions.set(each.metadata.name, version);
     }
+    await this.#scanNewCause();
     for (const { metadata, status } of seen.actions(name)) {
       if (status?.phase !== 'AwaitingApproval' || this.#requestedAt.has(metadata.name)) continue;
       this.#requestedAt.set(metadata.name, at);
       const { code, stderr } = await plugin('approve', metadata.name, '-n', name);
       log(`${name}: ${code === 0 ? 'approved a request' : `the approval failed: ${stderr}`}`);
     }
+  }
+
+  /** Scans when the operator names another cause, before any approval. An automatic action may be quicker. */
+  async #scanNewCause(): Promise<void> {
+    const causes = this.#stage.seen
+      .incidents(this.#case.name)
+      .map(
+        ({ status }) =>
+          status?.outage?.reason ?? (status?.diagnosis?.cause?.kind === 'Rollout' ? 'Rollout' : ''),
+      )
+      .join('');
+    if (causes !== this.#scannedCauses && this.#lastFix() < 0) await this.#scan();
+    this.#scannedCauses = causes;
+  }
+
+  async #scan(): Promise<void> {
+    const at = this.#seconds();
+    const { stdout, stderr } = await this.#stage.plugin(
+      'scan',
+      '-n',
+      this.#case.name,
+      '-o',
+      'json',
+    );
+    if (stdout === '') return this.#stage.log(`${this.#case.name}: the scan failed: ${stderr}`);
+    const { problems, waiting }: ScanReport = JSON.parse(stdout);
+    this.#scans.push({
+      at,
+      problems: problems.flatMap(({ workload: { name }, reason, ifInstalled }) => [
+        `${name} ${reason}`,
+        ...(ifInstalled.action === 'rollback' ? [`${name} Rollout`] : []),
+      ]),
+      waiting: waiting.map(({ workload, reason = 'Starting' }) => `${workload.name} ${reason}`),
+    });
   }
 
   async #runCommands(): Promise<void> {

@@ -50,6 +50,7 @@ const listsAndCalls = async (scene: Scene): Promise<void> => {
     why: await call('why', { workload: 'deploy/web' }),
     service_graph: graph,
     verify: await call('verify'),
+    scan: await call('scan'),
   };
   expect(tools.map((each) => [each.name, each.annotations?.readOnlyHint])).toEqual(
     Object.keys(results).map((each) => [each, true]),
@@ -67,6 +68,7 @@ const listsAndCalls = async (scene: Scene): Promise<void> => {
     why: { changes: some({ mark: 'asks' }), missing: [] },
     service_graph: { selection: 'focus', nodes: some({ kind: 'database' }) },
     verify: { workloads: [{ workload: { name: 'web' } }], faults: [] },
+    scan: { isError: false, scanned: { namespace } },
   });
   expect(JSON.stringify(graph.nodes).toLowerCase()).toContain(HOSTILE.toLowerCase());
   expect((await callRaw('service_graph')).text.match(/<\//g)).toHaveLength(1);

@@ -7,6 +7,8 @@ import type { ApiRequest } from '../../../src/base/domain/cluster.ts';
 import { parseReceivers } from '../../../src/control/notifications/receivers.ts';
 import { healingPolicySpecSchema } from '../../../src/control/registered.ts';
 import { parseIncident } from '../../../src/kubernetes/objects/parse-incident.ts';
+import { scan } from '../../../src/offline/scan/scan.ts';
+import type { Source } from '../../../src/offline/scan/source.ts';
 import { ModelApiServer, PODS } from '../../../src/offline/simulate/api-server.ts';
 import { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
 import { DEPLOYMENTS, type Json, timestamp } from '../../soak/cluster/objects.ts';
@@ -100,6 +102,15 @@ export class OutageStage {
       await this.clock.advance(5_000);
     }
     return this;
+  }
+
+  /** What `homeostat scan` makes of the objects as they are now. */
+  scan() {
+    const list: Source['list'] = async ({ type }, take) => {
+      for (const each of this.server.all(type)) take(each);
+      return null;
+    };
+    return scan({ list }, { nowMs: this.clock.wallMs(), afterMs: 60_000, needs: [] });
   }
 
   get incidents(): readonly Incident[] {

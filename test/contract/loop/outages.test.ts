@@ -31,8 +31,14 @@ afterEach(() => {
 
 describe('an outage', () => {
   it.each(OUTAGES)('has one Incident within two minutes: %s, %s', async (reason, words, scene) => {
-    await scene(begin());
+    const startMs = begin().clock.wallMs();
+    await scene(stage);
+    const hasHistory = stage.clock.wallMs() > startMs;
     await stage.run(115);
+    if (!hasHistory)
+      expect((await stage.scan()).problems).toMatchObject([
+        { reason, cause: expect.stringContaining(words) },
+      ]);
     expect(stage.incidents).toMatchObject([
       { spec: { detector: 'Unavailable' }, status: { state: 'Open', outage: { reason } } },
     ]);
@@ -158,9 +164,11 @@ describe('an outage', () => {
 });
 
 describe('no Incident', () => {
-  it.each(ORDINARY)('for %s', async (_, seconds, scene) => {
+  it.each(ORDINARY)('for %s', async (name, seconds, scene) => {
     await scene(begin());
     expect((await stage.run(seconds)).incidents).toEqual([]);
+    // A scan also stands in for the trigger `rolloutRegression`.
+    expect((await stage.scan()).problems).toHaveLength(Number(name === 'a surge that waits'));
   });
 
   it.each([
