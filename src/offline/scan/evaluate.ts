@@ -7,6 +7,7 @@ import { durationMs } from '../../base/domain/duration.ts';
 import { isBatch } from '../../base/domain/workloads/batch.ts';
 import { hasEnded } from '../../control/healing/availability/evictions.ts';
 import { type Finding, quoted } from '../../control/healing/availability/finding.ts';
+import { CONTAINER_FIX } from '../../control/healing/availability/pod-findings.ts';
 import { NEWS_MS } from '../../control/healing/availability/runs.ts';
 import { WorkloadWatch } from '../../control/healing/availability/workload-watch.ts';
 import { containerFacts } from '../../operator/manager/object-deltas.ts';
@@ -122,6 +123,20 @@ const ofFailedPod = ({ pods: [pod] }: Subject, nowMs: UnixMs): Finding | undefin
   };
 };
 
+/** The kubelet alternates between the runtime's error and a back-off. The operator keeps the former, having seen both. */
+const withStartError = (finding: Finding): Finding =>
+  finding.pods?.[0]?.containers.some(
+    ({ name, lastTermination: end }) =>
+      name === finding.container && /^(?:StartError|ContainerCannotRun)$/.test(end?.reason ?? ''),
+  ) && finding.reason === 'Crashing'
+    ? {
+        ...finding,
+        reason: 'ContainerNotCreated',
+        fix: CONTAINER_FIX,
+        command: `describe pod/${finding.pods[0].name}`,
+      }
+    : finding;
+
 /** @param later what is found if nothing changes */
 const waitingOf = ({ events }: Inventory, { pods }: Subject, later: Finding | undefined) => {
   const pod = pods.find(({ facts }) => facts.uid === later?.pods?.[0]?.uid);
@@ -161,7 +176,7 @@ const finderOf = (
     );
     const isNew =
       finding?.reason === 'NotScheduled' && when.nowMs - finding.sinceMs < SCHEDULING_MS;
-    return isNew ? undefined : finding;
+    return isNew ? undefined : finding && withPodOfRun(withStartError(finding), subject);
   };
 };
 

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Lists what the operator reports only when callers or pods fail, because it may be intended. Pure. */
 import { selectorMatches } from '../../base/domain/label-selector.ts';
-import { hasReplicas } from '../../base/domain/workload-kinds.ts';
+import { hasReplicas, PROGRESS_DEADLINE_MS } from '../../base/domain/workload-kinds.ts';
 import { isBatch } from '../../base/domain/workloads/batch.ts';
 import type { Evaluated } from './evaluate.ts';
-import type { Inventory } from './inventory.ts';
+import { type Inventory, keyOf } from './inventory.ts';
 import type { ScanReport } from './report.ts';
 
 export const notesOf = (
-  { state, nodes, unseen }: Inventory,
+  { state, nodes, unseen, changedMs }: Inventory,
   all: readonly Evaluated[],
+  nowMs: number,
 ): ScanReport['notes'] => {
   const byNamespace = Map.groupBy(all, ({ workload }) => workload.ref.namespace);
   const empty = (unseen.has('pods') ? [] : state.services()).flatMap(
@@ -34,6 +35,14 @@ export const notesOf = (
       const ends = facts.containers.flatMap(({ lastTermination }) => lastTermination?.reason ?? []);
       return `${facts.namespace}/${facts.name} (${obstacle?.reason ?? ends.find((each) => each !== 'Completed') ?? 'Failed'})`;
     });
+  const stuck = all
+    .flatMap(({ pods }) => pods)
+    .filter(
+      ({ facts, graceMs = 0 }) =>
+        nowMs - (changedMs.get(keyOf({ ...facts, kind: 'Pod' })) ?? nowMs) >
+        graceMs + PROGRESS_DEADLINE_MS,
+    )
+    .map(({ facts }) => `${facts.namespace}/${facts.name}`);
   return [
     {
       what: 'Nodes that are not Ready',
@@ -41,5 +50,6 @@ export const notesOf = (
     },
     { what: 'Services that select no pod', names: empty },
     { what: 'Pods that have failed', names: failed },
+    { what: 'Pods that are stuck in Terminating', names: stuck },
   ].filter(({ names }) => names.length > 0);
 };

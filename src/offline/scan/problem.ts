@@ -17,8 +17,22 @@ import type { Problem } from './report.ts';
 export type Broken = Evaluated & { readonly finding: Finding };
 
 const MAX = { logLines: 5, events: 2, pods: 10 } as const;
-/** These only repeat the status of the pod. */
-const REPEATS = /^(?:BackOff|FailedScheduling|NodeNotReady|Failed \(Error: \w+\))/;
+
+const isQuotedIn = (message: string, text: string): boolean =>
+  message.includes(
+    text
+      .replace(/^Error: /, '')
+      .slice(0, 200)
+      .slice(-40, -1),
+  );
+
+/** The scheduler counts cordoned and tainted nodes even if the pod is not meant for them. */
+const doubtOf = ({ unseen }: Inventory, { reason, message, doubt }: Finding): string | undefined =>
+  unseen.has('nodes') &&
+  ['NodesCordoned', 'TaintNotTolerated', 'AffinityUnmet'].includes(reason) &&
+  message.split('node(s)').length > 2
+    ? 'only the Nodes, which were not read, show which of these reasons matters'
+    : doubt;
 
 export const impactOf = ({ workload, ready, finding }: Broken): Problem['impact'] => {
   const { service, doubt, pods = [] } = finding;
@@ -50,13 +64,10 @@ const eventsOf = ({ events }: Inventory, { pods: [pod] = [], message, reason }: 
   });
   const own = (events.get(pod.uid) ?? [])
     .filter(
-      (each) =>
-        each.isWarning &&
-        !message.includes(each.message.trim().slice(-40, -1)) &&
-        !message.includes(`${each.reason} (`),
+      (each) => /^Failed(?!Scheduling)/.test(each.reason) && !/^Error: \w+$/.test(each.message),
     )
-    .map(quoted)
-    .filter((text) => !REPEATS.test(text));
+    .filter((each) => !isQuotedIn(message, each.message) && !message.includes(`${each.reason} (`))
+    .map(quoted);
   return [...new Set([...ofClaims, ...own])].slice(0, MAX.events).map((text) => redact(text));
 };
 
@@ -90,7 +101,8 @@ const readLog = async ({ source, runs, unseen }: Inventory, finding: Finding) =>
   });
   if (typeof log === 'string') unseen.set('logs', log);
   // The termination message has the runtime's error if the program never ran.
-  const lines = [...(typeof log === 'string' ? [] : log), ...maskedLines(run?.message ?? '')];
+  const last = run && !isQuotedIn(finding.message, run.message) ? maskedLines(run.message) : [];
+  const lines = [...(typeof log === 'string' ? [] : log), ...last];
   return tellingLines(lines, MAX.logLines);
 };
 
@@ -104,7 +116,7 @@ export const problemOf = async (
     finding,
     workload: { ref },
   } = broken;
-  const { reason, doubt, container, service, pods = [] } = finding;
+  const { reason, container, service, pods = [] } = finding;
   const [last, log = []] = mayRead
     ? await Promise.all([readLastChange(inventory, broken, finding), readLog(inventory, finding)])
     : [];
@@ -113,7 +125,7 @@ export const problemOf = async (
     reason,
     title: `${OUTAGE_TITLES[reason]} ${ref.kind} ${ref.namespace}/${ref.name}`,
     cause: redact(causeOf(inventory, finding)),
-    doubt,
+    doubt: doubtOf(inventory, finding),
     impact: impactOf(broken),
     since: new Date(finding.sinceMs).toISOString(),
     pods: pods.slice(0, MAX.pods).map(({ name }) => name),

@@ -65,8 +65,8 @@ const FIXES: Partial<Record<OutageReason, (of: Case, inventory: Inventory) => Wo
       return numbers.length === 1 ? ofOnlyPort(of, inventory, 'targetPort', numbers[0]) : undefined;
     },
     ServiceProtocol: (of, inventory) => ofOnlyPort(of, inventory, 'protocol', 'TCP'),
-    ServiceAccountMissing: ({ workload }) => {
-      const [, name] = /serviceaccount "(\w[^"]*)"/.exec(workload.createFailure ?? '') ?? [];
+    ServiceAccountMissing: ({ finding }) => {
+      const [, name] = /serviceaccount "(\w[^"]*)"/.exec(finding.message) ?? [];
       return name ? ['create', 'serviceaccount', name] : undefined;
     },
     NodesCordoned: ({ finding: { pods: [pod] = [] } }, { nodes }) => {
@@ -123,7 +123,13 @@ export const fixOf = (of: Case, inventory: Inventory): Problem['fix'] => {
   const words = isRerun(finding)
     ? finding.command.split(' ')
     : FIXES[finding.reason]?.(of, inventory);
-  return { text: finding.fix, commands: words ? [command(words)] : [] };
+
+  // A controller waits up to 17 minutes before it tries a refused pod again.
+  const retry =
+    finding.reason === 'ServiceAccountMissing' && isOfApps(of)
+      ? [['rollout', 'restart', targetOf(of)]]
+      : [];
+  return { text: finding.fix, commands: words ? [words, ...retry].map(command) : [] };
 };
 
 /** With the recommended policy. Its guards need live facts and a history, so they are not evaluated. */

@@ -98,7 +98,7 @@ export const scan = async (source: Source, options: ScanOptions): Promise<ScanRe
           : [],
       )
       .sort((a, b) => Number(!a.reason) - Number(!b.reason) || a.ready - b.ready),
-    notes: notesOf(inventory, all),
+    notes: notesOf(inventory, all, nowMs),
     unseen: [...unseen].sort().map(([what, why]) => ({ what, why })),
   };
 };

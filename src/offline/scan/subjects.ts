@@ -28,11 +28,14 @@ const ownerOf = (pod: PodFacts): WorkloadRef => {
   };
 };
 
-/** A pod that runs to completion need not be Ready, and those of a CI runner or a workflow may queue. */
+/** A pod that runs to completion need not be Ready, and those of a CI runner or a workflow may queue or fail. */
 const isExpectedReady = ({ facts, trouble, obstacle, runsToCompletion }: ObservedPod): boolean => {
   if (hasEnded(facts) || (facts.deleting && trouble === undefined)) return false;
-  if (!runsToCompletion || obstacle?.container !== undefined) return true;
-  return facts.phase === 'Pending' && (facts.controller === null || isBatch(facts.controller));
+  if (!runsToCompletion) return true;
+  const [isPending, isStuck] = [facts.phase === 'Pending', obstacle?.container !== undefined];
+  return facts.controller === null || isBatch(facts.controller)
+    ? isPending || isStuck
+    : isPending && isStuck;
 };
 
 /** It wants as many pods as it has. Without its object a Job has no runs, so it is judged by its pods too. */

@@ -118,6 +118,9 @@ it.each<[string, string, () => unknown]>([
       },
     },
   ]);
+  // Only the operator remembers Jobs that were deleted.
+  if (!['BackoffLimit', 'replaced'].includes(words))
+    expect((await stage.scan()).problems).toMatchObject([{ reason }]);
   const { status } = stage.incidents[0]!;
   expect(status?.diagnosis?.advice).toMatch(/: kubectl .* -n shop$/);
   expect(JSON.stringify(status)).not.toContain('replicas');
@@ -146,9 +149,11 @@ it.each<[string, () => unknown]>([
   ['a Job that failed long ago', () => job(null, 2_000, 'Failed')],
   ['the Job of a workflow', () => job(other('Workflow'), 9, 'Failed')],
   ['the pod of a CI runner', () => pod(other('Runner'), 'Running', crashing(), 'OnFailure')],
-])('opens no Incident for %s', async (_, scene) => {
+])('opens no Incident for %s', async (name, scene) => {
   scene();
   expect((await stage.run(80)).incidents).toEqual([]);
+  // The stage writes no managed fields, which would date the resumption.
+  if (name !== 'a resumed CronJob') expect((await stage.scan()).problems).toEqual([]);
 });
 
 it('keeps one Incident through further runs, their deletion and a restart, until a run succeeds', async () => {
@@ -182,6 +187,9 @@ it.each(['Cluster', 'StatefulSet', 'Job'])(
         spec: { subject: { workload: other(kind) } },
         status: { reason: 'NoRemedy', outage: { reason: 'OOMKilled', desired: 2 } },
       },
+    ]);
+    expect((await stage.scan()).problems).toMatchObject([
+      { workload: { kind }, reason: 'OOMKilled' },
     ]);
   },
 );

@@ -33,6 +33,7 @@ const MISSING_CONFIG =
   /(?:configmap|secret) "[^"]+" not found|couldn't find key|non-existent \w+ key/i;
 const CONFIG_FIX =
   'create the ConfigMap or Secret with that name and key, or correct the reference';
+export const CONTAINER_FIX = "correct the container's command, mounts or security context";
 const START_FAILURES = ['FailedMount', 'FailedAttachVolume', 'FailedCreatePodSandBox'];
 
 /** Unlike a volume that is still attached to another node, these do not pass. */
@@ -60,8 +61,7 @@ const ofStuck = ({ facts, obstacle }: ObservedPod): Reason | null => {
   }
   if (MISSING_CONFIG.test(obstacle.message))
     return { reason: 'ConfigMissing', message, fix: CONFIG_FIX, container };
-  const fix = "correct the container's command, mounts or security context";
-  return { reason: 'ContainerNotCreated', message, fix, container };
+  return { reason: 'ContainerNotCreated', message, fix: CONTAINER_FIX, container };
 };
 
 /** Istio and Consul point the probes at these ports of their proxies. */

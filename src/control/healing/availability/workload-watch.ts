@@ -79,7 +79,7 @@ export class WorkloadWatch {
     evaluation: Evaluation,
   ): Verdict {
     const { state, workload } = given;
-if (evaluation.past) this.#overdueSinceMs = Number.NEGATIVE_INFINITY;
+    if (evaluation.past) this.#overdueSinceMs = Number.NEGATIVE_INFINITY;
     if (isBatch(workload.ref))
       return this.#ofRuns(
         evaluateRuns(state, workload, evaluation, this.#outage?.sinceMs),
@@ -110,7 +110,7 @@ if (evaluation.past) this.#overdueSinceMs = Number.NEGATIVE_INFINITY;
     const isWell = !isShort && service === null && findings.length === 0;
     if (this.#outage && !isWell) this.#outage.seenMs = evaluation.nowMs;
     if (this.#outage && evaluation.nowMs - this.#outage.seenMs >= CALM_MS) this.#outage = undefined;
-    
+
     return { ...this.#verdict(findings, isWell, evaluation.nowMs), ready };
   }
 

@@ -1,0 +1,239 @@
+// SPDX-License-Identifier: Apache-2.0
+// The fixture is `kubectl get -o json` on a real node, three minutes after most of its workloads were broken.
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
+import { dump } from 'js-yaml';
+import { afterAll, describe, expect, it } from 'vitest';
+import { SCANNED } from '../../../src/offline/scan/inventory.ts';
+import type { ScanReport } from '../../../src/offline/scan/report.ts';
+import type { Json } from '../../soak/cluster/objects.ts';
+import { CannedTransport, type Refusal, say } from './canned-cluster.ts';
+
+const FIXTURE = join(import.meta.dirname, '../../fixtures/scan/broken-shop.json.gz');
+const ALL: readonly Json[] = JSON.parse(String(gunzipSync(readFileSync(FIXTURE)))).items;
+const OF_PODS = {
+  bare: 'Crashing',
+  capacity: 'NoCapacity',
+  checkout: 'Crashing',
+  claim: 'ClaimUnbound',
+  command: 'ContainerNotCreated',
+  config: 'ConfigMissing',
+  image: 'ImageUnavailable',
+  init: 'Crashing',
+  memory: 'OOMKilled',
+  readiness: 'ProbePort',
+  scheduler: 'NotScheduled',
+  store: 'ImageUnavailable',
+};
+const INJECTED = {
+  ...OF_PODS,
+  backup: 'JobFailed',
+  import: 'JobFailed',
+  account: 'ServiceAccountMissing',
+  affinity: 'AffinityUnmet',
+  cordon: 'NodesCordoned',
+  evicted: 'Evicted',
+  liveness: 'ProbePort',
+  port: 'ServicePort',
+  quota: 'QuotaExceeded',
+  secret: 'ConfigMissing',
+  selector: 'ServiceSelector',
+  set: 'ServiceAccountMissing',
+  taint: 'TaintNotTolerated',
+};
+
+const folder = mkdtempSync(join(tmpdir(), 'scan-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const named = (pattern: RegExp) => ALL.filter(({ metadata }) => pattern.test(metadata.name));
+const list = (items: readonly Json[]) => ({ apiVersion: 'v1', items, kind: 'List' });
+const reasons = ({ problems }: ScanReport) =>
+  Object.fromEntries(problems.map(({ workload, reason }) => [workload.name, reason]));
+
+const run = (content: string | Buffer, ...args: string[]) => {
+  writeFileSync(join(folder, 'saved'), content);
+  return say(new CannedTransport([]), ['scan', '-f', join(folder, 'saved'), ...args], {
+    columns: 80,
+  });
+};
+const scan = async (
+  input: readonly Json[] | string | Buffer,
+  ...args: string[]
+): Promise<ScanReport> => {
+  const content =
+    typeof input === 'string' || input instanceof Buffer ? input : JSON.stringify(input);
+  return JSON.parse((await run(content, '-o', 'json', ...args)).out);
+};
+
+describe('a snapshot', () => {
+  it('gives each injected fault, outages first, and the release behind one', async () => {
+    const report = await scan(readFileSync(FIXTURE));
+    expect(reasons(report)).toEqual(INJECTED);
+    expect(report.problems[0]?.impact.level).toBe('Outage');
+    expect(report.problems.at(-1)).toMatchObject({
+      impact: { level: 'AtRisk' },
+      change: { suspect: true },
+      fix: { commands: ['kubectl rollout undo deployment/checkout --to-revision=1 -n shop'] },
+      ifInstalled: { action: 'rollback' },
+    });
+    expect(report.notes.flatMap(({ names }) => names)).toContainEqual(
+      expect.stringContaining('shop/idle'),
+    );
+  });
+
+  it('of pods alone gives most causes', async () => {
+    expect(reasons(await scan(ALL.filter(({ kind }) => kind === 'Pod')))).toMatchObject(OF_PODS);
+  });
+
+  it.each([...new Set(ALL.map(({ kind }) => kind))])(
+    'without any %s invents no fault',
+    async (left) => {
+      const found = reasons(await scan(ALL.filter(({ kind }) => kind !== left)));
+      expect(Object.keys(INJECTED)).toEqual(
+        expect.arrayContaining(Object.keys(found).map((name) => name.replace(/-\d+$/, ''))),
+      );
+      expect(Object.values(found)).not.toContain('PodsNotCreated');
+    },
+  );
+
+  it('without pods is no pass', async () => {
+    const well = named(/^well/);
+    expect((await run(JSON.stringify(well))).code).toBe(0);
+    expect((await run(JSON.stringify(well.filter(({ kind }) => kind !== 'Pod')))).code).toBe(4);
+  });
+
+  it('does not age a starting pod, unless --at says so', async () => {
+    const pods = named(/^secret/).filter(({ kind }) => kind === 'Pod');
+    expect(await scan(pods)).toMatchObject({ verdict: 'Inconclusive', problems: [] });
+    expect((await scan(pods, '--at', '2100-01-01T00:00:00Z')).verdict).toBe('Problems');
+  });
+
+  it('has a failed pod as a problem only if it has no owner', async () => {
+    const pod = named(/^import/).find(({ kind }) => kind === 'Pod');
+    expect(await scan([pod])).toMatchObject({ problems: [], notes: [{}] });
+    expect(reasons(await scan([{ ...pod, metadata: { name: 'once' } }]))).toEqual({
+      once: 'JobFailed',
+    });
+  });
+
+  it('waits for --after', async () => {
+    expect(await scan(named(/^image/), '--after', '1h')).toMatchObject({
+      verdict: 'Inconclusive',
+      waiting: [{ reason: 'ImageUnavailable' }],
+    });
+  });
+
+  it('fits 80 columns', async () => {
+    const { out, code } = await run(readFileSync(FIXTURE), '-o', 'wide');
+    expect([code, out.split('\n').filter(({ length }) => length > 80)]).toEqual([1, []]);
+  });
+});
+
+describe('a crash loop', () => {
+  const time = (seconds: number) => new Date(Date.UTC(2020, 0, 2) + 1_000 * seconds).toISOString();
+  const ended = (from: number, to: number, reason = 'Error') => ({
+    terminated: { reason, startedAt: time(from), finishedAt: time(to) },
+  });
+  const running = (from: number) => ({ running: { startedAt: time(from) } });
+
+  it.each([
+    ['just after a crash', true, ended(-3, -1), ended(-305, -303)],
+    ['early in a back-off', true, { waiting: { reason: 'CrashLoopBackOff' } }, ended(-20, -15)],
+    ['while it is Ready between crashes', true, running(-100), ended(-520, -400)],
+    ['after it has recovered', false, running(-100), ended(-405, -400)],
+    ['after a reboot', false, running(-5), ended(-200, -100, 'Unknown')],
+    ['in rare crashes', false, running(-5), ended(-9_000, -6)],
+  ])('is found %s: %s', async (_, isFound, state, lastState) => {
+    const ready = {
+      type: 'Ready',
+      status: 'running' in state ? 'True' : 'False',
+      lastTransitionTime: time(0),
+    };
+    const pod = {
+      kind: 'Pod',
+      metadata: { name: 'web', creationTimestamp: time(-86_400) },
+      spec: { nodeName: 'a', containers: [{ name: 'app' }] },
+      status: {
+        phase: 'Running',
+        conditions: [ready],
+        containerStatuses: [{ name: 'app', restartCount: 9, state, lastState }],
+      },
+    };
+    expect(reasons(await scan([pod], '--after', '1m'))).toEqual(isFound ? { web: 'Crashing' } : {});
+  });
+});
+
+describe('a file', () => {
+  const some = named(/^(?:secret|well)/);
+  const yaml = dump(list(some));
+  const withUids = (uid?: string) =>
+    JSON.stringify(some, (key, value) =>
+      key === 'uid' || key === 'resourceVersion' ? uid : value,
+    );
+
+  it.each([
+    ['from PowerShell', Buffer.from(`\ufeff${yaml.replaceAll('\n', '\r\n')}`, 'utf16le')],
+    ['from a chat', `\`\`\`yaml\n$ kubectl get all -o yaml\nWarning: old\n${yaml}\`\`\`\n`],
+    ['of appended YAML', some.map((each) => dump(list([each]))).join('')],
+    ['of appended JSON', some.map((each) => JSON.stringify(each, null, 2)).join('\n')],
+    ['of a watch', some.map((object) => JSON.stringify({ type: 'ADDED', object })).join('\n')],
+    [
+      'of typed lists',
+      JSON.stringify(some.map(({ kind, ...rest }) => ({ kind: `${kind}List`, items: [rest] }))),
+    ],
+    ['without uids', withUids()],
+    ['with hidden uids', withUids('REDACTED')],
+  ])('%s gives the same', async (_, content) => {
+    expect(await scan(content)).toEqual(await scan(some));
+  });
+
+  it.each([
+    ['is empty', ''],
+    ['has an empty list', dump(list([]))],
+    ['has an error of kubectl', 'error: You must be logged in to the server'],
+    ['has a table', 'NAME   READY\nweb    0/1\n'],
+    ['has manifests', 'apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: web}\n'],
+    ['has half a YAML list', yaml.slice(0, yaml.lastIndexOf('- apiVersion'))],
+    ['has half a JSON list', JSON.stringify(list(some)).slice(0, 900)],
+  ])('that %s is an error', async (_, content) => {
+    expect(await run(content)).toMatchObject({ code: 2, out: '' });
+  });
+});
+
+describe('a cluster', () => {
+  const live = (refusals: readonly Refusal[], pattern: RegExp, ...args: string[]) => {
+    const objects = named(pattern).map((object) => ({
+      in: SCANNED.find(({ kind }) => kind === object.kind)?.resource ?? '',
+      object,
+    }));
+    const pages = {
+      '/api/v1/namespaces/shop/pods/bare/log': 'FATAL\u001b]0;x\u0007 password=hunter2\n',
+    };
+    return say(new CannedTransport(objects, refusals, pages), ['scan', ...args], {
+      now: () => Date.UTC(2100, 0),
+    });
+  };
+
+  it('has its log shown masked, unless that is unwanted or forbidden', async () => {
+    expect((await live([], /^bare/)).out).toContain('| FATAL password=REDACTED\n');
+    expect((await live([], /^bare/, '--no-logs')).out).not.toContain('FATAL');
+    const { out } = await live([{ path: /log$/, code: 403, message: '' }], /^bare/, '-o', 'json');
+    expect(JSON.parse(out)).toMatchObject({ problems: [{ log: [] }], unseen: [{ what: 'logs' }] });
+  });
+
+  it.each([
+    [/./, 0, 3],
+    [/./, 401, 3],
+    [/pods/, 403, 3],
+    [/deployments/, 500, 4],
+    [/nodes|rollouts/, 403, 0],
+  ])('that answers %s with %i exits with %i', async (path, code, exit) => {
+    expect((await live([{ path, code, message: 'no' }], /^well/)).code).toBe(exit);
+  });
+
+  it('without the namespace is an error', async () => {
+    expect((await live([], /^well/, '-n', 'shpo')).code).toBe(2);
+  });
+});
