@@ -3,6 +3,7 @@
 import { Command, CommanderError, Option } from 'commander';
 import { stringify } from 'yaml';
 import { redact } from '../base/domain/redact.ts';
+import { shellQuoted } from '../base/domain/shell-quote.ts';
 import { HomeostatError } from '../base/errors.ts';
 import { ApiError } from '../kubernetes/client/api-error.ts';
 import { BUILT_IN } from '../kubernetes/client/resource.ts';
@@ -137,6 +138,9 @@ const prepare = (surroundings: Surroundings, isSilent = false): Prepared => {
         args,
         options: command.opts(),
         namespace: flags.namespace,
+        clusterFlags: (['kubeconfig', 'context'] as const).flatMap((name) =>
+          flags[name] ? `--${name}=${shellQuoted(flags[name])}` : [],
+        ),
         allNamespaces: flags.allNamespaces === true,
         program: called,
         now: surroundings.now(),

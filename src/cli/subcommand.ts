@@ -41,6 +41,8 @@ export interface Asked {
   readonly options: Readonly<Record<string, unknown>>;
   /** What `-n` says. */
   readonly namespace: string | undefined;
+  /** The flags that chose the cluster, for commands that are printed. */
+  readonly clusterFlags?: readonly string[];
   /** True with `-A`. */
   readonly allNamespaces: boolean;
   /** How this program is called: `homeostat`, or `kubectl homeostat`. */

@@ -3,7 +3,6 @@ import { UNAVAILABLE_DEFAULTS } from '../../api/unavailable.ts';
 import { durationMs } from '../../base/domain/duration.ts';
 import { counted } from '../../base/domain/format.ts';
 import { WATCHED_KINDS } from '../../base/domain/workload-kinds.ts';
-import { withContext } from '../../console/model/with-context.ts';
 import { ApiError } from '../../kubernetes/client/api-error.ts';
 import type { ScanReport } from '../../offline/scan/report.ts';
 import { scan } from '../../offline/scan/scan.ts';
@@ -96,13 +95,13 @@ const scanFiles = async (asked: Asked, paths: readonly string[]): Promise<ScanRe
   };
 };
 
-/** Pasted without `--context`, a command would change another cluster than the one that was scanned. */
-const inContext = (report: ScanReport, context: string): ScanReport => ({
+/** Pasted without these flags, a command would change another cluster than the one that was scanned. */
+const withFlags = (report: ScanReport, flags: readonly string[] = []): ScanReport => ({
   ...report,
   problems: report.problems.map((each) => ({
     ...each,
-    fix: { ...each.fix, commands: each.fix.commands.map((line) => withContext(line, context)) },
-    inspect: { command: withContext(each.inspect.command, context) },
+    fix: { ...each.fix, commands: each.fix.commands.map((line) => [line, ...flags].join(' ')) },
+    inspect: { command: [each.inspect.command, ...flags].join(' ') },
   })),
 });
 
@@ -124,7 +123,5 @@ export const runScan = async (asked: Asked): Promise<Answer> => {
       `cannot list pods: ${error.message}${HINTS[error.code] ?? ''}`,
     );
   });
-  // In a pod there is no kubeconfig.
-  const chosen = (await asked.contexts().catch(() => undefined))?.chosen;
-  return answerOf(chosen ? inContext(report, chosen) : report, (await asked.cluster()).context);
+  return answerOf(withFlags(report, asked.clusterFlags), (await asked.cluster()).context);
 };

@@ -46,6 +46,8 @@ export class SavedObjects implements Source {
   /** By kind, then by `keyOf`. */
   readonly #objects = new Map<string, Map<string, object>>();
   readonly #namespace: string;
+  /** Also the kinds of the owners that objects name. */
+  readonly #expected = new Set(IN_EVERY_CLUSTER);
 
   /** @param namespace of objects that name none */
   constructor(namespace = 'default') {
@@ -65,7 +67,7 @@ export class SavedObjects implements Source {
 
   readonly list: Source['list'] = async ({ type, namespace, name }, take) => {
     const all = this.#objects.get(type.kind);
-    if (all === undefined) return IN_EVERY_CLUSTER.includes(type.kind) ? ABSENT : null;
+    if (all === undefined) return this.#expected.has(type.kind) ? ABSENT : null;
     for (const raw of all.values()) {
       const own = nameIn(at(raw, 'metadata'));
       if (own.namespace === (namespace ?? own.namespace) && own.name === (name ?? own.name))
@@ -104,6 +106,7 @@ export class SavedObjects implements Source {
     };
     const same = this.#objects.get(kind) ?? new Map<string, object>();
     this.#objects.set(kind, same);
+    this.#expected.add(textAt(raw, 'metadata', 'ownerReferences', '0', 'kind'));
     if (isDeleted) same.delete(key);
     else same.set(key, { ...(kind === 'Event' ? coreEvent(raw) : raw), metadata });
   }

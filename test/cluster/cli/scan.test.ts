@@ -94,7 +94,7 @@ it('names faults, and its commands fix them', async () => {
     expect.arrayContaining(['other namespaces', 'nodes']),
   );
   for (const command of problems.flatMap(({ fix }) => fix.commands))
-    await kubectl(command.replace('kubectl ', ''));
+    await kubectl(command.replace(/^kubectl | --kubeconfig=.*/g, ''));
   await cluster.waitFor('both are fixed', async () => (await run('--after', '0s')).code === 0);
 });
 

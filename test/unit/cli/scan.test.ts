@@ -233,6 +233,12 @@ describe('a cluster', () => {
     expect((await live([{ path, code, message: 'no' }], /^well/)).code).toBe(exit);
   });
 
+  it('is named in the printed commands', async () => {
+    expect((await live([], /^account/, '--context', 'my prod')).out).toContain(
+      "gone -n shop --context='my prod'",
+    );
+  });
+
   it('without the namespace is an error', async () => {
     expect((await live([], /^well/, '-n', 'shpo')).code).toBe(2);
   });
