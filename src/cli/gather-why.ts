@@ -3,17 +3,19 @@
 
 import { selectorText } from '../base/domain/label-selector.ts';
 import type { ToldEvent } from '../base/domain/told-event.ts';
+import { JOBS } from '../base/domain/workloads/batch.ts';
 import type { WhyFacts } from '../console/timeline/activity.ts';
 import { holders } from '../console/views/policy-state.ts';
 import { BUILT_IN, type KubeObject, type ResourceType } from '../kubernetes/client/resource.ts';
 import { parseReleaseVerdict, parseReplicaHold } from '../kubernetes/objects/parse-kinds.ts';
+import { controllerOf } from '../kubernetes/objects/pod-facts.ts';
 import { at, listAt, textAt } from '../kubernetes/objects/raw-json.ts';
 import { selectorAt } from '../kubernetes/objects/selecting-facts.ts';
 import { TELLING_EVENTS, toldEvent } from '../kubernetes/objects/told-event.ts';
 import type { Cluster } from './cluster.ts';
 import { KINDS } from './kinds.ts';
+import type { FoundWorkload } from './only-watched.ts';
 import type { OperatorReply } from './operator-pages.ts';
-import type { FoundWorkload } from './workload.ts';
 
 type Lists = Pick<Cluster, 'list' | 'namespace'>;
 
@@ -61,7 +63,7 @@ const podNames = (type: ResourceType, name: string): RegExp => {
     StatefulSet: '\\d+',
     DaemonSet: `${random}{5}`,
   };
-  return new RegExp(`^${escaped}-${ends[type.kind]}$`);
+  return new RegExp(`^${escaped}-${ends[type.kind] ?? `(?:\\d+|(?:\\d+-)?${random}{5})`}$`);
 };
 
 const WORKLOADS: ReadonlySet<string> = new Set(['Deployment', 'StatefulSet', 'DaemonSet']);
@@ -83,6 +85,16 @@ const pausesOf = async (cluster: Lists, operator: string): Promise<readonly stri
     }),
   );
   return [...new Set(found.flat())];
+};
+
+const jobsOf = async (
+  { type, object }: FoundWorkload,
+  read: (type: ResourceType) => Promise<readonly KubeObject[]>,
+) => {
+  if (type.group !== JOBS.group) return undefined;
+  return type.kind === JOBS.kind
+    ? [object]
+    : (await read(JOBS)).filter((each) => controllerOf(each)?.uid === object.metadata.uid);
 };
 
 /** Reads the facts. */
@@ -141,7 +153,11 @@ export const gatherWhy = async (
   const isOwn = ({ metadata }: KubeObject): boolean =>
     metadata.ownerReferences?.some((owner) => owner.uid === uid) === true;
   const ownSets = replicaSets.filter(isOwn);
-  const owners = new Set([uid, ...ownSets.map(({ metadata }) => metadata.uid)]);
+  const jobs = await jobsOf({ type, object: workload }, read);
+  const owners = new Set([
+    uid,
+    ...[...ownSets, ...(jobs ?? [])].map(({ metadata }) => metadata.uid),
+  ]);
   const facts: WhyFacts = {
     holds: (await read(KINDS.holds, { fieldSelector: `spec.workload.name=${name}` }))
       .flatMap((raw) => parseReplicaHold(raw) ?? [])
@@ -154,6 +170,7 @@ export const gatherWhy = async (
     workload,
     kind: type.kind,
     replicaSets: ownSets,
+    jobs,
     ...ownScalers,
     incidents,
     pods: pods.filter(({ metadata }) => metadata.ownerReferences?.some((o) => owners.has(o.uid))),

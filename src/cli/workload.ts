@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the workload that a person means. */
-import { BUILT_IN, type KubeObject, type ResourceType } from '../kubernetes/client/resource.ts';
+
+import { WORKLOAD_KINDS } from '../base/domain/workload-kinds.ts';
+import { BUILT_IN } from '../kubernetes/client/resource.ts';
 import { controllerOf } from '../kubernetes/objects/pod-facts.ts';
 import { type Cluster, expectNamespace } from './cluster.ts';
 import { EXIT, Failure } from './exit.ts';
-import { KINDS } from './kinds.ts';
+import { BATCH, type FoundWorkload, findOnlyWatched, withNames } from './only-watched.ts';
 
-const WORKLOADS: readonly { readonly type: ResourceType; readonly names: readonly string[] }[] = [
-  { type: BUILT_IN.deployments, names: ['deployment', 'deployments', 'deploy'] },
-  { type: BUILT_IN.statefulSets, names: ['statefulset', 'statefulsets', 'sts'] },
-  { type: KINDS.daemonSets, names: ['daemonset', 'daemonsets', 'ds'] },
-];
+const WORKLOADS = WORKLOAD_KINDS.map(withNames);
 const PODS = { type: BUILT_IN.pods, names: ['pod', 'pods', 'po'] };
 
 /** Where no kind is said, any is meant. */
@@ -18,12 +16,6 @@ const isCalled =
   (kind: string | undefined) =>
   ({ names }: { readonly names: readonly string[] }): boolean =>
     kind === undefined || names.includes(kind);
-
-/** A workload with its kind, which objects of a list do not say. */
-export interface FoundWorkload {
-  readonly type: ResourceType;
-  readonly object: KubeObject;
-}
 
 /** Follows a pod to the workload that made it, as written. */
 const ownerOfPod = async (cluster: Cluster, name: string): Promise<string | null> => {
@@ -76,7 +68,8 @@ export const findWorkload = async (cluster: Cluster, said: string): Promise<Foun
   }
   const owner = isPod || kind === undefined ? await ownerOfPod(cluster, name) : null;
   const [owned] = owner === null ? [] : await found(cluster, owner);
-  if (owned !== undefined) return owned;
+  const other = owned ?? (await findOnlyWatched(cluster, owner ?? said));
+  if (other !== undefined) return other;
   await expectNamespace(cluster);
   const names = await workloadNames(cluster);
   const there =
@@ -95,7 +88,7 @@ export const inNamespaceOf = async (cluster: Cluster, said: string): Promise<Clu
   const [name = '', kind] = said.split('/').toReversed();
   const fieldSelector = `metadata.name=${name}`;
   const lists = await Promise.all(
-    [...WORKLOADS, PODS]
+    [...WORKLOADS, PODS, ...(kind === undefined ? [] : BATCH)]
       .filter(isCalled(kind))
       .map(({ type }) => cluster.list({ type, fieldSelector })),
   );

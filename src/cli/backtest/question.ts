@@ -8,7 +8,9 @@ import { parse } from 'yaml';
 import { kinds } from '../../api/kinds.ts';
 import { parseObject } from '../../api/parse.ts';
 import { API_VERSION } from '../../api/scalars.ts';
+import { WATCHED_KINDS } from '../../base/domain/workload-kinds.ts';
 import { registered } from '../../control/registered.ts';
+import { controllerOf } from '../../kubernetes/objects/pod-facts.ts';
 import { at, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { assumedObjects } from '../../offline/backtest/assumed-objects.ts';
 import type { Question } from '../../offline/backtest/backtest.ts';
@@ -24,7 +26,7 @@ import { AS_KUBECTL, readManifests } from '../verify/documents.ts';
 import { verifyObjects } from '../verify/verify.ts';
 
 const GET =
-  '`kubectl get ns,deploy,rs,sts,controllerrevisions,jobs,pods,svc,pdb -o yaml --show-managed-fields`';
+  '`kubectl get ns,deploy,rs,sts,ds,controllerrevisions,cj,jobs,pods,svc,pdb -o yaml --show-managed-fields`';
 const PLAYED = kinds(registered).filter(({ kind }) => /Policy$|^InvariantSpec$/.test(kind));
 
 /** Before a marker, and where `>>` or `--watch -o json` have put one output behind the other. */
@@ -109,12 +111,14 @@ const manifestsOf = async (path: string, namespaces: readonly string[], asked: A
 const namespacesOf = (lives: readonly Life[], hasTelemetry: boolean): readonly string[] => {
   const objects = lives.map(({ first }) => first.object);
   const has = (kind: string): boolean => objects.some((each) => each.kind === kind);
-  const workloads = objects.filter(({ kind = '' }) =>
-    /^(Deployment|StatefulSet|Rollout)$/.test(kind),
+  const workloads = objects.filter(
+    (each) =>
+      WATCHED_KINDS.some(({ kind }) => kind === each.kind) ||
+      (each.kind === 'Pod' && (controllerOf(each)?.apiVersion ?? 'apps/v1') !== 'apps/v1'),
   );
   if (workloads.length === 0) {
     throw wrong(
-      `--objects has no Deployment or StatefulSet exported from a cluster: export them with ${GET}`,
+      `--objects has no Deployment or other workload exported from a cluster: export them with ${GET}`,
     );
   }
   if (hasTelemetry && has('Deployment') && !has('ReplicaSet')) {

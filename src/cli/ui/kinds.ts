@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+
+import { WATCHED_KINDS } from '../../base/domain/workload-kinds.ts';
 import type { Missing, WorkloadId } from '../../console/model/parts.ts';
 import type { ListName } from '../../console/reader.ts';
 import { BUILT_IN, type ResourceType } from '../../kubernetes/client/resource.ts';
@@ -17,11 +19,9 @@ export const LISTED: Readonly<Record<ListName, ResourceType>> = {
   namespaces: BUILT_IN.namespaces,
 };
 
-/** The resource of a workload; `undefined` for a kind that `why` does not know. */
+/** The resource of a workload; `undefined` for another owner of pods. */
 export const workloadTypeOf = ({ kind }: WorkloadId): ResourceType | undefined =>
-  [BUILT_IN.deployments, BUILT_IN.statefulSets, KINDS.daemonSets].find(
-    (type) => type.kind === kind,
-  );
+  WATCHED_KINDS.find((type) => type.kind === kind);
 
 /** Says why a workload has no timeline. */
 export const workloadNotFound = (workload: WorkloadId): { readonly missing: Missing } => {
@@ -30,10 +30,7 @@ export const workloadNotFound = (workload: WorkloadId): { readonly missing: Miss
     missing: {
       what: 'the timeline',
       reason: 'NotFound',
-      message:
-        workloadTypeOf(workload) === undefined
-          ? 'Only Deployments, StatefulSets and DaemonSets have a timeline.'
-          : `${kind} ${name} was not found in namespace ${namespace}.`,
+      message: `${kind} ${name} was not found in namespace ${namespace}.`,
       command: `kubectl describe ${kind.toLowerCase()} ${name} -n ${namespace}`,
     },
   };

@@ -23,6 +23,7 @@ import { BUILT_IN, type KubeObject } from '../../kubernetes/client/resource.ts';
 import { at, listAt } from '../../kubernetes/objects/raw-json.ts';
 import { type Cluster, isAllowed, whoAmI } from '../cluster.ts';
 import { gatherWhy } from '../gather-why.ts';
+import { findOnlyWatched } from '../only-watched.ts';
 import { LISTED, workloadNotFound, workloadTypeOf } from './kinds.ts';
 import type { OperatorLink, Presence } from './operator-link.ts';
 import { type Caller, explainFailure, grantCommand } from './remedies.ts';
@@ -108,13 +109,16 @@ export class LiveReader implements Reader {
       'the timeline',
       async () => {
         const object = type && (await cluster.get(type, { namespace, name }));
-        if (!object) return null;
+        const known = object
+          ? { type, object }
+          : await findOnlyWatched(cluster.in(namespace), `${kind}/${name}`);
+        if (!known) return null;
         const history = async (path: string) => {
           const { value, missing } = await this.#query('the history of Events', path, 'events');
           return { pages: [value], problem: missing?.message.replace(/\.$/, '') ?? '' };
         };
         const place = { operator: settings.operatorNamespace, nowMs: this.nowMs, history };
-        return gatherWhy(cluster.in(namespace), { type, object }, place);
+        return gatherWhy(cluster.in(namespace), known, place);
       },
       { keepMs: KEEP_MS.timeline },
     );

@@ -13,6 +13,7 @@ import { placeOf } from '../../offline/backtest/past-cluster.ts';
 import { Tape } from '../../offline/backtest/tape.ts';
 import type { Cluster } from '../cluster.ts';
 import { gatherWhy } from '../gather-why.ts';
+import { findOnlyWatched } from '../only-watched.ts';
 import { DEFAULT_PLACE } from '../operator-pages.ts';
 import type { Answer } from '../subcommand.ts';
 import { LISTED, workloadNotFound, workloadTypeOf } from './kinds.ts';
@@ -120,14 +121,13 @@ const readerOf = (
       const object = tape
         .objectsAt(placeOf(workload).resource, nowMs)
         .find(({ metadata }) => metadata.namespace === namespace && metadata.name === name);
-      if (type === undefined || object === undefined) return workloadNotFound(workload);
+      const past = pastCluster(tape, namespace, nowMs);
+      const found =
+        type && object ? { type, object } : await findOnlyWatched(past, `${workload.kind}/${name}`);
+      if (found === undefined) return workloadNotFound(workload);
       const history = async () => ({ pages: [], problem: '' });
       const place = { operator: DEFAULT_PLACE, nowMs, history };
-      const { facts } = await gatherWhy(
-        pastCluster(tape, namespace, nowMs),
-        { type, object },
-        place,
-      );
+      const { facts } = await gatherWhy(past, found, place);
       return { value: { facts, missing: [] } };
     },
     may: async () => ({

@@ -33,6 +33,8 @@ export interface WhyFacts {
   readonly workload: KubeObject;
   readonly kind: string;
   readonly replicaSets: readonly KubeObject[];
+  /** The runs of a CronJob, or the Job itself. */
+  readonly jobs?: readonly KubeObject[] | undefined;
   readonly pods: readonly KubeObject[];
   /** HorizontalPodAutoscalers that scale it. */
   readonly autoscalers: readonly KubeObject[];

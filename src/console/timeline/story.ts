@@ -5,7 +5,9 @@ import { verdictName } from '../../api/release-verdict.ts';
 import { changeText } from '../../api/replica-hold.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { beforeAndAfter, releaseName } from '../../base/domain/release.ts';
+import { workloadKind } from '../../base/domain/workload-kinds.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
+import { podFacts } from '../../kubernetes/objects/pod-facts.ts';
 import { countAt, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Lane } from '../model/workload.ts';
 import type { Activity, WhyFacts } from './activity.ts';
@@ -13,6 +15,7 @@ import { recordedChanges } from './changes.ts';
 import { endings } from './endings.ts';
 import { ownActivities } from './own-activities.ts';
 import { rollouts } from './rollouts.ts';
+import { runs, runsNow } from './runs.ts';
 import { scalings } from './scalings.ts';
 
 /** An activity, or several in a row that are the same one. */
@@ -72,12 +75,14 @@ const autoscalerNow = (hpa: KubeObject): string => {
 const verticalNow = (vpa: KubeObject): string =>
   `VPA ${vpa.metadata.name} sets the resources of new pods (${textAt(vpa, 'spec', 'updatePolicy', 'updateMode') || 'Recreate'})`;
 
-const replicasNow = ({ workload, kind }: WhyFacts): string => {
-  const isDaemon = kind === 'DaemonSet';
-  const wanted = isDaemon
-    ? countAt(workload, 0, 'status', 'desiredNumberScheduled')
-    : countAt(workload, 1, 'spec', 'replicas');
-  const ready = countAt(workload, 0, 'status', isDaemon ? 'numberReady' : 'readyReplicas');
+const replicasNow = ({ workload, kind, pods }: WhyFacts): string => {
+  const { counts } = workloadKind(kind) ?? {};
+  if (counts === undefined || !('spec' in workload))
+    return `${pods.filter((each) => podFacts(each)?.ready).length} of ${pods.length} pods are ready`;
+  const [ready, wanted] = [
+    countAt(workload, 0, ...counts.ready),
+    countAt(workload, 1, ...counts.desired),
+  ];
   return `${ready} of ${wanted} replicas are ready`;
 };
 
@@ -173,11 +178,11 @@ export const storyOf = (facts: WhyFacts): Story => {
       placed(activity.who === 'VPA' ? 'autoscalers' : 'kubelet', activity),
     ),
     ...recordedChanges(facts).map((activity) => placed('users', activity)),
-    ...rollouts(facts).map((activity) => placed('rollouts', activity)),
+    ...[...rollouts(facts), ...runs(facts)].map((activity) => placed('rollouts', activity)),
   ];
   return {
     now: [
-      replicasNow(facts),
+      facts.jobs ? runsNow(facts) : replicasNow(facts),
       ...facts.pauses.map((by) => `Homeostat starts no new actions here: paused by ${by}`),
       ...holdsNow(facts),
       ...autoscalers.map(autoscalerNow),

@@ -416,6 +416,9 @@ export class ClusterIndex implements ClusterState {
   }
 
   #report(uid: string, workload: WorkloadFacts | null): void {
+    const before = this.#byUid.get(uid);
+    if (before?.isInferred && workload && !workload.isInferred)
+      this.#onlyWatched.set(before.ref.namespace, uid, null);
     this.#workloads.set(uid, workload);
     if (workload === null) this.#byUid.delete(uid);
     else this.#byUid.set(uid, workload);

@@ -166,18 +166,28 @@ export class Targets {
   /** Counts the pods of workloads that changed, or whose pods did. @returns what changed, by namespace */
   #follow(state: ClusterState, { workloads, owners }: StateChanges): ReadonlyMap<string, Changed> {
     const changed = new Map<string, Changed>();
+    const touch = (namespace: string, uid: string): Changed => {
+      const own: Changed = changed.get(namespace) ?? { workloads: new Set(), touched: [] };
+      changed.set(namespace, own);
+      own.touched.push(uid);
+      return own;
+    };
     for (const uid of new Set([...workloads.keys(), ...owners])) {
       const now = workloads.get(uid);
-      const namespace = now?.ref.namespace ?? this.#namespaces.get(uid);
+      const before = this.#namespaces.get(uid);
+      const namespace = now?.ref.namespace ?? before;
       if (namespace === undefined) continue;
+      // A pod elsewhere has named this uid as that of its owner.
+      if (before !== undefined && before !== namespace) {
+        this.#setWorkload(state, { namespace: before, uid }, null);
+        touch(before, uid).workloads.add(uid);
+      }
       this.#setWorkload(
         state,
         { namespace, uid },
         now === undefined ? this.#byWorkload.get(namespace)?.get(uid)?.workload : now,
       );
-      const own: Changed = changed.get(namespace) ?? { workloads: new Set(), touched: [] };
-      changed.set(namespace, own);
-      own.touched.push(uid);
+      const own = touch(namespace, uid);
       if (now !== undefined) own.workloads.add(uid);
     }
     return changed;

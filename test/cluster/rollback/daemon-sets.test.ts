@@ -28,7 +28,8 @@ const [OWN, LEAKING, PRIVILEGED, SURGING, RELEASED] = [
   'surging',
   'released',
 ];
-const SHOPS = [LEAKING, PRIVILEGED, SURGING, RELEASED];
+const OTHER = 'other';
+const SHOPS = [OTHER, LEAKING, PRIVILEGED, SURGING, RELEASED];
 const MIB = 2 ** 20;
 
 const stops: (() => unknown)[] = [];
@@ -51,6 +52,7 @@ const agent = (namespace: string, container: object = {}, more: object = {}) => 
 const policyIn = (namespace: string) =>
   fastPolicy(namespace, {
     targets: [
+      { name: 'others', apiVersion: 'v1', kind: 'Pod', selector: {} },
       { name: 'agents', kind: 'DaemonSet', selector: {} },
       { name: 'rollouts', apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout', selector: {} },
     ],
@@ -86,6 +88,11 @@ beforeAll(async () => {
     ...SHOPS.flatMap((watches) => operatorObjects({ namespace: OWN, watches, rollback: true })),
     ...SHOPS.map(policyIn),
     ...[LEAKING, RELEASED].map((each) => agent(each)),
+    {
+      ...agent(OTHER, {}, { selector: undefined, replicas: 3 }),
+      apiVersion: 'v1',
+      kind: 'ReplicationController',
+    },
     agent(PRIVILEGED, { securityContext: { capabilities: { add: ['NET_ADMIN'] } } }),
     agent(SURGING, {}, { updateStrategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } } }),
   ]);
@@ -98,7 +105,7 @@ beforeAll(async () => {
     watchdog: cluster.watchdog,
   });
   const sinceMs = Date.now();
-  const leaks = [LEAKING, PRIVILEGED, SURGING].map(async (namespace) => {
+  const leaks = [OTHER, LEAKING, PRIVILEGED, SURGING].map(async (namespace) => {
     const [leaking] = await podsOf(cluster, namespace);
     const truth = ({ metadata }: SeenPod, nowMs: number): number =>
       metadata.uid === leaking?.metadata.uid
@@ -126,6 +133,14 @@ it.concurrent('replaces a leaking pod on its node', async () => {
   const node = await get(LEAKING, 'healingactions', `${done}.spec.target.nodeName`);
   expect(node).not.toBe('');
   expect(await get(LEAKING, `pod/${replacement}`, '.spec.nodeName')).toBe(node);
+});
+
+it.concurrent('only reports a leak in the pods of another controller', async () => {
+  await incidentWith(OTHER, 'UnsupportedOwner');
+  expect(await get(OTHER, 'incidents', '..spec.subject.workload.kind')).toBe(
+    'ReplicationController',
+  );
+  expect(await ourObjects(cluster, 'healingactions', OTHER)).toEqual([]);
 });
 
 it.concurrent.each([

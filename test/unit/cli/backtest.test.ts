@@ -270,7 +270,7 @@ describe('backtest', () => {
     ['no such file or directory: nowhere', { otlp: 'nowhere' }],
     ['it has no resourceSpans', { otlp: USUAL.objects }],
     ['it is empty', { otlp: file('') }],
-    ['no Deployment or StatefulSet', { objects: USUAL.policy }],
+    ['no Deployment or other workload', { objects: USUAL.policy }],
     ['no ReplicaSets', { objects: file(workload(1)) }],
     ['cannot read the document that begins at line 2', { objects: file('a: 1\n', 'b: [') }],
     [
