@@ -1,11 +1,13 @@
 # The image of the operator, for those who build with an engine. `make image` packs the same tree as
 # an OCI archive without one; a test compares the two.
-FROM node:24-bookworm AS build
+# The build runs on the machine's own architecture and only copies the target's programs, so it needs no emulation.
+FROM --platform=$BUILDPLATFORM node:24-bookworm AS build
 WORKDIR /src
 COPY package.json package-lock.json .npmrc ./
 RUN npm ci --ignore-scripts
 COPY . .
-RUN make image-tree
+ARG TARGETARCH
+RUN make image-tree IMAGE_ARCH=$TARGETARCH
 
 FROM scratch
 COPY --from=build /src/dist/image/ /

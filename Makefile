@@ -115,7 +115,7 @@ image-tree: $(INSTALLED) ## Assemble the file tree of the image below dist/image
 	@node tools/node24.cjs tools/image/main.ts tree
 
 .PHONY: image
-image: $(INSTALLED) ## Pack that tree as an OCI archive, without an engine
+image: $(INSTALLED) ## Pack that tree as an OCI archive, without an engine (IMAGE_ARCH=amd64|arm64, on Debian)
 	@node tools/node24.cjs tools/image/main.ts archive
 
 .PHONY: plugin

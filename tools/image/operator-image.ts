@@ -29,9 +29,9 @@ export const ETC: readonly TarEntry[] = [
 ];
 
 /** Returns every file of the image: Node, its libraries, the bundle, and who `nonroot` is. */
-export const operatorTree = async (): Promise<readonly TarEntry[]> => [
+export const operatorTree = async (runtime?: readonly TarEntry[]): Promise<readonly TarEntry[]> => [
   ...ETC,
-  ...(await nodeRuntime()),
+  ...(runtime ?? (await nodeRuntime())),
   ...(await bundle('app')),
   ...(await bundleConsole('app')),
 ];
