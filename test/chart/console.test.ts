@@ -118,7 +118,7 @@ it('leads its Ingress and HTTPRoute to its Service, and each Certificate to an I
 
 it('grants only constrained verbs when told, and no group when none is listed', async () => {
   const { named, argsOf } = await render(
-    `--set=${IMPERSONATE},console.impersonation.users={ann},console.impersonation.constrained=true`,
+    `--set=${IMPERSONATE},console.impersonation.users={oidc:ann},console.impersonation.constrained=true`,
     '--set=console.oidc.existingSecret=client,console.oidc.caSecret=ca',
     '--set=console.impersonation.usernamePrefix=oidc:',
     '--kube-version=1.36.0',
@@ -136,7 +136,7 @@ it('grants only constrained verbs when told, and no group when none is listed', 
   expect(identity).toEqual({
     apiGroups: ['authentication.k8s.io'],
     resources: ['users'],
-    resourceNames: ['ann'],
+    resourceNames: ['oidc:ann'],
     verbs: ['impersonate:user-info'],
   });
   for (const verb of requests.flatMap((rule) => listAt(rule, 'verbs')))
@@ -153,7 +153,14 @@ it.each([
   ],
   ['console.impersonation.users={ann}', 'without console.impersonation.enabled'],
   ['console.oidc.issuer=', 'needs console.oidc.issuer'],
-  ['console.url=http://ops.example.com', "at '/console/url'"],
+  ['console.url=http://ops.example.com', 'must be https://'],
+  ['console.url=ops.example.com,console.enabled=false', 'must be https://'],
+  ['console.url=https://ops.example.com/homeostat', 'no path'],
+  ['console.sessionDuration=1d', '24h'],
+  [
+    'console.impersonation.enabled=true,console.impersonation.usernamePrefix=oidc:,console.impersonation.users={a@example.com}',
+    'oidc:a@example.com',
+  ],
   ['console.httpRoute.enabled=true', 'needs console.httpRoute.parentRefs'],
 ])('refuses %s', async (setting, says) => {
   const { code, stderr } = await template([...ON, `--set=${setting}`]);

@@ -50,6 +50,16 @@ labels: {{- include "homeostat.consoleLabels" (first .) | nindent 2 }}
 {{- end }}
 {{- end -}}
 
+{{- /* Not in the schema, whose error would show only the regular expression. */ -}}
+{{- define "homeostat.consoleFormats" -}}
+{{- if not (regexMatch "^((https://[a-z0-9]([-a-z0-9.]*[a-z0-9])?|http://(localhost|127\\.0\\.0\\.1))(:[0-9]{1,5})?/?)?$" (.url | default "")) -}}
+{{- fail "console.url must be https:// and a host name in lower case, such as https://homeostat.example.com. It may have a port, but no path: give the console a host name of its own" -}}
+{{- end -}}
+{{- if not (regexMatch "^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$" (toString .sessionDuration)) -}}
+{{- fail (printf "console.sessionDuration is %q, but its units must be h, m, s or ms: write 24h for a day" (toString .sessionDuration)) -}}
+{{- end -}}
+{{- end -}}
+
 {{- /* What the schema cannot say, or what must hold also with `--skip-schema-validation`. */ -}}
 {{- define "homeostat.consoleChecks" -}}
 {{- with .Values.console -}}
@@ -78,6 +88,12 @@ labels: {{- include "homeostat.consoleLabels" (first .) | nindent 2 }}
 {{- if or (not .) (regexMatch "^system:|\\*" (toString .)) -}}
 {{- fail (printf "console.impersonation lists %q: a name must not be empty, contain * or begin with system:" (toString .)) -}}
 {{- end -}}
+{{- end -}}
+{{- $prefix := .usernamePrefix | default "" -}}
+{{- $canLogIn := false -}}
+{{- range .users }}{{ $canLogIn = or $canLogIn (hasPrefix $prefix (toString .)) }}{{ end -}}
+{{- if and .users (not $canLogIn) -}}
+{{- fail (printf "no name in console.impersonation.users begins with the usernamePrefix %q, so nobody could use the console: write %q" $prefix (print $prefix (first .users))) -}}
 {{- end -}}
 {{- if and .constrained (semverCompare "<1.35-0" $.Capabilities.KubeVersion.Version) -}}
 {{- fail "console.impersonation.constrained needs Kubernetes 1.36, or 1.35 with the feature gate ConstrainedImpersonation" -}}

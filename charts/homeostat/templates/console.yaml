@@ -1,4 +1,5 @@
 {{- include "homeostat.defaults" . -}}
+{{- include "homeostat.consoleFormats" .Values.console -}}
 {{- if .Values.console.enabled }}
 {{- include "homeostat.consoleChecks" . -}}
 {{- $console := .Values.console -}}

@@ -25,10 +25,17 @@ const isAddress = (text: string): boolean => {
 };
 
 const addressSchema = z.strictObject({
-  url: z.string({ error: URL_TEXT }).max(2048).refine(isAddress, URL_TEXT),
+  url: z
+    .string({ error: URL_TEXT })
+    .max(2048, 'must have at most 2048 characters')
+    .refine(isAddress, URL_TEXT),
   authorization: z
     .string()
-    .regex(/^[\x20-\x7e]{1,4096}$/)
+    .trim()
+    .regex(
+      /^[\x20-\x7e]{1,4096}$/,
+      'must be one line of 1 to 4096 ASCII characters: look for a line break or a no-break space',
+    )
     .optional(),
   channel: z.string().max(256).optional(),
 });
@@ -81,7 +88,7 @@ const receiverSchema = z
   .refine((receiver) => names.filter((name) => receiver[name]).length === 1, ONE_FORMAT);
 
 const fileSchema = z.strictObject({
-  cluster: z.string().max(63).default(''),
+  cluster: z.string().max(63, 'must have at most 63 characters: choose a short name').default(''),
   quiet: durationFrom('0s', '24h').default('10m'),
   receivers: z
     .array(receiverSchema)
@@ -103,6 +110,9 @@ const whyWrong = ({ code, message, path, ...issue }: z.core.$ZodIssue): string =
   if (code === 'custom' || message.startsWith('must ')) return message;
   if (code === 'unrecognized_keys') {
     return `has an unknown field: expected one of ${fieldsAt(path).join(', ')}`;
+  }
+  if ('maximum' in issue) {
+    return `must have at most ${issue.maximum} ${issue.origin === 'array' ? 'entries' : 'characters'}`;
   }
   return 'expected' in issue ? `is required, and must be of type ${issue.expected}` : 'is invalid';
 };
@@ -135,6 +145,8 @@ export const parseReceivers = (text: string, knownKinds?: readonly string[]): Re
   const document = parseDocument(text, { lineCounter });
   const fault = firstYamlFault(document, lineCounter);
   if (fault !== undefined) throw new Error(yamlFaultText(fault));
+  if (document.contents === null)
+    throw new Error('the file is empty: list the receivers, or write `receivers: []` for none');
   const parsed = fileSchema.safeParse(document.toJS({ maxAliasCount: 16 }));
   if (!parsed.success) {
     const [issue] = parsed.error.issues as [z.core.$ZodIssue];

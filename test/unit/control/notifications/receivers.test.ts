@@ -101,11 +101,11 @@ describe('parseReceivers', () => {
     [
       'a header of two lines',
       having({ slack: { url: SECRET, authorization: 'secret\nX: y' } }),
-      /authorization is invalid$/,
+      /authorization must be one line/,
     ],
     ['no YAML', `receivers: [${SECRET}`, /is not valid YAML at line 1/],
     ['a star without quotes', 'cluster: *secret', /must be quoted$/],
-    ['nothing', '', /^the file is required/],
+    ['nothing', '', /^the file is empty/],
   ])('says what is wrong with %s, and repeats no secret', (_, text, message) => {
     expect(() => parseReceivers(text, problemKinds)).toThrow(message);
     expect(() => parseReceivers(text, problemKinds)).not.toThrow(/secret/);
