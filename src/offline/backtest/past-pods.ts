@@ -171,6 +171,15 @@ export const withHeardPods = (listed: readonly Life[], recording: Recording) => 
   return { lives, rebuilt: lives.length - listed.length, strangers };
 };
 
+/** By its own status, as when its ServiceAccount is missing. A manifest without a status says nothing. */
+const neverHadPods = ({ first, later }: Life): boolean => {
+  const objects = [first, ...later].map(({ object }) => object);
+  return (
+    objects.some((object) => at(object, 'status', 'observedGeneration') !== undefined) &&
+    objects.every((object) => !at(object, 'status', 'replicas'))
+  );
+};
+
 /** Triggers evaluate workloads that have a pod. So each that has none among the objects gets one, for a replay without telemetry. */
 export const withStandIns = (listed: readonly Life[], recording: Recording): readonly Life[] => {
   const owners = new Map(
@@ -186,6 +195,7 @@ export const withStandIns = (listed: readonly Life[], recording: Recording): rea
     const { kind = '', metadata } = life.first.object;
     if (!['Deployment', 'StatefulSet', 'Rollout'].includes(kind) || served.has(metadata.uid))
       return [];
+    if (neverHadPods(life)) return [];
     const pod = {
       namespace: metadata.namespace ?? '',
       name: `${metadata.name}-stand-in`,

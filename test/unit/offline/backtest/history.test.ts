@@ -147,3 +147,14 @@ it.each([
   const { at } = pastOf([list(workload(1), replicaSet('a', -9_000, '1'), listed)]);
   expect(podFacts(at(100, 'Pod')[0])?.ready).toBe(ready);
 });
+
+it.each([
+  [1, { observedGeneration: 1, replicas: 3 }],
+  [1, {}],
+  [0, { observedGeneration: 1, unavailableReplicas: 3 }],
+])(
+  'assumes %i pods for a workload that is listed without any, with the status %j',
+  (pods, status) => {
+    expect(pastOf([list({ ...workload(1), status })]).podsAt(500)).toHaveLength(pods);
+  },
+);
