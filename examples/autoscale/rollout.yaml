@@ -1,5 +1,5 @@
-# Any kind with a scale subresource can be scaled, here an Argo Rollout. Name it by `resourceName`, and grant
-# the operator permissions on it: the chart does not.
+# Any kind with a scale subresource can be scaled, here an Argo Rollout. Name it by `resourceName` (a Rollout also by
+# `selector`), and grant the operator permissions on it: the chart does not.
 apiVersion: homeostat.dev/v1alpha1
 kind: HealingPolicy
 metadata:

@@ -307,14 +307,15 @@ const specSchema = (trigger: z.ZodType<PolicyTrigger>, steps: z.ZodType<PolicyAc
       message: `must have one of ${WATCHABLE.text} in all \`targets\` to heal: other kinds are only scaled, by a policy without \`triggers\``,
     },
     {
-      cel: `!self.actions.exists(step, has(step.autoscale)) || self.targets.all(t, t.apiVersion == '${APPS}' ? t.kind != 'DaemonSet' : has(t.resourceName))`,
+      cel: `!self.actions.exists(step, has(step.autoscale)) || self.targets.all(t, t.apiVersion == '${APPS}' ? t.kind != 'DaemonSet' : has(t.resourceName) || t.kind == 'Rollout')`,
       holds: ({ actions, targets }) =>
         !actions.some((step) => 'autoscale' in step) ||
         targets.every(({ apiVersion, kind, resourceName }) =>
-          apiVersion === APPS ? kind !== 'DaemonSet' : resourceName !== undefined,
+          apiVersion === APPS
+            ? kind !== 'DaemonSet'
+            : resourceName !== undefined || kind === 'Rollout',
         ),
-      message:
-        'must not have `autoscale` for a DaemonSet, or for a Rollout without `resourceName`: move that target to another policy',
+      message: 'must not have `autoscale` for a DaemonSet, or for Jobs and Pods: move that target to another policy',
     },
     {
       cel: '!has(self.windows) || self.windows.all(w, !has(w.actions) || w.actions.all(name, self.actions.exists(step, step.name == name)))',

@@ -3,6 +3,7 @@
 
 import { selectorText } from '../base/domain/label-selector.ts';
 import type { ToldEvent } from '../base/domain/told-event.ts';
+import { workloadKind } from '../base/domain/workload-kinds.ts';
 import { JOBS } from '../base/domain/workloads/batch.ts';
 import type { WhyFacts } from '../console/timeline/activity.ts';
 import { holders } from '../console/views/policy-state.ts';
@@ -60,13 +61,19 @@ const podNames = (type: ResourceType, name: string): RegExp => {
   const escaped = name.replaceAll('.', '\\.');
   const ends: Readonly<Record<string, string>> = {
     Deployment: `${random}{1,10}-${random}{5}`,
+    Rollout: `${random}{1,10}-${random}{5}`,
     StatefulSet: '\\d+',
     DaemonSet: `${random}{5}`,
   };
   return new RegExp(`^${escaped}-${ends[type.kind] ?? `(?:\\d+|(?:\\d+-)?${random}{5})`}$`);
 };
 
-const WORKLOADS: ReadonlySet<string> = new Set(['Deployment', 'StatefulSet', 'DaemonSet']);
+const WORKLOADS: ReadonlySet<string> = new Set([
+  'Deployment',
+  'StatefulSet',
+  'DaemonSet',
+  'Rollout',
+]);
 
 /** An Incident is about a workload, or names it as a victim. */
 const concerns = (incident: KubeObject, { metadata }: KubeObject): boolean =>
@@ -114,7 +121,9 @@ export const gatherWhy = async (
   const labelSelector = selectorText(selectorAt(workload, 'selector'));
   const [replicaSets, pods, autoscalers, scaled, vertical, actions, incidents, events] =
     await Promise.all([
-      type.kind === 'Deployment' ? read(BUILT_IN.replicaSets, { labelSelector }) : [],
+      workloadKind(type.kind)?.revisions === 'replicasets'
+        ? read(BUILT_IN.replicaSets, { labelSelector })
+        : [],
       read(BUILT_IN.pods, { labelSelector }),
       read(KINDS.autoscalers),
       read(KINDS.scaledObjects),

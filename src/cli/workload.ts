@@ -2,8 +2,11 @@
 /** Finds the workload that a person means. */
 
 import { WORKLOAD_KINDS } from '../base/domain/workload-kinds.ts';
+import { ROLLOUTS } from '../base/domain/workloads/rollout.ts';
+import { ApiError } from '../kubernetes/client/api-error.ts';
 import { BUILT_IN } from '../kubernetes/client/resource.ts';
 import { controllerOf } from '../kubernetes/objects/pod-facts.ts';
+import { textAt } from '../kubernetes/objects/raw-json.ts';
 import { type Cluster, expectNamespace } from './cluster.ts';
 import { EXIT, Failure } from './exit.ts';
 import { BATCH, type FoundWorkload, findOnlyWatched, withNames } from './only-watched.ts';
@@ -32,9 +35,27 @@ const found = async (cluster: Cluster, said: string): Promise<readonly FoundWork
   const kinds = WORKLOADS.filter(isCalled(kind));
   const { namespace } = cluster;
   const objects = await Promise.all(
-    kinds.map(async ({ type }) => ({ type, object: await cluster.get(type, { namespace, name }) })),
+    kinds.map(async ({ type }) => ({
+      type,
+      object: await cluster.get(type, { namespace, name }).catch((error: unknown) => {
+        // Most roles say nothing about Rollouts.
+        if (
+          type === ROLLOUTS &&
+          kind === undefined &&
+          error instanceof ApiError &&
+          error.code === 403
+        )
+          return null;
+        throw error;
+      }),
+    })),
   );
-  return objects.flatMap(({ type, object }) => (object === null ? [] : [{ type, object }]));
+  const all = objects.flatMap(({ type, object }) => (object === null ? [] : [{ type, object }]));
+  // The Deployment of a `workloadRef` often has the Rollout's name, and no pods.
+  const referring = all.filter(
+    ({ object }) => textAt(object, 'spec', 'workloadRef', 'name') === name,
+  );
+  return referring.length > 0 ? referring : all;
 };
 
 /** Names of the workloads of the namespace, for whoever types or has mistyped one. */

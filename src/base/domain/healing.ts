@@ -191,9 +191,9 @@ export const isNotReadyYet = ({
   (phase === 'Pending' ||
     containers.some(({ startedAtMs }) => startedAtMs !== null && startedAtMs >= notReadySinceMs));
 
-/** How a Deployment replaces its pods, as it stands in its spec. */
+/** How a Deployment or an Argo Rollout replaces its pods, as it stands in its spec. */
 export interface RolloutFacts {
-  /** `RollingUpdate` or `Recreate`. */
+  /** `RollingUpdate`, which includes a canary, `Recreate` or `BlueGreen`. */
   readonly strategy: string;
   readonly maxSurge: string;
   readonly maxUnavailable: string;
@@ -212,6 +212,20 @@ export interface UpdateFacts {
   readonly partition: number;
   /** Hash of a template: of a StatefulSet the newest (see {@link REVISION_LABEL}), of an Argo Rollout the stable one. */
   readonly revision: string;
+}
+
+/** What only an Argo Rollout has. */
+export interface ArgoFacts {
+  /** Hash of its newest template. */
+  readonly current: string;
+  /** That template is neither promoted nor aborted. */
+  readonly isUpdating: boolean;
+  /** Blue-green: hash of the template that gets the traffic. */
+  readonly active?: string;
+  /** Kind and name of the AnalysisRun or Experiment that has yet to pass the update. */
+  readonly analysis?: string;
+  /** The object that has its template. */
+  readonly workloadRef?: { readonly kind: string; readonly name: string };
 }
 
 /** Label that says which template a pod of a StatefulSet was made from. */
@@ -236,8 +250,9 @@ export interface WorkloadFacts {
   /** Labels that each of its pods has; its selector may ask for more. */
   readonly podLabels: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;
-  /** `null`: it is no Deployment. */
+  /** `null`: it has no ReplicaSets. */
   readonly rollout: RolloutFacts | null;
+  readonly argo?: ArgoFacts;
   /** Why the API server refuses its pods; missing: no condition says so. */
   readonly createFailure?: string;
   /** Missing: its manifest has none. */
@@ -246,6 +261,10 @@ export interface WorkloadFacts {
   /** Its object is not read: all of this follows from its pods. */
   readonly isInferred?: true;
 }
+
+/** False for the preview pods of a blue-green update, and for the previous ones after it. */
+export const getsTraffic = ({ argo }: WorkloadFacts, { templateHash }: PodFacts): boolean =>
+  (argo?.active ?? templateHash) === templateHash;
 
 /** What else in the namespace goes by the labels of pods, and the volume claims of one of them. */
 export interface Surroundings {
@@ -258,6 +277,8 @@ export interface Surroundings {
     readonly isMet: boolean;
     /** Of a PodDisruptionBudget: how many Ready pods may be evicted now. */
     readonly disruptionsAllowed?: number;
+    /** Of a PodDisruptionBudget: it is computed from the replicas of the pods' owners. */
+    readonly isRelative?: true;
   }[];
   /** Access modes of each volume claim by name. */
   readonly claims: Readonly<Record<string, readonly string[]>>;

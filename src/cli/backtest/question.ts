@@ -121,7 +121,7 @@ const namespacesOf = (lives: readonly Life[], hasTelemetry: boolean): readonly s
       `--objects has no Deployment or other workload exported from a cluster: export them with ${GET}`,
     );
   }
-  if (hasTelemetry && has('Deployment') && !has('ReplicaSet')) {
+  if (hasTelemetry && (has('Deployment') || has('Rollout')) && !has('ReplicaSet')) {
     throw wrong(
       `--objects has no ReplicaSets, which link pods to Deployments: export them with ${GET}`,
     );

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/** New versions of a workload, from the ReplicaSets that a Deployment keeps of them. */
+/** New versions of a workload, from the ReplicaSets that a Deployment or Rollout keeps of them. */
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { listAt, textAt, textsAt, timeAt } from '../../kubernetes/objects/raw-json.ts';
+import { revisionKeyIn } from '../../kubernetes/objects/revision.ts';
 import type { Activity, WhyFacts } from './activity.ts';
 import { changedBy } from './managers.ts';
 import { stepsOf } from './replica-steps.ts';
 
-const REVISION = 'deployment.kubernetes.io/revision';
-const EARLIER_REVISIONS = 'deployment.kubernetes.io/revision-history';
 const RESTARTED = 'kubectl.kubernetes.io/restartedAt';
 const CAUSE = 'kubernetes.io/change-cause';
 
@@ -22,7 +21,8 @@ interface Revision {
 }
 
 const revisionsOf = (set: KubeObject): readonly Revision[] => {
-  const { [EARLIER_REVISIONS]: earlier, [REVISION]: latest = '0' } = notesOf(set);
+  const key = revisionKeyIn(notesOf(set));
+  const { [`${key}-history`]: earlier, [key]: latest = '0' } = notesOf(set);
   return [...(earlier?.split(',') ?? []), latest].map((text, index) => ({
     number: Number(text),
     set,

@@ -72,6 +72,7 @@ const STEPS: ReadonlyMap<string, string> = new Map([
   ['revert', 'restore the previous pod template'],
   ['handBack', 'return the fields of the template to their previous manager'],
   ['abort', 'abort the Rollout'],
+  ['promote', 'promote that template fully, without the steps and analyses of the Rollout'],
 ]);
 
 const stepText = ({ spec }: HealingAction, verb: string, path: string): string => {

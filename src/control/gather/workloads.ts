@@ -168,9 +168,10 @@ const REVISION = 'deployment.kubernetes.io/revision';
 
 /** Finds the label of the ReplicaSet that a Deployment fills now; `null`: its controller has not caught up. */
 const currentHash = (
-  { ref, generation, observedGeneration, annotations }: WorkloadFacts,
+  { ref, generation, observedGeneration, annotations, argo, update }: WorkloadFacts,
   replicaSets: readonly unknown[],
 ): string | null => {
+  if (argo !== undefined) return update.revision || null;
   const revision = annotations[REVISION];
   if (revision === undefined || observedGeneration < generation) return null;
   const current = replicaSets.find(
@@ -187,7 +188,7 @@ export interface SeenWorkload {
   readonly workload: WorkloadFacts | null;
   /** Its pods now. */
   readonly pods: readonly ObservedPod[];
-  /** Of a Deployment: `pod-template-hash` of the ReplicaSet that it fills now; `null`: that is not known. */
+  /** Hash of the ReplicaSet that a Deployment fills now, or of a Rollout's stable one; `null`: that is not known. */
   readonly templateHash: string | null;
 }
 

@@ -20,11 +20,13 @@ export const unfinishedAction = ({ metadata, spec, status }: HealingAction): Unf
   const left = spec.intents.slice(Math.max(revert + 1, done));
   const hasConflict = left.some(({ verb }) => verb === 'handBack');
   const canStall = hasOrdinals(kind);
-  if (!hasConflict && !canStall) return null;
+  const canPause = left.some(({ verb }) => verb === 'promote');
+  if (!hasConflict && !canStall && !canPause) return null;
   const consequences = [
     ...(canStall
       ? ['it waits indefinitely for any pod of the bad revision that is not Ready']
       : []),
+    ...(canPause ? ['it waits at each pause of its strategy'] : []),
     ...(hasConflict
       ? ['its next server-side apply or Helm 4 upgrade needs --force-conflicts']
       : []),
@@ -35,7 +37,9 @@ export const unfinishedAction = ({ metadata, spec, status }: HealingAction): Unf
       ...left
         .filter(({ verb }) => verb === 'evict')
         .map(({ path }) => `kubectl delete pod ${path.split('/').at(-2)} -n ${namespace}`),
-      `kubectl rollout status ${kind.toLowerCase()}/${name} -n ${namespace}`,
+      canPause
+        ? `kubectl argo rollouts promote --full ${name} -n ${namespace}`
+        : `kubectl rollout status ${kind.toLowerCase()}/${name} -n ${namespace}`,
     ],
   };
 };

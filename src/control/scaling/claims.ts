@@ -38,9 +38,11 @@ const claimsOfOne = oncePer(({ policy, targets }: WatchedPolicy): readonly Unran
       : [{ target: { apiVersion, kind, namespace, name }, watched: null }],
   );
   return [
-    ...targets.workloads
-      .filter(({ ref }) => ref.apiVersion === 'apps/v1')
-      .map((watched) => ({ target: watched.ref, watched })),
+    // The scale subresource of a Rollout says which of its pods get the traffic.
+    ...targets.workloads.map((each) => ({
+      target: each.ref,
+      watched: each.ref.apiVersion === 'apps/v1' ? each : null,
+    })),
     ...foreign,
   ].map((each) => {
     const { kind, name } = each.target;

@@ -13,8 +13,9 @@ import type {
 import { isNotReadyYet } from '../../base/domain/healing.ts';
 import type { HeapCeiling } from '../../base/domain/heap-ceiling.ts';
 import { parseQuantity } from '../../base/domain/quantity-text.ts';
-import { isOnEachNode, workloadKind } from '../../base/domain/workload-kinds.ts';
+import { isOnEachNode, isUndoneByAbort, workloadKind } from '../../base/domain/workload-kinds.ts';
 import { REPLICAS } from '../../base/domain/workloads/workload-kind.ts';
+import { ARGO_HASH, argoFacts } from './argo-rollout.ts';
 import { configurationOf } from './configuration.ts';
 import { heapCeilingOf } from './heap-ceiling.ts';
 import { placementOf } from './placement.ts';
@@ -230,7 +231,7 @@ export const podFacts = (raw: unknown): PodFacts | null => {
     templateHash:
       textAt(labels, 'pod-template-hash') ||
       textAt(labels, 'controller-revision-hash') ||
-      textAt(labels, 'rollouts-pod-template-hash'),
+      textAt(labels, ARGO_HASH),
     controller: controllerOf(raw),
     claims: listAt(raw, 'spec', 'volumes')
       .map((volume) => textAt(volume, 'persistentVolumeClaim', 'claimName'))
@@ -424,6 +425,7 @@ export const workloadFacts = (
     podLabels: textsAt(raw, 'spec', 'selector', 'matchLabels'),
     annotations: textsAt(raw, 'metadata', 'annotations'),
     rollout: type.kind === 'Deployment' ? rolloutFacts(raw) : null,
+    ...(isUndoneByAbort(type.kind) && argoFacts(raw)),
     ...progressFacts(raw),
   };
 };

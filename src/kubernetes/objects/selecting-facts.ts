@@ -49,5 +49,6 @@ export const selectingBudget = (raw: unknown): Selecting | null => {
     selector: selectorAt(raw, 'selector'),
     isMet: isJudged && healthy >= demanded,
     disruptionsAllowed: countAt(raw, 0, 'status', 'disruptionsAllowed'),
+    ...(typeof at(raw, 'spec', 'minAvailable') !== 'number' && { isRelative: true }),
   };
 };

@@ -324,6 +324,7 @@ const watchedWorkload = (raw: object): Fields => ({
     'updateStrategy',
     'minReadySeconds',
     'progressDeadlineSeconds',
+    'workloadRef',
   ),
   status: {
     ...Object(at(raw, 'status')),

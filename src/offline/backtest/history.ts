@@ -23,7 +23,7 @@ export interface History {
 }
 
 const hasRevisions = ({ kind }: ModelObject): boolean =>
-  kind === 'Deployment' || kind === 'StatefulSet';
+  kind === 'Deployment' || kind === 'StatefulSet' || kind === 'Rollout';
 
 /** What an operator did at the time, and by which policies, is not what is asked. */
 const isOfOperator = ({ first: { object } }: Life): boolean =>

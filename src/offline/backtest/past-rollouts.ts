@@ -5,12 +5,12 @@
  */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { REVISION_LABEL } from '../../base/domain/healing.ts';
+import { ARGO_HASH } from '../../kubernetes/objects/argo-rollout.ts';
 import { controllerOf } from '../../kubernetes/objects/pod-facts.ts';
 import { at, countAt, textAt } from '../../kubernetes/objects/raw-json.ts';
+import { revisionKeyIn } from '../../kubernetes/objects/revision.ts';
 import type { ModelObject } from '../simulate/api-server.ts';
 import type { Life, Version } from './lives.ts';
-
-const REVISION = 'deployment.kubernetes.io/revision';
 
 interface Rollout {
   readonly atMs: UnixMs;
@@ -23,7 +23,8 @@ const isOf = ({ first: { object: pod } }: Life, { first: { object } }: Life): bo
   pod.metadata.labels?.[REVISION_LABEL] === object.metadata.name;
 
 const numbersOf = ({ first: { object } }: Life): readonly number[] =>
-  [`${REVISION}-history`, REVISION]
+  ['-history', '']
+    .map((end) => revisionKeyIn(object.metadata.annotations) + end)
     .flatMap((key) => textAt(object.metadata, 'annotations', key).split(',').map(Number))
     .concat(countAt(object, 0, 'revision'))
     .filter((number) => number > 0);
@@ -45,15 +46,16 @@ const rolloutsOf = (revisions: readonly Life[], pods: readonly Life[]): readonly
 
 const templateOf = ({ first: { object } }: Life): object => {
   const { metadata, spec } = Object(at(at(object, 'data') ?? object, 'spec', 'template'));
-  const { 'pod-template-hash': _, ...labels } = metadata?.labels ?? {};
+  const { 'pod-template-hash': _, [ARGO_HASH]: __, ...labels } = metadata?.labels ?? {};
   return { metadata: { ...metadata, labels }, spec };
 };
 
 /** @param present its pods at that time */
 const sized = (object: ModelObject, rollout: Rollout | undefined, present: number): ModelObject => {
   const { metadata, spec } = object;
-  const { [`${REVISION}-history`]: _, ...annotations } = metadata.annotations ?? {};
-  if (rollout !== undefined && REVISION in annotations) annotations[REVISION] = `${rollout.number}`;
+  const key = revisionKeyIn(metadata.annotations);
+  const { [`${key}-history`]: _, ...annotations } = metadata.annotations ?? {};
+  if (rollout !== undefined && key in annotations) annotations[key] = `${rollout.number}`;
   return {
     ...object,
     metadata: { ...metadata, annotations },
@@ -67,8 +69,19 @@ const sized = (object: ModelObject, rollout: Rollout | undefined, present: numbe
   };
 };
 
+/** An update counts as promoted once the pods of all earlier revisions are gone. */
+const argoStatus = (begun: readonly Rollout[], pods: readonly Life[]): object => {
+  const current = begun.at(-1);
+  const stable =
+    begun.find(({ to }) => to !== current?.to && pods.some((pod) => isOf(pod, to))) ?? current;
+  const [currentPodHash, stableRS] = [current, stable].map(
+    (each) => each?.to.first.object.metadata.labels?.[ARGO_HASH],
+  );
+  return { currentPodHash, stableRS };
+};
+
 /**
- * The versions of a Deployment or StatefulSet, and of its ReplicaSets, before the first that is known of each.
+ * The versions of a workload, and of its ReplicaSets, before the first that is known of each.
  * @param ownedBy gives what an object controls
  */
 export const earlierWorkload = (
@@ -112,6 +125,7 @@ export const earlierWorkload = (
         ...object.status,
         updatedReplicas: updated,
         ...(object.kind === 'StatefulSet' && { updateRevision }),
+        ...(object.kind === 'Rollout' && argoStatus(begun, present)),
       },
     };
   });

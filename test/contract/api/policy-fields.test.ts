@@ -50,6 +50,8 @@ import {
   verifyingFor,
   waitingFor,
 } from './policy-stories.ts';
+import { asRollout } from '../../unit/control/healing/actions/rollback/released.ts';
+import { rollback } from '../../../src/control/healing/actions/rollback/action.ts';
 
 /** One field: two policies that differ in nothing else, and a story that ends differently. */
 interface Row {
@@ -263,6 +265,12 @@ const ROWS: readonly Row[] = [
         }),
     }),
   ),
+  ...[restart, rollback].map(({ id, approvalReason }): Row => ({
+    field: `actions[].${id}.argoRollouts`,
+    one: { actions: [{ name: 'step', [id]: {} }] },
+    other: { actions: [{ name: 'step', [id]: { argoRollouts: 'Allow' } }] },
+    ends: (each) => approvalReason?.({ ...asRollout(), policyParams: actionOf(each.spec.actions[0]!).params }),
+  })),
   action('settle', { settle: '2m' }, { settle: '5m' }, (each) => settlingFor(each, 3 * MINUTE)),
   {
     field: 'approval.timeout',

@@ -11,6 +11,6 @@ export const ROLLOUTS = {
   counts: REPLICAS,
   revisions: 'replicasets',
   podIdentity: 'none',
-  canRestart: false,
+  canRestart: true,
   undo: 'abort',
 } as const satisfies WorkloadKind;

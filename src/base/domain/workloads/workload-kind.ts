@@ -16,7 +16,7 @@ export interface WorkloadKind {
   /** What a replacement has in common with the pod that it replaces. */
   readonly podIdentity: 'none' | 'ordinal' | 'node';
   readonly canRestart: boolean;
-  /** `template`: the previous one is written back. `abort`: its controller is told to end the update. */
+  /** `template`: the previous one is written back. `abort`: so too, but an update in progress is aborted. */
   readonly undo: 'template' | 'abort';
 }
 

@@ -6,6 +6,7 @@ import type { ServiceFacts } from '../../../base/domain/entity.ts';
 import type { WorkloadFacts } from '../../../base/domain/healing.ts';
 import { oncePer } from '../../../base/domain/once-per.ts';
 import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
+import { ARGO_HASH } from '../../../kubernetes/objects/argo-rollout.ts';
 import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
 import type { Port } from '../../../kubernetes/objects/pod-ports.ts';
 import { hasEnded } from './evictions.ts';
@@ -84,6 +85,7 @@ const leadsElsewhere = (service: ServiceFacts, served: Served): boolean =>
     .some(
       ({ podLabels, readyReplicas, ref }) =>
         ref.uid !== served.workload.ref.uid &&
+        ref.name !== served.workload.argo?.workloadRef?.name &&
         readyReplicas === 0 &&
         Object.keys(podLabels).length > 0 &&
         (isPartOf(service.selector, podLabels) || isPartOf(podLabels, service.selector)),
@@ -155,7 +157,11 @@ export class ServiceWatch {
       (before.selector !== pairsOf(selector).join() || before.template !== pod.facts.templateHash);
     const isMeant =
       hasChanged || name === served.recalled || stemOf(name) === stemOf(served.workload.ref.name);
-    if (isMeant && !leadsElsewhere(service, served)) return selectorMismatch(service, pod);
+    // The preview Service of an aborted Rollout has no pods on purpose.
+    const { [ARGO_HASH]: _, ...written } = selector;
+    const isParked = served.workload.argo !== undefined && isPartOf(written, pod.facts.labels);
+    if (isMeant && !isParked && !leadsElsewhere(service, served))
+      return selectorMismatch(service, pod);
     this.#matches.delete(name);
     return null;
   }

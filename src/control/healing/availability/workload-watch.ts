@@ -4,6 +4,7 @@
 import { type IncidentOutage, OUTAGE_LIMITS } from '../../../api/unavailable.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { WorkloadFacts } from '../../../base/domain/healing.ts';
+import { getsTraffic } from '../../../base/domain/healing.ts';
 import { isOfProgram } from '../../../base/domain/outage.ts';
 import { isOnEachNode, PROGRESS_DEADLINE_MS } from '../../../base/domain/workload-kinds.ts';
 import { isBatch } from '../../../base/domain/workloads/batch.ts';
@@ -90,7 +91,11 @@ export class WorkloadWatch {
     this.#evictions.follow(all);
     this.#follow(pods, evaluation);
     const serving = pods.filter(
-      (each) => each.facts.ready && !each.facts.deleting && !this.#isCrashing(each),
+      (each) =>
+        each.facts.ready &&
+        !each.facts.deleting &&
+        getsTraffic(workload, each.facts) &&
+        !this.#isCrashing(each),
     );
     this.#learn(serving, evaluation.nowMs);
     const ready = serving.length;

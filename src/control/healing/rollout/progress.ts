@@ -30,12 +30,7 @@ export const unavailable = (
       ),
     );
   }
-  if (rollout === null) {
-    const canary = at(raw, 'spec', 'strategy', 'canary');
-    return canary === undefined
-      ? 0
-      : Math.floor(podsIn(String(at(canary, 'maxUnavailable') ?? '25%'), desiredReplicas));
-  }
+  if (rollout === null || rollout.strategy === 'BlueGreen') return 0;
   if (rollout.strategy === 'Recreate') return desiredReplicas;
   const least = podsIn(rollout.maxSurge, desiredReplicas) === 0 ? 1 : 0;
   return Math.max(least, Math.floor(podsIn(rollout.maxUnavailable, desiredReplicas)));
@@ -115,10 +110,11 @@ export const settleRollout = ({
   if (workload.observedGeneration < workload.generation)
     return { kind: 'waiting', what: "the workload's controller has not seen the change" };
   const pods = seen.map(({ facts }) => facts);
+  const isPromoting = spec.intents.at(-1)?.verb === 'promote' && workload.argo?.isUpdating;
   // A pod that has become Ready blocks nothing, and its controller replaces it in turn.
   const isDue =
     next === undefined
-      ? isComplete(workload, pods)
+      ? isComplete(workload, pods) && !isPromoting
       : !pods.some((pod) => pod.uid === next.preconditions.uid && serves(pod));
   if (isDue) return { kind: 'settled' };
   const { desiredReplicas, readyReplicas, updatedReplicas } = workload;

@@ -102,8 +102,8 @@ export const findRelease = async (
   query: ReleaseQuery,
 ): Promise<IncidentSource | 'none' | 'unknown'> => {
   const { workload, argocdNamespace } = query;
-  const places = reads(workload) as Record<'workload' | 'revisions', Place>;
-  const raw = await readObject(ports, places.workload);
+  const places = reads(workload) as Record<'workload' | 'revisions', Place> & { holder?: Place };
+  const raw = await readObject(ports, places.holder ?? places.workload);
   if (raw.kind === 'unknown') return 'unknown';
   const found = await readApplication(ports, raw.value, argocdNamespace);
   if (found.kind === 'unknown') return 'unknown';

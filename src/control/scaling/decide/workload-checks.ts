@@ -32,6 +32,8 @@ const podsMissing: WorkloadCheck = ({ pods, workload }, shortForMs) => {
 const rollout: WorkloadCheck = ({ workload }) => {
   const { ref, generation, observedGeneration, updatedReplicas, presentReplicas, update } =
     workload;
+  if (workload.argo?.analysis)
+    return { reason: 'TargetBusy', message: `${workload.argo.analysis} is under way` };
   // Other kinds have no standard status fields for a rollout, so it shows only in their pods.
   if (ref.apiVersion !== 'apps/v1' || update.mode !== 'Rolling') return null;
   const isOver =

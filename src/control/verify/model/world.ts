@@ -17,6 +17,7 @@ import type { SystemKind } from '../../../theory/quorum/remedies.ts';
 import { groupKindOf } from '../group-kind.ts';
 import { type Circumstances, type Inventory, podLabelsOf, targetableOf } from '../inventory.ts';
 import type { Parsed } from '../rules.ts';
+import { ARGO_HASH } from '../../../kubernetes/objects/argo-rollout.ts';
 
 /** The label that names the zone of a node. */
 export const ZONE = 'topology.kubernetes.io/zone';
@@ -65,7 +66,8 @@ const rawPodOf = ({ workload }: Inventory, nowMs: UnixMs) => {
     persistentVolumeClaim: { claimName: textAt(each, 'metadata', 'name') },
   }));
   const isStateful = kind === 'StatefulSet';
-  const hash = { [isStateful ? REVISION_LABEL : 'pod-template-hash']: CURRENT_HASH };
+  const label = kind === 'Rollout' ? ARGO_HASH : 'pod-template-hash';
+  const hash = { [isStateful ? REVISION_LABEL : label]: CURRENT_HASH };
   return {
     metadata: {
       namespace,
@@ -102,7 +104,7 @@ const workloadOf = ({ workload }: Inventory): WorkloadFacts => {
     resourceVersion: '1',
     generation: 1,
   };
-  const status = { observedGeneration: 1, updateRevision: CURRENT_HASH };
+  const status = { observedGeneration: 1, updateRevision: CURRENT_HASH, currentPodHash: CURRENT_HASH, stableRS: CURRENT_HASH };
   return workloadFacts({ metadata, spec: at(workload.raw, 'spec'), status }, ref) as WorkloadFacts;
 };
 

@@ -191,6 +191,7 @@ export class ChangeLog {
       .filter((pod) => pod.facts.namespace === workload.namespace);
     return {
       workload,
+      workloadRef: facts?.argo?.workloadRef,
       pods,
       labels: pods.length === 0 && facts ? [facts.podLabels] : pods.map((pod) => pod.facts.labels),
       uses: usesOf(pods),

@@ -13,6 +13,8 @@ type Labels = Readonly<Record<string, string>>;
 /** A workload as it is now. */
 export interface Reached {
   readonly workload: ObjectName;
+  /** Where an Argo Rollout has its template. */
+  readonly workloadRef?: Pick<ObjectName, 'kind' | 'name'> | undefined;
   readonly pods: readonly ObservedPod[];
   /** Of each pod; without pods, of its selector. */
   readonly labels: readonly Labels[];
@@ -71,7 +73,7 @@ const isItself: Rule = ({ change }, { workload }) => keyOf(change.object) === ke
 const selectsIt: Rule = ({ scopes }, reached) => scopes.some(({ pods }) => selects(pods, reached));
 
 export const REACHES: Readonly<Record<ChangeKind, Rule>> = {
-  Template: isItself,
+  Template: ({ change }, { workload, workloadRef = workload }) => [workload, workloadRef].map(keyOf).includes(keyOf(change.object)),
   Replicas: isItself,
   ConfigMap: ({ change }, reached) => usesOfChange(change, reached).length > 0,
   Flag: ({ scopes }, { workload }) => scopes.some((each) => each.workload === keyOf(workload)),

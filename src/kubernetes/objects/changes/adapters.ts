@@ -5,6 +5,7 @@ import type { ChangeKind } from '../../../base/domain/change.ts';
 import { digest } from '../../../base/domain/hash-name.ts';
 import type { Selector } from '../../../base/domain/label-selector.ts';
 import { WORKLOAD_KINDS } from '../../../base/domain/workload-kinds.ts';
+import { ARGO_HASH } from '../argo-rollout.ts';
 import { at, listAt, textAt, textsAt } from '../raw-json.ts';
 import { selectingService, selectorAt } from '../selecting-facts.ts';
 import { type Fields, type Group, groupOf, shown } from './fields.ts';
@@ -122,7 +123,7 @@ const service: Adapter = {
   kind: 'Service',
   managed: SPEC,
   fields: (raw) => ({
-    'spec.selector': groupOf(at(raw, 'spec', 'selector'), shown),
+    'spec.selector': groupOf(at(raw, 'spec', 'selector'), shown, [ARGO_HASH]),
     spec: {
       ...groupOf(at(raw, 'spec'), shown, [
         'selector',

@@ -25,6 +25,7 @@ import { guards } from './guards.ts';
 import { type RestartParams, resolveOrder, restartParams } from './order.ts';
 import { preconditions } from './preconditions.ts';
 import { giveBack, probeRelease, release, releaseAnnotationOf } from './release.ts';
+import { argoNotAllowed } from './rollout.ts';
 import { settleRelease, settleRestart } from './settle.ts';
 import { unconfirmedLeak, unconfirmedSymptom } from './single-source.ts';
 import { checkReady, unreadyOnPurpose } from './unready.ts';
@@ -100,6 +101,7 @@ export const restart: Action<'restart', RestartParams> = {
       unreadyOnPurpose,
       stateAtRisk,
       nodeAtRisk,
+      argoNotAllowed,
     ]
       .map((check) => check(facts))
       .filter(Boolean)

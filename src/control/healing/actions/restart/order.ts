@@ -8,6 +8,7 @@ import { blocksReplacement } from '../../../../base/domain/deadlock.ts';
 import type { Fact } from '../../../../base/domain/fact.ts';
 import type { Surroundings } from '../../../../base/domain/healing.ts';
 import { selectorMatches } from '../../../../base/domain/label-selector.ts';
+import { ARGO_HASH } from '../../../../kubernetes/objects/argo-rollout.ts';
 import type { Objection } from '../../../safety/gathered-facts.ts';
 import type { ActionFacts, ActionVariant } from '../../action.ts';
 import { exceededBudget } from './deadlock.ts';
@@ -36,6 +37,12 @@ export const restartParams = z
       .describe(
         'What mode Auto does with a pod that may hold state: one of a StatefulSet, or with a writable volume claim, unless a policy names its workload as a `quorum` target. RequireApproval: its restart waits for approval. Allow: it is restarted like any other pod. If not set, it is restarted too, and the condition `StateProtected` names its workload.',
       ),
+    argoRollouts: z
+      .enum(['RequireApproval', 'Allow'])
+      .optional()
+      .describe(
+        'What mode Auto does with a pod of an Argo Rollout. RequireApproval (the default): its restart waits for approval. Allow: it is restarted like a pod of a Deployment.',
+      ),
   })
   .describe(
     'Evicts the pod through the API server, after its replacement is Ready where possible.',
@@ -62,20 +69,22 @@ const rollout = ({ workload }: ActionFacts<RestartParams>): string | null => {
   if (strategy === null) return `a ${ref.kind} cannot run a replacement next to the pod`;
   // Of two ReplicaSets with replicas, only the current one can take a pod back.
   if (update.mode === 'Paused' && updatedReplicas !== desiredReplicas) {
-    return `Deployment ${ref.name} is paused in the middle of a rollout`;
+    return `${ref.kind} ${ref.name} is paused in the middle of a rollout`;
   }
-  if (strategy.strategy !== 'RollingUpdate') {
+  if (strategy.strategy !== 'RollingUpdate' && workload.argo === undefined) {
     return `\`spec.strategy.type\` of Deployment ${ref.name} is ${strategy.strategy}`;
   }
+  const section = workload.argo ? 'canary' : 'rollingUpdate';
   return isZero(strategy.maxSurge)
-    ? `\`spec.strategy.rollingUpdate.maxSurge\` of Deployment ${ref.name} is ${strategy.maxSurge}`
+    ? `\`spec.strategy.${section}.maxSurge\` of ${ref.kind} ${ref.name} is ${strategy.maxSurge}`
     : null;
 };
 
-const identity = ({ target }: ActionFacts<RestartParams>): string | null =>
-  target.controller?.kind === 'ReplicaSet' && Object.hasOwn(target.labels, HASH)
+const identity = ({ target, workload }: ActionFacts<RestartParams>): string | null =>
+  target.controller?.kind === 'ReplicaSet' &&
+  Object.hasOwn(target.labels, workload.argo ? ARGO_HASH : HASH)
     ? null
-    : `pod ${target.name} is not owned by a ReplicaSet of a Deployment`;
+    : `pod ${target.name} is not owned by a ReplicaSet of a ${workload.ref.kind}`;
 
 const exclusive = ({ target }: ActionFacts<RestartParams>): string | null =>
   target.exclusive[0] === undefined
@@ -91,7 +100,24 @@ const claims = ({ target }: ActionFacts<RestartParams>, known: Surroundings): st
     : `only one node at a time can mount PersistentVolumeClaim ${single}: its access mode is neither ReadWriteMany nor ReadOnlyMany`;
 };
 
-const selectors = (_: ActionFacts<RestartParams>, known: Surroundings): string | null => {
+/** Kubernetes would add the replicas of the Rollout to those of its ReplicaSet, and then refuse the eviction. */
+const relativeBudget = (
+  { target, workload }: ActionFacts<RestartParams>,
+  known: Surroundings,
+): string | null => {
+  const found = known.selecting.find(
+    ({ isRelative, selector }) => isRelative && selectorMatches(selector, target.labels),
+  );
+  return found === undefined || workload.argo === undefined
+    ? null
+    : `PodDisruptionBudget ${found.name} would count the replicas of the Rollout twice, because it has no whole number as \`minAvailable\``;
+};
+
+const selectors = (
+  { workload }: ActionFacts<RestartParams>,
+  known: Surroundings,
+): string | null => {
+  if (workload.argo !== undefined) return null;
   const found = known.selecting.find(
     ({ selector: { matchLabels = {}, matchExpressions = [] } }) =>
       Object.hasOwn(matchLabels, HASH) || matchExpressions.some(({ key }) => key === HASH),
@@ -112,7 +138,7 @@ const recentFailure = ({ history, nowMs }: ActionFacts<RestartParams>): string |
 };
 
 const WORKLOAD_CHECKS = [rollout, identity, exclusive, recentFailure] as const;
-const NAMESPACE_CHECKS = [claims, selectors] as const;
+const NAMESPACE_CHECKS = [claims, selectors, relativeBudget] as const;
 
 const withSurroundings = (
   facts: ActionFacts<RestartParams>,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { workloadKind } from '../../../../base/domain/workload-kinds.ts';
+import { typeOf, workloadKind } from '../../../../base/domain/workload-kinds.ts';
 import type { Precondition } from '../../action.ts';
 import { exceededBudget } from './deadlock.ts';
 import { withinMaxUnavailable } from './node-agent.ts';
@@ -12,14 +12,15 @@ import { stillUnready } from './unready.ts';
 export const preconditions: readonly Precondition<RestartParams>[] = [
   {
     title:
-      'Is the pod owned by a Deployment, StatefulSet or DaemonSet, which replaces it from the same template?',
+      'Is the pod owned by a Deployment, StatefulSet, DaemonSet or Argo Rollout, which replaces it from the same template?',
     reason: 'UnsupportedOwner',
     objection: ({ target, workload: { ref } }) => {
       if (target.isStatic) {
         return `pod ${target.namespace}/${target.name} is a static pod: the kubelet owns it, and an eviction removes only its mirror pod`;
       }
-      if (ref.apiVersion === 'apps/v1' && workloadKind(ref.kind)?.canRestart) return null;
-      return `${ref.kind} ${ref.namespace}/${ref.name} (${ref.apiVersion}) is not a Deployment, StatefulSet or DaemonSet: the operator does not know how it replaces a pod`;
+      if (workloadKind(ref.kind)?.canRestart && ref.apiVersion === typeOf(ref.kind).apiVersion)
+        return null;
+      return `${ref.kind} ${ref.namespace}/${ref.name} (${ref.apiVersion}) is not a Deployment, StatefulSet, DaemonSet or Argo Rollout: the operator does not know how it replaces a pod`;
     },
   },
   stillUnready,

@@ -6,10 +6,13 @@
  * previous values in an annotation. Services therefore still route to the pod, it is deleted with its Deployment,
  * and a drain, an autoscaler or a GitOps tool finds an owner. The annotation explains the state to users and to
  * the next leader.
+ *
+ * A pod of an Argo Rollout keeps its labels, because its Services select by the hash. The new owner is enough.
  */
 import type { Controller, PodFacts } from '../../../../base/domain/healing.ts';
 import { parseJson } from '../../../../base/domain/json.ts';
 import { RELEASED } from '../../../../base/domain/marks.ts';
+import { ARGO_HASH } from '../../../../kubernetes/objects/argo-rollout.ts';
 import { at, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts, Intent, ProbeResult } from '../../action.ts';
 import { HASH } from './order.ts';
@@ -39,6 +42,8 @@ export const releaseAnnotationOf = ({
   return isValid ? (annotation as ReleaseAnnotation) : null;
 };
 
+const keepsLabels = ({ labels }: PodFacts, hash: string): boolean => labels[ARGO_HASH] === hash;
+
 const ownerReference = ({ apiVersion, kind, name, uid }: Controller) => ({
   apiVersion,
   kind,
@@ -61,7 +66,7 @@ const intent = (
 
 /** The write that takes the target out of its ReplicaSet. */
 export const release = ({ target, workload, record }: ActionFacts): Intent => {
-  const hash = target.labels[HASH] ?? '';
+  const hash = target.labels[HASH] ?? target.templateHash;
   const owner = target.controller as Controller;
   const until = new Date(record.untilMs).toISOString();
   const text = JSON.stringify({
@@ -72,8 +77,12 @@ export const release = ({ target, workload, record }: ActionFacts): Intent => {
   } satisfies ReleaseAnnotation);
   const hasAnnotations = Object.keys(target.annotations).length > 0;
   return intent(target, 'release', [
-    { op: 'test', path: LABEL, value: hash },
-    { op: 'remove', path: LABEL },
+    ...(keepsLabels(target, hash)
+      ? []
+      : [
+          { op: 'test', path: LABEL, value: hash },
+          { op: 'remove', path: LABEL },
+        ]),
     { op: 'test', path: `${OWNER}/uid`, value: owner.uid },
     { op: 'replace', path: OWNER, value: ownerReference(workload.ref) },
     ...(hasAnnotations
@@ -92,7 +101,7 @@ export const giveBack = (
   { hash, owner }: Pick<ReleaseAnnotation, 'hash' | 'owner'>,
 ): Intent =>
   intent(target, 'giveBack', [
-    { op: 'add', path: LABEL, value: hash },
+    ...(keepsLabels(target, hash) ? [] : [{ op: 'add', path: LABEL, value: hash }]),
     { op: 'replace', path: OWNER, value: ownerReference(owner) },
     { op: 'remove', path: ANNOTATION },
   ]);

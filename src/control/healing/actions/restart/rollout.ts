@@ -2,6 +2,7 @@
 
 import { REVISION_LABEL } from '../../../../base/domain/healing.ts';
 import { isOnEachNode } from '../../../../base/domain/workload-kinds.ts';
+import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts } from '../../action.ts';
 
 /**
@@ -18,6 +19,9 @@ export const blockingRollout = ({
   if (!(observedGeneration >= generation)) {
     return `the controller of ${name} has not seen generation ${generation} yet (observed ${observedGeneration})`;
   }
+  // Also while it is paused: a restart would hide the fault from its analysis, or be blamed on the canary.
+  if (workload.argo && (workload.argo.isUpdating || target.templateHash !== update.revision))
+    return `${name} is in the middle of an update: no pod is replaced until it is promoted or aborted`;
   switch (update.mode) {
     case 'Paused':
       // Each of its ReplicaSets still replaces a pod from its own template.
@@ -29,7 +33,7 @@ export const blockingRollout = ({
         : `${name} has \`updateStrategy: OnDelete\` and a newer template, which a restart would apply to pod ${target.name}: delete the pod when you are ready for that update, which also frees the leaked memory`;
     case 'Rolling': {
       const { desiredReplicas, presentReplicas, updatedReplicas } = workload;
-      const wanted = Math.max(0, desiredReplicas - update.partition);
+      const wanted = update.isAborted ? 0 : Math.max(0, desiredReplicas - update.partition);
       if (!(updatedReplicas >= wanted)) {
         return `${name} is in the middle of a rollout: ${updatedReplicas} of ${wanted} replicas are of the newest revision; no pod is replaced until it is finished or undone`;
       }
@@ -39,3 +43,9 @@ export const blockingRollout = ({
     }
   }
 };
+
+/** Earlier versions never restarted these pods, so `Auto` alone is no consent. */
+export const argoNotAllowed = ({ workload, policyParams }: ActionFacts): string | null =>
+  workload.argo === undefined || at(policyParams, 'argoRollouts') === 'Allow'
+    ? null
+    : `${workload.ref.name} is an Argo Rollout, and the step does not set \`restart.argoRollouts: Allow\``;

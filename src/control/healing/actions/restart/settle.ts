@@ -4,6 +4,7 @@ import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { DEADLOCK } from '../../../../base/domain/deadlock.ts';
 import { durationMs } from '../../../../base/domain/duration.ts';
+import { getsTraffic } from '../../../../base/domain/healing.ts';
 import { hasOrdinals } from '../../../../base/domain/workload-kinds.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { SeenWorkload } from '../../../gather/workloads.ts';
@@ -76,15 +77,16 @@ export const settleRelease = (
   const released = pods.find(({ facts }) => facts.uid === uid);
   if (released === undefined || released.facts.deleting) return { kind: 'settled' };
   if (workload === null)
-    return { kind: 'waiting', what: 'the Deployment was deleted', keepWaiting: true };
+    return { kind: 'waiting', what: 'the workload was deleted', keepWaiting: true };
   if (workload.desiredReplicas === 0) {
-    return { kind: 'obsolete', what: `Deployment ${workload.ref.name} was scaled to 0` };
+    return { kind: 'obsolete', what: `${workload.ref.kind} ${workload.ref.name} was scaled to 0` };
   }
   const availableMs = (workload.rollout?.minReadySeconds ?? 0) * 1000;
   const serving = pods.filter(
     ({ facts, readySinceMs }) =>
       facts.uid !== released.facts.uid &&
       !facts.deleting &&
+      getsTraffic(workload, facts) &&
       readySinceMs !== null &&
       // Without minReadySeconds our clock is not consulted, because it may be wrong.
       (availableMs === 0 || nowMs - readySinceMs >= availableMs),

@@ -21,6 +21,7 @@ const isAutomatic = (facts: Facts): boolean => {
     Object(policyParams).automatic === true &&
     textAt(revert?.live[0], 'metadata', 'annotations', AUTO_REVERT) === 'true' &&
     workload.rollout !== null &&
+    workload.argo === undefined &&
     old.length > 0 &&
     old.every(({ ready }) => ready) &&
     started.every(({ ready }) => !ready) &&

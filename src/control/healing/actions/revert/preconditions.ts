@@ -6,6 +6,7 @@ import {
   NO_ROLLBACK,
   protectingMark,
 } from '../../../../base/domain/marks.ts';
+import { ARGO_HASH } from '../../../../kubernetes/objects/argo-rollout.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { GIT_MANAGERS } from '../../../../kubernetes/objects/replica-owner.ts';
@@ -58,6 +59,12 @@ const controlled = ({ manager, kinds, fields }: Edit, raw: unknown): string | nu
     return `is controlled by ${owner.kind} ${owner.name}, which would overwrite a revert: correct it there`;
   if (kinds.includes('Service') && fields.some(({ path }) => ONE_POD.test(path.at(-1) ?? '')))
     return 'selects one pod by name, as a failover does, and the previous pod may no longer be the primary: check which one is';
+  if (
+    kinds.includes('Service') &&
+    (ARGO_HASH in textsAt(raw, 'spec', 'selector') ||
+      fields.some(({ path }) => path.includes(ARGO_HASH)))
+  )
+    return 'has a selector that Argo Rollouts sets, and a revert could select a previous release: correct it yourself';
   const isDownscaled = kinds.includes('Replicas') && DOWNSCALER_SAVED in annotationsOf(raw);
   return isDownscaled || CONTROLLERS.test(manager)
     ? 'was changed by a controller, which would change it again: check the settings of that controller'

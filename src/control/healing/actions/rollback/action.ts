@@ -1,24 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import type { WorkloadRef } from '../../../../base/domain/entity.ts';
 import {
   collectionOf,
   hasOrdinals,
   isUndoneByAbort,
   WORKLOAD_KINDS,
 } from '../../../../base/domain/workload-kinds.ts';
+import { DEPLOYMENTS } from '../../../../base/domain/workloads/deployment.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
-import type { Action, ActionFacts, Intent } from '../../action.ts';
+import type { Action, ActionFacts, Intent, IntentTarget } from '../../action.ts';
 import { nodeAtRisk } from '../../node-at-risk.ts';
 import { handBack, handBackRequest, probeHandBack } from '../../rollout/hand-back.ts';
 import { stuckPods } from '../../rollout/progress.ts';
 import { evict, evictedBy, eviction, guardedPatch, probeEviction } from '../../writes.ts';
+import { argoDoubt, probePromotion, promotion, promotionRequest } from './argo.ts';
 import { dependencies, unreadableDependencies } from './dependencies.ts';
 import { hasChange, type PatchOperation } from './difference.ts';
 import { guards } from './guards.ts';
 import { leftBehind, preconditions, type RollbackParams, rollbackParams } from './preconditions.ts';
 import { predict, settle } from './progress.ts';
 import { tooManyInARow } from './repeated.ts';
-import { planRollback, reads } from './revisions.ts';
+import { planRollback, reads, undoCommand } from './revisions.ts';
 import { jobsOfRelease } from './slow-start.ts';
 import {
   fluxChanges,
@@ -35,24 +38,39 @@ import { verify } from './verify.ts';
 /** The most intents that a record stores; further pods are evicted while the rollback settles. */
 const MAX_INTENTS = 8;
 
+const writeTo = ({ kind, namespace, name, uid }: WorkloadRef, raw: unknown, subresource = '') => {
+  const { group, version, resource } = collectionOf(kind);
+  return {
+    seq: 0,
+    path: `/apis/${group}/${version}/namespaces/${namespace}/${resource}/${name}${subresource}`,
+    preconditions: { uid, resourceVersion: textAt(raw, 'metadata', 'resourceVersion') },
+  };
+};
+
+/** The workload, or the Deployment that has a Rollout's template. */
+const placeOf = ({ path }: Intent, { namespace, workload }: IntentTarget) => {
+  const [resource, name = ''] = path.split('/').slice(6);
+  return isUndoneByAbort(workload.kind) && resource === DEPLOYMENTS.resource
+    ? { ...collectionOf(DEPLOYMENTS.kind), namespace, name }
+    : { ...collectionOf(workload.kind), namespace, name: workload.name };
+};
+
 const intents = (facts: ActionFacts<RollbackParams>): readonly Intent[] => {
   const plan = planRollback(facts);
   if (typeof plan === 'string') return [];
-  const { kind, namespace, name, uid } = facts.workload.ref;
-  const { group, version, resource } = collectionOf(kind);
-  const path = `/apis/${group}/${version}/namespaces/${namespace}/${resource}/${name}`;
-  const patch = {
-    seq: 0,
-    ...(isUndoneByAbort(kind)
-      ? { verb: 'abort', path: `${path}/status` }
-      : { verb: 'revert', path }),
-    preconditions: { uid, resourceVersion: textAt(plan.raw, 'metadata', 'resourceVersion') },
-    body: JSON.stringify([...plan.changes, ...fluxChanges(facts)]),
-  };
-  if (isUndoneByAbort(kind)) return [patch];
-  const patches = [suspendIntent(facts), patch, handBack(patch, plan.raw)].filter(
-    (each) => each !== null,
-  );
+  const { ref, argo } = facts.workload;
+  const { kind } = ref;
+  const body = JSON.stringify([...plan.changes, ...fluxChanges(facts)]);
+  const ofStatus = writeTo(ref, plan.raw, '/status');
+  if (plan.isAbort) return [{ ...ofStatus, verb: 'abort', body }];
+  const holder = { ...ref, ...argo?.workloadRef, uid: textAt(plan.holder, 'metadata', 'uid') };
+  const patch = { ...writeTo(argo ? holder : ref, plan.holder), verb: 'revert', body };
+  const patches = [
+    suspendIntent(facts),
+    patch,
+    handBack(patch, plan.holder),
+    argo ? { ...ofStatus, ...promotion(plan) } : null,
+  ].filter((each) => each !== null);
   const stuck = hasOrdinals(kind) ? stuckPods(facts.workload, facts.peers, plan.to.hash) : [];
   return [...patches, ...stuck.map((target) => evict({ target }, 0))]
     .slice(0, MAX_INTENTS)
@@ -91,7 +109,7 @@ export const rollback: Action<'rollback', RollbackParams> = {
       ),
       verbs: ['patch'],
     },
-    { apiGroups: ['argoproj.io'], resources: ['rollouts/status'], verbs: ['patch'] },
+    { apiGroups: ['argoproj.io'], resources: ['rollouts', 'rollouts/status'], verbs: ['patch'] },
     { apiGroups: [''], resources: ['serviceaccounts'], verbs: ['get'] },
   ],
   reads,
@@ -100,6 +118,7 @@ export const rollback: Action<'rollback', RollbackParams> = {
   approvalReason: (facts) =>
     [
       doubtAboutRelease(facts),
+      argoDoubt(facts),
       leftBehind(facts),
       nodeAtRisk(facts),
       unreadableDependencies(facts),
@@ -113,13 +132,11 @@ export const rollback: Action<'rollback', RollbackParams> = {
   intents,
   suspension,
   request: (intent, target, sending) => {
-    const {
-      namespace,
-      workload: { kind, name },
-    } = target;
+    const { namespace } = target;
     if (intent.verb === 'suspend') return suspendRequest(intent, sending);
     if (intent.verb === 'evict') return eviction({ namespace, name: evictedBy(intent) }, sending);
-    const place = { ...collectionOf(kind), namespace, name };
+    const place = placeOf(intent, target);
+    if (intent.verb === 'promote') return promotionRequest(place, sending);
     if (intent.verb === 'handBack') return handBackRequest(place, intent, sending);
     return guardedPatch(
       intent.verb === 'abort' ? { ...place, subresource: 'status' } : place,
@@ -131,6 +148,7 @@ export const rollback: Action<'rollback', RollbackParams> = {
     if (intent.verb === 'evict') return probeEviction(intent, object);
     if (intent.verb === 'suspend') return probeSuspend(intent, object);
     if (intent.verb === 'handBack') return probeHandBack(intent, object);
+    if (intent.verb === 'promote') return probePromotion(intent, object);
     // The API server adds its defaults to the strategy.
     const changes = (JSON.parse(intent.body ?? '[]') as readonly PatchOperation[]).filter(
       ({ path }) => !path.startsWith('/spec/updateStrategy/'),
@@ -145,11 +163,11 @@ export const rollback: Action<'rollback', RollbackParams> = {
       'The operator never redeploys a suspect release. It stays in the rollout history of the workload.',
     command: (facts) => {
       const plan = planRollback(facts);
-      const { kind, namespace, name } = facts.workload.ref;
+      const { namespace, name } = facts.workload.ref;
       if (typeof plan === 'string') return undefined;
-      return isUndoneByAbort(kind)
+      return plan.isAbort
         ? `kubectl argo rollouts retry rollout ${name} -n ${namespace}`
-        : `kubectl rollout undo ${kind.toLowerCase()}/${name} -n ${namespace} --to-revision=${plan.from.number}`;
+        : undoCommand(facts.workload.ref, plan.from);
     },
   },
 };

@@ -31,6 +31,20 @@ export const difference = (from: unknown, to: unknown, path = ''): readonly Patc
   );
 };
 
+/**
+ * Changes in `written` only what differs between `from` and `to`. Those have the defaults of the API server, which a
+ * custom resource lacks, and which would outlast the next deploy.
+ */
+export const rebased = (written: unknown, from: unknown, to: unknown): unknown => {
+  if (difference(from, to).length === 0) return written;
+  if (!isTree(written) || !isTree(from) || !isTree(to)) return to;
+  if (!isComparable(written, from) || !isComparable(from, to)) return to;
+  const entries = Object.keys({ ...written, ...to }).map(
+    (key) => [key, rebased(at(written, key), at(from, key), at(to, key))] as const,
+  );
+  return Array.isArray(to) ? entries.map(([, value]) => value) : Object.fromEntries(entries);
+};
+
 /** Returns whether an operation is already applied to an object. */
 export const hasChange = (object: unknown, { path, value }: PatchOperation): boolean => {
   const keys = path

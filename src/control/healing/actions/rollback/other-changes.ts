@@ -25,9 +25,11 @@ const ownKinds = ({ release, evidence }: VerdictFacts): readonly ChangeKind[] =>
 const isRemoval = ({ kind, operation, fields }: WorkloadChange): boolean =>
   kind === 'Replicas' ? fields[0]?.to === '0' : kind === 'Template' && operation === 'Deleted';
 
-/** A new Service or route takes nothing away. */
+/** A new Service or route takes nothing away, and the weights that Argo Rollouts sets are part of the release. */
 const mayHarm = (change: WorkloadChange): boolean =>
-  !isOwnChange(change) && (change.operation !== 'Created' || change.kind === 'NetworkPolicy');
+  !isOwnChange(change) &&
+  change.manager !== 'rollouts-controller' &&
+  (change.operation !== 'Created' || change.kind === 'NetworkPolicy');
 
 /** Returns a clause for each. */
 export const otherChanges = (facts: VerdictFacts): readonly string[] => {

@@ -3,15 +3,16 @@
 import { z } from 'zod';
 import { durationFrom } from '../../../../api/scalars.ts';
 import { isMarked, NO_ROLLBACK } from '../../../../base/domain/marks.ts';
-import { isUndoneByAbort } from '../../../../base/domain/workload-kinds.ts';
+import { isSuspendable } from '../../../../base/domain/workload-kinds.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
 import type { ActionFacts, Precondition } from '../../action.ts';
+import { holderBlocked } from './argo.ts';
 import { missingDependencies } from './dependencies.ts';
 import { couldBeCause } from './relevance.ts';
 import { isReleasedAgain } from './repeated.ts';
-import { planRollback, type RollbackPlan, wasRolledBack } from './revisions.ts';
+import { planRollback, type RollbackPlan, undoCommand, wasRolledBack } from './revisions.ts';
 import { manualRollback } from './slow-start.ts';
 import {
   baselineMissing,
@@ -57,6 +58,12 @@ export const rollbackParams = z
       .describe(
         'With `git: Suspend`: refuses the rollback where only a plain revert would end the suspension, as without a listed repository. Defaults to false.',
       ),
+    argoRollouts: z
+      .enum(['RequireApproval', 'Allow'])
+      .optional()
+      .describe(
+        'What mode Auto does with an Argo Rollout whose bad update is already promoted. RequireApproval (the default): the rollback waits for approval. Allow: it is rolled back like a Deployment.',
+      ),
     pullRequest: z
       .boolean()
       .optional()
@@ -65,7 +72,7 @@ export const rollbackParams = z
       ),
   })
   .describe(
-    'Returns to the template before a rollout that is the cause; aborts the update of an Argo Rollout. In Approve and Auto it needs the chart value `rbac.rollback`.',
+    'Returns to the template before a rollout that is the cause; aborts an update of an Argo Rollout that is in progress. In Approve and Auto it needs the chart value `rbac.rollback`.',
   );
 
 /** `rollback` in a step. */
@@ -81,8 +88,6 @@ const withPlan = (ask: (plan: RollbackPlan, facts: Facts) => string | null) => (
   return sentence(facts, typeof plan === 'string' ? plan : ask(plan, facts));
 };
 
-const isAbort = ({ workload }: Facts): boolean => isUndoneByAbort(workload.ref.kind);
-
 const controllerBlocked = ({ workload, read }: Facts): string | null => {
   const { generation, observedGeneration, update, ref } = workload;
   const isSame = at(read, 'workload', 'metadata', 'generation') === generation;
@@ -95,8 +100,8 @@ const controllerBlocked = ({ workload, read }: Facts): string | null => {
 };
 
 /** A template that comes back from Git may be a bot's doing, and so nobody's decision. */
-const returnText = ({ raw, from, to }: RollbackPlan): string => {
-  const tool = gitToolOf(raw, 'template');
+const returnText = ({ holder, from, to }: RollbackPlan): string => {
+  const tool = gitToolOf(holder, 'template');
   return tool !== null && from.isReused && from.createdAtMs > to.createdAtMs
     ? `has the template of revision ${from.number} again from ${tool}, after it had been undone, so it is not rolled back automatically. If image automation committed it, exclude the tag there, and revert that commit`
     : `was already rolled back, or returned to the template of revision ${from.number}: the operator does not override that decision`;
@@ -106,7 +111,7 @@ const ineffective = (plan: RollbackPlan, facts: Facts): string | null => {
   const { from, to, changes } = plan;
   if ((from.isReused || wasRolledBack(from, facts)) && !isReleasedAgain(plan, facts))
     return returnText(plan);
-  if (!isAbort(facts) && !couldBeCause(from.template, to.template)) {
+  if (!plan.isAbort && !couldBeCause(from.template, to.template)) {
     return 'had the same containers before, so a rollback would only restart them: check what they read at startup, such as a ConfigMap, a Secret or an image tag that has moved';
   }
   return JSON.stringify([...changes, ...fluxChanges(facts)]).length > MAX_PATCH
@@ -123,23 +128,22 @@ const neverRolledOut = ({ from, to, revisions }: RollbackPlan, facts: Facts): st
   const { peers, workload, nowMs } = facts;
   const serves = ({ hash }: RollbackPlan['to']): boolean =>
     peers.some(({ templateHash, ready, deleting }) => templateHash === hash && ready && !deleting);
-  if (isAbort(facts) || workload.update.partition > 0 || serves(to)) return null;
+  if (workload.argo || workload.update.partition > 0 || serves(to)) return null;
   const older = revisions
     .filter(({ number, createdAtMs }) => number < to.number && createdAtMs < to.createdAtMs)
     .find(
       (each) => serves(each) || (each.scaledAtMs >= from.createdAtMs && each.scaledAtMs <= nowMs),
     );
-  const { kind, name, namespace } = workload.ref;
   return older === undefined
     ? null
-    : `never finished the rollout of revision ${to.number}, so that revision is not known to work. To return to an older one: \`kubectl rollout undo ${kind.toLowerCase()}/${name} -n ${namespace} --to-revision=${older.number}\``;
+    : `never finished the rollout of revision ${to.number}, so that revision is not known to work. To return to an older one: \`${undoCommand(workload.ref, older)}\``;
 };
 
 const annotationsOf = (object: unknown) => textsAt(object, 'metadata', 'annotations');
 
-const optedOut = ({ raw, from, to, revisions }: RollbackPlan): string | null => {
+const optedOut = ({ raw, holder, from, to, revisions }: RollbackPlan): string | null => {
   const left = [from, ...revisions.filter(({ number }) => number > to.number)];
-  return [raw, ...left.map(({ template }) => template)].some((each) =>
+  return [raw, holder, ...left.map(({ template }) => template)].some((each) =>
     isMarked(annotationsOf(each), NO_ROLLBACK),
   )
     ? `has the annotation \`${NO_ROLLBACK}\``
@@ -147,8 +151,8 @@ const optedOut = ({ raw, from, to, revisions }: RollbackPlan): string | null => 
 };
 
 /** A rollback restores only the template, not the data or anything else that was released with it. */
-const notRestored = ({ from, to }: RollbackPlan, facts: Facts): string | null => {
-  if (isAbort(facts)) return null;
+const notRestored = ({ from, to, isAbort }: RollbackPlan, facts: Facts): string | null => {
+  if (isAbort) return null;
   const hasRunOnClaim = facts.peers.some(
     ({ claims, templateHash, phase }) =>
       claims.length > 0 && templateHash === from.hash && phase !== 'Pending',
@@ -168,9 +172,9 @@ export const leftBehind = (facts: Facts): string | null => {
   return typeof plan === 'string' ? null : sentence(facts, notRestored(plan, facts));
 };
 
-const ownedByGit = ({ raw, from, to }: RollbackPlan, facts: Facts): string | null => {
-  const tool = gitToolOf(raw, 'template');
-  if (tool === null || facts.params.git === 'Override' || isAbort(facts)) return null;
+const ownedByGit = ({ holder, from, to, isAbort }: RollbackPlan, facts: Facts): string | null => {
+  const tool = gitToolOf(holder, 'template');
+  if (tool === null || facts.params.git === 'Override' || isAbort) return null;
   if (facts.params.git === 'Suspend')
     return cannotSuspend(facts) ?? unrecognizable(facts, from, to);
   const [now, before] = [from, to].map(({ template }) =>
@@ -179,7 +183,7 @@ const ownedByGit = ({ raw, from, to }: RollbackPlan, facts: Facts): string | nul
       .join(', '),
   );
   const images = now === before ? '' : ` (${now}, previously ${before})`;
-  return `gets its template from ${tool}: revert the Git commit that created revision ${from.number}${images}, or set \`rollback.git\` to Suspend or Override`;
+  return `gets its template from ${tool}: revert the Git commit that created revision ${from.number}${images}, or set \`rollback.git\` to ${isSuspendable(facts.workload.ref.kind) ? 'Suspend or ' : ''}Override`;
 };
 
 const stillStarting = (plan: RollbackPlan, facts: Facts): string | null => {
@@ -233,6 +237,20 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
         ? `has been updated to revision ${from.number} since the rollback was planned`
         : null,
     ),
+  },
+  {
+    title: 'For an abort: is the update still in progress?',
+    reason: 'TargetChanged',
+    objection: withPlan(({ isAbort }, { record }) =>
+      record.spec?.intents[0]?.verb === 'abort' && !isAbort
+        ? 'has been promoted since the abort was planned'
+        : null,
+    ),
+  },
+  {
+    title: 'Is the Deployment of a `workloadRef` only a template, and free to be changed?',
+    reason: 'TargetBusy',
+    objection: withPlan(holderBlocked),
   },
   {
     title:

@@ -4,6 +4,7 @@ import { MAX_PODS_TO_COME, type PredictedState } from '../../../../base/domain/h
 import type { ActionFacts, SettleInput, SettleResult } from '../../action.ts';
 import { serves, settleRollout, unavailable } from '../../rollout/progress.ts';
 import { replacementOf } from '../../writes.ts';
+import { settleBeforePromotion } from './argo.ts';
 import { planRollback } from './revisions.ts';
 import { settleSuspension } from './suspend.ts';
 
@@ -32,7 +33,10 @@ export const predict = (facts: ActionFacts): readonly PredictedState[] => {
   );
 };
 
-export const settle = (input: SettleInput): SettleResult =>
-  input.workload !== null && input.record.spec.intents[input.done]?.verb === 'revert'
+export const settle = (input: SettleInput): SettleResult => {
+  const next = input.workload && input.record.spec.intents[input.done];
+  if (next?.verb === 'promote') return settleBeforePromotion(next, input);
+  return next?.verb === 'revert'
     ? settleSuspension(input.record, input.nowMs)
     : settleRollout(input);
+};

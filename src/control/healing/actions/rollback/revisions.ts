@@ -9,6 +9,8 @@ import {
   isUndoneByAbort,
   workloadKind,
 } from '../../../../base/domain/workload-kinds.ts';
+import { DEPLOYMENTS } from '../../../../base/domain/workloads/deployment.ts';
+import { ARGO_HASH, argoTemplateOf } from '../../../../kubernetes/objects/argo-rollout.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
 import {
   at,
@@ -23,10 +25,12 @@ import type { Place } from '../../../gather/reads.ts';
 import { labelled } from '../../../gather/workloads.ts';
 import type { ActionFacts } from '../../action.ts';
 import { CHANGE_CAUSE } from '../../rollout/hand-back.ts';
-import { difference, type PatchOperation } from './difference.ts';
+import { difference, type PatchOperation, rebased } from './difference.ts';
 
 /** A template that was replaced sooner was one step of a release, such as `set image` before `set env`. */
 const MIN_REVISION_AGE_MS = 60_000;
+
+const NO_PREVIOUS = 'has no previous revision (see `revisionHistoryLimit`)';
 
 export interface Revision {
   readonly number: number;
@@ -47,6 +51,11 @@ export interface Revision {
 export interface RollbackPlan {
   /** The workload as the API server returned it. */
   readonly raw: unknown;
+  /** The object that has the template: the workload, or the Deployment of its `workloadRef`. */
+  readonly holder: unknown;
+  readonly isAbort?: true;
+  /** Another revision than `to` may have been the stable one. */
+  readonly isGuess?: boolean;
   readonly from: Revision;
   readonly to: Revision;
   /** All revisions that the workload keeps, newest first. */
@@ -58,8 +67,12 @@ export interface RollbackPlan {
 export const reads = ({
   ref: { kind, namespace, name },
   podLabels,
+  argo,
 }: WorkloadFacts): Record<string, Place> => ({
   workload: { ...collectionOf(kind), namespace, name },
+  ...(argo?.workloadRef?.kind === DEPLOYMENTS.kind && {
+    holder: { ...collectionOf(DEPLOYMENTS.kind), namespace, name: argo.workloadRef.name },
+  }),
   revisions: {
     group: 'apps',
     version: 'v1',
@@ -84,13 +97,16 @@ const revisionOf = (raw: unknown): Revision => {
     textsAt(raw, 'metadata', 'annotations'),
     textsAt(raw, 'metadata', 'labels'),
   ];
+  // A workload that was converted from the other kind may still carry that one's annotation.
   const annotated =
-    annotations['deployment.kubernetes.io/revision'] ?? annotations['rollout.argoproj.io/revision'];
+    annotations[
+      `${ARGO_HASH in labels ? 'rollout.argoproj.io' : 'deployment.kubernetes.io'}/revision`
+    ];
   return {
     number: countAt(raw, Number(annotated), 'revision'),
     hash:
       labels['pod-template-hash'] ??
-      labels['rollouts-pod-template-hash'] ??
+      labels[ARGO_HASH] ??
       labels['controller-revision-hash'] ??
       textAt(raw, 'metadata', 'name'),
     createdAtMs: timeAt(raw, 'metadata', 'creationTimestamp') ?? Number.NaN,
@@ -100,21 +116,61 @@ const revisionOf = (raw: unknown): Revision => {
       ...managersOf(raw, 'replicas').map((each) => timeAt(each, 'time') ?? 0),
     ),
     isReused: Object.keys(annotations).some((name) => name.endsWith('/revision-history')),
-    template: asWritten(at(at(raw, 'data') ?? raw, 'spec', 'template')),
+    template:
+      ARGO_HASH in labels
+        ? argoTemplateOf(raw)
+        : asWritten(at(at(raw, 'data') ?? raw, 'spec', 'template')),
     changeCause: annotations[CHANGE_CAUSE],
   };
 };
 
-/** Argo Rollouts rolls back by itself on an abort, and GitOps tools do not manage a status. */
-const abort = (raw: unknown, revisions: readonly Revision[]): RollbackPlan | string => {
-  const [from, to] = ['currentPodHash', 'stableRS'].map((field) =>
+/**
+ * The revision before a promoted one may be a canary that was aborted, and a Rollout does not record which was stable.
+ * That one still had pods when the release began, and was scaled down last.
+ */
+const lastStable = (from: Revision, revisions: readonly Revision[]) => {
+  const previous = revisions.filter((each) => each !== from);
+  const running = previous
+    .filter(({ replicas, scaledAtMs }) => replicas > 0 || scaledAtMs >= from.createdAtMs)
+    .toSorted((a, b) => b.replicas - a.replicas || b.scaledAtMs - a.scaledAtMs);
+  const isFirst = previous.length === 1 && from.number === 2;
+  return { to: running[0] ?? previous[0], isGuess: running.length !== 1 && !isFirst };
+};
+
+/** An abort is preferred: the controller then rolls back by itself, and GitOps tools do not manage a status. */
+const planForArgo = (
+  raw: unknown,
+  referenced: unknown,
+  revisions: readonly Revision[],
+): RollbackPlan | string => {
+  const [from, stable] = ['currentPodHash', 'stableRS'].map((field) =>
     revisions.find(({ hash }) => hash === textAt(raw, 'status', field)),
   );
   if (at(raw, 'status', 'abort') === true) return 'is already aborted';
-  if (from === undefined || to === undefined || from === to)
-    return 'has no update in progress that could be aborted: revert its template';
-  return { raw, from, to, revisions, changes: [{ op: 'add', path: '/status/abort', value: true }] };
+  if (from === undefined || stable === undefined) return 'has no stable revision';
+  const holder = referenced ?? raw;
+  const plan = { raw, holder, from, revisions };
+  if (from !== stable) {
+    const changes: PatchOperation[] = [{ op: 'add', path: '/status/abort', value: true }];
+    // A pending full promotion overrides an abort (argo-rollouts#4461).
+    if (at(raw, 'status', 'promoteFull') === true) changes.push({ op: 'remove', path: '/status/promoteFull' });
+    return { ...plan, to: stable, isAbort: true, changes };
+  }
+  if (at(raw, 'spec', 'workloadRef') !== undefined && holder === raw)
+    return 'has a `workloadRef` that is not an existing Deployment: revert the template there';
+  const { to, isGuess } = lastStable(from, revisions);
+  if (to === undefined) return NO_PREVIOUS;
+  const written = at(holder, 'spec', 'template');
+  const restored = rebased(written, from.template, to.template);
+  return { ...plan, to, isGuess, changes: difference(written, restored, '/spec/template') };
 };
+
+/** The command that brings a workload to one of its revisions. */
+export const undoCommand = (
+  { kind, name, namespace }: WorkloadFacts['ref'],
+  { number }: Revision,
+): string =>
+  `kubectl ${isUndoneByAbort(kind) ? 'argo rollouts undo ' : `rollout undo ${kind.toLowerCase()}/`}${name} -n ${namespace} --to-revision=${number}`;
 
 /** The controller copies the Deployment's annotations to the ReplicaSet that it returns to. */
 const changeCauseBack = (raw: unknown, to: Revision): readonly PatchOperation[] => {
@@ -166,13 +222,12 @@ export const planRollback = ({
     .map(revisionOf)
     .filter(({ number, template }) => number > 0 && at(template, 'spec') !== undefined)
     .toSorted((a, b) => b.number - a.number);
-  if (isUndoneByAbort(ref.kind)) return abort(raw, revisions);
+  if (isUndoneByAbort(ref.kind)) return planForArgo(raw, at(read, 'holder'), revisions);
   const [newest, ...previous] = revisions;
   const hasLasted = ({ createdAtMs }: Revision, index: number): boolean =>
     (revisions[index]?.createdAtMs ?? 0) - createdAtMs >= MIN_REVISION_AGE_MS;
   const to = previous.find(hasLasted) ?? previous[0];
-  if (newest === undefined || to === undefined)
-    return 'has no previous revision (see `revisionHistoryLimit`)';
+  if (newest === undefined || to === undefined) return NO_PREVIOUS;
   const isReused =
     newest.isReused ||
     wasRolledBack(newest, records) ||
@@ -188,5 +243,5 @@ export const planRollback = ({
     .map(({ createdAtMs }) => createdAtMs);
   const createdAtMs =
     started.length === 0 ? newest.createdAtMs : started.reduce((a, b) => Math.min(a, b));
-  return { raw, from: { ...newest, isReused, createdAtMs }, to, revisions, changes };
+  return { raw, holder: raw, from: { ...newest, isReused, createdAtMs }, to, revisions, changes };
 };

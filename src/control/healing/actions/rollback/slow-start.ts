@@ -7,14 +7,14 @@
 import { timeText, type UnixMs } from '../../../../base/domain/clock.ts';
 import { durationMs } from '../../../../base/domain/duration.ts';
 import { isNotReadyYet, type PodFacts } from '../../../../base/domain/healing.ts';
-import { isUndoneByAbort, PROGRESS_DEADLINE_MS } from '../../../../base/domain/workload-kinds.ts';
+import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/workload-kinds.ts';
 import { type JobFacts, releaseTraits } from '../../../../kubernetes/objects/job-facts.ts';
 import { startupMsOf } from '../../../../kubernetes/objects/pod-trouble.ts';
 import { listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
 import { serves, unavailable } from '../../rollout/progress.ts';
 import type { VerdictFacts as Facts } from './facts.ts';
-import { planRollback, type RollbackPlan } from './revisions.ts';
+import { planRollback, type RollbackPlan, undoCommand } from './revisions.ts';
 
 /** The kubelet's longest back-off, with time to start the container. */
 const BACKOFF_MS = 330_000;
@@ -140,11 +140,13 @@ export const jobAfterLastAttempt = (facts: Facts): JobFacts | undefined => {
 };
 
 /** Says how to roll back without waiting. */
-export const manualRollback = ({ raw, to }: RollbackPlan, { workload }: Facts): string => {
-  const { kind, name, namespace } = workload.ref;
-  if (isUndoneByAbort(kind))
-    return `To abort now: \`kubectl argo rollouts abort ${name} -n ${namespace}\``;
-  const tool = gitToolOf(raw, 'template');
+export const manualRollback = (
+  { holder, to, isAbort }: RollbackPlan,
+  { workload }: Facts,
+): string => {
+  const { name, namespace } = workload.ref;
+  if (isAbort) return `To abort now: \`kubectl argo rollouts abort ${name} -n ${namespace}\``;
+  const tool = gitToolOf(holder, 'template');
   const lead = tool === null ? '' : `, revert the commit, or until ${tool} syncs again`;
-  return `To roll back now${lead}: \`kubectl rollout undo ${kind.toLowerCase()}/${name} -n ${namespace} --to-revision=${to.number}\``;
+  return `To roll back now${lead}: \`${undoCommand(workload.ref, to)}\``;
 };

@@ -57,7 +57,6 @@ type Facts = ActionFacts<{
 
 const workloadOf = ({ read }: Facts): unknown => at(read, 'workload');
 
-/** An Argo Rollout is aborted through its status, which Git does not have. */
 const isWanted = (facts: Facts): boolean =>
   facts.params.git === 'Suspend' &&
   isSuspendable(facts.workload.ref.kind) &&

@@ -6,7 +6,6 @@
 
 import type { ReleaseEvidence } from '../../../../base/domain/disturbance.ts';
 import type { CAUSE_VERDICTS } from '../../../../base/domain/release.ts';
-import { isUndoneByAbort } from '../../../../base/domain/workload-kinds.ts';
 import type { VerdictFacts } from './facts.ts';
 import { type Decision, whyNotReady } from './not-ready.ts';
 import { otherChanges } from './other-changes.ts';
@@ -47,9 +46,9 @@ const CHECKS = [
   [
     'SameContainers',
     'Suspect',
-    ({ plan, facts, name }) =>
+    ({ plan, name }) =>
       plan !== null &&
-      !isUndoneByAbort(facts.workload.ref.kind) &&
+      !plan.isAbort &&
       !couldBeCause(plan.from.template, plan.to.template) &&
       `${name} only restarted the same containers, so what they read at startup may have changed`,
   ],

@@ -6,6 +6,7 @@ import {
 } from '../../../../../../src/control/healing/actions/rollback/preconditions.ts';
 import { contrastAgainst } from '../../../../../model/disturbances.ts';
 import { actFacts } from '../../../safety/valid-input.ts';
+import { ARGO_HASH, argoFacts } from '../../../../../../src/kubernetes/objects/argo-rollout.ts';
 
 /** An image, how many minutes ago its ReplicaSet was made, and how many ago it was last scaled. */
 type Release = readonly [
@@ -75,3 +76,25 @@ export const exiting = (facts = released()): ActionFacts<RollbackParams> => ({
 /** The first objection; empty: none. */
 export const objectionTo = (facts: ActionFacts<RollbackParams>): string =>
   preconditions.flatMap(({ objection }) => objection(facts) ?? [])[0] ?? '';
+
+/** The same as an Argo Rollout, by default one that has promoted the release `two`. */
+export const asRollout = (status: object = {}, spec: object = {}, facts = released()): ActionFacts<RollbackParams> => {
+  const { metadata, spec: own } = Object(facts.read?.['workload']);
+  const raw = {
+    metadata,
+    spec: { ...own, strategy: { canary: {} }, ...spec },
+    status: { currentPodHash: 'two', stableRS: 'two', ...status },
+  };
+  const { ref, update } = facts.workload;
+  return {
+    ...facts,
+    read: { ...facts.read, workload: raw },
+    target: { ...facts.target, templateHash: 'two', labels: { [ARGO_HASH]: 'two' } },
+    workload: {
+      ...facts.workload,
+      ...argoFacts(raw),
+      ref: { ...ref, apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout' },
+      update: { ...update, revision: raw.status.stableRS, ...('abort' in status && { isAborted: true }) },
+    },
+  };
+};

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What the rollback of an Argo Rollout needs beyond that of a Deployment. */
+import type { ApiRequest } from '../../../../base/domain/cluster.ts';
+import { parseJson } from '../../../../base/domain/json.ts';
+import { protectingMark } from '../../../../base/domain/marks.ts';
+import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
+import { at, countAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
+import type { Place } from '../../../gather/reads.ts';
+import type {
+  ActionFacts,
+  Intent,
+  ObjectPreconditions,
+  ProbeResult,
+  SettleInput,
+  SettleResult,
+} from '../../action.ts';
+import { planRollback, type RollbackPlan } from './revisions.ts';
+
+/** Says why it needs approval. Earlier versions only aborted, so `Auto` alone is no consent to more. */
+export const argoDoubt = (facts: ActionFacts): string | null => {
+  const { argo, ref } = facts.workload;
+  const plan = argo && planRollback(facts);
+  if (typeof plan !== 'object') return null;
+  if (argo?.analysis) return `${argo.analysis} is deciding on this update of ${ref.name}`;
+  if (plan.isGuess)
+    return `revision ${plan.to.number} of ${ref.name} is not known to have been the stable one`;
+  return plan.isAbort || at(facts.policyParams, 'argoRollouts') === 'Allow'
+    ? null
+    : `the update of ${ref.name} is promoted, and the step does not set \`rollback.argoRollouts: Allow\``;
+};
+
+/** Says why the Deployment of a `workloadRef` must not be written. The guards have only seen the Rollout. */
+export const holderBlocked = ({ raw, holder, isAbort }: RollbackPlan): string | null => {
+  if (isAbort || holder === raw) return null;
+  const metadata = at(holder, 'metadata');
+  const lead = `gets its template from Deployment ${textAt(metadata, 'name')}`;
+  if (textAt(raw, 'status', 'workloadObservedGeneration') !== String(at(metadata, 'generation')))
+    return `${lead}, and has not seen its last change yet`;
+  if (
+    protectingMark({
+      labels: textsAt(metadata, 'labels'),
+      annotations: textsAt(metadata, 'annotations'),
+    }) !== null
+  )
+    return `${lead}, which is protected: revert the template yourself`;
+  const owner = controllerOf(holder);
+  if (owner !== null)
+    return `${lead}, which ${owner.kind} ${owner.name} controls: revert the release there`;
+  return countAt(holder, 1, 'spec', 'replicas') > 0
+    ? `${lead}, which also has pods of its own: roll that back`
+    : null;
+};
+
+/** Without it the previous template would go through the steps, and wait at each pause while the bad one serves. */
+export const promotion = ({ to }: RollbackPlan): Pick<Intent, 'verb' | 'body'> => ({
+  verb: 'promote',
+  body: JSON.stringify({ status: { currentPodHash: to.hash, promoteFull: true } }),
+});
+
+const promotedBy = ({ body }: Intent): string =>
+  textAt(parseJson(body), 'status', 'currentPodHash');
+
+export const promotionRequest = (
+  place: Place,
+  {
+    preconditions,
+    dryRun,
+  }: { readonly preconditions: ObjectPreconditions; readonly dryRun: boolean },
+): ApiRequest => ({
+  ...place,
+  subresource: 'status',
+  verb: 'patch',
+  patchType: 'merge',
+  dryRun,
+  body: { metadata: preconditions, status: { promoteFull: true } },
+});
+
+/** A release that was deployed meanwhile must go through its steps. */
+export const probePromotion = (intent: Intent, rollout: unknown): ProbeResult => {
+  const { currentPodHash, stableRS, promoteFull, abort } = Object(at(rollout, 'status'));
+  if (currentPodHash !== promotedBy(intent) || abort === true) return 'conflict';
+  if (promoteFull === true || stableRS === currentPodHash) return 'done';
+  const generation = String(at(rollout, 'metadata', 'generation'));
+  return textAt(rollout, 'status', 'observedGeneration') === generation ? 'notDone' : 'unknown';
+};
+
+/** The controller clears `promoteFull` when it first sees a template. */
+export const settleBeforePromotion = (intent: Intent, { workload }: SettleInput): SettleResult =>
+  workload?.argo?.isUpdating || workload?.argo?.current === promotedBy(intent)
+    ? { kind: 'settled' }
+    : { kind: 'waiting', what: 'Argo Rollouts has not seen the change' };
