@@ -65,7 +65,9 @@ const printGaps = (page: Page, result: Result, isWide: boolean): void => {
   const open = workloads.filter(({ isCutShort }) => isCutShort);
   for (const [bounds, same] of Map.groupBy(open, (each) => each.bounds))
     page.beside(0, [], { warn: `Inconclusive: ${listed(namesOf(same), isWide)}: ${bounds}` });
-  if (open.some(({ states, bounds }) => states > 0 || bounds === OVERDUE))
+  if (
+    open.some(({ states, bounds, isPartial }) => !isPartial && (states > 0 || bounds === OVERDUE))
+  )
     say('The limits are --max-states and --timeout');
   for (const text of generalGaps(result)) page.beside(0, [], { warn: text });
   if (unselected.length > 0)
@@ -110,10 +112,13 @@ const printVerdict = (page: Page, result: Result, isWide: boolean): void => {
   }
   const states = workloads.reduce((sum, each) => sum + each.states, 0);
   const explored = workloads.filter((each) => !each.isAssumed && each.states > 0).length;
-  const rules = new Set(
-    workloads.flatMap((each) => each.notExplored).map((x) => objectText(x.object)),
-  );
-  const except = rules.size === 0 ? '' : `, without ${counted(rules.size, 'InvariantSpec')}`;
+  const left = workloads.flatMap((each) => each.notExplored).map(({ object }) => object);
+  const rules = new Set(left.filter(({ kind }) => kind === 'InvariantSpec').map(objectText));
+  const without = [
+    rules.size > 0 && counted(rules.size, 'InvariantSpec'),
+    left.some(({ kind }) => kind !== 'InvariantSpec') && 'the steps that were not explored',
+  ].filter(Boolean);
+  const except = without.length === 0 ? '' : `, without ${without.join(' and ')}`;
   page.line(
     'Model check: ',
     VERDICTS[verdict],

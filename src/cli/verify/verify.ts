@@ -9,6 +9,7 @@ import { type ParsedObject, parseObject, problemText } from '../../api/parse.ts'
 import { selectingTarget } from '../../api/policy-target.ts';
 import { API_VERSION } from '../../api/scalars.ts';
 import { isNeverHealed } from '../../base/domain/marks.ts';
+import { isHealable } from '../../base/domain/workload-kinds.ts';
 import { registered } from '../../control/registered.ts';
 import { faultOf, faultPathOf, isAlwaysTrue } from '../../control/safety/evaluate-invariants.ts';
 import { textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';
@@ -126,7 +127,7 @@ const judgeClusterRivals = (policies: readonly Sound[]): readonly Fault[] =>
 
 const workloadOf = ({ raw }: Written): readonly Imagined[] => {
   const kind = textAt(raw, 'kind');
-  if (kind !== 'Deployment' && kind !== 'StatefulSet') return [];
+  if (!isHealable(kind)) return [];
   const name = textAt(raw, 'metadata', 'name');
   const namespace = textAt(raw, 'metadata', 'namespace') || 'default';
   return [

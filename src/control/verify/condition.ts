@@ -77,12 +77,15 @@ export const conditionOf = (
     return { type: VERIFIED, holds: null, reason: 'SelectsNothing', message };
   }
   const unexplored = new Set(
-    given.flatMap((each) => each.notExplored).map(({ object }) => object.name),
+    given
+      .flatMap((each) => each.notExplored)
+      .map(
+        ({ object: { kind, name } }) =>
+          `${kind === 'InvariantSpec' ? '' : 'some steps of '}${kind} ${name}`,
+      ),
   );
   const except =
-    unexplored.size === 0
-      ? ''
-      : `, which does not cover InvariantSpec ${[...unexplored].join(', ')}`;
+    unexplored.size === 0 ? '' : `, which does not cover ${[...unexplored].join(', ')}`;
   const notes = findings.length === 0 ? '' : `; for ${findings.length} other findings, ${details}`;
   const message = `no violation within the bounds of the model${except}${notes}`;
   return { type: VERIFIED, holds: true, reason: 'HoldsWithinBounds', message };

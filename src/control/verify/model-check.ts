@@ -3,6 +3,7 @@
 import { explore, type Limits } from '../../theory/checking/search.ts';
 import { objectText } from './finding.ts';
 import { type Circumstances, type Inventory, manifestsOf } from './inventory.ts';
+import { stepsLeftOut, whyPartial } from './left-out.ts';
 import type { Invariants } from './model/invariants.ts';
 import { modelOf } from './model/model.ts';
 import { MAX_REPLICAS, worldOf } from './model/world.ts';
@@ -33,6 +34,8 @@ export interface ModelCheck extends Pick<Invariants, 'notExplored'> {
   readonly violations: readonly Violation[];
   /** False if a limit ended the search, or it could not begin. Its violations are real all the same. */
   readonly isComplete: boolean;
+  /** Why it is inconclusive even if it is complete. */
+  readonly partial?: string | null;
   readonly states: number;
   /** What the search covered, or why it ended early. */
   readonly bounds: string;
@@ -81,7 +84,8 @@ export const modelCheck = (
   if (isOverdue) return { ...nothing, states: states.length, bounds: OVERDUE };
   return {
     violations,
-    notExplored: model.invariants.notExplored,
+    notExplored: [...model.invariants.notExplored, ...stepsLeftOut(model.world)],
+    partial: whyPartial(model),
     isComplete: cutBy === null,
     states: states.length,
     bounds: boundsOf(explored, limits),

@@ -38,12 +38,14 @@ export interface WorkloadResult {
   readonly verdict: Verdict;
   /** True if the input only refers to the workload, so that its pods were not explored. Its verdict is never `Holds`. */
   readonly isAssumed: boolean;
-  /** True if the search reached a limit, or could not begin. */
+  /** True if the search reached a limit, could not begin, or left out what could change its verdict. */
   readonly isCutShort: boolean;
+  /** The last of these, which no higher limit changes. */
+  readonly isPartial?: true;
   readonly states: number;
   /** What the search covered, or why it ended early. */
   readonly bounds: string;
-  /** Rules that the model cannot evaluate, each with the reason. */
+  /** InvariantSpecs that the model cannot evaluate and policies with steps that it lacks, each with the reason. */
   readonly notExplored: readonly { readonly object: ObjectId; readonly reason: string }[];
 }
 
@@ -155,16 +157,17 @@ const checkModels = (
     const findings = violations.map((each) => findingOf(checked, each, repairs.of(checked, each)));
     // Whether such a violation is a warning is known only from its fix.
     const isUndecided = violations.some(({ level }) => level === 'size') && budget.isOverdue();
-    const isCutShort = !checked.isComplete || isUndecided;
+    const isCutShort = !checked.isComplete || isUndecided || Boolean(checked.partial);
     const result: WorkloadResult = {
       workload: inventory.workload.id,
       policies: idsOf(inventory),
       verdict: verdictOf(findings, !isCutShort && !inventory.isAssumed),
       isAssumed: inventory.isAssumed,
       isCutShort,
+      ...(checked.partial && { isPartial: true }),
       states,
       notExplored,
-      bounds: isUndecided ? OVERDUE : checked.bounds,
+      bounds: isUndecided ? OVERDUE : (checked.isComplete && checked.partial) || checked.bounds,
     };
     return { findings, result };
   });

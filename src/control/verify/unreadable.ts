@@ -45,6 +45,13 @@ const WORKLOAD: Expected = {
   'strategy.type': oneOf('RollingUpdate', 'Recreate'),
   'strategy.rollingUpdate.maxSurge': AMOUNT,
   'strategy.rollingUpdate.maxUnavailable': AMOUNT,
+  'strategy.canary.maxSurge': AMOUNT,
+  'strategy.canary.maxUnavailable': AMOUNT,
+  'strategy.blueGreen.maxUnavailable': AMOUNT,
+  paused: oneOf(true, false),
+  revisionHistoryLimit: COUNT,
+  'updateStrategy.type': oneOf('RollingUpdate', 'OnDelete', 'Recreate'),
+  'updateStrategy.rollingUpdate.maxUnavailable': AMOUNT,
   'updateStrategy.rollingUpdate.partition': COUNT,
   'selector.matchLabels': LABELS,
   'template.spec.terminationGracePeriodSeconds': COUNT,
@@ -52,7 +59,10 @@ const WORKLOAD: Expected = {
 
 const OTHERS: Readonly<Record<string, Expected>> = {
   ...Object.fromEntries(
-    SCALERS.map(({ apiKind, min, max }) => [apiKind, { [min.field]: COUNT, [max.field]: COUNT }]),
+    SCALERS.map(({ apiKind, min, max }) => [
+      apiKind,
+      { [min.field]: COUNT, [max.field]: COUNT, idleReplicaCount: COUNT },
+    ]),
   ),
   PodDisruptionBudget: {
     minAvailable: AMOUNT,

@@ -30,6 +30,8 @@ export interface Model extends System<State, Label> {
   readonly problems: readonly Problem[];
   readonly healing: Healing;
   readonly scaling: ReturnType<typeof scalingOf> | null;
+  /** The highest bound of whoever scales it, which may be beyond what is explored. */
+  readonly mostReplicas: number;
   /** The kinds of faults that are explored. */
   readonly faults: readonly string[];
 }
@@ -138,6 +140,7 @@ export const modelOf = (world: World): Model | null => {
     healing,
     scaling,
     initial,
+    mostReplicas: Math.max(rule?.max ?? 0, ...scalers.map(({ max }) => max)),
     key: stateKey,
     faults: [...new Set(faults.map(({ kind }) => kind))],
     moves,
