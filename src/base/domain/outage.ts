@@ -26,6 +26,7 @@ export const OUTAGE_TITLES = {
   ServiceSelector: 'Service selects no pod of',
   ServicePort: 'Service port does not match',
   ServiceProtocol: 'Service protocol does not match',
+  RouteBackend: 'A route does not lead to',
   KilledByProbe: 'A probe kills the containers of',
   OOMKilled: 'OOM kills in',
   Crashing: 'Crashes in',
@@ -63,7 +64,9 @@ export const isOfProgram = (reason: string): boolean =>
 export const isTotal = ({
   ready,
   service,
+  reason,
 }: {
+  readonly reason: string;
   readonly ready: number;
   readonly service?: string | undefined;
-}): boolean => ready === 0 || service !== undefined;
+}): boolean => ready === 0 || (service !== undefined && reason !== 'RouteBackend');

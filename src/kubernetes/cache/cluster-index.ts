@@ -51,6 +51,7 @@ import { ObjectStore } from './object-store.ts';
 import { PodIndex } from './pod-index.ts';
 import { PolicyExpansion } from './policy-expansion.ts';
 import { withinLimit } from './policy-limits.ts';
+import { type BrokenBackend, RouteIndex } from './route-index.ts';
 
 const namespaceFacts = (raw: object): NamespaceFacts => ({
   name: textAt(raw, 'metadata', 'name'),
@@ -125,6 +126,7 @@ export class ClusterIndex implements ClusterState {
   readonly #revisions = new RevisionIndex();
   readonly #namespaces = new ObjectStore<NamespaceFacts>();
   readonly #services = new ObjectStore<ServiceFacts>();
+  readonly #routes = new RouteIndex();
   readonly #byKind = new Map<string, ObjectStore<WorkloadFacts>>(
     WORKLOAD_KINDS.map(({ kind }) => [kind, new ObjectStore()]),
   );
@@ -153,7 +155,12 @@ export class ClusterIndex implements ClusterState {
     },
     services: ({ namespace, name }, object) => {
       this.#services.set(namespace, name, object && serviceFacts(object));
+      this.#routes.seeService(namespace, name, object);
     },
+    ingresses: ({ namespace, name }, object) =>
+      this.#routes.seeRoute('Ingress', namespace, name, object),
+    httproutes: ({ namespace, name }, object) =>
+      this.#routes.seeRoute('HTTPRoute', namespace, name, object),
     healingactions: ({ namespace, name }, object) => {
       this.#actions.set(namespace, name, object && parseHealingAction(object));
     },
@@ -374,6 +381,10 @@ export class ClusterIndex implements ClusterState {
 
   services(): readonly ServiceFacts[] {
     return this.#services.list();
+  }
+
+  brokenBackends(namespace: string): readonly BrokenBackend[] {
+    return this.#routes.brokenIn(namespace);
   }
 
   takeChanges(): StateChanges {

@@ -26,6 +26,7 @@ import type { FaultyPolicy } from '../objects/parse-kinds.ts';
 import type { ObservedPod } from '../objects/pod-facts.ts';
 import type { ChangeLog } from './changes/change-log.ts';
 import type { PodChanges } from './pod-index.ts';
+import type { BrokenBackend } from './route-index.ts';
 
 /** Watched only where all namespaces are, and where there are any: see `OptionalWatch`. */
 export const CLUSTER_POLICIES = {
@@ -87,7 +88,7 @@ const logged = <Resource extends string>(group: string, resource: Resource, kind
     isOnlyLogged: true,
   }) as const;
 
-/** Watched only for the change log. Without the permission, their changes are unknown. */
+/** Watched for the change log, and routes for `unavailable` too. Without the permission, their changes are unknown. */
 export const LOGGED = [
   logged('', 'limitranges', 'LimitRange'),
   logged('', 'nodes', 'Node'),
@@ -198,6 +199,8 @@ export interface ClusterState {
   podsOf(workloadUid: string): readonly ObservedPod[];
   /** The Services of all namespaces that select pods; each the same object until it changes. */
   services(): readonly ServiceFacts[];
+  /** The backends of Ingresses and HTTPRoutes whose Service or port does not exist. */
+  brokenBackends(namespace: string): readonly BrokenBackend[];
   /** What changed since the last call. There can be only one caller, because the call clears the changes. */
   takeChanges(): StateChanges;
 }

@@ -26,6 +26,7 @@ import {
 import { isTcp, PROBE_FIELDS, PROBE_HANDLERS } from './pod-ports.ts';
 import { isStuck, MAX_STATUS_MESSAGE, PROBE_TIMING, podCondition } from './pod-trouble.ts';
 import { at, listAt, textAt } from './raw-json.ts';
+import { backendsOf } from './route-backends.ts';
 import { cronFacts, finalCondition } from './run-facts.ts';
 import { writtenFieldsOf } from './written-fields.ts';
 
@@ -348,6 +349,8 @@ const watchedJob = (raw: object): Fields => {
   };
 };
 
+const watchedRoute = (raw: object): Fields => ({ ...identityOf(raw), ...backendsOf(raw) });
+
 /** What the cache reads of these collections, where that differs from what decisions read of their lists. */
 const WATCHED_PARTS: Readonly<Record<string, (raw: object) => Fields>> = {
   ...Object.fromEntries(WORKLOAD_KINDS.map(({ resource }) => [resource, watchedWorkload])),
@@ -356,6 +359,8 @@ const WATCHED_PARTS: Readonly<Record<string, (raw: object) => Fields>> = {
     cron: cronFacts(raw),
   }),
   jobs: watchedJob,
+  ingresses: watchedRoute,
+  httproutes: watchedRoute,
   replicasets: (raw) => identityOf(raw, 'labels', 'annotations', 'ownerReferences'),
   services: (raw) => ({
     ...identityOf(raw),

@@ -265,6 +265,15 @@ export const OUTAGES: readonly (readonly [OutageReason, words: string, Scene])[]
       [1, 2, 3].reduce((on, n) => evicted(on, `web-${n + 1}`, n * 2_400, 2_400), served(each)),
   ],
   [
+    'ConfigMissing',
+    'has not started',
+    (each) =>
+      served(each)
+        .pod('web-2', { ageS: 0, waiting: ['ContainerCreating'] })
+        .event('web-2', 'FailedMount', 'secret "tls" not found'),
+  ],
+  ['ImageUnavailable', 'web-2', (each) => served(each).pod('web-2', { ageS: 600, ...IMAGE })],
+  [
     'ServiceProtocol',
     'only UDP',
     async (each) => overUdp(await served(each).service('web', { app: 'web' }, 8080).run(20)),

@@ -47,7 +47,11 @@ const recalledIn = oncePer(
       incidents.filter(isUnresolved).flatMap(({ metadata, spec, status }) => {
         const { outage, diagnosis } = status ?? {};
         if (outage === undefined || diagnosis === undefined) return [];
-        const recalled = { service: outage.service, sinceMs: Date.parse(diagnosis.since) };
+        const recalled = {
+          reason: outage.reason,
+          service: outage.service,
+          sinceMs: Date.parse(diagnosis.since),
+        };
         // A CronJob often has the name of a Deployment.
         const { workload } = spec.subject;
         return [
@@ -146,7 +150,15 @@ export class Availability {
           const watch = before.get(key)?.watch ?? new WorkloadWatch(recalled, nowMs);
           const verdict =
             this.#watches.get(key)?.verdict ??
-            watch.look({ state, workload, recalled: recalled?.service }, evaluation);
+            watch.look(
+              {
+                state,
+                workload,
+                recalled: recalled?.service,
+                isOfRoute: recalled?.reason === 'RouteBackend',
+              },
+              evaluation,
+            );
           this.#watches.set(key, { watch, verdict });
           return evidenceOf(trigger, workload, verdict, nowMs);
         });

@@ -21,10 +21,10 @@ const MAX_SERVICES = 16;
 const pairsOf = (labels: Labels): readonly string[] =>
   Object.entries(labels).map(([key, value]) => `${key}=${value}`);
 
-const isPartOf = (part: Labels, whole: Labels): boolean =>
+export const isPartOf = (part: Labels, whole: Labels): boolean =>
   Object.entries(part).every(([key, value]) => whole[key] === value);
 
-const stemOf = (name: string): string =>
+export const stemOf = (name: string): string =>
   name.replace(/-(?:svc|service|headless|deploy|deployment)$/, '');
 
 /** Lists the Services by namespace and each of name, stem of the name, and the rarest label of the selector. */
@@ -66,7 +66,7 @@ interface Match {
 
 /** What a Service is compared with. */
 export interface Served {
-  readonly state: Pick<ClusterState, 'services' | 'pods' | 'workloads'>;
+  readonly state: Pick<ClusterState, 'services' | 'pods' | 'workloads' | 'brokenBackends'>;
   readonly workload: WorkloadFacts;
   /** Its Ready pods. */
   readonly pods: readonly ObservedPod[];

@@ -16,6 +16,7 @@ import { Evictions, hasEnded } from './evictions.ts';
 import type { Evaluation, Finding } from './finding.ts';
 import { missingPodsFinding } from './missing-pods.ts';
 import { podFinding, startedAtMs } from './pod-findings.ts';
+import { RouteWatch } from './routes.ts';
 import { evaluateRuns, type RunsResult } from './runs.ts';
 import { type Served, ServiceWatch } from './services.ts';
 
@@ -38,7 +39,7 @@ export interface Verdict {
 }
 
 /** What an open Incident records of the workload. */
-export interface Recalled extends Pick<IncidentOutage, 'service'> {
+export interface Recalled extends Pick<IncidentOutage, 'service' | 'reason'> {
   readonly sinceMs: UnixMs;
 }
 
@@ -60,8 +61,24 @@ const isSameNews = (before: Finding, now: Finding): boolean =>
         withoutNumbers(before.message) === withoutNumbers(now.message)))) ||
     (before.reason === 'ContainerNotCreated' && now.message.endsWith('StartError')));
 
+/**
+ * Whether a pod counts although all replicas are Ready. What only its Events show does so at once. The triggers of a
+ * rollback see the rest, so that waits until the rollout has missed its deadline.
+ */
+const blocksRollout = (
+  { reason, sinceMs, container }: Finding,
+  { progressDeadlineMs = PROGRESS_DEADLINE_MS }: WorkloadFacts,
+  nowMs: UnixMs,
+): boolean => {
+  if (reason === 'VolumeUnavailable' || (reason === 'ConfigMissing' && container === undefined))
+    return true;
+  const isNamed = reason === 'KilledByProbe' || (reason !== 'NodeLost' && !isOfProgram(reason));
+  return isNamed && nowMs - sinceMs >= progressDeadlineMs;
+};
+
 export class WorkloadWatch {
   readonly #services = new ServiceWatch();
+  readonly #routes = new RouteWatch();
   readonly #evictions = new Evictions();
   #unsettled = new Map<string, Unsettled>();
   #usualStart: { readonly template: string; readonly ms: number } | undefined;
@@ -76,7 +93,10 @@ export class WorkloadWatch {
   }
 
   look(
-    given: Omit<Served, 'pods'> & { readonly state: Pick<ClusterState, 'podsOf' | 'runsOf'> },
+    given: Omit<Served, 'pods'> & {
+      readonly state: Pick<ClusterState, 'podsOf' | 'runsOf'>;
+      readonly isOfRoute?: boolean;
+    },
     evaluation: Evaluation,
   ): Verdict {
     const { state, workload } = given;
@@ -104,13 +124,17 @@ export class WorkloadWatch {
       return { state: 'available', ready };
     }
     const isShort = ready < workload.desiredReplicas;
-    const service = this.#services.look({ ...given, pods: serving }, evaluation);
+    const route = this.#routes.look({ ...given, pods }, evaluation);
+    // The Service that an Incident blames for its route is not thereby suspect itself.
+    const recalled = given.isOfRoute ? undefined : given.recalled;
+    const service = this.#services.look({ ...given, recalled, pods: serving }, evaluation) ?? route;
     const findings = [
       service === 'pending' ? null : service,
       this.#evictions.loop(evaluation),
       this.#ofMissing(workload, pods, evaluation),
-      // In the operator, `rolloutRegression` reports a new pod that is stuck beside Ready ones.
-      ...(isShort || evaluation.past ? this.#ofPods(workload, pods, ready === 0, evaluation) : []),
+      ...this.#ofPods(workload, pods, ready === 0, evaluation).filter(
+        (each) => isShort || evaluation.past || blocksRollout(each, workload, evaluation.nowMs),
+      ),
     ].filter((each) => each !== null);
     const isWell = !isShort && service === null && findings.length === 0;
     if (this.#outage && !isWell) this.#outage.seenMs = evaluation.nowMs;

@@ -132,6 +132,7 @@ const OF_OUTAGES: Readonly<Record<string, readonly Explains[]>> = {
   NotScheduled: [template(/scheduler/)],
   VolumeUnavailable: [template(/volume/)],
   ServiceProtocol: [service, template(/ports/)],
+  RouteBackend: [service, (change) => change.kind === 'Route' && touches(change, /backends/)],
   ImageUnavailable: [template(/image/)],
   ConfigMissing: [missingConfigMap, template(/\.env|volume/)],
   ContainerNotCreated: [missingConfigMap, template(/template\.spec/)],

@@ -182,7 +182,7 @@ const outageText = ({ spec, status }: IncidentFacts, reading: Reading): string =
   const state =
     service === undefined
       ? `${ready} of ${desired} replicas of ${workload} ${isPast ? 'were' : 'are'} Ready`
-      : `requests to Service ${service} ${isPast ? 'did' : 'do'} not reach ${workload}`;
+      : `requests ${outage.reason === 'RouteBackend' ? 'on a route ' : ''}to Service ${service} ${isPast ? 'did' : 'do'} not reach ${workload}`;
   return `${state} (${isPast ? 'from' : 'since'} ${since})`;
 };
 

@@ -7,6 +7,7 @@ import type { Selector } from '../../../base/domain/label-selector.ts';
 import { WORKLOAD_KINDS } from '../../../base/domain/workload-kinds.ts';
 import { ARGO_HASH } from '../argo-rollout.ts';
 import { at, listAt, textAt, textsAt } from '../raw-json.ts';
+import { type Backend, backendKey, httpRouteBackends, ingressBackends } from '../route-backends.ts';
 import { selectingService, selectorAt } from '../selecting-facts.ts';
 import { type Fields, type Group, groupOf, shown } from './fields.ts';
 
@@ -138,14 +139,13 @@ const service: Adapter = {
   scope: (raw) => ({ pods: selectingService(raw)?.selector }),
 };
 
-/** @param backendsOf the name and port of each Service */
-const route = (backendsOf: (raw: object) => readonly (readonly [string, unknown])[]): Adapter => ({
+const route = (backendsOf: (raw: object) => readonly Backend[]): Adapter => ({
   kind: 'Route',
   keepsSpec: true,
   managed: SPEC,
   fields: (raw) => ({
     spec: {
-      backends: shown([...new Set(backendsOf(raw).map((each) => each.join(':')))].join(' ')),
+      backends: shown([...new Set(backendsOf(raw).map(backendKey))].join(' ')),
       ...groupOf(at(raw, 'spec')),
     },
     // Ingress controllers are configured by annotations.
@@ -156,27 +156,9 @@ const route = (backendsOf: (raw: object) => readonly (readonly [string, unknown]
     ),
   }),
   scope: (raw) => ({
-    services: [...new Set(backendsOf(raw).map(([name]) => name))].slice(0, MAX_BACKENDS),
+    services: [...new Set(backendsOf(raw).map(({ service }) => service))].slice(0, MAX_BACKENDS),
   }),
 });
-
-const ingress = route((raw) =>
-  listAt(raw, 'spec', 'rules')
-    .flatMap((rule) => listAt(rule, 'http', 'paths').map((path) => at(path, 'backend')))
-    .concat([at(raw, 'spec', 'defaultBackend')])
-    .flatMap((backend) => at(backend, 'service') ?? [])
-    .map((each) => [textAt(each, 'name'), at(each, 'port', 'number') ?? at(each, 'port', 'name')]),
-);
-
-const httpRoute = route((raw) =>
-  listAt(raw, 'spec', 'rules')
-    .flatMap((rule) => listAt(rule, 'backendRefs'))
-    .filter((each) => ['', 'Service'].includes(textAt(each, 'kind')))
-    .filter((each) =>
-      ['', textAt(raw, 'metadata', 'namespace')].includes(textAt(each, 'namespace')),
-    )
-    .map((each) => [textAt(each, 'name'), at(each, 'port')]),
-);
 
 const networkPolicy: Adapter = {
   kind: 'NetworkPolicy',
@@ -226,8 +208,8 @@ export const ADAPTERS = new Map<string, readonly [string, ...Adapter[]]>([
   ['cronjobs', ['CronJob', jobTemplate]],
   ['configmaps', ['ConfigMap', configMap]],
   ['services', ['Service', service]],
-  ['ingresses', ['Ingress', ingress]],
-  ['httproutes', ['HTTPRoute', httpRoute]],
+  ['ingresses', ['Ingress', route(ingressBackends)]],
+  ['httproutes', ['HTTPRoute', route(httpRouteBackends)]],
   ['networkpolicies', ['NetworkPolicy', networkPolicy]],
   ['resourcequotas', ['ResourceQuota', quota]],
   ['limitranges', ['LimitRange', quota]],

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The Services of its own namespace to which an Ingress or an HTTPRoute sends requests. */
+import { at, listAt, textAt } from './raw-json.ts';
+
+export interface Backend {
+  readonly service: string;
+  /** A number or a name. */
+  readonly port: unknown;
+  /** It gets no requests. */
+  readonly isIdle?: true;
+}
+
+export const ingressBackends = (raw: object): readonly Backend[] =>
+  listAt(raw, 'spec', 'rules')
+    .flatMap((rule) => listAt(rule, 'http', 'paths').map((path) => at(path, 'backend')))
+    .concat([at(raw, 'spec', 'defaultBackend')])
+    .flatMap((backend) => at(backend, 'service') ?? [])
+    .map((each) => {
+      const port = at(each, 'port', 'number') ?? at(each, 'port', 'name');
+      // The first names an action of the AWS Load Balancer Controller. An Ingress that redirects needs a backend only for its schema.
+      const isIdle =
+        port === 'use-annotation' ||
+        Object.keys(Object(at(raw, 'metadata', 'annotations'))).some((key) =>
+          /(permanent|temporal)-redirect$/.test(key),
+        );
+      return { service: textAt(each, 'name'), port, ...(isIdle && { isIdle }) };
+    });
+
+export const httpRouteBackends = (raw: object): readonly Backend[] =>
+  listAt(raw, 'spec', 'rules')
+    .flatMap((rule) => listAt(rule, 'backendRefs'))
+    .filter(
+      (each) =>
+        ['', 'Service'].includes(textAt(each, 'kind')) &&
+        ['', 'core'].includes(textAt(each, 'group')),
+    )
+    .filter((each) =>
+      ['', textAt(raw, 'metadata', 'namespace')].includes(textAt(each, 'namespace')),
+    )
+    .map((each) => ({
+      service: textAt(each, 'name'),
+      port: at(each, 'port'),
+      ...(at(each, 'weight') === 0 && { isIdle: true }),
+    }));
+
+const MAX_BACKENDS = 64;
+
+export const backendKey = ({ service, port }: Backend): string => `${service}:${port ?? ''}`;
+
+/** The distinct backends that get requests. A watch keeps only these of a route. */
+export const backendsOf = (raw: object): { readonly backends: readonly Backend[] } => {
+  if (!('spec' in raw)) return { backends: listAt(raw, 'backends') as readonly Backend[] };
+  const used = [...ingressBackends(raw), ...httpRouteBackends(raw)].filter(({ isIdle }) => !isIdle);
+  return {
+    backends: [...new Map(used.map((each) => [backendKey(each), each])).values()].slice(
+      0,
+      MAX_BACKENDS,
+    ),
+  };
+};

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { served } from './outage-scenes.ts';
+import { OutageStage } from './outage-stage.ts';
+
+const namespace = 'shop';
+const SERVICES = { group: '', resource: 'services' };
+let stage: OutageStage;
+
+const put = (place: typeof SERVICES, name: string, spec: object) =>
+  stage.server.find(place, { namespace, name })
+    ? stage.server.update(place, { namespace, name }, (each) => Object.assign(each, { spec }))
+    : stage.server.put(place, { metadata: { name, namespace }, spec });
+const ingress = (own: string, name: string, port: object = { number: 80 }) =>
+  put({ group: 'networking.k8s.io', resource: 'ingresses' }, own, {
+    defaultBackend: { service: { name, port } },
+  });
+const httpRoute = (...backendRefs: object[]) =>
+  put({ group: 'gateway.networking.k8s.io', resource: 'httproutes' }, 'web', {
+    rules: [{ backendRefs }],
+  });
+
+beforeEach(async () => {
+  stage = served(new OutageStage()).service('front', { app: 'web' }, 8080);
+  stage.workload('other', 1).pod('other-1');
+  ingress('public', 'front');
+  await stage.run(20);
+});
+afterEach(() => {
+  stage.stop();
+  expect(stage.complaints).toEqual([]);
+});
+
+it.each([
+  ['a changed port', () => ingress('public', 'front', { name: 'htp' })],
+  ['a deleted Service', () => stage.server.remove(SERVICES, { namespace, name: 'front' })],
+  ['a route of its name that never worked', () => ingress('web-ingress', 'typo')],
+  ['an HTTPRoute to a targetPort', () => httpRoute({ name: 'front', port: 8080 })],
+])('reports %s for the workload that is meant', async (_, change) => {
+  change();
+  expect((await stage.run(90)).incidents).toMatchObject([
+    { status: { outage: { reason: 'RouteBackend', workload: 'web' } } },
+  ]);
+});
+
+it('names the edit, and stays open across a restart until the route is repaired', async () => {
+  ingress('public', 'frontend');
+  expect(
+    (await stage.run(90)).incidents[0]?.status?.changes?.filter(({ suspect }) => suspect),
+  ).toMatchObject([{ kind: 'Ingress', name: 'public' }]);
+  stage.restart();
+  expect((await stage.run(120)).incidents).toMatchObject([{ status: { state: 'Open' } }]);
+  ingress('public', 'front');
+  expect((await stage.run(45)).incidents).toMatchObject([{ status: { state: 'Resolved' } }]);
+});
+
+it('leaves alone backends that work, get no requests, or are meant for another workload', async () => {
+  ingress('web', 'redirect', { name: 'use-annotation' });
+  ingress('nginx', 'front', { number: 8080 });
+  ingress('stale', 'gone');
+  put(SERVICES, 'outside', { type: 'ExternalName' });
+  ingress('public', 'outside');
+  httpRoute(
+    { name: 'front', port: 80 },
+    { name: 'turned-off', port: 80 },
+    { name: 'web', port: 80, weight: 0 },
+    { name: 'web', port: 80, namespace: 'elsewhere' },
+  );
+  expect((await stage.run(120)).incidents).toEqual([]);
+});
