@@ -4,6 +4,7 @@ import { ROLLOUTS } from '../../base/domain/workloads/rollout.ts';
 import { objectText } from '../../control/verify/finding.ts';
 import { manifestOf } from '../../control/verify/manifest.ts';
 import { apiVersionOf, BUILT_IN, type ResourceType } from '../../kubernetes/client/resource.ts';
+import { at, listAt } from '../../kubernetes/objects/raw-json.ts';
 import { type Cluster, expectNamespace } from '../cluster.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { KINDS } from '../kinds.ts';
@@ -32,6 +33,7 @@ const OPTIONAL: readonly ResourceType[] = [
   KINDS.clusterPolicies,
   BUILT_IN.namespaces,
   ROLLOUTS,
+  KINDS.daemonSets,
   KINDS.scaledObjects,
   KINDS.verticalAutoscalers,
   namespaced('', 'v1', 'services', 'Service'),
@@ -65,5 +67,15 @@ export const readClusterObjects = async (cluster: Cluster, allNamespaces: boolea
     });
   });
   const objects = (await Promise.all(lists)).flat();
-  return { files: 0, objects, faults: [], unread: unread.toSorted() };
+  // Nothing but a policy's target makes a DaemonSet matter.
+  const { kind } = KINDS.daemonSets;
+  const isTargeted = objects.some(({ raw }) =>
+    listAt(raw, 'spec', 'targets').some((each) => at(each, 'kind') === kind),
+  );
+  return {
+    files: 0,
+    objects,
+    faults: [],
+    unread: unread.filter((each) => isTargeted || each !== kind).toSorted(),
+  };
 };

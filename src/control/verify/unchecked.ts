@@ -2,9 +2,11 @@
 /** Finds the parts of the input that no search covers. With any of them, the answer cannot be that all holds. */
 
 import { isAbout } from '../../api/invariant-spec.ts';
+import { targetSchema } from '../../api/target-schema.ts';
 import { isSelected, type WorkloadSelection } from '../../api/workload-selection.ts';
-import { hasReplicas, isOnEachNode } from '../../base/domain/workload-kinds.ts';
-import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
+import { isNeverHealed } from '../../base/domain/marks.ts';
+import { hasReplicas, isHealable } from '../../base/domain/workload-kinds.ts';
+import { at, listAt } from '../../kubernetes/objects/raw-json.ts';
 import { objectText, type Unchecked } from './finding.ts';
 import { type Circumstances, type Inventory, isUsable, targetableOf } from './inventory.ts';
 import { isKnownKind, type Manifest } from './manifest.ts';
@@ -27,6 +29,34 @@ const selectsNothing = (
   message: `there is no ${wanted}${id.namespace === '' ? '' : ` in namespace ${id.namespace}`}`,
 });
 
+/** Finds the targets that select a workload which the model lacks. Kinds on which nothing acts need no model. */
+const leftOutOf = (policy: Manifest, all: readonly Manifest[]): readonly Unchecked[] => {
+  const lacking = all
+    .filter(
+      ({ id, raw }) =>
+        isHealable(id.kind) &&
+        (!hasReplicas(id.kind) || at(raw, 'spec', 'workloadRef') !== undefined),
+    )
+    .filter(({ id }) =>
+      policy.id.namespace === ''
+        ? !isNeverHealed(id.namespace, '')
+        : policy.id.namespace === id.namespace,
+    );
+  return listAt(policy.raw, 'spec', 'targets').flatMap((raw, index) => {
+    const target = targetSchema.safeParse(raw).data;
+    const found =
+      target &&
+      lacking.find(
+        (each) =>
+          isSelected(target, targetableOf(each)) && !target.exclude?.names.includes(each.id.name),
+      );
+    if (found === undefined) return [];
+    const what = hasReplicas(found.id.kind) ? '`workloadRef`' : found.id.kind;
+    const message = `it selects ${objectText(found.id)}, and the model has no ${what}: move that to a policy of its own, to have the others verified`;
+    return { cause: 'Unreadable', object: policy.id, path: ['spec', 'targets', index], message };
+  });
+};
+
 const ofPolicy = (
   policy: Manifest,
   selected: readonly Inventory[],
@@ -37,14 +67,8 @@ const ofPolicy = (
     const message = `step ${step} has no action that this version knows: remove it, or upgrade Homeostat`;
     return [{ cause: 'Unreadable', object: policy.id, path: ['spec', 'actions'], message }];
   }
-  const kinds = listAt(policy.raw, 'spec', 'targets').map((each) => textAt(each, 'kind'));
-  const index = kinds.findIndex(
-    (kind) => isOnEachNode(kind) && all.some(({ id }) => id.kind === kind),
-  );
-  if (index >= 0) {
-    const message = `the model has no ${kinds[index]}: move that target to a policy of its own, to have the others verified`;
-    return [{ cause: 'Unreadable', object: policy.id, path: ['spec', 'targets', index], message }];
-  }
+  const left = leftOutOf(policy, all);
+  if (left.length > 0) return left;
   const parsed = selected[0]?.policies.find(({ id }) => objectText(id) === objectText(policy.id));
   if (parsed === undefined) return [selectsNothing(policy, ['spec', 'targets'])];
   // A selector may well match nothing beside others that do, and so may a name in one of many namespaces.

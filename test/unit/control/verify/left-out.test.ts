@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+import { expect, it } from 'vitest';
+import { verifyNamespace } from '../../../../src/control/verify/condition.ts';
+import {
+  CIRCUMSTANCES,
+  deployment,
+  hpa,
+  invariant,
+  manifestsOf,
+  policy,
+  type Raw,
+  reportOf,
+  scalingPolicy,
+  withMetadata,
+} from '../../../fixtures/verified-objects.ts';
+
+const web = deployment({ replicas: 3 });
+const ARGO = { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout' };
+const rollout = (spec: object = {}): Raw => ({
+  ...deployment({ name: 'other', replicas: 3, strategy: { canary: {} }, ...spec }),
+  ...ARGO,
+});
+const agent = { ...web, kind: 'DaemonSet' };
+const all = policy(web, {
+  targets: [{ kind: 'Deployment' }, { kind: 'DaemonSet' }, ARGO].map((type) => ({
+    ...type,
+    name: type.kind.toLowerCase(),
+    selector: {},
+  })),
+});
+const reverting = policy(web, {
+  triggers: [{ name: 'outage', unavailable: {} }],
+  actions: [{ name: 'undo', revert: {} }],
+});
+
+it.each([
+  ['a Rollout', true, [all, rollout()]],
+  ['a DaemonSet of another namespace', true, [all, withMetadata(agent, { namespace: 'else' })]],
+  ['a DaemonSet', false, [all, agent]],
+  ['a workloadRef', false, [all, rollout({ template: undefined, workloadRef: { name: 'web' } })]],
+  ['a placeholder', false, [all, rollout({ strategy: { canary: { maxSurge: '$SURGE' } } })]],
+  ['an HPA beyond the model', false, [all, hpa(web, 3, 1_001)]],
+  ['autoscale beyond the model', false, [scalingPolicy(web, { maxReplicas: 1_001 })]],
+  ['a revert under a rule', false, [reverting, invariant(web, { minReady: { replicas: 2 } })]],
+])('with %s it holds: %s', (_, holds, objects) => {
+  const manifests = manifestsOf([web, ...objects]);
+  expect(reportOf(manifests).verdict).toBe(holds ? 'Holds' : 'Inconclusive');
+  const conditions = verifyNamespace(
+    { ...CIRCUMSTANCES, namespace: 'shop', manifests },
+    { maxStates: 10_000, isOverdue: () => false },
+  );
+  expect([...conditions.values()].map((each) => each.holds === true)).toEqual([holds]);
+});
+
+it('names the policy whose step it has not explored', () => {
+  expect(reportOf(manifestsOf([web, reverting])).workloads).toMatchObject([
+    { notExplored: [{ object: { kind: 'HealingPolicy' } }] },
+  ]);
+});
