@@ -38,47 +38,72 @@ const policy = {
   spec: {
     mode: 'Auto',
     targets: [{ name: 'all', ...ARGO, selector: {} }],
-    triggers: [{ name: 'leak', memoryLeak: { resolution: `${PACE.resolutionSeconds}s`, horizon: `${PACE.lifeSeconds}s` } }],
+    triggers: [
+      {
+        name: 'leak',
+        memoryLeak: { resolution: `${PACE.resolutionSeconds}s`, horizon: `${PACE.lifeSeconds}s` },
+      },
+    ],
     actions: [{ name: 'restart', restart: { argoRollouts: 'Allow' } }],
     verify: { initialDelay: '5s' },
   },
 };
 
-it.skipIf(skip !== undefined)('replaces the leaking pod of a Rollout without a lost request', async () => {
-  const images = (await Promise.all([collectorImage(), programImages()])).flat();
-  const stage = await setStage({ node: 'real', name: 'argo', images, statsSeconds: 1, onProgress: console.info });
-  onTestFinished(() => stage.stop());
-  const { cluster } = stage;
-  const get = async (what: string, path: string) =>
-    (await cluster.kubectl(['get', what, '-n', SHOP, `-o=jsonpath={${path}}`])).stdout;
-  await apply(cluster, [namespaceObject(SHOP)]);
-  onTestFinished(await startArgoRollouts(cluster, SHOP));
-  await apply(cluster, objects);
-  await podsReady(cluster, [SHOP], NAMES.length);
-  await apply(cluster, [policy]);
-  await startNodeCollector(cluster, await nodeCollectorConfig(cluster.dir, 1));
-  await cluster.waitFor('the operator has found the new kind', async () =>
-    (await get('healingpolicies', '..telemetry[*].workload')).includes('Rollout/'),
-  );
-  await Promise.all(
-    NAMES.map(async (name) => {
-      let url = `http://${await get(`service/${name}`, '.spec.clusterIP')}`;
-      await cluster.waitFor(`${name} answers`, async () => (await fetch(url)).ok);
-      const driver = new Driver(REQUESTS_PER_SECOND, () => url);
-      onTestFinished(() => driver.stop());
-      const status = (field: string) => get('healingactions', `.items[?(@.spec.workload.name=="${name}")].status.${field}`);
-      await cluster.waitFor(`${name} is replaced`, async () => (await status('replacement')) !== '', PATIENCE_MS + 1_000 * PACE.lifeSeconds);
-      url += '/look';
-      await cluster.waitFor(`${name} is verified`, async () => (await status('phase')) === 'Succeeded');
-      await driver.stop();
-      console.info(`${name}: ${driver.answered} requests were answered`);
-      expect(driver.failures).toEqual([]);
-      expect(driver.answered).toBeGreaterThan(100);
-      expect(await get(`service/${name}`, '.spec.selector')).toContain('rollouts-pod-template-hash');
-      expect(await get(`rollout/${name}`, '.status.phase')).toBe('Healthy');
-    }),
-  );
-  const audit = await cluster.audit.read();
-  expect(brokenContainers(audit)).toEqual([]);
-  expect(evictions(audit, SHOP)).toHaveLength(NAMES.length);
-}, 30 * 60_000);
+it.skipIf(skip !== undefined)(
+  'replaces the leaking pod of a Rollout without a lost request',
+  async () => {
+    const images = (await Promise.all([collectorImage(), programImages()])).flat();
+    const stage = await setStage({
+      node: 'real',
+      name: 'argo',
+      images,
+      statsSeconds: 1,
+      onProgress: console.info,
+    });
+    onTestFinished(() => stage.stop());
+    const { cluster } = stage;
+    const get = async (what: string, path: string) =>
+      (await cluster.kubectl(['get', what, '-n', SHOP, `-o=jsonpath={${path}}`])).stdout;
+    await apply(cluster, [namespaceObject(SHOP)]);
+    onTestFinished(await startArgoRollouts(cluster, SHOP));
+    await apply(cluster, objects);
+    await podsReady(cluster, [SHOP], NAMES.length);
+    await apply(cluster, [policy]);
+    await startNodeCollector(cluster, await nodeCollectorConfig(cluster.dir, 1));
+    await cluster.waitFor('the operator has found the new kind', async () =>
+      (await get('healingpolicies', '..telemetry[*].workload')).includes('Rollout/'),
+    );
+    await Promise.all(
+      NAMES.map(async (name) => {
+        let url = `http://${await get(`service/${name}`, '.spec.clusterIP')}`;
+        await cluster.waitFor(`${name} answers`, async () => (await fetch(url)).ok);
+        const driver = new Driver(REQUESTS_PER_SECOND, () => url);
+        onTestFinished(() => driver.stop());
+        const status = (field: string) =>
+          get('healingactions', `.items[?(@.spec.workload.name=="${name}")].status.${field}`);
+        await cluster.waitFor(
+          `${name} is replaced`,
+          async () => (await status('replacement')) !== '',
+          PATIENCE_MS + 1_000 * PACE.lifeSeconds,
+        );
+        url += '/look';
+        await cluster.waitFor(
+          `${name} is verified`,
+          async () => (await status('phase')) === 'Succeeded',
+        );
+        await driver.stop();
+        console.info(`${name}: ${driver.answered} requests were answered`);
+        expect(driver.failures).toEqual([]);
+        expect(driver.answered).toBeGreaterThan(100);
+        expect(await get(`service/${name}`, '.spec.selector')).toContain(
+          'rollouts-pod-template-hash',
+        );
+        expect(await get(`rollout/${name}`, '.status.phase')).toBe('Healthy');
+      }),
+    );
+    const audit = await cluster.audit.read();
+    expect(brokenContainers(audit)).toEqual([]);
+    expect(evictions(audit, SHOP)).toHaveLength(NAMES.length);
+  },
+  30 * 60_000,
+);

@@ -49,8 +49,10 @@ actions:
   - name: back
     rollback:
       startupGrace: 5m
+      argoRollouts: Allow
   - name: restart
     restart:
       stateful: RequireApproval
+      argoRollouts: Allow
   - name: undo
     revert: {}

@@ -17,5 +17,9 @@
   verbs: [patch]
 # The rollback action.
 - apiGroups: [argoproj.io]
+  resources: [rollouts]
+  verbs: [patch]
+# The rollback action.
+- apiGroups: [argoproj.io]
   resources: [rollouts/status]
   verbs: [patch]

@@ -56,10 +56,24 @@ export const RECOMMENDED_CHANGES = `
   comment: lets new pods exit for that long while the previous ones serve
 - path:
     - actions
+    - back
+    - rollback
+    - argoRollouts
+  value: Allow
+  comment: lets new pods exit for that long while the previous ones serve
+- path:
+    - actions
     - restart
     - restart
     - stateful
   value: RequireApproval
+  comment: asks before it restarts what may hold data
+- path:
+    - actions
+    - restart
+    - restart
+    - argoRollouts
+  value: Allow
   comment: asks before it restarts what may hold data
 - path:
     - actions

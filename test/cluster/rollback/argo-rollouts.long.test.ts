@@ -89,7 +89,7 @@ const promote = async (name: Name) => {
   await until(name, 'replicas', '3');
 };
 
-/** Speaks for the kubelets of the newest pods. Except for `down`, they are Ready between their crashes. */
+/** Speaks for the kubelets of the newest pods. Except for `down`, they are not marked as unready. */
 const crash = async (name: Name) => {
   const hash = await field(`rollout/${name}`, '.status.currentPodHash');
   const pods = await kubectl('get', 'pods', `-l=rollouts-pod-template-hash=${hash}`, '-o=name');
@@ -100,14 +100,19 @@ const crash = async (name: Name) => {
     imageID: '',
     ready: true,
     restartCount: 3,
-    state: { running: { startedAt: now } },
+    state: { waiting: { reason: 'CrashLoopBackOff' } },
     lastState: { terminated: { exitCode: 1, reason: 'Error', finishedAt: now } },
   };
   await Promise.all(
     pods
       .trim()
       .split('\n')
-      .map((pod) => setStatus(pod, { containerStatuses: [status], ...(name === 'down' && { conditions: [{ type: 'Ready', status: 'False' }] }) })),
+      .map((pod) =>
+        setStatus(pod, {
+          containerStatuses: [status],
+          ...(name === 'down' && { conditions: [{ type: 'Ready', status: 'False' }] }),
+        }),
+      ),
   );
 };
 
@@ -184,34 +189,36 @@ afterAll(async () => {
   for (const stop of stops.toReversed()) await stop();
 });
 
-it.concurrent.each(['canary', 'blue', 'referring', 'retried', 'down'] as const)(
+const isRolledBack = async (name: Name) => {
+  const stable = await field(`rollout/${name}`, '.status.stableRS');
+  await release(name, 'bad');
+  await promote(name);
+  await crash(name);
+  await incidentWith(name, 'Effective');
+  expect(JSON.parse(await field(`rollout/${name}`, '.status'))).toMatchObject({
+    stableRS: stable,
+    currentPodHash: stable,
+  });
+  expect(JSON.parse(await actionOf(name, '.spec.intents[0].body'))).toEqual([
+    { op: 'replace', path: '/spec/template/spec/containers/0/image', value: 'web:good' },
+  ]);
+  const why = await runCommand(process.execPath, [
+    'src/cli/main.ts',
+    'why',
+    name,
+    '-n',
+    SHOP,
+    '--kubeconfig',
+    cluster.kubeconfigPath,
+  ]);
+  expect(why.stdout, why.stderr).toContain('web runs web:bad');
+  // The next deploy meets no conflict, and pauses as usual.
+  await release(name, 'fixed');
+};
+
+it.concurrent.each(['canary', 'blue', 'referring', 'retried'] as const)(
   'returns %s to its last stable revision after a promotion, without its pauses',
-  async (name) => {
-    const stable = await field(`rollout/${name}`, '.status.stableRS');
-    await release(name, 'bad');
-    await promote(name);
-    await crash(name);
-    await incidentWith(name, 'Effective');
-    expect(JSON.parse(await field(`rollout/${name}`, '.status'))).toMatchObject({
-      stableRS: stable,
-      currentPodHash: stable,
-    });
-    expect(JSON.parse(await actionOf(name, '.spec.intents[0].body'))).toEqual([
-      { op: 'replace', path: '/spec/template/spec/containers/0/image', value: 'web:good' },
-    ]);
-    const why = await runCommand(process.execPath, [
-      'src/cli/main.ts',
-      'why',
-      name,
-      '-n',
-      SHOP,
-      '--kubeconfig',
-      cluster.kubeconfigPath,
-    ]);
-    expect(why.stdout, why.stderr).toContain('web:good instead of web:bad');
-    // The next deploy meets no conflict, and pauses as usual.
-    await release(name, 'fixed');
-  },
+  isRolledBack,
 );
 
 it.concurrent('asks first under a policy that has not opted in', async () => {
@@ -239,3 +246,6 @@ it.concurrent('aborts an update that is stuck in a full promotion', async () => 
   await until('forced', 'replicas', '3');
   expect(await field('rollout/forced', '.status.abort')).toBe('true');
 });
+
+// It runs alone, because a workload that is down competes with the releases of its namespace.
+it('does so when no pod is Ready', () => isRolledBack('down'));

@@ -11,6 +11,7 @@ import { actionOf, type HealingPolicy } from '../../../src/api/healing-policy.ts
 import type { ActionSummary } from '../../../src/base/domain/healing.ts';
 import { resize } from '../../../src/control/healing/actions/resize/action.ts';
 import { restart } from '../../../src/control/healing/actions/restart/action.ts';
+import { rollback } from '../../../src/control/healing/actions/rollback/action.ts';
 import { healLeaking } from '../../../src/control/healing/strategies/heal-leaking.ts';
 import { healingPolicySpecSchema, registered } from '../../../src/control/registered.ts';
 import { highestBudgetUsage } from '../../../src/control/safety/budget-usage.ts';
@@ -18,6 +19,7 @@ import { maintenanceWindow } from '../../../src/control/safety/guards/maintenanc
 import { sameTarget } from '../../../src/control/safety/guards/same-target.ts';
 import { fieldRows } from '../../../tools/generate/schema-rows.ts';
 import {
+  asRollout,
   exiting,
   objectionTo,
   released,
@@ -50,8 +52,6 @@ import {
   verifyingFor,
   waitingFor,
 } from './policy-stories.ts';
-import { asRollout } from '../../unit/control/healing/actions/rollback/released.ts';
-import { rollback } from '../../../src/control/healing/actions/rollback/action.ts';
 
 /** One field: two policies that differ in nothing else, and a story that ends differently. */
 interface Row {
@@ -265,12 +265,15 @@ const ROWS: readonly Row[] = [
         }),
     }),
   ),
-  ...[restart, rollback].map(({ id, approvalReason }): Row => ({
-    field: `actions[].${id}.argoRollouts`,
-    one: { actions: [{ name: 'step', [id]: {} }] },
-    other: { actions: [{ name: 'step', [id]: { argoRollouts: 'Allow' } }] },
-    ends: (each) => approvalReason?.({ ...asRollout(), policyParams: actionOf(each.spec.actions[0]!).params }),
-  })),
+  ...[restart, rollback].map(
+    ({ id, approvalReason }): Row => ({
+      field: `actions[].${id}.argoRollouts`,
+      one: { actions: [{ name: 'step', [id]: {} }] },
+      other: { actions: [{ name: 'step', [id]: { argoRollouts: 'Allow' } }] },
+      ends: (each) =>
+        approvalReason?.({ ...asRollout(), policyParams: actionOf(each.spec.actions[0]!).params }),
+    }),
+  ),
   action('settle', { settle: '2m' }, { settle: '5m' }, (each) => settlingFor(each, 3 * MINUTE)),
   {
     field: 'approval.timeout',

@@ -9,7 +9,7 @@ import type { ControlPlane } from './control-plane.ts';
 
 /** Installs the kinds of Argo Rollouts and starts its controller for one namespace. @returns what removes both */
 export const startArgoRollouts = async (
-  cluster: ControlPlane,
+  cluster: Pick<ControlPlane, 'kubectl' | 'dir' | 'watchdog' | 'kubeconfigPath'>,
   namespace: string,
 ): Promise<() => Promise<void>> => {
   const name = 'argo-rollouts';

@@ -870,6 +870,12 @@ spec:
                             - RequireApproval
                             - Allow
                           description: "What mode Auto does with a pod that may hold state: one of a StatefulSet, or with a writable volume claim, unless a policy names its workload as a `quorum` target. RequireApproval: its restart waits for approval. Allow: it is restarted like any other pod. If not set, it is restarted too, and the condition `StateProtected` names its workload."
+                        argoRollouts:
+                          type: string
+                          enum:
+                            - RequireApproval
+                            - Allow
+                          description: "What mode Auto does with a pod of an Argo Rollout. RequireApproval (the default): its restart waits for approval. Allow: it is restarted like a pod of a Deployment."
                       description: Evicts the pod through the API server, after its replacement is Ready where possible.
                     revert:
                       type: object
@@ -926,10 +932,16 @@ spec:
                         requireRecognizableFix:
                           type: boolean
                           description: "With `git: Suspend`: refuses the rollback where only a plain revert would end the suspension, as without a listed repository. Defaults to false."
+                        argoRollouts:
+                          type: string
+                          enum:
+                            - RequireApproval
+                            - Allow
+                          description: "What mode Auto does with an Argo Rollout whose bad update is already promoted. RequireApproval (the default): the rollback waits for approval. Allow: it is rolled back like a Deployment."
                         pullRequest:
                           type: boolean
                           description: Opens a pull request that reverts the release, if the administrator has listed its repository for this namespace. Defaults to false.
-                      description: Returns to the template before a rollout that is the cause; aborts the update of an Argo Rollout. In Approve and Auto it needs the chart value `rbac.rollback`.
+                      description: Returns to the template before a rollout that is the cause; aborts an update of an Argo Rollout that is in progress. In Approve and Auto it needs the chart value `rbac.rollback`.
                   x-kubernetes-validations:
                     - rule: "[has(self.resize), has(self.restart), has(self.revert), has(self.rollback)].filter(isSet, isSet).size() == 1"
                       message: "must have exactly one action: `resize`, `restart`, `revert` or `rollback`; without settings write `resize: {}`"

@@ -11,13 +11,13 @@ import {
   REVISION_LABEL,
   type WorkloadFacts,
 } from '../../../base/domain/healing.ts';
+import { ARGO_HASH } from '../../../kubernetes/objects/argo-rollout.ts';
 import { podFacts, workloadFacts } from '../../../kubernetes/objects/pod-facts.ts';
 import { at, listAt, textAt, textsAt } from '../../../kubernetes/objects/raw-json.ts';
 import type { SystemKind } from '../../../theory/quorum/remedies.ts';
 import { groupKindOf } from '../group-kind.ts';
 import { type Circumstances, type Inventory, podLabelsOf, targetableOf } from '../inventory.ts';
 import type { Parsed } from '../rules.ts';
-import { ARGO_HASH } from '../../../kubernetes/objects/argo-rollout.ts';
 
 /** The label that names the zone of a node. */
 export const ZONE = 'topology.kubernetes.io/zone';
@@ -104,7 +104,12 @@ const workloadOf = ({ workload }: Inventory): WorkloadFacts => {
     resourceVersion: '1',
     generation: 1,
   };
-  const status = { observedGeneration: 1, updateRevision: CURRENT_HASH, currentPodHash: CURRENT_HASH, stableRS: CURRENT_HASH };
+  const status = {
+    observedGeneration: 1,
+    updateRevision: CURRENT_HASH,
+    currentPodHash: CURRENT_HASH,
+    stableRS: CURRENT_HASH,
+  };
   return workloadFacts({ metadata, spec: at(workload.raw, 'spec'), status }, ref) as WorkloadFacts;
 };
 

@@ -73,7 +73,8 @@ const isItself: Rule = ({ change }, { workload }) => keyOf(change.object) === ke
 const selectsIt: Rule = ({ scopes }, reached) => scopes.some(({ pods }) => selects(pods, reached));
 
 export const REACHES: Readonly<Record<ChangeKind, Rule>> = {
-  Template: ({ change }, { workload, workloadRef = workload }) => [workload, workloadRef].map(keyOf).includes(keyOf(change.object)),
+  Template: ({ change }, { workload, workloadRef = workload }) =>
+    [workload, workloadRef].map(keyOf).includes(keyOf(change.object)),
   Replicas: isItself,
   ConfigMap: ({ change }, reached) => usesOfChange(change, reached).length > 0,
   Flag: ({ scopes }, { workload }) => scopes.some((each) => each.workload === keyOf(workload)),

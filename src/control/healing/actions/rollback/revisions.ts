@@ -153,7 +153,8 @@ const planForArgo = (
   if (from !== stable) {
     const changes: PatchOperation[] = [{ op: 'add', path: '/status/abort', value: true }];
     // A pending full promotion overrides an abort (argo-rollouts#4461).
-    if (at(raw, 'status', 'promoteFull') === true) changes.push({ op: 'remove', path: '/status/promoteFull' });
+    if (at(raw, 'status', 'promoteFull') === true)
+      changes.push({ op: 'remove', path: '/status/promoteFull' });
     return { ...plan, to: stable, isAbort: true, changes };
   }
   if (at(raw, 'spec', 'workloadRef') !== undefined && holder === raw)

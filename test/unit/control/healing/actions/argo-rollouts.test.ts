@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { asRollout, released } from './rollback/released.ts';
-import { rollback } from '../../../../../src/control/healing/actions/rollback/action.ts';
-import { restart } from '../../../../../src/control/healing/actions/restart/action.ts';
-import { planRollback } from '../../../../../src/control/healing/actions/rollback/revisions.ts';
-import { selectingBudget } from '../../../../../src/kubernetes/objects/selecting-facts.ts';
 import { known } from '../../../../../src/base/domain/fact.ts';
-import { claimsOf } from '../../../../../src/control/scaling/claims.ts';
+import { restart } from '../../../../../src/control/healing/actions/restart/action.ts';
+import { rollback } from '../../../../../src/control/healing/actions/rollback/action.ts';
+import { planRollback } from '../../../../../src/control/healing/actions/rollback/revisions.ts';
 import { healingPolicySpecSchema } from '../../../../../src/control/registered.ts';
+import { claimsOf } from '../../../../../src/control/scaling/claims.ts';
+import { selectingBudget } from '../../../../../src/kubernetes/objects/selecting-facts.ts';
+import { asRollout, released } from './rollback/released.ts';
 
 type Facts = ReturnType<typeof asRollout>;
 
 const UPDATING = { stableRS: 'one' };
 const verbsOf = (facts: Facts) => rollback.intents(facts).map(({ verb }) => verb);
-const asks = (facts: Facts) => rollback.approvalReason?.({ ...facts, policyParams: { argoRollouts: 'Allow' } }) !== null;
+const asks = (facts: Facts) =>
+  rollback.approvalReason?.({ ...facts, policyParams: { argoRollouts: 'Allow' } }) !== null;
 const refusal = (action: typeof rollback | typeof restart, facts: Facts) =>
   action.preconditions.find(({ objection }) => objection(facts) !== null)?.reason;
 
@@ -24,23 +25,44 @@ describe('rollback', () => {
     expect(verbsOf(asRollout({ ...UPDATING, abort: true }))).toEqual([]);
   });
 
-  it.each(['Pending', 'Running', 'Inconclusive', 'Failed', 'Successful'])('leaves the decision to an analysis unless it has passed: %s', (status) => {
-    const run = { name: 'web-1', status };
-    for (const part of [{ canary: { currentStepAnalysisRunStatus: run } }, { blueGreen: { postPromotionAnalysisRunStatus: run } }]) {
-      expect(asks(asRollout({ ...UPDATING, ...part }))).toBe(status !== 'Successful');
-      expect(asks(asRollout(part))).toBe(false);
-    }
-  });
+  it.each(['Pending', 'Running', 'Inconclusive', 'Failed', 'Successful'])(
+    'leaves the decision to an analysis unless it has passed: %s',
+    (status) => {
+      const run = { name: 'web-1', status };
+      for (const part of [
+        { canary: { currentStepAnalysisRunStatus: run } },
+        { blueGreen: { postPromotionAnalysisRunStatus: run } },
+      ]) {
+        expect(asks(asRollout({ ...UPDATING, ...part }))).toBe(status !== 'Successful');
+        expect(asks(asRollout(part))).toBe(false);
+      }
+    },
+  );
 
   it('sends no abort that was planned before the promotion', () => {
     const facts = asRollout();
     const spec = Object({ intents: rollback.intents(asRollout(UPDATING)) });
     expect(refusal(rollback, facts)).toBeUndefined();
-    expect(refusal(rollback, { ...facts, record: { ...facts.record, spec } })).toBe('TargetChanged');
+    expect(refusal(rollback, { ...facts, record: { ...facts.record, spec } })).toBe(
+      'TargetChanged',
+    );
   });
 
-  it.each([[50, false], [2, true]])('skips a canary that ended %i minutes ago; asks: %s', (ended, isDoubtful) => {
-    const facts = asRollout({}, {}, released({ releases: [['one', 600, {}, 1], ['canary', 60, {}, ended], ['two', 3]] }));
+  it.each([
+    [50, false],
+    [2, true],
+  ])('skips a canary that ended %i minutes ago; asks: %s', (ended, isDoubtful) => {
+    const facts = asRollout(
+      {},
+      {},
+      released({
+        releases: [
+          ['one', 600, {}, 1],
+          ['canary', 60, {}, ended],
+          ['two', 3],
+        ],
+      }),
+    );
     expect(planRollback(facts)).toMatchObject({ to: { hash: 'one' } });
     expect(asks(facts)).toBe(isDoubtful);
   });
@@ -60,7 +82,9 @@ describe('rollback', () => {
     [{ observedGeneration: '2' }, 'unknown'],
   ])('promotes only the template that it has restored: %o', (change, result) => {
     const status = { currentPodHash: 'one', stableRS: 'two', observedGeneration: '3', ...change };
-    expect(rollback.probe(rollback.intents(asRollout())[2]!, { metadata: { generation: 3 }, status })).toBe(result);
+    expect(
+      rollback.probe(rollback.intents(asRollout())[2]!, { metadata: { generation: 3 }, status }),
+    ).toBe(result);
   });
 
   it.each([
@@ -69,14 +93,20 @@ describe('rollback', () => {
     [{ generation: 5 }, 0, 'TargetBusy'],
     [{ ownerReferences: [{ uid: 'other', controller: true }] }, 0, 'TargetBusy'],
     [{ annotations: { 'homeostat.dev/no-rollback': 'true' } }, 0, 'NoWayBack'],
-  ])('writes a workloadRef with %j and %i replicas, or refuses: %s', (metadata, replicas, reason) => {
-    const own = asRollout({ workloadObservedGeneration: '4' }, { workloadRef: { kind: 'Deployment', name: 'base' } });
-    const { template } = Object(own.read?.['workload']).spec;
-    const holder = { metadata: { generation: 4, ...metadata }, spec: { replicas, template } };
-    const facts = { ...own, read: { ...own.read, holder } };
-    expect(refusal(rollback, facts)).toBe(reason);
-    expect(rollback.intents(facts)[0]?.path).toMatch(/deployments.base$/);
-  });
+  ])(
+    'writes a workloadRef with %j and %i replicas, or refuses: %s',
+    (metadata, replicas, reason) => {
+      const own = asRollout(
+        { workloadObservedGeneration: '4' },
+        { workloadRef: { kind: 'Deployment', name: 'base' } },
+      );
+      const { template } = Object(own.read?.['workload']).spec;
+      const holder = { metadata: { generation: 4, ...metadata }, spec: { replicas, template } };
+      const facts = { ...own, read: { ...own.read, holder } };
+      expect(refusal(rollback, facts)).toBe(reason);
+      expect(rollback.intents(facts)[0]?.path).toMatch(/deployments.base$/);
+    },
+  );
 });
 
 describe('restart', () => {
@@ -103,17 +133,29 @@ describe('restart', () => {
   ])('under the budget %o: %s', (spec, order) => {
     const selecting = [selectingBudget({ spec: { ...spec, selector: {} } })!];
     const surroundings = known({ selecting, claims: {} }, 0, 'test');
-    expect(restart.resolve?.({ ...asRollout(), surroundings }, null)).toMatchObject({ params: { order } });
+    expect(restart.resolve?.({ ...asRollout(), surroundings }, null)).toMatchObject({
+      params: { order },
+    });
   });
 });
 
-it.each([{ selector: {} }, { resourceName: 'web' }])('autoscale claims a Rollout once: %o', (selection) => {
-  const { workload } = asRollout();
-  const ref = { ...workload.ref, name: 'web' };
-  const spec = healingPolicySpecSchema.parse({
-    targets: [{ name: 'all', apiVersion: ref.apiVersion, kind: ref.kind, ...selection }],
-    actions: [{ name: 'scale', autoscale: { slo: { latency: '1s' } } }],
-  });
-  const watched = { policy: { metadata: ref, spec }, targets: { workloads: [{ ...workload, ref }] } };
-  expect([...claimsOf([Object(watched)]).get(ref.namespace)!.values()]).toMatchObject([{ target: { kind: 'Rollout' }, watched: null }]);
-});
+it.each([{ selector: {} }, { resourceName: 'web' }])(
+  'autoscale claims a Rollout once: %o',
+  (selection) => {
+    const { workload } = asRollout();
+    const ref = { ...workload.ref, name: 'web' };
+    const spec = healingPolicySpecSchema.parse({
+      targets: [{ name: 'all', apiVersion: ref.apiVersion, kind: ref.kind, ...selection }],
+      actions: [{ name: 'scale', autoscale: { slo: { latency: '1s', concurrency: 4 } } }],
+    });
+    const watched = {
+      policy: { metadata: ref, spec },
+      targets: { workloads: [{ ...workload, ref }] },
+    };
+    expect([
+      ...claimsOf([Object(watched)])
+        .get(ref.namespace)!
+        .values(),
+    ]).toMatchObject([{ target: { kind: 'Rollout' }, watched: null }]);
+  },
+);

@@ -4,9 +4,9 @@ import {
   preconditions,
   type RollbackParams,
 } from '../../../../../../src/control/healing/actions/rollback/preconditions.ts';
+import { ARGO_HASH, argoFacts } from '../../../../../../src/kubernetes/objects/argo-rollout.ts';
 import { contrastAgainst } from '../../../../../model/disturbances.ts';
 import { actFacts } from '../../../safety/valid-input.ts';
-import { ARGO_HASH, argoFacts } from '../../../../../../src/kubernetes/objects/argo-rollout.ts';
 
 /** An image, how many minutes ago its ReplicaSet was made, and how many ago it was last scaled. */
 type Release = readonly [
@@ -78,7 +78,11 @@ export const objectionTo = (facts: ActionFacts<RollbackParams>): string =>
   preconditions.flatMap(({ objection }) => objection(facts) ?? [])[0] ?? '';
 
 /** The same as an Argo Rollout, by default one that has promoted the release `two`. */
-export const asRollout = (status: object = {}, spec: object = {}, facts = released()): ActionFacts<RollbackParams> => {
+export const asRollout = (
+  status: object = {},
+  spec: object = {},
+  facts = released(),
+): ActionFacts<RollbackParams> => {
   const { metadata, spec: own } = Object(facts.read?.['workload']);
   const raw = {
     metadata,
@@ -94,7 +98,11 @@ export const asRollout = (status: object = {}, spec: object = {}, facts = releas
       ...facts.workload,
       ...argoFacts(raw),
       ref: { ...ref, apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout' },
-      update: { ...update, revision: raw.status.stableRS, ...('abort' in status && { isAborted: true }) },
+      update: {
+        ...update,
+        revision: raw.status.stableRS,
+        ...('abort' in status && { isAborted: true }),
+      },
     },
   };
 };
