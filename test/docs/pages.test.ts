@@ -82,8 +82,9 @@ describe('README.md', () => {
     expect(textOf('README.md').split('\n').length).toBeLessThan(200);
   });
 
-  it('gives the two commands, and CI runs the same test command', () => {
+  it('gives the three commands, and CI runs the same test command', () => {
     const commands = codeBlocks(textOf('README.md')).flatMap(({ body }) => body.split('\n'));
+    expect(commands[0]).toBe('npm install && npx homeostat scan');
     expect(commands.some((line) => /^make demo\b/.test(line))).toBe(true);
     expect(commands.some((line) => /^make test\b/.test(line))).toBe(true);
     expect(textOf('.ci/run')).toMatch(/^exec make test test-live$/m);

@@ -77,7 +77,7 @@ const scanFiles = async (asked: Asked, paths: readonly string[]): Promise<ScanRe
     mayBeLater,
     needs: ['pods'],
   });
-  if (report.scanned.workloads + report.problems.length === 0) {
+  if (report.scanned.workloads + report.problems.length + report.notes.length === 0) {
     const what =
       saved.manifests > 0
         ? 'manifests without a status, which do not say what runs'

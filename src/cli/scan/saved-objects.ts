@@ -8,18 +8,11 @@ import { at, listAt, textAt, timeAt } from '../../kubernetes/objects/raw-json.ts
 import { keyOf, nameIn, SCANNED } from '../../offline/scan/inventory.ts';
 import type { Source } from '../../offline/scan/source.ts';
 import { newestTimeMs } from '../../offline/scan/timestamps.ts';
+import { kindByFields, presentForm } from './present-form.ts';
 
 /** kubectl prints nothing for a kind without objects, so only the absence of these says that they were left out. */
 const IN_EVERY_CLUSTER = ['Pod', 'Deployment', 'ReplicaSet', 'Service', 'Event', 'Node'];
 const ABSENT = 'not in the input';
-
-/** Converts one of `events.k8s.io`. */
-const coreEvent = (raw: object) => ({
-  involvedObject: at(raw, 'regarding'),
-  message: at(raw, 'note'),
-  lastTimestamp: at(raw, 'deprecatedLastTimestamp'),
-  ...raw,
-});
 
 /** A placeholder such as `REDACTED` is the same for all objects. */
 const uidIn = (holder: unknown): string | undefined =>
@@ -46,7 +39,7 @@ export class SavedObjects implements Source {
   /** By kind, then by `keyOf`. */
   readonly #objects = new Map<string, Map<string, object>>();
   readonly #namespace: string;
-  /** Also the kinds of the owners that objects name. */
+  /** Also the kinds of the owners that objects name, and of those whose pods are refused. */
   readonly #expected = new Set(IN_EVERY_CLUSTER);
 
   /** @param namespace of objects that name none */
@@ -56,7 +49,7 @@ export class SavedObjects implements Source {
 
   /** Takes an object, a list, or an event of a watch. The items of a typed list do not repeat their kind. */
   add(raw: unknown, kindOfItems = ''): void {
-    const kind = textAt(raw, 'kind') || kindOfItems;
+    const kind = textAt(raw, 'kind') || kindOfItems || kindByFields(raw);
     const items = Array.isArray(raw) ? raw : at(raw, 'items');
     const watched = at(raw, 'object');
     if (Array.isArray(items)) for (const each of items) this.add(each, kind.replace(/List$/, ''));
@@ -107,8 +100,10 @@ export class SavedObjects implements Source {
     const same = this.#objects.get(kind) ?? new Map<string, object>();
     this.#objects.set(kind, same);
     this.#expected.add(textAt(raw, 'metadata', 'ownerReferences', '0', 'kind'));
+    if (at(raw, 'reason') === 'FailedCreate')
+      this.#expected.add(textAt(raw, 'involvedObject', 'kind'));
     if (isDeleted) same.delete(key);
-    else same.set(key, { ...(kind === 'Event' ? coreEvent(raw) : raw), metadata });
+    else same.set(key, { ...presentForm(raw, kind), metadata });
   }
 
   /** Where either side of a reference has no uid, the name decides. */

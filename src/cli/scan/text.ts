@@ -78,10 +78,11 @@ const printProblems = (page: Page, report: ScanReport, isWide: boolean): void =>
 
 const printVerdict = (
   page: Page,
-  { verdict, problems, waiting }: ScanReport,
+  { verdict, problems, waiting, notes, unseen }: ScanReport,
   isLive: boolean,
 ): void => {
   const outages = problems.filter(({ impact }) => impact.level === 'Outage').length;
+  const isUnread = unseen.some(({ what }) => what === 'pods');
   const again = isLive
     ? 'scan again in a minute, or with --after 0s'
     : 'if the files were saved later, give that time with --at';
@@ -89,9 +90,12 @@ const printVerdict = (
     Problems: {
       bad: `${countedWithCommas(problems.length, 'problem')} found${outages > 0 ? ` (${countedWithCommas(outages, 'outage')})` : ''}.`,
     },
-    NoProblems: { good: `No problems found${waiting.length > 0 ? ' so far' : ''}.` },
+    NoProblems:
+      notes.length > 0
+        ? { warn: 'No workload fails, but check that what is listed above is intended.' }
+        : { good: `No problems found${waiting.length > 0 ? ' so far' : ''}.` },
     Inconclusive: {
-      warn: `Inconclusive: ${waiting.length > 0 ? again : 'too little could be read'}.`,
+      warn: `Inconclusive: ${waiting.length > 0 && !isUnread ? again : 'too little could be seen'}.`,
     },
   };
   page.line();

@@ -4,6 +4,7 @@ import { CRASHES, crashesAtOneSight, crashText } from '../../analysis/symptoms/c
 import { UNAVAILABLE_DEFAULTS } from '../../api/unavailable.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { durationMs } from '../../base/domain/duration.ts';
+import { getsTraffic } from '../../base/domain/healing.ts';
 import { isBatch } from '../../base/domain/workloads/batch.ts';
 import { hasEnded } from '../../control/healing/availability/evictions.ts';
 import { type Finding, quoted } from '../../control/healing/availability/finding.ts';
@@ -103,19 +104,42 @@ const withPodOfRun = (finding: Finding, { workload, pods }: Subject): Finding =>
     : finding;
 };
 
-/** Nothing replaces a pod without an owner, so it counts as a Job with one attempt. */
-const ofFailedPod = ({ pods: [pod] }: Subject, nowMs: UnixMs): Finding | undefined => {
-  if (pod?.facts.controller !== null || pod.facts.phase !== 'Failed' || pod.facts.deleting)
-    return undefined;
+/** Nothing replaces a pod without an owner. If the owner was not read, it counts that no other pod has taken its place. */
+const ofFailedPod = (
+  inventory: Inventory,
+  { workload, pods }: Subject,
+  nowMs: UnixMs,
+): Finding | undefined => {
+  const { kind, namespace, name } = workload.ref;
+  const [pod] = pods
+    .filter(({ facts }) => facts.phase === 'Failed' && !facts.deleting)
+    .sort((a, b) => b.facts.createdAtMs - a.facts.createdAtMs);
+  if (pod === undefined) return undefined;
+  const isOwned = pod.facts.controller !== null;
+  // The Jobs of a CronJob differ by their time.
+  const stem = (owner = '') => owner.replace(/-\d{8,}$/, '');
+  const isReplaced = () =>
+    kind === 'Job'
+      ? inventory.state
+          .pods(namespace)
+          .some(
+            ({ facts }) =>
+              facts.phase !== 'Failed' &&
+              facts.createdAtMs >= pod.facts.createdAtMs &&
+              stem(facts.controller?.name) === stem(name),
+          )
+      : !pods.every(({ facts }) => hasEnded(facts));
+  if (isOwned && (!inventory.isUnread(kind) || isReplaced())) return undefined;
   const { facts, exit, obstacle } = pod;
   const sinceMs = facts.notReadySinceMs ?? facts.createdAtMs;
   if (nowMs - sinceMs >= NEWS_MS) return undefined;
   const ofExit =
     exit && `container ${exit.container} exited with code ${exit.code} (${exit.reason})`;
   return {
-    reason: obstacle?.reason === 'Evicted' ? 'Evicted' : 'JobFailed',
+    reason: obstacle && obstacle.reason !== 'DeadlineExceeded' ? 'Evicted' : 'JobFailed',
     message: `pod ${facts.name} has failed: ${obstacle ? quoted(obstacle) : (ofExit ?? 'no reason is given')}`,
-    fix: 'fix the cause, then delete the pod and create it again',
+    fix: `fix the cause, then ${isOwned ? `check ${kind} ${name}` : 'delete the pod and create it again'}`,
+    ...(isOwned && { doubt: `its ${kind}, which was not read, may have replaced it` }),
     command: `describe pod/${facts.name}`,
     pods: [facts],
     sinceMs,
@@ -191,9 +215,12 @@ export const evaluate = (inventory: Inventory, subject: Subject, timing: Timing)
   const find = finderOf(inventory, subject, loops, nowMs);
   const ready = isUnseen
     ? workload.readyReplicas
-    : pods.filter(({ facts }) => facts.ready && !facts.deleting && !hasEnded(facts)).length;
+    : pods.filter(
+        ({ facts }) =>
+          facts.ready && !facts.deleting && !hasEnded(facts) && getsTraffic(workload, facts),
+      ).length;
   const result = { ...subject, ready };
-  const ended = ofFailedPod(subject, nowMs);
+  const ended = ofFailedPod(inventory, subject, nowMs);
   if (ended) return { ...result, finding: ended };
   const failure = find({ nowMs, afterMs: 0 });
   if (failure) {

@@ -66,6 +66,8 @@ export class Inventory {
   readonly changedMs = new Map<string, UnixMs>();
   /** By `keyOf`: the conditions of a workload that are False. */
   readonly failedConditions = new Map<string, readonly ObjectEvent[]>();
+  /** The ReplicaSets whose pods are refused. */
+  readonly refused: object[] = [];
   /** By the pod's uid and the container's name. */
   readonly runs = new Map<string, Run>();
   /** By the uid of their object, or by `keyOf` for a volume claim; newest first. */
@@ -87,7 +89,14 @@ export class Inventory {
       return this.list({ type, ...place }, (raw) => this.add(type, raw));
     };
     await read(BUILT_IN.pods);
-    await Promise.all(AROUND_PODS.map(read));
+    // Without the Services, every backend would seem to be missing.
+    const isRoute = ({ kind }: ResourceType) => kind === 'Ingress' || kind === 'HTTPRoute';
+    await Promise.all(AROUND_PODS.filter((each) => !isRoute(each)).map(read));
+    if (!this.unseen.has('services')) await Promise.all(AROUND_PODS.filter(isRoute).map(read));
+  }
+
+  isUnread(kind: string): boolean {
+    return SCANNED.some((each) => each.kind === kind && this.unseen.has(each.resource));
   }
 
   /** @param wanted by namespace, the uids of the objects whose Events are needed */
@@ -131,6 +140,8 @@ export class Inventory {
     if (type.namespaced) this.namespaces.add(namespace);
     const changedMs = kind === 'Pod' ? deletedAtMs(raw) : changedAtMs(raw);
     if (changedMs > 0) this.changedMs.set(keyOf(id), changedMs);
+    if (kind === 'ReplicaSet' && at(podCondition(raw, 'ReplicaFailure'), 'status') === 'True')
+      this.refused.push(raw);
     if (kind === 'Pod') this.#addRuns(raw);
     else if (kind === 'Node') {
       const isLost = /False|Unknown/.test(textAt(podCondition(raw, 'Ready'), 'status'));

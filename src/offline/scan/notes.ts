@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Lists what the operator reports only when callers or pods fail, because it may be intended. Pure. */
 import { selectorMatches } from '../../base/domain/label-selector.ts';
+import { redact } from '../../base/domain/redact.ts';
 import { hasReplicas, PROGRESS_DEADLINE_MS } from '../../base/domain/workload-kinds.ts';
 import { isBatch } from '../../base/domain/workloads/batch.ts';
 import type { Evaluated } from './evaluate.ts';
@@ -8,7 +9,7 @@ import { type Inventory, keyOf } from './inventory.ts';
 import type { ScanReport } from './report.ts';
 
 export const notesOf = (
-  { state, nodes, unseen, changedMs }: Inventory,
+  { state, nodes, unseen, changedMs, failedConditions }: Inventory,
   all: readonly Evaluated[],
   nowMs: number,
 ): ScanReport['notes'] => {
@@ -23,7 +24,7 @@ export const notesOf = (
       );
       if (behind.some(({ finding, waiting }) => finding ?? waiting)) return [];
       const { ref } = behind.find(({ workload }) => workload.desiredReplicas === 0)?.workload ?? {};
-      return `${namespace}/${name}${ref && hasReplicas(ref.kind) ? ` (${ref.kind} ${ref.name} is scaled to zero)` : ''}`;
+      return `${namespace}/${name}${ref && hasReplicas(ref.kind) ? ` (${ref.kind} ${ref.name} is scaled to zero)` : ` (${Object.entries(selector).map((pair) => pair.join('='))})`}`;
     },
   );
   const failed = all
@@ -43,6 +44,11 @@ export const notesOf = (
         graceMs + PROGRESS_DEADLINE_MS,
     )
     .map(({ facts }) => `${facts.namespace}/${facts.name}`);
+  const aborted = all.flatMap(({ workload: { ref } }) =>
+    (failedConditions.get(keyOf(ref)) ?? [])
+      .filter(({ reason }) => reason === 'RolloutAborted')
+      .map(({ message }) => `${ref.namespace}/${ref.name} (${redact(message)})`),
+  );
   return [
     {
       what: 'Nodes that are not Ready',
@@ -51,5 +57,6 @@ export const notesOf = (
     { what: 'Services that select no pod', names: empty },
     { what: 'Pods that have failed', names: failed },
     { what: 'Pods that are stuck in Terminating', names: stuck },
-  ].filter(({ names }) => names.length > 0);
+    { what: 'Rollouts that were aborted', names: aborted },
+  ];
 };

@@ -49,7 +49,7 @@ export const impactOf = ({ workload, ready, finding }: Broken): Problem['impact'
   const count = `${ready} of ${desired} ${workload.isInferred ? 'pods' : 'replicas'} are Ready`;
   const [text = count] = [
     service !== undefined &&
-      `requests to Service ${service} ${doubt ? 'may' : 'do'} not reach the pods`,
+      `requests ${finding.reason === 'RouteBackend' ? 'on this route' : `to Service ${service}`} ${doubt ? 'may' : 'do'} not reach the pods`,
     crashing > 0 && `${count}, ${crashing} of them only between crashes`,
     level === 'AtRisk' && `${count}, but new pods fail`,
   ].filter((each) => each !== false);
@@ -132,7 +132,9 @@ export const problemOf = async (
     nodes: [...new Set(pods.flatMap(({ nodeName }) => nodeName ?? []))].slice(0, MAX.pods),
     container,
     service,
-    events: eventsOf(inventory, finding),
+    events: eventsOf(inventory, finding).filter(
+      (each) => !log.some((line) => line.length > 40 && each.includes(line)),
+    ),
     log,
     change: last && {
       at: new Date(last.change.atMs).toISOString(),

@@ -21,7 +21,7 @@ interface Case extends Subject {
 type Words = readonly string[];
 
 /** Names in a file can be anything, and the command is pasted into a shell. */
-const kubectl = (words: Words, namespace: string): string =>
+export const kubectl = (words: Words, namespace: string): string =>
   [
     'kubectl',
     ...words,
@@ -32,8 +32,9 @@ const kubectl = (words: Words, namespace: string): string =>
 
 const targetOf = ({ workload: { ref } }: Case): string => `${ref.kind.toLowerCase()}/${ref.name}`;
 
-/** `kubectl set` and `kubectl rollout` know no other group. */
-const isOfApps = ({ workload }: Case): boolean => workload.ref.apiVersion === 'apps/v1';
+/** `kubectl set` and `kubectl rollout` are for the built-in workloads. */
+const isOfApps = ({ workload }: Case): boolean =>
+  workload.ref.apiVersion === 'apps/v1' && !isOnlyWatched(workload.ref);
 
 const ofOnlyPort = (
   { finding, workload }: Case,
@@ -88,9 +89,21 @@ const FIXES: Partial<Record<OutageReason, (of: Case, inventory: Inventory) => Wo
     },
   };
 
-const undo = (of: Case, { to }: RollbackPlan): readonly Words[] => {
+const undo = (of: Case, { to, isAbort }: RollbackPlan): readonly Words[] => {
   const { ref, update } = of.workload;
   const revision = `--to-revision=${to.number}`;
+  // It needs no plugin.
+  if (isAbort)
+    return [
+      [
+        'patch',
+        targetOf(of),
+        '--subresource=status',
+        '--type=merge',
+        '-p',
+        '{"status":{"abort":true,"promoteFull":null}}',
+      ],
+    ];
   if (!isOfApps(of)) return [['argo', 'rollouts', 'undo', ref.name, revision]];
   // A StatefulSet does not replace a pod that is not Ready.
   const stuck =

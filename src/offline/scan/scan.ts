@@ -3,12 +3,14 @@
 import { worstImpactFirst } from '../../base/domain/impact-level.ts';
 import { isOfProgram } from '../../base/domain/outage.ts';
 import { redact } from '../../base/domain/redact.ts';
+import { readDoubts } from './doubts.ts';
 import { type Evaluated, evaluate, type Timing } from './evaluate.ts';
 import { Inventory, keyOf, nameIn } from './inventory.ts';
 import { notesOf } from './notes.ts';
 import { type Broken, impactOf, problemOf } from './problem.ts';
 import type { ScanReport } from './report.ts';
 import type { Source } from './source.ts';
+import { strayRoutes } from './stray-routes.ts';
 import { creatorsOf, subjectsIn } from './subjects.ts';
 
 export interface ScanOptions extends Timing {
@@ -64,13 +66,19 @@ export const scan = async (source: Source, options: ScanOptions): Promise<ScanRe
   await inventory.read(namespace);
   const all = await evaluateAll(inventory, { nowMs, afterMs });
   const broken = all.filter((each): each is Broken => each.finding !== undefined).sort(worstFirst);
-  const problems = await Promise.all(
+  const routes = strayRoutes(inventory, all, options);
+  const doubts = await readDoubts(inventory, all, options);
+  const ofWorkloads = await Promise.all(
     broken.map((each, index) => problemOf(inventory, each, index < MAX_DETAILED)),
+  );
+  const problems = [...ofWorkloads, ...routes.problems].sort((a, b) =>
+    worstImpactFirst(a.impact.level, b.impact.level),
   );
   const { unseen } = inventory;
   if (broken.length > MAX_DETAILED)
     unseen.set('changes and logs', `read for the first ${MAX_DETAILED} problems only`);
   const isOpen =
+    doubts.some(({ names }) => names.length > 0) ||
     needs.some((each) => unseen.has(each)) ||
     all.some(({ waiting, ready }) => waiting && (waiting.isFailing || (mayBeLater && ready === 0)));
   return {
@@ -98,7 +106,11 @@ export const scan = async (source: Source, options: ScanOptions): Promise<ScanRe
           : [],
       )
       .sort((a, b) => Number(!a.reason) - Number(!b.reason) || a.ready - b.ready),
-    notes: notesOf(inventory, all, nowMs),
+    notes: [
+      ...doubts,
+      ...notesOf(inventory, all, nowMs),
+      { what: 'Routes with a missing backend', names: routes.others },
+    ].filter(({ names }) => names.length > 0),
     unseen: [...unseen].sort().map(([what, why]) => ({ what, why })),
   };
 };

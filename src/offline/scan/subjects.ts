@@ -5,7 +5,12 @@ import type { PodFacts, WorkloadFacts } from '../../base/domain/healing.ts';
 import { typeOf } from '../../base/domain/workload-kinds.ts';
 import { isBatch } from '../../base/domain/workloads/batch.ts';
 import { hasEnded } from '../../control/healing/availability/evictions.ts';
-import { type ObservedPod, workloadFacts } from '../../kubernetes/objects/pod-facts.ts';
+import {
+  controllerOf,
+  type ObservedPod,
+  workloadFacts,
+} from '../../kubernetes/objects/pod-facts.ts';
+import { at } from '../../kubernetes/objects/raw-json.ts';
 import { type Inventory, keyOf } from './inventory.ts';
 
 export interface Subject {
@@ -50,13 +55,28 @@ const inferred = (all: readonly ObservedPod[]): readonly Subject[] => {
   return facts ? [{ workload: { ...facts, desiredReplicas, isInferred: true }, pods }] : [];
 };
 
+/** A ReplicaSet whose pods are refused has none from which its workload could be inferred. */
+const refusedIn = (inventory: Inventory, namespace: string): readonly WorkloadFacts[] =>
+  inventory.refused.flatMap((raw) => {
+    const owner = controllerOf(raw);
+    if (
+      at(raw, 'metadata', 'namespace') !== namespace ||
+      (owner && !inventory.isUnread(owner.kind))
+    )
+      return [];
+    return workloadFacts(raw, { apiVersion: 'apps/v1', kind: 'ReplicaSet' }) ?? [];
+  });
+
 /** The uids of the objects that create the pods of a workload. */
 export const creatorsOf = ({ state }: Inventory, { ref }: WorkloadFacts): readonly string[] =>
   isBatch(ref) ? (state.runsOf(ref) ?? []).map(({ uid }) => uid) : [ref.uid];
 
 export const subjectsIn = (inventory: Inventory, namespace: string): readonly Subject[] => {
   const { state } = inventory;
-  const workloads = state.allWorkloads(namespace).filter(({ isInferred }) => !isInferred);
+  const workloads = [
+    ...state.allWorkloads(namespace).filter(({ isInferred }) => !isInferred),
+    ...refusedIn(inventory, namespace),
+  ];
   const podsOf = (workload: WorkloadFacts) =>
     creatorsOf(inventory, workload)
       .flatMap((uid) => state.podsOf(uid))

@@ -35,6 +35,7 @@ const INJECTED = {
   affinity: 'AffinityUnmet',
   cordon: 'NodesCordoned',
   evicted: 'Evicted',
+  front: 'RouteBackend',
   liveness: 'ProbePort',
   port: 'ServicePort',
   quota: 'QuotaExceeded',
@@ -48,6 +49,8 @@ const folder = mkdtempSync(join(tmpdir(), 'scan-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 const named = (pattern: RegExp) => ALL.filter(({ metadata }) => pattern.test(metadata.name));
+const only = (pattern: RegExp, ...kinds: string[]) =>
+  named(pattern).filter(({ kind }) => kinds.includes(kind));
 const list = (items: readonly Json[]) => ({ apiVersion: 'v1', items, kind: 'List' });
 const reasons = ({ problems }: ScanReport) =>
   Object.fromEntries(problems.map(({ workload, reason }) => [workload.name, reason]));
@@ -92,7 +95,7 @@ describe('a snapshot', () => {
     async (left) => {
       const found = reasons(await scan(ALL.filter(({ kind }) => kind !== left)));
       expect(Object.keys(INJECTED)).toEqual(
-        expect.arrayContaining(Object.keys(found).map((name) => name.replace(/-\d+$/, ''))),
+        expect.arrayContaining(Object.keys(found).map((name) => name.replace(/-\w+$/, ''))),
       );
       expect(Object.values(found)).not.toContain('PodsNotCreated');
     },
@@ -110,9 +113,52 @@ describe('a snapshot', () => {
     expect((await scan(pods, '--at', '2100-01-01T00:00:00Z')).verdict).toBe('Problems');
   });
 
-  it('has a failed pod as a problem only if it has no owner', async () => {
-    const pod = named(/^import/).find(({ kind }) => kind === 'Pod');
-    expect(await scan([pod])).toMatchObject({ problems: [], notes: [{}] });
+  it.each(['account', 'quota', 'set', 'import', 'image'])(
+    'of pods and Events is no pass with the fault %s',
+    async (name) => {
+      const { verdict } = await scan(only(new RegExp(`^(?:well|${name})`), 'Pod', 'Event'));
+      expect(verdict).not.toBe('NoProblems');
+    },
+  );
+
+  it('without Deployments has the refusal from the ReplicaSet', async () => {
+    const report = await scan(only(/^(?:well|quota)/, 'Pod', 'ReplicaSet', 'Event'));
+    expect(report).toMatchObject({ problems: [{ reason: 'QuotaExceeded' }], notes: [] });
+  });
+
+  it('is no pass if the only pod is on a lost node, or Terminating', async () => {
+    const [pod] = only(/^well/, 'Pod');
+    const conditions = [{ type: 'Ready', status: 'False' }];
+    const node = { kind: 'Node', metadata: { name: pod.spec.nodeName }, status: { conditions } };
+    const metadata = { ...pod.metadata, deletionTimestamp: pod.status.startTime };
+    expect((await scan([pod, node])).verdict).toBe('Inconclusive');
+    expect((await scan([{ ...pod, metadata }])).verdict).toBe('Inconclusive');
+    // As in kubernetes#48920, from before the condition ContainersReady.
+    const old = { ...pod, metadata, status: { ...pod.status, conditions } };
+    expect(reasons(await scan([old]))).toEqual({ well: 'NodeLost' });
+  });
+
+  it.each([
+    ["didn't match node selector", 'AffinityUnmet'],
+    [
+      "had taint {node-role.kubernetes.io/master: }, that the pod didn't tolerate",
+      'TaintNotTolerated',
+    ],
+  ])('whose nodes %s has %s', async (words, reason) => {
+    const [pod] = structuredClone(only(/^taint/, 'Pod'));
+    pod.status.conditions[0].message = `0/2 nodes are available: 2 node(s) ${words}.`;
+    expect(reasons(await scan([pod]))).toEqual({ taint: reason });
+  });
+
+  it('has a failed pod as a problem unless a later one has taken its place', async () => {
+    const [pod] = only(/^backup/, 'Pod');
+    const ownerReferences = [
+      { ...pod.metadata.ownerReferences[0], name: 'backup-39978123', uid: '2' },
+    ];
+    const metadata = { ...pod.metadata, name: 'later', uid: '1', ownerReferences };
+    const later = { ...pod, metadata, status: { phase: 'Succeeded' } };
+    expect((await scan([pod])).problems).toMatchObject([{ doubt: expect.any(String) }]);
+    expect(await scan([pod, later])).toMatchObject({ problems: [], notes: [{}] });
     expect(reasons(await scan([{ ...pod, metadata: { name: 'once' } }]))).toEqual({
       once: 'JobFailed',
     });
@@ -128,6 +174,34 @@ describe('a snapshot', () => {
   it('fits 80 columns', async () => {
     const { out, code } = await run(readFileSync(FIXTURE), '-o', 'wide');
     expect([code, out.split('\n').filter(({ length }) => length > 80)]).toEqual([1, []]);
+  });
+});
+
+describe('a route', () => {
+  const well = named(/^well/);
+  const { port } = only(/^well/, 'Service')[0].spec.ports[0];
+  const to = (name: string, number = port) => ({ service: { name, port: { number } } });
+  const ingress = (...backends: object[]) => ({
+    ...named(/^front/)[0],
+    spec: { rules: [{ http: { paths: backends.map((backend) => ({ backend })) } }] },
+  });
+
+  it.each([
+    ['that works', [to('well')], {}, 0],
+    ['to a missing port', [to('well', 1)], { well: 'RouteBackend' }, 0],
+    ['of v1beta1', [{ serviceName: 'well', servicePort: 1 }], { well: 'RouteBackend' }, 0],
+    ['to a missing Service', [to('gone')], { front: 'RouteBackend' }, 0],
+    ['with one dead path', [to('well'), to('gone')], {}, 1],
+  ])('%s', async (_, backends, found, notes) => {
+    const report = await scan([...well, ingress(...backends)], '--at', '2100-01-01T00:00:00Z');
+    expect([reasons(report), report.notes.length]).toEqual([found, notes]);
+    expect(report.problems.map(({ impact }) => impact.level)).not.toContain('AtRisk');
+    expect((await scan([...well, ingress(...backends)], '--after', '1h')).problems).toEqual([]);
+  });
+
+  it('is not judged without the Services', async () => {
+    const report = await scan([...only(/^well/, 'Pod'), ingress(to('well'))]);
+    expect(report).toMatchObject({ problems: [], notes: [] });
   });
 });
 
@@ -182,6 +256,12 @@ describe('a file', () => {
     [
       'of typed lists',
       JSON.stringify(some.map(({ kind, ...rest }) => ({ kind: `${kind}List`, items: [rest] }))),
+    ],
+    [
+      'without kinds',
+      JSON.stringify(
+        some.map((each) => (each.kind === 'ReplicaSet' ? each : { ...each, kind: undefined })),
+      ),
     ],
     ['without uids', withUids()],
     ['with hidden uids', withUids('REDACTED')],

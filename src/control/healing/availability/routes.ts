@@ -6,7 +6,7 @@ import type { Evaluation, Finding } from './finding.ts';
 import { isPartOf, type Served, stemOf } from './services.ts';
 
 /** ingress-nginx accepts that, and most other controllers do not. */
-const namesTargetPort = ({ kind, found, port }: BrokenBackend): boolean =>
+export const namesTargetPort = ({ kind, found, port }: BrokenBackend): boolean =>
   kind === 'Ingress' && found?.targetPorts.includes(port) === true;
 
 const isMeant = (backend: BrokenBackend, { workload, pods, recalled }: Served): boolean => {
@@ -23,7 +23,7 @@ const isMeant = (backend: BrokenBackend, { workload, pods, recalled }: Served): 
   return stemOf(service) === own || (isOnly && name.replace(/-(?:ingress|route)$/, '') === own);
 };
 
-const findingOf = (backend: BrokenBackend, sinceMs: UnixMs): Finding => {
+export const routeFinding = (backend: BrokenBackend, sinceMs: UnixMs): Finding => {
   const { kind, name, service, port, found } = backend;
   const target = found
     ? `port ${port} of Service ${service}, which has only ${found.ports.slice(0, 8).join(', ')}`
@@ -45,13 +45,20 @@ export class RouteWatch {
   #sinceMs: UnixMs | undefined;
 
   /** Returns a backend that has stayed broken; `pending`: there is only a new one. */
-  look(served: Served, { nowMs, afterMs }: Evaluation): Finding | 'pending' | null {
+  look(served: Served, { nowMs, afterMs, past }: Evaluation): Finding | 'pending' | null {
     const broken = served.state
       .brokenBackends(served.workload.ref.namespace)
       .find((each) => isMeant(each, served));
-    const sinceMs = this.#sinceMs ?? nowMs;
+    const changedMs =
+      broken &&
+      past &&
+      Math.max(
+        past.changedAtMs(broken.kind, broken.name),
+        past.changedAtMs('Service', broken.service),
+      );
+    const sinceMs = this.#sinceMs ?? changedMs ?? nowMs;
     this.#sinceMs = broken && sinceMs;
     if (broken === undefined) return null;
-    return nowMs - sinceMs < afterMs ? 'pending' : findingOf(broken, sinceMs);
+    return nowMs - sinceMs < afterMs ? 'pending' : routeFinding(broken, sinceMs);
   }
 }

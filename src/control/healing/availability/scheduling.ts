@@ -59,13 +59,19 @@ const OBSTACLES: readonly Obstacle[] = [
   },
   {
     reason: 'AffinityUnmet',
-    pattern: /(?<!anti-|pod )affinity/,
+    pattern: /(?<!anti-|pod )affinity|node selector/,
     fix: 'correct its nodeSelector or affinity, or label a node',
   },
   {
     reason: 'TaintNotTolerated',
     pattern: /taint(?! \{node(?:-role)?\.kubernetes\.io\/)/,
     fix: 'remove the taint, or give the pod a toleration',
+  },
+  {
+    reason: 'TaintNotTolerated',
+    pattern: /^0\/(\d+) nodes are available: \1 node\(s\) had [a-z ]*taint \{node-role\./,
+    fix: 'add a worker node, or remove the taint of the control plane',
+    mayPass: true,
   },
 ];
 
