@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Time and memory of the plugin's `scan` on a real API server. No controller runs: this writes the objects and their
 // statuses. Each Deployment has ten pods and a Service, and one in twenty cannot pull its image.
+import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { bundlePlugin } from '../../tools/package/plugin.ts';
 import { startControlPlane } from '../rig/control-plane/start-control-plane.ts';
+import { store } from '../rig/control-plane/stored-objects.ts';
 import { runCommand } from '../rig/toolchain/run-command.ts';
 import { benchFlags } from './bench-flags.ts';
 
@@ -59,6 +61,9 @@ const statusOf = (isBroken: boolean) => ({
   ],
 });
 
+/** A broken and a healthy pod, with the API server's defaults and managed fields. The others are copies. */
+const models = new Map<boolean, { metadata: object }>();
+
 const addWorkload = async (index: number): Promise<void> => {
   const [name, namespace] = [`web-${index}`, `team-${Math.floor(index / 20)}`];
   const [core, apps] = ['/api/v1', '/apis/apps/v1'].map(
@@ -78,18 +83,27 @@ const addWorkload = async (index: number): Promise<void> => {
   });
   const deployment = await send('POST', `${apps}/deployments`, { metadata: { name }, spec });
   const set = await send('POST', `${apps}/replicasets`, { metadata: ownedBy(deployment), spec });
-  await Promise.all(
-    Array.from({ length: REPLICAS }, async () => {
-      const pod = await send('POST', `${core}/pods`, {
-        ...template,
-        metadata: { labels, ...ownedBy(set) },
-      });
-      await send('PUT', `${core}/pods/${pod.metadata.name}/status`, {
-        ...pod,
-        status: statusOf(isFirst),
-      });
-    }),
-  );
+  if (!models.has(isFirst)) {
+    const pod = await send('POST', `${core}/pods`, {
+      ...template,
+      metadata: { labels, ...ownedBy(set), name: `${name}-0` },
+    });
+    const status = statusOf(isFirst);
+    models.set(isFirst, await send('PUT', `${core}/pods/${name}-0/status`, { ...pod, status }));
+  }
+  const model = models.get(isFirst);
+  const copies = Array.from({ length: REPLICAS }, (_, at) => {
+    const own = {
+      namespace,
+      name: `${name}-${at}`,
+      uid: randomUUID(),
+      resourceVersion: '',
+      labels,
+    };
+    const metadata = { ...model?.metadata, ...ownedBy(set), ...own };
+    return { key: `pods/${namespace}/${own.name}`, object: { ...model, metadata } };
+  });
+  await store(cluster.etcdPort, copies);
 };
 
 try {
