@@ -27,6 +27,7 @@ export const worstLevel = (levels: readonly ImpactLevel[]): ImpactLevel =>
 /** Rates what the trigger `unavailable` has found. With all replicas Ready, only a rollout is blocked. */
 export const outageLevel = (
   outage: Pick<Outage, 'ready' | 'desired'> & {
+    readonly reason: string;
     readonly service?: string | undefined;
     readonly doubt?: string | undefined;
   },
@@ -34,5 +35,6 @@ export const outageLevel = (
   // A Job has no replicas, and serves no requests.
   if (outage.desired === 0) return 'Degraded';
   if (isTotal(outage)) return outage.ready > 0 && outage.doubt !== undefined ? 'Unknown' : 'Outage';
+  if (outage.reason === 'RouteBackend') return outage.doubt === undefined ? 'Failing' : 'Unknown';
   return outage.ready < outage.desired ? 'Degraded' : 'AtRisk';
 };

@@ -39,7 +39,7 @@ export const impactOf = ({ workload, ready, finding }: Broken): Problem['impact'
   const desired = workload.desiredReplicas;
   if (isBatch(workload.ref) || workload.ref.kind === JOBS.kind || desired === 0) {
     const none = { ready: 0, desired: 0 };
-    return { level: outageLevel(none), ...none, text: 'its work is not done' };
+    return { level: outageLevel({ ...finding, ...none }), ...none, text: 'its work is not done' };
   }
   const crashing = pods.filter((each) => each.ready).length;
   const level =
