@@ -189,9 +189,11 @@ const fitOfRemoval = ({ change, role, workload }: Candidate, fault: Fault): numb
     role === 'cause'
       ? change.object.name === workload.name
       : role !== 'caller' && role !== 'affected' && fault.quoted.has(change.object.name);
-  const isUnanswered =
-    isOfConnections(fault) ||
-    (role === 'cause' && ['Unavailable', 'Scaling'].includes(fault.kind) && !fault.outage);
+  // The analysis blames a recent release for missing pods too.
+  const hasNoPods =
+    ['Unavailable', 'Scaling'].includes(fault.kind) ||
+    (fault.kind === 'Rollout' && change.kind === 'Replicas');
+  const isUnanswered = isOfConnections(fault) || (role === 'cause' && hasNoPods && !fault.outage);
   if (isUnanswered && isCalled) return FIT.certain;
   if (role === 'cause') return isUnanswered ? FIT.likely : possibleIf(!fault.isConfirmed);
   if (isCalled && isUnexplained(fault)) return FIT.likely;
