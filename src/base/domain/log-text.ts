@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Makes the log of a container fit to be shown. Its secrets are not known, so masking goes by their names and shapes. */
-import { stripVTControlCharacters } from 'node:util';
 
 const MASK = 'REDACTED';
 const MAX_LINE = 400;
 /** Bounds the search. It is far beyond what is shown, so that a cut does not leave half a secret unrecognized. */
 const MAX_SEARCHED = 4_000;
+
+// biome-ignore lint/suspicious/noControlCharactersInRegex: these are a terminal's CSI and OSC sequences
+const ESCAPES = /(?:\x1b\[|\x9b)[0-?]*[ -/]*[@-~]|\x1b\][^\x07\x1b\n]*(?:\x07|\x1b\\)/g;
 
 const NAME =
   '(?:pass(?:w(?:or)?d|phrase)|(?<![a-z])(?:pass|pwd?|sig|auth)|secret|token|credentials?|signature|session_?id|(?:api|access|account|private|secret|license|signing|encryption)[ _-]?key|_key)(?:_base)?';
@@ -48,7 +50,8 @@ const masked = (line: string): string => {
 
 /** Returns the lines that are not empty, without credentials, mail addresses, colours and control characters. */
 export const maskedLines = (log: string): readonly string[] =>
-  stripVTControlCharacters(log)
+  log
+    .replace(ESCAPES, '')
     .replace(PRIVATE_KEY, MASK)
     .split(/[\r\n\u2028\u2029]+/)
     .map(masked)
