@@ -156,9 +156,12 @@ export type News = (typeof NEWS)[number];
 /**
  * What a person hears of a problem that goes on. Killed: a leaking container was OOM-killed or crashed. Recurring: the
  * problem has returned after a cure, so the code needs a fix. Suspended: a rollback holds deploys. Decided: a user has
- * approved or rejected a request.
+ * approved or rejected a request. Worsened: its impact has raised its severity.
  */
-export type Update = 'Killed' | 'Recurring' | 'Suspended' | 'Decided';
+export type Update = 'Killed' | 'Recurring' | 'Suspended' | 'Decided' | 'Worsened';
+
+/** Of a notification, from the least severe. */
+export const SEVERITIES = ['info', 'warning', 'error', 'critical'] as const;
 
 /** What came of a decision. Pending: nothing has changed yet. Applied: the change is being verified. */
 export const DECISION_RESULTS = ['Pending', 'Applied', 'Succeeded', 'Failed', 'Rejected'] as const;
@@ -210,6 +213,15 @@ const toldSchema = z.object({
     .max(64)
     .optional()
     .describe("The receiver's ID for the first message, or the dedup key of the PagerDuty alert."),
+  replacedThread: z
+    .string()
+    .max(64)
+    .optional()
+    .describe('The dedup key of the previous PagerDuty alert, until that is resolved.'),
+  severity: z
+    .enum(SEVERITIES)
+    .optional()
+    .describe('With `severityFrom: impact`: the highest severity sent to the receiver.'),
   kills: z
     .int32()
     .min(0)

@@ -3,11 +3,11 @@
 import { z } from 'zod';
 import { OUTAGE_TITLES, UNAVAILABLE } from '../base/domain/outage.ts';
 import { atomicList } from './rule.ts';
-import { durationFrom } from './scalars.ts';
+import { durationFrom, timeSchema } from './scalars.ts';
 
 export const UNAVAILABLE_DEFAULTS = { after: '1m', nodeWithin: '10m' } as const;
 
-export const OUTAGE_LIMITS = { message: 448, nodes: 16 } as const;
+export const OUTAGE_LIMITS = { message: 448, nodes: 16, replicas: 32 } as const;
 
 /** The control loop evaluates it, because the analysis knows no workload that has no pod. */
 export const unavailable = {
@@ -45,6 +45,16 @@ export const incidentOutageSchema = z.object({
     .int32()
     .min(0)
     .describe('Replicas that the workload asks for; 0 for a CronJob or a Job.'),
+  replicas: atomicList(
+    z.object({
+      time: timeSchema.describe('When the operator first saw these numbers.'),
+      ready: z.int32().min(0).describe('Ready replicas.'),
+      desired: z.int32().min(0).describe('Desired replicas.'),
+    }),
+    { max: OUTAGE_LIMITS.replicas },
+  )
+    .optional()
+    .describe('The latest changes of `ready` and `desired`, oldest first, including the recovery.'),
   nodes: atomicList(name, { max: OUTAGE_LIMITS.nodes }).describe('Nodes of the affected pods.'),
   service: name.optional().describe('The Service that no longer leads to the pods.'),
 });

@@ -9,6 +9,7 @@ import type { ServiceGraph, ServiceWorkload } from '../base/domain/service-graph
 import type { GuardedAction } from '../control/safety/guard-table.ts';
 import type { KubeObject } from '../kubernetes/client/resource.ts';
 import type { Missing, ObjectId, Part, Permission, Rows, WorkloadId } from './model/parts.ts';
+import type { PodsView } from './model/pods.ts';
 import type { SessionView } from './model/session.ts';
 import type { WhyFacts } from './timeline/activity.ts';
 
@@ -61,7 +62,9 @@ export interface ConsoleSettings {
   readonly isRecording?: boolean;
   /** True in the console with a login, whose users may have neither a terminal nor a kubeconfig. */
   readonly isShared?: boolean;
-  /** True where the output goes to a language model, which must not get the values of ConfigMaps and variables. */
+  /** Start of the names of the chart's ClusterRoles for people, if it has created them. */
+  readonly rolePrefix?: string | undefined;
+  /** True where the output goes to a language model, which gets no logs on a screen, and no values of ConfigMaps and variables. */
   readonly hidesValues?: boolean;
   /** A URL with `{traceId}`; `null`: traces are not linked. */
   readonly traceUrl: string | null;
@@ -91,6 +94,8 @@ export interface Reader {
   ): Promise<Part<{ readonly facts: WhyFacts; readonly missing: readonly Missing[] }>>;
   /** What a pending revert would write. A recording has no values. */
   difference?(action: ObjectId): Promise<Part<readonly ObjectDifference[]>>;
+  /** A recording has no Events and no logs. */
+  pods?(workload: WorkloadId): Promise<PodsView>;
   may(access: Access): Promise<Permission>;
   /** Only in the shared console, where each request has the scope that it asks for. */
   reach?(): Promise<Reach>;

@@ -18,7 +18,13 @@ import { allRequests, incidentRequests } from './screen-requests.ts';
 import { approvalRow, decisionRow } from './views/approvals.ts';
 import { incidentDetail } from './views/incident.ts';
 import { incidentRow, newestFirst } from './views/incident-row.ts';
-import { actionsByIncident, diagnosisNames, isFailure, isUnresolved } from './views/objects.ts';
+import {
+  type AnyIncident,
+  actionsByIncident,
+  diagnosisNames,
+  isFailure,
+  isUnresolved,
+} from './views/objects.ts';
 import { overviewView } from './views/overview.ts';
 import { firstRows, mapPart, missingIn, worstFirst } from './views/parts.ts';
 import { annotationsOf } from './views/plots.ts';
@@ -180,6 +186,18 @@ const seriesOf = async (
   return mapPart(live, (series) => fillFrom(linesAbout(incident, series), earlier));
 };
 
+/** Present pods say nothing about an Incident that is over. */
+const podsOf = ({ reader, settings }: ScreenData, found: AnyIncident) => {
+  const { metadata, spec, status } = found;
+  const { kind, name } = spec.subject.workload;
+  const isDown =
+    status?.outage !== undefined ||
+    status?.problems?.some(({ detector }) => detector === 'CrashLoop');
+  return isDown && isUnresolved(found) && !settings.hidesValues
+    ? reader.pods?.({ namespace: metadata.namespace, kind, name })
+    : null;
+};
+
 const incident: Screen<'incident'> = async (data, { namespace, name, ...params }) => {
   const { reader, settings } = data;
   const [incidents, all] = await Promise.all([data.incidents(), data.actions()]);
@@ -190,10 +208,11 @@ const incident: Screen<'incident'> = async (data, { namespace, name, ...params }
     return { ...(await data.base()), incident: { missing: incidents.missing ?? missing } };
   }
   const actions = mapPart(all, (each) => actionsByIncident(each)(found));
-  const [series, coverage, { pending, outcomes }] = await Promise.all([
+  const [series, coverage, { pending, outcomes }, live] = await Promise.all([
     isOfTrigger(found) ? seriesOf(data, found, actions.value ?? []) : null,
     found.status?.diagnosis?.chain.length ? reader.coverage() : null,
     incidentRequests(data, params, found, actions.value ?? []),
+    podsOf(data, found),
   ]);
   const facts = {
     incident: found,
@@ -205,7 +224,11 @@ const incident: Screen<'incident'> = async (data, { namespace, name, ...params }
     skippedGuards: reader.skippedGuards?.({ namespace, name }) ?? {},
     reading: data.reading,
   };
-  return { ...(await data.base()), incident: { value: incidentDetail(facts, settings) } };
+  return {
+    ...(await data.base()),
+    incident: { value: incidentDetail(facts, settings) },
+    ...(live && { live }),
+  };
 };
 
 const approvals: Screen<'approvals'> = async (data, params) => {

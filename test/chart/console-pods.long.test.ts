@@ -123,7 +123,9 @@ describe.skipIf(skip !== undefined)('the shared console in pods', () => {
     });
 
   step('is installed as the page says, in a namespace that enforces restricted', async () => {
-    await stage.write('console.yaml', stage.block('clientID'));
+    // This cluster has no Gateway API.
+    const ingress = stage.block('className').replace(/^.*?console:\n/s, '');
+    await stage.write('console.yaml', stage.block('clientID').replace(/ {2}httpRoute.*/, ingress));
     await stage.shell(stage.block('helm upgrade'));
     await stage.rolledOut();
     const ready = `kubectl get deployments -n ${NAMESPACE} -o jsonpath='{..readyReplicas}'`;

@@ -85,6 +85,8 @@ it('leads its Ingress and HTTPRoute to its Service, and each Certificate to an I
     ingress: { enabled: true, className: 'nginx', tlsSecret: 'host', annotations: { a: '16k' } },
     httpRoute: { enabled: true, parentRefs },
     queryTLS: { certManager: true },
+    service: { type: 'NodePort', annotations: { neg: '{"ingress": true}' } },
+    clusterName: 'prod-eu',
   };
   const { all, named, argsOf } = await render(
     ...Object.entries(values).map(
@@ -92,6 +94,15 @@ it('leads its Ingress and HTTPRoute to its Service, and each Certificate to an I
     ),
   );
   const [name, host] = ['homeostat-console', 'ops.example.com'];
+  expect(named('Service', name)).toMatchObject({
+    metadata: { annotations: values.service.annotations },
+    spec: { type: 'NodePort' },
+  });
+  const { clusterName, rolePrefix } = readSettings(argsOf(name).slice(1));
+  expect([clusterName, named('ClusterRole', `${rolePrefix}-viewer`)]).toEqual([
+    'prod-eu',
+    expect.anything(),
+  ]);
   const [port] = listAt(named('Service', name), 'spec', 'ports');
   const backend = { service: { name, port: { name: at(port, 'name') } } };
   expect(named('Ingress', name)).toMatchObject({

@@ -42,6 +42,7 @@ queries:
 console:
   enabled: false
   url: ""
+  clusterName: ""
   replicas: 2
   sessionDuration: 8h
   oidc:
@@ -67,6 +68,9 @@ console:
     usernamePrefix: ""
     groupsClaim: groups
     groupsPrefix: ""
+  service:
+    type: ClusterIP
+    annotations: {}
   ingress:
     enabled: false
     className: ""

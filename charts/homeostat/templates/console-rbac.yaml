@@ -45,6 +45,10 @@ rules:
   {{- if $isConstrained }}
   {{- $on := "impersonate-on:user-info:" }}
   {{- include "homeostat.consoleReads" $on | nindent 2 }}
+  # The log on the screen of an outage, for users who may read it themselves.
+  - apiGroups: [""]
+    resources: [pods/log]
+    verbs: ["{{ $on }}get"]
   # Who the user is, and what they may do.
   - apiGroups: [authentication.k8s.io]
     resources: [selfsubjectreviews]

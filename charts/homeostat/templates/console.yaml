@@ -49,6 +49,10 @@ spec:
             - --session-duration={{ $console.sessionDuration }}
             - --log-level={{ .Values.logLevel }}
             - --operator={{ .Release.Namespace }}
+            - --role-prefix={{ .Release.Namespace }}-{{ include "homeostat.name" . }}
+            {{- with $console.clusterName }}
+            - {{ printf "--cluster-name=%s" . | replace "$" "$$" | quote }}
+            {{- end }}
             - --operator-ca-file=/etc/homeostat/operator/ca.crt
             {{- range include "homeostat.shards" . | fromJsonArray }}
             - --operator-url=https://{{ include "homeostat.name" (set (omit $ "Shard") "Shard" .) }}-queries.{{ $.Release.Namespace }}.svc:8443
@@ -127,7 +131,11 @@ spec:
 apiVersion: v1
 kind: Service
 metadata: {{- nindent 2 $metadata }}
+  {{- with $console.service.annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
 spec:
+  type: {{ $console.service.type }}
   selector: {{- nindent 4 $selector }}
   ports:
     - { name: http, port: 80, targetPort: http, appProtocol: http }

@@ -47,6 +47,12 @@ export interface Evidence {
   readonly concurrency?: readonly ConcurrencyFinding[];
   /** The detector's class, for example `leak`, `warming`, `load-growth`. */
   readonly classification: string;
+  /** Of the trigger `unavailable`: the latest changes, oldest first. */
+  readonly replicas?: readonly {
+    readonly time: string;
+    readonly ready: number;
+    readonly desired: number;
+  }[];
   /** The telemetry of which none arrives, where that is why the class is `unknown`. */
   readonly lacks?: 'requests' | 'statements';
   /** True when the detector's own risk gate and confirmations are passed: the only kind that may lead to a plan. */

@@ -73,7 +73,13 @@ export const startSharedConsole = async (
   });
   const named = { program: 'kubectl homeostat', version: VERSION, actions: guardedActions };
   const users = new UserPool(own, {
-    settings: { ...named, operatorNamespace, traceUrl, isShared: true },
+    settings: {
+      ...named,
+      operatorNamespace,
+      traceUrl,
+      isShared: true,
+      rolePrefix: settings.rolePrefix,
+    },
     clusterName: settings.clusterName,
     routes,
     clock,

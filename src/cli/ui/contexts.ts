@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** `ui --contexts` and `ui --all-contexts`. */
+
 import { counted } from '../../base/domain/format.ts';
 import { systemClock } from '../../base/instrumentation/system-clock.ts';
 import { isAllowed } from '../cluster.ts';
@@ -7,6 +8,7 @@ import { EXIT, Failure } from '../exit.ts';
 import { KINDS } from '../kinds.ts';
 import type { Answer, Asked } from '../subcommand.ts';
 import { liveBackend } from './live.ts';
+import { operatorOptionsOf } from './options.ts';
 import { explainFailure } from './remedies.ts';
 import { serveConsole } from './serve.ts';
 import { type Open, severalClusters } from './several-clusters.ts';
@@ -20,7 +22,7 @@ const chosenContexts = async ({ options, contexts }: Asked): Promise<readonly st
   const flags = [chosen, options['contexts'], options['allContexts']];
   if (flags.filter((each) => each !== undefined).length > 1)
     throw usage('give only one of --context, --contexts and --all-contexts');
-  if (options['operatorUrl'] !== undefined)
+  if (operatorOptionsOf({ options }).operatorUrl !== null)
     throw usage('--operator-url names the operator of one cluster: use it with --context');
   if (all.length === 0)
     throw new Failure(

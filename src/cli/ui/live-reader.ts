@@ -8,6 +8,7 @@ import type { ObjectDifference } from '../../base/domain/revert.ts';
 import type { Series, SeriesQuery } from '../../base/domain/series.ts';
 import { systemClock } from '../../base/instrumentation/system-clock.ts';
 import type { Missing, ObjectId, Part, Permission, WorkloadId } from '../../console/model/parts.ts';
+import type { PodsView } from '../../console/model/pods.ts';
 import type { SessionView } from '../../console/model/session.ts';
 import {
   type Access,
@@ -19,18 +20,19 @@ import {
   type WithGap,
 } from '../../console/reader.ts';
 import { mapPart, missingIn } from '../../console/views/parts.ts';
-import { BUILT_IN, type KubeObject } from '../../kubernetes/client/resource.ts';
+import { BUILT_IN, type KubeObject, type ResourceType } from '../../kubernetes/client/resource.ts';
 import { at, listAt } from '../../kubernetes/objects/raw-json.ts';
 import { type Cluster, isAllowed, whoAmI } from '../cluster.ts';
 import { gatherWhy } from '../gather-why.ts';
 import { findOnlyWatched } from '../only-watched.ts';
 import { LISTED, workloadNotFound, workloadTypeOf } from './kinds.ts';
 import type { OperatorLink, Presence } from './operator-link.ts';
-import { type Caller, explainFailure, grantCommand } from './remedies.ts';
+import { bindCommand, type Caller, explainFailure, grantCommand } from './remedies.ts';
 import type { WatchedLists } from './watched-lists.ts';
+import { POD_LOGS, readPods } from './workload-pods.ts';
 
 /** How long a result is reused. Pages fetch again every five seconds, and should get a new one then. */
-const KEEP_MS = { data: 3_000, timeline: 12_000, permissions: 30_000 } as const;
+const KEEP_MS = { data: 3_000, pods: 8_000, timeline: 12_000, permissions: 30_000 } as const;
 /** A screen does not wait longer to learn that the API server is unreachable. */
 const PROBE_MS = 4_000;
 const MAX_ROWS = 5_000;
@@ -75,7 +77,7 @@ export class LiveReader implements Reader {
     const type = LISTED[kind];
     const namespace = type.namespaced ? (settings.scope ?? '') : '';
     const listed = await this.#read(kind, `${type.kind} objects`, () => lists.list(kind), {
-      grant: (user) => grantCommand({ verbs: 'get,list,watch', type, namespace }, user),
+      grant: (user) => this.#grant({ verbs: 'get,list,watch', type, namespace }, user),
     });
     return kind === 'namespaces' && listed.missing ? this.#ownNamespace(listed) : listed;
   }
@@ -135,6 +137,19 @@ export class LiveReader implements Reader {
     return { value: { facts: found.value.facts, missing } };
   }
 
+  pods(workload: WorkloadId): Promise<PodsView> {
+    const { namespace, kind, name } = workload;
+    const read = <T>(what: string, type: ResourceType, get: () => Promise<T>) =>
+      this.#read(`${what} of ${namespace}/${kind}/${name}`, what, get, {
+        keepMs: KEEP_MS.pods,
+        grant: (user) =>
+          type === POD_LOGS
+            ? grantCommand({ verbs: 'get', type, namespace }, user)
+            : this.#grant({ verbs: 'get,list', type, namespace }, user),
+      });
+    return readPods({ cluster: this.#parts.cluster, nowMs: this.nowMs, read }, workload);
+  }
+
   async difference({ namespace, name }: ObjectId): Promise<Part<readonly ObjectDifference[]>> {
     const what = 'the values of the revert';
     const reply = await this.#read(`difference ${namespace}/${name}`, what, () =>
@@ -174,8 +189,20 @@ export class LiveReader implements Reader {
     return {
       isAllowed: false,
       message: `User ${user} may not ${verb} ${type.resource}${where}. An administrator can grant it.`,
-      command: grantCommand({ verbs: verb, type, namespace: namespace ?? '' }, user),
+      command: this.#grant({ verbs: verb, type, namespace: namespace ?? '' }, user),
     };
+  }
+
+  /** One role of the chart opens all screens. Neither may pause, and a binding in all namespaces is too much for one cluster-wide kind. */
+  #grant(access: Parameters<typeof grantCommand>[0], user: string): string {
+    const { rolePrefix } = this.#parts.settings;
+    const { verbs, type, namespace } = access;
+    if (!rolePrefix || verbs === 'patch' || !type.namespaced) return grantCommand(access, user);
+    return bindCommand(
+      `${rolePrefix}-${verbs === 'create' ? 'approver' : 'viewer'}`,
+      namespace,
+      user,
+    );
   }
 
   /** Also the probe of the connection: watches do not say when the server is unreachable or a token has expired. */

@@ -51,7 +51,10 @@ export const consoleOptionsOf = ({ options }: Pick<Asked, 'options'>): ConsoleOp
 
 /** The flags that say where the operator is. */
 export const OPERATOR_OPTIONS = [
-  ['--operator <namespace>', `namespace of the operator (default: ${DEFAULT_PLACE})`],
+  [
+    '--operator <namespace>',
+    `namespace of the operator, or as --operator-url (default: ${DEFAULT_PLACE})`,
+  ],
   ['--operator-url <url>', 'URL of the query port of an operator that runs outside the cluster'],
 ] as const;
 
@@ -62,15 +65,19 @@ export interface OperatorOptions {
 }
 
 /** Reads the flags. @throws Failure */
-export const operatorOptionsOf = ({ options }: Asked): OperatorOptions => {
-  const operatorUrl = options['operatorUrl'] === undefined ? null : String(options['operatorUrl']);
+export const operatorOptionsOf = ({ options }: Pick<Asked, 'options'>): OperatorOptions => {
+  const place = String(options['operator'] ?? DEFAULT_PLACE);
+  const given = options['operatorUrl'] ?? (isWebUrl(place) ? place : null);
+  const operatorUrl = given === null ? null : String(given);
   if (operatorUrl !== null && !isWebUrl(operatorUrl))
     throw new Failure(
       EXIT.usage,
       `--operator-url must be an http or https URL, not ${operatorUrl}`,
     );
-  const operatorNamespace = String(options['operator'] ?? DEFAULT_PLACE);
-  if (isWebUrl(operatorNamespace))
-    throw new Failure(EXIT.usage, '--operator takes a namespace: for a URL, use --operator-url');
-  return { operatorNamespace, operatorUrl };
+  if (isWebUrl(place) && place !== operatorUrl)
+    throw new Failure(
+      EXIT.usage,
+      '--operator and --operator-url name different URLs: use one of them',
+    );
+  return { operatorNamespace: isWebUrl(place) ? DEFAULT_PLACE : place, operatorUrl };
 };

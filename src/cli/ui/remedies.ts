@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Explains a failed request to the API server, with the command that helps. */
 
+import { hashName } from '../../base/domain/hash-name.ts';
 import { shellQuoted } from '../../base/domain/shell-quote.ts';
 import type { Missing } from '../../console/model/parts.ts';
 import { ApiError } from '../../kubernetes/client/api-error.ts';
@@ -25,9 +26,16 @@ export const grantCommand = (
   user: string,
 ): string => {
   const resource = [type.resource, type.group].filter(Boolean).join('.');
-  const name = `homeostat-${verbs.split(',')[0]}-${type.resource}`;
+  const name = `homeostat-${verbs.split(',')[0]}-${type.resource.replace('/', '-')}`;
   const [role, where] = namespace === '' ? ['clusterrole', ''] : ['role', ` -n ${namespace}`];
   return `kubectl create ${role} ${name}${where} --verb=${verbs} --resource=${resource} && kubectl create ${role}binding ${name}${where} --${role}=${name} --user=${shellQuoted(user)}`;
+};
+
+/** The command with which an administrator binds a ClusterRole of the chart. @param namespace empty: in all */
+export const bindCommand = (role: string, namespace: string, user: string): string => {
+  const [kind, where] =
+    namespace === '' ? ['clusterrolebinding', ''] : ['rolebinding', ` -n ${namespace}`];
+  return `kubectl create ${kind} ${hashName('homeostat', [role, user])}${where} --clusterrole=${shellQuoted(role)} --user=${shellQuoted(user)}`;
 };
 
 /** Why a request of the shared console had no result, unless the API server has said why. */

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { ApprovalDetail, RequestOutcome } from './approvals.ts';
 import type { FindingView, TraceLink } from './finding.ts';
 import type { Badge, IncidentRow, ObjectId, Part, ViewBase, WorkloadId } from './parts.ts';
 import type { Plot } from './plot.ts';
+import type { PodsView } from './pods.ts';
 import type { QuorumMatrix } from './quorum.ts';
 
 /** A possible root cause. */
@@ -134,4 +136,6 @@ export interface IncidentDetail extends IncidentRow {
 /** The screen of one Incident. */
 export interface IncidentView extends ViewBase {
   readonly incident: Part<IncidentDetail>;
+  /** While its workload is unavailable or crashes. */
+  readonly live?: PodsView;
 }

@@ -35,6 +35,55 @@ export const isPersonsName = (name: string): boolean =>
   !/\p{Cc}/u.test(name) &&
   !name.startsWith('system:');
 
+/** Returns whether impersonation needs a claim that a token lacks. Okta, for one, has some only in UserInfo. */
+export const lacksClaims = ({ claims }: IdToken, impersonation: Impersonation): boolean => {
+  const { usernameClaim, groupsClaim, groups } = impersonation;
+  return [
+    usernameClaim,
+    ...(usernameClaim === 'email' ? ['email_verified'] : []),
+    ...(groups.length > 0 ? [groupsClaim] : []),
+  ].some((name) => claims[name] === undefined);
+};
+
+/** Adds the claims of UserInfo that a token lacks. A verification counts only for the address that came with it. */
+export const withUserInfo = (
+  { text, claims }: IdToken,
+  info: Readonly<Record<string, unknown>>,
+): IdToken => {
+  const email = claims['email'] ?? info['email'];
+  const source = [claims, info].find((each) => each['email'] === email && 'email_verified' in each);
+  return { text, claims: { ...info, ...claims, email_verified: source?.['email_verified'] } };
+};
+
+/** Entra ID replaces more than 200 groups with a reference to its own API. */
+export const hasGroupOverage = ({ claims }: IdToken): boolean =>
+  claims['groups'] === undefined && Object.hasOwn(Object(claims['_claim_names']), 'groups');
+
+export const GROUP_OVERAGE =
+  'The account is in too many groups, so its token has none: the identity provider should send only the groups assigned to the application.';
+
+/** Names an account as its owner knows it. For messages only: users may edit these claims. */
+export const accountOf = ({ claims }: IdToken): string =>
+  [claims['email'], claims['preferred_username'], claims['name']].find(
+    (each): each is string => typeof each === 'string' && each !== '',
+  ) ?? claims.sub;
+
+/** Adds the account to its refusal, and what its token shows of the cause: the API server says only "Unauthorized". */
+export const withAccount = (error: unknown, token: IdToken): unknown => {
+  if (!(error instanceof LoginFailure && error.isOfAccount)) return error;
+  const { reason, message, detail } = error;
+  const isUnverified = reason === 'NotAccepted' && token.claims['email_verified'] === false;
+  const facts = [
+    `The account is ${accountOf(token)}.`,
+    isUnverified &&
+      'Its address is not verified (email_verified is false), which Kubernetes refuses in a user name.',
+    hasGroupOverage(token) && GROUP_OVERAGE,
+  ]
+    .filter(Boolean)
+    .join(' ');
+  return new LoginFailure(reason, `${facts} ${message}`, detail && `${facts} ${detail}`);
+};
+
 const unusable = (why: string): LoginFailure =>
   new LoginFailure('UnusableAccount', `${why} Ask the administrator of the console.`);
 
@@ -51,7 +100,11 @@ export const identityOf = (
     throw unusable(`The identity provider did not send the claim ${usernameClaim}.`);
   // Stricter than the API server, which takes a missing claim for true: at some providers anyone can enter any address.
   if (usernameClaim === 'email' && claims['email_verified'] !== true)
-    throw unusable(`The identity provider has not verified the address ${name}.`);
+    throw unusable(
+      claims['email_verified'] === false
+        ? 'The identity provider has not verified its address.'
+        : 'The identity provider does not say whether its address is verified: the claim email_verified is missing, or is not a boolean.',
+    );
   const user = usernamePrefix + name;
   if (!isPersonsName(user))
     throw unusable(`The name ${JSON.stringify(user)} is reserved or cannot be sent to Kubernetes.`);

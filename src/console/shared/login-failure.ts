@@ -15,6 +15,8 @@ const FAILURES = {
 export class LoginFailure extends Refused {
   readonly reason: keyof typeof FAILURES;
   readonly title: string;
+  /** Another account may be accepted. */
+  readonly isOfAccount: boolean;
   /** For the console's log only. */
   readonly detail: string;
 
@@ -22,6 +24,7 @@ export class LoginFailure extends Refused {
     super(FAILURES[reason][0], message);
     this.reason = reason;
     this.title = FAILURES[reason][1];
+    this.isOfAccount = FAILURES[reason][0] === 403;
     this.detail = detail;
   }
 }

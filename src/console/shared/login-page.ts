@@ -9,15 +9,22 @@ body { margin: 0; }
 main { max-width: 32rem; margin: 10vh auto 0; padding: 0 20px 32px; overflow-wrap: anywhere; }
 header { display: flex; align-items: center; gap: 8px; font-weight: 600; }
 h1 { margin: 24px 0 8px; font-size: 1.375rem; line-height: 1.3; }
-a { display: inline-block; margin-top: 8px; padding: 10px 20px; border-radius: 6px; background: #2457d6; color: #fff; font-weight: 500; text-decoration: none; }
+a { display: inline-block; margin: 8px 4px 0 0; padding: 10px 20px; border-radius: 6px; background: #2457d6; color: #fff; font-weight: 500; text-decoration: none; }
 `;
 
 const escaped = (text: string): string =>
   text.replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);
 
+interface Notice extends Readonly<Record<'reason' | 'title' | 'message', string>> {
+  readonly isOfAccount?: boolean;
+  readonly isLoggedIn?: boolean;
+}
+
+const link = (href: string, text: string): string => `<a href="${escaped(href)}">${text}</a>`;
+
 /** @param next the fragment to which its link leads after a new login */
 export const loginPage = (
-  { reason, title, message }: Readonly<Record<'reason' | 'title' | 'message', string>>,
+  { reason, title, message, isOfAccount, isLoggedIn }: Notice,
   next: string,
 ): string => `<!doctype html>
 <html lang="en">
@@ -33,7 +40,8 @@ export const loginPage = (
 <header><img src="/icon.svg" alt="" width="24" height="24">Homeostat</header>
 <h1>${escaped(title)}</h1>
 <p>${escaped(message)}</p>
-<a href="${escaped(loginHref(next))}">Log in again</a>
+${isLoggedIn ? link(`/${next}`, 'Continue') : link(loginHref(next), 'Log in again')}
+${isOfAccount ? link(`${loginHref(next || '#/')}&account=other`, 'Use another account') : ''}
 </main>
 </body>
 </html>

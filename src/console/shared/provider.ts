@@ -35,6 +35,7 @@ export interface Challenge {
 export interface Tokens {
   readonly idToken: IdToken | null;
   readonly refreshToken: string | null;
+  readonly accessToken: string;
 }
 
 /** No response, or one that says to try later. */
@@ -50,6 +51,7 @@ const tokensOf = (
   return {
     idToken: text === undefined || claims === undefined ? null : { text, claims },
     refreshToken: response.refresh_token ?? null,
+    accessToken: response.access_token,
   };
 };
 
@@ -62,6 +64,15 @@ const authenticationWith =
     return (secret === '' ? oidc.None() : method(secret))(server, ...request);
   };
 
+/** Many providers refuse `select_account`. Google takes it without listing it, and does not document `login`. */
+const promptOf = (at: oidc.Configuration): string => {
+  const { issuer, prompt_values_supported: supported } = at.serverMetadata();
+  const canSelect =
+    issuer === 'https://accounts.google.com' ||
+    (Array.isArray(supported) && supported.includes('select_account'));
+  return canSelect ? 'select_account' : 'login';
+};
+
 /** Every method throws a {@link LoginFailure}. Nothing is sent before the first call. */
 export class Provider {
   readonly #settings: ProviderSettings;
@@ -73,7 +84,9 @@ export class Provider {
   }
 
   /** Returns where to send the browser. */
-  async begin(): Promise<{ readonly url: string; readonly challenge: Challenge }> {
+  async begin(
+    asksForAccount: boolean,
+  ): Promise<{ readonly url: string; readonly challenge: Challenge }> {
     const challenge = {
       state: oidc.randomState(),
       nonce: oidc.randomNonce(),
@@ -87,7 +100,12 @@ export class Provider {
       code_challenge: await oidc.calculatePKCECodeChallenge(challenge.verifier),
       code_challenge_method: 'S256',
     };
-    const url = await this.#call([], async (at) => oidc.buildAuthorizationUrl(at, parameters));
+    const url = await this.#call([], async (at) =>
+      oidc.buildAuthorizationUrl(at, {
+        ...parameters,
+        ...(asksForAccount && { prompt: promptOf(at) }),
+      }),
+    );
     return { url: url.href, challenge };
   }
 
@@ -102,6 +120,15 @@ export class Provider {
 
   refresh(token: string): Promise<Tokens> {
     return this.#call([token], (at) => oidc.refreshTokenGrant(at, token).then(tokensOf));
+  }
+
+  /** Returns the claims of UserInfo, which must be about this subject; none if the provider has no such endpoint. */
+  userInfo(accessToken: string, subject: string): Promise<Readonly<Record<string, unknown>>> {
+    return this.#call([accessToken], async (at) =>
+      at.serverMetadata().userinfo_endpoint === undefined
+        ? {}
+        : oidc.fetchUserInfo(at, accessToken, subject),
+    );
   }
 
   /** Without a revocation endpoint, the token is used and its successor dropped: a provider that rotates them then refuses it. */

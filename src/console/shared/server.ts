@@ -17,15 +17,23 @@ import {
   streamUpdates,
 } from '../server.ts';
 import { Cookies } from './cookies.ts';
-import type { Identity } from './identity.ts';
+import {
+  accountOf,
+  GROUP_OVERAGE,
+  hasGroupOverage,
+  type Identity,
+  withAccount,
+} from './identity.ts';
 import { LoginFailure } from './login-failure.ts';
 import { LOGIN_STYLE, LOGIN_STYLE_PATH, loginPage } from './login-page.ts';
-import type { Sessions } from './sessions.ts';
+import type { Login, Sessions } from './sessions.ts';
 
 /** Requests under way, streams of updates included. A visible tab has up to four. */
 const MAX_REQUESTS = { user: 32, total: 1_024 } as const;
 /** Room for the largest session, and for what a proxy adds. */
 const MAX_HEADER_BYTES = 32_768;
+/** With the cookies' names, a larger session exceeds the 8 KiB that nginx allows one header. */
+const LARGE_SESSION_BYTES = 8_000;
 /** Longer than a load balancer keeps an idle connection: else it may send a request into one that is just being closed. */
 const KEEP_ALIVE_MS = 620_000;
 const REQUEST_MS = 30_000;
@@ -79,6 +87,13 @@ const LOGGED_OUT = {
   title: 'You are logged out',
   message:
     'You may still be logged in at your identity provider, which would let this browser in again without a password. On a shared device, log out there too.',
+};
+
+const WITHOUT_GROUPS = {
+  reason: 'GroupOverage',
+  title: 'You are logged in without your groups',
+  message: `${GROUP_OVERAGE} Until then, you have only the roles that are bound to your own name.`,
+  isLoggedIn: true,
 };
 
 const send = (response: ServerResponse, status: number, type: string, body: unknown): void =>
@@ -153,28 +168,55 @@ class Routes {
   }
 
   /** Both halves of a login: to the provider, and back from it. */
-  async #logIn({ response, path, query, cookies }: Call): Promise<void> {
-    const { sessions, users, origin, log } = this.#site;
+  async #logIn(call: Call): Promise<void> {
+    const { response, path, query, cookies } = call;
+    const { sessions } = this.#site;
     let next = '';
     try {
       if (path === AUTH_PATHS.login) {
         next = query.get('next') ?? '';
         if (next !== '' && !isScreenFragment(next))
           throw new LoginFailure('InvalidLink', 'It does not lead to a screen of this console.');
-        return redirect(response, await sessions.begin(cookies, next));
+        return redirect(
+          response,
+          await sessions.begin(cookies, next, query.get('account') === 'other'),
+        );
       }
       const login = sessions.takeLogin(cookies, query.get('state') ?? '');
       next = login.next;
-      const session = await sessions.finish(query, login);
-      const user = await users.admit(session.identity);
-      sessions.save(cookies, session);
-      log.info('a user has logged in', { detail: user ?? `subject ${session.identity.subject}` });
-      // Always with a fragment: without one, a browser keeps that of the provider's address.
-      redirect(response, `${origin}/${next || '#/'}`);
+      await this.#admit(call, login);
     } catch (error) {
       const failure = this.#logged('a login failed', error);
       sendPage(response, failure.status, loginPage(failure, next));
     }
+  }
+
+  async #admit({ response, query, cookies }: Call, login: Login): Promise<void> {
+    const { sessions, users, origin, log } = this.#site;
+    const { session, idToken } = await sessions.finish(query, login);
+    const user = await users.admit(session.identity).catch((error: unknown) => {
+      throw withAccount(error, idToken);
+    });
+    const bytes = sessions.save(cookies, session);
+    const entity = accountOf(idToken);
+    log.info('a user has logged in', {
+      entity,
+      detail: user ?? `subject ${session.identity.subject}`,
+    });
+    if (bytes > LARGE_SESSION_BYTES)
+      log.warn('a session may be too large for the proxy in front of the console', {
+        entity,
+        reason: 'LargeSession',
+        detail: `its cookies have ${bytes} bytes: raise the proxy's limit for headers, or put fewer groups into the token`,
+      });
+    if (
+      'groups' in session.identity &&
+      session.identity.groups.length === 0 &&
+      hasGroupOverage(idToken)
+    )
+      return sendPage(response, 200, loginPage(WITHOUT_GROUPS, login.next));
+    // Always with a fragment: without one, a browser keeps that of the provider's address.
+    redirect(response, `${origin}/${login.next || '#/'}`);
   }
 
   async #renew({ request, response, cookies }: Call): Promise<void> {

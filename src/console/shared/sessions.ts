@@ -9,7 +9,15 @@ import { randomUUID } from 'node:crypto';
 import { FairMap } from '../../base/domain/bounded-cache.ts';
 import type { Clock, UnixMs } from '../../base/domain/clock.ts';
 import { type Cookies, MAX_LONG_CHARACTERS } from './cookies.ts';
-import { type Identity, type Impersonation, identityOf } from './identity.ts';
+import {
+  type Identity,
+  type IdToken,
+  type Impersonation,
+  identityOf,
+  lacksClaims,
+  withAccount,
+  withUserInfo,
+} from './identity.ts';
 import { LoginFailure } from './login-failure.ts';
 import type { Challenge, Provider, Tokens } from './provider.ts';
 import { seal, unseal } from './sealer.ts';
@@ -86,8 +94,8 @@ export class Sessions {
   }
 
   /** Starts a login, and returns the provider's URL. @throws LoginFailure */
-  async begin(cookies: Cookies, next: string): Promise<string> {
-    const { url, challenge } = await this.#provider.begin();
+  async begin(cookies: Cookies, next: string, asksForAccount = false): Promise<string> {
+    const { url, challenge } = await this.#provider.begin(asksForAccount);
     const earlier = cookies.names.filter((name) => name.startsWith(LOGIN));
     for (const name of earlier.slice(0, 1 - MAX_LOGINS)) cookies.delete(name);
     const login: Login = { ...challenge, next, endMs: this.#clock.wallMs() + LOGIN_MS };
@@ -109,26 +117,28 @@ export class Sessions {
   }
 
   /** Returns the session for the provider's response; {@link save} makes it the browser's. @throws LoginFailure */
-  async finish(query: URLSearchParams, login: Login): Promise<Session> {
-    const { idToken, refreshToken } = await this.#provider.finish(query, login);
+  async finish(query: URLSearchParams, login: Login) {
+    const { idToken, refreshToken, accessToken } = await this.#provider.finish(query, login);
     if (idToken === null)
       throw new LoginFailure('InvalidResponse', 'The identity provider sent no ID token.');
     const session = this.#opened({
       id: randomUUID(),
-      identity: identityOf(idToken, this.#settings.impersonation),
+      identity: await this.#identityOf(idToken, accessToken).catch((error: unknown) => {
+        throw withAccount(error, idToken);
+      }),
       refreshToken,
       expiresMs: idToken.claims.exp * 1_000,
       endMs: this.#clock.wallMs() + this.#settings.durationMs,
     });
-    if (this.isOpen(session)) return session;
+    if (this.isOpen(session)) return { session, idToken };
     throw new LoginFailure(
       'InvalidResponse',
       'The ID token has already expired. The clock of the console or of the identity provider may be wrong.',
     );
   }
 
-  /** @throws LoginFailure if it is too large for cookies */
-  save(cookies: Cookies, session: Session): void {
+  /** Returns its size in bytes. @throws LoginFailure if it is too large for cookies */
+  save(cookies: Cookies, session: Session): number {
     const value = this.#seal(SESSION, packed(session));
     if (value.length > MAX_LONG_CHARACTERS)
       throw new LoginFailure(
@@ -136,6 +146,7 @@ export class Sessions {
         'Your ID token is too large for a cookie. Ask the administrator of the identity provider to put fewer groups into it.',
       );
     cookies.setLong(SESSION, value, session.endMs - this.#clock.wallMs());
+    return value.length;
   }
 
   /** The browser's session, which may need a renewal; `null`: it has none that is genuine and has not ended. */
@@ -159,7 +170,7 @@ export class Sessions {
     // Another tab was first.
     if (old.openUntilMs - this.#clock.wallMs() > MARGIN_MS) return true;
     if (old.refreshToken === null) return false;
-    const session = this.#renewed(old, await this.#provider.refresh(old.refreshToken));
+    const session = await this.#renewed(old, await this.#provider.refresh(old.refreshToken));
     if (session === null || !this.isOpen(session)) return false;
     this.save(cookies, session);
     return true;
@@ -174,13 +185,30 @@ export class Sessions {
     if (session.refreshToken !== null) await this.#provider.revoke(session.refreshToken);
   }
 
-  #renewed(old: Session, { idToken, refreshToken }: Tokens): Session | null {
+  async #identityOf(token: IdToken, accessToken: string): Promise<Identity> {
+    const { impersonation } = this.#settings;
+    if (impersonation === null || !lacksClaims(token, impersonation))
+      return identityOf(token, impersonation);
+    const info = await this.#provider
+      .userInfo(accessToken, token.claims.sub)
+      .catch((error: unknown) => {
+        // A user without groups must not depend on an endpoint that the console may be unable to reach.
+        if (lacksClaims(token, { ...impersonation, groups: [] })) throw error;
+        return {};
+      });
+    return identityOf(withUserInfo(token, info), impersonation);
+  }
+
+  async #renewed(
+    old: Session,
+    { idToken, refreshToken, accessToken }: Tokens,
+  ): Promise<Session | null> {
     const kept = { ...old, refreshToken: refreshToken ?? old.refreshToken };
     // A provider need not issue a new ID token. The session then ends with the old one.
     if (idToken === null)
       return this.#clock.wallMs() < old.expiresMs - MARGIN_MS ? this.#opened(kept) : null;
     if (idToken.claims.sub !== old.identity.subject) return null;
-    const identity = identityOf(idToken, this.#settings.impersonation);
+    const identity = await this.#identityOf(idToken, accessToken);
     return this.#opened({ ...kept, identity, expiresMs: idToken.claims.exp * 1_000 });
   }
 

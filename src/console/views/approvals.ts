@@ -88,7 +88,7 @@ const ofAction = (action: HealingAction): Particulars => {
   const { metadata, spec, status } = action;
   return {
     what: titleOf(action),
-    why: sentence(observedText(spec.cause, spec.target.container)),
+    why: sentence(`when requested: ${observedText(spec.cause, spec.target.container)}`),
     incident: { namespace: metadata.namespace, name: spec.incidentRef.name },
     steps: spec.intents.map(({ verb, path, body }) => ({
       summary: stepText(action, verb, path),

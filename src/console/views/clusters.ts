@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Sums up each of several clusters in one row. */
+import { worstImpactFirst } from '../../base/domain/impact-level.ts';
 import type { ClusterRow } from '../model/clusters.ts';
 import type { OverviewView } from '../model/overview.ts';
 import type { Missing, MissingReason, Rows } from '../model/parts.ts';
@@ -56,9 +57,12 @@ export const staleCluster = (row: ClusterRow, readMs: number): ClusterRow => ({
 
 const countOf = (all: Rows<unknown> | null): number => (all ? all.rows.length + all.omitted : 0);
 
+const impactIn = ({ incidents }: ClusterRow) => incidents?.rows[0]?.impactLevel ?? 'None';
+
 /** Among equally bad clusters, one that waits for a decision comes first, then one that cannot be read. */
 export const worstClusterFirst = (a: ClusterRow, b: ClusterRow): number =>
   worstFirst(a.headline.health, b.headline.health) ||
+  worstImpactFirst(impactIn(a), impactIn(b)) ||
   countOf(b.waiting) - countOf(a.waiting) ||
   countOf(b.incidents) - countOf(a.incidents) ||
   Number(b.incidents === null) - Number(a.incidents === null) ||

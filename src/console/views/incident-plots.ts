@@ -3,7 +3,7 @@
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { Incident } from '../../api/incident.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
-import { DETECTOR_LINES, endOf, type Series, timesOf } from '../../base/domain/series.ts';
+import { DETECTOR_LINES, endOf, gridOver, type Series, timesOf } from '../../base/domain/series.ts';
 import { detectorLineOf, isAboutMemory, onsetOf } from '../../kubernetes/objects/plot-query.ts';
 import type { Plot, PlotSeries } from '../model/plot.ts';
 import { msOf } from './parts.ts';
@@ -214,6 +214,39 @@ const detectorPlots = (incident: Incident, series: Series, annotations: Annotati
       usual: null,
       ...annotations,
     },
+  ];
+};
+
+/** Draws the replicas of an outage, from a while before its onset. It needs no telemetry. */
+export const replicaPlots = (
+  incident: Incident,
+  actions: readonly HealingAction[],
+  nowMs: UnixMs,
+): readonly Plot[] => {
+  const { outage, state, closedAt } = incident.status ?? {};
+  const counts = (outage?.replicas ?? []).map((each) => ({ ...each, atMs: Date.parse(each.time) }));
+  const last = counts.at(-1);
+  // A Job has no replicas.
+  if (last === undefined || outage?.desired === 0) return [];
+  const annotations = annotate(incident, actions, nowMs);
+  const endMs = (state === 'Resolved' && msOf(closedAt)) || nowMs;
+  const times = [...timesIn(annotations), endMs];
+  const [fromMs, untilMs] = [Math.min(...times), Math.max(...times, last.atMs)];
+  const grid = gridOver(fromMs - (untilMs - fromMs) / 4, untilMs, {
+    minStepMs: 1_000,
+    maxPoints: 300,
+  });
+  const timesMs = timesOf({ ...grid, points: grid.points + 1 });
+  const valuesOf = (field: 'ready' | 'desired') =>
+    timesMs.map((ms) => counts.findLast(({ atMs }) => atMs <= ms)?.[field] ?? null);
+  const series = [
+    { label: 'Ready', role: 'steps', values: valuesOf('ready') },
+    { label: 'Desired', role: 'forecast', values: valuesOf('desired') },
+  ] as const;
+  const summary = series.map(({ label, values }) => rangeText(label, values, 'count')).join(' ');
+  const title = `Replicas of ${outage?.workload}`;
+  return [
+    { title, unit: 'count', summary, timesMs, series, limits: [], usual: null, ...annotations },
   ];
 };
 

@@ -32,7 +32,7 @@ import { branchesOf } from './chain.ts';
 import { changesView } from './changes.ts';
 import { findingView } from './finding.ts';
 import { type GuardFacts, guardVerdicts } from './guards.ts';
-import { asActedOn, incidentPlots } from './incident-plots.ts';
+import { asActedOn, incidentPlots, replicaPlots } from './incident-plots.ts';
 import { incidentRow } from './incident-row.ts';
 import type { AnyIncident } from './objects.ts';
 import { mapPart, msOf } from './parts.ts';
@@ -116,6 +116,14 @@ const plotsOf = (facts: IncidentFacts, settings: ConsoleSettings): IncidentDetai
   const plots = mapPart(series, (each) =>
     incidentPlots(incident, actions.value ?? [], each, reading.nowMs),
   );
+  const replicas = replicaPlots(incident, actions.value ?? [], reading.nowMs);
+  const { outage } = incident.status ?? {};
+  const others = plots.value ?? [];
+  // Behind a Service that leads nowhere, the replicas show no failure.
+  if (outage !== undefined && replicas.length > 0)
+    return {
+      value: outage.ready < outage.desired ? [...replicas, ...others] : [...others, ...replicas],
+    };
   if (plots.value?.length !== 0) return plots;
   return noPlot(
     'NoTelemetry',

@@ -136,6 +136,12 @@ export const overviewView = (facts: OverviewFacts): OverviewView => {
   const broken = rowsWhere(true);
   const ranked = rankWorkloads(facts);
   const rows = mapPart(ranked, (all) => all.map(({ row }) => row));
+  // Pods that do not run send nothing, and a collector would not change that.
+  const down = new Set(
+    incidents.value
+      ?.filter((each) => isUnresolved(each) && each.status?.outage?.ready === 0)
+      .map(({ metadata, status }) => `${metadata.namespace}/${status?.outage?.workload}`),
+  );
   const search = facts.search.trim().toLowerCase();
   return {
     nowMs,
@@ -148,7 +154,11 @@ export const overviewView = (facts: OverviewFacts): OverviewView => {
     healed: mapPart(rowsWhere(false), (all) => firstRows(all.sort(newestFirst), LIMITS.healed)),
     unhealthy: mapPart(rows, (all) => firstRows(all.filter(isUnhealthy), LIMITS.unhealthy)),
     unobserved: mapPart(ranked, (all) => {
-      const blind = all.filter(({ coverage }) => lacksData(coverage)).map(({ row }) => row);
+      const blind = all
+        .filter(
+          ({ coverage, row }) => lacksData(coverage) && !down.has(`${row.namespace}/${row.name}`),
+        )
+        .map(({ row }) => row);
       return { ...firstRows(blind, LIMITS.unobserved), command: facts.collectorCommand };
     }),
     workloads: mapPart(rows, (all) =>

@@ -147,6 +147,8 @@ const EMPTY_ENTRY = {
   asked: null,
   decided: null,
   thread: null,
+  replacedThread: null,
+  severity: null,
   isBack: null,
   kills: null,
   needsCodeFixSince: null,

@@ -6,7 +6,14 @@
 import { ALERTS, type AlertKind, type News, type Told, type Update } from '../../api/incident.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { timeText } from '../../base/domain/clock.ts';
-import { type Episode, isEscalated, isRequestOnly, RECURRENCE_WINDOW_MS } from './problems.ts';
+import {
+  type Audience,
+  type Episode,
+  isEscalated,
+  isRequestOnly,
+  isUrgent,
+  RECURRENCE_WINDOW_MS,
+} from './problems.ts';
 
 /** Alertmanager stores nothing, and asks its clients to repeat a resolved alert for this long. */
 export const REPEAT_RESOLVED_MS = 5 * 60_000;
@@ -37,23 +44,32 @@ interface AlertInput {
   readonly episode: Episode;
   readonly news: News | Update;
   readonly isAsking: boolean;
-  readonly hears: (alert: AlertKind) => boolean;
+  readonly audience: Audience;
   /** Whether the alert fires for another problem with the same labels. The receiver sees those as one alert. */
   readonly isShared: (alert: AlertKind) => boolean;
-  readonly nowMs: UnixMs;
 }
 
 /** Computes the alerts of the next message. */
 export const nextAlerts = (
   before: Alerts,
-  { episode: { incidents }, news, isAsking, hears, isShared, nowMs }: AlertInput,
+  { episode: { incidents }, news, isAsking, audience, isShared }: AlertInput,
 ): Alerts => {
+  const { hears, impactLevel, followsImpact, nowMs } = audience;
   const holds: Record<AlertKind, boolean> = {
     Found: !incidents.every(isRequestOnly),
     Asked: isAsking,
-    Escalated: incidents.some(isEscalated),
+    // The severity of an alert is a label, and cannot rise.
+    Escalated: incidents.some(isEscalated) || isUrgent(audience),
   };
-  const firing = ALERTS.filter((alert) => news !== 'Resolved' && holds[alert] && hears(alert));
+  // A lack of data is no recovery.
+  const stays = (alert: AlertKind): boolean =>
+    followsImpact &&
+    impactLevel === 'Unknown' &&
+    alert !== 'Asked' &&
+    before.firing.includes(alert);
+  const firing = ALERTS.filter(
+    (alert) => news !== 'Resolved' && ((holds[alert] && hears(alert)) || stays(alert)),
+  );
   const ended = before.firing.map((alert) => ({ alert, time: timeText(nowMs) }));
   return {
     firing,

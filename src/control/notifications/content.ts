@@ -8,17 +8,11 @@ import type { UnixMs } from '../../base/domain/clock.ts';
 import { publicChangeText } from '../gitops/source-text.ts';
 import { factsOf, type IncidentFacts } from '../incidents/text/facts.ts';
 import { furtherEvidence, summaryOf } from '../incidents/text/summary.ts';
-import type { DueMessage } from './due.ts';
+import { type DueMessage, severityIn } from './due.ts';
 import { incidentLink } from './links.ts';
 import type { ApprovalPrompt, Notification, NotifiedSource } from './notification.ts';
 import { promptOf } from './pending-requests.ts';
-import {
-  causeNamespaceOf,
-  isEscalated,
-  type TrackedIncident,
-  unsentDecisions,
-} from './problems.ts';
-import { severityOf } from './routing.ts';
+import { causeNamespaceOf, type TrackedIncident, unsentDecisions } from './problems.ts';
 
 /** Returns the fields that identify a problem to a receiver. They stay the same until it is resolved. */
 export const subjectOf = ({ metadata, spec }: TrackedIncident) => ({
@@ -104,9 +98,10 @@ interface Context {
 
 /** Builds the notification for a message. */
 export const notificationOf = (
-  { problem, episode, news, alerts }: DueMessage,
+  message: DueMessage,
   { cluster, consoleUrl, route, actions, nowMs }: Context,
 ): Notification => {
+  const { problem, episode, news, alerts, audience } = message;
   const { incidents, sinceMs, endMs, isBack } = episode;
   const last =
     incidents.findLast(({ status }) => status.state === news) ??
@@ -119,13 +114,13 @@ export const notificationOf = (
   const status = news === 'Recurring' || alerts ? { ...rest, needsCodeFixSince } : rest;
   const facts = factsOf({ ...last, status }, actions);
   const subject = subjectOf(last);
-  const stage = questions.length > 0 ? 'Asked' : 'Found';
   const only = questions.length === 1 ? questions[0] : undefined;
   const decided = alerts ? episode.decided.slice(-1) : unsentDecisions(episode);
   return {
     id: problem.id,
     news,
-    severity: severityOf(subject.cause, incidents.some(isEscalated) ? 'Escalated' : stage),
+    severity: severityIn(message),
+    impactLevel: audience.impactLevel,
     ...(consoleUrl && { link: only?.link ?? incidentLink(consoleUrl, last.metadata) }),
     cluster,
     isBack,

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { API_VERSION } from '../../api/scalars.ts';
 import type { MonoMs } from '../../base/domain/clock.ts';
+import { worstImpactFirst } from '../../base/domain/impact-level.ts';
 import { NamespaceQueue } from '../../base/domain/namespace-queue.ts';
 import { isSameStatus } from '../../kubernetes/client/write-status.ts';
 import { notificationOf, type Route, subjectOf } from './content.ts';
@@ -8,6 +10,7 @@ import {
   type DueMessage,
   dueAlerts,
   dueMessage,
+  isCall,
   isEmpty,
   isPastDeadline,
   type SendOutcome,
@@ -15,18 +18,20 @@ import {
   stateWithKey,
 } from './due.ts';
 import { formats } from './formats/index.ts';
+import { harmOf } from './harm.ts';
 import { type Notifier, readReply } from './mail-room.ts';
-import type { NotificationFormat } from './notification.ts';
+import type { Notification, NotificationFormat } from './notification.ts';
 import type { NotificationPorts } from './ports.ts';
 import {
   type Audience,
   causeNamespaceOf,
+  isUrgent,
   type Problem,
   REPLACED_MS,
   type TrackedIncident,
 } from './problems.ts';
 import type { Receiver, Receivers } from './receivers.ts';
-import { coversNamespace, isRouted } from './routing.ts';
+import { coversNamespace, isRouted, severityOf } from './routing.ts';
 import type { SentLog } from './sent-log.ts';
 import { ReceiverThrottle } from './throttle.ts';
 
@@ -125,22 +130,35 @@ export class Delivery {
     return formats[this.#receiver.format];
   }
 
-  /** Requests and escalations first, then other new messages, then the least recently tried, so that a refused message does not block the others. */
+  /** Pages first, the worst impact leading, then other new messages, then the least recently tried, so that a refused message does not block the others. */
   #mostUrgent(problems: readonly Problem[]): readonly Problem[] {
     const ranked = problems.flatMap((problem) => {
       const message = this.#due(problem);
       if (message === null && this.#moveTarget(problem) === undefined) return [];
       const isNews =
         message?.isRenewal === false && message.episode.lastSent?.failure === undefined;
-      const isUrgent = message?.news === 'Asked' || message?.news === 'Escalated';
-      return [
-        { problem, rank: isNews ? -2 - Number(isUrgent) : (this.#triedAtMs.get(problem.id) ?? -1) },
-      ];
+      const isPage = message !== null && (isCall(message) || isUrgent(message.audience));
+      const rank = isNews ? -2 - Number(isPage) : (this.#triedAtMs.get(problem.id) ?? -1);
+      return [{ problem, rank, level: message?.audience.impactLevel ?? 'None' }];
     });
     return ranked
-      .toSorted((a, b) => a.rank - b.rank)
+      .toSorted((a, b) => a.rank - b.rank || worstImpactFirst(a.level, b.level))
       .slice(0, PASS_SIZE)
       .map(({ problem }) => problem);
+  }
+
+  #audienceOf({ incidents }: Problem): Audience {
+    const [receiver, nowMs] = [this.#receiver, this.#ports.clock.wallMs()];
+    const routed = { ...subjectOf(incidents[0]), harm: harmOf(incidents, nowMs) };
+    return {
+      nowMs,
+      quietMs: this.#file.quietMs,
+      hears: (stage) => isRouted(receiver, routed, stage),
+      severityAt: (stage) => severityOf(receiver, routed, stage),
+      impactLevel: routed.harm.level,
+      followsImpact: receiver.severityFrom === 'impact',
+      medium: mediumOf(this.#format),
+    };
   }
 
   #due(problem: Problem | undefined): DueMessage | null {
@@ -151,13 +169,7 @@ export class Delivery {
       this.#sentLog.entryOf(each, this.#receiver.name)?.lastSent ?? null;
     const agoMs = (times: ReadonlyMap<string, MonoMs>): number =>
       clock.monoMs() - (times.get(problem.id) ?? Number.NEGATIVE_INFINITY);
-    const subject = subjectOf(problem.incidents[0]);
-    const audience: Audience = {
-      nowMs: clock.wallMs(),
-      quietMs: this.#file.quietMs,
-      hears: (stage) => isRouted(this.#receiver, subject, stage),
-      medium: mediumOf(this.#format),
-    };
+    const audience = this.#audienceOf(problem);
     const message =
       renewEveryMs === undefined
         ? dueMessage(problem, lastSentOf(problem), audience)
@@ -174,11 +186,22 @@ export class Delivery {
   }
 
   /** A symptom of a fault in another namespace is sent only to receivers that do not cover that namespace. */
-  #coversCause({ episode: { lastSent, incidents } }: DueMessage): boolean {
+  #coversCause({ episode: { lastSent, incidents }, audience }: DueMessage): boolean {
     const namespaces = incidents.map(causeNamespaceOf);
-    return (
-      lastSent === null && namespaces.every((each) => each !== undefined && this.#covers(each))
-    );
+    if (lastSent !== null || !namespaces.every((each) => each !== undefined && this.#covers(each)))
+      return false;
+    if (!audience.followsImpact && this.#receiver.minImpact === undefined) return true;
+    // A cause may do less harm in its own namespace, and then does not stand for this one.
+    const names = incidents.map(({ status }) => status.foldedInto);
+    return [...this.#problems.values()]
+      .filter((each) =>
+        each.incidents.some(({ metadata }) =>
+          names.includes(`${metadata.namespace}/${metadata.name}`),
+        ),
+      )
+      .some(
+        (each) => worstImpactFirst(this.#audienceOf(each).impactLevel, audience.impactLevel) <= 0,
+      );
   }
 
   /** Returns the Incident to which the entry of a deleted one should move, so that the next leader finds it. */
@@ -200,15 +223,13 @@ export class Delivery {
     const first = this.#due(this.#problems.get(id));
     if (first === null) return;
     // Otherwise a crash right after the trigger could leave an alert that nobody knows to resolve.
-    if (this.#format.isPager && first.episode.lastSent?.thread === undefined) {
-      const lastSent = stateWithKey(first, clock.wallMs());
-      await this.#sentLog.writeOnce({ lastSent, holder: this.#holderOf(first) }, name);
-    }
+    const lastSent = this.#format.isPager && stateWithKey(first, clock.wallMs());
+    if (lastSent) await this.#sentLog.writeOnce({ lastSent, holder: this.#holderOf(first) }, name);
     await this.#throttle.turn(signal);
     const message = this.#due(this.#problems.get(id));
     if (message === null || signal.aborted || !leadership.mayWrite(namespaceOf(problem))) return;
-    if (this.#format.isPager && message.episode.lastSent?.thread === undefined) return;
-    const outcome = await this.#post(message);
+    if (this.#format.isPager && stateWithKey(message, clock.wallMs()) !== null) return;
+    const outcome = await this.#post(message, signal);
     const next = stateAfter(message, outcome, clock.wallMs());
     if (message.isRenewal || isSameStatus(message.episode.lastSent, next)) return;
     const target = this.#holderOf(message);
@@ -217,7 +238,7 @@ export class Delivery {
     await this.#sentLog.write({ lastSent: next, holder: target }, name, signal);
   }
 
-  async #post(message: DueMessage): Promise<SendOutcome> {
+  async #post(message: DueMessage, signal: AbortSignal): Promise<SendOutcome> {
     const { clock, observer, state } = this.#ports;
     const { problem, episode, alerts } = message;
     if (alerts !== undefined && isEmpty(alerts)) return { kind: 'taken', thread: '' };
@@ -237,15 +258,14 @@ export class Delivery {
       actions: state.actions(namespaceOf(problem)),
       nowMs: clock.wallMs(),
     });
-    const post = format.post(
-      notification,
-      receiver.address,
-      episode.lastSent?.thread ?? '',
-      clock.wallMs(),
-    );
-    const reply = readReply(format, post, await this.#notifier.post(post));
-    const isFinal = format.finalStatuses?.includes(reply.status ?? 0) === true;
-    this.#throttle.note(namespaceOf(problem), reply, isFinal);
+    const { thread = '', replacedThread } = episode.lastSent ?? {};
+    let reply = await this.#send(notification, thread);
+    // In this order an alert is open at all times. If either fails, both are repeated, which pages nobody twice.
+    if (reply.kind === 'taken' && format.isPager && replacedThread !== undefined) {
+      await this.#throttle.turn(signal);
+      reply = await this.#send({ ...notification, news: 'Resolved' }, replacedThread);
+    }
+    const { isFinal } = reply;
     if (isFinal) this.#refused.set(problem.id, contentOf(message));
     else this.#refused.delete(problem.id);
     const isDropped =
@@ -254,6 +274,15 @@ export class Delivery {
     return reply.kind === 'taken'
       ? { ...reply, thread: reply.thread ?? '' }
       : { ...reply, isDropped };
+  }
+
+  async #send(notification: Notification, thread: string) {
+    const [format, { address }] = [this.#format, this.#receiver];
+    const post = format.post(notification, address, thread, this.#ports.clock.wallMs());
+    const reply = readReply(format, post, await this.#notifier.post(post));
+    const isFinal = format.finalStatuses?.includes(reply.status ?? 0) === true;
+    this.#throttle.note(notification.namespace, reply, isFinal);
+    return { ...reply, isFinal };
   }
 
   /** Returns the Incident that already records the current episode, or else the newest one that exists. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Decides which message about a problem is due for a receiver, and what is recorded afterwards. Pure. */
-import type { AlertKind, News, Told, Update } from '../../api/incident.ts';
+
+import { type AlertKind, NEWS, type News, type Told, type Update } from '../../api/incident.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { timeText } from '../../base/domain/clock.ts';
 import { isSameStatus } from '../../kubernetes/client/write-status.ts';
@@ -9,12 +10,14 @@ import {
   type Audience,
   type Episode,
   episodeOf,
+  isEscalated,
   killsIn,
   needsCodeFixSince,
   newsOf,
   type Problem,
   suspendedSince,
 } from './problems.ts';
+import { isMoreSevere, type Severity } from './routing.ts';
 
 /** A message that cannot be delivered for this long is dropped. */
 const GIVE_UP_MS = 24 * 3_600_000;
@@ -24,6 +27,7 @@ export interface DueMessage {
   readonly problem: Problem;
   readonly episode: Episode;
   readonly news: News | Update;
+  readonly audience: Audience;
   /** Only for a receiver that keeps alerts. */
   readonly alerts?: Alerts;
   /** The receiver already has this content, so nothing is recorded. */
@@ -38,7 +42,9 @@ export const dueMessage = (
 ): DueMessage | null => {
   const episode = episodeOf(problem, lastSent, audience);
   const news = episode && newsOf(problem, episode, audience);
-  return episode === null || news === null ? null : { problem, episode, news, isRenewal: false };
+  return episode === null || news === null
+    ? null
+    : { problem, episode, news, audience, isRenewal: false };
 };
 
 /** Further input for the alerts of a problem. */
@@ -65,7 +71,7 @@ export const dueAlerts = (
   audience: Audience,
   { wasAsking, isShared }: AlertContext,
 ): DueMessage | null => {
-  const { nowMs, hears } = audience;
+  const { nowMs } = audience;
   const fresh = dueMessage(problem, lastSent, audience);
   const news = fresh?.news ?? lastSent?.news;
   if (news === undefined) return null;
@@ -79,9 +85,11 @@ export const dueAlerts = (
   // An alert that the previous release let expire fires again only if something changes.
   if (fresh === null && lastSent?.firing === undefined && before.firing.length === 0) return null;
   const isAsking = problem.waiting.length > 0 || (wasAsking && before.firing.includes('Asked'));
-  const alerts = nextAlerts(before, { episode, news, isAsking, hears, isShared, nowMs });
+  const alerts = nextAlerts(before, { episode, news, isAsking, audience, isShared });
   const isRenewal = fresh === null && isSameStatus(alerts.firing, lastSent?.firing);
-  return isRenewal && isEmpty(alerts) ? null : { problem, episode, news, alerts, isRenewal };
+  return isRenewal && isEmpty(alerts)
+    ? null
+    : { problem, episode, news, audience, alerts, isRenewal };
 };
 
 /** Returns whether there is nothing to send. An alert that ended before it fired is only recorded. */
@@ -104,9 +112,8 @@ export type SendOutcome =
 
 /** An update leaves the problem at its stage, and an approval request does not end an escalation. */
 const recordedNews = (news: News | Update, before: News | undefined): News => {
-  if (news === 'Killed' || news === 'Recurring' || news === 'Suspended' || news === 'Decided')
-    return before ?? 'Found';
-  return news === 'Asked' && before === 'Escalated' ? before : news;
+  const stage = NEWS.find((each) => each === news) ?? before ?? 'Found';
+  return stage === 'Asked' && before === 'Escalated' ? before : stage;
 };
 
 const stateBefore = (
@@ -120,19 +127,45 @@ const stateBefore = (
   ...lastSent,
 });
 
-/** Computes the state to record before the first message to a pager: the key of its alert, which is that of the Incident. */
-export const stateWithKey = ({ episode }: DueMessage, nowMs: UnixMs): Told => {
+/** Returns the severity of the problem as it stands, not of this message. */
+export const severityIn = ({ problem, episode, news, audience }: DueMessage): Severity => {
+  if (episode.incidents.some(isEscalated)) return audience.severityAt('Escalated');
+  return audience.severityAt(news !== 'Resolved' && problem.waiting.length > 0 ? 'Asked' : 'Found');
+};
+
+/** Returns whether a message asks something new of the on-call. */
+export const isCall = ({ news }: DueMessage): boolean =>
+  news === 'Asked' || news === 'Escalated' || news === 'Worsened';
+
+/**
+ * Computes the state to record before a message opens an alert at a pager; `null` if it has its key. The first key is
+ * that of the Incident. A trigger with the key of an acknowledged alert wakes nobody, so a call gets the next number.
+ */
+export const stateWithKey = (message: DueMessage, nowMs: UnixMs): Told | null => {
+  const { episode, audience } = message;
   const { incidents } = episode;
-  const open = incidents.find(({ status }) => status.state !== 'Resolved') ?? incidents.at(-1);
-  return { ...stateBefore(episode, nowMs), thread: `homeostat-${open?.metadata.uid}` };
+  const before = stateBefore(episode, nowMs);
+  const { thread, replacedThread, news } = before;
+  if (thread === undefined) {
+    const open = incidents.find(({ status }) => status.state !== 'Resolved') ?? incidents.at(-1);
+    return { ...before, thread: `homeostat-${open?.metadata.uid}` };
+  }
+  const isUnused = news === undefined || replacedThread !== undefined;
+  if (!audience.followsImpact || !isCall(message) || isUnused) return null;
+  const [first, count = 1] = thread.split('.');
+  return { ...before, thread: `${first}.${Number(count) + 1}`, replacedThread: thread };
+};
+
+/** The highest severity is kept, so that an impact that comes and goes pages once. */
+const recordedSeverity = (message: DueMessage): Pick<Told, 'severity'> => {
+  const severity = severityIn(message);
+  const isHigher = isMoreSevere(severity, message.episode.lastSent?.severity ?? 'warning');
+  return message.audience.followsImpact && isHigher ? { severity } : {};
 };
 
 /** Computes the state to record after a message. */
-export const stateAfter = (
-  { problem, episode, news, alerts }: DueMessage,
-  outcome: SendOutcome,
-  nowMs: UnixMs,
-): Told => {
+export const stateAfter = (message: DueMessage, outcome: SendOutcome, nowMs: UnixMs): Told => {
+  const { problem, episode, news, alerts } = message;
   const { lastSent } = episode;
   const now = timeText(nowMs);
   const before = stateBefore(episode, nowMs);
@@ -141,7 +174,7 @@ export const stateAfter = (
       ? undefined
       : { since: lastSent?.failure?.since ?? now, message: outcome.message };
   if (outcome.kind === 'failed' && !outcome.isDropped) return { ...before, failure };
-  const { failure: _, ...rest } = before;
+  const { failure: _, replacedThread: __, ...rest } = before;
   const thread = lastSent?.thread ?? (outcome.kind === 'taken' ? outcome.thread : '');
   const kills = killsIn(episode);
   const suspended = suspendedSince(episode);
@@ -154,6 +187,7 @@ export const stateAfter = (
     ...(kills > 0 && { kills }),
     ...(news === 'Recurring' && { needsCodeFixSince: needsCodeFixSince(episode) ?? now }),
     ...(suspended && { suspendedSince: suspended }),
+    ...recordedSeverity(message),
     ...alerts,
     ...(asked.length === 0 ? {} : { asked }),
     ...(decided.length > 0 && { decided }),

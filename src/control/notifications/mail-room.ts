@@ -12,6 +12,7 @@ const TIMEOUT_MS = 10_000;
 /** Once one replica has accepted a message, the others get this long. The next renewal makes up for a miss. */
 const STRAGGLER_MS = 1_000;
 const MAX_BODY_CHARACTERS = 65_536;
+const MAX_QUOTED = 200;
 
 /** The port through which notifications leave the cluster. */
 export interface Notifier {
@@ -57,9 +58,17 @@ const readBody = async ({ body }: Response): Promise<string> => {
   return text;
 };
 
-const refused = (status: number, retryAfter: string | null): PostReply => {
+/** A proxy's page of HTML says no more than its status. */
+const quoted = (body: string, secrets: readonly string[]): string => {
+  const text = redact(body, secrets)
+    .replace(/[\s\p{Cc}\p{Cf}]+/gu, ' ')
+    .trim();
+  return text === '' || text.startsWith('<') ? '' : `: ${text.slice(0, MAX_QUOTED).toWellFormed()}`;
+};
+
+const refused = (status: number, retryAfter: string | null, said = ''): PostReply => {
   const isRedirect = status >= 300 && status < 400;
-  const hint = isRedirect ? ': it redirects; configure the final URL' : '';
+  const hint = isRedirect ? ': it redirects; configure the final URL' : said;
   return { ...failed(`HTTP ${status}${hint}`, retryAfter), status };
 };
 
@@ -94,7 +103,7 @@ const postToAll = (message: Post, addresses: readonly LookupAddress[]): Promise<
 
 /** Sends a message. A redirect is not followed: it may lead to another host, with the secrets of this one. */
 export const post = async (message: Post): Promise<PostReply> => {
-  const { url, toEveryAddress } = message;
+  const { url, toEveryAddress, quoteWithout } = message;
   try {
     const addresses = toEveryAddress ? await addressesOf(new URL(url).hostname) : [];
     if (addresses.length > 1) return await postToAll(message, addresses);
@@ -105,6 +114,8 @@ export const post = async (message: Post): Promise<PostReply> => {
     });
     if (response.ok)
       return { kind: 'taken', body: await readBody(response), status: response.status };
+    if (quoteWithout !== undefined)
+      return refused(response.status, null, quoted(await readBody(response), quoteWithout));
     await response.body?.cancel();
     return refused(response.status, response.headers.get('retry-after'));
   } catch (error) {

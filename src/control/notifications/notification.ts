@@ -17,6 +17,7 @@ import type { StoredFinding } from '../../api/incident-concurrency.ts';
 import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
 import type { IncidentSource } from '../../api/incident-source.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
+import type { ImpactLevel } from '../../base/domain/impact-level.ts';
 import type { Decision } from '../../kubernetes/objects/approval-request.ts';
 import type { Severity } from './routing.ts';
 
@@ -64,6 +65,7 @@ export interface Notification {
   readonly news: News | Update;
   /** Of the problem as it stands, not of this message. */
   readonly severity: Severity;
+  readonly impactLevel: ImpactLevel;
   /** The Incident in the console, with its request if exactly one is pending. */
   readonly link?: string;
   /** A sample from `notify --test`: nothing is wrong. */
@@ -131,6 +133,8 @@ export interface Post {
   readonly body: unknown;
   /** Send it to every address of the host. It counts as delivered if one accepts it. */
   readonly toEveryAddress?: boolean;
+  /** If set, a refusal quotes the response, without these secrets. Only for a test: tenants read other failures. */
+  readonly quoteWithout?: readonly string[];
 }
 
 /** The result of a request. */
@@ -138,7 +142,7 @@ export type PostReply =
   | { readonly kind: 'taken'; readonly body: string; readonly status?: number }
   | {
       readonly kind: 'failed';
-      /** Never contains the URL or any text from the receiver. */
+      /** Never contains the URL, and text from the receiver only with `quoteWithout`. */
       readonly message: string;
       readonly retryAfterMs: number | null;
       /** Missing if there was no response. */

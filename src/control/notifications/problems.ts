@@ -10,8 +10,8 @@
  *                `------+-----a user is needed----> Escalated
  * ```
  *
- * While a problem lasts there are four updates: Killed, ever more rarely, Recurring, once, Suspended, once for each
- * suspension, and Decided, for a decision that no other message has reported.
+ * While a problem lasts there are five updates: Killed, ever more rarely, Recurring, once, Suspended, once for each
+ * suspension, Decided, for a decision that no other message has reported, and Worsened, once for each severity.
  *
  * A leak recurs for as long as its cause is in the program. It is announced a second time, and then not again until
  * it is fixed or has been absent for {@link RECURRENCE_WINDOW_MS}, to avoid ten messages in one night. Anything else,
@@ -31,10 +31,12 @@ import {
 } from '../../api/incident.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { hashName } from '../../base/domain/hash-name.ts';
+import type { ImpactLevel } from '../../base/domain/impact-level.ts';
 import { occurredAtMs } from '../incidents/occurrences.ts';
 import { isOfTrigger } from '../incidents/text/facts.ts';
 import type { DecidedRequest, DecisionLookup } from './decisions.ts';
 import type { PendingApproval, PendingLookup } from './pending-requests.ts';
+import { isMoreSevere, type Severity } from './routing.ts';
 
 /** Batches Incidents that open together. By then it is often known whether an approval is needed. */
 const BATCH_MS = 30_000;
@@ -77,6 +79,10 @@ export interface Audience {
   readonly quietMs: number;
   /** Whether the receiver's routing has this stage of the problem. An update counts as Found. */
   readonly hears: (stage: AlertKind) => boolean;
+  readonly severityAt: (stage: AlertKind) => Severity;
+  readonly impactLevel: ImpactLevel;
+  /** The receiver takes its severity from the impact. */
+  readonly followsImpact: boolean;
   /** People read a channel. Alerts expire unless they are renewed. A pager keeps its alert until it is resolved. */
   readonly medium: 'channel' | 'alerts' | 'pager';
 }
@@ -259,9 +265,17 @@ const settlingMs = ({ incidents, isBack }: Episode, quietMs: number): number => 
 const isWorthNoMessage = (each: TrackedIncident): boolean =>
   each.isDeleted === true || isRequestOnly(each);
 
+/** Returns whether the impact alone is worth a page. */
+export const isUrgent = ({ severityAt }: Audience): boolean =>
+  isMoreSevere(severityAt('Found'), 'warning');
+
 /** Returns what is due about a problem that goes on, apart from requests and escalations. */
-const progressOf = (episode: Episode, nowMs: UnixMs): 'Found' | Update | null => {
-  if (episode.lastSent?.news !== undefined) return updateOf(episode, nowMs);
+const progressOf = (episode: Episode, audience: Audience): 'Found' | Update | null => {
+  const { nowMs, severityAt } = audience;
+  const { news, severity = 'warning' } = episode.lastSent ?? {};
+  if (isUrgent(audience) && isMoreSevere(severityAt('Found'), severity))
+    return news === undefined ? 'Found' : 'Worsened';
+  if (news !== undefined) return updateOf(episode, nowMs);
   if (episode.incidents.every(isWorthNoMessage) || nowMs - episode.sinceMs < BATCH_MS) return null;
   return updateOf(episode, nowMs) ?? 'Found';
 };
@@ -303,5 +317,5 @@ export const newsOf = (
   if (leftMs <= REPLACED_MS) return leftMs <= 0 ? 'Resolved' : null;
   // At a pager it would reopen an alert that the approver has just closed.
   if (medium === 'channel' && hears('Asked') && isDecisionDue(episode, nowMs)) return 'Decided';
-  return endMs > nowMs && hears('Found') ? progressOf(episode, nowMs) : null;
+  return endMs > nowMs && hears('Found') ? progressOf(episode, audience) : null;
 };

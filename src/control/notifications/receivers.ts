@@ -3,17 +3,19 @@
  * Parses the receivers file. It is a mounted YAML or JSON file because the URLs are secrets. For the same reason an
  * error names the path of a field, never its value.
  */
+
 import { LineCounter, parseDocument } from 'yaml';
 import { z } from 'zod';
-import { ALERTS } from '../../api/incident.ts';
+import { ALERTS, SEVERITIES } from '../../api/incident.ts';
 import { durationFrom, nameSchema } from '../../api/scalars.ts';
 import { firstYamlFault } from '../../api/yaml-document.ts';
 import { durationMs } from '../../base/domain/duration.ts';
+import { IMPACT_LEVELS } from '../../base/domain/impact-level.ts';
 import { yamlFaultText } from '../../base/domain/yaml-fault.ts';
 import { type FormatName, formats } from './formats/index.ts';
 import { PAGERDUTY_URLS } from './formats/pagerduty.ts';
 import type { ReceiverAddress } from './notification.ts';
-import { type Routing, SEVERITIES } from './routing.ts';
+import type { Routing } from './routing.ts';
 
 const URL_TEXT =
   'must be a URL that begins with https:// or http://, without a user name and password';
@@ -75,6 +77,8 @@ const receiverSchema = z
     kinds: listOf(z.string()),
     types: listOf(oneOf(ALERTS)),
     minSeverity: oneOf(SEVERITIES).optional(),
+    minImpact: oneOf(IMPACT_LEVELS).optional(),
+    severityFrom: oneOf(['type', 'impact']).optional(),
     races: z.boolean().optional(),
     ...z.object(ADDRESSES).partial().shape,
     pagerduty: pagerDutySchema
@@ -158,13 +162,15 @@ export const parseReceivers = (text: string, knownKinds?: readonly string[]): Re
     quietMs: durationMs(quiet),
     receivers: receivers.map((receiver, index) => {
       const format = names.find((name) => receiver[name]) as FormatName;
-      const { name, namespaces, kinds, types, minSeverity, races } = receiver;
+      const { name, namespaces, kinds, types, minSeverity, minImpact, severityFrom, races } =
+        receiver;
       if (knownKinds && kinds?.some((kind) => !knownKinds.includes(kind)))
         throw new Error(`receivers.${index}.kinds must be some of ${knownKinds.join(', ')}`);
       const address = receiver[format] as ReceiverAddress;
       const lack = formats[format].validate?.(address) ?? null;
       if (lack !== null) throw new Error(`receivers.${index}.${format} ${lack}`);
-      return { name, format, namespaces, kinds, types, minSeverity, races, address };
+      const routing = { namespaces, kinds, types, minSeverity, minImpact, severityFrom, races };
+      return { name, format, address, ...routing };
     }),
   };
 };

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** How severe a problem is, and which receivers hear of it. Pure. */
-import { type AlertKind, REQUEST_CAUSES } from '../../api/incident.ts';
+import { type AlertKind, REQUEST_CAUSES, SEVERITIES } from '../../api/incident.ts';
+import { type ImpactLevel, isAtLeast } from '../../base/domain/impact-level.ts';
+import type { Harm } from './harm.ts';
 
-/** From the least severe. */
-export const SEVERITIES = ['info', 'warning', 'error', 'critical'] as const;
 /** One of {@link SEVERITIES}. */
 export type Severity = (typeof SEVERITIES)[number];
 
@@ -14,13 +14,38 @@ export interface Routing {
   readonly kinds?: readonly string[] | undefined;
   readonly types?: readonly AlertKind[] | undefined;
   readonly minSeverity?: Severity | undefined;
+  readonly minImpact?: ImpactLevel | undefined;
+  /** By default the type of a message alone decides its severity. */
+  readonly severityFrom?: 'type' | 'impact' | undefined;
   /** Whether it receives races. By default it does not: nothing that the on-call can do ends one. */
   readonly races?: boolean | undefined;
 }
 
-/** Returns the severity of a problem of this kind at a stage. */
-export const severityOf = (kind: string, stage: AlertKind): Severity => {
+/** What routing knows of a problem. */
+interface Routed {
+  readonly namespace: string;
+  readonly cause: string;
+  readonly harm: Harm;
+}
+
+export const isMoreSevere = (a: Severity, b: Severity): boolean =>
+  SEVERITIES.indexOf(a) > SEVERITIES.indexOf(b);
+
+const severityOfHarm = ({ level, isUnattended }: Harm, stage: AlertKind): Severity => {
+  if (level === 'Outage') return 'critical';
+  if (stage === 'Escalated') return level === 'Failing' ? 'critical' : 'error';
+  if (stage === 'Asked') return isAtLeast(level, 'Unknown') ? 'error' : 'warning';
+  return level === 'Failing' && isUnattended ? 'error' : 'warning';
+};
+
+/** Returns the severity of a problem at a stage, for one receiver. */
+export const severityOf = (
+  { severityFrom }: Routing,
+  { cause: kind, harm }: Routed,
+  stage: AlertKind,
+): Severity => {
   if (kind === 'Race') return 'info';
+  if (severityFrom === 'impact') return severityOfHarm(harm, stage);
   if (stage === 'Escalated') return 'critical';
   // Nothing fails while autoscaling settings wait.
   return stage === 'Asked' && kind !== REQUEST_CAUSES.hold ? 'error' : 'warning';
@@ -31,17 +56,15 @@ export const coversNamespace = ({ namespaces }: Routing, namespace: string): boo
   namespaces?.includes(namespace) !== false;
 
 /** Returns whether a receiver hears of a problem at a stage. */
-export const isRouted = (
-  routing: Routing,
-  { namespace, cause }: { readonly namespace: string; readonly cause: string },
-  stage: AlertKind,
-): boolean => {
+export const isRouted = (routing: Routing, problem: Routed, stage: AlertKind): boolean => {
+  const { namespace, cause, harm } = problem;
   const { kinds, types, minSeverity = 'info', races = kinds !== undefined } = routing;
   return (
     coversNamespace(routing, namespace) &&
     kinds?.includes(cause) !== false &&
     (races || cause !== 'Race') &&
     types?.includes(stage) !== false &&
-    SEVERITIES.indexOf(severityOf(cause, stage)) >= SEVERITIES.indexOf(minSeverity)
+    isAtLeast(harm.level, routing.minImpact ?? 'None') &&
+    !isMoreSevere(minSeverity, severityOf(routing, problem, stage))
   );
 };

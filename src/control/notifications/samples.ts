@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Sends a sample to each receiver, for `kubectl homeostat notify --test`. */
+
 import type { Clock, MonoMs } from '../../base/domain/clock.ts';
 import { hashName } from '../../base/domain/hash-name.ts';
+import { secretsOfHeader } from '../../base/domain/redact.ts';
 import type { SampleReport, SampleResult } from '../../base/domain/sample-report.ts';
 import { formats } from './formats/index.ts';
 import { type Notifier, readReply } from './mail-room.ts';
@@ -24,6 +26,12 @@ interface Sender {
 const answerOf = (reply: PostReply): string => {
   if (reply.kind === 'failed') return reply.message;
   return reply.status === undefined ? 'accepted' : `HTTP ${reply.status}`;
+};
+
+const secretsOf = ({ url, authorization, routingKey = '' }: Receiver['address']) => {
+  const { pathname, searchParams } = new URL(url);
+  const parts = [...pathname.split('/').slice(-1), ...searchParams.values()];
+  return [url, ...parts, routingKey, ...secretsOfHeader(authorization)];
 };
 
 /** Sends samples, whatever the receivers' routing. */
@@ -76,6 +84,7 @@ export class SampleSender {
       id: hashName('test', [cluster, namespace, name]),
       news: 'Found',
       severity: 'info',
+      impactLevel: 'None',
       isTest: true,
       ...(consoleUrl && { link: `${consoleUrl}/#/incidents` }),
       cluster,
@@ -126,7 +135,11 @@ export class SampleSender {
         format.isPager ? sample.id : '',
         clock.wallMs(),
       );
-      return readReply(format, post, await notifier.post(post));
+      return readReply(
+        format,
+        post,
+        await notifier.post({ ...post, quoteWithout: secretsOf(address) }),
+      );
     };
     const alerts = [{ kind: 'Found', endedAtMs: sample.startedAtMs + ALERT_LASTS_MS }] as const;
     const reply = await send(format.renewEveryMs === undefined ? {} : { alerts });

@@ -24,6 +24,7 @@ const HEADINGS = {
   Recurring: 'The code needs a fix: ',
   Suspended: 'Rolled back, and deploys are held: ',
   Decided: 'Decided: ',
+  Worsened: 'Now urgent: ',
   Resolved: 'Resolved: ',
 } as const;
 

@@ -202,6 +202,30 @@ describe('a login', () => {
   });
 });
 
+it('names a refused account and the cause, and lets the provider ask for another', async () => {
+  stage.provider.behavior.accounts = { alice: { email: '<b>@example.com', email_verified: false } };
+  stage.api.status = 401;
+  const { visitor, lines } = await stage.replica();
+  const alice = visitor();
+  const { body } = await alice.logIn('alice', '#/map');
+  for (const text of [body, lines.join()]) expect(text).toMatch(/@example\.com.*email_verified/);
+  expect(body).not.toContain('<b>');
+  const asks: boolean[] = [];
+  for (const [, href = ''] of body.matchAll(/<a href="([^"]+)"/g)) {
+    const { location = '' } = (await alice.send(href.replace('&#38;', '&'))).headers;
+    asks.push(`${(await alice.send(location)).headers.location}`.includes('/interaction/'));
+  }
+  expect(asks).toEqual([false, true]);
+});
+
+it.each([
+  [20, false],
+  [300, true],
+])('with %i groups, warns of a large session: %s', async (count, warns) => {
+  stage.provider.behavior.accounts = { alice: { groups: groupIds(count) } };
+  expect((await loggedIn()).lines.join().includes('LargeSession')).toBe(warns);
+});
+
 describe('impersonation', () => {
   const LISTED = ['--impersonate-group=sre', '--impersonate-group=cn=a,dc=b'];
   const BY_NAME = '--username-claim=preferred_username';
@@ -248,6 +272,35 @@ describe('impersonation', () => {
       'UnusableAccount',
       [],
     ]);
+  });
+
+  const THIN = { email_verified: undefined, groups: undefined };
+
+  it('takes from UserInfo what a thin ID token lacks, also at a renewal', async () => {
+    stage.provider.behavior.accounts = { alice: { groups: ['sre'] } };
+    changeIdToken(THIN);
+    const { alice, clock } = await loggedIn('--impersonate', ...LISTED);
+    await clock.advance(5 * MINUTE);
+    expect([await renew(alice), await statusOf(alice)]).toEqual([200, 200]);
+    for (const headers of stage.api.received) expect(headers['impersonate-group']).toEqual(['sre']);
+  });
+
+  it.each([
+    [{ sub: 'bob' }, 'InvalidResponse'],
+    [{ email: 'root@example.com' }, 'UnusableAccount'],
+    [{ email_verified: false }, 'UnusableAccount'],
+  ])('does not let UserInfo vouch for a token with %j', async (claims, reason) => {
+    changeIdToken({ ...THIN, ...claims });
+    const alice = (await stage.replica(['--impersonate', ...LISTED])).visitor();
+    expect([(await alice.logIn('alice')).reason, stage.api.received]).toEqual([reason, []]);
+  });
+
+  it('lets a user with too many groups in, and says that they are missing', async () => {
+    changeIdToken({ _claim_names: { groups: 'src1' } });
+    const alice = (await stage.replica(['--impersonate', ...LISTED])).visitor();
+    const { reason, body } = await alice.logIn('alice', '#/map');
+    expect([reason, await statusOf(alice)]).toEqual(['GroupOverage', 200]);
+    expect(body).toContain('href="/#/map"');
   });
 
   it('takes the groups of each renewal', async () => {

@@ -45,6 +45,8 @@ export class OutageStage {
   readonly complaints: string[] = [];
   /** Reads of Events are refused. */
   hidesEvents = false;
+  receivers = parseReceivers('receivers: []');
+  readonly notified: unknown[] = [];
   #operator: Operator | undefined;
   #serial = 0;
 
@@ -83,8 +85,11 @@ export class OutageStage {
       port: { send },
       scrapes: null,
       notifier: {
-        receivers: async () => parseReceivers('receivers: []'),
-        post: async () => ({ kind: 'taken', body: '' }) as const,
+        receivers: async () => this.receivers,
+        post: async ({ body }: { readonly body: unknown }) => {
+          this.notified.push(body);
+          return { kind: 'taken', body: '' } as const;
+        },
       },
       complain: (message: string) => this.complaints.push(message),
       storesPlots: false,

@@ -7,10 +7,10 @@
 import { Ajv, type ValidateFunction } from 'ajv';
 import fc from 'fast-check';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { DECISION_RESULTS, INCIDENT_OUTCOMES } from '../../../src/api/incident.ts';
+import { DECISION_RESULTS, INCIDENT_OUTCOMES, SEVERITIES } from '../../../src/api/incident.ts';
+import { IMPACT_LEVELS } from '../../../src/base/domain/impact-level.ts';
 import { formats } from '../../../src/control/notifications/formats/index.ts';
 import type { Notification } from '../../../src/control/notifications/notification.ts';
-import { SEVERITIES } from '../../../src/control/notifications/routing.ts';
 import { LOST_UPDATE, POOL_DEADLOCK } from '../../fixtures/console/findings.ts';
 import { MINUTE, Night } from '../../model/night.ts';
 import { cardSchema } from './card-schema.ts';
@@ -96,6 +96,7 @@ const TYPES = Object.keys({
   Killed: true,
   Suspended: true,
   Recurring: true,
+  Worsened: true,
   Resolved: true,
 } satisfies Record<Notification['news'], true>) as Notification['news'][];
 
@@ -109,6 +110,7 @@ const link = fc.constant('https://console.test/#/incidents/shop/leak-1?request=1
 const always = fc.record({
   id: name,
   severity: fc.constantFrom(...SEVERITIES),
+  impactLevel: fc.constantFrom(...IMPACT_LEVELS),
   cluster: text,
   namespace: name,
   workload: fc.record({ kind: fc.constant('Deployment'), name }),

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Evaluates the trigger `unavailable`. Its evidence never reaches the analysis, so it makes no action more likely. */
+
 import { detectorOf, type HealingPolicy } from '../../../api/healing-policy.ts';
 import type { Incident } from '../../../api/incident.ts';
 import { OUTAGE_LIMITS, UNAVAILABLE_DEFAULTS, unavailable } from '../../../api/unavailable.ts';
-import type { MonoMs, UnixMs } from '../../../base/domain/clock.ts';
+import { type MonoMs, timeText, type UnixMs } from '../../../base/domain/clock.ts';
 import { durationMs } from '../../../base/domain/duration.ts';
 import type { Evidence, TriggerRef } from '../../../base/domain/evidence.ts';
 import type { WorkloadFacts } from '../../../base/domain/healing.ts';
@@ -16,6 +17,7 @@ import { isUnresolved } from '../../incidents/status.ts';
 import type { EvidenceStore } from '../evidence-store.ts';
 import type { Finding } from './finding.ts';
 import { Lookups } from './lookups.ts';
+import { withCount } from './replica-history.ts';
 import { type Recalled, type Verdict, WorkloadWatch } from './workload-watch.ts';
 
 const INTERVAL_MS = 5_000;
@@ -162,10 +164,20 @@ export class Availability {
           this.#watches.set(key, { watch, verdict });
           return evidenceOf(trigger, workload, verdict, nowMs);
         });
-        this.#store.add(evidence.filter((each) => this.#isNews(each)));
+        this.#store.add(
+          evidence.filter((each) => this.#isNews(each)).map((each) => this.#withReplicas(each)),
+        );
       }
     }
     this.#lookups.refresh(isLeading);
+  }
+
+  #withReplicas(evidence: Evidence): Evidence {
+    const { trigger, subject, newestSampleMs, measures } = evidence;
+    const { ready = 0, desired = 0 } = measures;
+    const stored = this.#store.get(trigger.policyUid, trigger.trigger, subject.workload?.uid ?? '');
+    const count = { time: timeText(newestSampleMs), ready, desired };
+    return { ...evidence, replicas: withCount(stored?.replicas ?? [], count) };
   }
 
   #isNews({ trigger, subject, summary, classification, newestSampleMs }: Evidence): boolean {

@@ -86,6 +86,8 @@ export interface Update {
   /** Unexplained faults of other workloads that it lists. */
   readonly coinciding: readonly FaultCase[];
   readonly problems: Problem[];
+  /** The newest evidence about its outages, firing or not. */
+  readonly availability?: readonly Evidence[];
   /** When the problems of its workload ceased to fire. */
   readonly clearedMs: UnixMs;
   /** Counts while there is no fault. Only `Clear` and `Gone` end the Incident. */
@@ -306,6 +308,9 @@ const update = (
         !continues(incident, each) && namespaceOf(each) === namespace && isUnexplained(each),
     ),
     problems,
+    availability: problems.flatMap((each) =>
+      each.detector === UNAVAILABLE ? evidenceOf(problemKey(each)) : [],
+    ),
     clearedMs: Math.max(0, ...times) || seen.nowMs,
     recovery: recoveryOf(incident, problems, read, seen),
   };

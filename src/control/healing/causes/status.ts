@@ -52,6 +52,7 @@ import {
 } from '../../incidents/status.ts';
 import { faultText, withoutSubject } from '../../incidents/text/diagnosis.ts';
 import type { CauseVerdict } from '../actions/rollback/verdict.ts';
+import { withReplicas } from '../availability/replica-history.ts';
 import { withRollbacks } from '../diagnosis/release.ts';
 import { noticeOf, suspensionOf } from '../suspension/notice.ts';
 import type { AdviceFacts } from './advice.ts';
@@ -383,7 +384,11 @@ const ownReport = (input: FaultCaseInput): IncidentReport => {
     problems: input.problems,
     evidence: before.evidence ?? symptoms?.slice(0, 4).map(evidenceRow),
     concurrency: updateConcurrency(namespace, before.concurrency, findings, stage === 'settled'),
-    outage: outageStatus(namespace, found, before.outage),
+    outage: withReplicas(
+      outageStatus(namespace, found, before.outage),
+      before.outage,
+      input.availability,
+    ),
     suspension: suspensionOf(input.actions, before.gitBaseline),
     foldedInto: found === null ? before.foldedInto : undefined,
     ...standing,

@@ -42,6 +42,7 @@ const annotationsOf = (notification: Notification, kind: AlertKind) => {
     description: linesOf(notification)
       .map(({ text }) => line(text))
       .join('\n'),
+    impact_level: notification.impactLevel,
     ...(notification.link && { link: notification.link }),
     ...(kind === 'Asked' && commands.length > 0 && { commands: commands.join('\n') }),
   };

@@ -48,6 +48,7 @@ const triggerOf = (notification: Notification) => {
       group: namespace,
       class: cause,
       custom_details: {
+        impact_level: notification.impactLevel,
         description: lines
           .slice(0, MAX_LINES)
           .map((line) => shortened(line, MAX_LINE_BYTES))

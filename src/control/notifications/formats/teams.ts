@@ -10,10 +10,11 @@ import type { Severity } from '../routing.ts';
 import { type Line, linesOf, shortened, titleOf } from '../text.ts';
 
 /** Half of the limit of 28 KB, which then also holds in UTF-16, less the envelope. */
-const MAX_BODY_BYTES = 13_500;
+const MAX_BODY_BYTES = 13_200;
 /** The lines before the link share this, so that the button always fits, however much JSON escapes. */
 const MAX_HEAD_BYTES = 4_500;
 const MAX_LINE_BYTES = 1_000;
+const MAX_FALLBACK_BYTES = 280;
 const MAX_QUESTIONS = 3;
 /** The Flow bot may post 25 cards in 5 minutes. The webhook accepts more, but its workflow then fails unseen. */
 const RATE = { gapMs: 15_000, burst: 4, pauseMs: 30_000 } as const;
@@ -121,6 +122,11 @@ export const teams: NotificationFormat = {
             type: 'AdaptiveCard',
             // The oldest with a RichTextBlock, which the mobile apps show too.
             version: '1.2',
+            // Some phones show it in their notification, in place of "Card".
+            fallbackText: fitted(
+              { text: titleOf(notification), isQuoting: true },
+              MAX_FALLBACK_BYTES,
+            ),
             body: bodyOf(notification),
           },
         },

@@ -25,6 +25,7 @@ const notice: Notification = {
   id: 'problem-1',
   news: 'Found',
   severity: 'warning',
+  impactLevel: 'AtRisk',
   cluster: 'prod',
   namespace: 'shop',
   isBack: false,

@@ -111,6 +111,9 @@ describe('PagerDuty', () => {
         { namespaces: ['other'] },
         { minSeverity: 'critical' },
         { kinds: ['Latency'] },
+        { severityFrom: 'impact' },
+        { severityFrom: 'impact' },
+        { minImpact: 'Outage' },
       ),
     });
     await fc.assert(

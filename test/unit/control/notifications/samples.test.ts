@@ -93,17 +93,22 @@ it('sends each receiver one sample a minute, with a link, and resolves that of P
   expect(receiver.received).toHaveLength(7);
 });
 
-it('reports a refusal, and an alert that stays open, without what the receiver quotes', async () => {
+it('reports a refusal, and an alert that stays open, with the reason but without secrets', async () => {
   receiver.answer = (response, { path, body }) => {
     const isRefused = path.includes('teams') || body.event_action === 'resolve';
     response
       .writeHead(isRefused ? 400 : 200)
-      .end(path.includes('slack') ? '{"ok":false,"error":"secret"}' : `${path} ${KEY}`);
+      .end(
+        path.includes('slack')
+          ? '{"ok":false,"error":"secret"}'
+          : `no_service\u001b ${path} ${body.routing_key}`,
+      );
   };
   expect(await notify((await start()).port)).toMatchObject({
     code: 1,
     results: ['Accepted', 'Failed', 'Accepted', 'Failed', 'Failed'],
   });
+  expect(JSON.stringify(logged)).toContain('HTTP 400: no_service ');
 });
 
 it('fails if the file is invalid, if it lacks the receiver, and if there is none', async () => {

@@ -28,12 +28,8 @@ const Action = ({ action }: { action: ActionRow }) => (
 const MAX_ACTIONS = 3;
 
 /** The latest HealingActions. */
-export const Response = ({ incident: { reason, actions } }: { incident: IncidentDetail }) => (
-  <Card
-    title="Actions"
-    count={actions.value?.length}
-    aside={reason && <code class="muted">{reason}</code>}
-  >
+export const Response = ({ incident: { actions } }: { incident: IncidentDetail }) => (
+  <Card title="Actions" count={actions.value?.length}>
     <WithPart part={actions}>
       {(rows) =>
         rows.length === 0 ? (

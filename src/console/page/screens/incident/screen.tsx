@@ -2,6 +2,7 @@
 
 import type { IncidentDetail, SourceView } from '../../../model/incident.ts';
 import type { ObjectId } from '../../../model/parts.ts';
+import type { PodsView } from '../../../model/pods.ts';
 import { capitalized, exactDurationText } from '../../format.ts';
 import { PlotFigure, PlotGrid } from '../../plot/plot-figure.tsx';
 import { useRequestParams } from '../../state/navigation.ts';
@@ -13,6 +14,7 @@ import { Card, Facts } from '../../ui/card.tsx';
 import { Clamp } from '../../ui/clamp.tsx';
 import { Command } from '../../ui/command.tsx';
 import { Icon } from '../../ui/icon.tsx';
+import { Impact } from '../../ui/incident-table.tsx';
 import { Link, WorkloadLink } from '../../ui/link.tsx';
 import { WithPart } from '../../ui/missing.tsx';
 import { Prose } from '../../ui/prose.tsx';
@@ -27,6 +29,7 @@ import { Diagnosis } from './diagnosis.tsx';
 import { Evidence } from './evidence.tsx';
 import { Findings } from './findings.tsx';
 import { Guards } from './guards.tsx';
+import { Events, Log, Pods } from './pods.tsx';
 import { Response, Timeline } from './response.tsx';
 
 const download = ({ fileName, markdown }: IncidentDetail['postMortem']): void => {
@@ -204,7 +207,7 @@ const Lead = (incident: IncidentDetail) => {
   );
 };
 
-const Incident = ({ incident }: { incident: IncidentDetail }) => {
+const Incident = ({ incident, live }: { incident: IncidentDetail; live: PodsView | undefined }) => {
   const { approvals, outcomes, diagnosis, guards } = incident;
   const hasAnalysis = diagnosis !== null || incident.evidence.length > 0;
   const related = incident.plots.value?.slice(1) ?? [];
@@ -212,14 +215,17 @@ const Incident = ({ incident }: { incident: IncidentDetail }) => {
     <>
       <Outcomes outcomes={outcomes} pending={approvals} hasBackground={false} />
       <Lead {...incident} />
+      {live?.log && <Log {...live.log} />}
       <div class="columns">
         <div class="stack">
           {incident.changes && <Changes {...incident.changes} />}
+          {live && <Pods {...live} />}
           {diagnosis && <Diagnosis diagnosis={diagnosis} />}
           {incident.evidence.length > 0 && <Evidence evidence={incident.evidence} />}
           {!hasAnalysis && <Timeline {...incident} />}
         </div>
         <div class="stack">
+          {live && <Events {...live} />}
           {hasAnalysis && <Timeline {...incident} />}
           <Response incident={incident} />
           {incident.source && <Source source={incident.source} />}
@@ -258,6 +264,9 @@ export const IncidentScreen = (id: ObjectId) => {
         shown && (
           <>
             <Status {...shown.state} text={shown.standing} />
+            <span class={urgent && 'not-on-phone'}>
+              <Impact level={shown.impactLevel} />
+            </span>
             {urgent && (
               <span class="phone-only">
                 <Status health="warning" text={capitalized(urgent.urgency)} />
@@ -271,7 +280,9 @@ export const IncidentScreen = (id: ObjectId) => {
     >
       {(view) => (
         <>
-          <WithPart part={view.incident}>{(incident) => <Incident incident={incident} />}</WithPart>
+          <WithPart part={view.incident}>
+            {(incident) => <Incident incident={incident} live={view.live} />}
+          </WithPart>
           <p class="phone-only">{exportButton}</p>
         </>
       )}

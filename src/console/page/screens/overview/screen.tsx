@@ -46,7 +46,7 @@ const Unobserved = ({ part }: { part: OverviewView['unobserved'] }) => (
             rows={rows.slice(0, UNOBSERVED_ROWS)}
             omitted={omitted + Math.max(rows.length - UNOBSERVED_ROWS, 0)}
             hint="Search for one under Workloads."
-            empty="No workload lacks telemetry."
+            empty="No running workload lacks telemetry."
           />
           {rows.length > 0 && (
             <div class="remedy">

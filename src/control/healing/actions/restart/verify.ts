@@ -181,7 +181,7 @@ export const evaluateReplacement = (facts: ReplacementFacts): ReplacementResult 
   }
   const lasts =
     leftMs !== null && Number.isFinite(leftMs) ? `, enough for ${humanDuration(leftMs)}` : '';
-  const compared = `${wholeMib(found.now)} below its limit${lasts}; the previous pod started with ${wholeMib(found.before)}`;
+  const compared = `${wholeMib(found.now)} below its limit${lasts}; the previous pod started ${wholeMib(found.before)} below it`;
   return found.now + found.leakedAgain >= MIN_HEADROOM * found.before
     ? end('Succeeded', 'Effective', `Ready throughout, with ${compared}`, leftMs)
     : end('Failed', 'Ineffective', `the replacement has only ${compared}`, leftMs);

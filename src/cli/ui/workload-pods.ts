@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Reads the pods, Events and log of a workload with the user's credentials. Each needs its own permission, and may be missing alone. */
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { selectorText } from '../../base/domain/label-selector.ts';
+import { tellingLines } from '../../base/domain/log-text.ts';
+import { shellQuoted } from '../../base/domain/shell-quote.ts';
+import type { Part, Rows, WorkloadId } from '../../console/model/parts.ts';
+import type { EventRow, LogSource, PodsView } from '../../console/model/pods.ts';
+import { mapPart } from '../../console/views/parts.ts';
+import {
+  type DescribedPod,
+  describePod,
+  eventOf,
+  mergedEvents,
+  refersTo,
+  troubledFirst,
+} from '../../console/views/pods.ts';
+import { ApiError } from '../../kubernetes/client/api-error.ts';
+import { BUILT_IN, type KubeObject, type ResourceType } from '../../kubernetes/client/resource.ts';
+import { type ListQuery, listPages } from '../../kubernetes/client/watch/list.ts';
+import { selectorAt } from '../../kubernetes/objects/selecting-facts.ts';
+import type { Cluster } from '../cluster.ts';
+import { readLogEnd } from '../container-log.ts';
+import { KINDS } from '../kinds.ts';
+import { workloadTypeOf } from './kinds.ts';
+
+const SHOWN = { rows: 6, lines: 15, earlierLines: 4 } as const;
+/** The buttons of a request are on the same screen. */
+const DEADLINE_MS = 4_000;
+export const POD_LOGS: ResourceType = { ...BUILT_IN.pods, resource: 'pods/log' };
+
+interface Source {
+  readonly cluster: Cluster;
+  readonly nowMs: UnixMs;
+  /** Reuses a recent result, and explains a failure. */
+  readonly read: <T>(what: string, type: ResourceType, read: () => Promise<T>) => Promise<Part<T>>;
+}
+
+/** Keeps only the first rows after each page, so that a large namespace takes no more memory. */
+const firstOf = async <Row>(
+  { transport }: Cluster,
+  query: ListQuery,
+  merge: (rows: readonly Row[], page: readonly KubeObject[]) => readonly Row[],
+): Promise<Rows<Row>> => {
+  let kept: Rows<Row> = { rows: [], omitted: 0 };
+  await listPages(transport, query, {
+    deadlineMs: DEADLINE_MS,
+    restarted: () => {
+      kept = { rows: [], omitted: 0 };
+    },
+    onPage: (page) => {
+      const all = merge(kept.rows, page);
+      const rows = all.slice(0, SHOWN.rows);
+      kept = { rows, omitted: kept.omitted + all.length - rows.length };
+    },
+  });
+  return kept;
+};
+
+/** A stack trace may have pushed its error out of the last lines. */
+const shownLines = (lines: readonly string[]): readonly string[] => {
+  const end = lines.slice(-SHOWN.lines);
+  const earlier = tellingLines(lines, SHOWN.earlierLines).filter((line) => !end.includes(line));
+  return earlier.length === 0 ? end : [...earlier, '…', ...end];
+};
+
+const logOf = async ({ cluster, read }: Source, namespace: string, from: LogSource) => {
+  const { pod, container, previous } = from;
+  const what = `the ${previous ? 'previous ' : ''}log of ${pod}/${container}`;
+  const result = await read(what, POD_LOGS, async (): Promise<Part<readonly string[]>> => {
+    try {
+      return { value: shownLines(await readLogEnd(cluster, { namespace, ...from })) };
+    } catch (error) {
+      if (!(error instanceof ApiError) || error.code === 403) throw error;
+      const message = `The pod's node did not return the log: ${error.message}`;
+      return { missing: { what, reason: 'NotFound', message, command: null } };
+    }
+  });
+  return {
+    ...from,
+    lines: result.missing ? result : result.value,
+    command: `kubectl logs ${pod} -c ${shellQuoted(container)} -n ${namespace}${previous ? ' --previous' : ''}`,
+  };
+};
+
+export const readPods = async (source: Source, workload: WorkloadId): Promise<PodsView> => {
+  const { cluster, read, nowMs } = source;
+  const { namespace, kind, name } = workload;
+  const type = workloadTypeOf(workload);
+  // Without a selector, as for a CronJob, all pods of the namespace are searched for their owner.
+  const selector =
+    type &&
+    (await read(`${kind} ${name}`, type, async () =>
+      selectorText(selectorAt(await cluster.get(type, { namespace, name }), 'selector')),
+    ));
+  const isOwn = ({ metadata }: KubeObject) =>
+    [{ ...metadata, kind: 'Pod' }, ...(metadata.ownerReferences ?? [])].some((each) =>
+      refersTo(workload, each),
+    );
+  const pods = await read('the pods', BUILT_IN.pods, () =>
+    firstOf<DescribedPod>(
+      cluster,
+      { type: BUILT_IN.pods, namespace, labelSelector: selector?.value },
+      (rows, page) =>
+        [...rows, ...page.filter(isOwn).map((pod) => describePod(pod, nowMs))].sort(troubledFirst),
+    ),
+  );
+  const shown = pods.value?.rows ?? [];
+  const from = shown.find(({ log }) => log)?.log;
+  const [events, log] = await Promise.all([
+    read('the Events', KINDS.events, () =>
+      firstOf<EventRow>(cluster, { type: KINDS.events, namespace }, (rows, page) =>
+        mergedEvents([...rows, ...page.flatMap((event) => eventOf(event, workload, shown))]),
+      ),
+    ),
+    from ? logOf(source, namespace, from) : null,
+  ]);
+  return {
+    pods: mapPart(pods, ({ rows, omitted }) => ({ rows: rows.map(({ row }) => row), omitted })),
+    events,
+    log,
+  };
+};

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+/** How much a problem harms users, and whether that can be left to Homeostat. Pure. */
+import type { Incident, Violation } from '../../api/incident.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { type ImpactLevel, worstLevel } from '../../base/domain/impact-level.ts';
+import { impactLevelOf } from '../incidents/impact-level.ts';
+import { occurredAtMs } from '../incidents/occurrences.ts';
+
+/** How long failing requests are left to Homeostat: while it acts, and while more evidence may let it act. */
+const PATIENCE_MS = { acting: 15 * 60_000, undecided: 2 * 60_000 } as const;
+const UNDECIDED: readonly (string | undefined)[] = [
+  'NotConfident',
+  'NotCorroborated',
+  'WarmingUp',
+  'TargetChanged',
+  'TargetBusy',
+  'StaleData',
+  'FactMissing',
+];
+
+export interface Harm {
+  readonly level: ImpactLevel;
+  /** Homeostat is not about to end it by itself. */
+  readonly isUnattended: boolean;
+}
+
+const isUnattended = (incident: Incident | Violation, nowMs: UnixMs): boolean => {
+  const { state, reason = 'Detected' } = incident.status ?? {};
+  const ageMs = nowMs - occurredAtMs(incident);
+  if (state === 'Escalated') return true;
+  if (state === 'Mitigating' || reason === 'Detected') return ageMs >= PATIENCE_MS.acting;
+  return !UNDECIDED.includes(reason) || ageMs >= PATIENCE_MS.undecided;
+};
+
+/** Rates the Incidents of a problem by the worst of them. */
+export const harmOf = (incidents: readonly (Incident | Violation)[], nowMs: UnixMs): Harm => {
+  const levels = incidents.map((each) => impactLevelOf(each, nowMs));
+  const level = worstLevel(levels);
+  return {
+    level,
+    isUnattended: incidents.some((each, at) => levels[at] === level && isUnattended(each, nowMs)),
+  };
+};
