@@ -13,6 +13,10 @@ const problemSchema = z.object({
   state: z
     .enum(['Firing', 'Clear', 'Unknown'])
     .describe('Firing lasts until the detector has seen the problem end. Unknown: it has no data.'),
+  down: z
+    .boolean()
+    .optional()
+    .describe('When it last fired, the workload had no Ready replica or Service endpoint.'),
   lastTransitionTime: timeSchema.describe('When it last began or ceased to fire.'),
 });
 

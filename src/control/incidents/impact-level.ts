@@ -65,6 +65,8 @@ export const impactLevelOf = (incident: Incident | Violation, nowMs: UnixMs): Im
   const { state, reason, problems = [], quorum, diagnosis } = status;
   if (state === 'Resolved') return 'None';
   const rate = (detector: string) => OF_DETECTOR.get(detector)?.(status, nowMs) ?? 'Degraded';
+  // `status.outage` is about one workload, and the cause may suffer less than its callers.
+  if (problems.some((each) => each.state === 'Firing' && each.down)) return 'Outage';
   if (problems.length > 0)
     return worstLevel(
       problems

@@ -110,10 +110,12 @@ export type SendOutcome =
       readonly isDropped: boolean;
     };
 
-/** An update leaves the problem at its stage, and an approval request does not end an escalation. */
-const recordedNews = (news: News | Update, before: News | undefined): News => {
+/** An update leaves the problem at its stage, and an approval request alone does not end an escalation. */
+const recordedNews = ({ news, episode, audience }: DueMessage): News => {
+  const before = episode.lastSent?.news;
+  const mayEscalateAgain = audience.followsImpact && !episode.incidents.some(isEscalated);
   const stage = NEWS.find((each) => each === news) ?? before ?? 'Found';
-  return stage === 'Asked' && before === 'Escalated' ? before : stage;
+  return stage === 'Asked' && before === 'Escalated' && !mayEscalateAgain ? before : stage;
 };
 
 const stateBefore = (
@@ -183,7 +185,7 @@ export const stateAfter = (message: DueMessage, outcome: SendOutcome, nowMs: Uni
   return {
     ...rest,
     time: now,
-    news: recordedNews(news, lastSent?.news),
+    news: recordedNews(message),
     ...(kills > 0 && { kills }),
     ...(news === 'Recurring' && { needsCodeFixSince: needsCodeFixSince(episode) ?? now }),
     ...(suspended && { suspendedSince: suspended }),

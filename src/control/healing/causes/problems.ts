@@ -4,6 +4,7 @@ import type { Incident, Violation } from '../../../api/incident.ts';
 import { MAX_PROBLEMS, type Problem } from '../../../api/incident-problems.ts';
 import { timeText, type UnixMs } from '../../../base/domain/clock.ts';
 import { type Evidence, hasCleared, subjectKey } from '../../../base/domain/evidence.ts';
+import { outageLevel } from '../../../base/domain/impact-level.ts';
 import { relearned } from '../../../base/domain/relearned.ts';
 import { workloadOfEvidence } from '../../../kubernetes/objects/released-text.ts';
 import { symptomUidOf } from '../../incidents/new-incident.ts';
@@ -85,8 +86,15 @@ export const nextProblems = (
   const lastTransitionTime = timeText(nowMs);
   for (const each of joining) {
     const before = all.get(problemKey(each)) ?? ({ state: 'Firing', lastTransitionTime } as const);
+    const isDown = each.outage !== undefined && outageLevel(each.outage) === 'Outage';
     const place = { workload: each.subject.workload?.name ?? '', workloadUid: subjectKey(each) };
-    all.set(problemKey(each), { ...before, ...place, detector: each.detector });
+    all.set(problemKey(each), {
+      state: before.state,
+      lastTransitionTime: before.lastTransitionTime,
+      ...place,
+      detector: each.detector,
+      ...(isDown && { down: true }),
+    });
   }
   return [...all.values()].slice(0, MAX_PROBLEMS).map((each) => {
     const state = stateOf(each);

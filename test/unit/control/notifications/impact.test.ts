@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Who is woken by what, with and without `severityFrom: impact`.
 import { afterEach, expect, it } from 'vitest';
+import type { Evidence } from '../../../../src/base/domain/evidence.ts';
 import { byUrgency, incidentRow } from '../../../../src/console/views/incident-row.ts';
+import { nextProblems } from '../../../../src/control/healing/causes/problems.ts';
+import { impactLevelOf } from '../../../../src/control/incidents/impact-level.ts';
 import { parseIncident } from '../../../../src/kubernetes/objects/parse-incident.ts';
 import { INCIDENTS, MINUTE, Night, SECOND, TAKEN } from '../../../model/night.ts';
 
@@ -161,6 +164,37 @@ it.each(PAGES.flatMap((_, at) => [[at, 'lost'] as const, [at, 'crash'] as const]
     expect([...new Set(events().toReversed())]).toEqual(PAGES.toReversed());
   },
 );
+
+it.each([
+  ['impact', 3],
+  [undefined, 2],
+])(
+  'with severityFrom %s, an escalation, a request and its failure trigger %i times',
+  async (severityFrom, count) => {
+    begin({ ...PAGER, severityFrom });
+    for (const phase of [null, 'AwaitingApproval', 'Failed'] as const) {
+      fault('Latency', phase === 'AwaitingApproval' ? {} : { state: 'Escalated' });
+      if (phase !== null) night.ask('a', phase);
+      await night.clock.advance(2 * MINUTE);
+    }
+    expect(night.bodies().filter(({ payload }) => payload)).toHaveLength(count);
+  },
+);
+
+it('rates an outage of a caller that is part of the Incident of a degraded callee', async () => {
+  begin({ name: 'chat', minImpact: 'Outage', webhook: { url } });
+  let problems: ReturnType<typeof nextProblems> = [];
+  const levels = [];
+  for (const count of [1, 0, 1]) {
+    const subject = { pod: { uid: '' }, workload: { name: 'front', uid: 'front' } };
+    const evidence: unknown = { detector: 'Unavailable', subject, ...ready(count) };
+    problems = nextProblems(problems, [evidence as Evidence], () => 'Firing', night.clock.wallMs());
+    fault('Unavailable', { ...ready(2), problems });
+    await night.clock.advance(MINUTE);
+    levels.push(impactLevelOf(parseIncident(night.server.all(INCIDENTS)[0]!)!, 0));
+  }
+  expect([levels, night.posts.length]).toEqual([['Degraded', 'Outage', 'Degraded'], 1]);
+});
 
 it('routes by minImpact, without changing the severity', async () => {
   begin({ name: 'chat', minImpact: 'Failing', webhook: { url } });
