@@ -1282,8 +1282,8 @@ spec:
                   message: "must have a target with `quorum` for `networkPartition` and the other quorum triggers: add `quorum: { system: etcd }`"
                 - rule: self.triggers.size() == 0 || self.targets.all(t, (t.apiVersion + ' ' + t.kind) in ['apps/v1 Deployment', 'apps/v1 StatefulSet', 'argoproj.io/v1alpha1 Rollout', 'apps/v1 DaemonSet', 'batch/v1 CronJob', 'batch/v1 Job', 'v1 Pod'])
                   message: "must have one of apps/v1 Deployment, apps/v1 StatefulSet, argoproj.io/v1alpha1 Rollout, apps/v1 DaemonSet, batch/v1 CronJob, batch/v1 Job, v1 Pod in all `targets` to heal: other kinds are only scaled, by a policy without `triggers`"
-                - rule: "!self.actions.exists(step, has(step.autoscale)) || self.targets.all(t, t.apiVersion == 'apps/v1' ? t.kind != 'DaemonSet' : has(t.resourceName))"
-                  message: "must not have `autoscale` for a DaemonSet, or for a Rollout without `resourceName`: move that target to another policy"
+                - rule: "!self.actions.exists(step, has(step.autoscale)) || self.targets.all(t, t.apiVersion == 'apps/v1' ? t.kind != 'DaemonSet' : has(t.resourceName) || t.kind == 'Rollout')"
+                  message: "must not have `autoscale` for a DaemonSet, or for Jobs and Pods: move that target to another policy"
                 - rule: "!has(self.windows) || self.windows.all(w, !has(w.actions) || w.actions.all(name, self.actions.exists(step, step.name == name)))"
                   message: must name in `windows[].actions` only actions of the policy, by their `name`
               description: The desired behavior.

@@ -334,6 +334,9 @@ spec:
                           - Clear
                           - Unknown
                         description: "Firing lasts until the detector has seen the problem end. Unknown: it has no data."
+                      down:
+                        type: boolean
+                        description: When it last fired, the workload had no Ready replica or Service endpoint.
                       lastTransitionTime:
                         type: string
                         maxLength: 40
@@ -1054,7 +1057,7 @@ spec:
                     reason:
                       type: string
                       maxLength: 63
-                      description: One of QuotaExceeded, ServiceAccountMissing, PodsNotCreated, ClaimUnbound, NoCapacity, NodesCordoned, AffinityUnmet, TaintNotTolerated, Unschedulable, NotScheduled, VolumeUnavailable, ImageUnavailable, ConfigMissing, ContainerNotCreated, ProbePort, Evicted, NodeLost, ServiceSelector, ServicePort, ServiceProtocol, KilledByProbe, OOMKilled, Crashing, NotReady, JobFailed, RunTooLong, RunsPileUp, ScheduleMissed.
+                      description: One of QuotaExceeded, ServiceAccountMissing, PodsNotCreated, ClaimUnbound, NoCapacity, NodesCordoned, AffinityUnmet, TaintNotTolerated, Unschedulable, NotScheduled, VolumeUnavailable, ImageUnavailable, ConfigMissing, ContainerNotCreated, ProbePort, Evicted, NodeLost, ServiceSelector, ServicePort, ServiceProtocol, RouteBackend, KilledByProbe, OOMKilled, Crashing, NotReady, JobFailed, RunTooLong, RunsPileUp, ScheduleMissed.
                     message:
                       type: string
                       maxLength: 448
@@ -1069,6 +1072,34 @@ spec:
                       format: int32
                       minimum: 0
                       description: Replicas that the workload asks for; 0 for a CronJob or a Job.
+                    replicas:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          time:
+                            type: string
+                            maxLength: 40
+                            pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                            format: date-time
+                            description: When the operator first saw these numbers.
+                          ready:
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            description: Ready replicas.
+                          desired:
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            description: Desired replicas.
+                        required:
+                          - time
+                          - ready
+                          - desired
+                      maxItems: 32
+                      x-kubernetes-list-type: atomic
+                      description: The latest changes of `ready` and `desired`, oldest first, including the recovery.
                     nodes:
                       type: array
                       items:
@@ -1859,6 +1890,18 @@ spec:
                         type: string
                         maxLength: 64
                         description: The receiver's ID for the first message, or the dedup key of the PagerDuty alert.
+                      replacedThread:
+                        type: string
+                        maxLength: 64
+                        description: The dedup key of the previous PagerDuty alert, until that is resolved.
+                      severity:
+                        type: string
+                        enum:
+                          - info
+                          - warning
+                          - error
+                          - critical
+                        description: "With `severityFrom: impact`: the highest severity sent to the receiver."
                       kills:
                         type: integer
                         format: int32

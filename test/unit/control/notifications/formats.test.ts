@@ -280,6 +280,7 @@ describe('webhook', () => {
     expect(bodyOf('webhook', { news: 'Resolved', endedAtMs: NOW })).toEqual({
       version: '1',
       status: 'resolved',
+      impactLevel: 'AtRisk',
       news: 'Resolved',
       severity: 'warning',
       id: 'problem-1',
