@@ -182,6 +182,11 @@ const isFlagFile = ({ change, workload }: Candidate): boolean =>
 
 const possibleIf = (condition: boolean): number => (condition ? FIT.possible : FIT.none);
 
+/** The analysis blames a recent release for missing pods too. */
+const lacksPods: Explains = (change, { kind, outage }) =>
+  outage === undefined &&
+  (['Unavailable', 'Scaling'].includes(kind) || (kind === 'Rollout' && change.kind === 'Replicas'));
+
 /** Of a change after which no call to a workload can succeed. */
 const fitOfRemoval = ({ change, role, workload }: Candidate, fault: Fault): number => {
   // A workload's own name is in all evidence about it.
@@ -189,11 +194,7 @@ const fitOfRemoval = ({ change, role, workload }: Candidate, fault: Fault): numb
     role === 'cause'
       ? change.object.name === workload.name
       : role !== 'caller' && role !== 'affected' && fault.quoted.has(change.object.name);
-  // The analysis blames a recent release for missing pods too.
-  const hasNoPods =
-    ['Unavailable', 'Scaling'].includes(fault.kind) ||
-    (fault.kind === 'Rollout' && change.kind === 'Replicas');
-  const isUnanswered = isOfConnections(fault) || (role === 'cause' && hasNoPods && !fault.outage);
+  const isUnanswered = isOfConnections(fault) || (role === 'cause' && lacksPods(change, fault));
   if (isUnanswered && isCalled) return FIT.certain;
   if (role === 'cause') return isUnanswered ? FIT.likely : possibleIf(!fault.isConfirmed);
   if (isCalled && isUnexplained(fault)) return FIT.likely;
