@@ -315,7 +315,8 @@ const specSchema = (trigger: z.ZodType<PolicyTrigger>, steps: z.ZodType<PolicyAc
             ? kind !== 'DaemonSet'
             : resourceName !== undefined || kind === 'Rollout',
         ),
-      message: 'must not have `autoscale` for a DaemonSet, or for Jobs and Pods: move that target to another policy',
+      message:
+        'must not have `autoscale` for a DaemonSet, or for Jobs and Pods: move that target to another policy',
     },
     {
       cel: '!has(self.windows) || self.windows.all(w, !has(w.actions) || w.actions.all(name, self.actions.exists(step, step.name == name)))',

@@ -3,7 +3,7 @@
 
 import { selectorText } from '../base/domain/label-selector.ts';
 import type { ToldEvent } from '../base/domain/told-event.ts';
-import { workloadKind } from '../base/domain/workload-kinds.ts';
+import { isHealable, workloadKind } from '../base/domain/workload-kinds.ts';
 import { JOBS } from '../base/domain/workloads/batch.ts';
 import type { WhyFacts } from '../console/timeline/activity.ts';
 import { holders } from '../console/views/policy-state.ts';
@@ -67,13 +67,6 @@ const podNames = (type: ResourceType, name: string): RegExp => {
   };
   return new RegExp(`^${escaped}-${ends[type.kind] ?? `(?:\\d+|(?:\\d+-)?${random}{5})`}$`);
 };
-
-const WORKLOADS: ReadonlySet<string> = new Set([
-  'Deployment',
-  'StatefulSet',
-  'DaemonSet',
-  'Rollout',
-]);
 
 /** An Incident is about a workload, or names it as a victim. */
 const concerns = (incident: KubeObject, { metadata }: KubeObject): boolean =>
@@ -157,7 +150,7 @@ export const gatherWhy = async (
   const isAbout = (event: ToldEvent): boolean => {
     if (event.kind === 'Pod') return pod.test(event.name);
     const isWorkload = event.name === name && event.kind === type.kind;
-    return isWorkload || (names.includes(event.name) && !WORKLOADS.has(event.kind));
+    return isWorkload || (names.includes(event.name) && !isHealable(event.kind));
   };
   const isOwn = ({ metadata }: KubeObject): boolean =>
     metadata.ownerReferences?.some((owner) => owner.uid === uid) === true;

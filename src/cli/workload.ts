@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the workload that a person means. */
 
-import { WORKLOAD_KINDS } from '../base/domain/workload-kinds.ts';
-import { ROLLOUTS } from '../base/domain/workloads/rollout.ts';
+import { isOptionalKind, WORKLOAD_KINDS } from '../base/domain/workload-kinds.ts';
 import { ApiError } from '../kubernetes/client/api-error.ts';
 import { BUILT_IN } from '../kubernetes/client/resource.ts';
 import { controllerOf } from '../kubernetes/objects/pod-facts.ts';
@@ -38,9 +37,9 @@ const found = async (cluster: Cluster, said: string): Promise<readonly FoundWork
     kinds.map(async ({ type }) => ({
       type,
       object: await cluster.get(type, { namespace, name }).catch((error: unknown) => {
-        // Most roles say nothing about Rollouts.
+        // Most roles say nothing about custom resources.
         if (
-          type === ROLLOUTS &&
+          isOptionalKind(type.kind) &&
           kind === undefined &&
           error instanceof ApiError &&
           error.code === 403

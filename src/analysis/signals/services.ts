@@ -9,6 +9,7 @@ import type { Party } from '../../base/domain/disturbance.ts';
 import type { WorkloadRef } from '../../base/domain/entity.ts';
 import { type IdentityClaim, saidByOf } from '../../base/domain/identity-claim.ts';
 import type { GraphNode, Said } from '../../base/domain/service-graph.ts';
+import { WORKLOAD_KINDS as HEALABLE } from '../../base/domain/workload-kinds.ts';
 import type { PodDirectory } from '../core/pod-directory.ts';
 import { namespaceTenant, Quota, senderTenant, type Tenant, withReserve } from '../core/quota.ts';
 
@@ -16,7 +17,7 @@ const MAX_SERVICES = withReserve(2_048);
 /** Limit on the service names of one workload. */
 const MAX_NAMES = 4;
 /** The kinds that a name without a kind may mean. */
-export const WORKLOAD_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet', 'Rollout'];
+export const WORKLOAD_KINDS = HEALABLE.map(({ kind }) => kind);
 
 /** State that no telemetry has referred to for this long is removed. */
 export const IDLE_MS = 3_600_000;

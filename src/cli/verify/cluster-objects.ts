@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the input of `verify --cluster`. */
-import { ROLLOUTS } from '../../base/domain/workloads/rollout.ts';
+import { isOptionalKind, WORKLOAD_KINDS } from '../../base/domain/workload-kinds.ts';
 import { objectText } from '../../control/verify/finding.ts';
 import { manifestOf } from '../../control/verify/manifest.ts';
 import { apiVersionOf, BUILT_IN, type ResourceType } from '../../kubernetes/client/resource.ts';
@@ -32,8 +32,7 @@ const REQUIRED: readonly ResourceType[] = [
 const OPTIONAL: readonly ResourceType[] = [
   KINDS.clusterPolicies,
   BUILT_IN.namespaces,
-  ROLLOUTS,
-  KINDS.daemonSets,
+  ...WORKLOAD_KINDS.filter(({ kind }) => isOptionalKind(kind)),
   KINDS.scaledObjects,
   KINDS.verticalAutoscalers,
   namespaced('', 'v1', 'services', 'Service'),

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which policy scales which workload. */
+
 import { type ScalingStep, scalingStepOf } from '../../api/autoscale.ts';
 import { type HealingPolicy, isActingMode } from '../../api/healing-policy.ts';
 import { hashName } from '../../base/domain/hash-name.ts';
 import type { WorkloadFacts } from '../../base/domain/healing.ts';
 import { oncePer } from '../../base/domain/once-per.ts';
+import { isOnlyWatched } from '../../base/domain/workload-kinds.ts';
 import type { WatchedPolicy } from '../../kubernetes/cache/targets.ts';
 import type { NamedWorkload } from './owner/read.ts';
 
@@ -39,10 +41,12 @@ const claimsOfOne = oncePer(({ policy, targets }: WatchedPolicy): readonly Unran
   );
   return [
     // The scale subresource of a Rollout says which of its pods get the traffic.
-    ...targets.workloads.map((each) => ({
-      target: each.ref,
-      watched: each.ref.apiVersion === 'apps/v1' ? each : null,
-    })),
+    ...targets.workloads
+      .filter(({ ref }) => !isOnlyWatched(ref))
+      .map((each) => ({
+        target: each.ref,
+        watched: each.ref.apiVersion === 'apps/v1' ? each : null,
+      })),
     ...foreign,
   ].map((each) => {
     const { kind, name } = each.target;

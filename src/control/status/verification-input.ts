@@ -4,7 +4,7 @@
 import type { HealingPolicy } from '../../api/healing-policy.ts';
 import { API_VERSION } from '../../api/scalars.ts';
 import { type Fact, known, unknown } from '../../base/domain/fact.ts';
-import { ROLLOUTS } from '../../base/domain/workloads/rollout.ts';
+import { WORKLOAD_KINDS } from '../../base/domain/workload-kinds.ts';
 import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
 import { at, listAt } from '../../kubernetes/objects/raw-json.ts';
 import { SCALERS } from '../../kubernetes/objects/replica-owner.ts';
@@ -44,10 +44,7 @@ export const UNWATCHED: readonly Listed[] = [
 
 /** The watches keep too little of the workloads: the model needs their pod templates. */
 const OTHERS: readonly Listed[] = [
-  v1('apps', 'deployments', 'Deployment'),
-  v1('apps', 'statefulsets', 'StatefulSet'),
-  v1('apps', 'daemonsets', 'DaemonSet'),
-  ROLLOUTS,
+  ...WORKLOAD_KINDS,
   v1('', 'services', 'Service'),
   v1('networking.k8s.io', 'networkpolicies', 'NetworkPolicy'),
 ];

@@ -15,13 +15,13 @@ import {
   isUsable,
   manifestsOf,
 } from './inventory.ts';
-import type { Manifest } from './manifest.ts';
+import { isKnownKind, isLive, type Manifest } from './manifest.ts';
 import { OVERDUE } from './model-check.ts';
 import { keepsOwnData } from './own-data.ts';
 import type { Violation } from './properties/violation.ts';
 import { type Checked, type Repair, Repairs } from './repair.ts';
 import { uncheckedIn } from './unchecked.ts';
-import { unreadableIn } from './unreadable.ts';
+import { contradictedIn, unreadableIn } from './unreadable.ts';
 
 /** Limits of a check. */
 export interface Budget {
@@ -205,9 +205,18 @@ export const checkManifests = (
   const inventories = all.filter(isWanted);
   const unreadableOf = (each: Inventory) => manifestsOf(each).flatMap(unreadableIn);
   const readable = inventories.filter((each) => unreadableOf(each).length === 0);
+  const named = Map.groupBy(manifests.filter(isKnownKind), ({ id }) => `${id.kind} ${id.name}`);
+  // A patch often names no namespace.
+  const copiesOf = ({ id, raw }: Manifest) =>
+    (named.get(`${id.kind} ${id.name}`) ?? []).filter(
+      (each) =>
+        each.raw !== raw &&
+        (each.id.namespace === id.namespace || (!isUsable(each) && !isLive(each))),
+    );
   const gaps = [
     ...uncheckedIn(manifests, all, circumstances),
     ...inventories.flatMap(unreadableOf),
+    ...inventories.flatMap(manifestsOf).flatMap((each) => contradictedIn(each, copiesOf(each))),
   ];
   const unchecked = [...new Map(gaps.map((each) => [JSON.stringify(each), each])).values()];
   const repairs = new Repairs({ manifests, inventories: all, circumstances }, budget);

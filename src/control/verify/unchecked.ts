@@ -2,15 +2,15 @@
 /** Finds the parts of the input that no search covers. With any of them, the answer cannot be that all holds. */
 
 import { isAbout } from '../../api/invariant-spec.ts';
-import { targetSchema } from '../../api/target-schema.ts';
+import { selectingTarget } from '../../api/policy-target.ts';
 import { isSelected, type WorkloadSelection } from '../../api/workload-selection.ts';
 import { isNeverHealed } from '../../base/domain/marks.ts';
 import { hasReplicas, isHealable } from '../../base/domain/workload-kinds.ts';
-import { at, listAt } from '../../kubernetes/objects/raw-json.ts';
+import { at } from '../../kubernetes/objects/raw-json.ts';
 import { objectText, type Unchecked } from './finding.ts';
 import { type Circumstances, type Inventory, isUsable, targetableOf } from './inventory.ts';
 import { isKnownKind, type Manifest } from './manifest.ts';
-import { invariantIn, unknownStepIn } from './rules.ts';
+import { invariantIn, policiesIn, unknownStepIn } from './rules.ts';
 import { unreadableIn } from './unreadable.ts';
 
 const isPolicy = ({ id }: Manifest): boolean => id.kind.endsWith('HealingPolicy');
@@ -30,45 +30,38 @@ const selectsNothing = (
 });
 
 /** Finds the targets that select a workload which the model lacks. Kinds on which nothing acts need no model. */
-const leftOutOf = (policy: Manifest, all: readonly Manifest[]): readonly Unchecked[] => {
-  const lacking = all
-    .filter(
-      ({ id, raw }) =>
-        isHealable(id.kind) &&
-        (!hasReplicas(id.kind) || at(raw, 'spec', 'workloadRef') !== undefined),
-    )
-    .filter(({ id }) =>
-      policy.id.namespace === ''
-        ? !isNeverHealed(id.namespace, '')
-        : policy.id.namespace === id.namespace,
-    );
-  return listAt(policy.raw, 'spec', 'targets').flatMap((raw, index) => {
-    const target = targetSchema.safeParse(raw).data;
-    const found =
-      target &&
-      lacking.find(
-        (each) =>
-          isSelected(target, targetableOf(each)) && !target.exclude?.names.includes(each.id.name),
+const ofLacking = (all: readonly Manifest[], operatorNamespace: string): readonly Unchecked[] => {
+  const usable = Map.groupBy(all.filter(isUsable), ({ id }) => `${id.kind} ${id.namespace}`);
+  const of = (kind: string, namespace = '') => usable.get(`${kind} ${namespace}`) ?? [];
+  return all
+    .filter(({ id }) => isHealable(id.kind) && !isNeverHealed(id.namespace, operatorNamespace))
+    .filter((each) => !isKnownKind(each) || at(each.raw, 'spec', 'workloadRef') !== undefined)
+    .flatMap((workload) => {
+      const { kind, namespace } = workload.id;
+      const found = {
+        own: of('HealingPolicy', namespace),
+        cluster: of('ClusterHealingPolicy'),
+        namespace: of('Namespace').find(({ id }) => id.name === namespace),
+      };
+      const what = isKnownKind(workload) ? '`workloadRef`' : kind;
+      const message = `it selects ${objectText(workload.id)}, and the model has no ${what}: move that to a policy of its own, to have the others verified`;
+      return policiesIn(namespace, found, operatorNamespace).flatMap(
+        ({ id, value }): Unchecked[] => {
+          const target = selectingTarget(value, targetableOf(workload));
+          if (target === undefined) return [];
+          const path = ['spec', 'targets', value.spec.targets.indexOf(target)];
+          return [{ cause: 'Unreadable', object: id, path, message }];
+        },
       );
-    if (found === undefined) return [];
-    const what = hasReplicas(found.id.kind) ? '`workloadRef`' : found.id.kind;
-    const message = `it selects ${objectText(found.id)}, and the model has no ${what}: move that to a policy of its own, to have the others verified`;
-    return { cause: 'Unreadable', object: policy.id, path: ['spec', 'targets', index], message };
-  });
+    });
 };
 
-const ofPolicy = (
-  policy: Manifest,
-  selected: readonly Inventory[],
-  all: readonly Manifest[],
-): readonly Unchecked[] => {
+const ofPolicy = (policy: Manifest, selected: readonly Inventory[]): readonly Unchecked[] => {
   const step = unknownStepIn(policy);
   if (step !== undefined) {
     const message = `step ${step} has no action that this version knows: remove it, or upgrade Homeostat`;
     return [{ cause: 'Unreadable', object: policy.id, path: ['spec', 'actions'], message }];
   }
-  const left = leftOutOf(policy, all);
-  if (left.length > 0) return left;
   const parsed = selected[0]?.policies.find(({ id }) => objectText(id) === objectText(policy.id));
   if (parsed === undefined) return [selectsNothing(policy, ['spec', 'targets'])];
   // A selector may well match nothing beside others that do, and so may a name in one of many namespaces.
@@ -110,7 +103,7 @@ const ofBudgets = (manifests: readonly Manifest[]): readonly Unchecked[] =>
 export const uncheckedIn = (
   manifests: readonly Manifest[],
   inventories: readonly Inventory[],
-  { isPartial = false }: Circumstances,
+  { isPartial = false, operatorNamespace }: Circumstances,
 ): readonly Unchecked[] => {
   const given = inventories.filter(({ isAssumed }) => !isAssumed);
   const usable = manifests.filter(isUsable);
@@ -118,14 +111,16 @@ export const uncheckedIn = (
     given.flatMap((inventory) => inventory.policies.map(({ id }) => ({ id, inventory }))),
     ({ id }) => objectText(id),
   );
+  const lacking = ofLacking(manifests, operatorNamespace);
   return [
+    ...lacking,
     ...usable
       .filter((each) => isPolicy(each) && !(isPartial && each.id.namespace === ''))
+      .filter(({ id }) => !lacking.some(({ object }) => object === id))
       .flatMap((policy) =>
         ofPolicy(
           policy,
           selected.get(objectText(policy.id))?.map(({ inventory }) => inventory) ?? [],
-          manifests,
         ),
       ),
     ...usable

@@ -5,7 +5,7 @@
  */
 import { parseQuantity } from '../../base/domain/quantity-text.ts';
 import { hasReplicas } from '../../base/domain/workload-kinds.ts';
-import { at, countAt, listAt } from '../../kubernetes/objects/raw-json.ts';
+import { at, countAt, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { SCALERS } from '../../kubernetes/objects/replica-owner.ts';
 import { type Field, pathText, type Unchecked } from './finding.ts';
 import type { Manifest } from './manifest.ts';
@@ -116,5 +116,26 @@ export const unreadableIn = (manifest: Manifest): readonly Unchecked[] => {
       object: manifest.id,
       path,
       message: `\`${pathText(path)}\` is not ${what}: correct it, or render the manifest first`,
+    }));
+};
+
+/** Lists the values of an object that a patch or a second copy sets differently. Only one of each is explored. */
+export const contradictedIn = (
+  manifest: Manifest,
+  copies: readonly Manifest[],
+): readonly Unchecked[] => {
+  const isRule = textAt(manifest.raw, 'apiVersion').startsWith('homeostat.dev/');
+  const paths = isRule ? [['spec']] : valuesOf(manifest).map(([path]) => path);
+  const valueAt = ({ raw }: Manifest, path: Field['path']) =>
+    JSON.stringify(at(raw, ...path.map(String)));
+  return paths
+    .filter((path) =>
+      copies.some((each) => ![undefined, valueAt(manifest, path)].includes(valueAt(each, path))),
+    )
+    .map((path) => ({
+      cause: 'Unreadable',
+      object: manifest.id,
+      path,
+      message: `a patch or a second copy has another \`${pathText(path)}\`: render and verify each environment by itself`,
     }));
 };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The real CronJob and Job controllers under the recommended policy. No node runs the pods: the test reports how they end.
 import { execFileSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parse } from 'yaml';
@@ -142,14 +142,6 @@ it(
       { status: { state: 'Resolved', outcome: 'FixedBySomeone', occurrences: { count: 1 } } },
     ]);
     expect(await all('healingactions')).toEqual([]);
-    writeFileSync(
-      '/tmp/jobs_seen.json',
-      JSON.stringify([first, ...(await all('incidents,healingpolicies'))]),
-    );
-    writeFileSync(
-      '/tmp/jobs_obj.json',
-      JSON.stringify({ kind: 'List', apiVersion: 'v1', items: await all('cronjobs,jobs,pods') }),
-    ); //TMP
   },
   3 * WAIT_MS,
 );
@@ -192,7 +184,9 @@ it('keeps 5,000 finished Jobs in 20 MiB', async () => {
     index.apply({ resource: 'jobs', namespace: 'shop', name, object });
     return object;
   });
-  expect(heapMiB() - before).toBeLessThan(20);
+  const added = heapMiB() - before;
+  console.info(`5,000 Jobs take ${added.toFixed(1)} MiB`);
+  expect(added).toBeLessThan(20);
   expect(index.runsOf({ ...job.metadata.ownerReferences[0], namespace: 'shop' })).toHaveLength(
     cached.length,
   );

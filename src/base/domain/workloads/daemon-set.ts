@@ -16,6 +16,5 @@ export const DAEMON_SETS = {
   },
   revisions: 'controllerrevisions',
   podIdentity: 'node',
-  canRestart: true,
   undo: 'template',
 } as const satisfies WorkloadKind;

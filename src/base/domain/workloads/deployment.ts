@@ -11,6 +11,5 @@ export const DEPLOYMENTS = {
   counts: REPLICAS,
   revisions: 'replicasets',
   podIdentity: 'none',
-  canRestart: true,
   undo: 'template',
 } as const satisfies WorkloadKind;

@@ -11,6 +11,5 @@ export const ROLLOUTS = {
   counts: REPLICAS,
   revisions: 'replicasets',
   podIdentity: 'none',
-  canRestart: true,
   undo: 'abort',
 } as const satisfies WorkloadKind;

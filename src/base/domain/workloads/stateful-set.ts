@@ -11,6 +11,5 @@ export const STATEFUL_SETS = {
   counts: REPLICAS,
   revisions: 'controllerrevisions',
   podIdentity: 'ordinal',
-  canRestart: true,
   undo: 'template',
 } as const satisfies WorkloadKind;

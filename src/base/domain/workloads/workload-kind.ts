@@ -15,7 +15,6 @@ export interface WorkloadKind {
   readonly revisions: 'replicasets' | 'controllerrevisions';
   /** What a replacement has in common with the pod that it replaces. */
   readonly podIdentity: 'none' | 'ordinal' | 'node';
-  readonly canRestart: boolean;
   /** `template`: the previous one is written back. `abort`: so too, but an update in progress is aborted. */
   readonly undo: 'template' | 'abort';
 }

@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { targetSchema } from '../../../../src/api/target-schema.ts';
 import { isSelected } from '../../../../src/api/workload-selection.ts';
-import { WATCHED_KINDS } from '../../../../src/base/domain/workload-kinds.ts';
+import { WATCHED_KINDS, WORKLOAD_KINDS } from '../../../../src/base/domain/workload-kinds.ts';
+import { rollback } from '../../../../src/control/healing/actions/rollback/action.ts';
 import { ClusterIndex } from '../../../../src/kubernetes/cache/cluster-index.ts';
 import { OPTIONAL, WATCHED } from '../../../../src/kubernetes/cache/cluster-state.ts';
 import { rbac } from '../../../../src/operator/rbac.ts';
@@ -12,7 +13,7 @@ import { manifestsOf, policy, reportOf, statefulSet } from '../../../fixtures/ve
 
 /** These read manifests or templates as users write them, or are about one kind by definition. */
 const MAY_NAME_KINDS =
-  /^(verify|expression|quorum)\/|(scope\/neighbours|find-release|samples|verification-input)\.ts$/;
+  /^(verify|expression|quorum)\/|(scope\/neighbours|find-release|samples)\.ts$/;
 
 it('control/ asks what a kind of workload can do, and does not name it', () => {
   const cwd = join(import.meta.dirname, '../../../../src/control');
@@ -45,6 +46,24 @@ it.each(WATCHED_KINDS)(
     const metadata = { namespace: 'shop', name: 'web', uid: 'web', resourceVersion: '1' };
     index.apply({ ...metadata, resource, object: { metadata } });
     expect(index.allWorkloads('shop').filter((each) => isSelected(target, each))).toHaveLength(1);
+  },
+);
+
+it.each(WORKLOAD_KINDS)(
+  '$kind may be rolled back, and verify explores or names it',
+  ({ group, version, kind, resource }) => {
+    expect(rollback.rbacOnRequest).toContainEqual({
+      apiGroups: [group],
+      resources: expect.arrayContaining([resource]),
+      verbs: ['patch'],
+    });
+    const type = { apiVersion: `${group}/${version}`, kind };
+    const set = { ...statefulSet({ replicas: 3 }), ...type };
+    const own = policy(set, { targets: [{ name: 'all', ...type, selector: {} }] });
+    const { workloads, unchecked } = reportOf(manifestsOf([set, own]));
+    expect(unchecked.map(({ cause }) => cause)).toEqual(
+      workloads[0]?.isAssumed ? ['Unreadable'] : [],
+    );
   },
 );
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
 import { verifyNamespace } from '../../../../src/control/verify/condition.ts';
+import { checkManifests } from '../../../../src/control/verify/report.ts';
 import {
   CIRCUMSTANCES,
   deployment,
@@ -56,4 +57,35 @@ it('names the policy whose step it has not explored', () => {
   expect(reportOf(manifestsOf([web, reverting])).workloads).toMatchObject([
     { notExplored: [{ object: { kind: 'HealingPolicy' } }] },
   ]);
+});
+
+it.each([
+  ['shop', 1],
+  ['else', 0],
+])(
+  'under a ClusterHealingPolicy for shop, a DaemonSet in %s leaves %i gaps',
+  (namespace, count) => {
+    const namespaceSelector = { matchLabels: { 'kubernetes.io/metadata.name': 'shop' } };
+    const wide = {
+      ...all,
+      kind: 'ClusterHealingPolicy',
+      spec: { ...Object(all).spec, namespaceSelector },
+    };
+    const manifests = manifestsOf([web, wide, withMetadata(agent, { namespace })]);
+    const budget = { maxStates: 10_000, isOverdue: () => false };
+    for (const isPartial of [true, false])
+      expect(
+        checkManifests(manifests, { ...CIRCUMSTANCES, isPartial }, budget).unchecked,
+      ).toHaveLength(count);
+  },
+);
+
+it.each([
+  ['an equal copy', 'Holds', deployment({ replicas: 3 })],
+  ['a patch of another field', 'Holds', { ...web, spec: { progressDeadlineSeconds: 60 } }],
+  ['a smaller copy', 'Inconclusive', deployment({ replicas: 1 })],
+  ['a patch of the replicas', 'Inconclusive', { ...web, spec: { replicas: 1 } }],
+  ['another policy of the same name', 'Inconclusive', reverting],
+])('beside %s the result is %s', (_, verdict, copy) => {
+  expect(reportOf(manifestsOf([web, all, copy])).verdict).toBe(verdict);
 });

@@ -42,6 +42,14 @@ export const preconditions: readonly Precondition<ResizeParams>[] = [
     },
   },
   {
+    title: 'Is the pod outside the analysis of an Argo Rollout?',
+    reason: 'TargetBusy',
+    objection: ({ workload: { argo }, target }) =>
+      argo?.analysis && target.templateHash === argo.current
+        ? `${argo.analysis} is deciding on the release of pod ${target.name}, and more memory would hide the leak from it`
+        : null,
+  },
+  {
     title: 'Is the current limit below the ceiling?',
     reason: 'NotResizable',
     objection: (facts) => {

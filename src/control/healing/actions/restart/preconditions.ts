@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { typeOf, workloadKind } from '../../../../base/domain/workload-kinds.ts';
+import { isHealable, typeOf } from '../../../../base/domain/workload-kinds.ts';
 import type { Precondition } from '../../action.ts';
 import { exceededBudget } from './deadlock.ts';
 import { withinMaxUnavailable } from './node-agent.ts';
@@ -18,8 +18,7 @@ export const preconditions: readonly Precondition<RestartParams>[] = [
       if (target.isStatic) {
         return `pod ${target.namespace}/${target.name} is a static pod: the kubelet owns it, and an eviction removes only its mirror pod`;
       }
-      if (workloadKind(ref.kind)?.canRestart && ref.apiVersion === typeOf(ref.kind).apiVersion)
-        return null;
+      if (isHealable(ref.kind) && ref.apiVersion === typeOf(ref.kind).apiVersion) return null;
       return `${ref.kind} ${ref.namespace}/${ref.name} (${ref.apiVersion}) is not a Deployment, StatefulSet, DaemonSet or Argo Rollout: the operator does not know how it replaces a pod`;
     },
   },

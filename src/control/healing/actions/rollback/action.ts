@@ -102,14 +102,13 @@ export const rollback: Action<'rollback', RollbackParams> = {
   ],
   // Permission to write a template allows running anything under any ServiceAccount of the namespace.
   rbacOnRequest: [
-    {
-      apiGroups: ['apps'],
-      resources: WORKLOAD_KINDS.filter(({ undo }) => undo === 'template').map(
-        ({ resource }) => resource,
+    ...[...Map.groupBy(WORKLOAD_KINDS, ({ group }) => group)].map(([group, kinds]) => ({
+      apiGroups: [group],
+      resources: kinds.flatMap(({ resource, undo }) =>
+        undo === 'abort' ? [resource, `${resource}/status`] : [resource],
       ),
-      verbs: ['patch'],
-    },
-    { apiGroups: ['argoproj.io'], resources: ['rollouts', 'rollouts/status'], verbs: ['patch'] },
+      verbs: ['patch'] as const,
+    })),
     { apiGroups: [''], resources: ['serviceaccounts'], verbs: ['get'] },
   ],
   reads,

@@ -4,7 +4,7 @@ import type { ApiRequest } from '../../../../base/domain/cluster.ts';
 import { parseJson } from '../../../../base/domain/json.ts';
 import { protectingMark } from '../../../../base/domain/marks.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
-import { at, countAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { at, countAt, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { Place } from '../../../gather/reads.ts';
 import type {
   ActionFacts,
@@ -30,7 +30,10 @@ export const argoDoubt = (facts: ActionFacts): string | null => {
 };
 
 /** Says why the Deployment of a `workloadRef` must not be written. The guards have only seen the Rollout. */
-export const holderBlocked = ({ raw, holder, isAbort }: RollbackPlan): string | null => {
+export const holderBlocked = (
+  { raw, holder, isAbort }: RollbackPlan,
+  { read, workload }: ActionFacts,
+): string | null => {
   if (isAbort || holder === raw) return null;
   const metadata = at(holder, 'metadata');
   const lead = `gets its template from Deployment ${textAt(metadata, 'name')}`;
@@ -46,6 +49,13 @@ export const holderBlocked = ({ raw, holder, isAbort }: RollbackPlan): string | 
   const owner = controllerOf(holder);
   if (owner !== null)
     return `${lead}, which ${owner.kind} ${owner.name} controls: revert the release there`;
+  const sharing = listAt(read, 'siblings').find(
+    (each) =>
+      textAt(each, 'metadata', 'uid') !== workload.ref.uid &&
+      textAt(each, 'spec', 'workloadRef', 'name') === workload.argo?.workloadRef?.name,
+  );
+  if (sharing !== undefined)
+    return `${lead}, so Rollout ${textAt(sharing, 'metadata', 'name')} would change too: revert the template yourself`;
   return countAt(holder, 1, 'spec', 'replicas') > 0
     ? `${lead}, which also has pods of its own: roll that back`
     : null;

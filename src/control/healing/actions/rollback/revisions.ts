@@ -72,6 +72,7 @@ export const reads = ({
   workload: { ...collectionOf(kind), namespace, name },
   ...(argo?.workloadRef?.kind === DEPLOYMENTS.kind && {
     holder: { ...collectionOf(DEPLOYMENTS.kind), namespace, name: argo.workloadRef.name },
+    siblings: { ...collectionOf(kind), namespace },
   }),
   revisions: {
     group: 'apps',

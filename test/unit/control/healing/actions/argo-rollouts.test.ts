@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import { known } from '../../../../../src/base/domain/fact.ts';
+import { resize } from '../../../../../src/control/healing/actions/resize/action.ts';
 import { restart } from '../../../../../src/control/healing/actions/restart/action.ts';
 import { rollback } from '../../../../../src/control/healing/actions/rollback/action.ts';
 import { planRollback } from '../../../../../src/control/healing/actions/rollback/revisions.ts';
@@ -105,6 +106,13 @@ describe('rollback', () => {
       const facts = { ...own, read: { ...own.read, holder } };
       expect(refusal(rollback, facts)).toBe(reason);
       expect(rollback.intents(facts)[0]?.path).toMatch(/deployments.base$/);
+      const beside = (uid: string, name: string) => {
+        const siblings = [{ metadata: { uid }, spec: { workloadRef: { name } } }];
+        return refusal(rollback, { ...facts, read: { ...facts.read, siblings } });
+      };
+      expect(beside(own.workload.ref.uid, 'base')).toBe(reason);
+      expect(beside('other', 'other')).toBe(reason);
+      expect(beside('other', 'base')).toBeDefined();
     },
   );
 });
@@ -159,3 +167,18 @@ it.each([{ selector: {} }, { resourceName: 'web' }])(
     ]).toMatchObject([{ target: { kind: 'Rollout' }, watched: null }]);
   },
 );
+
+it.each([
+  ['two', 1],
+  ['three', 0],
+])('resize does not help a release through its analysis: %s', (currentPodHash, more) => {
+  const objections = (status: string) => {
+    const canary = { currentStepAnalysisRunStatus: { name: 'web-1', status } };
+    const facts = {
+      ...asRollout({ ...UPDATING, currentPodHash, canary }),
+      params: resize.params.parse({}),
+    };
+    return resize.preconditions.filter(({ objection }) => objection(facts) !== null).length;
+  };
+  expect(objections('Running') - objections('Successful')).toBe(more);
+});
