@@ -104,7 +104,7 @@ spec:
           && !(k == 'homeostat.dev/force-new-cluster' && variables.isForced)
           && !(k == 'homeostat.dev/peer' && request.namespace == 'homeostat-system')).map(k, 'annotation ' + k)
         + variables.ownersChanged.filter(o, variables.owners.size() != variables.ownersBefore.size()
-          || !(o.apiVersion == 'apps/v1' && o.kind in ['Deployment', 'ReplicaSet'] && o.?controller.orValue(false)))
+          || !((o.apiVersion + ' ' + o.kind) in ['apps/v1 Deployment', 'apps/v1 ReplicaSet', 'argoproj.io/v1alpha1 Rollout'] && o.?controller.orValue(false)))
           .map(o, 'owner ' + o.kind + ' ' + o.name)
         + (object.metadata.?finalizers == oldObject.metadata.?finalizers ? [] : ['finalizers'])
         + (object.spec == oldObject.spec || variables.isForced ? [] : ['spec'])

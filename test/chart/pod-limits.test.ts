@@ -106,6 +106,13 @@ describe('the account of the chart', () => {
     await cordon(false);
   });
 
+  it('may hand a pod to its Argo Rollout', async () => {
+    const type = { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout' };
+    const value = { ...type, name: 'web', uid: 'a', controller: true };
+    const operation = { op: 'replace', path: '/metadata/ownerReferences/0', value };
+    expect(await patch(await aPod(), [operation], true)).toMatchObject({ kind: 'ok' });
+  });
+
   it.each([
     ['a label', 'label app', { op: 'replace', path: '/metadata/labels/app', value: 'other' }],
     ['a new label', 'label team', { op: 'add', path: '/metadata/labels/team', value: 'a' }],

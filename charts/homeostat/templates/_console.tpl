@@ -42,7 +42,7 @@ labels: {{- include "homeostat.consoleLabels" (first .) | nindent 2 }}
   resources: [namespaces]
   verbs: ["{{ . }}get", "{{ . }}list", "{{ . }}watch"]
 # The timeline of a workload.
-{{- $timeline := dict "" "events, pods" "apps" "daemonsets, deployments, replicasets, statefulsets" "autoscaling" "horizontalpodautoscalers" "autoscaling.k8s.io" "verticalpodautoscalers" "keda.sh" "scaledobjects" }}
+{{- $timeline := dict "" "events, pods" "apps" "daemonsets, deployments, replicasets, statefulsets" "argoproj.io" "rollouts" "batch" "cronjobs, jobs" "autoscaling" "horizontalpodautoscalers" "autoscaling.k8s.io" "verticalpodautoscalers" "keda.sh" "scaledobjects" }}
 {{- range $group, $resources := $timeline }}
 - apiGroups: [{{ quote $group }}]
   resources: [{{ $resources }}]
