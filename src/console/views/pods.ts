@@ -35,7 +35,11 @@ const stateOf = (pod: KubeObject, container: unknown): Badge => {
   const phase = textAt(pod, 'status', 'phase');
   if (at(pod, 'metadata', 'deletionTimestamp')) return { health: 'neutral', text: 'Terminating' };
   if (phase === 'Succeeded') return { health: 'neutral', text: 'Completed' };
-  if (textAt(condition('Ready'), 'status') === 'True') return { health: 'ok', text: 'Ready' };
+  // Without a probe, a pod is Ready between its crashes.
+  if (textAt(condition('Ready'), 'status') === 'True')
+    return at(container, 'lastState', 'terminated')
+      ? { health: 'warning', text: 'Restarted' }
+      : { health: 'ok', text: 'Ready' };
   const text =
     textAt(pod, 'status', 'reason') ||
     textAt(container, 'state', 'waiting', 'reason') ||

@@ -119,6 +119,18 @@ it.each([
   },
 );
 
+it.each([
+  [crashed.terminated.finishedAt, 'ok'],
+  ['2999-01-01T00:00:00Z', 'warning'],
+])('rates a Ready pod that last crashed at %s as %s', async (finishedAt, health) => {
+  const lastState = { terminated: { finishedAt } };
+  const view = await podsView({
+    conditions: [{ type: 'Ready', status: 'True' }],
+    containerStatuses: [{ name: 'app', ready: true, state: { running: {} }, lastState }],
+  });
+  expect(view?.pods.value?.rows[0]?.state.health).toBe(health);
+});
+
 it("shows the pods to a user without Events and logs, and offers the chart's role where that helps", async () => {
   const denied = (part: string) => ({
     missing: { reason: 'Forbidden', command: expect.stringContaining(part) },
