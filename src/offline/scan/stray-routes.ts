@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reports the broken routes whose workload the operator knows only from their history. Pure. */
-import { namesTargetPort, routeFinding } from '../../control/healing/availability/routes.ts';
+import { routeFinding } from '../../control/healing/availability/routes.ts';
 import type { Evaluated, Timing } from './evaluate.ts';
 import { type Inventory, keyOf } from './inventory.ts';
 import { kubectl } from './remedy.ts';
@@ -20,14 +20,14 @@ export const strayRoutes = (
   const backends = [...namespaces].flatMap((namespace) =>
     state.brokenBackends(namespace).map((each) => ({ ...each, namespace })),
   );
-  for (const backend of backends.filter((each) => !namesTargetPort(each))) {
+  for (const backend of backends) {
     const { kind, namespace, name, service, isOnly, found } = backend;
     const sinceMs = changedMs.get(keyOf(backend)) ?? nowMs;
-    const { reason, message, fix, command } = routeFinding(backend, sinceMs);
+    const { reason, message, fix, command, doubt } = routeFinding(backend, sinceMs);
     const text = `${namespace}: ${message}`;
     if (reported.has(text)) continue;
     if (!isOnly || found || nowMs - sinceMs < afterMs) {
-      others.push(text);
+      others.push(doubt ? `${text}; ${doubt}` : text);
       continue;
     }
     problems.push({

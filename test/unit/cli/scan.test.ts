@@ -199,6 +199,13 @@ describe('a route', () => {
     expect((await scan([...well, ingress(...backends)], '--after', '1h')).problems).toEqual([]);
   });
 
+  it('that names a targetPort is noted, because only some controllers accept that', async () => {
+    const [service] = structuredClone(only(/^well/, 'Service'));
+    service.spec.ports[0].port = 1;
+    const report = await scan([...well, service, ingress(to('well', 8080))]);
+    expect(report).toMatchObject({ problems: [], notes: [{}] });
+  });
+
   it('is not judged without the Services', async () => {
     const report = await scan([...only(/^well/, 'Pod'), ingress(to('well'))]);
     expect(report).toMatchObject({ problems: [], notes: [] });

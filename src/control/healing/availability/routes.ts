@@ -6,7 +6,7 @@ import type { Evaluation, Finding } from './finding.ts';
 import { isPartOf, type Served, stemOf } from './services.ts';
 
 /** ingress-nginx accepts that, and most other controllers do not. */
-export const namesTargetPort = ({ kind, found, port }: BrokenBackend): boolean =>
+const namesTargetPort = ({ kind, found, port }: BrokenBackend): boolean =>
   kind === 'Ingress' && found?.targetPorts.includes(port) === true;
 
 const isMeant = (backend: BrokenBackend, { workload, pods, recalled }: Served): boolean => {
