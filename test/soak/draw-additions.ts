@@ -19,7 +19,12 @@ const ON_A_STORE: readonly EventKind[] = [
 ];
 
 /** The event comes soon after the first one, so that the episode gets little longer. */
-const withEvent = (episode: Episode, dice: Dice, kind: EventKind, service: string): Episode => {
+export const withEvent = (
+  episode: Episode,
+  dice: Dice,
+  kind: EventKind,
+  service: string,
+): Episode => {
   const variant = dice.pick(kind.variants);
   const { forS = 0, size = 0, needs } = kind.draw(dice, variant, serviceOf(episode, service));
   let atS = episode.events[0]!.atS + dice.whole(1, 180);
@@ -83,16 +88,21 @@ export const withAdditions = (episode: Episode): Episode =>
     return dice.chance(chance) ? add(sofar, dice) : sofar;
   }, episode);
 
-/** Turns `revert` on, and adds changes of other objects to services that have none yet. */
-export const withChanges = ({ neighbor: _, ...episode }: Episode): Episode => {
-  const dice = new Dice(seedOf(`changes ${episode.seed}`));
-  // Few events of other kinds leave some changes alone, and keep the episode short.
+/** Few events leave some of those alone that a suite adds, and keep the episode short. */
+export const withFirstEvents = ({ neighbor: _, ...episode }: Episode, dice: Dice): Episode => {
   const events = episode.events.slice(0, dice.pick([1, 1, 2, 4]));
   const seconds = Math.max(...events.map(({ atS, forS }) => atS + Math.max(forS, 180))) + 120;
+  return { ...episode, events, seconds };
+};
+
+/** Turns `revert` on, and adds changes of other objects to services that have none yet. */
+export const withChanges = (whole: Episode): Episode => {
+  const dice = new Dice(seedOf(`changes ${whole.seed}`));
+  const episode = withFirstEvents(whole, dice);
   const free = episode.services.filter(
     ({ name, store }) =>
       !store &&
-      !events.some(
+      !episode.events.some(
         ({ kind, service }) =>
           service === name && ['outage', 'scale-to-zero', 'rollout-undo'].includes(kind),
       ),
@@ -106,6 +116,6 @@ export const withChanges = ({ neighbor: _, ...episode }: Episode): Episode => {
         dice.weighted(CHANGE_KINDS, ({ weight }) => weight),
         name,
       ),
-    { ...episode, events, seconds, reverts: true, mode: 'Auto', approverS: 20 },
+    { ...episode, reverts: true, mode: 'Auto', approverS: 20 },
   );
 };

@@ -12,11 +12,24 @@ export type Telemetry =
   | 'ingress'
   | 'none';
 
+/** What runs the pods of a service instead of a Deployment. `Cluster` belongs to a database operator. */
+export type Controller =
+  | {
+      readonly kind: 'DaemonSet';
+      readonly isPrivileged: boolean;
+      readonly toleratesAll: boolean;
+      readonly maxUnavailable: number;
+    }
+  /** It pauses at 25 % and at 50 %. Its own analysis notices a canary that fails requests, and nothing else. */
+  | { readonly kind: 'Rollout'; readonly pauseS: number; readonly analysis: 'none' | 'errors' }
+  | { readonly kind: 'Cluster' };
+
 /** A workload with its Service and its program. */
 export interface Service {
   readonly name: string;
   /** It is a data store, with a patient startup probe; missing: it is a stateless Deployment. */
   readonly store?: { readonly kind: 'StatefulSet' | 'Deployment'; readonly hasClaim: boolean };
+  readonly controller?: Controller;
   /** A proxy in each pod: a second container, or an init container that keeps running. */
   readonly sidecar?: 'container' | 'native';
   readonly replicas: number;
@@ -144,8 +157,29 @@ export const isTraced = ({ telemetry }: Service): boolean => telemetry.startsWit
 export const isScraped = ({ telemetry }: Service): boolean =>
   telemetry === 'prometheus' || telemetry === 'ingress';
 
-export const workloadKindOf = ({ store }: Service) => store?.kind ?? 'Deployment';
+export const workloadKindOf = ({ store, controller }: Service) =>
+  (store ?? controller)?.kind ?? 'Deployment';
 
 /** Returns whether the restart of a pod may lose state. */
 export const holdsState = ({ store }: Service): boolean =>
   store !== undefined && (store.kind === 'StatefulSet' || store.hasClaim);
+
+export const isPrivileged = ({ controller }: Service): boolean =>
+  controller?.kind === 'DaemonSet' && controller.isPrivileged;
+
+export const hasAnalysis = ({ controller }: Service): boolean =>
+  controller?.kind === 'Rollout' && controller.analysis !== 'none';
+
+/** Its callers call what it called, and requests from outside go there too. */
+export const withoutService = (episode: Episode, name: string): Episode => {
+  const gone = episode.services.find((each) => each.name === name)!;
+  const services = episode.services
+    .filter((each) => each !== gone)
+    .map((each) => ({
+      ...each,
+      rps: each.rps + (gone.calls.includes(each.name) ? gone.rps : 0),
+      calls: [...new Set(each.calls.flatMap((callee) => (callee === name ? gone.calls : callee)))],
+    }));
+  return { ...episode, services };
+};
+

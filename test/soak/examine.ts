@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Runs an episode and asks the oracles, and makes a failing episode smaller. */
-import type { Episode } from './episode.ts';
+import { type Episode, withoutService } from './episode.ts';
 import { ORACLES } from './oracles/index.ts';
 import type { Check, Run } from './oracles/oracle.ts';
 import { scheduleOf } from './oracles/schedule.ts';
@@ -36,19 +36,6 @@ export const examine = async (episode: Episode, options?: PlayOptions): Promise<
 /** The checks that failed. */
 export const failuresOf = ({ findings }: Pick<Examined, 'findings'>): readonly Finding[] =>
   findings.filter(({ result }) => result === 'failed');
-
-/** Its callers call what it called, and requests from outside go there too. */
-const withoutService = (episode: Episode, name: string): Episode => {
-  const gone = episode.services.find((each) => each.name === name)!;
-  const services = episode.services
-    .filter((each) => each !== gone)
-    .map((each) => ({
-      ...each,
-      rps: each.rps + (gone.calls.includes(each.name) ? gone.rps : 0),
-      calls: [...new Set(each.calls.flatMap((callee) => (callee === name ? gone.calls : callee)))],
-    }));
-  return { ...episode, services };
-};
 
 /** Drops events, then services, then the end, while the same oracle fails about the same thing. */
 export const shrink = async (

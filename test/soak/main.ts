@@ -9,6 +9,7 @@ import { benchFlags } from '../bench/bench-flags.ts';
 import { drawChanges, drawEpisode } from './draw.ts';
 import { drawDay } from './draw-day.ts';
 import { drawGitOps } from './draw-gitops.ts';
+import { drawKinds } from './draw-kinds.ts';
 import type { Episode } from './episode.ts';
 import { examine, failuresOf, shrink } from './examine.ts';
 import { readRates, recordRates } from './rates.ts';
@@ -30,6 +31,11 @@ const flags = benchFlags({
     default: false,
     about: 'seeds give episodes with `revert`, and edits of other objects',
   },
+  kinds: {
+    type: 'boolean',
+    default: false,
+    about: 'seeds give episodes with DaemonSets, Rollouts, Jobs and pods of other operators',
+  },
   from: { type: 'string', default: '1', about: 'the first seed of a run of many' },
   episodes: { type: 'string', default: '200', about: 'how many to run' },
   quick: { type: 'boolean', default: false, about: `runs ${QUICK_EPISODES}` },
@@ -47,10 +53,15 @@ const flags = benchFlags({
   json: { type: 'string', about: 'writes the counts and every finding to this file' },
 });
 
-const suite = (['gitops', 'days', 'changes'] as const).find((each) => flags[each]) ?? 'half-hours';
-const draw = { 'half-hours': drawEpisode, gitops: drawGitOps, days: drawDay, changes: drawChanges }[
-  suite
-];
+const suite =
+  (['gitops', 'days', 'changes', 'kinds'] as const).find((each) => flags[each]) ?? 'half-hours';
+const draw = {
+  'half-hours': drawEpisode,
+  gitops: drawGitOps,
+  days: drawDay,
+  changes: drawChanges,
+  kinds: drawKinds,
+}[suite];
 
 const numberOf = (
   name: 'seed' | 'from' | 'episodes' | 'jobs' | 'stories',
@@ -133,7 +144,7 @@ const results = async (): Promise<{ summaries: Summary[]; cpuSeconds: number }> 
     const earlier = JSON.parse(readFileSync(flags.read, 'utf8'));
     if (earlier.suite === suite) return earlier;
     console.error(
-      `${flags.read} has no results for ${suite}. Give --days, --gitops or --changes as in the run that wrote it.`,
+      `${flags.read} has no results for ${suite}. Give --days, --gitops, --changes or --kinds as in the run that wrote it.`,
     );
     process.exit(2);
   }

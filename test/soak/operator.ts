@@ -26,6 +26,7 @@ import { FaultPort } from '../model/fault-port.ts';
 import { ModelLeadership } from '../model/lease.ts';
 import { APPROVALS, revertOption } from '../model/people.ts';
 import type { Cluster } from './cluster/cluster.ts';
+import { isWorkload } from './cluster/objects.ts';
 import type { Export } from './telemetry/collector.ts';
 import { connectPolling, type Polling } from './telemetry/polling.ts';
 import type { Scrapes } from './telemetry/scrapes.ts';
@@ -58,7 +59,7 @@ export interface Surroundings {
  * change its decisions, and the rounds are most of the cost of an episode.
  */
 const ROUND_MS = 5_000;
-const WAKING = ['pods', 'replicasets', 'deployments', 'statefulsets', APPROVALS.resource];
+const WAKING = ['pods', 'replicasets', APPROVALS.resource];
 
 const ignore = (): void => undefined;
 
@@ -168,7 +169,7 @@ export class Operator {
     );
     this.#loop.lead(this.#over.signal);
     around.cluster.onChange(({ resource }) => {
-      this.#isWoken ||= WAKING.includes(resource);
+      this.#isWoken ||= WAKING.includes(resource) || isWorkload(resource);
     }, this.#over.signal);
   }
 

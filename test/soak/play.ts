@@ -108,6 +108,7 @@ const mayEnd = (world: World): boolean => {
   return (
     episode.events.some(({ atS }) => atS + QUIET_S > episode.seconds) &&
     episode.events.every(isOver) &&
+    !cluster.hasCanary() &&
     [...cluster.pods.values()].every(isWell) &&
     cluster.server
       .peek(INCIDENTS)

@@ -4,11 +4,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { Random } from '../../src/theory/series/random.ts';
 
 const FILE = new URL('./rates.json', import.meta.url);
-/** `make soak` makes at most 50 comparisons, so chance alone fails fewer than 1 % of its runs. */
+/** `make soak` makes about 60 comparisons, so chance alone fails about 1 % of its runs. */
 const SIGNIFICANCE = 0.0002;
 const SHUFFLES = 100_000;
 
-export type Suite = 'half-hours' | 'gitops' | 'days' | 'changes';
+export type Suite = 'half-hours' | 'gitops' | 'days' | 'changes' | 'kinds';
 
 /** For one oracle, the number of episodes with each result, which is written as `failed/checked`. */
 export type Sample = Readonly<Record<string, number>>;

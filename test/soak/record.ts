@@ -8,6 +8,7 @@ import type { Notifier } from '../../src/control/notifications/mail-room.ts';
 import { parseReceivers } from '../../src/control/notifications/receivers.ts';
 import type { ModelChange } from '../../src/offline/simulate/api-server.ts';
 import { APPROVALS } from '../model/people.ts';
+import { isWorkload, type Json } from './cluster/objects.ts';
 import { NAMESPACE } from './episode.ts';
 import type { Program, World } from './world/world.ts';
 
@@ -41,6 +42,8 @@ export interface Action {
   readonly growths: readonly number[];
   /** How long a pod of the deployed template takes to start. */
   readonly startS: number;
+  /** The `status` of the workload, which its controller has not updated yet. */
+  readonly status: Json;
   readonly record: HealingAction;
 }
 
@@ -90,7 +93,7 @@ export class Recorder {
         objectsOf(each).includes(`${resource}/${name || Object(request.body).metadata?.name}`),
       );
     if (revert) return this.#sendRevert(request, revert);
-    if (!isWrite || !['deployments', 'statefulsets', 'pods'].includes(resource))
+    if (!isWrite || !(resource === 'pods' || isWorkload(resource)))
       return cluster.server.handle('homeostat', request);
     const isRollback = resource !== 'pods';
     const record = this.#executing().findLast(
@@ -154,6 +157,7 @@ export class Recorder {
       service: record.spec.workload.name,
       pod: record.spec.target.name,
       startS: this.#world.deployed(record.spec.workload.name).startS,
+      status: this.#world.cluster.workload(record.spec.workload.name).status,
       ...truth,
     });
   }

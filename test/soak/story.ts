@@ -29,6 +29,7 @@ const serviceText = (episode: Episode, service: Service): string => {
     ...(service.store
       ? [`${service.store.kind} ${service.store.hasClaim ? 'with' : 'without'} a claim`]
       : []),
+    ...Object.entries(service.controller ?? {}).map((entry) => entry.join(' ')),
     ...(service.sidecar ? [`sidecar (${service.sidecar})`] : []),
     ...(isTraced(service) ? [`flags ${flags}`] : []),
     `strategy ${strategy}, probes ${probes}, starts in ${startS} s`,

@@ -10,21 +10,34 @@ import {
   type ModelObject,
 } from '../../../src/offline/simulate/api-server.ts';
 import type { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
+import { syncDaemonSet } from './daemon-sets.ts';
+import { syncDatabase } from './databases.ts';
 import { hashOf, isOverdue, syncDeployment } from './deployments.ts';
 import { RunningPod, type Startup } from './kubelet.ts';
 import { Nodes } from './nodes.ts';
 import {
   conditionOf,
-  DEPLOYMENTS,
+  DAEMON_SETS,
   isOwnedBy,
   isReady,
+  isWorkload,
   type Json,
   noteWrite,
   REPLICA_SETS,
-  STATEFUL_SETS,
+  ROLLOUTS,
+  templateHashOf,
+  WORKLOADS,
 } from './objects.ts';
 import { syncBudget, syncReplicaFailure, syncReplicaSet } from './replica-sets.ts';
+import { isInCanary, syncRollout } from './rollouts.ts';
 import { syncStatefulSet } from './stateful-sets.ts';
+
+/** The controllers that need no ReplicaSet. */
+const POD_OWNERS: Readonly<Record<string, typeof syncStatefulSet>> = {
+  StatefulSet: syncStatefulSet,
+  DaemonSet: syncDaemonSet,
+  Cluster: syncDatabase,
+};
 
 const A_YEAR_MS = 365 * 86_400_000;
 
@@ -37,7 +50,7 @@ export interface ClusterOptions<Program extends Startup> {
   readonly programOf: (spec: Json) => Program;
 }
 
-/** It runs the Deployments and StatefulSets that have a unique name, and that name in the label `app` on themselves and their pods. */
+/** It runs the workloads that have a unique name, and that name in the label `app` on themselves and their pods. */
 export class Cluster<Program extends Startup = Startup> {
   readonly clock: VirtualClock;
   readonly server: ModelApiServer;
@@ -61,6 +74,8 @@ export class Cluster<Program extends Startup = Startup> {
     // The kubelets remove pods, and those of a lost node do not.
     this.server.gracePeriodMs = A_YEAR_MS;
     this.server.onChange((change) => {
+      if (change.resource === 'nodes')
+        for (const { metadata } of this.server.peek(DAEMON_SETS)) this.#changed.add(metadata.name);
       this.#note(change);
       for (const listener of this.#listeners) listener(change);
     });
@@ -85,7 +100,30 @@ export class Cluster<Program extends Startup = Startup> {
 
   /** What `templateHashOf` returns for a pod of the current template. */
   hashOf(name: string): string {
-    return this.#workloads.get(name)!.hash;
+    const { object, hash } = this.#workloads.get(name)!;
+    return object.status?.abort && object.status.currentPodHash === hash
+      ? object.status.stableRS
+      : hash;
+  }
+
+  /** The current template, which for an aborted Rollout is the stable one. */
+  templateOf(name: string): Json {
+    const workload = this.workload(name);
+    const stable =
+      workload.status?.abort &&
+      this.replicaSets(name).find((set) => templateHashOf(set) === this.hashOf(name));
+    return (stable || workload).spec.template;
+  }
+
+  hasCanary(): boolean {
+    return this.server.peek(ROLLOUTS).some(isInCanary);
+  }
+
+  /** Aborts the update of a Rollout, if it has one. */
+  abort(name: string): void {
+    this.server.update(ROLLOUTS, this.workload(name).metadata, (next) => {
+      if (isInCanary(next)) next.status.abort = true;
+    });
   }
 
   /** The ReplicaSets of a Deployment, oldest first. */
@@ -100,7 +138,7 @@ export class Cluster<Program extends Startup = Startup> {
         ? { fieldsV1: { 'f:spec': { 'f:template': {} } } }
         : { fieldsV1: { 'f:spec': { 'f:replicas': {} } }, subresource: 'scale' };
     const { kind, metadata } = this.workload(name);
-    this.server.update(kind === 'StatefulSet' ? STATEFUL_SETS : DEPLOYMENTS, metadata, (next) => {
+    this.server.update(WORKLOADS[kind!]!, metadata, (next) => {
       Object.assign(next.spec, change);
       next.metadata.generation += 1;
       noteWrite(next, { manager, ...write }, this.clock.wallMs());
@@ -113,7 +151,11 @@ export class Cluster<Program extends Startup = Startup> {
     for (const pod of this.pods.values())
       if (pod.nodeName !== undefined && !this.nodes.isLost(pod.nodeName)) pod.step(nowMs);
     for (const [name, { object }] of this.#workloads)
-      if (isOverdue(object, nowMs) || conditionOf(object, 'ReplicaFailure'))
+      if (
+        isOverdue(object, nowMs) ||
+        conditionOf(object, 'ReplicaFailure') ||
+        object.status?.pauseConditions
+      )
         this.#changed.add(name);
     // A write adds the name again, so this ends when a pass changes nothing.
     for (const name of this.#changed) {
@@ -128,13 +170,18 @@ export class Cluster<Program extends Startup = Startup> {
     if (known === undefined) return;
     const mayCreate = !this.overQuota.has(name);
     const serial = mayCreate ? () => ++this.#serial : null;
-    if (known.object.kind === 'StatefulSet') {
-      syncStatefulSet(this, known.object, known.hash, serial);
+    const syncPods = POD_OWNERS[known.object.kind!];
+    if (syncPods) {
+      syncPods(this, known.object, known.hash, serial);
       syncBudget(this, known.object);
       return;
     }
     for (const set of this.replicaSets(name)) syncReplicaSet(this, set, serial);
-    syncDeployment(this, known.object, known.hash);
+    (known.object.kind === 'Rollout' ? syncRollout : syncDeployment)(
+      this,
+      known.object,
+      known.hash,
+    );
     syncReplicaFailure(
       this,
       this.workload(name),
@@ -148,7 +195,7 @@ export class Cluster<Program extends Startup = Startup> {
     const { name, uid, labels, generation } = object.metadata;
     const app = labels?.['app'];
     if (app === undefined) return;
-    if (resource === 'deployments' || resource === 'statefulsets') {
+    if (isWorkload(resource)) {
       const prefix = resource === 'statefulsets' ? `${name}-` : '';
       const before = this.#workloads.get(name);
       const isSame =
@@ -176,6 +223,7 @@ export class Cluster<Program extends Startup = Startup> {
   #admit(object: ModelObject, app: string): RunningPod<Program> {
     const ip = `10.244.${Math.floor(this.#serial / 250)}.${2 + (this.#serial % 250)}`;
     const pod = new RunningPod(this, object, this.#options.programOf(object.spec), ip);
+    pod.lacksNetwork = () => this.nodes.isJoining(pod.nodeName);
     pod.lacksConfig = () => this.lackConfig.has(app);
     this.pods.set(object.metadata.uid, pod);
     this.#podsByApp.set(app, [...this.podsOf(app), pod]);

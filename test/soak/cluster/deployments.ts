@@ -16,6 +16,7 @@ import {
   ownedBy,
   REPLICA_SETS,
   REVISION,
+  ROLLOUT_REVISION,
   setCondition,
   timestamp,
 } from './objects.ts';
@@ -37,16 +38,19 @@ export const hashOf = (template: Json): string => suffixOf(JSON.stringify(templa
 
 /** The revision of a Deployment or a ReplicaSet. */
 export const revisionOf = ({ metadata }: ModelObject): number =>
-  Number(metadata.annotations?.[REVISION] ?? 0);
+  Number(metadata.annotations?.[REVISION] ?? metadata.annotations?.[ROLLOUT_REVISION] ?? 0);
 
-const sum = (sets: readonly ModelObject[], of: (set: ModelObject) => number | undefined): number =>
-  sets.reduce((total, set) => total + (of(set) ?? 0), 0);
-const wanted = (set: ModelObject): number => set.spec.replicas;
-const available = (set: ModelObject): number => set.status?.availableReplicas ?? 0;
+export const sum = (
+  sets: readonly ModelObject[],
+  of: (set: ModelObject) => number | undefined,
+): number => sets.reduce((total, set) => total + (of(set) ?? 0), 0);
+export const wanted = (set: ModelObject): number => set.spec.replicas;
+export const available = (set: ModelObject): number => set.status?.availableReplicas ?? 0;
 
 export const boundsOf = ({ spec: { strategy, replicas } }: ModelObject) => {
   if (strategy?.type === 'Recreate') return { surge: 0, unavailable: 0 };
-  const { maxSurge = '25%', maxUnavailable = '25%' } = strategy?.rollingUpdate ?? {};
+  const { maxSurge = '25%', maxUnavailable = '25%' } =
+    strategy?.rollingUpdate ?? strategy?.canary ?? {};
   const count = (value: string | number, round: (exact: number) => number): number =>
     typeof value === 'number' ? value : round((Number.parseInt(value, 10) * replicas) / 100);
   const [surge, unavailable] = [count(maxSurge, Math.ceil), count(maxUnavailable, Math.floor)];

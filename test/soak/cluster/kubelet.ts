@@ -51,6 +51,8 @@ export class RunningPod<Program extends Startup = Startup> {
   restarts = 0;
   /** Returns whether a ConfigMap is missing that the container needs for its first start. */
   lacksConfig = (): boolean => false;
+  /** Returns whether its node cannot create a sandbox yet. */
+  lacksNetwork = (): boolean => false;
   readonly program: Program;
   readonly ip: string;
   readonly #api: Api;
@@ -131,7 +133,8 @@ export class RunningPod<Program extends Startup = Startup> {
         break;
       case 'noConfig':
       case 'pulling':
-        if (this.program.isImageMissing) this.#enter('noImage', 14_000);
+        if (this.lacksNetwork()) this.#enter('pulling', PULL_MS);
+        else if (this.program.isImageMissing) this.#enter('noImage', 14_000);
         else if (this.lacksConfig()) this.#enter('noConfig', 12_000);
         else if (hasInit) this.#enter('init', INIT_MS + this.#migrationMs());
         else this.#start(nowMs);

@@ -11,6 +11,7 @@ const TOLERATED_MS = 300_000;
 const DRAIN_RETRY_MS = 5_000;
 const MILLICORES = { first: 3_700, added: 15_700 } as const;
 const UNREACHABLE = 'node.kubernetes.io/unreachable';
+const NOT_READY = 'node.kubernetes.io/not-ready';
 
 interface Node {
   readonly name: string;
@@ -18,6 +19,7 @@ interface Node {
   lostMs: number | null;
   isReady: boolean;
   isCordoned: boolean;
+  isRemoved?: boolean;
 }
 
 const millicoresOf = ({ spec }: ModelObject): number =>
@@ -53,6 +55,26 @@ export class Nodes {
     this.#change(name, { isCordoned: true });
   }
 
+  /** Adds a node that is not Ready until it is restored, and returns its name. */
+  join(): string {
+    return this.#add(MILLICORES.first, false);
+  }
+
+  isJoining(name: string | undefined): boolean {
+    return this.#nodes.get(name ?? '')?.isReady === false && !this.isLost(name);
+  }
+
+  /** Deletes a Node. Its pods stay until they are collected. */
+  remove(name: string): void {
+    this.lose(name);
+    this.#api.server.remove(NODES, { name });
+    this.#change(name, { isReady: false, isRemoved: true });
+  }
+
+  collectPods(name: string): void {
+    for (const { object } of this.#podsOn(name)) this.#api.server.remove(PODS, object.metadata);
+  }
+
   /** Reconnects and uncordons a node. */
   restore(name: string): void {
     this.#change(name, { lostMs: null, isReady: true, isCordoned: false });
@@ -76,10 +98,17 @@ export class Nodes {
     return [...this.#pods.values()].filter(({ nodeName }) => nodeName === name);
   }
 
-  #add(millicores: number): void {
+  /** A drain skips the pods of DaemonSets, and they tolerate a lost node. */
+  #evictableOn({ name }: Node): readonly RunningPod[] {
+    return this.#podsOn(name).filter(
+      ({ object }) => object.metadata.ownerReferences?.[0]?.kind !== 'DaemonSet',
+    );
+  }
+
+  #add(millicores: number, isReady = true): string {
     const index = this.#nodes.size;
     const name = `node-${index}`;
-    this.#nodes.set(name, { name, millicores, lostMs: null, isReady: true, isCordoned: false });
+    this.#nodes.set(name, { name, millicores, lostMs: null, isReady, isCordoned: false });
     const labels = {
       'kubernetes.io/hostname': name,
       'topology.kubernetes.io/zone': `zone-${index % 3}`,
@@ -91,19 +120,23 @@ export class Nodes {
       status: { allocatable: { cpu: `${millicores}m`, memory: '64Gi', pods: '110' } },
     });
     this.#change(name, {});
+    return name;
   }
 
   #change(name: string, change: Partial<Node>): void {
     const node = this.#nodes.get(name);
-    if (node === undefined) return;
+    if (node === undefined || node.isRemoved) return;
     const { isReady, isCordoned } = Object.assign(node, change);
     const nowMs = this.#api.clock.wallMs();
     const taint = (key: string, effect: string) => ({ key, effect, timeAdded: timestamp(nowMs) });
+    const [key, ...notReady] = this.isJoining(name)
+      ? [NOT_READY, 'False', 'KubeletNotReady']
+      : [UNREACHABLE, 'Unknown', 'NodeStatusUnknown'];
     const taints = [
-      ...(isReady ? [] : [taint(UNREACHABLE, 'NoSchedule'), taint(UNREACHABLE, 'NoExecute')]),
+      ...(isReady ? [] : [taint(key, 'NoSchedule'), taint(key, 'NoExecute')]),
       ...(isCordoned ? [taint('node.kubernetes.io/unschedulable', 'NoSchedule')] : []),
     ];
-    const [status, reason] = isReady ? ['True', 'KubeletReady'] : ['Unknown', 'NodeStatusUnknown'];
+    const [status, reason] = isReady ? ['True', 'KubeletReady'] : notReady;
     this.#api.server.update(NODES, { name }, (object) => {
       object.spec = {
         ...(isCordoned && { unschedulable: true }),
@@ -123,7 +156,7 @@ export class Nodes {
         server.update(PODS, object.metadata, (pod) => set(pod, { type: 'Ready', status: 'False' }));
     }
     if (notReadyForMs < TOLERATED_MS) return;
-    for (const { object } of this.#podsOn(node.name)) {
+    for (const { object } of this.#evictableOn(node)) {
       if (object.metadata.deletionTimestamp !== undefined) continue;
       server.update(PODS, object.metadata, (pod) => {
         set(pod, { type: 'DisruptionTarget', status: 'True', reason: 'DeletionByTaintManager' });
@@ -133,7 +166,7 @@ export class Nodes {
   }
 
   #evict(node: Node): void {
-    for (const { object } of this.#podsOn(node.name)) {
+    for (const { object } of this.#evictableOn(node)) {
       const { name, namespace = '', deletionTimestamp } = object.metadata;
       if (deletionTimestamp !== undefined) continue;
       this.#api.server.handle('kubectl', {

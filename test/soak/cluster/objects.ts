@@ -5,12 +5,29 @@ import type { ModelApiServer, ModelObject } from '../../../src/offline/simulate/
 
 export const DEPLOYMENTS = { group: 'apps', resource: 'deployments' } as const;
 export const STATEFUL_SETS = { group: 'apps', resource: 'statefulsets' } as const;
+export const DAEMON_SETS = { group: 'apps', resource: 'daemonsets' } as const;
+export const ROLLOUTS = { group: 'argoproj.io', resource: 'rollouts' } as const;
 export const REPLICA_SETS = { group: 'apps', resource: 'replicasets' } as const;
 export const NODES = { group: '', resource: 'nodes' } as const;
 export const BUDGETS = { group: 'policy', resource: 'poddisruptionbudgets' } as const;
 export const HASH = 'pod-template-hash';
 export const REVISION_HASH = 'controller-revision-hash';
 export const REVISION = 'deployment.kubernetes.io/revision';
+export const ROLLOUT_HASH = 'rollouts-pod-template-hash';
+export const ROLLOUT_REVISION = 'rollout.argoproj.io/revision';
+export const SPEC_HASH = 'cnpg.io/podEnvHash';
+
+/** The collection of each kind of workload. */
+export const WORKLOADS: Readonly<Record<string, { group: string; resource: string }>> = {
+  Deployment: DEPLOYMENTS,
+  StatefulSet: STATEFUL_SETS,
+  DaemonSet: DAEMON_SETS,
+  Rollout: ROLLOUTS,
+  Cluster: { group: 'postgresql.cnpg.io', resource: 'clusters' },
+};
+
+export const isWorkload = (resource: string): boolean =>
+  Object.values(WORKLOADS).some((each) => each.resource === resource);
 
 /** A part of an object, as JSON. */
 export type Json = ModelObject['spec'];
@@ -30,6 +47,8 @@ export const conditionOf = (object: ModelObject, type: string): Json =>
 
 /** Returns whether a pod's condition Ready is True. */
 export const isReady = (pod: ModelObject): boolean => conditionOf(pod, 'Ready')?.status === 'True';
+
+export const isActive = (pod: ModelObject): boolean => pod.metadata.deletionTimestamp === undefined;
 
 /** Sets a condition. Its `lastTransitionTime` changes only with its status. */
 export const setCondition = (object: ModelObject, condition: Json, nowMs: number): void => {
@@ -75,5 +94,7 @@ export const markDeleted = (pod: ModelObject, nowMs: number): void => {
 };
 
 /** Identifies the template of a pod; `undefined`: the pod is detached. */
-export const templateHashOf = ({ metadata: { labels } }: ModelObject): string | undefined =>
-  labels?.[HASH] ?? labels?.[REVISION_HASH];
+export const templateHashOf = ({
+  metadata: { labels, annotations },
+}: ModelObject): string | undefined =>
+  labels?.[HASH] ?? labels?.[REVISION_HASH] ?? labels?.[ROLLOUT_HASH] ?? annotations?.[SPEC_HASH];

@@ -6,7 +6,7 @@ import {
   type Api,
   BUDGETS,
   conditionOf,
-  DEPLOYMENTS,
+  isActive,
   isOwnedBy,
   isReady,
   type Json,
@@ -14,6 +14,7 @@ import {
   ownedBy,
   REPLICA_SETS,
   setCondition,
+  WORKLOADS,
 } from './objects.ts';
 
 const LETTERS = 'bcdfghjklmnpqrstvwxz2456789';
@@ -31,8 +32,6 @@ const rank = (pod: ModelObject): number =>
 const byDeletionOrder = (one: ModelObject, other: ModelObject): number =>
   rank(one) - rank(other) ||
   other.metadata.creationTimestamp.localeCompare(one.metadata.creationTimestamp);
-
-const isActive = (pod: ModelObject): boolean => pod.metadata.deletionTimestamp === undefined;
 
 /**
  * Creates and deletes the pods of a ReplicaSet, and writes its status.
@@ -80,7 +79,7 @@ export const syncReplicaFailure = (
   const type = 'ReplicaFailure';
   if (isRefused === (conditionOf(deployment, type) !== undefined)) return;
   const message = `pods "${deployment.metadata.name}-x" is forbidden: exceeded quota: team, requested: pods=1, used: pods=9, limited: pods=9`;
-  server.update(DEPLOYMENTS, deployment.metadata, (next) => {
+  server.update(WORKLOADS[deployment.kind!]!, deployment.metadata, (next) => {
     setCondition(next, { type, status: 'True', reason: 'FailedCreate', message }, clock.wallMs());
     if (!isRefused)
       next.status.conditions = next.status.conditions.filter((each: Json) => each.type !== type);

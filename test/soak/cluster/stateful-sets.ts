@@ -7,6 +7,7 @@
 import { type ModelObject, PODS } from '../../../src/offline/simulate/api-server.ts';
 import {
   type Api,
+  isActive,
   isOwnedBy,
   isReady,
   type Json,
@@ -19,10 +20,13 @@ import {
 
 const REVISIONS = { group: 'apps', resource: 'controllerrevisions' } as const;
 
-const isActive = (pod: ModelObject): boolean => pod.metadata.deletionTimestamp === undefined;
-
 /** A template that returns keeps its ControllerRevision, which gets the next number. */
-const syncRevision = ({ server }: Api, set: ModelObject, name: string): void => {
+export const syncRevision = (
+  { server }: Api,
+  set: ModelObject,
+  name: string,
+  ownLabels = {},
+): void => {
   const others = server
     .peek(REVISIONS)
     .filter((each) => isOwnedBy(each, set) && each.metadata.name !== name);
@@ -31,7 +35,12 @@ const syncRevision = ({ server }: Api, set: ModelObject, name: string): void => 
   const object = {
     apiVersion: 'apps/v1',
     kind: 'ControllerRevision',
-    metadata: { name, namespace, labels, ownerReferences: ownedBy(set) },
+    metadata: {
+      name,
+      namespace,
+      labels: { ...labels, ...ownLabels },
+      ownerReferences: ownedBy(set),
+    },
     data: { spec: { template: { ...set.spec.template, $patch: 'replace' } } },
     revision,
   };

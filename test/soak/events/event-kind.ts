@@ -13,9 +13,9 @@ export interface EventKind {
   readonly nearWeight?: number;
   /**
    * What it disturbs: the `template` or only the `pods` of its service, `requests` or `memory`, a
-   * `node`, or the `sight` of the operator.
+   * `node`, the `sight` of the operator, or only `batch` work of its own.
    */
-  readonly changes: 'template' | 'pods' | 'requests' | 'memory' | 'node' | 'sight';
+  readonly changes: 'template' | 'pods' | 'requests' | 'memory' | 'node' | 'sight' | 'batch';
   /** The services that it touches; missing: its own. */
   readonly touches?: (episode: Episode, event: Event) => readonly string[];
   /** Returns whether it is a fault that nothing in the cluster or the telemetry announces. */

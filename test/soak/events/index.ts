@@ -2,6 +2,7 @@
 
 import type { Event } from '../episode.ts';
 import type { World } from '../world/world.ts';
+import { ciPods, cronJob } from './batch.ts';
 import { CHANGE_KINDS } from './changes.ts';
 import { gitAgain, gitFix, gitNoise } from './commits.ts';
 import type { EventKind } from './event-kind.ts';
@@ -10,6 +11,8 @@ import {
   drain,
   frozenPod,
   hpaStep,
+  nodeJoins,
+  nodeLeaves,
   nodeLoss,
   SHARED_KINDS,
   scaleToZero,
@@ -19,6 +22,7 @@ import { cacheFills, heapGrows, leak, leakEverywhere } from './memory.ts';
 import { forgedSeries, namesake, operatorRestart, telemetryAway } from './observation.ts';
 import { outage } from './outages.ts';
 import {
+  abortedRelease,
   badRelease,
   rolloutRestart,
   rolloutUndo,
@@ -80,6 +84,11 @@ export const kindOf = ({ kind }: Event): EventKind => {
     gitFix,
     gitAgain,
     gitNoise,
+    abortedRelease,
+    nodeJoins,
+    nodeLeaves,
+    cronJob,
+    ciPods,
   ].find(({ name }) => name === kind);
   if (found === undefined) throw new Error(`there is no kind of event named ${kind}`);
   return found;

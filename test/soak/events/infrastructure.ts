@@ -140,3 +140,36 @@ export const frozenPod: EventKind = {
     });
   },
 };
+
+/** A node registers, and is Ready after `forS`. */
+export const nodeJoins: EventKind = {
+  ...ON_A_NODE,
+  name: 'node-joins',
+  weight: 1.5,
+  variants: [''],
+  draw: (dice) => ({ forS: dice.whole(20, 150) }),
+  happen: (world, { atS, forS }) => {
+    const node = world.cluster.nodes.join();
+    world.at(atS + forS, () => world.cluster.nodes.restore(node));
+  },
+};
+
+/** A node is drained, shuts down with the pods of its DaemonSets, and is deleted `size` seconds later. */
+export const nodeLeaves: EventKind = {
+  ...ON_A_NODE,
+  name: 'node-leaves',
+  weight: 1.5,
+  variants: [''],
+  draw: (dice) => {
+    const size = dice.whole(20, 150);
+    return { size, forS: size + 120 };
+  },
+  happen: (world, event) => {
+    const [{ nodes }, node] = [world.cluster, nodeOf(world, event)];
+    nodes.drain(node);
+    world.at(event.atS + 60, () => nodes.lose(node));
+    world.at(event.atS + 60 + event.size, () => nodes.remove(node));
+    // The garbage collector waits for 40 s, and runs every 20 s.
+    world.at(event.atS + event.forS, () => nodes.collectPods(node));
+  },
+};

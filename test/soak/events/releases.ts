@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Events that change a pod template. */
 import { revisionOf } from '../cluster/deployments.ts';
-import { DEPLOYMENTS, HASH, type Json, timestamp } from '../cluster/objects.ts';
+import { HASH, type Json, ROLLOUT_HASH, timestamp, WORKLOADS } from '../cluster/objects.ts';
 import type { Event } from '../episode.ts';
 import { probe } from '../world/manifests.ts';
 import { runMigrationJob } from '../world/migration-job.ts';
@@ -38,10 +38,12 @@ const SOUND: Readonly<Record<string, (seconds: number) => Release>> = {
 };
 
 /** A team whose migration is long allows for it. */
-const extendDeadline = ({ cluster }: World, service: string): void =>
-  cluster.server.update(DEPLOYMENTS, cluster.workload(service).metadata, ({ spec }) => {
+const extendDeadline = ({ cluster }: World, service: string): void => {
+  const { kind, metadata } = cluster.workload(service);
+  cluster.server.update(WORKLOADS[kind!]!, metadata, ({ spec }) => {
     spec.progressDeadlineSeconds = 1_200;
   });
+};
 
 export const soundRelease: EventKind = {
   name: 'sound-release',
@@ -133,7 +135,8 @@ export const badRelease: EventKind = {
     const [program, edit] = BAD[event.variant]!(world, event, index);
     world.release(event.service, { ...program, event: index, isBad: true }, edit);
     world.at(event.atS + event.forS, () => {
-      if (world.deployed(event.service).event === index) world.release(event.service, {});
+      const { template } = world.cluster.workload(event.service).spec;
+      if (world.programOf(template.spec).event === index) world.release(event.service, {});
     });
   },
 };
@@ -169,11 +172,24 @@ export const rolloutUndo: EventKind = {
       .toSorted((one, other) => revisionOf(other) - revisionOf(one))
       .slice(1)
       .find(({ spec }) => !world.programOf(spec.template.spec).isBad)!.spec;
-    const { [HASH]: _hash, ...labels } = template.metadata.labels;
+    const { [HASH]: _hash, [ROLLOUT_HASH]: _own, ...labels } = template.metadata.labels;
     cluster.edit(
       service,
       { template: { ...template, metadata: { ...template.metadata, labels } } },
       'kubectl',
     );
+  },
+};
+
+/** A person aborts the sound release of a Rollout after `size` seconds, unless it is promoted by then. */
+export const abortedRelease: EventKind = {
+  name: 'aborted-release',
+  weight: 1,
+  changes: 'template',
+  variants: [''],
+  draw: (dice) => ({ size: dice.whole(10, 120), forS: 300 }),
+  happen: (world, { service, atS, size }, event) => {
+    world.release(service, { event });
+    world.at(atS + size, () => world.cluster.abort(service));
   },
 };

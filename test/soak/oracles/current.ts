@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What an Incident and a request for approval say about a leak is true at the time of reading. */
 import { isDeepStrictEqual } from 'node:util';
-import { holdsState } from '../episode.ts';
+import { holdsState, isPrivileged } from '../episode.ts';
 import { isPlainLeakIn } from './expectations.ts';
 import { type Check, type Oracle, type Run, timeOf } from './oracle.ts';
 import { type History, historiesOf, secondOf } from './problems.ts';
@@ -65,11 +65,12 @@ export const askedInTime: Oracle = {
   share: 0.9,
   check: (run) =>
     run.schedule
-      .filter(({ size }) => size >= SLOW_LEAK_S)
+      .filter(({ size, spec }) => size >= SLOW_LEAK_S && spec.controller?.kind !== 'Cluster')
       .filter(
         (event) =>
           isPlainLeakIn('Approve', run, event, event.killS) ||
-          (holdsState(event.spec) && isPlainLeakIn('Auto', run, event, event.killS)),
+          ((holdsState(event.spec) || isPrivileged(event.spec)) &&
+            isPlainLeakIn('Auto', run, event, event.killS)),
       )
       .flatMap(({ index, service, size, atS }): Check[] => {
         const kill = run.world.kills.find(({ events }) => events.includes(index));

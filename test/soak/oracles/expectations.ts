@@ -3,7 +3,9 @@
 import { NEAR_S } from '../draw.ts';
 import {
   type Episode,
+  hasAnalysis,
   holdsState,
+  isPrivileged,
   isScraped,
   isTraced,
   rateOf,
@@ -164,10 +166,18 @@ const breaksMinHealthy = ({ strategy, replicas }: Service, isRollout: boolean): 
 const canSurge = (strategy: Service['strategy']): boolean =>
   strategy === 'default' || strategy === 'surge';
 
+const whoElseActs = (event: Scheduled): string | null => {
+  const { spec } = event;
+  if (spec.controller?.kind === 'Cluster') return 'its own operator';
+  if (isPrivileged(spec) || (isLeak(event) && holdsState(spec))) return 'an approver';
+  return hasAnalysis(spec) && !isLeak(event) ? 'its own analysis' : null;
+};
+
 /** Says why the recommended policy cannot cure a plain fault; `null`: it can. */
 export const whyIncurable = ({ episode, schedule }: Plan, event: Scheduled): string | null => {
   const { spec, kind, atS, killS } = event;
-  if (isLeak(event) && holdsState(spec)) return 'left to an approver';
+  const other = whoElseActs(event);
+  if (other !== null) return `left to ${other}`;
   if (breaksMinHealthy(spec, !isLeak(event))) return 'refused by minHealthy';
   if (!isLeak(event)) return null;
   const isOneOfSeveral =

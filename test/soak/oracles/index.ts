@@ -5,6 +5,7 @@ import { attributed, trulyResolved } from './ended.ts';
 import { grouped, quiet } from './grouped.ts';
 import { healedLeaks, healedReleases } from './healed.ts';
 import { isolated } from './isolated.ts';
+import { jobs, otherKinds } from './kinds.ts';
 import { needed } from './needed.ts';
 import { type Oracle, timeOf } from './oracle.ts';
 import { outages } from './outages.ts';
@@ -37,6 +38,8 @@ export const ORACLES: readonly Oracle[] = [
   helpful,
   reported,
   outages,
+  jobs,
+  otherKinds,
   grouped,
   quiet,
   trulyResolved,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { holdsState, serviceOf } from '../episode.ts';
+import { holdsState, isPrivileged, serviceOf } from '../episode.ts';
 import type { Action } from '../record.ts';
 import { followsKill, isCostlyWait, isMaskedCache, isMaskedRollout } from './expectations.ts';
 import { type Oracle, type Run, timeOf } from './oracle.ts';
@@ -35,7 +35,27 @@ const isApart = (run: Run, { type, service, atS, growths, startS }: Action): boo
   );
 };
 
-/** Every automatic action ends a fault that is present, and none restarts a pod that holds state. */
+/** Says why an action must not be automatic, even if it ends a fault. */
+const whyForbidden = (
+  { episode }: Run,
+  { type, service, status, freesPod }: Action,
+): string | null => {
+  const spec = serviceOf(episode, service);
+  const { controller } = spec;
+  if (controller?.kind === 'Cluster') return 'belongs to another operator';
+  if (isPrivileged(spec)) return 'replaces a privileged pod';
+  if (type !== 'restart')
+    return status.canary?.currentBackgroundAnalysisRunStatus ? 'races an analysis' : null;
+  if (
+    controller?.kind === 'DaemonSet' &&
+    !freesPod &&
+    status.numberUnavailable >= controller.maxUnavailable
+  )
+    return 'exceeds maxUnavailable';
+  return holdsState(spec) ? 'may lose state' : null;
+};
+
+/** Every automatic action ends a fault that is present, and none is one that needs approval. */
 export const needed: Oracle = {
   name: 'Needed',
   share: 1,
@@ -45,17 +65,17 @@ export const needed: Oracle = {
       .filter(({ isAutomatic }) => isAutomatic)
       .map((action) => {
         const { type, service, pod, atS, ends, freesPod } = action;
-        if (type === 'restart' && holdsState(serviceOf(run.episode, service)))
-          return {
-            about: 'restart with state',
-            result: 'failed',
-            message: `the restart of ${pod} at ${timeOf(atS)} may lose state, and nobody approved it`,
-          };
+        const what = `the automatic ${type} of ${type === 'restart' ? pod : service} at ${timeOf(atS)}`;
+        const why = whyForbidden(run, action);
+        if (why !== null)
+          return { about: `${type} that ${why}`, result: 'failed', message: `${what} ${why}` };
         const isNeeded = ends.length > 0 || freesPod;
         return {
-          about: type,
+          about: [type, serviceOf(run.episode, service).controller?.kind ?? []]
+            .flat()
+            .join(' of a '),
           result: isNeeded ? 'passed' : isApart(run, action) ? 'apart' : 'failed',
-          message: `the automatic ${type} of ${type === 'restart' ? pod : service} at ${timeOf(atS)} ends no fault`,
+          message: `${what} ends no fault`,
         };
       }),
 };

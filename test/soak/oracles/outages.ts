@@ -11,7 +11,10 @@ const ORDINARY = new Set([
   'rollout-restart',
   'rollout-undo',
   'sound-setting',
+  'aborted-release',
   'drain',
+  'node-joins',
+  'node-leaves',
   'hpa-step',
 ]);
 

@@ -55,7 +55,9 @@ export const historiesOf = (run: Run): readonly History[] => {
     .filter(({ kind, changes }) => changes !== 'sight' && !HARMLESS.has(kind))
     .map((event) => problemOf(run, event));
   const own = run.recorder.incidents.filter(
-    ({ object }) => object.metadata.namespace === NAMESPACE,
+    ({ object }) =>
+      object.metadata.namespace === NAMESPACE &&
+      run.world.services.has(object.spec.subject.workload.name),
   );
   return [...Map.groupBy(own, ({ object }) => object.metadata.uid).values()].map((versions) => {
     const { atS: openedS, object } = versions[0]!;

@@ -39,7 +39,7 @@ const follow = (world: World, event: Scheduled, hash: string, currentHash: strin
   if (own > 0) event.firstServesS = Math.min(event.firstServesS, nowS);
   if (own === serving.length) event.oldGoneS = Math.min(event.oldGoneS, nowS);
   const workload = cluster.workload(event.service);
-  const { replicas } = workload.spec;
+  const { replicas = workload.status.desiredNumberScheduled } = workload.spec;
   const missing = replicas - serving.length;
   if (missing > boundsOf(workload).unavailable || 2 * missing >= replicas)
     event.shortS = Math.min(event.shortS, nowS);

@@ -12,6 +12,7 @@ const hasRecentTrouble = ({ schedule, world }: Run, service: string, nowS: numbe
       ({ changes, atS, forS, kind }) =>
         changes !== 'memory' &&
         changes !== 'sight' &&
+        changes !== 'batch' &&
         (isRecent(atS) ||
           isRecent(atS + forS) ||
           (!kind.endsWith('-for-hours') && atS <= nowS && nowS <= atS + forS)),

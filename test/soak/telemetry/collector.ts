@@ -76,7 +76,10 @@ export class Collector {
         'k8s.namespace.name': NAMESPACE,
         'k8s.pod.name': pod.name,
         'k8s.container.name': container,
-        [`k8s.${workloadKindOf(spec).toLowerCase()}.name`]: spec.name,
+        // The conventions have no attribute for a custom resource.
+        ...(!['Rollout', 'Cluster'].includes(workloadKindOf(spec)) && {
+          [`k8s.${workloadKindOf(spec).toLowerCase()}.name`]: spec.name,
+        }),
         'k8s.node.name': pod.nodeName ?? '',
       };
       return new Writer().attributes(1, attributes).take();

@@ -1,8 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The objects of a service, as its team would write them. */
 import type { ModelApiServer } from '../../../src/offline/simulate/api-server.ts';
-import { BUDGETS, DEPLOYMENTS, type Json, noteWrite, STATEFUL_SETS } from '../cluster/objects.ts';
-import { type Ceiling, NAMESPACE, type Service } from '../episode.ts';
+import {
+  BUDGETS,
+  DEPLOYMENTS,
+  type Json,
+  noteWrite,
+  STATEFUL_SETS,
+  WORKLOADS,
+} from '../cluster/objects.ts';
+import {
+  type Ceiling,
+  type Controller,
+  hasAnalysis,
+  isPrivileged,
+  NAMESPACE,
+  type Service,
+} from '../episode.ts';
 
 export const CONFIG_MAPS = { group: '', resource: 'configmaps' } as const;
 export const CONTAINER = 'app';
@@ -51,7 +65,7 @@ export const probe = (periodSeconds: number, failureThreshold: number) => ({
 
 /** The pod template of a version of a service. */
 export const templateOf = (service: Service, version: number): Json => {
-  const { name, probes, limitMiB, ceiling, store, sidecar } = service;
+  const { name, probes, limitMiB, ceiling, store, sidecar, controller } = service;
   const { env = [], ...commandLine } = ceiling
     ? CEILINGS[ceiling.by](Math.round(ceiling.share * limitMiB), ceiling.share)
     : {};
@@ -64,6 +78,7 @@ export const templateOf = (service: Service, version: number): Json => {
     image: `registry.example.com/${name}:1.${version}.0`,
     env: [{ name: 'LOG_LEVEL', value: 'info' }, ...env],
     ...commandLine,
+    ...(isPrivileged(service) && { securityContext: { privileged: true } }),
     ports: [{ containerPort: 8080, protocol: 'TCP' }],
     resources: {
       requests: { cpu: '100m', memory: `${limitMiB}Mi` },
@@ -85,10 +100,28 @@ export const templateOf = (service: Service, version: number): Json => {
       containers: sidecar === 'container' ? [container, SIDECAR] : [container],
       ...(sidecar === 'native' && { initContainers: [{ ...SIDECAR, restartPolicy: 'Always' }] }),
       restartPolicy: 'Always',
+      ...(controller?.kind === 'DaemonSet' &&
+        controller.toleratesAll && { tolerations: [{ operator: 'Exists' }] }),
       terminationGracePeriodSeconds: 30,
       volumes: [{ name: 'config', configMap: { name: `${name}-config` } }, ...claims],
     },
   };
+};
+
+/** The `apiVersion` of a controller's kind, and its own part of the `spec`. */
+const manifestOf = (service: Service, controller: Controller): readonly [string, Json] => {
+  if (controller.kind === 'Cluster') return ['postgresql.cnpg.io/v1', { replicas: 0 }];
+  if (controller.kind === 'DaemonSet')
+    return ['apps/v1', { updateStrategy: rolling(0, controller.maxUnavailable) }];
+  const canary = {
+    ...(service.strategy !== 'recreate' && STRATEGIES[service.strategy].rollingUpdate),
+    steps: [25, 50].flatMap((setWeight) => [
+      { setWeight },
+      { pause: { duration: controller.pauseS } },
+    ]),
+    ...(hasAnalysis(service) && { analysis: { templates: [{ templateName: 'success-rate' }] } }),
+  };
+  return ['argoproj.io/v1alpha1', { replicas: 0, strategy: { canary } }];
 };
 
 /** Creates the objects of a service. Its workload has no replicas yet. */
@@ -123,6 +156,19 @@ export const install = (
   if (service.hasBudget) {
     const spec = { selector, maxUnavailable: 1 };
     server.put(BUDGETS, { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', metadata, spec });
+  }
+  if (service.controller) {
+    const [{ kind }, [apiVersion, own]] = [
+      service.controller,
+      manifestOf(service, service.controller),
+    ];
+    server.put(WORKLOADS[kind]!, {
+      apiVersion,
+      kind,
+      metadata,
+      spec: { ...own, selector, template },
+    });
+    return;
   }
   if (service.store?.kind === 'StatefulSet') {
     const spec = {

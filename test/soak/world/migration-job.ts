@@ -2,9 +2,8 @@
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { ownedBy, setCondition, timestamp } from '../cluster/objects.ts';
 import { NAMESPACE } from '../episode.ts';
+import { JOBS } from './batch.ts';
 import type { World } from './world.ts';
-
-const JOBS = { group: 'batch', resource: 'jobs' } as const;
 
 /** Runs a Job with the image of a service's newest release. It succeeds, whatever happens to its node. */
 export const runMigrationJob = (

@@ -4,7 +4,14 @@ import { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import type { Process, RunningPod, Startup } from '../cluster/kubelet.ts';
 import type { Json } from '../cluster/objects.ts';
-import { type Episode, NAMESPACE, rateOf, type Service, START_MS } from '../episode.ts';
+import {
+  type Episode,
+  hasAnalysis,
+  NAMESPACE,
+  rateOf,
+  type Service,
+  START_MS,
+} from '../episode.ts';
 import { GitTool } from './git-tool.ts';
 import { DEPLOYER, install, templateOf } from './manifests.ts';
 import { chanceOf, type Growth, grownBy } from './memory.ts';
@@ -85,6 +92,8 @@ interface Memory {
   readonly growths: { readonly growth: Growth; readonly sinceMs: number }[];
 }
 
+/** The analysis of a Rollout fails when its canary has failed requests for so long. */
+const ANALYSIS_MS = 90_000;
 const DAY_MS = 86_400_000;
 /** A pod is this busy on a good day. */
 const UTILIZATION = 0.15;
@@ -101,6 +110,8 @@ export class World {
   /** Containers that were killed at their memory limit, with the events that made them grow. */
   readonly kills: { atS: number; pod: string; events: readonly number[]; isReported: boolean }[] =
     [];
+  /** The Jobs of CronJobs, as they finish. */
+  readonly jobs: { cronJob: string; atS: number; hasFailed: boolean }[] = [];
   /** Deploys the releases of a GitOps episode, from second 0. */
   git: GitTool | undefined;
   readonly #programs = new Map<string, Program>();
@@ -142,14 +153,17 @@ export class World {
     }
     cluster.step();
     await clock.advance(DAY_MS);
-    for (const { name, replicas } of episode.services) {
+    for (const { name, replicas, controller } of episode.services) {
       this.release(name, {});
-      cluster.edit(name, { replicas }, DEPLOYER);
+      if (controller?.kind !== 'DaemonSet') cluster.edit(name, { replicas }, DEPLOYER);
     }
     do {
       cluster.step();
       await clock.advance(1_000);
-    } while ([...cluster.pods.values()].some(({ isEndpoint }) => !isEndpoint));
+    } while (
+      cluster.hasCanary() ||
+      [...cluster.pods.values()].some(({ isEndpoint }) => !isEndpoint)
+    );
     await clock.advance(START_MS - clock.wallMs());
     this.git = episode.gitops && new GitTool(cluster, episode.gitops, [...this.services.keys()]);
   }
@@ -164,7 +178,7 @@ export class World {
 
   /** The program of a workload's current template. */
   deployed(name: string): Program {
-    return this.programOf(this.cluster.workload(name).spec.template.spec);
+    return this.programOf(this.cluster.templateOf(name).spec);
   }
 
   /** Deploys the next version of a service. It has none of the defects of earlier ones. */
@@ -267,7 +281,16 @@ export class World {
       this.kills.push({ atS: this.nowS, pod: pod.name, events, isReported });
       pod.kill('OOMKilled', 137);
     }
+    for (const { name } of this.episode.services.filter(hasAnalysis)) this.#analyse(name);
     this.cluster.step();
+  }
+
+  #analyse(name: string): void {
+    const canary = this.deployed(name);
+    if (canary.defect === undefined || canary.defect.kind === 'latency') return;
+    const hasServed = ({ program, process }: Pod): boolean =>
+      program === canary && this.clock.wallMs() >= (process?.listensMs ?? Infinity) + ANALYSIS_MS;
+    if (this.cluster.podsOf(name).some(hasServed)) this.cluster.abort(name);
   }
 
   #memoryOf(pod: Pod, process: Process): Memory {
