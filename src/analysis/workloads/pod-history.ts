@@ -10,6 +10,7 @@ const KEPT = { runs: 24, losses: 8, templates: 4 } as const;
 const BACKOFF = { firstMs: 10_000, maxMs: 300_000 };
 /** The allowance for scheduling and image pull, if the start of a container was not seen. */
 const START_MS = 20_000;
+const TOGETHER_MS = 5_000;
 
 /** A run of a container that has ended. */
 export interface Run {
@@ -43,6 +44,13 @@ interface Pod {
   readonly hasBeenReady: boolean;
 }
 
+/** The first run that ended after its pod had been Ready. Of several that ended together, the longest. */
+export const firstServingRun = (runs: readonly Run[]): Run | undefined =>
+  runs
+    .filter(({ wasReady }) => wasReady)
+    .filter(({ endedMs }, _, [first]) => endedMs <= (first?.endedMs ?? 0) + TOGETHER_MS)
+    .sort((a, b) => b.lengthMs - a.lengthMs)[0];
+
 /** The kubelet's minimum total backoff between `runs` runs. */
 const totalBackoffMs = (runs: number): number => {
   let waitedMs = 0;
@@ -71,6 +79,14 @@ const endedRun = (
       lengthMs: Math.max(0, endedMs - startedMs - waitedMs),
     },
   ];
+};
+
+/** Many pods in a crash loop would soon displace the runs that show how it began, and that the previous template had it too. */
+const keptRuns = (runs: readonly Run[]): readonly Run[] => {
+  const notable = [...Map.groupBy(runs.toReversed(), ({ template }) => template).values()]
+    .slice(0, KEPT.templates)
+    .flatMap((own) => [own[0], own.at(-1), firstServingRun(own.toReversed())]);
+  return runs.filter((run, at) => at >= runs.length - KEPT.runs || notable.includes(run));
 };
 
 const howLost = (now: ContainerFacts | undefined): Loss['how'] | null => {
@@ -124,7 +140,7 @@ export class PodHistory {
           wasReady,
         ),
       );
-    if (ended.length > 0) this.runs = [...this.runs, ...ended].slice(-KEPT.runs);
+    if (ended.length > 0) this.runs = keptRuns([...this.runs, ...ended]);
     if (was?.podReady === true && was.podLeaving !== true)
       this.#noteLoss(was, now, { nodeName: before?.nodeName ?? null, current, nowMs });
   }

@@ -9,6 +9,7 @@ import { WARM_UP } from '../../../base/domain/warm-up.ts';
 import { type Contrast, contrastOf, shareOf } from '../../../theory/inference/contrast.ts';
 import type { FaultSeries } from '../../requests/traffic/rollout-requests.ts';
 import type { PodShare } from '../../requests/traffic/slices.ts';
+import { firstServingRun } from '../../workloads/pod-history.ts';
 import type { ReleaseFacts } from './facts.ts';
 
 /** Crashes that are further apart are unrelated. */
@@ -117,7 +118,7 @@ const ofCrashes = (facts: ReleaseFacts): Comparison | null => {
       )
     );
   // Exits while a pod waited to start do not make the end of its first real run a repeated crash.
-  const ranMs = Math.max(first.lengthMs, runs.find(({ wasReady }) => wasReady)?.lengthMs ?? 0);
+  const ranMs = Math.max(first.lengthMs, firstServingRun(runs)?.lengthMs ?? 0);
   if (ranMs > Math.min(longestMs, FIRST_RUN_MS))
     return found('unclear', `new pods crash, but first ran for ${seconds(ranMs)}`);
   return history.arrivals.has(rollout.template)
