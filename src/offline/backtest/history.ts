@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../base/domain/clock.ts';
+import { isHealable } from '../../base/domain/workload-kinds.ts';
 import { controllerOf } from '../../kubernetes/objects/pod-facts.ts';
 import type { ModelObject } from '../simulate/api-server.ts';
 import type { Life } from './lives.ts';
@@ -22,9 +23,6 @@ export interface History {
   readonly notes: readonly string[];
 }
 
-const hasRevisions = ({ kind }: ModelObject): boolean =>
-  kind === 'Deployment' || kind === 'StatefulSet' || kind === 'Rollout';
-
 /** What an operator did at the time, and by which policies, is not what is asked. */
 const isOfOperator = ({ first: { object } }: Life): boolean =>
   object.apiVersion?.startsWith('homeostat.dev/') === true && object.kind !== 'InvariantSpec';
@@ -40,7 +38,7 @@ export const historyOf = (all: readonly Life[], recording: Recording): History =
   const earlier = new Map(
     lives.flatMap((life) => {
       if (life.first.object.kind === 'Pod') return [[life, earlierPods(life)] as const];
-      return hasRevisions(life.first.object) ? [...earlierWorkload(life, ownedBy)] : [];
+      return isHealable(life.first.object.kind ?? '') ? [...earlierWorkload(life, ownedBy)] : [];
     }),
   );
   const changes = lives.flatMap((life): readonly Change[] => {

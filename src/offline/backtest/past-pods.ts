@@ -3,6 +3,7 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { timeText } from '../../base/domain/clock.ts';
 import { REVISION_LABEL } from '../../base/domain/healing.ts';
+import { isHealable } from '../../base/domain/workload-kinds.ts';
 import { controllerOf, observedPod } from '../../kubernetes/objects/pod-facts.ts';
 import { at, countAt, listAt, textAt, timeAt } from '../../kubernetes/objects/raw-json.ts';
 import type { ModelObject } from '../simulate/api-server.ts';
@@ -87,7 +88,10 @@ export const isNamedAfter = (
 ): boolean => {
   if (metadata.namespace !== namespace) return false;
   if (kind === 'StatefulSet') return name.replace(/-\d+$/, '') === metadata.name;
-  return kind === 'ReplicaSet' && name.slice(0, -5) === `${metadata.name}-`.slice(0, MAX_PREFIX);
+  return (
+    (kind === 'ReplicaSet' || kind === 'DaemonSet') &&
+    name.slice(0, -5) === `${metadata.name}-`.slice(0, MAX_PREFIX)
+  );
 };
 
 /** Whoever speaks within a few of its pauses from an edge of the recording lives beyond it. */
@@ -101,6 +105,10 @@ const lifetimeOf = (pod: Heard, ownerMs: UnixMs, recording: Recording) => {
   };
 };
 
+/** The pods of a StatefulSet carry the name of their ControllerRevision, and those of a DaemonSet its hash. */
+export const revisionLabelOf = ({ metadata }: ModelObject): string =>
+  metadata.labels?.[REVISION_LABEL] ?? metadata.name;
+
 /** A ReplicaSet has one template. Those that a StatefulSet had stand in its ControllerRevisions. */
 const templateAt = (atMs: UnixMs, { metadata, spec }: ModelObject, listed: readonly Life[]) => {
   const revision = listed
@@ -109,7 +117,7 @@ const templateAt = (atMs: UnixMs, { metadata, spec }: ModelObject, listed: reado
     .find(({ first }) => controllerOf(first.object)?.uid === metadata.uid)?.first.object;
   if (revision === undefined) return Object(spec?.template);
   const template = Object(at(revision, 'data', 'spec', 'template'));
-  const labels = { ...template.metadata?.labels, [REVISION_LABEL]: revision.metadata.name };
+  const labels = { ...template.metadata?.labels, [REVISION_LABEL]: revisionLabelOf(revision) };
   return { ...template, metadata: { ...template.metadata, labels } };
 };
 
@@ -176,7 +184,10 @@ const neverHadPods = ({ first, later }: Life): boolean => {
   const objects = [first, ...later].map(({ object }) => object);
   return (
     objects.some((object) => at(object, 'status', 'observedGeneration') !== undefined) &&
-    objects.every((object) => !at(object, 'status', 'replicas'))
+    objects.every(
+      (object) =>
+        !at(object, 'status', 'replicas') && !at(object, 'status', 'currentNumberScheduled'),
+    )
   );
 };
 
@@ -193,9 +204,7 @@ export const withStandIns = (listed: readonly Life[], recording: Recording): rea
   );
   const standIns = listed.flatMap((life) => {
     const { kind = '', metadata } = life.first.object;
-    if (!['Deployment', 'StatefulSet', 'Rollout'].includes(kind) || served.has(metadata.uid))
-      return [];
-    if (neverHadPods(life)) return [];
+    if (!isHealable(kind) || served.has(metadata.uid) || neverHadPods(life)) return [];
     const pod = {
       namespace: metadata.namespace ?? '',
       name: `${metadata.name}-stand-in`,

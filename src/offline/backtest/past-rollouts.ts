@@ -5,12 +5,15 @@
  */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { REVISION_LABEL } from '../../base/domain/healing.ts';
+import { workloadKind } from '../../base/domain/workload-kinds.ts';
+import { REPLICAS } from '../../base/domain/workloads/workload-kind.ts';
 import { ARGO_HASH } from '../../kubernetes/objects/argo-rollout.ts';
 import { controllerOf } from '../../kubernetes/objects/pod-facts.ts';
 import { at, countAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { revisionKeyIn } from '../../kubernetes/objects/revision.ts';
 import type { ModelObject } from '../simulate/api-server.ts';
 import type { Life, Version } from './lives.ts';
+import { revisionLabelOf } from './past-pods.ts';
 
 interface Rollout {
   readonly atMs: UnixMs;
@@ -20,7 +23,7 @@ interface Rollout {
 
 const isOf = ({ first: { object: pod } }: Life, { first: { object } }: Life): boolean =>
   controllerOf(pod)?.uid === object.metadata.uid ||
-  pod.metadata.labels?.[REVISION_LABEL] === object.metadata.name;
+  pod.metadata.labels?.[REVISION_LABEL] === revisionLabelOf(object);
 
 const numbersOf = ({ first: { object } }: Life): readonly number[] =>
   ['-history', '']
@@ -105,7 +108,8 @@ export const earlierWorkload = (
     });
     return [life, versions] as const;
   };
-  let desired = countAt(workload.first.object, 1, 'spec', 'replicas');
+  const { counts = REPLICAS } = workloadKind(workload.first.object.kind) ?? {};
+  let desired = countAt(workload.first.object, 1, ...counts.desired);
   const itself = earlier(workload, (begun, present) => {
     const rollout = begun.at(-1);
     const others = revisions.filter((each) => rollout !== undefined && each !== rollout.to);
@@ -123,6 +127,12 @@ export const earlierWorkload = (
       },
       status: {
         ...object.status,
+        ...(object.kind === 'DaemonSet' && {
+          desiredNumberScheduled: desired,
+          currentNumberScheduled: present.length,
+          numberReady: present.length,
+          updatedNumberScheduled: updated,
+        }),
         updatedReplicas: updated,
         ...(object.kind === 'StatefulSet' && { updateRevision }),
         ...(object.kind === 'Rollout' && argoStatus(begun, present)),

@@ -158,3 +158,26 @@ it.each([
     expect(pastOf([list({ ...workload(1), status })]).podsAt(500)).toHaveLength(pods);
   },
 );
+
+it('has the former template, pod and counts of a DaemonSet', () => {
+  const revision = (hash: string, second: number, number: number) => ({
+    ...marked(object('ControllerRevision', `web-${hash}`, second, 'DaemonSet/web'), {
+      labels: { 'controller-revision-hash': hash },
+    }),
+    revision: number,
+    data: { spec: { template: template(hash) } },
+  });
+  const present = { ...pod('web-22222', 310), ...object('Pod', 'web-22222', 310, 'DaemonSet/web') };
+  const all = [
+    workload(1, 'b', 'DaemonSet'),
+    revision('a', -9_000, 1),
+    revision('b', 300, 2),
+    present,
+  ];
+  const { at } = pastOf([list(...all)], heard('web-11111', 0, 306));
+  expect(podFacts(at(100, 'Pod')[0])?.templateHash).toBe('a');
+  expect([100, 303].map((second) => at(second, 'DaemonSet')[0])).toMatchObject([
+    { spec: { template: template('a') }, status: { numberReady: 1, updatedNumberScheduled: 1 } },
+    { spec: { template: template('b') }, status: { numberReady: 1, updatedNumberScheduled: 0 } },
+  ]);
+});
