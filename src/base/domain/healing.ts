@@ -244,6 +244,8 @@ export interface WorkloadFacts {
   /** Pods with the newest template. */
   readonly updatedReplicas: number;
   readonly update: UpdateFacts;
+  /** Of a DaemonSet: its template is privileged, or uses the host's network. */
+  readonly hasHostAccess?: true;
   readonly generation: number;
   readonly observedGeneration: number;
   readonly labels: Readonly<Record<string, string>>;

@@ -303,6 +303,9 @@ export class HealingController {
     const peers = this.#ports.state.podsOf(workload.uid).map(({ facts }) => facts);
     const target = peers.find(({ uid }) => uid === pod.uid);
     if (target === undefined) return false;
+    const workloads = this.#ports.state.workloads(workload.namespace);
+    if (workloads.some(({ ref, hasHostAccess }) => hasHostAccess && ref.uid === workload.uid))
+      return true;
     const isQuorumGroup = this.#ports.group(workload.uid) !== undefined;
     const policyParams = policyParamsOf(plan, policy);
     const { evidence } = plan.diagnosis;

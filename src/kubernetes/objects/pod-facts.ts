@@ -18,6 +18,7 @@ import { REPLICAS } from '../../base/domain/workloads/workload-kind.ts';
 import { ARGO_HASH, argoFacts } from './argo-rollout.ts';
 import { configurationOf } from './configuration.ts';
 import { heapCeilingOf } from './heap-ceiling.ts';
+import { hostAccessOf } from './host-access.ts';
 import { placementOf } from './placement.ts';
 import { type PodPorts, PROBE_FIELDS, portsOf } from './pod-ports.ts';
 import {
@@ -422,6 +423,7 @@ export const workloadFacts = (
       'observedGeneration',
     ),
     labels: textsAt(raw, 'metadata', 'labels'),
+    ...(isOnEachNode(type.kind) && hostAccessOf(raw)),
     podLabels: textsAt(raw, 'spec', 'selector', 'matchLabels'),
     annotations: textsAt(raw, 'metadata', 'annotations'),
     rollout: type.kind === 'Deployment' ? rolloutFacts(raw) : null,

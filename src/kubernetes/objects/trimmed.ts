@@ -12,6 +12,7 @@ import { hasReplicas, WATCHED_KINDS, WORKLOAD_KINDS } from '../../base/domain/wo
 import { ADAPTERS } from './changes/adapters.ts';
 import { SNAPSHOT, snapshotOf } from './changes/snapshot.ts';
 import { configurationOf } from './configuration.ts';
+import { hostAccessOf } from './host-access.ts';
 import { nodeTermsOf, ownTolerations } from './placement.ts';
 import {
   ceilingIn,
@@ -334,6 +335,7 @@ const watchedWorkload = (raw: object): Fields => ({
     ),
   },
   writtenFields: writtenFieldsOf(raw),
+  ...hostAccessOf(raw),
 });
 
 const watchedJob = (raw: object): Fields => {

@@ -75,7 +75,10 @@ const onTwoNodes =
   (state: PodState): Scene =>
   (each) =>
     each
-      .workload('web', 0, { kind: 'DaemonSet', status: { desiredNumberScheduled: 2 } })
+      .workload('web', 0, {
+        kind: 'DaemonSet',
+        status: { desiredNumberScheduled: 2, numberReady: 1 },
+      })
       .pod('web-1')
       .pod('web-2', { ageS: 0, ...state });
 const overUdp = ({ server }: OutageStage) =>
@@ -214,6 +217,14 @@ export const OUTAGES: readonly (readonly [OutageReason, words: string, Scene])[]
   ],
   ['NodeLost', 'node-1', only(LOST)],
   ['Crashing', 'web-2', onTwoNodes(CRASHING)],
+  [
+    'Crashing',
+    'pod web-2',
+    (each) => {
+      onTwoNodes(CRASHING)(each);
+      return each.pod('web-3');
+    },
+  ],
   [
     'KilledByProbe',
     'statuscode: 404',

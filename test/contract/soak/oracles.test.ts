@@ -95,6 +95,20 @@ const PLANTED: Record<string, readonly [Episode, Bug]> = {
     episodeOf(220, event('outage', 'ServiceSelector', 90, { forS: 125 })),
     loses(({ body }) => JSON.stringify(body ?? '').includes('ServiceSelector')),
   ],
+  Jobs: [
+    {
+      ...episodeOf(480, event('cron-job', 'failing', 0, { size: 60 })),
+      services: [{ ...WEB, rps: 0 }],
+    },
+    loses(({ body }) => JSON.stringify(body ?? '').includes('"Resolved"')),
+  ],
+  'Other kinds': [
+    {
+      ...episodeOf(180, event('crash-for-hours', 'passes', 30, { size: 1 })),
+      services: [{ ...WEB, rps: 0, controller: { kind: 'Cluster' } }],
+    },
+    loses(({ resource }) => resource === 'incidents'),
+  ],
   Resumed: [
     {
       ...episodeOf(

@@ -123,7 +123,9 @@ export class WorkloadWatch {
       [this.#outage, this.#vacancy, this.#overdueSinceMs] = [undefined, undefined, undefined];
       return { state: 'available', ready };
     }
-    const isShort = ready < workload.desiredReplicas;
+    // A pod of a DaemonSet stays on a node that is tainted later, and makes up for no other.
+    const counted = isOnEachNode(workload.ref.kind) ? workload.readyReplicas : ready;
+    const isShort = Math.min(ready, counted) < workload.desiredReplicas;
     const route = this.#routes.look({ ...given, pods }, evaluation);
     // The Service that an Incident blames for its route is not thereby suspect itself.
     const recalled = given.isOfRoute ? undefined : given.recalled;

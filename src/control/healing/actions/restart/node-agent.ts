@@ -8,10 +8,11 @@ export const withinMaxUnavailable: Precondition = {
   title: 'For a DaemonSet: do no more nodes lack a Ready pod than `maxUnavailable` allows?',
   reason: 'MinHealthy',
   objection: ({ workload, target, peers }) => {
-    const { ref, desiredReplicas } = workload;
+    const { ref, desiredReplicas, readyReplicas } = workload;
     if (!isOnEachNode(ref.kind) || !target.ready) return null;
     const [missing, allowed] = [
-      desiredReplicas - peers.filter(serves).length + 1,
+      // Only the status leaves out the pods on nodes that were tainted later.
+      desiredReplicas - Math.min(readyReplicas, peers.filter(serves).length) + 1,
       unavailable(workload, null),
     ];
     return missing > allowed
