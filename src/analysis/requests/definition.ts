@@ -32,7 +32,7 @@ export type Measured = MetricPoint & { readonly kind: 'distribution' };
 
 /** One export of a request histogram, or the sum of several. */
 export interface Histogram {
-  readonly series: Pick<MetricSeries, 'quantity' | 'attributes'>;
+  readonly series: Pick<MetricSeries, 'quantity' | 'attributes' | 'isShare'>;
   readonly distribution: Pick<Distribution, 'count' | 'sum'>;
 }
 
@@ -167,7 +167,8 @@ export const readHistogram = <Point extends Histogram>(
   const isQuickAndNameless = route === '' && isPlain && (sum ?? 0) <= PROBE_SECONDS * count;
   const method = attributes.get('http.request.method') ?? 'GET';
   const isGet = routeKey === 'http.route' && method === 'GET';
-  const paths = (isGet && facts.probePaths) || [];
+  // Probes do not pass through an ingress controller.
+  const paths = (isGet && !point.series.isShare && facts.probePaths) || [];
   return {
     point,
     route,

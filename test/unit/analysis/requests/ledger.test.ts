@@ -244,6 +244,13 @@ describe('probes', () => {
     expect(shop.store.requests.kindOfPoint(idle!, 'b').kind).toBe('probe');
   });
 
+  it('are not among the requests that an ingress counts, however few those are', () => {
+    const shop = new Shop(PROBED).run(60);
+    const [point] = shop.export('a', { count: 12, route: '/ping' });
+    const share = { ...point!, series: { ...point!.series, isShare: true as const } };
+    expect(shop.store.requests.kindOfPoint(share, 'a').kind).toBe('work');
+  });
+
   it('do not hide the users of a page that is probed', () => {
     const shop = new Shop({ ...PROBED, probePaths: ['/'] });
     shop.run(60, () => shop.send(shop.spans(50, { path: '/' })));
