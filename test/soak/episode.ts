@@ -182,4 +182,3 @@ export const withoutService = (episode: Episode, name: string): Episode => {
     }));
   return { ...episode, services };
 };
-

@@ -4,6 +4,7 @@ import { backoffMs } from '../../base/domain/backoff.ts';
 import { dropOldest } from '../../base/domain/bounded-cache.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { ContainerFacts, ObjectDelta } from '../../base/domain/entity.ts';
+import { isOnEachNode } from '../../base/domain/workload-kinds.ts';
 
 const KEPT = { runs: 24, losses: 8, templates: 4 } as const;
 /** The kubelet's backoff between restarts. */
@@ -89,6 +90,12 @@ const keptRuns = (runs: readonly Run[]): readonly Run[] => {
   return runs.filter((run, at) => at >= runs.length - KEPT.runs || notable.includes(run));
 };
 
+/** A DaemonSet deletes an outdated pod as soon as it is not Ready, so its crash is seen together with its deletion. */
+const isDeletedForCrash = ({ ref, lastTermination }: ContainerFacts): boolean =>
+  isOnEachNode(ref.workload?.kind ?? '') &&
+  lastTermination?.reason !== 'Completed' &&
+  lastTermination?.isStopped !== true;
+
 const howLost = (now: ContainerFacts | undefined): Loss['how'] | null => {
   if (now?.podTrouble?.state === 'NodeLost') return 'NodeLost';
   if (now === undefined || now.podLeaving === true) return 'Removed';
@@ -132,7 +139,7 @@ export class PodHistory {
     if (wasDown && this.#ready > 0) this.recoveredMs = nowMs;
     if (now?.podReady === true) this.#arrive(now, nowMs);
     const ended = containers
-      .filter(({ podLeaving }) => podLeaving !== true)
+      .filter((each) => !each.podLeaving || (was && !was.podLeaving && isDeletedForCrash(each)))
       .flatMap((each) =>
         endedRun(
           each,

@@ -32,6 +32,8 @@ export interface Period {
  */
 export interface Contrast {
   readonly kind: 'sideBySide' | 'fromStart' | 'shared' | 'later' | 'pending' | 'unclear';
+  /** For `sideBySide`: the new pods first served well, or the previous ones have had some of the fault. */
+  readonly isMixed?: boolean;
   /** The requests of the new pods since the fault began, and those that they were compared with. */
   readonly faulty: Tally;
   readonly compared: Tally;
@@ -131,9 +133,11 @@ export const contrastOf = (periods: readonly Period[], usual: Tally): Contrast |
   if (ofPrevious.odd >= 2 && shareOf(ofPrevious) > shareOf(faulty) / 2)
     return found('shared', ofPrevious);
   const spared = sparedBeside(periods, began);
-  if (spared !== undefined) return found('sideBySide', spared);
+  const isPartlyShared = shareOf(ofPrevious) > shareOf(faulty) / 10;
+  if (spared !== undefined)
+    return { ...found('sideBySide', spared), isMixed: onset > 0 || isPartlyShared };
   const start = total(served.slice(0, onset), 'own');
   if (onset > 0) return found(change.evidence >= EVIDENCE.proof ? 'later' : 'unclear', start);
-  if (shareOf(ofPrevious) > shareOf(faulty) / 10) return found('unclear', ofPrevious);
+  if (isPartlyShared) return found('unclear', ofPrevious);
   return found(startOf(served, began), usual);
 };

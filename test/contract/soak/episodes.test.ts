@@ -34,6 +34,12 @@ describe('the soak', () => {
     ).toEqual([]);
   });
 
+  // Needed would count this rollback apart.
+  it('does not roll back a canary whose start an ingress has hidden', async () => {
+    const run = await examine(savedEpisode('long/flag-during-a-canary-behind-an-ingress.json'));
+    expect(run.recorder.actions, storyOf(run)).toEqual([]);
+  });
+
   it.each(savedFiles(IS_LONG))('passes %s', async (file) => {
     const run = await examine(savedEpisode(file));
     expect(surprisesOf(file, failuresOf(run)), storyOf(run)).toEqual([]);

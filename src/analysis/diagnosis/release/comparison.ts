@@ -6,6 +6,7 @@ import { humanDuration } from '../../../base/domain/duration.ts';
 import type { ContainerFacts } from '../../../base/domain/entity.ts';
 import { latencyText, percent } from '../../../base/domain/format.ts';
 import { WARM_UP } from '../../../base/domain/warm-up.ts';
+import { isUndoneByAbort } from '../../../base/domain/workload-kinds.ts';
 import { type Contrast, contrastOf, shareOf } from '../../../theory/inference/contrast.ts';
 import type { FaultSeries } from '../../requests/traffic/rollout-requests.ts';
 import type { PodShare } from '../../requests/traffic/slices.ts';
@@ -85,9 +86,11 @@ const ofCrashes = (facts: ReleaseFacts): Comparison | null => {
     fromMs: first.endedMs,
     toMs: first.endedMs,
   });
+  // A release that replaces a canary runs beside pods that are older than its predecessor.
   const hasCrashedBefore = history.runs.some(
     ({ template, endedMs }) =>
-      template === rollout.former && endedMs > rollout.sinceMs - CRASHES_MS,
+      template !== rollout.template &&
+      endedMs > rollout.sinceMs - (template === rollout.former ? CRASHES_MS : 0),
   );
   if (hasCrashedBefore) return found('unclear', 'pods of the previous release crashed too');
   const repeats = runs.filter(
@@ -168,9 +171,13 @@ const describe = ({ slowerThanMs, periods }: FaultSeries, contrast: Contrast): s
 };
 
 /** A gap in the telemetry, or a restart of the operator, may hide a good start. */
-const wasStartSeen = ({ history, rollout }: ReleaseFacts, { periods }: FaultSeries): boolean => {
+const wasStartSeen = (facts: ReleaseFacts, { periods }: FaultSeries): boolean => {
+  const { history, rollout, workload, isCountedByIngress } = facts;
   const { fromMs = Infinity, toMs = 0 } = periods.find(({ own }) => own.count > 0) ?? {};
   const readyMs = history.arrivals.get(rollout.template)?.firstReadyMs ?? 0;
+  // The counts of an ingress are not used while a canary serves beside the previous pods.
+  const isHidden = isCountedByIngress && isUndoneByAbort(workload.kind);
+  if (isHidden && history.previousServedMs - readyMs > FIRST_REPORT_MS) return false;
   return fromMs - readyMs <= Math.max(FIRST_REPORT_MS, 2 * (toMs - fromMs));
 };
 
@@ -205,8 +212,24 @@ const isWarmingUp = (facts: ReleaseFacts): boolean => {
   );
 };
 
-/** Checks a contrast for other explanations: a cold start, one bad pod, or an unobserved good start. */
-const confirmed = (facts: ReleaseFacts, found: Comparison, series: FaultSeries): Comparison => {
+/** Finds the one node on which the new pods have served, if other pods of the workload run elsewhere. */
+const onlyNode = ({ containers, history, requests }: ReleaseFacts, share: number) => {
+  const [node, second] = new Set(
+    [...(requests?.pods ?? [])]
+      .filter(([, { calls }]) => calls * share >= EXPECTED)
+      .flatMap(([uid]) => history.nodeOf(uid) ?? []),
+  );
+  const hasOthers = containers.some(({ ref }) => (history.nodeOf(ref.pod.uid) ?? node) !== node);
+  return second === undefined && hasOthers ? node : undefined;
+};
+
+/** Checks a contrast for other explanations: a cold start, one bad pod or node, or an unobserved good start. */
+const confirmed = (
+  facts: ReleaseFacts,
+  found: Comparison,
+  series: FaultSeries,
+  { isMixed }: Contrast,
+): Comparison => {
   const but = (kind: Comparison['kind'], why: string): Comparison => ({
     ...found,
     kind,
@@ -216,6 +239,8 @@ const confirmed = (facts: ReleaseFacts, found: Comparison, series: FaultSeries):
     return but('pending', 'they may be warming up');
   const spared = sparedPod(facts, series, found.share);
   if (spared !== undefined) return but('unclear', `not in its pod ${spared}`);
+  const node = isMixed ? onlyNode(facts, found.share) : undefined;
+  if (node !== undefined) return but('unclear', `only on node ${node}, which may be at fault`);
   return found.kind === 'sideBySide' || wasStartSeen(facts, series)
     ? found
     : but('unclear', 'their very first requests were not observed');
@@ -248,7 +273,7 @@ const ofRequests = (facts: ReleaseFacts): Comparison | null => {
   // A cold pod is the first to suffer from a fault that all pods have.
   return isStrained
     ? { ...found, kind: 'unclear', text: `${found.text}, but the previous pods were slow too` }
-    : confirmed(facts, found, series);
+    : confirmed(facts, found, series, contrast);
 };
 
 /** Returns whether the pods of a workload's last rollout have been seen to serve without a fault. */
