@@ -29,7 +29,6 @@ export const lastingCrash: EventKind = {
   weight: 1,
   changes: 'pods',
   variants: ['fixed', 'passes'],
-  isUnseenFault: (_, { variant }) => variant === 'passes',
   draw: (dice) => ({ size: dice.pick([1, 3]), forS: dice.whole(1, 20) * HOUR_S }),
   happen: (world, event) => {
     world.during(world.live(event.service).crashes, { afterS: event.size }, event.forS);
