@@ -33,6 +33,8 @@ interface StoreAnswers {
   readonly views: Readonly<Record<string, StoreView>>;
   /** `GET /config`. */
   readonly config?: unknown;
+  /** The members in the last views that could be read. */
+  readonly listed?: readonly string[] | undefined;
 }
 
 /** Everything that one probe is made from. */
@@ -146,7 +148,9 @@ class Client implements PatroniClient {
         }),
       ),
     ]);
-    return { lease, config, views: Object.fromEntries(views.flat()) };
+    const named = views.flat().flatMap(([, { members = [] }]) => members);
+    const listed = named.length > 0 ? [...new Set(named)] : this.#store.listed;
+    return { lease, config, listed, views: Object.fromEntries(views.flat()) };
   }
 
   post: PatroniClient['post'] = async (group, { member, path, body }, signal) => {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns what Patroni answered into the claims that the theory judges. Pure. */
+import { someOf } from '../../../../theory/replication/at-stake.ts';
 import type {
   Authority,
   MemberReport,
@@ -165,6 +166,16 @@ const doubtOf = (group: ReplicatedGroup, { layout, settings, members }: Context)
     : undefined;
 };
 
+/** A member with a name of the StatefulSet is a pod that was deleted. */
+const outsidersOf = ({ name: set, pods }: ReplicatedGroup, listed: readonly string[]) => {
+  const outside = listed.filter(
+    (name) => name.replace(/-\d+$/, '') !== set && pods.every((pod) => pod.name !== name),
+  );
+  return outside.length === 0
+    ? undefined
+    : `Patroni has a member that is no pod of the StatefulSet: ${someOf(outside)}. A cluster in several StatefulSets, as with Crunchy's and Percona's operators, is not supported`;
+};
+
 const inProgressOf = ({ answers: { lease, views }, members }: Context): string | undefined => {
   if (members.some(({ status }) => status?.pause))
     return 'Patroni is paused for maintenance, until `patronictl resume`';
@@ -223,20 +234,14 @@ export const interpret = (
     ...(member === holder && { atStake: atStakeWith(clients) }),
   }));
   const nobody: Authority = typeof named === 'string' ? { kind: 'vacant' } : named;
-  // A holder with a name of the StatefulSet is a pod that was deleted.
-  const isForeign =
-    typeof named === 'string' && !holder && named.replace(/-\d+$/, '') !== group.name;
+  const listed = [...(answers.listed ?? []), ...(typeof named === 'string' ? [named] : [])];
   const isFailsafe = members.some(({ status }) => status?.failsafe_mode_is_active);
   return {
     members: reports,
     authority: holder
       ? { kind: 'named', name: holder.pod.name, term: termOf(holder, members) }
       : nobody,
-    doubt:
-      doubtOf(group, context) ??
-      (isForeign
-        ? "Patroni's leader is no pod of the StatefulSet: all members must be in it, and have the names of their pods"
-        : undefined),
+    doubt: doubtOf(group, context) ?? outsidersOf(group, listed),
     inProgress: inProgressOf(context),
     cannotFailOver: cannotFailOverOf(reports, context),
     // In failsafe mode the primary steps down as soon as one member is missing.

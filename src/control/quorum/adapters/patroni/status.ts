@@ -79,7 +79,7 @@ export const roleOf = ({ role, xlog, state }: Status): 'primary' | 'replica' | u
 };
 
 const viewSchema = z.object({
-  members: z.array(z.object({ name, role: z.string() })),
+  members: z.array(z.object({ name, role: z.string(), api_url: z.string().nullish() })),
   scheduled_switchover: z.object({}).optional(),
 });
 
@@ -88,6 +88,7 @@ export interface StoreView {
   /** Absent also while the pod of the lease's holder does not exist. */
   readonly leader?: string | undefined;
   readonly hasSwitchover: boolean;
+  readonly members?: readonly string[];
 }
 
 /** Parses the body of `GET /cluster`. Its states and positions are outdated, and are not used. */
@@ -96,6 +97,10 @@ export const viewOf = (body: unknown): StoreView | undefined => {
   return (
     data && {
       leader: data.members.find(({ role }) => role === 'leader')?.name,
+      // Patroni lists every pod that has its labels. One without an address counts only if a StatefulSet named it.
+      members: data.members.flatMap((each) =>
+        each.api_url || /-\d{1,3}$/.test(each.name) ? each.name : [],
+      ),
       hasSwitchover: data.scheduled_switchover !== undefined,
     }
   );

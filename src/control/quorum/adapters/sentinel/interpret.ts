@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Turns the answers of a group into a probe. Pure.
 import { quorumOf } from '../../../../theory/quorum/classify.ts';
+import { someOf } from '../../../../theory/replication/at-stake.ts';
 import type { MemberReport, ReplicationProbe } from '../../../../theory/replication/probe.ts';
 import type { ReplicatedGroup } from '../replication.ts';
 import type { Answers, Server } from './answers.ts';
@@ -125,18 +126,33 @@ const serverReport = (name: string, server: Server, context: Context): Partial<M
     : primaryReport(name, server, context)),
 });
 
+/** With further voters, a majority of the pods is no majority of the Sentinels. */
+const outsideSentinels = ({ names, views, podOf }: Members): string | undefined => {
+  const outside = views.flatMap(({ peers }) => {
+    const reached = peers.filter((peer) => isReached([peer]));
+    // A Sentinel that does not answer us cannot always be identified, so there must also be too many.
+    return reached.length < names.length ? [] : reached.filter((peer) => !podOf(peer));
+  });
+  return outside.length === 0
+    ? undefined
+    : `Sentinels outside the StatefulSet vote too, which is not supported: ${someOf(outside.map(({ host }) => host))}`;
+};
+
 const doubtOf = (answers: Answers, members: Members): string | undefined => {
   const { names, views, servers, sentinels, podOf } = members;
   if (new Set(views.map(({ name }) => name)).size > 1)
     return 'the Sentinels monitor primaries of different names: set `quorum.clusterName`';
   if (views.length === 0 && sentinels.size >= quorumOf(names.length))
     return 'the Sentinels monitor no primary, or none of that name: check `quorum.clusterName`';
-  if (servers.size < names.length || names.length === 0) return undefined;
-  if (answers.every(({ sentinel }) => sentinel.kind === 'closed'))
-    return 'no pod has a Sentinel on the expected port: each pod needs one; check `quorum.sentinelPort`';
   const isOutside = ({ primary }: View): boolean =>
     isReached([primary]) === true && podOf(primary) === undefined;
-  return views.filter(isOutside).length >= quorumOf(names.length)
+  const watchesOutside = views.filter(isOutside).length >= quorumOf(names.length);
+  if (watchesOutside && answers.every(({ server }) => server.kind === 'closed'))
+    return 'no pod has a server on the expected port: check `quorum.port`. Sentinels in pods of their own are not supported';
+  if (servers.size < names.length || names.length === 0) return undefined;
+  if (answers.every(({ sentinel }) => sentinel.kind === 'closed'))
+    return 'no pod has a Sentinel on the expected port: check `quorum.sentinelPort`. Sentinels in pods of their own are not supported';
+  return watchesOutside
     ? 'the Sentinels monitor a primary outside the StatefulSet, which is not supported'
     : undefined;
 };
@@ -172,7 +188,7 @@ export const interpret = (
       };
     }),
     authority,
-    doubt: doubtOf(answers, members),
+    doubt: doubtOf(answers, members) ?? outsideSentinels(members),
     inProgress: runningFailover(members),
     cannotFailOver: tilt ?? whyNoFailover(members, agreement),
     minReady: Math.max(
