@@ -19,7 +19,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   'kill-sweep': { files: /^cluster\/kill-sweep\//, tools: 'cluster' },
   'cluster-faults': { files: /^cluster\/(bad-input|kube|rbac)\//, tools: 'cluster' },
   shards: { files: /^cluster\/(shards|scale|two-replicas)\//, tools: 'cluster' },
-  handovers: { files: /^cluster\/quorum\/.*at-stake/, tools: 'cluster' },
+  handovers: { files: /^cluster\/quorum\/.*(at-stake|-status)/, tools: 'cluster' },
   cluster: { files: /^cluster\//, tools: 'cluster' },
   'gitops-install': { files: /^chart\/(argocd|flux)/, tools: 'gitops' },
   upgrade: { files: /^chart\/.*upgrade/, tools: 'cluster' },

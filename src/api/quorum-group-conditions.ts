@@ -16,6 +16,8 @@ const PROVES: Readonly<Record<QuorumVerdict, Record<'Ready' | 'Available', boole
   Stalled: { Ready: false, Available: false },
   TwoPrimaries: { Ready: false, Available: true },
   NoPrimary: { Ready: false, Available: false },
+  WritesRefused: { Ready: false, Available: false },
+  DataLost: { Ready: false, Available: true },
   NotReplicating: { Ready: false, Available: true },
   Lagging: { Ready: false, Available: true },
   CannotFailOver: { Ready: false, Available: true },
@@ -33,6 +35,17 @@ const health = ({ verdict, summary }: QuorumGroupStatus): ConditionResult[] =>
     message: summary,
   }));
 
+const ABILITY = {
+  True: { holds: true, reason: 'NoObstacleSeen' },
+  False: { holds: false, reason: 'Prevented' },
+  Unknown: { holds: null, reason: 'NotObserved' },
+} as const;
+
+const abilities = ({ writable, failoverReady }: QuorumGroupStatus): ConditionResult[] =>
+  Object.entries({ Writable: writable, FailoverReady: failoverReady }).flatMap(([type, seen]) =>
+    seen === undefined ? [] : { type, ...ABILITY[seen.status], message: seen.message },
+  );
+
 const progressing = ({ phase }: QuorumGroupStatus): ConditionResult =>
   phase === 'Moving' || phase === 'Repairing'
     ? { type: 'Progressing', holds: true, reason: phase, message: '' }
@@ -49,6 +62,10 @@ export const groupConditions = (
   status: QuorumGroupStatus,
   nowMs: UnixMs,
 ): Condition[] =>
-  [...health(status), progressing(status), blocked(status), awaitingApproval(status)].map((each) =>
-    conditionFor(stored, each, nowMs),
-  );
+  [
+    ...health(status),
+    progressing(status),
+    blocked(status),
+    awaitingApproval(status),
+    ...abilities(status),
+  ].map((each) => conditionFor(stored, each, nowMs));

@@ -15,6 +15,7 @@ import { MODES } from './healing-policy.ts';
 import { repairSchema } from './repair.ts';
 import { replicaHoldStatusSchema } from './replica-hold.ts';
 import {
+  abilitySchema,
   dataRisksSchema,
   type MemberChangeRecord,
   manualStepsSchema,
@@ -143,10 +144,16 @@ export const quorumGroupStatusSchema = z.object({
     .describe('Recent fences, reloads and restarts of single members, oldest first.'),
   manualSteps: manualStepsSchema.optional(),
   dataRisks: dataRisksSchema.optional(),
+  writable: abilitySchema
+    .optional()
+    .describe('For a primary with replicas: whether clients can write.'),
+  failoverReady: abilitySchema
+    .optional()
+    .describe('For a primary with replicas: whether the database would replace a lost primary.'),
   conditions: conditionsSchema
     .optional()
     .describe(
-      'Ready: the verdict is Healthy. Available: a majority, or the primary, serves. Both are Unknown when the operator cannot see enough. Progressing: a leader transfer or repair is in progress. Blocked: an action is needed but refused. AwaitingApproval: an approval request is pending.',
+      'Ready: the verdict is Healthy. Available: a majority, or the primary, serves. Both are Unknown when the operator cannot see enough. Progressing: a leader transfer or repair is in progress. Blocked: an action is needed but refused. AwaitingApproval: an approval request is pending. Writable, FailoverReady: see the fields of those names.',
     ),
   repair: repairSchema.optional(),
   repairsStarted: atomicList(moveSchema.pick({ time: true, policyUid: true }), { max: MAX_MOVES })

@@ -150,7 +150,7 @@ export const GROUP_TRIGGERS = [
     params: z
       .object({})
       .describe(
-        'A `quorum` target has lost quorum or cannot commit: NoMajority, Stalled or NoPrimary.',
+        'A `quorum` target has lost quorum or cannot commit: NoMajority, Stalled, NoPrimary or WritesRefused.',
       ),
   },
   {
@@ -166,7 +166,7 @@ export const GROUP_TRIGGERS = [
     params: z
       .object({})
       .describe(
-        'A primary with replicas is at risk of losing writes or serving old data: TwoPrimaries, NotReplicating, Lagging or CannotFailOver.',
+        'A primary with replicas is at risk of losing writes or serving old data: TwoPrimaries, DataLost, NotReplicating, Lagging or CannotFailOver.',
       ),
   },
 ] as const;

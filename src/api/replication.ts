@@ -44,6 +44,12 @@ export const memberReplicationSchema = z
   })
   .describe('For a primary with replicas: the role and progress of the member.');
 
+/** Schema of `writable` and `failoverReady`. */
+export const abilitySchema = z.object({
+  status: z.enum(['True', 'False', 'Unknown']).describe('Status of the condition of that name.'),
+  message: sentence('What was observed.'),
+});
+
 /** Schema of one remedy. */
 export const manualStepSchema = z.object({
   purpose: sentence('What the command achieves, and when to run it.'),

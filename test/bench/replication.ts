@@ -17,6 +17,7 @@ import { type Played, play } from '../rig/lab/databases/play.ts';
 import { recordAnswers } from '../rig/lab/databases/recorder.ts';
 import type { Scenario } from '../rig/lab/databases/scenario.ts';
 import {
+  CHART_FAULTS,
   INTERRUPTIONS,
   SENTINEL_EVENTS,
   SENTINEL_FAULTS,
@@ -27,6 +28,7 @@ import { benchFlags, COMMON_FLAGS } from './bench-flags.ts';
 const known: Readonly<Record<string, Scenario>> = {
   ...PATRONI_FAULTS,
   ...SENTINEL_FAULTS,
+  ...CHART_FAULTS,
   ...PATRONI_EVENTS,
   ...SENTINEL_EVENTS,
   ...INTERRUPTIONS,

@@ -79,7 +79,7 @@
     summary: Homeostat cannot deliver notifications to a receiver ({{ $labels.format }})
     description: "`status.notices` of the Incidents names the receiver and the reason."
 - alert: HomeostatQuorumLost
-  expr: max by (group_namespace, group) (homeostat_quorum_verdict{namespace="OPERATOR_NAMESPACE", verdict=~"NoMajority|Stalled|NoPrimary"}) > 0
+  expr: max by (group_namespace, group) (homeostat_quorum_verdict{namespace="OPERATOR_NAMESPACE", verdict=~"NoMajority|Stalled|NoPrimary|WritesRefused"}) > 0
   for: 1m
   labels: { severity: critical }
   annotations:

@@ -26,12 +26,17 @@ const print = (
     moves,
     steered = [],
     memberChanges = [],
+    writable,
+    failoverReady,
     reason,
     message,
   }: QuorumGroupStatus,
 ): void => {
   page.beside(0, [], `${verdict}: ${summary}`);
   if (reason !== undefined) page.beside(0, [], `${reason}: ${message}`);
+  for (const [type, seen] of Object.entries({ Writable: writable, FailoverReady: failoverReady }))
+    if (seen !== undefined && seen.status !== 'True' && !summary.includes(seen.message))
+      page.beside(0, [], `${type} is ${seen.status}: ${seen.message}`);
   printMatrix(page, { members, leader });
   if (steered.length > 0) {
     page.line();

@@ -126,9 +126,15 @@ export const status: Subcommand = {
       missing.length > 0 ||
       all.some((each) => textAt(conditionOf(each, 'Scaling'), 'reason') === 'NotApproved') ||
       all.some((each) =>
-        ['NotApproved', 'NoMajority', 'NoPrimary', 'TwoPrimaries', 'NoSafeHandover'].includes(
-          textAt(conditionOf(each, 'QuorumHealthy'), 'reason'),
-        ),
+        [
+          'NotApproved',
+          'NoMajority',
+          'NoPrimary',
+          'WritesRefused',
+          'DataLost',
+          'TwoPrimaries',
+          'NoSafeHandover',
+        ].includes(textAt(conditionOf(each, 'QuorumHealthy'), 'reason')),
       ) ||
       operator.leader === '' ||
       open.some((each) => textAt(each, 'status', 'state') === 'Escalated');

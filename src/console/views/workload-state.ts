@@ -47,6 +47,7 @@ const SEVERITY: ReadonlyMap<string | undefined, StateName> = new Map([
   ['NoMajority', 'Failing'],
   ['Stalled', 'Failing'],
   ['NoPrimary', 'Failing'],
+  ['WritesRefused', 'Failing'],
   ['TwoPrimaries', 'Failing'],
   ['CannotFailOver', 'AtRisk'],
   ['ObserverPartition', 'Unknown'],

@@ -30,6 +30,8 @@ const BY_VERDICT: Readonly<Record<QuorumGroupStatus['verdict'], Readonly<Record<
   Stalled: { ...WHOLE, QuorumLoss: 'Firing' },
   TwoPrimaries: BROKEN,
   NoPrimary: { ...BLIND, QuorumLoss: 'Firing' },
+  WritesRefused: { ...BLIND, QuorumLoss: 'Firing' },
+  DataLost: { ...WHOLE, ReplicationFailure: 'Firing' },
   NotReplicating: BROKEN,
   Lagging: { ...WHOLE, ReplicationFailure: 'Firing' },
   CannotFailOver: { ...WHOLE, ReplicationFailure: 'Firing' },
@@ -45,6 +47,13 @@ export const stateOf = (cause: Cause, status: QuorumGroupStatus | undefined): St
   const { verdict, members } = status;
   const isSplit = verdict === 'TwoPrimaries' && members.some(({ misses }) => misses.length > 0);
   if (isSplit && cause === 'NetworkPartition') return 'Firing';
+  // A partition or a stopped replica has an Incident of its own, but must not resolve the one about writes.
+  if (
+    cause === 'QuorumLoss' &&
+    status.writable?.status === 'False' &&
+    BY_VERDICT[verdict][cause] === 'Inactive'
+  )
+    return 'Unknown';
   const isByDeaths =
     verdict === 'NoMajority' &&
     2 * members.filter(({ state }) => state === 'Dead').length >= members.length;

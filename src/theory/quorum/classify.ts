@@ -3,6 +3,7 @@
  * Tells a partition from a death, and both from an observer that is cut off itself. One read that a majority
  * confirmed proves that the group works, however many members are silent; silence alone accuses nobody.
  */
+import type { Abilities } from '../replication/abilities.ts';
 import type { Link, Matrix } from './matrix.ts';
 
 /** What can be the matter with a group. */
@@ -16,6 +17,8 @@ export type Verdict =
   | 'Stalled'
   | 'TwoPrimaries'
   | 'NoPrimary'
+  | 'WritesRefused'
+  | 'DataLost'
   | 'NotReplicating'
   | 'Lagging'
   | 'CannotFailOver'
@@ -50,6 +53,8 @@ export interface Sight {
 
 /** What one look says. */
 export interface Finding {
+  /** Only where there is a primary. */
+  readonly abilities?: Abilities;
   readonly verdict: Verdict;
   /** The voters that it is about. */
   readonly about: readonly string[];

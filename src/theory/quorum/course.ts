@@ -12,7 +12,7 @@ const SPREAD_MS = 3_000;
 const NOTICE_MS = 7_000;
 const BY_DEFAULT: readonly Verdict[] = ['ObserverPartition', 'Stalled', 'MinorityView', 'Unknown'];
 /** These hold for the whole group, and keep holding while the database's account of the reason changes. */
-const WHATEVER_THE_REASON: readonly Verdict[] = ['NoPrimary', 'CannotFailOver'];
+const WHATEVER_THE_REASON: readonly Verdict[] = ['NoPrimary', 'WritesRefused', 'CannotFailOver'];
 const LOOKS = 3;
 const LOOKS_TO_HEAL = 5;
 /** For so long the last verdict stands while no new one is steady. */

@@ -26,6 +26,8 @@ const WITH_PRIMARY: Row = {
   TwoPrimaries: ['steer'],
   NotReplicating: ['steer'],
   Crashed: ['steer'],
+  // It can hide `Crashed`.
+  WritesRefused: ['steer'],
 };
 
 const REMEDIES: Readonly<Record<SystemKind, Row>> = {

@@ -4,6 +4,7 @@
  * database's own recovery comes first. A member that only the operator cannot reach is accused of nothing.
  */
 
+import { type Abilities, abilitiesOf, refusingPrimary } from './abilities.ts';
 import { disputeIn } from './at-stake.ts';
 import { type MemberProgress, type Progress, primaryOf } from './progress.ts';
 
@@ -20,6 +21,8 @@ const SETTLE_MS = {
   /** A lease expires after 30 s by default, and the failover then takes up to 10 s. */
   failover: 50_000,
 } as const;
+/** However slow the group's own timers are, an outage is reported after this time. */
+const MAX_FAILOVER_MS = 120_000;
 
 /** What one probe shows. */
 export interface ReplicationFinding {
@@ -30,6 +33,8 @@ export interface ReplicationFinding {
     | 'Partial'
     | 'TwoPrimaries'
     | 'NoPrimary'
+    | 'WritesRefused'
+    | 'DataLost'
     | 'NotReplicating'
     | 'Lagging'
     | 'CannotFailOver'
@@ -41,6 +46,7 @@ export interface ReplicationFinding {
   readonly about: readonly string[];
   readonly summary: string;
   readonly settleMs: number;
+  readonly abilities?: Abilities;
 }
 
 type Members = readonly MemberProgress[];
@@ -97,8 +103,21 @@ const twoPrimaries = ({ members, authority }: Progress): ReplicationFinding | un
   );
 };
 
+const writesRefused = (progress: Progress): ReplicationFinding | undefined => {
+  const primary = refusingPrimary(progress);
+  return (
+    primary &&
+    finding(
+      'WritesRefused',
+      [primary],
+      `the primary ${primary.name} ${primary.writeRefusal}`,
+      'shortRecovery',
+    )
+  );
+};
+
 const withoutPrimary = (progress: Progress): ReplicationFinding => {
-  const { members, authority, cannotFailOver } = progress;
+  const { members, authority, cannotFailOver, failoverMs = 0 } = progress;
   const silent = members.filter(({ answer }) => answer === 'silent');
   if (authority.kind === 'unknown')
     return finding(
@@ -127,7 +146,8 @@ const withoutPrimary = (progress: Progress): ReplicationFinding => {
   const state = first?.role === 'replica' ? 'acts as a replica' : 'is down';
   const cause = first ? `the agreed primary ${first.name} ${state}` : 'no member is the primary';
   const summary = cannotFailOver ? `${cause}; no failover is possible: ${cannotFailOver}` : cause;
-  return finding('NoPrimary', named, summary, 'failover');
+  const settleMs = Math.min(Math.max(failoverMs, SETTLE_MS.failover), MAX_FAILOVER_MS);
+  return { ...finding('NoPrimary', named, summary, 'failover'), settleMs };
 };
 
 const partition = (primary: MemberProgress, members: Members): ReplicationFinding | undefined => {
@@ -173,7 +193,7 @@ const partition = (primary: MemberProgress, members: Members): ReplicationFindin
 };
 
 const withPrimary = (primary: MemberProgress, progress: Progress, replicas: number) => {
-  const { members, cannotFailOver } = progress;
+  const { members, cannotFailOver, dataLoss } = progress;
   const inState = (...conditions: readonly MemberProgress['condition'][]) =>
     members.filter(({ answer, condition }) => answer === 'ok' && conditions.includes(condition));
   const answering = (wanted: MemberProgress['answer']) =>
@@ -186,6 +206,7 @@ const withPrimary = (primary: MemberProgress, progress: Progress, replicas: numb
       `not connected to the primary ${primary.name}, and serving old data`,
       'reconnection',
     ) ??
+    writesRefused(progress) ??
     findingAbout('Crashed', answering('closed'), 'not running', 'shortRecovery') ??
     findingAbout(
       'ObserverPartition',
@@ -195,6 +216,7 @@ const withPrimary = (primary: MemberProgress, progress: Progress, replicas: numb
     ) ??
     findingAbout('Partial', inState('Replaced'), 'labeled as the primary, but a replica', 'minor');
   if (found !== undefined) return found;
+  if (dataLoss !== undefined) return finding('DataLost', [primary], dataLoss, 'proven');
   if (cannotFailOver !== undefined)
     return finding(
       'CannotFailOver',
@@ -222,7 +244,10 @@ export const classifyReplication = (progress: Progress, replicas: number): Repli
   const { members } = progress;
   if (members.length === 0) return finding('Unknown', [], 'it has no pods', 'proven');
   // A wrong port or a firewall can refuse every connection just as well as drop it.
-  if (members.every(({ answer }) => answer !== 'ok') && progress.authority.kind !== 'vacant')
+  if (
+    members.every(({ answer, writeRefusal }) => answer !== 'ok' && !writeRefusal) &&
+    progress.authority.kind !== 'vacant'
+  )
     return finding(
       'ObserverSuspect',
       [],
@@ -230,8 +255,10 @@ export const classifyReplication = (progress: Progress, replicas: number): Repli
       'proven',
     );
   const primary = primaryOf(progress);
-  return (
+  const found =
     twoPrimaries(progress) ??
-    (primary === undefined ? withoutPrimary(progress) : withPrimary(primary, progress, replicas))
-  );
+    (primary === undefined
+      ? (writesRefused(progress) ?? withoutPrimary(progress))
+      : withPrimary(primary, progress, replicas));
+  return { ...found, abilities: abilitiesOf(progress, found.verdict === 'NoPrimary') };
 };

@@ -44,6 +44,8 @@ export interface MemberReport {
   readonly isFenced?: boolean | undefined;
   /** As a primary, it has fewer replicas than its own settings require. */
   readonly refusesWrites?: boolean | undefined;
+  /** Why clients cannot write to it as the primary, for that or any other reason. */
+  readonly writeRefusal?: string | undefined;
   /**
    * For a primary: what was seen that is not accounted for, and what a handover from it, or a fence, could therefore
    * cost. Either then needs approval. Free of positions and times, because an approval is for exactly this text.
@@ -86,6 +88,12 @@ export interface ReplicationProbe {
   readonly inProgress?: string | undefined;
   /** Why it could not replace its primary if the primary's pod were lost now, or cannot now that it is. */
   readonly cannotFailOver?: string | undefined;
+  /** Why a failover would not happen, or may fail, by a choice of its administrator. It changes no verdict. */
+  readonly failoverObstacle?: { readonly isCertain: boolean; readonly message: string } | undefined;
+  /** How long it may take to replace a lost primary, by its own timers. */
+  readonly failoverMs?: number | undefined;
+  /** Says that the primary has recently come back without its data. */
+  readonly dataLoss?: string | undefined;
   /** Pods that must stay Ready for it to serve and to keep the votes for a failover. */
   readonly minReady: number;
   readonly handover: Handover;

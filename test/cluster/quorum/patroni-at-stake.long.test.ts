@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The primary of a synchronous Patroni group leaks, with and without replication clients that are no members.
+// Also: an asynchronous group, and one that cannot write or fail over.
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -9,13 +10,14 @@ import { startControlPlane } from '../../rig/control-plane/start-control-plane.t
 import { startPatroniGroup } from '../../rig/patroni/loopback-group.ts';
 import { liveWorld } from './live-world.ts';
 
-const start = async () => {
+const start = async (settings: object = {}) => {
   const plane = await startControlPlane({ components: ['etcd', 'kube-apiserver'] });
   onTestFinished(() => plane.stop());
   const patroni = await startPatroniGroup(plane, {
     synchronous_mode: true,
     postgresql: { use_pg_rewind: true, parameters: { wal_level: 'logical' } },
     ignore_slots: [{ name: 'cdc' }],
+    ...settings,
   });
   await patroni.sql('db-0', 'CREATE TABLE writes (id serial)');
   const acknowledged: string[] = [];
@@ -68,4 +70,38 @@ test('with a consumer and an archiver it asks, and after an approval says what b
   expect(world.evicted).toEqual([]);
   await consumer.stop('SIGKILL');
   expect(await lostInHandover()).toEqual([]);
+});
+
+test('an asynchronous switchover waits for approval, and then loses no write', async () => {
+  const { world, decision, lostInHandover } = await start({ synchronous_mode: false });
+  world.leak();
+  expect(await decision()).toEqual({ asked: expect.any(String), done: [] });
+  say(world.server, world.record);
+  expect(await lostInHandover()).toEqual([]);
+});
+
+test('the status shows a pause, commits that hang, and a part of the cluster', async () => {
+  const { world, patroni, until } = await start({ synchronous_mode_strict: true });
+  await until(() => world.status.failoverReady?.status === 'True');
+  await patroni.patronictl(['pause', '--wait']);
+  await until(() => world.status.failoverReady?.status === 'False');
+  expect(world.status.writable?.status).toBe('True');
+  await patroni.patronictl(['resume', '--wait']);
+
+  await Promise.all(['db-1', 'db-2'].map((name) => patroni.program(name).stop('SIGTERM')));
+  await until(() => world.status.verdict === 'WritesRefused');
+  const waiting = () =>
+    patroni.sql('db-0', "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep'");
+  expect(await waiting()).not.toBe('0');
+  const advised = world.status.manualSteps!.at(-1)!.command.split(' patronictl ')[1]!;
+  await patroni.patronictl([...advised.replaceAll("'", '').split(' '), '--force']);
+  await until(async () => world.status.writable?.status === 'True' && (await waiting()) === '0');
+
+  const whole = await patroni.read();
+  const adapter = createPatroniAdapter(patroni.access);
+  onTestFinished(() => adapter.close());
+  const part = { ...whole, name: 'instance', pods: whole.pods.slice(0, 1) };
+  await until(async () =>
+    (await adapter.observe(part, AbortSignal.timeout(2_000))).doubt?.includes('db-1, db-2'),
+  );
 });

@@ -466,13 +466,13 @@ spec:
                         description: Watches for volumes that run out of space or inodes.
                       quorumLoss:
                         type: object
-                        description: "A `quorum` target has lost quorum or cannot commit: NoMajority, Stalled or NoPrimary."
+                        description: "A `quorum` target has lost quorum or cannot commit: NoMajority, Stalled, NoPrimary or WritesRefused."
                       networkPartition:
                         type: object
                         description: "Members of a `quorum` target are partitioned from each other: Isolated, Partial, Asymmetric, MinorityView, NoMajority among running members, or TwoPrimaries that cannot reach each other."
                       replicationFailure:
                         type: object
-                        description: "A primary with replicas is at risk of losing writes or serving old data: TwoPrimaries, NotReplicating, Lagging or CannotFailOver."
+                        description: "A primary with replicas is at risk of losing writes or serving old data: TwoPrimaries, DataLost, NotReplicating, Lagging or CannotFailOver."
                       unavailable:
                         type: object
                         properties:

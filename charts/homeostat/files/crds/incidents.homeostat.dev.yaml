@@ -1201,6 +1201,8 @@ spec:
                         - Stalled
                         - TwoPrimaries
                         - NoPrimary
+                        - WritesRefused
+                        - DataLost
                         - NotReplicating
                         - Lagging
                         - CannotFailOver

@@ -119,6 +119,8 @@ spec:
                     - Stalled
                     - TwoPrimaries
                     - NoPrimary
+                    - WritesRefused
+                    - DataLost
                     - NotReplicating
                     - Lagging
                     - CannotFailOver
@@ -513,6 +515,42 @@ spec:
                   maxItems: 10
                   x-kubernetes-list-type: atomic
                   description: Settings with which the database can lose acknowledged writes, or fail to replace its primary.
+                writable:
+                  type: object
+                  properties:
+                    status:
+                      type: string
+                      enum:
+                        - "True"
+                        - "False"
+                        - Unknown
+                      description: Status of the condition of that name.
+                    message:
+                      type: string
+                      maxLength: 1024
+                      description: What was observed.
+                  required:
+                    - status
+                    - message
+                  description: "For a primary with replicas: whether clients can write."
+                failoverReady:
+                  type: object
+                  properties:
+                    status:
+                      type: string
+                      enum:
+                        - "True"
+                        - "False"
+                        - Unknown
+                      description: Status of the condition of that name.
+                    message:
+                      type: string
+                      maxLength: 1024
+                      description: What was observed.
+                  required:
+                    - status
+                    - message
+                  description: "For a primary with replicas: whether the database would replace a lost primary."
                 conditions:
                   type: array
                   items:
@@ -559,7 +597,7 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
-                  description: "Ready: the verdict is Healthy. Available: a majority, or the primary, serves. Both are Unknown when the operator cannot see enough. Progressing: a leader transfer or repair is in progress. Blocked: an action is needed but refused. AwaitingApproval: an approval request is pending."
+                  description: "Ready: the verdict is Healthy. Available: a majority, or the primary, serves. Both are Unknown when the operator cannot see enough. Progressing: a leader transfer or repair is in progress. Blocked: an action is needed but refused. AwaitingApproval: an approval request is pending. Writable, FailoverReady: see the fields of those names."
                 repair:
                   type: object
                   properties:

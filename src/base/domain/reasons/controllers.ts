@@ -63,6 +63,8 @@ export const QUORUM_VERDICTS = {
   TwoPrimaries:
     'A member accepts writes although the lease or the majority names another. Those writes will be lost.',
   NoPrimary: 'No member is the primary, and the database has not replaced it by itself.',
+  WritesRefused: 'The primary runs, but refuses writes or new connections.',
+  DataLost: 'In the last 15 minutes, the primary came back without most of its data.',
   NotReplicating: 'A replica has no connection to the primary, and serves old data.',
   Lagging: 'A replica stays more than ten seconds behind the primary, or is still being copied.',
   CannotFailOver: 'The group serves, but could not replace its primary if that were lost.',

@@ -166,6 +166,9 @@ export const CONDITION_REASONS = {
     Repairing: '`Progressing`: a repair is in progress.',
     NothingInProgress: '`Progressing`: no leader transfer or repair is in progress.',
     NothingRefused: '`Blocked`: no action is blocked.',
+    NoObstacleSeen: '`Writable`, `FailoverReady`: the members show nothing that prevents it.',
+    Prevented: '`Writable`, `FailoverReady`: the message says what prevents it.',
+    NotObserved: '`Writable`, `FailoverReady`: the operator cannot tell.',
     NoPendingRequest: '`AwaitingApproval`: no approval request is pending.',
   },
   InvariantSpec: {

@@ -21,6 +21,8 @@ const TEXTS: Readonly<
     impact: 'writes that a replaced primary accepts are lost',
   },
   NoPrimary: { title: 'No primary in', impact: 'no write succeeds without a primary' },
+  WritesRefused: { title: 'Writes refused by', impact: 'writes or new connections fail or hang' },
+  DataLost: { title: 'Data lost in', impact: 'clients no longer find data that they wrote' },
   NotReplicating: {
     title: 'Stopped replication in',
     impact: 'a replica that does not replicate serves old data',

@@ -9,6 +9,7 @@ import type { PodFacts } from '../../../base/domain/healing.ts';
 import { SERVING } from '../../../base/domain/marks.ts';
 import { confidenceIn, peersOf, votersIn } from '../../../theory/quorum/classify.ts';
 import { allows } from '../../../theory/quorum/remedies.ts';
+import { disputeIn } from '../../../theory/replication/at-stake.ts';
 import { unfitMembers } from '../../../theory/replication/plan.ts';
 import { firstRefusal } from '../../safety/guard-table.ts';
 import { type GroupFacts, groupChangeFacts } from './facts.ts';
@@ -74,6 +75,13 @@ const steerFacts = (
   pod,
 });
 
+/** It has nothing to catch up with, and until it is back the Service may hold only the primary that it replaced. */
+const isAgreedPrimary = ({ sight: { replication, leader, doubt } }: GroupView, pod: PodFacts) =>
+  replication !== undefined &&
+  doubt === null &&
+  leader?.name === pod.name &&
+  disputeIn(replication.progress) === undefined;
+
 /**
  * Says why a withdrawal ends; `null`: it continues. A member answers a linearizable read only after applying all
  * earlier commits, so a serving member has caught up. A pause never delays a return.
@@ -97,6 +105,7 @@ export const reasonToReturn = (
   const proposed = steerFacts(step, pod, { group: facts, view, steered: [] });
   const mark = firstRefusal(steerAction, proposed, ['protected']);
   if (mark !== null) return mark.message;
+  if (isAgreedPrimary(view, pod)) return 'the member is the agreed primary';
   // Old data is better than none, but a write to a previous primary is lost.
   const isReplaced = view.sight.replication?.progress.members.some(
     ({ name, condition }) => name === pod.name && condition === 'Replaced',

@@ -16,6 +16,7 @@ import {
   votersIn,
 } from '../../../theory/quorum/classify.ts';
 import { type Course, follow, NO_COURSE, UNSETTLED } from '../../../theory/quorum/course.ts';
+import { UNKNOWN_ABILITIES } from '../../../theory/replication/abilities.ts';
 
 /** An older probe is stale. */
 const FRESH_MS = 10_000;
@@ -172,6 +173,7 @@ export const observedStatusOf = (
   summary: summaryOf(finding, !isRepairing).slice(0, 1024),
   confidence: Math.floor(100 * confidenceOf(sight, finding)),
   leader: sight.leader?.name,
+  ...(finding.abilities ?? (sight.replication && UNKNOWN_ABILITIES)),
   members: sight.voters.map((voter) => {
     const peers = (isUp: boolean) =>
       sight.matrix

@@ -196,6 +196,10 @@ const groups = (): readonly Written[] =>
   combinations(
     Object.keys(QUORUM_VERDICTS).map((verdict) => ({ verdict, summary: '', reason: COPIED })),
     quorumGroupStatusSchema.shape.phase.options.map((phase) => ({ phase })),
+    ['True', 'False', 'Unknown'].map((status) => ({
+      writable: { status, message: '' },
+      failoverReady: { status, message: '' },
+    })),
     APPROVALS,
   ).map((status) => ['QuorumGroup', groupConditions({ metadata }, partial(status), NOW)]);
 

@@ -20,9 +20,13 @@ type Scenarios = Readonly<Record<string, Scenario<SentinelGroup>>>;
 type Program = SentinelLayout['program'];
 
 const of =
-  (program: Program, announces: SentinelLayout['announces']) =>
+  (
+    program: Program,
+    announces: SentinelLayout['announces'],
+    defaults: SentinelLayout['defaults'] = 'lab',
+  ) =>
   (...where: Parameters<Scenario['create']>) =>
-    createSentinel(...where, { program, announces });
+    createSentinel(...where, { program, announces, defaults });
 
 const isolate: Step = ({ pods }, { primary, replica, other }) =>
   pods.cut(primary, [replica, other]);
@@ -148,6 +152,25 @@ const faultsOf = (program: Program): Scenarios => ({
 });
 
 export const SENTINEL_FAULTS: Scenarios = { ...faultsOf('redis'), ...faultsOf('valkey') };
+
+/** With the charts' default timers and settings. */
+export const CHART_FAULTS: Scenarios = {
+  'S1-bitnami': { ...SENTINEL_FAULTS['S1-valkey']!, create: of('valkey', 'names', 'bitnami') },
+  // No fence is possible in the first of the three minutes, since nothing has replaced the primary yet.
+  'S2-bitnami': {
+    ...SENTINEL_FAULTS['S2-redis']!,
+    create: of('redis', 'names', 'bitnami'),
+    savesAtLeast: 0.5,
+  },
+  'S2-redis-ha': {
+    what: 'the primary is cut from both others, and stops accepting writes by itself',
+    create: of('redis', 'services', 'redis-ha'),
+    stages: [{ inflict: isolate, seconds: 180, verdict: 'TwoPrimaries' }],
+    harm: 'lost writes',
+    mayLose: true,
+    promotions: 1,
+  },
+};
 
 const eventsOf = (program: Program): Scenarios => ({
   [`failover-${program}`]: {

@@ -16,7 +16,19 @@ import {
 import type { DatabaseLab } from './lab.ts';
 import { container, MEMBERS, Pods, SERVING, WHILE_HELD } from './pods.ts';
 
+/** Timers in ms, and settings of the servers. The lab's own are short; the others are the charts' defaults. */
+const DEFAULTS = {
+  lab: { downAfter: 5_000, failoverTimeout: 18_000, server: '' },
+  bitnami: { downAfter: 60_000, failoverTimeout: 180_000, server: '' },
+  'redis-ha': {
+    downAfter: 10_000,
+    failoverTimeout: 180_000,
+    server: 'min-replicas-to-write 1\nmin-replicas-max-lag 5',
+  },
+} as const;
+
 export interface SentinelLayout {
+  readonly defaults?: keyof typeof DEFAULTS;
   readonly program: 'redis' | 'valkey';
   /**
    * What members announce. `names`: those of the headless Service, as in Bitnami's charts; these groups have TLS with
@@ -41,7 +53,8 @@ const NAME = 'cache-node';
 const HEADLESS = 'cache-headless';
 const PASSWORD = 'p@ss:word';
 
-const configOf = (isSecured: boolean) => {
+const configOf = (isSecured: boolean, defaults: keyof typeof DEFAULTS = 'lab') => {
+  const { downAfter, failoverTimeout, server } = DEFAULTS[defaults];
   const listen = (port: number) =>
     isSecured
       ? `port 0\ntls-port ${port}\ntls-replication yes\nrequirepass ${PASSWORD}
@@ -49,15 +62,19 @@ tls-cert-file /files/tls.crt\ntls-key-file /files/tls.key\ntls-ca-cert-file /fil
       : `port ${port}\nprotected-mode no`;
   return {
     'server.conf': `${listen(SERVER)}
-dir /data\nappendonly yes\nappendfsync no\nsave ""\nrepl-diskless-sync-delay 0
+dir /data\nappendonly yes\nappendfsync no\nsave ""\nrepl-diskless-sync-delay 0\n${server}
 ${isSecured ? `masterauth ${PASSWORD}` : ''}\n`,
     'sentinel.conf': `${listen(SENTINEL)}
-sentinel down-after-milliseconds ${MASTER_NAME} 5000\nsentinel failover-timeout ${MASTER_NAME} 18000
+sentinel down-after-milliseconds ${MASTER_NAME} ${downAfter}\nsentinel failover-timeout ${MASTER_NAME} ${failoverTimeout}
 ${isSecured ? `sentinel auth-pass ${MASTER_NAME} ${PASSWORD}\nsentinel resolve-hostnames yes\nsentinel announce-hostnames yes` : ''}\n`,
   };
 };
 
-const workloadOf = async (pods: Pods, { program, announces }: SentinelLayout, tls?: object) => {
+const workloadOf = async (
+  pods: Pods,
+  { program, announces, defaults }: SentinelLayout,
+  tls?: object,
+) => {
   const labels = { 'app.kubernetes.io/name': program, 'app.kubernetes.io/component': 'node' };
   const env = {
     PATH: `${dirname(pods.lab.programs[`${program}-server`])}:/usr/bin`,
@@ -86,7 +103,7 @@ const workloadOf = async (pods: Pods, { program, announces }: SentinelLayout, tl
     serviceName: HEADLESS,
     files: {
       ...tls,
-      ...configOf(tls !== undefined),
+      ...configOf(tls !== undefined, defaults),
       'start.sh': await readFile(join(import.meta.dirname, 'sentinel-start.sh'), 'utf8'),
     },
     services: {

@@ -109,12 +109,29 @@ const forStopping = (run: Commands, { name }: MemberReport): readonly ManualStep
 
 const withoutPrimary = (
   run: Commands,
-  { members, authority }: ReplicationProbe,
+  { members, authority, failoverObstacle }: ReplicationProbe,
 ): readonly ManualStep[] => {
   const holder = members.find(({ name }) => authority.kind === 'named' && name === authority.name);
   if (holder?.isStopping) return forStopping(run, holder);
   const pod = members.find(({ answer, reachesStore }) => answer === 'ok' && reachesStore)?.name;
   if (pod === undefined) return [];
+  if (failoverObstacle !== undefined)
+    return [
+      {
+        purpose:
+          'Patroni is paused. If the maintenance is over, let it start or replace the primary.',
+        command: run.patronictl(pod, 'resume'),
+        loses: 'If it fails over, the writes that the new primary has not received.',
+      },
+    ];
+  if (holder !== undefined)
+    return [
+      {
+        purpose: `Find out why ${holder.name} does not serve. It still holds the lease: Patroni fails over by itself after \`ttl\`, or after \`primary_start_timeout\` if PostgreSQL does not start.`,
+        command: run.logs(holder.name),
+        loses: NOTHING,
+      },
+    ];
   return [
     {
       purpose: 'Find out why Patroni promotes no replica.',
@@ -129,6 +146,22 @@ const withoutPrimary = (
   ];
 };
 
+const withoutStandby = (run: Commands, { members }: ReplicationProbe): readonly ManualStep[] =>
+  members.map(({ name, writeRefusal }) =>
+    writeRefusal === undefined
+      ? {
+          purpose: `Find out why ${name} is no synchronous standby. Commits continue once there is one.`,
+          command: run.logs(name),
+          loses: NOTHING,
+        }
+      : {
+          purpose:
+            'If no standby can come back soon, let the primary commit alone. Where an operator manages Patroni, change the setting there.',
+          command: run.patronictl(name, 'edit-config', '--set', 'synchronous_mode_strict=false'),
+          loses: `Every write from then on, if the volume of ${name} is lost before a standby is back.`,
+        },
+  );
+
 const stepsFor = (
   group: ReplicatedGroup,
   diagnosis: Diagnosis,
@@ -138,6 +171,7 @@ const stepsFor = (
   const run = commandsOf(group, seenScope);
   if (probe.doubt !== undefined) return [];
   if (verdict === 'NoPrimary') return withoutPrimary(run, probe);
+  if (verdict === 'WritesRefused') return withoutStandby(run, probe);
   const having = (...wanted: readonly string[]) =>
     probe.members.filter(({ name }) => wanted.includes(conditions.get(name) ?? ''));
   const primary = having('Primary')[0]?.name;

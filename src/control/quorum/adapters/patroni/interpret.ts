@@ -18,6 +18,8 @@ const DEFAULT_TTL_MS = 30_000;
 const BUSY = /^(starting|stopping|restarting|creating|initializing|running custom|unknown)/;
 const NOT_ASKED = { kind: 'silent', reason: 'it was not asked' } as const;
 
+const PAUSED = 'Patroni is paused for maintenance, until `patronictl resume`';
+
 const NO_VOLUME = {
   setting: 'volumeClaimTemplates',
   message:
@@ -177,8 +179,7 @@ const outsidersOf = ({ name: set, pods }: ReplicatedGroup, listed: readonly stri
 };
 
 const inProgressOf = ({ answers: { lease, views }, members }: Context): string | undefined => {
-  if (members.some(({ status }) => status?.pause))
-    return 'Patroni is paused for maintenance, until `patronictl resume`';
+  if (members.some(({ status }) => status?.pause)) return PAUSED;
   if (lease?.hasSwitchover || Object.values(views).some(({ hasSwitchover }) => hasSwitchover))
     return 'a switchover is requested or scheduled';
   return members.some(({ status }) => status?.failsafe_mode_is_active)
@@ -200,6 +201,13 @@ const cannotFailOverOf = (reports: readonly MemberReport[], context: Context) =>
     ? 'no synchronous standby may be promoted: check the tags `nosync` and `nofailover`'
     : undefined;
 };
+
+const writeRefusalOf = ({ primary, settings }: Context): string | undefined =>
+  settings?.needsStandby &&
+  primary?.xlog &&
+  !primary.replication.some(({ sync_state }) => sync_state === 'sync' || sync_state === 'quorum')
+    ? 'completes no commit: it has no synchronous standby, and `synchronous_mode_strict` is on'
+    : undefined;
 
 /** The statuses of the members that gave one. */
 export const statusesOf = ({ members }: PatroniAnswers): ReadonlyMap<string, Status> =>
@@ -231,7 +239,10 @@ export const interpret = (
   const context = { answers, layout, settings, members, holder, primary };
   const reports = members.map((member) => ({
     ...reportOf(member, context),
-    ...(member === holder && { atStake: atStakeWith(clients) }),
+    ...(member === holder && {
+      atStake: atStakeWith(clients),
+      writeRefusal: writeRefusalOf(context),
+    }),
   }));
   const nobody: Authority = typeof named === 'string' ? { kind: 'vacant' } : named;
   const listed = [...(answers.listed ?? []), ...(typeof named === 'string' ? [named] : [])];
@@ -244,6 +255,10 @@ export const interpret = (
     doubt: doubtOf(group, context) ?? outsidersOf(group, listed),
     inProgress: inProgressOf(context),
     cannotFailOver: cannotFailOverOf(reports, context),
+    failoverObstacle: members.some(({ status }) => status?.pause)
+      ? { isCertain: true, message: PAUSED }
+      : undefined,
+    failoverMs: settings?.failoverMs,
     // In failsafe mode the primary steps down as soon as one member is missing.
     minReady: isFailsafe ? members.length : (settings?.minReady ?? 1),
     handover: settings?.handover ?? { safety: 'risky', successor: 'named' },

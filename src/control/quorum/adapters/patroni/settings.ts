@@ -13,6 +13,7 @@ const count = (fallback: number) =>
 
 const configSchema = z.object({
   ttl: count(30),
+  loop_wait: count(10),
   synchronous_mode: word,
   synchronous_mode_strict: word,
   synchronous_node_count: count(1),
@@ -31,6 +32,10 @@ const isOff = (text = ''): boolean => ['off', 'false', 'no', '0'].includes(text)
 /** What the adapter needs of the configuration. */
 export interface Settings {
   readonly ttlMs: number;
+  /** The lease expires, a replica takes it in one cycle, and reports its promotion in the next. */
+  readonly failoverMs: number;
+  /** Commits wait even while there is no standby. */
+  readonly needsStandby: boolean;
   readonly mode: 'async' | 'sync' | 'quorum';
   readonly isStandbyCluster: boolean;
   /** Members without which the primary takes no writes. */
@@ -101,6 +106,8 @@ export const settingsOf = (body: unknown, hasClients = false): Settings | undefi
   };
   return {
     ttlMs: data.ttl * 1000,
+    failoverMs: (data.ttl + 2 * data.loop_wait) * 1000,
+    needsStandby: isStrict && !applies.synchronous_commit,
     mode,
     isStandbyCluster: Object.values(data.standby_cluster ?? {}).some(Boolean),
     minReady: isStrict ? 1 + data.synchronous_node_count : 1,

@@ -6,6 +6,7 @@
 import type { ChangeOutcome, GroupAccess } from '../../../../base/domain/quorum.ts';
 import { newlyAtStake } from '../../../../theory/replication/at-stake.ts';
 import type { ReplicationProbe } from '../../../../theory/replication/probe.ts';
+import { primaryOf } from '../../../../theory/replication/progress.ts';
 import type { ReplicatedGroup, ReplicationAdapter } from '../replication.ts';
 import { adviceFor } from './advice.ts';
 import {
@@ -18,6 +19,7 @@ import {
   talkTo,
 } from './answers.ts';
 import type { Conversation } from './connection.ts';
+import { type DataHistory, withPrimary } from './data-loss.ts';
 import { commandFor, isFence, withFence, withoutFence } from './fence-setting.ts';
 import { interpret } from './interpret.ts';
 import type { Process } from './layout.ts';
@@ -160,6 +162,7 @@ export const createSentinelAdapter = (access: GroupAccess): ReplicationAdapter =
   /** Advice needs names and addresses that a probe does not have. */
   let newest: Answers = [];
   let decided: ReplicationProbe | undefined;
+  let data: DataHistory = {};
   const callOf = (group: ReplicatedGroup, signal: AbortSignal): CheckedCall => ({
     group,
     access,
@@ -174,7 +177,11 @@ export const createSentinelAdapter = (access: GroupAccess): ReplicationAdapter =
     observe: async (group, signal) => {
       const call = callOf(group, signal);
       decided = await call.probe(call.signal);
-      return decided;
+      const primary = decided.doubt === undefined ? primaryOf(decided) : undefined;
+      const own = newest.find(({ name }) => name === primary?.name);
+      if (own?.server.kind === 'ok')
+        data = withPrimary(data, own.name, own.server.value, group.nowMs);
+      return { ...decided, dataLoss: data.loss?.message };
     },
     moveLeader: (group, move, signal) => {
       // Permissions can have changed since they were checked.

@@ -9,10 +9,13 @@ import { looksOriginal } from './at-stake.ts';
 import { locate, type Process } from './layout.ts';
 import { instancesOf, type Members, membersOf, type View } from './members.ts';
 import { agreementOf, hasCandidate, isAlive } from './votes.ts';
+import { writeRefusalOf } from './write-refusals.ts';
 
 interface Context extends Members, Diagnosis {
   readonly group: ReplicatedGroup;
   readonly named: string | undefined;
+  /** The Sentinels are failing over, or will once `down-after-milliseconds` has passed. */
+  readonly isFailoverDue: boolean;
   /** The Sentinels that agree, or else all. */
   readonly voters: readonly [View, ...View[]];
 }
@@ -55,7 +58,7 @@ const addressOf = ({ voters, podOf, group }: Context, pod: string): [string, str
 
 const handOver = (context: Context): readonly ManualStep[] => {
   const { named, probe, voters } = context;
-  if (named === undefined) return [];
+  if (named === undefined || probe.inProgress !== undefined) return [];
   const failover = run(context, named, 'sentinel', 'SENTINEL', 'FAILOVER', voters[0].name);
   const purpose = `Hand over from ${named} to a replica that the Sentinel chooses.`;
   const atStake = atStakeFor(probe, named);
@@ -134,6 +137,14 @@ const rebuild = (context: Context): readonly ManualStep[] => {
 
 const findPrimary = (context: Context): readonly ManualStep[] => {
   const { named = '', servers, voters } = context;
+  if (context.isFailoverDue)
+    return [
+      {
+        purpose: `Wait for the Sentinels, which fail over by themselves after \`down-after-milliseconds\` (${voters[0].downAfterMs}). This shows their progress.`,
+        command: run(context, voters[0].pod, 'sentinel', 'SENTINEL', 'MASTER', voters[0].name),
+        loses: 'Nothing.',
+      },
+    ];
   if (servers.get(named)?.role === 'replica') return [promote(context, named)];
   const able = voters.find(hasCandidate);
   if (able === undefined) return rebuild(context);
@@ -185,10 +196,28 @@ const reinstate = (context: Context, pod: string): readonly ManualStep[] => [
   ),
 ];
 
+const compare = (context: Context, pods: readonly string[], purpose: string): ManualStep => ({
+  purpose,
+  command: forEach(pods, run(context, EACH, 'server', 'INFO', 'keyspace')),
+  loses: 'Nothing.',
+});
+
+const withoutAgreement = (context: Context): readonly ManualStep[] => {
+  const pods = [...context.servers].flatMap(([pod, { role }]) => (role === 'primary' ? pod : []));
+  return [
+    compare(
+      context,
+      pods,
+      'Find out which primary has the right data. After saving the others, point all Sentinels at it with SENTINEL REMOVE and MONITOR, and then the servers with REPLICAOF.',
+    ),
+    ...pods.map((pod) => save(context, pod)),
+  ];
+};
+
 const keepOnePrimary = (context: Context): readonly ManualStep[] => {
   const { named = '', probe, servers } = context;
   const primary = servers.get(named);
-  if (primary === undefined) return [];
+  if (primary === undefined) return withoutAgreement(context);
   const replaced = probe.members.flatMap(({ name, isReplaced }) => (isReplaced ? name : []));
   const disputed = [...servers].filter(([pod]) => replaced.includes(pod) && atStakeFor(probe, pod));
   if (disputed.length === 0)
@@ -196,21 +225,60 @@ const keepOnePrimary = (context: Context): readonly ManualStep[] => {
   const [original] = disputed.find(([, server]) => looksOriginal(server, primary)) ?? [];
   return [
     ...[...replaced, named].map((pod) => save(context, pod)),
-    {
-      purpose: `Find out which primary has the right data: ${named} may have started empty.`,
-      command: forEach([...replaced, named], run(context, EACH, 'server', 'INFO', 'keyspace')),
-      loses: 'Nothing.',
-    },
+    compare(
+      context,
+      [...replaced, named],
+      `Find out which primary has the right data: ${named} may have started empty.`,
+    ),
     ...(original
       ? reinstate(context, original)
       : replaced.map((pod) => demote(context, pod, named))),
   ];
 };
 
+const FULL = {
+  remedy:
+    'Stop the clients that hold too many connections, or raise `maxclients`. This command needs a free connection too.',
+  section: 'clients',
+  override: undefined,
+};
+
+const allowWrites = (context: Context): readonly ManualStep[] => {
+  const pod = context.probe.members.find(({ writeRefusal }) => writeRefusal)?.name;
+  if (pod === undefined) return [];
+  const server = context.servers.get(pod);
+  const { remedy, section, override } = (server && writeRefusalOf(server)) ?? FULL;
+  const inspect = {
+    purpose: remedy,
+    command: run(context, pod, 'server', 'INFO', section),
+    loses: 'Nothing.',
+  };
+  if (override === undefined) return [inspect];
+  return [
+    inspect,
+    {
+      purpose: `If that takes too long, let ${pod} accept writes anyway. Restore the setting afterwards.`,
+      command: run(context, pod, 'server', 'CONFIG', 'SET', ...override.setting),
+      loses: override.loses,
+    },
+  ];
+};
+
+const restoreData = (context: Context): readonly ManualStep[] => [
+  compare(
+    context,
+    [...context.servers.keys()],
+    'See what is left: the replicas copy the primary within seconds. Restore a backup, or let the clients write the data again. To prevent it, use `appendonly yes` on a PersistentVolumeClaim.',
+  ),
+];
+
 const REMEDIES: Partial<Record<Diagnosis['verdict'], (context: Context) => readonly ManualStep[]>> =
   {
     Healthy: handOver,
-    Partial: handOver,
+    Partial: (context) =>
+      [...context.conditions.values()].includes('Cut') ? handOver(context) : [],
+    WritesRefused: allowWrites,
+    DataLost: restoreData,
     TwoPrimaries: keepOnePrimary,
     NoPrimary: findPrimary,
     NotReplicating: reconnect,
@@ -223,10 +291,19 @@ export const adviceFor = (
   diagnosis: Diagnosis,
 ): readonly ManualStep[] => {
   const members = membersOf(answers, group);
-  const { authority, majority } = agreementOf(members);
+  const { authority, majority, isDown } = agreementOf(members);
   const [first, ...others] = majority.length > 0 ? majority : members.views;
   if (first === undefined) return [];
   const named = authority.kind === 'named' ? authority.name : undefined;
-  const context: Context = { ...members, ...diagnosis, group, named, voters: [first, ...others] };
+  const { inProgress, cannotFailOver } = diagnosis.probe;
+  const isFailoverDue = inProgress !== undefined || (!isDown && cannotFailOver === undefined);
+  const context: Context = {
+    ...members,
+    ...diagnosis,
+    group,
+    named,
+    isFailoverDue,
+    voters: [first, ...others],
+  };
   return REMEDIES[diagnosis.verdict]?.(context) ?? [];
 };

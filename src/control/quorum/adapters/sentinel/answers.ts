@@ -98,15 +98,19 @@ export const readServer = async (
     ['CONFIG', 'GET', 'min-replicas-*'],
     ['CONFIG', 'GET', 'save'],
     ['CONFIG', 'GET', 'dir'],
+    ['CONFIG', 'GET', 'stop-writes-on-bgsave-error'],
+    ['INFO', 'memory'],
     ...(access.tls ? [['CONFIG', 'GET', 'tls-*-file'] as const] : []),
   ]);
-  const [replication, persistence, keyspace, limit, save, dir, files] = replies;
+  const [replication, persistence, keyspace, limit, save, dir, stops, memory, files] = replies;
   const [snapshots, directory] = [save, dir].map((each) => reply.SETTING.safeParse(each).data);
   return {
     ...identity,
     ...parsed(reply.REPLICATION, 'INFO', replication),
     ...parsed(reply.PERSISTENCE, 'INFO', persistence),
-    keys: parsed(reply.KEYS, 'INFO', keyspace),
+    ...parsed(reply.KEYS, 'INFO', keyspace),
+    memory: reply.MEMORY.safeParse(memory).data,
+    stopsWithoutSnapshot: reply.SETTING.safeParse(stops).data === 'yes',
     writeLimit: reply.WRITE_LIMIT.safeParse(limit).data,
     hasSnapshots: snapshots === undefined ? undefined : snapshots !== '',
     hasVolume: directory === undefined ? undefined : outlastsPod(group, directory),

@@ -24,7 +24,7 @@ const outsideReplicas = ({ names, servers, views, podOf }: Members): readonly st
 export const rejectedCommands = (answers: Answers, how: 'unknown' | 'denied'): string =>
   [...new Set(answers.flatMap(({ commands }) => commands?.[how] ?? []))].toSorted().join(', ');
 
-const commandProblem = (answers: Answers, { servers }: Members): string | undefined => {
+export const commandProblem = (answers: Answers, { servers }: Members): string | undefined => {
   const unknown = rejectedCommands(answers, 'unknown');
   if (unknown !== '') return `a server has renamed or disabled ${unknown}`;
   const denied = rejectedCommands(answers, 'denied');
@@ -51,7 +51,7 @@ export const atStakeInHandover = (
   return stakes.filter(Boolean).join('; ') || undefined;
 };
 
-const historiesOf = ({ history, parent }: Server) => [history, parent?.history ?? history];
+export const historiesOf = ({ history, parent }: Server) => [history, parent?.history ?? history];
 
 const isOlder = (server: Server, other: Server): boolean =>
   (server.uptimeSeconds ?? 0) > (other.uptimeSeconds ?? 0);

@@ -8,9 +8,9 @@ import type { Redis, RedisOptions } from 'ioredis';
 import type { GroupAccess, MemberAddress } from '../../../../base/domain/quorum.ts';
 import { ReplyFilter } from './reply-filter.ts';
 
-/** Why there is no answer. `dropped`: the connection was ended, as in a failover or where TLS is required. */
+/** Why there is no answer. `dropped`: the connection was ended, as in a failover or where TLS is required. `full`: `maxclients` is reached. */
 interface Failure {
-  readonly kind: 'closed' | 'silent' | 'dropped' | 'failed';
+  readonly kind: 'closed' | 'silent' | 'dropped' | 'full' | 'failed';
   readonly reason: string;
 }
 
@@ -35,6 +35,8 @@ export interface Conversation {
 }
 
 export const CREDENTIALS = "the Secret of the chart's `quorum.existingSecret`";
+
+const FULL = '-ERR max number of clients';
 
 const CLIENT_OPTIONS = {
   lazyConnect: true,
@@ -96,6 +98,8 @@ const clientOn = async (socket: Socket, filter: ReplyFilter, fail: (why: Unanswe
   });
   socket.on('close', () => stream.destroy());
   socket.on('data', (chunk: Buffer) => {
+    if (chunk.toString('latin1', 0, FULL.length) === FULL)
+      fail(new Unanswered('full', 'it has reached `maxclients`'));
     const replies = filter.take(chunk);
     if (replies === null)
       fail(new Unanswered('failed', 'the response is too large or not from Redis: check the port'));

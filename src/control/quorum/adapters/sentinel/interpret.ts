@@ -5,7 +5,7 @@ import { someOf } from '../../../../theory/replication/at-stake.ts';
 import type { MemberReport, ReplicationProbe } from '../../../../theory/replication/probe.ts';
 import type { ReplicatedGroup } from '../replication.ts';
 import type { Answers, Server } from './answers.ts';
-import { atStakeInFence, atStakeInHandover } from './at-stake.ts';
+import { atStakeInFence, atStakeInHandover, commandProblem } from './at-stake.ts';
 import { coordinates } from './failover-commands.ts';
 import { isFence } from './fence-setting.ts';
 import { type Members, membersOf, type View } from './members.ts';
@@ -23,8 +23,11 @@ import {
   votesNeeded,
   whyNoFailover,
 } from './votes.ts';
+import { writeRefusalOf } from './write-refusals.ts';
 
 const REACHED_MS = 2_500;
+/** For the election and the promotion. A primary that acts as a replica is given 20 s more before it counts as down. */
+const AFTER_DOWN_MS = 30_000;
 
 interface Context extends Members, Agreement {
   readonly named: string | undefined;
@@ -110,6 +113,7 @@ const primaryReport = (name: string, server: Server, context: Context) => {
   return {
     position: BigInt(server.offset),
     refusesWrites: (server.goodReplicas ?? Infinity) < (replicasNeeded(server) ?? 0),
+    writeRefusal: writeRefusalOf(server)?.text,
     isReplaced: wasReplaced,
     atStake: wasReplaced && primary ? atStakeInFence(name, server, primary, context) : undefined,
   };
@@ -174,6 +178,7 @@ export const interpret = (
   const primary = server?.role === 'primary' ? server : undefined;
   const context: Context = { ...members, ...agreement, named, primary };
   const tilt = lastingTilt(answers, agreement);
+  const problem = commandProblem(answers, members);
   return {
     members: answers.map((answer) => {
       const { name } = answer;
@@ -184,6 +189,10 @@ export const interpret = (
         ...answerOf(answer, members),
         ...(own && serverReport(name, own, context)),
         ...(name === named && { atStake: atStakeInHandover(answers, members, tilt) }),
+        ...(name === named &&
+          answer.server.kind === 'full' && {
+            writeRefusal: `refuses new connections: ${answer.server.reason}`,
+          }),
         ...(view && linksOf(view, members)),
       };
     }),
@@ -191,6 +200,8 @@ export const interpret = (
     doubt: doubtOf(answers, members) ?? outsideSentinels(members),
     inProgress: runningFailover(members),
     cannotFailOver: tilt ?? whyNoFailover(members, agreement),
+    failoverObstacle: problem === undefined ? undefined : { isCertain: false, message: problem },
+    failoverMs: Math.max(0, ...members.views.map(({ downAfterMs }) => downAfterMs)) + AFTER_DOWN_MS,
     minReady: Math.max(
       quorumOf(answers.length),
       ...members.views.map(votesNeeded),

@@ -118,18 +118,51 @@ export const REPLICATION = infoFields
 
 /** INFO persistence. */
 export const PERSISTENCE = infoFields
-  .pipe(z.object({ loading: flag, async_loading: flag, aof_enabled: z.enum(['0', '1']) }))
+  .pipe(
+    z.object({
+      loading: flag,
+      async_loading: flag,
+      aof_enabled: z.enum(['0', '1']),
+      aof_last_write_status: z.string().optional(),
+      rdb_last_bgsave_status: z.string().optional(),
+      rdb_last_load_keys_loaded: number.optional(),
+      rdb_last_load_keys_expired: number.optional(),
+    }),
+  )
   .transform((info) => ({
     isLoading: info.loading || info.async_loading,
     hasAppendLog: info.aof_enabled === '1',
+    hasAppendFailed: info.aof_enabled === '1' && info.aof_last_write_status === 'err',
+    hasSnapshotFailed: info.rdb_last_bgsave_status === 'err',
+    /** False also where that does not show: with an append log, and before Redis 7. */
+    hasLoadedNothing:
+      info.aof_enabled === '0' &&
+      info.rdb_last_load_keys_loaded === 0 &&
+      info.rdb_last_load_keys_expired === 0,
   }));
 
-/** INFO keyspace: the number of keys in all databases. */
-export const KEYS = z
-  .string()
-  .transform((text) =>
-    [...text.matchAll(/^db\d+:keys=(\d{1,15})/gm)].reduce((sum, [, keys]) => sum + Number(keys), 0),
-  );
+/** INFO keyspace: the number of keys in all databases, and of those that expire. */
+export const KEYS = z.string().transform((text) => {
+  const lines = [...text.matchAll(/^db\d+:keys=(\d{1,15})(?:,expires=(\d{1,15}))?/gm)];
+  const sumOf = (column: number) => lines.reduce((sum, line) => sum + Number(line[column] ?? 0), 0);
+  return { keys: sumOf(1), expiringKeys: sumOf(2) };
+});
+
+/** INFO memory. */
+export const MEMORY = infoFields
+  .pipe(
+    z.object({
+      used_memory: number,
+      mem_not_counted_for_evict: number,
+      maxmemory: number,
+      maxmemory_policy: z.string().max(40),
+    }),
+  )
+  .transform((info) => ({
+    isFull:
+      info.maxmemory > 0 && info.used_memory - info.mem_not_counted_for_evict > info.maxmemory,
+    policy: info.maxmemory_policy,
+  }));
 
 /** CONFIG GET min-replicas-*. */
 export const WRITE_LIMIT = pairs
