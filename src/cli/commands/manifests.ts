@@ -3,14 +3,14 @@ import { EXIT, Failure } from '../exit.ts';
 import { DEFAULT_NAME, DEFAULT_PLACE } from '../operator-pages.ts';
 import type { Subcommand } from '../subcommand.ts';
 
-const WHAT = ['approvals', 'collector', 'kinds', 'permissions'];
+const WHAT = ['approvals', 'collector', 'kinds', 'permissions', 'quorum'];
 
 /** Prints files for `kubectl apply`, so that nobody needs a checkout. */
 export const manifests: Subcommand = {
   name: 'manifests',
-  args: '<what>',
+  args: '<what> [name]',
   summary:
-    'Print the manifests that `doctor` recommends: approvals, collector, kinds (CRDs) or permissions (RBAC)',
+    'Print the manifests that `doctor` recommends: approvals, collector, kinds (CRDs), permissions (RBAC), or quorum with the name of a StatefulSet',
   examples: [
     ['Send the memory metrics of every container', 'manifests collector | kubectl apply -f -'],
     [
@@ -25,8 +25,10 @@ export const manifests: Subcommand = {
       'Install or upgrade the CRDs',
       'manifests kinds | kubectl apply --server-side --force-conflicts -f -',
     ],
+    ['Write the policy and Services for a database', 'manifests quorum redis-node -n shop'],
   ],
   options: [
+    ['--system <name>', 'quorum: etcd, patroni or sentinel, if it is not recognized'],
     [
       '--insecure-kubelet',
       'collector: skip verification of kubelet certificates, as kubeadm and kind require',
@@ -46,11 +48,22 @@ export const manifests: Subcommand = {
       'permissions: the names of the shards, separated by commas; none by default',
     ],
   ],
-  run: async ({ args: [what = ''], options }) => {
+  run: async (asked) => {
+    const {
+      args: [what = '', name],
+      options,
+    } = asked;
+    if (what !== 'quorum' && name !== undefined)
+      throw new Failure(EXIT.usage, 'only `manifests quorum` takes a name');
     const { TEXTS } = await import('../manifests/texts.ts');
-    const text = Object.hasOwn(TEXTS, what) ? TEXTS[what]?.(options) : undefined;
+    const fixed = Object.hasOwn(TEXTS, what) ? TEXTS[what]?.(options) : undefined;
+    const text =
+      what === 'quorum' ? await (await import('../quorum-setup/text.ts')).quorumText(asked) : fixed;
     if (text === undefined)
-      throw new Failure(EXIT.usage, 'specify one of: approvals, collector, kinds or permissions');
+      throw new Failure(
+        EXIT.usage,
+        'specify one of: approvals, collector, kinds, permissions or quorum',
+      );
     return {
       data: { [what]: text },
       print: (page) => {
@@ -58,5 +71,5 @@ export const manifests: Subcommand = {
       },
     };
   },
-  complete: async () => WHAT,
+  complete: async ({ args }) => (args.length === 0 ? WHAT : []),
 };

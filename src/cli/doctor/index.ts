@@ -15,6 +15,7 @@ import { metricsServer } from './metrics-server.ts';
 import { permissions } from './permissions.ts';
 import { prometheus } from './prometheus.ts';
 import { queries } from './queries.ts';
+import { quorumSetup } from './quorum-setup.ts';
 import { recommended } from './recommended.ts';
 import { reverts } from './reverts.ts';
 import { shards } from './shards.ts';
@@ -41,6 +42,7 @@ export const checks: readonly Check[] = [
   unfinished,
   etcdTokens,
   databases,
+  quorumSetup,
   stores,
   recommended,
   leftoverScaling,

@@ -25,9 +25,9 @@ export interface QuorumSet {
 }
 
 /** Lists the policies that are wanted, as they apply to each namespace. */
-const policiesWhere = async ({ cluster, operator }: Patient, isWanted: IsWanted) => {
+const policiesWhere = async ({ cluster, operator }: Patient, isWanted: IsWanted, only?: string) => {
   const [own, shared] = await Promise.all([
-    cluster.list({ type: KINDS.policies }),
+    cluster.list({ type: KINDS.policies, ...(only && { namespace: only }) }),
     cluster.list({ type: KINDS.clusterPolicies }),
   ]);
   const wide = shared.items.flatMap((raw) => parseClusterHealingPolicy(raw) ?? []).filter(isWanted);
@@ -43,6 +43,7 @@ const policiesWhere = async ({ cluster, operator }: Patient, isWanted: IsWanted)
         annotations: {},
         deleting: false,
       }))
+      .filter(({ name }) => name === (only ?? name))
       .filter((namespace) => selectsNamespace(policy, namespace, operator))
       .map(({ name }) => policyIn(policy, name, [])),
   );
@@ -55,9 +56,9 @@ const policiesWhere = async ({ cluster, operator }: Patient, isWanted: IsWanted)
   };
 };
 
-/** Lists the `quorum` targets of the policies that are wanted. `missing` says what could not be read, if anything. */
-export const quorumSets = async (patient: Patient, isWanted: IsWanted) => {
-  const { policies, missing } = await policiesWhere(patient, isWanted);
+/** Lists the `quorum` targets of the policies that are wanted, in all namespaces or `only` one. `missing` says what could not be read, if anything. */
+export const quorumSets = async (patient: Patient, isWanted: IsWanted, only?: string) => {
+  const { policies, missing } = await policiesWhere(patient, isWanted, only);
   const sets: QuorumSet[] = [];
   const unread = [missing];
   for (const [namespace, local] of Map.groupBy(policies, ({ metadata }) => metadata.namespace)) {

@@ -25,7 +25,7 @@ const collector = (options: Options): string => {
     : sent;
 };
 
-const written = (objects: readonly object[]): string =>
+export const written = (objects: readonly object[]): string =>
   objects
     .map((object) => stringify(object, { lineWidth: 0, aliasDuplicateObjects: false }))
     .join('---\n');

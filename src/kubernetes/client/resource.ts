@@ -86,10 +86,12 @@ export const BUILT_IN = {
   events: builtIn('events.k8s.io', 'events', 'Event'),
   leases: builtIn('coordination.k8s.io', 'leases', 'Lease'),
   namespaces: builtIn('', 'namespaces', 'Namespace', false),
+  networkPolicies: builtIn('networking.k8s.io', 'networkpolicies', 'NetworkPolicy'),
   nodes: builtIn('', 'nodes', 'Node', false),
   podDisruptionBudgets: builtIn('policy', 'poddisruptionbudgets', 'PodDisruptionBudget'),
   pods: builtIn('', 'pods', 'Pod'),
   replicaSets: builtIn('apps', 'replicasets', 'ReplicaSet'),
+  services: builtIn('', 'services', 'Service'),
   statefulSets: builtIn('apps', 'statefulsets', 'StatefulSet'),
 } as const;
 

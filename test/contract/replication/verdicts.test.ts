@@ -21,6 +21,9 @@ const CASES: readonly (readonly [string, ReplicatedOptions['system'], Fault, ver
   ['no primary', 'sentinel', set(0, { role: 'replica' }), 'NoPrimary', 'QuorumLoss', []],
   ['dead watchers', 'sentinel', (db) => Object.assign(db, { reports: { cannotFailOver: '2 of 5' } }), 'CannotFailOver', 'ReplicationFailure', []],
   ['a replica that does not replay', 'patroni', set(1, { reports: { applied: 0n } }), 'Lagging', 'ReplicationFailure', []],
+  ['a primary that refuses writes', 'sentinel', set(0, { reports: { writeRefusal: 'is full' } }), 'WritesRefused', 'QuorumLoss', []],
+  ['a primary that came back empty', 'sentinel', (db) => Object.assign(db, { reports: { dataLoss: 'no keys' } }), 'DataLost', 'ReplicationFailure', []],
+  ['a slow failover', 'sentinel', (db) => [set(0, { answer: 'closed' })(db), Object.assign(db, { reports: { failoverMs: 90_000 } })], 'Unknown', null, []],
   ['a crashed replica', 'patroni', set(1, { answer: 'closed' }), 'Crashed', null, []],
   ['a primary that only the operator misses', 'patroni', set(0, { answer: 'silent' }), 'ObserverPartition', null, []],
   ['a blind operator', 'sentinel', silence, 'ObserverSuspect', null, []],
@@ -110,4 +113,19 @@ it.each([
   world.database.reports = { cannotFailOver: '2 of 6 can vote' };
   await world.run(seconds - 20);
   expect(world.status).toMatchObject({ verdict, summary: expect.stringContaining('2 of 6') });
+});
+
+it('a partition hides no refusal of writes, and a withdrawn member returns as soon as it is the primary', async () => {
+  const world = await healthyDatabase('sentinel');
+  const abilities = () =>
+    world.status.conditions?.slice(-2).map(({ type, status }) => `${type} ${status}`);
+  expect(abilities()).toEqual(['Writable True', 'FailoverReady True']);
+  world.database.cut(1, 2);
+  set(0, { reports: { writeRefusal: 'has no replicas' } })(world.database);
+  await world.run(25);
+  expect(abilities()).toEqual(['Writable False', 'FailoverReady Unknown']);
+  expect(world.withdrawn).toEqual(['db-1', 'db-2']);
+  world.database.split(1);
+  await world.run(3);
+  expect(world.withdrawn).not.toContain('db-1');
 });

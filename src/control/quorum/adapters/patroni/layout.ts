@@ -21,7 +21,7 @@ export interface Layout {
   readonly isCitus: boolean;
   readonly isPersistent: boolean | undefined;
   /** The key of the label that marks the pod as primary, if it has one. */
-  primaryLabelOf(pod: MemberPod): string | undefined;
+  primaryLabelOf(pod: Pick<MemberPod, 'labels'>): string | undefined;
 }
 
 type Variables = Readonly<Record<string, string | undefined>>;
@@ -67,7 +67,11 @@ const persistenceOf = (template: unknown, container: unknown, env: Variables) =>
 };
 
 /** Reads the layout; any template gives one. */
-export const layoutOf = ({ template, target, pods }: ReplicatedGroup): Layout => {
+export const layoutOf = ({
+  template,
+  target,
+  pods,
+}: Pick<ReplicatedGroup, 'template' | 'target' | 'pods'>): Layout => {
   const containers = listAt(template, 'spec', 'containers');
   const container = containers.find(runsPatroni) ?? containers[0];
   const env = variablesOf(container);

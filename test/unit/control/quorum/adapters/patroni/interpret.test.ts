@@ -5,6 +5,7 @@ import { advise } from '../../../../../../src/control/quorum/adapters/patroni/ad
 import type { PatroniAnswers } from '../../../../../../src/control/quorum/adapters/patroni/answers.ts';
 import { interpret } from '../../../../../../src/control/quorum/adapters/patroni/interpret.ts';
 import { layoutOf } from '../../../../../../src/control/quorum/adapters/patroni/layout.ts';
+import { viewOf } from '../../../../../../src/control/quorum/adapters/patroni/status.ts';
 import { classifyReplication } from '../../../../../../src/theory/replication/classify.ts';
 import { NO_PROGRESS, track } from '../../../../../../src/theory/replication/progress.ts';
 import { ofLength } from '../../../../../length.ts';
@@ -340,4 +341,40 @@ test('no answer, however damaged, throws, is quoted at length or makes a second 
       `seed ${seed}`,
     ).toBeUndefined();
   }
+});
+
+test.for<[object, boolean]>([
+  [{ name: 'other-abcd-0' }, true],
+  [{ name: 'vm', api_url: 'http://192.0.2.1:8008/patroni' }, true],
+  [{ name: 'pg-7' }, false],
+  [{ name: 'backup-x7k2p' }, false],
+])('with the member %j, the group is refused: %s', ([member, isRefused]) => {
+  const listed = viewOf({ members: [{ role: 'replica', ...member }] })?.members;
+  expect(probeOf([], { listed }).doubt !== undefined).toBe(isRefused);
+});
+
+const STRICT = { synchronous_mode: true, synchronous_mode_strict: true };
+
+test.for<[object, object, string]>([
+  [STRICT, {}, 'False'],
+  [STRICT, { replication: [sender('pg-1', 'sync')] }, 'True'],
+  [{ ...STRICT, postgresql: { parameters: { synchronous_commit: 'local' } } }, {}, 'True'],
+  [{ synchronous_mode: true }, {}, 'True'],
+])('with %j and the primary %j, Writable is %s', ([config, primary, status]) => {
+  const { abilities } = classifyReplication(
+    track(NO_PROGRESS, probeOf([primary], { config }), 0),
+    3,
+  );
+  expect(abilities?.writable.status).toBe(status);
+});
+
+test('no failover is advised while the lease is held, and its timers set the wait', () => {
+  const probe = probeOf([{ state: 'starting', xlog: undefined }], {
+    config: { ttl: 60, loop_wait: 20 },
+  });
+  const { verdict, settleMs } = classifyReplication(track(NO_PROGRESS, probe, 0), 3);
+  expect([verdict, settleMs]).toEqual(['NoPrimary', 100_000]);
+  expect(advise(groupOf(), { verdict, probe, conditions: new Map() })).toMatchObject([
+    { command: expect.stringContaining('logs') },
+  ]);
 });

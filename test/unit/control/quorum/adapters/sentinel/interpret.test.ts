@@ -6,6 +6,7 @@ import type {
   Sentinel,
   Server,
 } from '../../../../../../src/control/quorum/adapters/sentinel/answers.ts';
+import { withPrimary } from '../../../../../../src/control/quorum/adapters/sentinel/data-loss.ts';
 import { interpret } from '../../../../../../src/control/quorum/adapters/sentinel/interpret.ts';
 import { type Frame, recording } from '../../../../../fixtures/sentinel/recordings.ts';
 import { ofLength } from '../../../../../length.ts';
@@ -238,4 +239,46 @@ test('whatever the operator fails to hear, the newest primary is never replaced'
     }),
     { numRuns: ofLength(500, 20_000) },
   );
+});
+
+test.for([
+  [0, true],
+  [9_000, false],
+] as const)('a further Sentinel, silent for %i ms, is refused: %s', ([silentMs, isRefused]) => {
+  const { views, probe } = copyOf(HEALTHY);
+  for (const { peers } of views)
+    peers.push({ ...peers[0]!, host: '192.0.2.9', runId: 'other', silentMs });
+  expect(probe().doubt !== undefined).toBe(isRefused);
+});
+
+test.for<[Partial<Server>, boolean]>([
+  [{ memory: { isFull: true, policy: 'noeviction' } }, true],
+  [{ memory: { isFull: true, policy: 'allkeys-lru' }, expiringKeys: 0 }, false],
+  [{ memory: { isFull: true, policy: 'volatile-lru' }, expiringKeys: 0 }, true],
+  [{ memory: { isFull: true, policy: 'volatile-lru' }, expiringKeys: 9 }, false],
+  [{ hasAppendFailed: true }, true],
+  [{ hasSnapshotFailed: true, hasSnapshots: true, stopsWithoutSnapshot: false }, false],
+  [{ goodReplicas: 0, needsReplicas: true, writeLimit: undefined }, true],
+])('a primary with %j refuses writes: %s', ([change, refuses]) => {
+  const { primary, probe } = copyOf(HEALTHY);
+  Object.assign(primary, change);
+  expect(probe().members.some(({ writeRefusal }) => writeRefusal)).toBe(refuses);
+});
+
+const EMPTY = { runId: 'second', history: 'new', keys: 0, expiringKeys: 0 };
+
+test.for<[string, Partial<Server>[], boolean]>([
+  ['returns empty', [EMPTY], true],
+  ['returns empty and is filled at once', [{ ...EMPTY, keys: 100, hasLoadedNothing: true }], true],
+  ['is flushed', [{ keys: 0, expiringKeys: 0 }], false],
+  ['is still loading', [{ ...EMPTY, isLoading: true }], false],
+  ['returns without the keys that expire', [{ ...EMPTY, keys: 10 }], false],
+  ['is restored', [EMPTY, { runId: 'third' }], false],
+  ['returned empty long ago', [EMPTY, EMPTY, EMPTY], false],
+])('a primary that %s', ([, changes, isLost]) => {
+  const first = { ...copyOf(HEALTHY).primary, parent: undefined, keys: 100, expiringKeys: 90 };
+  let data = withPrimary({}, 'db-0', first, 0);
+  for (const [at, change] of changes.entries())
+    data = withPrimary(data, 'db-0', { ...first, ...change }, at * 600_000);
+  expect(data.loss !== undefined).toBe(isLost);
 });
