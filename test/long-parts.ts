@@ -35,6 +35,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   quorum: { files: /^scenario\/quorum/, tools: 'cluster' },
   patroni: { files: /^scenario\/patroni\./, tools: 'cluster' },
   sentinel: { files: /^scenario\/sentinel\./, tools: 'cluster' },
+  'sentinel-charts': { files: /^scenario\/sentinel-charts\./, tools: 'cluster' },
   'sentinel-events': { files: /^scenario\/sentinel-events\./, tools: 'cluster' },
   surge: { files: /^scenario\/(surge|prometheus)\./, tools: 'cluster' },
   growth: { files: /^scenario\/growth\./ },

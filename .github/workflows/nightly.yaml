@@ -68,6 +68,7 @@ jobs:
           - quorum
           - patroni
           - sentinel
+          - sentinel-charts
           - sentinel-events
           - surge
           - growth

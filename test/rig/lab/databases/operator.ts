@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // The policy of a group, and what the operator says and writes.
 import { createReadStream } from 'node:fs';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { QuorumGroupStatus } from '../../../../src/api/quorum-group.ts';
+import { requestOf } from '../../../../src/kubernetes/objects/approval-request.ts';
 import { NAMESPACE } from '../../../chart/helm.ts';
 import type { AuditEvent } from '../../control-plane/audit.ts';
 import { waitFor } from '../../control-plane/wait-for.ts';
+import { runOrThrow } from '../../toolchain/run-command.ts';
 import type { Group } from './group.ts';
 import type { DatabaseLab } from './lab.ts';
 import { type Pod, signalPod } from './pods.ts';
@@ -48,6 +51,21 @@ export const untilSaid = (group: Group, what: string, holds: (said: Said) => unk
     if (holds(said)) return said;
     throw new Error(JSON.stringify(said));
   });
+
+/** Waits for a request, and approves it as a user does. */
+export const approve = async (group: Group): Promise<void> => {
+  const { lab, name, namespace } = group.pods;
+  await untilSaid(group, 'the operator asks', (said) => said.approval);
+  const { id } = requestOf(
+    'quorumgroup',
+    await lab.must('GET', `${apiOf(group)}/quorumgroups/${name}`),
+  );
+  await runOrThrow(process.execPath, [
+    join(import.meta.dirname, '../../../../src/cli/main.ts'),
+    ...`approve quorumgroup/${name} -n ${namespace} --request ${id}`.split(' '),
+    `--kubeconfig=${lab.address.kubeconfigPath}`,
+  ]);
+};
 
 export const incidentsOf = async (group: Group): Promise<readonly object[]> =>
   (await group.pods.lab.must<{ items: object[] }>('GET', `${apiOf(group)}/incidents`)).items;

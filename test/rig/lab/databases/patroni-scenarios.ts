@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runOrThrow } from '../../toolchain/run-command.ts';
 import { waitSlowly, wholeGroup } from './group.ts';
+import { approve, saidOf } from './operator.ts';
 import { createPatroni, type PatroniGroup, type PatroniLayout } from './patroni.ts';
 import { MEMBERS, processesOf } from './pods.ts';
 import type { Cast, Scenario } from './scenario.ts';
@@ -100,6 +101,18 @@ export const PATRONI_FAULTS: Readonly<Record<string, Scenario<PatroniGroup>>> = 
     stages: [{ inflict: cutReplica, seconds: 120, verdict: 'Partial' }],
     harm: 'stale reads',
     asks: true,
+  },
+  'P1-approved': {
+    what: 'the same with TLS, and a user approves the switchover',
+    create: like('upstream'),
+    stages: [
+      { inflict: cutReplica, seconds: 110, verdict: 'Partial' },
+      { inflict: async (group) => (await saidOf(group)).verdict && approve(group), seconds: 40 },
+    ],
+    asks: true,
+    does: ['Move'],
+    promotions: 1,
+    restarts: ['primary'],
   },
   'P1-sync': {
     what: 'the same in synchronous mode',

@@ -153,6 +153,16 @@ const faultsOf = (program: Program): Scenarios => ({
 
 export const SENTINEL_FAULTS: Scenarios = { ...faultsOf('redis'), ...faultsOf('valkey') };
 
+const killed = (create: Scenario<SentinelGroup>['create']): Scenario<SentinelGroup> => ({
+  what: 'the primary is lost, and the Sentinels replace it',
+  create,
+  stages: [{ inflict: killPrimary, seconds: 100 }],
+  mend: ({ pods }, { primary }) => pods.release(primary),
+  mayLose: true,
+  promotions: 1,
+  restarts: ['primary'],
+});
+
 /** With the charts' default timers and settings. */
 export const CHART_FAULTS: Scenarios = {
   'S1-bitnami': { ...SENTINEL_FAULTS['S1-valkey']!, create: of('valkey', 'names', 'bitnami') },
@@ -162,6 +172,9 @@ export const CHART_FAULTS: Scenarios = {
     create: of('redis', 'names', 'bitnami'),
     savesAtLeast: 0.5,
   },
+  'killed-bitnami': killed(of('redis', 'names', 'bitnami')),
+  'killed-redis-ha': killed(of('redis', 'services', 'redis-ha')),
+  'S1-redis-ha': { ...SENTINEL_FAULTS['S1-redis']!, create: of('redis', 'services', 'redis-ha') },
   'S2-redis-ha': {
     what: 'the primary is cut from both others, and stops accepting writes by itself',
     create: of('redis', 'services', 'redis-ha'),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Redis or Valkey with a Sentinel in each pod: quorum 2, down after 5 s, a failover timeout of 18 s.
+// Redis or Valkey with a Sentinel in each pod, and a quorum of 2.
 import { readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type ConnectionOptions, createSecureContext } from 'node:tls';
@@ -160,7 +160,7 @@ const sessionOf = (
     return {
       isPrimary: /^role:master/m.test(info),
       runId: /^run_id:(\w+)/m.exec(info)![1]!,
-      isFenced: needed !== '0',
+      isFenced: Number(needed) > 1,
     };
   },
   close,
@@ -221,7 +221,7 @@ export const createSentinel = async (
     },
     synchronousStandby: () => Promise.resolve(undefined),
     hasFenceOnDisk: async (member) =>
-      /^min-(replicas|slaves)-to-write [1-9]/m.test(
+      /^min-(replicas|slaves)-to-write \d\d/m.test(
         await readFile(pods.file(member, 'server.conf'), 'utf8'),
       ),
     isSettled: async (primary) => {
