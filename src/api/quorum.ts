@@ -89,6 +89,12 @@ export const steer = {
         .describe(
           `How long a member must be serving again before it gets clients. Defaults to ${HEALTHY_DELAY}.`,
         ),
+      stoppedReplicas: z
+        .boolean()
+        .optional()
+        .describe(
+          'Also withdraws a Patroni replica whose PostgreSQL stays down. Without a readiness probe, its pod is still Ready. Defaults to false.',
+        ),
     })
     .describe(
       'Removes a member of a `quorum` target that cannot serve from the Services that select `homeostat.dev/serving: "true"`. Needs no trigger.',

@@ -69,7 +69,8 @@ const policy = (context: Context): Part => {
       ...(system === 'etcd' ? [] : [{ name: 'replication', replicationFailure: {} }]),
     ],
     actions: [
-      ...[...OWN_ACTIONS[system], 'steer'].map((name) => ({ name, [name]: {} })),
+      ...OWN_ACTIONS[system].map((name) => ({ name, [name]: {} })),
+      { name: 'steer', steer: system === 'patroni' ? { stoppedReplicas: true } : {} },
       { name: 'move', moveLeader: {} },
     ],
   });
@@ -168,7 +169,7 @@ const prerequisites = ({ set, system, target, operator }: Context): readonly str
     podLabelsOf(set)[SERVING] !== 'true' &&
       `The Services have no endpoints until you add the label ${SERVING}: "true" to ${whereToLabel(set)}. That replaces the pods`,
     !hasProbe &&
-      'Give the pods a readiness probe: without one, a server that is down stays in the Services',
+      'Give the pods a readiness probe: without one, a server that is down still gets clients',
     `If the database needs a login, put ${login} into a Secret in ${operator}, and name that in Homeostat's chart value \`quorum.existingSecret\``,
     target.serverName !== undefined &&
       `It uses TLS: add ${prefix}ca.crt to that Secret, and for a client certificate ${prefix}tls.crt and ${prefix}tls.key. Check that \`serverName\` is in the members' certificates`,

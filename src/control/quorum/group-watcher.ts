@@ -5,6 +5,7 @@ import type { Incident } from '../../api/incident.ts';
 import { policyUidOf } from '../../api/policy-ref.ts';
 import { SYSTEM_KINDS } from '../../api/quorum.ts';
 import type { QuorumGroup, QuorumGroupStatus } from '../../api/quorum-group.ts';
+import { UNKNOWN_ABILITIES } from '../../theory/replication/abilities.ts';
 import type { OperatorSettings } from '../change/watched-facts.ts';
 import { modeOf, watchedFacts } from '../change/watched-facts.ts';
 import type { GroupClaim } from './claims.ts';
@@ -155,12 +156,13 @@ export class GroupWatcher {
     const { view } = this;
     const moves = (before?.moves ?? []).map((each) => settled(each, view, nowMs));
     const seen = {
+      ...(before?.writable && UNKNOWN_ABILITIES),
       ...observedStatusOf(view, before?.repair?.state === 'Running'),
       mode,
       moves,
       steered: before?.steered,
       memberChanges: before?.memberChanges,
-      ...(adviceOf(view) ?? { manualSteps: before?.manualSteps, dataRisks: before?.dataRisks }),
+      ...adviceOf(view, before),
       repair: before?.repair,
       repairsStarted: before?.repairsStarted,
     };

@@ -75,6 +75,8 @@ const suspended = (
     leader: undefined,
     members: [],
     manualSteps: undefined,
+    writable: undefined,
+    failoverReady: undefined,
     // Nobody would act on an answer, so an open request ends. It is made again later.
     approval: approval?.decision === undefined ? undefined : approval,
     repair:

@@ -3,7 +3,6 @@
  * Tells a partition from a death, and both from an observer that is cut off itself. One read that a majority
  * confirmed proves that the group works, however many members are silent; silence alone accuses nobody.
  */
-import type { Abilities } from '../replication/abilities.ts';
 import type { Link, Matrix } from './matrix.ts';
 
 /** What can be the matter with a group. */
@@ -53,8 +52,6 @@ export interface Sight {
 
 /** What one look says. */
 export interface Finding {
-  /** Only where there is a primary. */
-  readonly abilities?: Abilities;
   readonly verdict: Verdict;
   /** The voters that it is about. */
   readonly about: readonly string[];

@@ -39,7 +39,7 @@ const REMEDIES: Readonly<Record<SystemKind, Row>> = {
     Asymmetric: ['steer', 'moveLeader'],
     NoMajority: ['recoverQuorum'],
   },
-  lease: { ...WITH_PRIMARY, NotReplicating: ['steer', 'reload'] },
+  lease: { ...WITH_PRIMARY, NotReplicating: ['steer', 'reload'], Lagging: ['steer'] },
   async: { ...WITH_PRIMARY, TwoPrimaries: ['steer', 'fence'] },
 };
 

@@ -10,6 +10,8 @@ const UNFIT_AFTER_MS: Partial<Record<MemberCondition, number>> = {
   Stuck: 20_000,
   Disconnected: 20_000,
 };
+/** Longer than a restart takes. */
+const STOPPED_MS = 20_000;
 /** Until both ends have given up their connection, a handover waits for it and writes stop for much longer. */
 const LASTING_CUT_MS = 75_000;
 /** A successor has applied a position that was written this recently, and all that are older than `SUCCESSOR_LAG_MS`. */
@@ -21,6 +23,12 @@ export const unfitMembers = ({ members, nowMs }: Progress): readonly MemberProgr
   members
     .filter(({ condition, sinceMs }) => nowMs - sinceMs >= (UNFIT_AFTER_MS[condition] ?? Infinity))
     .toSorted((a, b) => Number(b.condition === 'Replaced') - Number(a.condition === 'Replaced'));
+
+export const stoppedReplicas = ({ members, nowMs }: Progress): readonly MemberProgress[] =>
+  members.filter(
+    ({ condition, isDown, sinceMs }) =>
+      condition === 'Busy' && isDown && nowMs - sinceMs >= STOPPED_MS,
+  );
 
 /** Lists the previous primaries that still accept writes, while their successor serves. */
 export const membersToFence = (progress: Progress): readonly MemberProgress[] =>

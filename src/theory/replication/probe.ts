@@ -17,6 +17,8 @@ export interface MemberReport {
   readonly isReplaced?: boolean | undefined;
   /** The database is starting or stopping it, or copying the data to it. */
   readonly isBusy?: boolean | undefined;
+  /** Its agent reports that its server takes no queries. */
+  readonly isDown?: boolean | undefined;
   /** Its server was told to shut down or restart, and has not finished. */
   readonly isStopping?: boolean | undefined;
   /** Changes whenever its server starts. */
@@ -92,6 +94,8 @@ export interface ReplicationProbe {
   readonly failoverObstacle?: { readonly isCertain: boolean; readonly message: string } | undefined;
   /** How long it may take to replace a lost primary, by its own timers. */
   readonly failoverMs?: number | undefined;
+  /** If the primary is lost, the timer that starts its own failover has not run out. */
+  readonly isFailoverDue?: boolean | undefined;
   /** Says that the primary has recently come back without its data. */
   readonly dataLoss?: string | undefined;
   /** Pods that must stay Ready for it to serve and to keep the votes for a failover. */

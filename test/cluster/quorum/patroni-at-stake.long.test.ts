@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The primary of a synchronous Patroni group leaks, with and without replication clients that are no members.
 // Also: an asynchronous group, and one that cannot write or fail over.
-import { mkdirSync } from 'node:fs';
+import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { createPatroniAdapter } from '../../../src/control/quorum/adapters/patroni/adapter.ts';
@@ -104,4 +104,19 @@ test('the status shows a pause, commits that hang, and a part of the cluster', a
   await until(async () =>
     (await adapter.observe(part, AbortSignal.timeout(2_000))).doubt?.includes('db-1, db-2'),
   );
+});
+
+test('a replica that cannot start is withdrawn, with advice, until it has caught up', async () => {
+  const { world, plane, patroni, until } = await start({ synchronous_mode: false });
+  world.edit({ actions: [{ name: 'steer', steer: { stoppedReplicas: true } }] });
+  const file = join(plane.dir, 'db-2', 'postgresql.auto.conf');
+  appendFileSync(file, "shared_preload_libraries = 'missing'\n");
+  await patroni.patronictl(['restart', 'orders', 'db-2', '--force']);
+  await until(() => world.withdrawn.length > 0 && world.incidents.length > 0);
+  expect(world.withdrawn).toEqual(['db-2']);
+  expect(world.status.manualSteps).toMatchObject([
+    { command: expect.stringContaining('logs db-2') },
+  ]);
+  writeFileSync(file, '');
+  await until(() => world.status.verdict === 'Healthy' && world.withdrawn.length === 0);
 });

@@ -1,16 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 // What the status says of real Redis and Valkey, beside what a client gets.
-import { mkdirSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, type TestContext, test } from 'vitest';
 import { createSentinelAdapter } from '../../../src/control/quorum/adapters/sentinel/adapter.ts';
-import { type GroupOptions, LoopbackGroup, MONITORED } from '../../rig/sentinel/loopback-group.ts';
+import { createPki } from '../../rig/control-plane/pki.ts';
+import { repeat } from '../../rig/lab/databases/clients.ts';
+import {
+  type GroupOptions,
+  LoopbackGroup,
+  MONITORED,
+  SERVER_NAME,
+} from '../../rig/sentinel/loopback-group.ts';
 import { liveWorld } from './live-world.ts';
 
 const BITNAMI = [
   `sentinel down-after-milliseconds ${MONITORED} 60000`,
   `sentinel failover-timeout ${MONITORED} 180000`,
 ];
+
+const certificates = async (context: TestContext) => {
+  const folder = mkdtempSync(join(tmpdir(), 'homeostat-sentinel-pki-'));
+  context.onTestFinished(() => rmSync(folder, { recursive: true }));
+  const pki = await createPki(folder);
+  const own = await pki.issue({ name: 'cache', commonName: 'cache', addresses: [SERVER_NAME] });
+  return { ca: pki.cluster.certFile, cert: own.certFile, key: own.keyFile };
+};
+
+const text = (file: string) => readFileSync(file, 'utf8');
 
 const start = async (context: TestContext, options: GroupOptions) => {
   const group = await LoopbackGroup.start({ sentinel: BITNAMI, ...options });
@@ -19,7 +37,13 @@ const start = async (context: TestContext, options: GroupOptions) => {
     ...group.described,
     pods: group.described.pods.filter(({ name }) => name.startsWith('db-')),
   });
-  const live = await liveWorld({ system: 'sentinel', adapter: createSentinelAdapter({}), read });
+  const { tls } = options;
+  const access = tls ? { tls: { ca: text(tls.ca), cert: text(tls.cert), key: text(tls.key) } } : {};
+  const live = await liveWorld({
+    system: 'sentinel',
+    adapter: createSentinelAdapter(access),
+    read,
+  });
   const send = (command: string) =>
     group.call('db-0', 'server', ...command.split(' ')).catch(String);
   const verdict = (wanted: string) => live.until(() => live.world.status.verdict === wanted);
@@ -61,6 +85,44 @@ describe.concurrent.for(['redis', 'valkey'] as const)('%s', (program) => {
     await verdict('Healthy');
     await send('CONFIG SET maxclients 5');
     await refuses(/max.*clients|reset by peer/);
+  });
+
+  test('with TLS, a primary that clients have filled refuses writes, and then connections', async (context) => {
+    const tls = await certificates(context);
+    const { world, send, verdict, until } = await start(context, { program, tls });
+    await send('CONFIG SET maxmemory 4mb');
+    const fill = () => send(`-r 1000 RPUSH jobs ${'x'.repeat(200)}`);
+    await until(
+      async () => (await fill()).includes('OOM') && world.status.verdict === 'WritesRefused',
+    );
+    await send('CONFIG SET maxmemory 0');
+    await verdict('Healthy');
+    await send('CONFIG SET maxclients 5');
+    await verdict('WritesRefused');
+    expect(world.status.writable?.message).toContain('maxclients');
+    expect(await send('SET d 4')).not.toBe('OK');
+  });
+
+  test('three primaries get advice; servers and Sentinels in different pods are refused', async (context) => {
+    const { world, group, verdict, until } = await start(context, { program });
+    for (const pod of ['db-1', 'db-2']) await group.replace(pod);
+    await verdict('TwoPrimaries');
+    await until(() => world.status.manualSteps);
+    expect(await group.paste(world.status.manualSteps![0]!.command)).toContain('keys=3');
+    expect([world.changes, world.withdrawn]).toEqual([[], []]);
+    await group.replace('outside', undefined, ['server']);
+    for (const [only, field] of [
+      ['server', 'sentinelPort'],
+      ['sentinel', 'port'],
+    ] as const) {
+      for (const pod of ['db-0', 'db-1', 'db-2'])
+        await group.replace(pod, group.pod('outside').host, [only]);
+      await until(
+        () =>
+          world.status.verdict === 'Unknown' && world.status.summary.includes(`quorum.${field}`),
+      );
+      expect(world.status.summary).toContain('pods of their own');
+    }
   });
 
   test('a Sentinel outside is refused; so are writes without replicas, until the advice is followed', async (context) => {
@@ -112,4 +174,25 @@ describe.concurrent.for(['redis', 'valkey'] as const)('%s', (program) => {
     );
     expect([world.incidents, world.status.manualSteps]).toEqual([[], undefined]);
   });
+});
+
+test.concurrent('with TLS, a leaking Valkey primary hands over, and no acknowledged write is lost', async (context) => {
+  const tls = await certificates(context);
+  const { world, group, until } = await start(context, { program: 'valkey', tls });
+  const acknowledged: string[] = [];
+  const end = new AbortController();
+  let sent = 0;
+  const writers = [...group.pods.keys()].map((pod) =>
+    repeat(500, end.signal, async () => {
+      const id = String(++sent);
+      if ((await group.call(pod, 'server', 'SADD', 'writes', id)) === '1') acknowledged.push(id);
+    }),
+  );
+  world.leak();
+  await until(() => world.evicted.includes('db-0')).finally(() => end.abort());
+  await Promise.all(writers);
+  const { to, outcome } = world.status.moves.at(-1)!;
+  const kept = await group.call(to, 'server', 'SMEMBERS', 'writes');
+  expect([outcome, acknowledged.length > 0]).toEqual(['Done', true]);
+  expect(kept.split('\n')).toEqual(expect.arrayContaining(acknowledged));
 });

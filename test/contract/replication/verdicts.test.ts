@@ -128,4 +128,12 @@ it('a partition hides no refusal of writes, and a withdrawn member returns as so
   world.database.split(1);
   await world.run(3);
   expect(world.withdrawn).not.toContain('db-1');
+  expect(world.status.manualSteps).toBeUndefined();
+});
+
+it('a lost primary is not Writable, although the verdict waits for the failover', async () => {
+  const world = await healthyDatabase('sentinel');
+  set(0, { answer: 'closed' })(world.database);
+  await world.run(6);
+  expect([world.status.writable?.status, world.incidents]).toEqual(['False', []]);
 });

@@ -861,6 +861,9 @@ spec:
                               - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('8760h')
                                 message: must be a duration from 1s to 8760h, such as 90s or 1h30m
                             description: How long a member must be serving again before it gets clients. Defaults to 10s.
+                          stoppedReplicas:
+                            type: boolean
+                            description: Also withdraws a Patroni replica whose PostgreSQL stays down. Without a readiness probe, its pod is still Ready. Defaults to false.
                         description: 'Removes a member of a `quorum` target that cannot serve from the Services that select `homeostat.dev/serving: "true"`. Needs no trigger.'
                       fence:
                         type: object

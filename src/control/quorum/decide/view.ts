@@ -6,6 +6,7 @@ import {
   type Replication,
 } from '../../../analysis/quorum/observation.ts';
 import { memberStatusOf, OBSERVED_CONFIDENCE } from '../../../analysis/quorum/replication.ts';
+import type { QuorumGroupStatus } from '../../../api/quorum-group.ts';
 import { MAX_ADVICE } from '../../../api/replication.ts';
 import type { MonoMs, UnixMs } from '../../../base/domain/clock.ts';
 import type { GroupStanding, ReplicationStanding } from '../../../base/domain/group-standing.ts';
@@ -152,8 +153,11 @@ const fitting = <Entry extends object>(entries: readonly Entry[]): Entry[] | und
   return all.length === 0 ? undefined : all.slice(0, MAX_ADVICE);
 };
 
-/** Builds the advice of the status. `undefined`: the evidence has not settled, so the previous advice stays. */
-export const adviceOf = ({ sight: { replication }, course }: GroupView) =>
+/** Builds the advice of the status. Until the evidence settles the previous advice stays, unless it was about another primary. */
+export const adviceOf = (
+  { sight: { replication, leader }, course }: GroupView,
+  before: QuorumGroupStatus | undefined,
+) =>
   course.isSteady
     ? {
         manualSteps: fitting(
@@ -161,7 +165,11 @@ export const adviceOf = ({ sight: { replication }, course }: GroupView) =>
         ),
         dataRisks: fitting(replication?.progress.risks ?? []),
       }
-    : undefined;
+    : {
+        manualSteps:
+          replication && leader?.name !== before?.leader ? undefined : before?.manualSteps,
+        dataRisks: before?.dataRisks,
+      };
 
 /** Builds the part of the status that comes from the probes. */
 export const observedStatusOf = (
@@ -173,7 +181,8 @@ export const observedStatusOf = (
   summary: summaryOf(finding, !isRepairing).slice(0, 1024),
   confidence: Math.floor(100 * confidenceOf(sight, finding)),
   leader: sight.leader?.name,
-  ...(finding.abilities ?? (sight.replication && UNKNOWN_ABILITIES)),
+  // From the newest probe: the verdict stays Healthy for a while after the primary has gone.
+  ...(sight.replication && (sight.replication.finding.abilities ?? UNKNOWN_ABILITIES)),
   members: sight.voters.map((voter) => {
     const peers = (isUp: boolean) =>
       sight.matrix

@@ -109,7 +109,7 @@ const forStopping = (run: Commands, { name }: MemberReport): readonly ManualStep
 
 const withoutPrimary = (
   run: Commands,
-  { members, authority, failoverObstacle }: ReplicationProbe,
+  { members, authority, failoverObstacle, isFailoverDue }: ReplicationProbe,
 ): readonly ManualStep[] => {
   const holder = members.find(({ name }) => authority.kind === 'named' && name === authority.name);
   if (holder?.isStopping) return forStopping(run, holder);
@@ -124,11 +124,11 @@ const withoutPrimary = (
         loses: 'If it fails over, the writes that the new primary has not received.',
       },
     ];
-  if (holder !== undefined)
+  if (isFailoverDue)
     return [
       {
-        purpose: `Find out why ${holder.name} does not serve. It still holds the lease: Patroni fails over by itself after \`ttl\`, or after \`primary_start_timeout\` if PostgreSQL does not start.`,
-        command: run.logs(holder.name),
+        purpose: `Find out why ${holder?.name ?? 'the primary'} does not serve. It still holds the lease: Patroni fails over by itself after \`ttl\`, or after \`primary_start_timeout\` if PostgreSQL does not start.`,
+        command: run.logs(holder?.name ?? pod),
         loses: NOTHING,
       },
     ];
@@ -195,6 +195,13 @@ const stepsFor = (
       command: run.logs(name),
       loses: NOTHING,
     })),
+    ...probe.members
+      .filter(({ isDown }) => isDown)
+      .map(({ name }) => ({
+        purpose: `Find out why PostgreSQL does not start on ${name}, for example because of a wrong setting or a full volume.`,
+        command: run.logs(name),
+        loses: NOTHING,
+      })),
     isPartition ? network : [],
     movesLeader && primary !== undefined ? switchover(run, primary, diagnosis) : [],
     ...having('Replaced').map((member) => forReplaced(run, member)),

@@ -127,6 +127,8 @@ const claimsOf = (member: Member, context: Context): MemberReport => {
     role,
     // A replica with the tag `nostream` is behind on purpose.
     isBusy: BUSY.test(status.state) || (role === 'replica' && Boolean(status.tags['nostream'])),
+    // One with the tag `nostream` never catches up, so it would stay withdrawn.
+    isDown: status.xlog === undefined && status.state !== 'unknown' && !status.tags['nostream'],
     isStopping: status.state === 'stopping' || status.state === 'restarting',
     runId: status.postmaster_start_time ?? undefined,
     reachesStore,
@@ -259,6 +261,7 @@ export const interpret = (
       ? { isCertain: true, message: PAUSED }
       : undefined,
     failoverMs: settings?.failoverMs,
+    isFailoverDue: typeof named === 'string',
     // In failsafe mode the primary steps down as soon as one member is missing.
     minReady: isFailsafe ? members.length : (settings?.minReady ?? 1),
     handover: settings?.handover ?? { safety: 'risky', successor: 'named' },

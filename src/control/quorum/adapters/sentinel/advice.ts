@@ -14,8 +14,6 @@ import { writeRefusalOf } from './write-refusals.ts';
 interface Context extends Members, Diagnosis {
   readonly group: ReplicatedGroup;
   readonly named: string | undefined;
-  /** The Sentinels are failing over, or will once `down-after-milliseconds` has passed. */
-  readonly isFailoverDue: boolean;
   /** The Sentinels that agree, or else all. */
   readonly voters: readonly [View, ...View[]];
 }
@@ -137,7 +135,7 @@ const rebuild = (context: Context): readonly ManualStep[] => {
 
 const findPrimary = (context: Context): readonly ManualStep[] => {
   const { named = '', servers, voters } = context;
-  if (context.isFailoverDue)
+  if (context.probe.isFailoverDue)
     return [
       {
         purpose: `Wait for the Sentinels, which fail over by themselves after \`down-after-milliseconds\` (${voters[0].downAfterMs}). This shows their progress.`,
@@ -291,19 +289,10 @@ export const adviceFor = (
   diagnosis: Diagnosis,
 ): readonly ManualStep[] => {
   const members = membersOf(answers, group);
-  const { authority, majority, isDown } = agreementOf(members);
+  const { authority, majority } = agreementOf(members);
   const [first, ...others] = majority.length > 0 ? majority : members.views;
   if (first === undefined) return [];
   const named = authority.kind === 'named' ? authority.name : undefined;
-  const { inProgress, cannotFailOver } = diagnosis.probe;
-  const isFailoverDue = inProgress !== undefined || (!isDown && cannotFailOver === undefined);
-  const context: Context = {
-    ...members,
-    ...diagnosis,
-    group,
-    named,
-    isFailoverDue,
-    voters: [first, ...others],
-  };
+  const context: Context = { ...members, ...diagnosis, group, named, voters: [first, ...others] };
   return REMEDIES[diagnosis.verdict]?.(context) ?? [];
 };

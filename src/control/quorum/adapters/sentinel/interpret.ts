@@ -28,6 +28,8 @@ import { writeRefusalOf } from './write-refusals.ts';
 const REACHED_MS = 2_500;
 /** For the election and the promotion. A primary that acts as a replica is given 20 s more before it counts as down. */
 const AFTER_DOWN_MS = 30_000;
+/** From when a primary counts as down until its failover shows. */
+const ELECTION_MS = 10_000;
 
 interface Context extends Members, Agreement {
   readonly named: string | undefined;
@@ -130,6 +132,16 @@ const serverReport = (name: string, server: Server, context: Context): Partial<M
     : primaryReport(name, server, context)),
 });
 
+/** With TLS, a full server cannot say why it ends a connection. The Sentinels keep theirs, and so do not fail over. */
+const connectionRefusalOf = ({ server }: Answers[number], { majority, servers }: Context) => {
+  if (server.kind === 'full') return `refuses new connections: ${server.reason}`;
+  return server.kind === 'dropped' &&
+    servers.size > 0 &&
+    majority.every((view) => isReached([primaryIn(view)]))
+    ? 'ends new connections without an answer, but still answers the Sentinels: check `maxclients`'
+    : undefined;
+};
+
 /** With further voters, a majority of the pods is no majority of the Sentinels. */
 const outsideSentinels = ({ names, views, podOf }: Members): string | undefined => {
   const outside = views.flatMap(({ peers }) => {
@@ -179,6 +191,10 @@ export const interpret = (
   const context: Context = { ...members, ...agreement, named, primary };
   const tilt = lastingTilt(answers, agreement);
   const problem = commandProblem(answers, members);
+  const inProgress = runningFailover(members);
+  const cannotFailOver = tilt ?? whyNoFailover(members, agreement);
+  const isEarly =
+    !agreement.isDown || agreement.majority.every(({ downMs }) => downMs < ELECTION_MS);
   return {
     members: answers.map((answer) => {
       const { name } = answer;
@@ -189,17 +205,15 @@ export const interpret = (
         ...answerOf(answer, members),
         ...(own && serverReport(name, own, context)),
         ...(name === named && { atStake: atStakeInHandover(answers, members, tilt) }),
-        ...(name === named &&
-          answer.server.kind === 'full' && {
-            writeRefusal: `refuses new connections: ${answer.server.reason}`,
-          }),
+        ...(name === named && !own && { writeRefusal: connectionRefusalOf(answer, context) }),
         ...(view && linksOf(view, members)),
       };
     }),
     authority,
     doubt: doubtOf(answers, members) ?? outsideSentinels(members),
-    inProgress: runningFailover(members),
-    cannotFailOver: tilt ?? whyNoFailover(members, agreement),
+    inProgress,
+    cannotFailOver,
+    isFailoverDue: inProgress !== undefined || (isEarly && cannotFailOver === undefined),
     failoverObstacle: problem === undefined ? undefined : { isCertain: false, message: problem },
     failoverMs: Math.max(0, ...members.views.map(({ downAfterMs }) => downAfterMs)) + AFTER_DOWN_MS,
     minReady: Math.max(

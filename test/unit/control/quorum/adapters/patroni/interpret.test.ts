@@ -284,7 +284,8 @@ test('the text of users stays one word of a command', () => {
 
 test('a command that the status has no room for is left out', () => {
   const group = groupOf({ template: templateOf({ PATRONI_SCOPE: 'x'.repeat(1024) }) });
-  const diagnosis = { verdict: 'NoPrimary', probe: probeOf(), conditions: new Map() } as const;
+  const probe = { ...probeOf(), authority: { kind: 'vacant' }, isFailoverDue: false } as const;
+  const diagnosis = { verdict: 'NoPrimary', probe, conditions: new Map() } as const;
   expect([advise(groupOf(), diagnosis).length, advise(group, diagnosis).length]).toEqual([2, 1]);
 });
 

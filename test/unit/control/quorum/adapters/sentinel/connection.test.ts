@@ -79,6 +79,8 @@ const repliesOf = (program: object = {}) => [
   list(['min-replicas-to-write', '1000002', 'min-replicas-max-lag', '5'].map(bulk)),
   list([]),
   list([]),
+  list([]),
+  info({}),
 ];
 
 test.for<[string, string, RegExp]>([
@@ -93,7 +95,7 @@ test.for<[string, string, RegExp]>([
     /not from/,
   ],
   ['HTTP', 'HTTP/1.1 400 Bad Request\r\n\r\n', /check the port/],
-  ['the password', `-ERR ${login.password}\r\n`.repeat(8), /^INFO was rejected[^-]*$/],
+  ['the password', `-ERR ${login.password}\r\n`.repeat(10), /^INFO was rejected[^-]*$/],
   ['an old version', repliesOf({ redis_version: '6.0.9' }).join(''), /6\.0 is not supported/],
   ['a new version', repliesOf({ valkey_version: '10.0.0' }).join(''), /10\.0 is not supported/],
 ])('fails on %s', async ([, response, note]) => {
@@ -105,7 +107,7 @@ test('survives any damage to the replies', async () => {
   let response = '';
   const { observe } = await podThat((socket) => socket.end(bytes(response)));
   const damage = fc.tuple(
-    fc.nat(7),
+    fc.nat(9),
     fc.nat(120),
     fc.nat(5),
     fc.oneof(text, anyReply),

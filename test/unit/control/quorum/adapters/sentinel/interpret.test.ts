@@ -258,7 +258,7 @@ test.for<[Partial<Server>, boolean]>([
   [{ memory: { isFull: true, policy: 'volatile-lru' }, expiringKeys: 9 }, false],
   [{ hasAppendFailed: true }, true],
   [{ hasSnapshotFailed: true, hasSnapshots: true, stopsWithoutSnapshot: false }, false],
-  [{ goodReplicas: 0, needsReplicas: true, writeLimit: undefined }, true],
+  [{ goodReplicas: 0, writeLimit: { replicas: 1, maxLagSeconds: 5 } }, true],
 ])('a primary with %j refuses writes: %s', ([change, refuses]) => {
   const { primary, probe } = copyOf(HEALTHY);
   Object.assign(primary, change);
@@ -281,4 +281,15 @@ test.for<[string, Partial<Server>[], boolean]>([
   for (const [at, change] of changes.entries())
     data = withPrimary(data, 'db-0', { ...first, ...change }, at * 600_000);
   expect(data.loss !== undefined).toBe(isLost);
+});
+
+test.for([
+  [0, true],
+  [2_000, true],
+  [30_000, false],
+] as const)('%i ms after the primary counts as down, a failover is due: %s', ([downMs, isDue]) => {
+  const { views, probe } = copyOf(HEALTHY);
+  for (const view of views)
+    Object.assign(view, { downMs, primary: { ...view.primary, flags: downMs ? ['s_down'] : [] } });
+  expect(probe().isFailoverDue).toBe(isDue);
 });
