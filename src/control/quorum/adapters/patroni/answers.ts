@@ -20,7 +20,7 @@ const RETRY_MS = 3_000;
 
 /** What one pod answered. */
 export interface MemberAnswers {
-  /** `GET /patroni`. */
+  /** `GET /patroni` or `/health`, which have the same body. */
   readonly status: Answer<Reply>;
   /** Asked only of a pod that is labeled as primary, and whose Patroni does not answer. */
   readonly postgresAnswers?: boolean;
@@ -69,6 +69,8 @@ class Client implements PatroniClient {
   readonly #monoMs: () => number;
   /** What each member last claimed. A change is the sign that the store has changed. */
   #claims = new Map<string, string>();
+  /** The members whose PostgreSQL took no query when they last answered. */
+  #down: readonly string[] = [];
   #scope: string | undefined;
   #store: StoreAnswers = { views: {} };
   #dueMs = Number.NEGATIVE_INFINITY;
@@ -86,7 +88,9 @@ class Client implements PatroniClient {
     const ask = async (pod: MemberPod): Promise<MemberAnswers> => {
       const at = addressOf(pod, layout);
       if (at === undefined) return { status: { kind: 'closed', reason: 'its pod is not running' } };
-      const status = this.#api.get(at, '/patroni', signal).then((answer) => {
+      // After a failed query, `/patroni` waits for up to 1.8 s and tries again: longer than a probe lasts.
+      const path = this.#down.includes(pod.name) ? '/health' : '/patroni';
+      const status = this.#api.get(at, path, signal).then((answer) => {
         const parsed = statusOf(pod.name, answer);
         if (parsed.kind === 'ok') heard.push({ name: pod.name, at, status: parsed.value });
         return answer;
@@ -97,6 +101,7 @@ class Client implements PatroniClient {
       return { status: await status, postgresAnswers: answers };
     };
     const members = Promise.all(group.pods.map(async (pod) => [pod.name, await ask(pod)] as const));
+    void members.then(() => this.#noteDown(group, heard));
     await until(patience, members, undefined);
     const hasChanged = this.#noteClaims(group, heard);
     if (how === 'live' || hasChanged || this.#monoMs() >= this.#dueMs) {
@@ -107,6 +112,13 @@ class Client implements PatroniClient {
       if (how === 'live') return { ...read, members: Object.fromEntries(await members) };
     }
     return { ...this.#store, members: Object.fromEntries(await members) };
+  }
+
+  #noteDown({ pods }: ReplicatedGroup, heard: readonly Heard[]): void {
+    this.#down = pods.flatMap(({ name }) => {
+      const status = heard.find((each) => each.name === name)?.status;
+      return (status ? status.xlog === undefined : this.#down.includes(name)) ? name : [];
+    });
   }
 
   #noteClaims({ pods }: ReplicatedGroup, heard: readonly Heard[]): boolean {

@@ -131,7 +131,7 @@ export class RestApi {
       return result;
     }
     const { status, text, clockMs } = result.value;
-    if (status !== 200)
+    if (status !== 200 && !(status === 503 && path === '/health'))
       return { kind: 'failed', reason: `GET ${path} returned status ${status}: ${WRONG_PORT}` };
     const body = parseJson(text) ?? null;
     return { kind: 'ok', value: { body, ...(Number.isNaN(clockMs) ? {} : { clockMs }) } };
