@@ -25,9 +25,12 @@ const collector = (options: Options): string => {
     : sent;
 };
 
+/** kubectl reads YAML 1.1, in which an unquoted `on` or `no` is a boolean. */
 export const written = (objects: readonly object[]): string =>
   objects
-    .map((object) => stringify(object, { lineWidth: 0, aliasDuplicateObjects: false }))
+    .map((object) =>
+      stringify(object, { lineWidth: 0, aliasDuplicateObjects: false, compat: 'yaml-1.1' }),
+    )
     .join('---\n');
 
 const approvals = (options: Options): string => {

@@ -47,7 +47,7 @@ const REDIS = [SERVER, { name: 'sentinel' }];
 const SPILO = [{ name: 'postgres', image: 'example.com:5000/spilo-17:4' }];
 const ETCD = [{ name: 'main', args: ['--listen-client-urls', 'https://[::]:2479'] }];
 const OBJECTS = ['a', 'b'].flatMap((release) => [
-  ...group(`${release}-redis`, REDIS, { app: 'redis', release }, { part: 'server' }),
+  ...group(`${release}-redis`, REDIS, { app: 'redis', release }, { server: 'yes' }),
   pod(`${release}-redis-test`, { app: 'redis', release }),
   ...group(`${release}-pg`, SPILO, { application: 'spilo', 'cluster-name': release }),
   pod(`${release}-pooler`, {
@@ -69,7 +69,7 @@ const run = (args: string, ...more: Canned[]) =>
 const printed = async (args: string, ...more: Canned[]) => {
   const { out, complaint } = await run(args, ...more);
   expect(complaint).toBe('');
-  return parseAllDocuments(out).map((each) => each.toJS());
+  return parseAllDocuments(out, { version: '1.1' }).map((each) => each.toJS());
 };
 const selected = (matchLabels: Record<string, string>) =>
   OBJECTS.filter(({ object }) =>
