@@ -14,6 +14,8 @@ const OF_VERDICT: Readonly<Record<QuorumVerdict, ImpactLevel>> = {
   NoMajority: 'Outage',
   Stalled: 'Outage',
   NoPrimary: 'Outage',
+  WritesRefused: 'Outage',
+  DataLost: 'Failing',
   TwoPrimaries: 'Failing',
   Crashed: 'Degraded',
   Isolated: 'Degraded',
