@@ -174,6 +174,7 @@ export class Availability {
 
   #withReplicas(evidence: Evidence): Evidence {
     const { trigger, subject, newestSampleMs, measures } = evidence;
+    if (subject.workload && isBatch(subject.workload)) return evidence;
     const { ready = 0, desired = 0 } = measures;
     const stored = this.#store.get(trigger.policyUid, trigger.trigger, subject.workload?.uid ?? '');
     const count = { time: timeText(newestSampleMs), ready, desired };

@@ -25,5 +25,6 @@ export const withReplicas = (
   const stored = before?.workload === outage.workload ? (before.replicas ?? []) : [];
   const { replicas = [] } =
     evidence.find(({ subject }) => subject.workload?.name === outage.workload) ?? {};
-  return { ...outage, replicas: [...replicas.reduce(withCount, stored)] };
+  const history = [...replicas.reduce(withCount, stored)];
+  return history.length === 0 ? outage : { ...outage, replicas: history };
 };
