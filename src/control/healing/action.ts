@@ -74,6 +74,8 @@ export interface ActionFacts<Params = unknown> {
   readonly params: Params;
   /** The parameters that the policy's step has now, which may have been edited since the record was written. */
   readonly policyParams?: unknown;
+  /** True if the policy has the workload as a `resourceName`. */
+  readonly isNamedTarget?: boolean;
   /** True if a policy names the workload as a `quorum` target. */
   readonly isQuorumGroup?: boolean;
   /** Results of {@link Action.reads} by name: an object, `null` if it does not exist, or the items of a list. */

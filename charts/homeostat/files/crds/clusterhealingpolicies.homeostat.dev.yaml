@@ -673,7 +673,7 @@ spec:
                             enum:
                               - RequireApproval
                               - Allow
-                            description: "What mode Auto does with an Argo Rollout whose bad update is already promoted. RequireApproval (the default): the rollback waits for approval. Allow: it is rolled back like a Deployment."
+                            description: "What mode Auto does with an Argo Rollout whose bad update is already promoted. RequireApproval (the default): the rollback waits for approval. Allow: it is rolled back like a Deployment. With either value, an abort asks while the analysis of the Rollout runs."
                           pullRequest:
                             type: boolean
                             description: Opens a pull request that reverts the release, if the administrator has listed its repository for this namespace. Defaults to false.

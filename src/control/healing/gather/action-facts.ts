@@ -158,6 +158,9 @@ export const gatherActionFacts = (request: GatherRequest, read: CommonReads): Fa
       surroundings,
       params: params.value,
       policyParams: policyParamsOf(request.plan, policy.value),
+      isNamedTarget: policy.value.spec.targets.some(
+        ({ kind, resourceName }) => kind === ref.kind && resourceName === ref.name,
+      ),
       target: target.value,
       workload: workload.value,
       peers: peers.value,

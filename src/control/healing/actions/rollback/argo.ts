@@ -21,10 +21,13 @@ export const argoDoubt = (facts: ActionFacts): string | null => {
   const { argo, ref } = facts.workload;
   const plan = argo && planRollback(facts);
   if (typeof plan !== 'object') return null;
+  const consent = at(facts.policyParams, 'argoRollouts');
+  // Such a policy was written for versions that aborted at once.
+  if (plan.isAbort && facts.isNamedTarget && consent === undefined) return null;
   if (argo?.analysis) return `${argo.analysis} is deciding on this update of ${ref.name}`;
   if (plan.isGuess)
     return `revision ${plan.to.number} of ${ref.name} is not known to have been the stable one`;
-  return plan.isAbort || at(facts.policyParams, 'argoRollouts') === 'Allow'
+  return plan.isAbort || consent === 'Allow'
     ? null
     : `the update of ${ref.name} is promoted, and the step does not set \`rollback.argoRollouts: Allow\``;
 };

@@ -62,7 +62,7 @@ export const rollbackParams = z
       .enum(['RequireApproval', 'Allow'])
       .optional()
       .describe(
-        'What mode Auto does with an Argo Rollout whose bad update is already promoted. RequireApproval (the default): the rollback waits for approval. Allow: it is rolled back like a Deployment.',
+        'What mode Auto does with an Argo Rollout whose bad update is already promoted. RequireApproval (the default): the rollback waits for approval. Allow: it is rolled back like a Deployment. With either value, an abort asks while the analysis of the Rollout runs.',
       ),
     pullRequest: z
       .boolean()
