@@ -2,10 +2,7 @@
 /** Whether clients can write, and whether a failover would work. A verdict names one fault, and can hide either. */
 import { type Progress, primaryOf } from './progress.ts';
 
-interface Ability {
-  readonly status: 'True' | 'False' | 'Unknown';
-  readonly message: string;
-}
+type Ability = Readonly<{ status: 'True' | 'False' | 'Unknown'; message: string }>;
 
 export type Abilities = Readonly<Record<'writable' | 'failoverReady', Ability>>;
 
