@@ -17,10 +17,6 @@ spec:
         slo:
           latency: 500ms # for 95% of requests
           concurrency: 4 # requests that one pod handles concurrently
+        surge: true # adds pods at once while requests queue
         minReplicas: 2
         maxReplicas: 40
-        behavior: # as in an HPA
-          scaleDown:
-            stabilizationWindowSeconds: 900
-            policies:
-              - { type: Pods, value: 2, periodSeconds: 60 }

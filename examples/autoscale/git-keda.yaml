@@ -17,6 +17,7 @@ spec:
         slo:
           latency: 500ms # for 95% of requests
           concurrency: 4 # requests that one pod handles concurrently
+        surge: true # adds pods at once while requests queue
 ---
 apiVersion: keda.sh/v1alpha1
 kind: ScaledObject

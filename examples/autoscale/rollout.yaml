@@ -18,6 +18,7 @@ spec:
         slo:
           latency: 500ms # for 95% of requests
           concurrency: 4 # requests that one pod handles concurrently
+        surge: true # adds pods at once while requests queue
         maxReplicas: 40
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -72,6 +72,12 @@ const params = ruled(
       .describe(
         'A raised minimum that is not renewed for this long is restored to its original value. Defaults to 5m.',
       ),
+    surge: z
+      .boolean()
+      .optional()
+      .describe(
+        'Adds pods at once while requests queue because more arrive, and removes them when the queue is gone. They are exempt from the cost limit and from the defaults of `behavior`, but not from what you set there. Also shortens the default scale-down window, and adds no pods while a dependency is slow. Defaults to false.',
+      ),
     behavior: z
       .object({
         scaleUp: paceSchema.optional().describe('Rules for scaling up.'),

@@ -109,6 +109,27 @@ export const replicaHoldStatusSchema = z.object({
     })
     .optional()
     .describe('Replicas recommended at each step of the decision.'),
+  surge: z
+    .object({
+      state: z
+        .enum([
+          'NoQueue',
+          'Surging',
+          'NoRise',
+          'SlowDependency',
+          'WorkersBlocked',
+          'TelemetryTooLate',
+          'Unknown',
+        ])
+        .describe(
+          'NoQueue: ready for a surge. Surging: pods are added for a queue. Every other state prevents a surge.',
+        ),
+      message: sentence('Human-readable explanation.'),
+    })
+    .optional()
+    .describe(
+      'Whether requests queue, and what prevents a surge. Unset without `autoscale.surge`.',
+    ),
   held: z
     .object({
       uid: uidSchema.describe('UID of the object whose field is set.'),

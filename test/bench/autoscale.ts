@@ -10,11 +10,12 @@ import type { Score } from '../../src/offline/simulate/scaling/run.ts';
 import { EMPTY_DEMAND } from '../../src/theory/control/demand.ts';
 import { coverageOn } from './autoscale/band.ts';
 import { burstyDemands } from './autoscale/bursts.ts';
-import { type Contender, hpa, kpa, own, score } from './autoscale/contenders.ts';
+import { type Contender, hpa, kpa, own, SURGING, score, USUAL } from './autoscale/contenders.ts';
 import { type Demand, demandOfFile, demandsFor } from './autoscale/demands.ts';
 import { demandsInFolder } from './autoscale/folder.ts';
 import { FUZZ_STEPS, fuzzRun } from './autoscale/fuzz.ts';
 import { spikyDemands } from './autoscale/spikes.ts';
+import { compareSurges } from './autoscale/surges.ts';
 import { benchFlags, COMMON_FLAGS } from './bench-flags.ts';
 import { type Row, tableLines, verdictLines } from './ingest/rows.ts';
 
@@ -35,7 +36,6 @@ const flags = benchFlags({
 
 const FUZZED_RUNS = flags.quick ? 1_000 : 10_000;
 
-const USUAL = { coverage: 0.9, windowSeconds: 600 } as const;
 /** For those who would run as close to the limit as an HPA at 80 %. */
 const THRIFTY = { coverage: 0.8, windowSeconds: 240, tolerance: 0.1 } as const;
 
@@ -48,6 +48,8 @@ const contenders = {
   'floor on HPA 70 %': hpa(70, own(USUAL)),
   'ours alone': own(USUAL),
   'ours alone, thrifty': own(THRIFTY),
+  'floor, surge': hpa(70, own(SURGING)),
+  'alone, surge': own(SURGING),
 } as const satisfies Readonly<Record<string, Contender>>;
 
 /** Ours without one of its parts: what is known of it is forgotten after each figure. */
@@ -165,6 +167,9 @@ for (const target of [50, 60, 70, 80] as const) {
   if (target === 70) report('alone.70.flaps', ours.flaps / theirs.flaps, 0.2);
 }
 
+report('surge.violated', totals['alone, surge'].violated / totals.KPA.violated, 1);
+report('surge.podHours', totals['alone, surge'].podHours / totals.KPA.podHours, 1);
+
 /** One demand: the HPA at 70 %, and ours on it and alone. */
 interface Compared extends Readonly<Record<'rival' | 'floor' | 'alone', Score>> {
   readonly name: string;
@@ -179,6 +184,9 @@ const generated =
   (flags.trace ?? flags.only) === undefined
     ? [...seeds.flatMap(burstyDemands), ...seeds.flatMap(spikyDemands)]
     : [];
+const surgeSeeds = flags.tuning ? seeds : seeds.map((seed) => seed + 1_000);
+const surges = generated.length > 0 ? compareSurges(surgeSeeds) : { lines: [], rows: [] };
+rows.push(...surges.rows);
 const inFolder =
   flags.folder === undefined
     ? []
@@ -237,7 +245,7 @@ console.log(
 );
 for (const line of tableOf(totals)) console.log(line);
 console.log('');
-for (const line of comparedLines) console.log(line);
+for (const line of [...comparedLines, '', ...surges.lines]) console.log(line);
 if (flags.parts) {
   console.log('');
   const found = Object.entries(parts).map(([name, part]) => [name, totalOf(name, part)] as const);

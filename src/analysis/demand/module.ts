@@ -1,10 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Module } from '../core/module.ts';
+import { QueueStore } from './queue-store.ts';
 import { readDemand } from './read-demand.ts';
 
-/** Reports the demand on a workload to the autoscaler. */
+/** Reports the demand on a workload, and its queue, to the autoscaler. */
 export const demand: Module = {
-  start: (use) => ({
-    queries: { demand: (query) => ({ kind: query.kind, figure: readDemand(use, query) }) },
-  }),
+  start: (use) => {
+    const queues = new QueueStore(use);
+    return {
+      stores: [queues],
+      senders: (_, nowMs) => queues.beginSpans(nowMs),
+      span: (span) => queues.takeSpan(span),
+      batch: ({ signal, metrics = [] }, nowMs) => {
+        if (signal === 'metrics') queues.takePoints(metrics, nowMs);
+      },
+      expire: (nowMs) => queues.expire(nowMs),
+      queries: {
+        demand: (query) => ({ kind: query.kind, figure: readDemand(use, query) }),
+      },
+    };
+  },
 };

@@ -22,6 +22,7 @@ import { RequestLedger } from '../requests/ledger.ts';
 import type { MetricCounts } from '../requests/metric-counts.ts';
 import { noCounts, type RequestCounts } from '../requests/request-counts.ts';
 import { SLICE_MS } from '../requests/traffic/slices.ts';
+import { QueueStore } from './queue-store.ts';
 import { troubledCallee } from './troubled-callee.ts';
 
 /** After this long without a span, an idle service cannot be distinguished from a broken pipeline. */
@@ -90,15 +91,17 @@ const rates = (readings: readonly ReportedInterval[], { goal }: DemandQuestion) 
   };
 };
 
+type Doubt = Pick<DemandFigure, 'doubt' | 'silentPods'>;
+
 const silence = (
   entities: readonly PodEntities[],
   isSilent: (podUid: string) => boolean,
-): string | null => {
+): Doubt => {
   const ready = entities.filter(({ isReady }) => isReady);
-  const silent = ready.filter(({ podUid }) => isSilent(podUid)).length;
-  return silent > SILENT_SHARE * ready.length
-    ? `${silent} of ${ready.length} Ready pods report no requests`
-    : null;
+  const silentPods = ready.map(({ podUid }) => podUid).filter(isSilent);
+  return silentPods.length > SILENT_SHARE * ready.length
+    ? { doubt: `${silentPods.length} of ${ready.length} Ready pods report no requests`, silentPods }
+    : { doubt: null };
 };
 
 const spanBooks = ({ sources }: Account): RequestCounts[] =>
@@ -168,12 +171,17 @@ const bySpans = (
     if (gone.some(({ goneMs }) => (goneMs ?? 0) > fromMs)) return POD_REMOVED;
     const sources = present.flatMap((each) => [...each.sources.values()]);
     if (sources.some((each) => each.areSpansSampled && each.metric(nowMs) === null)) return SAMPLED;
-    return silence(
-      entities,
-      (uid) => atMs - Math.max(heardMs.get(uid) ?? 0, firstMs) > maxSilenceMs,
-    );
+    return null;
   };
-  return { atMs, source: 'spans', ...rates(readings, query), doubt: doubtOf() };
+  const doubt = doubtOf();
+  const isSilent = (uid: string): boolean =>
+    atMs - Math.max(heardMs.get(uid) ?? 0, firstMs) > maxSilenceMs;
+  return {
+    atMs,
+    source: 'spans',
+    ...rates(readings, query),
+    ...(doubt === null ? silence(entities, isSilent) : { doubt }),
+  };
 };
 
 const lastExport = (book: MetricCounts): ReportedInterval => {
@@ -211,9 +219,9 @@ const byMetrics = (
     atMs: roundDown(nowMs, DEMAND_STEP_MS),
     source: 'metrics',
     ...rates(readings, query),
-    doubt: gone.some(({ goneMs }) => (goneMs ?? 0) > sinceMs)
-      ? POD_REMOVED
-      : silence(entities, (uid) => !uids.has(uid)),
+    ...(gone.some(({ goneMs }) => (goneMs ?? 0) > sinceMs)
+      ? { doubt: POD_REMOVED }
+      : silence(entities, (uid) => !uids.has(uid))),
   };
 };
 
@@ -241,7 +249,9 @@ const whyUnknown = (accounts: readonly Account[], nowMs: UnixMs): string => {
 };
 
 export const readDemand = (use: Use, query: DemandQuestion): Fact<DemandFigure> => {
-  const { podUids, nowMs } = query;
+  const { podUids, nowMs, queueSeconds } = query;
+  const queue =
+    queueSeconds === undefined ? undefined : use(QueueStore).sample(podUids, queueSeconds, nowMs);
   const present = podUids.flatMap((uid) => use(RequestLedger).open(uid) ?? []);
   const groups = [...new Set(present.map(({ group }) => group))];
   for (const group of groups) group.scaledMs = nowMs;
@@ -251,10 +261,11 @@ export const readDemand = (use: Use, query: DemandQuestion): Fact<DemandFigure> 
   const pods = { entities: entitiesOfPods(use(PodDirectory), podUids, nowMs), present, gone };
   const found = higher(bySpans(pods, query), byMetrics(pods, query));
   if (found === null) return unknown(whyUnknown(present, nowMs));
-  const { weight: _, ...figure } = found;
+  const { weight: _, silentPods, ...figure } = found;
   const callee = figure.isSlow || figure.errorShare > 0 ? troubledCallee(use, query) : undefined;
   const workload = present[0]?.facts.ref.workload;
   const lastDay = workload && use(PolledStore).histories.askToScale(workload, nowMs)?.lastDay;
   const more = { troubledCallee: callee?.text ?? null, ...(lastDay && { lastDay }) };
-  return known({ ...figure, ...more }, nowMs, figure.source);
+  const forSurge = queue && { queue, ...(silentPods && figure.doubt !== null && { silentPods }) };
+  return known({ ...figure, ...more, ...forSurge }, nowMs, figure.source);
 };

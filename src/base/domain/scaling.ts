@@ -26,6 +26,31 @@ export interface DemandQuestion {
   readonly namespace: string;
   readonly troubled: readonly TroubledWorkload[];
   readonly nowMs: UnixMs;
+  /** Length of the {@link QueueSample}. Missing: none is needed. */
+  readonly queueSeconds?: number;
+}
+
+/** Sums over the requests that ended in some seconds, without probes and streams. */
+export interface EndedRequests {
+  readonly served: number;
+  readonly failed: number;
+  /** Durations of those that were served, waiting included. */
+  readonly seconds: number;
+  /** Durations of the calls to other services and databases. */
+  readonly callSeconds: number;
+}
+
+/** The last seconds that each pod has reported, and as many before them. */
+export interface QueueSample {
+  readonly newest: EndedRequests;
+  readonly previous: EndedRequests;
+  readonly seconds: number;
+  /** How long it can take until a finished request is reported. */
+  readonly delaySeconds: number;
+  /** Requests represented by each one reported. */
+  readonly weight: number;
+  /** `http.server.active_requests` of all pods; `null`: not sent, or too late. */
+  readonly active: number | null;
 }
 
 /** What a workload served in the newest step that is fully reported. */
@@ -45,6 +70,10 @@ export interface DemandFigure {
   readonly troubledCallee: string | null;
   /** Requests a second in the last day, for a short time after they were read from Prometheus. */
   readonly lastDay?: Course;
+  /** Only where the question asks for the queue. */
+  readonly queue?: QueueSample;
+  /** Likewise: the uids of the Ready pods that report nothing, if they are the only reason for `doubt`. */
+  readonly silentPods?: readonly string[];
 }
 
 /** What stands on an autoscaler whose minimum we have raised. */

@@ -117,7 +117,7 @@ export const holdActivities = ({ holds }: Pick<WhyFacts, 'holds'>): readonly Act
 export const holdsNow = ({ holds }: Pick<WhyFacts, 'holds'>): readonly string[] =>
   holds.flatMap(({ spec, status }) => {
     if (status === undefined) return [];
-    const { phase, wanted, message, demand, asked } = status;
+    const { phase, wanted, message, demand, asked, surge } = status;
     const does = {
       Watching: 'needs no change',
       Holding: `holds ${wanted} replicas`,
@@ -131,6 +131,7 @@ export const holdsNow = ({ holds }: Pick<WhyFacts, 'holds'>): readonly string[] 
     return [
       decided,
       `Requests per second from ${demand.source}: ${demand.present} now (${asked.present} replicas), ${demand.expected} expected within ${demand.horizonSeconds}s (${asked.expected}), upper bound ${demand.upper} (${asked.upper})`,
+      ...(surge === undefined ? [] : [`Surge: ${surge.message}`]),
     ];
   });
 

@@ -21,12 +21,16 @@ export const scalingCondition = (rows: readonly ScaledWorkload[]): ConditionResu
     return { type, holds: null, reason: 'NoTargets', message: 'no workload is selected' };
   const problems = scalingProblems(rows);
   const [first] = problems;
+  const late = rows.find(({ status }) => status.surge?.state === 'TelemetryTooLate');
+  const note = late
+    ? `; ${late.target.kind} ${late.target.name}: ${late.status.surge?.message}`
+    : '';
   return first === undefined
     ? {
         type,
         holds: true,
         reason: 'AtWork',
-        message: '`kubectl get replicaholds` shows demand and replicas',
+        message: `\`kubectl get replicaholds\` shows demand and replicas${note}`,
       }
     : {
         type,

@@ -7,16 +7,24 @@ import { oncePer } from '../../base/domain/once-per.ts';
 import type { DemandFigure, ReplicaOwner } from '../../base/domain/scaling.ts';
 import type { ObservedPod } from '../../kubernetes/objects/pod-facts.ts';
 import { ownersByTarget, targetKey } from '../../kubernetes/objects/replica-owner.ts';
+import { sampleSecondsFor } from '../../theory/control/surge.ts';
 import { modeOf, watchedFacts } from '../change/watched-facts.ts';
 import { gatherWatchedInvariantInputs } from '../gather/invariants.ts';
 import { bothFacts, mapFact } from '../gather/reads.ts';
 import type { AffectedWorkloadsIn } from './affected-workloads.ts';
 import type { ScalingClaim } from './claims.ts';
-import { type LiveScalingFacts, NOT_READ } from './decide/change.ts';
+import {
+  type AutoscaleFacts,
+  type LiveScalingFacts,
+  NOT_READ,
+  removesPods,
+} from './decide/change.ts';
 import type { ScalingFacts } from './decide/facts.ts';
+import { areIdle } from './decide/idle-pods.ts';
 import { goalOf } from './decide/rules.ts';
 import {
   type DiscoveryCache,
+  readCoresByPod,
   readCpu,
   readMinAvailable,
   readPodsOf,
@@ -35,6 +43,11 @@ export interface WorkloadWithPods {
   /** The workload itself as the owner of its replicas; `null`: that was not read. */
   readonly itself: ReplicaOwner | null;
 }
+
+export const runningPods = ({ pods }: WorkloadWithPods): ScalingFacts['pods'] =>
+  pods
+    .map(({ facts, readySinceMs }) => ({ ...facts, readySinceMs }))
+    .filter(({ deleting, phase }) => !deleting && !ENDED.has(phase));
 
 const approvalsByNamespace = oncePer((all: readonly HealingApproval[]) =>
   Map.groupBy(all, ({ metadata }) => metadata.namespace),
@@ -104,6 +117,7 @@ export class NamespaceReader {
         namespace: workload.ref.namespace,
         troubled: this.#affected.filter(({ uid }) => uid !== workload.ref.uid),
         nowMs: clock.wallMs(),
+        ...(step.params.surge === true && { queueSeconds: sampleSecondsFor(goalOf(step.params)) }),
       });
       return figure;
     } catch (error) {
@@ -115,7 +129,7 @@ export class NamespaceReader {
   async facts(
     claim: ScalingClaim,
     workloadWithPods: WorkloadWithPods,
-    demand: Fact<DemandFigure>,
+    reported: Fact<DemandFigure>,
   ): Promise<Fact<ScalingFacts>> {
     const { hold, policy, step, others } = claim;
     const { ref } = workloadWithPods.workload;
@@ -130,6 +144,7 @@ export class NamespaceReader {
         () => undefined,
       );
     const livelocks = (await this.#livelocks)?.filter(({ workloadUid }) => workloadUid === ref.uid);
+    const demand = await this.#withIdlePods(reported, workloadWithPods);
     const mode = modeOf(this.#ports, this.#options, policy);
     const rivals = others.filter(({ spec }) => isActingMode(mode) && isActingMode(spec.mode));
     const snapshot = watchedFacts(this.#ports, this.#options, {
@@ -152,27 +167,24 @@ export class NamespaceReader {
         owner.bounds === null
           ? { ...workloadWithPods.workload, desiredReplicas: owner.value }
           : workloadWithPods.workload,
-      pods: workloadWithPods.pods
-        .map(({ facts, readySinceMs }) => ({ ...facts, readySinceMs }))
-        .filter(({ deleting, phase }) => !deleting && !ENDED.has(phase)),
+      pods: runningPods(workloadWithPods),
       otherOwners: otherOwners.map(({ text }) => text),
       group: this.#ports.group(ref.uid),
     }));
   }
 
   /** Reads what the guards need for a change. */
-  async liveFacts(
-    { workload, pods }: ScalingFacts,
-    removesPods: boolean,
-  ): Promise<LiveScalingFacts> {
+  async liveFacts(facts: AutoscaleFacts): Promise<LiveScalingFacts> {
+    const { workload, pods } = facts.scaling;
     const ports = this.#ports;
     const invariantInputs = await gatherWatchedInvariantInputs(ports, {
       workload,
       pods,
       podUid: null,
     });
-    if (!removesPods) return { invariantInputs, removal: NOT_READ };
-    const [first, ...rest] = pods;
+    if (!removesPods(facts)) return { invariantInputs, removal: NOT_READ };
+    // Pods of a surge that never started have no metrics.
+    const [first, ...rest] = facts.endsSurge ? pods.filter(({ ready }) => ready) : pods;
     if (first === undefined)
       return { invariantInputs, removal: unknown('the workload has no pods') };
     const read = await Promise.all([
@@ -180,6 +192,18 @@ export class NamespaceReader {
       readCpu(ports, workload, [first, ...rest]),
     ]);
     return { invariantInputs, removal: bothFacts(...read, (budgets, cpu) => ({ budgets, cpu })) };
+  }
+
+  async #withIdlePods(
+    demand: Fact<DemandFigure>,
+    found: WorkloadWithPods,
+  ): Promise<Fact<DemandFigure>> {
+    if (demand.kind === 'unknown' || demand.value.silentPods === undefined) return demand;
+    const cores = await readCoresByPod(this.#ports, found.workload);
+    return cores.kind === 'known' &&
+      areIdle(demand.value.silentPods, runningPods(found), cores.value)
+      ? { ...demand, value: { ...demand.value, doubt: null } }
+      : demand;
   }
 
   async #owners({

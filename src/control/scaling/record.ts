@@ -23,6 +23,7 @@ const significantFieldsOf = ({
   reason,
   demand,
   asked,
+  surge,
   replicas,
   learned,
   undo,
@@ -31,6 +32,7 @@ const significantFieldsOf = ({
 }: ReplicaHoldStatus) => ({
   ...rest,
   reason: rest.phase === 'Blocked' || reason === 'Idle' ? reason : '',
+  isTooLateToSurge: surge?.state === 'TelemetryTooLate',
   isDemandUnknown: demand === undefined,
 });
 

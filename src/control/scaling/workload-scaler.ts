@@ -5,29 +5,28 @@ import { holdChargeId } from '../../api/replica-hold.ts';
 import { nextBackoffMs } from '../../base/domain/backoff.ts';
 import type { MonoMs } from '../../base/domain/clock.ts';
 import type { ApiReply } from '../../base/domain/cluster.ts';
+import type { Fact } from '../../base/domain/fact.ts';
 import type { Why } from '../../base/domain/reasons/controllers.ts';
 import { DEMAND_STEP_MS, type ReplicaOwner, undoCommand } from '../../base/domain/scaling.ts';
+import { NEW_QUEUE } from '../../theory/control/surge.ts';
+import { EMPTY_MODEL } from '../../theory/control/workload-model.ts';
 import { requestApproval } from '../change/approval/request.ts';
 import { dryRun } from '../change/dry-run.ts';
 import { admit, type Change, type Refused, send } from '../change/pipeline.ts';
 import { ChangeReporter } from '../change/reporter.ts';
 import { MAX_POLICIES, type ScalingClaim } from './claims.ts';
-import {
-  type AutoscaleFacts,
-  autoscaleFacts,
-  removesPods,
-  type ScalingRefusal,
-} from './decide/change.ts';
+import { type AutoscaleFacts, autoscaleFacts, type ScalingRefusal } from './decide/change.ts';
 import type { ScalingFacts } from './decide/facts.ts';
 import { autoscaleAction, isCharged } from './decide/guards.ts';
-import { learn, learnedFrom, learnedText, NOTHING_LEARNED } from './decide/learned.ts';
+import { type LearnedModel, learn, learnedFrom, learnedText } from './decide/learned.ts';
 import { blockerOf, type LimitedProposal, limitDirection, limitSize } from './decide/limit.ts';
 import { isWritten, NO_MEMORY, propose, type ScalingProposal } from './decide/propose.ts';
+import { surgeStatus, watchQueue } from './decide/queue.ts';
 import { expiryMsOf } from './decide/rules.ts';
 import { withRestoredValue } from './decide/saved-values.ts';
 import { settle, withChange, withLearnedOwner } from './decide/settle.ts';
 import { emitScalingEvents } from './events.ts';
-import type { NamespaceReader } from './gather.ts';
+import { type NamespaceReader, runningPods, type WorkloadWithPods } from './gather.ts';
 import { writeOwner } from './owner/hand-back.ts';
 import { ownerPatch, withoutFloor, withValue } from './owner/write.ts';
 import type { ScalingPorts } from './ports.ts';
@@ -143,7 +142,8 @@ export class WorkloadScaler {
   readonly #ports: ScalingPorts;
   readonly #reporter: ChangeReporter;
   readonly #record: HoldRecord;
-  #learned = NOTHING_LEARNED;
+  #learned: LearnedModel = EMPTY_MODEL;
+  #queue = NEW_QUEUE;
   #memory = NO_MEMORY;
   #dueMs: MonoMs = Number.NEGATIVE_INFINITY;
   /** The inputs of the last step. When they change, the next step runs before it is due. */
@@ -172,12 +172,14 @@ export class WorkloadScaler {
     const isDue = clock.monoMs() >= this.#dueMs;
     if (!isDue && claim.watched === null) return;
     const workloadWithPods = await reader.workloadWithPods(claim);
-    const demand =
-      workloadWithPods.kind === 'known'
-        ? await reader.demand(claim, workloadWithPods.value)
-        : workloadWithPods;
+    const demand = await this.#observe(claim, workloadWithPods, reader);
     const sampleMs = demand.kind === 'known' ? demand.value.atMs : 0;
-    const inputs = [sampleMs, claim.policy.metadata.generation, reader.approvals].join();
+    const inputs = [
+      sampleMs,
+      this.#queue.surge?.pods,
+      claim.policy.metadata.generation,
+      reader.approvals,
+    ].join();
     if (!isDue && inputs === this.#lastInputs) return;
     this.#lastInputs = inputs;
     this.#schedule(claim, workloadWithPods.kind === 'known');
@@ -195,7 +197,7 @@ export class WorkloadScaler {
       held: this.status?.held,
       overwritten: this.status?.overwritten,
     };
-    if (this.#learned === NOTHING_LEARNED) this.#learned = learnedFrom(before.learned);
+    if (this.#learned === EMPTY_MODEL) this.#learned = learnedFrom(before.learned);
     const facts = await reader.facts(claim, workloadWithPods.value, demand);
     this.status =
       facts.kind === 'known'
@@ -207,6 +209,26 @@ export class WorkloadScaler {
     const failure = await this.#write(this.status);
     if (failure !== null) return this.#blockOnMissingFact(failure);
     emitScalingEvents(this.#ports, workloadWithPods.value.workload.ref, before, this.status);
+  }
+
+  /** Reads the demand. The queue is watched at every poll, so that a surge does not wait for the next sample. */
+  async #observe(
+    claim: ScalingClaim,
+    found: Fact<WorkloadWithPods>,
+    reader: NamespaceReader,
+  ): Promise<ScalingFacts['demand']> {
+    if (found.kind === 'unknown') return found;
+    const demand = await reader.demand(claim, found.value);
+    const [{ step }, nowMs] = [claim, this.#ports.clock.wallMs()];
+    this.#queue =
+      step.params.surge === true
+        ? watchQueue(
+            this.#queue,
+            { nowMs, step, demand, pods: runningPods(found.value) },
+            this.#learned,
+          )
+        : NEW_QUEUE;
+    return demand;
   }
 
   #schedule({ watched }: ScalingClaim, isFound: boolean): void {
@@ -234,7 +256,7 @@ export class WorkloadScaler {
   ): Promise<ReplicaHoldStatus> {
     const [recorded, found] = withRestoredValue(before, gathered);
     const reconciled = settle(recorded, found);
-    const facts = withLearnedOwner(found, reconciled);
+    const facts = { ...withLearnedOwner(found, reconciled), queue: this.#queue };
     const { owner, mode, workload } = facts;
     // A user approves the settings once, because a surge does not wait for the approval of each change.
     const { approval, refusal: unapproved } = await requestApproval(this.#ports, facts.snapshot, {
@@ -250,6 +272,7 @@ export class WorkloadScaler {
     const seen = {
       ...settled,
       ...wanted.estimates,
+      surge: surgeStatus(facts),
       mode,
       owner: owner.text,
       replicas: workload.desiredReplicas,
@@ -260,7 +283,7 @@ export class WorkloadScaler {
     const end = endOfHold(facts, seen, wanted, blocker);
     let proposal: LimitedProposal = limitDirection(wanted, proposed);
     if (blocker === null && end === null && proposal.to !== proposal.from) {
-      const read = { ...proposed, ...(await reader.liveFacts(facts, removesPods(proposed))) };
+      const read = { ...proposed, ...(await reader.liveFacts(proposed)) };
       proposal = limitSize(proposal, read);
       if (proposal.to !== proposal.from) {
         const { status, blockedBy } = await this.#change(

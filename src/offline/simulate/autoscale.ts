@@ -8,14 +8,9 @@ import { settingsForStart } from '../../theory/control/demand.ts';
 import type { LatencyGoal } from '../../theory/control/queue.ts';
 import { type ScaleRules, USUAL_RULES } from '../../theory/control/scale.ts';
 import { drawChart, type Panel } from './scaling/chart.ts';
+import { ownScaler } from './scaling/own-scaler.ts';
 import { play, type Score } from './scaling/run.ts';
-import {
-  hpaScaler,
-  kpaScaler,
-  ownScaler,
-  type ReplicaBounds,
-  type Scaler,
-} from './scaling/scalers.ts';
+import { hpaScaler, kpaScaler, type ReplicaBounds, type Scaler } from './scaling/scalers.ts';
 import type { PodModel } from './scaling/service.ts';
 import { ratesOf, readTrace, type Trace, type TraceOptions } from './scaling/trace/read-trace.ts';
 

@@ -31,10 +31,10 @@ export interface Change {
 const LONGEST_PERIOD = 1_800;
 
 /** Adds a change and forgets those that no policy can ask for any more. */
-export const withChange = (changes: readonly Change[], change: Change): readonly Change[] => [
-  ...changes.filter(({ at }) => at > change.at - LONGEST_PERIOD),
-  change,
-];
+export const withChange = (changes: readonly Change[], change: Change): readonly Change[] =>
+  change.by === 0
+    ? changes
+    : [...changes.filter(({ at }) => at > change.at - LONGEST_PERIOD), change];
 
 /** Gives how far the replicas may go in a direction. @param sign 1: up, -1: down */
 export const paceLimit = (

@@ -29,7 +29,16 @@ export interface ScaleRules {
   readonly tolerance: number;
   /** The scale-down window while the allowance is overdrawn, if it is shorter than that of `scaleDown`. */
   readonly overdrawnWindowSeconds: number;
+  /** The pace of a surge, and the scale-down window of the forecast while one is possible. Missing: there are none. */
+  readonly surge?: {
+    readonly scaleUp: Pace;
+    readonly scaleDown: Pace;
+    readonly windowSeconds: number;
+  };
 }
+
+/** Least time between a change and the next one down. */
+export const SCALE_DOWN_DELAY_SECONDS = 15;
 
 /** Pods are added when less than this share of the forecast's margin is left. */
 const LEAST_MARGIN = 0.3;
@@ -81,6 +90,8 @@ export interface ScaleState {
   readonly needs: readonly { readonly at: number; readonly pods: number }[];
   /** `null`: no demand has been known yet. */
   readonly allowance: Allowance | null;
+  /** While pods of a surge run: the replicas before it, and when it was first and last seen. */
+  readonly surged?: { readonly from: number; readonly since: number; readonly last: number };
 }
 
 /** Before any decision. */
@@ -108,6 +119,8 @@ export type Decider =
   | 'nothing to change'
   | 'window not over'
   | 'data missing'
+  | 'queue'
+  | 'queue gone'
   | 'hold'
   | 'allowance'
   | 'pace'
@@ -213,7 +226,7 @@ const afford = (
 };
 
 /** Keeps a wish within pace and bounds; the bounds come last, and hold whatever else is true. */
-const allowed = (
+export const allowed = (
   wish: number,
   { current, now }: ScaleFacts,
   { min, max, scaleUp, scaleDown }: ScaleRules,
@@ -242,10 +255,7 @@ export const decideScale = (
     kept: Omit<ScaleState, 'changes'>,
   ): ScaleDecision => {
     const [replicas, limit] = allowed(wish, facts, rules, state.changes);
-    const changes =
-      replicas === current
-        ? state.changes
-        : withChange(state.changes, { at: now, by: replicas - current });
+    const changes = withChange(state.changes, { at: now, by: replicas - current });
     return { state: { ...kept, changes }, replicas, by: limit ?? by, asked };
   };
   if (demand === null || capacity === null) {

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Autoscalers with their settings, and what each makes of a demand. */
+import { type OwnSettings, ownScaler } from '../../../src/offline/simulate/scaling/own-scaler.ts';
 import { play, type Score } from '../../../src/offline/simulate/scaling/run.ts';
 import {
   hpaScaler,
   kpaScaler,
-  type OwnSettings,
-  ownScaler,
   type Scaler,
 } from '../../../src/offline/simulate/scaling/scalers.ts';
 import { podsFor } from '../../../src/theory/control/queue.ts';
 import { USUAL_RULES } from '../../../src/theory/control/scale.ts';
+import { USUAL_SURGE } from '../../../src/theory/control/surge-scale.ts';
 import type { Demand } from './demands.ts';
 
 const BOUNDS = { min: 1, max: 100 } as const;
@@ -23,22 +23,35 @@ export interface OwnKnobs {
   readonly windowSeconds: number;
   readonly tolerance?: number;
   readonly without?: OwnSettings['without'];
+  readonly delivery?: OwnSettings['delivery'];
+  readonly surge?: OwnSettings['rules']['surge'];
 }
+
+export const USUAL = { coverage: 0.9, windowSeconds: 600 } as const;
+export const SURGING = { ...USUAL, surge: USUAL_SURGE } as const;
 
 /** Seconds from a decision until its pod serves: its start, and how old the figures are. */
 const horizonOf = ({ pod }: Demand): number => pod.startSeconds + 40;
 
 /** Ours, which sets the replicas itself. */
 export const own =
-  ({ coverage, windowSeconds, tolerance = USUAL_RULES.tolerance, without }: OwnKnobs): Contender =>
+  ({
+    coverage,
+    windowSeconds,
+    tolerance = USUAL_RULES.tolerance,
+    without,
+    delivery,
+    surge,
+  }: OwnKnobs): Contender =>
   (demand) => {
     const scaleDown = { ...USUAL_RULES.scaleDown, stabilizationWindowSeconds: windowSeconds };
     const rules = { ...BOUNDS, ...USUAL_RULES, scaleDown, tolerance, goal: demand.goal };
     const settings = { stepSeconds: 10, horizonSeconds: horizonOf(demand), coverage };
     return ownScaler(demand.pod, {
-      rules,
+      rules: { ...rules, ...(surge && { surge }) },
       demand: settings,
-      ...(without === undefined ? {} : { without }),
+      without,
+      delivery,
     });
   };
 

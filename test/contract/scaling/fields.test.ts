@@ -61,11 +61,12 @@ it.each(Object.keys(OTHERS))('%s', async (field) => {
   expect(await writesWith(field)).not.toEqual(usual);
 });
 
-it('no field is left out', () => {
+// The story's `behavior` leaves a surge no room.
+it('only `surge` is left to surge.test.ts', () => {
   const all = fieldRows(structuralSchema(autoscale.params, 'a'), 'a').map(({ path }) =>
     path.slice(2),
   );
   expect(
     all.filter((path) => !Object.keys(OTHERS).some((field) => field.startsWith(path))),
-  ).toEqual([]);
+  ).toEqual(['surge']);
 });

@@ -25,9 +25,11 @@ interface Workload {
   readonly endpoint: string;
   /** From the start of a container until it is Ready. */
   readonly startSeconds: number;
+  /** A server that the workers wait for, in a client span, instead of sleeping. */
+  readonly databaseUrl?: string;
 }
 
-const containerOf = ({ namespace, name, endpoint, startSeconds }: Workload) => ({
+const containerOf = ({ namespace, name, endpoint, startSeconds, databaseUrl = '' }: Workload) => ({
   name: 'web',
   image: SURGE_IMAGE,
   imagePullPolicy: 'Never',
@@ -41,6 +43,7 @@ const containerOf = ({ namespace, name, endpoint, startSeconds }: Workload) => (
   env: [
     { name: 'POD_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
     { name: 'POD_UID', valueFrom: { fieldRef: { fieldPath: 'metadata.uid' } } },
+    { name: 'DATABASE_URL', value: databaseUrl },
     { name: 'OTEL_EXPORTER_OTLP_ENDPOINT', value: endpoint },
     {
       name: 'OTEL_RESOURCE_ATTRIBUTES',

@@ -742,6 +742,9 @@ spec:
                               - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('30s') && duration(self) <= duration('1h')
                                 message: must be a duration from 30s to 1h, such as 90s or 1h30m
                             description: A raised minimum that is not renewed for this long is restored to its original value. Defaults to 5m.
+                          surge:
+                            type: boolean
+                            description: Adds pods at once while requests queue because more arrive, and removes them when the queue is gone. They are exempt from the cost limit and from the defaults of `behavior`, but not from what you set there. Also shortens the default scale-down window, and adds no pods while a dependency is slow. Defaults to false.
                           behavior:
                             type: object
                             properties:

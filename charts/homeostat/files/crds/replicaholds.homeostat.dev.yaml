@@ -262,6 +262,28 @@ spec:
                     - upper
                     - recent
                   description: Replicas recommended at each step of the decision.
+                surge:
+                  type: object
+                  properties:
+                    state:
+                      type: string
+                      enum:
+                        - NoQueue
+                        - Surging
+                        - NoRise
+                        - SlowDependency
+                        - WorkersBlocked
+                        - TelemetryTooLate
+                        - Unknown
+                      description: "NoQueue: ready for a surge. Surging: pods are added for a queue. Every other state prevents a surge."
+                    message:
+                      type: string
+                      maxLength: 1024
+                      description: Human-readable explanation.
+                  required:
+                    - state
+                    - message
+                  description: Whether requests queue, and what prevents a surge. Unset without `autoscale.surge`.
                 held:
                   type: object
                   properties:

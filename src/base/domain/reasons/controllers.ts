@@ -7,6 +7,9 @@ export const SCALING_REASONS = {
   Steady: 'The current number of replicas matches the demand.',
   DemandExpected: 'The current or forecast demand needs more replicas.',
   DemandFallen: 'The demand stayed lower for the whole stabilization window.',
+  RequestsQueued: 'Requests queue because more arrive, so `surge` adds replicas.',
+  SurgeEnded:
+    'The queue is gone, or more replicas did not shorten it, so those of the surge are removed.',
   Stabilizing: 'The demand has changed, but the stabilization window has not ended.',
   Paced: '`behavior` does not allow a larger change.',
   CostLimited:

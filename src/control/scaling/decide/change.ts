@@ -37,6 +37,8 @@ export interface AutoscaleFacts
   readonly status: ReplicaHoldStatus;
   /** How long the workload has had fewer pods than it asks for. */
   readonly shortForMs: number;
+  /** The change only removes what a surge has added. */
+  readonly endsSurge?: boolean;
   /** Shared by all evaluations of one search. */
   readonly steps?: StepBudget;
 }
@@ -54,7 +56,7 @@ export const NOT_READ = { kind: 'unknown', missing: 'the live facts have not bee
 export const autoscaleFacts = (
   scaling: ScalingFacts,
   status: ReplicaHoldStatus,
-  { how, from, to, memory }: ScalingProposal,
+  { how, from, to, memory, reason }: ScalingProposal,
 ): AutoscaleFacts => ({
   ...proposing(scaling.snapshot, { name: scaling.step.name, action: 'autoscale' }, [scaling.owner]),
   scaling,
@@ -63,6 +65,7 @@ export const autoscaleFacts = (
   from,
   to,
   shortForMs: scaling.nowMs - (memory.shortSinceMs ?? scaling.nowMs),
+  endsSurge: reason === 'SurgeEnded',
   invariantInputs: NOT_READ,
   removal: NOT_READ,
 });

@@ -8,6 +8,7 @@ import type { GroupStanding } from '../../../base/domain/group-standing.ts';
 import type { PodFacts, WorkloadFacts } from '../../../base/domain/healing.ts';
 import type { Livelock } from '../../../base/domain/livelock.ts';
 import type { DemandFigure, ReplicaOwner } from '../../../base/domain/scaling.ts';
+import type { QueueState } from '../../../theory/control/surge.ts';
 import type { WorkloadSnapshot } from '../../safety/change-facts.ts';
 
 /** Everything that one decision about the replicas of a workload is made from. */
@@ -31,4 +32,6 @@ export interface ScalingFacts {
   /** Of the workload. Missing: the analysis did not answer, and then the demand is unknown too. */
   readonly livelocks?: readonly Livelock[] | undefined;
   readonly demand: Fact<DemandFigure>;
+  /** What has been seen of its queue. Nothing, unless the policy sets `surge`. */
+  readonly queue?: QueueState;
 }

@@ -115,13 +115,16 @@ export const autoscaleAction: GuardedAction<AutoscaleFacts, ScalingRefusal> = {
     },
     notInhibited: {
       applies:
-        'No change while the workload misses its SLO and calls a service that has a problem, or while a `livelock` trigger sees a retry storm, a repeated message or a fight over the replicas.',
+        'No change while the workload misses its SLO and calls a service that has a problem, or while a `livelock` trigger sees a retry storm, a repeated message or a fight over the replicas. With `surge`, slower calls count as such a problem; the pods of a surge are still removed.',
       check: problemElsewhere,
     },
-    confident: { applies: 'No scale-down while the workload misses its SLO.', check: missesSlo },
+    confident: {
+      applies: 'No scale-down while the workload misses its SLO, except to end a surge.',
+      check: missesSlo,
+    },
     noStorm: {
       applies:
-        'No change while pods cannot be scheduled or created. `safety.storm` is not used: more replicas may be what ends a storm.',
+        'No change while pods cannot be scheduled or created, except to end a surge. `safety.storm` is not used: more replicas may be what ends a storm.',
       check: podsStuck,
     },
     minHealthy: {

@@ -3,16 +3,15 @@ import { z } from 'zod';
 import { durationMs } from '../../../base/domain/duration.ts';
 import {
   type DemandSettings,
-  type DemandState,
   EMPTY_DEMAND,
-  observeDemand,
   withYesterday,
 } from '../../../theory/control/demand.ts';
+import { canSurge } from '../../../theory/control/surge.ts';
 import {
-  arrivalRate,
-  learnServiceTime,
-  type ServiceTime,
-} from '../../../theory/control/service-time.ts';
+  EMPTY_MODEL,
+  learnStep,
+  type WorkloadModel,
+} from '../../../theory/control/workload-model.ts';
 import type { ScalingFacts } from './facts.ts';
 import { demandSettingsFor } from './rules.ts';
 import { dependencyProblem, isFailing } from './slo.ts';
@@ -24,26 +23,18 @@ const MAX_STARTUP_MS = 900_000;
 const SAMPLED_FACTOR = 1.5;
 
 /** The learned model of a workload: the history of its demand, and the service time of a request. */
-export interface LearnedModel {
-  readonly demand: DemandState;
-  readonly service: ServiceTime;
-  /** Mean duration in the last step; `null`: not known. */
-  readonly meanSeconds: number | null;
+export interface LearnedModel extends WorkloadModel {
   /** Rate of the last step, if it was counted from spans. */
   readonly tracedPerSecond?: number;
 }
 
-/** The model before the first sample. */
-export const NOTHING_LEARNED: LearnedModel = {
-  demand: EMPTY_DEMAND,
-  service: { seconds: 0, weight: 0 },
-  meanSeconds: null,
-};
-
 /**
  * Returns the forecast settings. The horizon follows `startup` in the policy, or else the pods' median startup time.
  */
-export const settingsOf = ({ step: { params }, pods }: ScalingFacts): DemandSettings => {
+export const settingsOf = ({
+  step: { params },
+  pods,
+}: Pick<ScalingFacts, 'step' | 'pods'>): DemandSettings => {
   if (params.startup !== undefined) return demandSettingsFor(durationMs(params.startup) / 1_000);
   const starts = pods
     .flatMap(({ readySinceMs, createdAtMs }) =>
@@ -73,24 +64,20 @@ export const learn = (before: LearnedModel, facts: ScalingFacts): LearnedModel =
   const serving = facts.pods.filter(
     ({ ready, readySinceMs }) => ready && (readySinceMs ?? 0) < atMs,
   );
-  const servers = serving.length * facts.step.params.slo.concurrency;
-  const step = { perSecond, meanSeconds: meanSeconds ?? 0, servers };
-  const isOwnWork = dependencyProblem(facts) === null;
-  const longer = step.meanSeconds - (known.meanSeconds ?? step.meanSeconds);
-  const rate = isOwnWork ? arrivalRate(step, longer / (at - known.demand.at)) : perSecond;
-  // Requests that fail are quick, and would make a pod look stronger than it is. A rate in doubt may be too low.
-  const isSound = !isFailing(facts) && doubt === null;
-  const isRepresentative = isOwnWork && (isSound || known.service.weight === 0);
-  const past = lastDay?.map(([ms, value]) => [ms / 1_000, value] as const);
-  return {
-    demand: observeDemand(
-      past ? withYesterday(known.demand, past) : known.demand,
-      at,
-      rate,
-      settingsOf(facts),
-    ),
-    service: isRepresentative ? learnServiceTime(known.service, step) : known.service,
+  const step = {
+    at,
+    perSecond,
     meanSeconds,
+    servers: serving.length * facts.step.params.slo.concurrency,
+    isOwnWork: dependencyProblem(facts) === null,
+    isSound: !isFailing(facts) && doubt === null,
+    canSurge: facts.queue !== undefined && canSurge(facts.queue),
+    maxPerSecond: facts.queue?.recent?.perSecond,
+  };
+  const past = lastDay?.map(([ms, value]) => [ms / 1_000, value] as const);
+  const demand = past ? withYesterday(known.demand, past) : known.demand;
+  return {
+    ...learnStep({ ...known, demand }, step, settingsOf(facts)),
     ...(source === 'spans' && { tracedPerSecond: perSecond }),
   };
 };
@@ -114,6 +101,6 @@ export const learnedFrom = (text = ''): LearnedModel => {
     const { service, ...demand } = storedSchema.parse(JSON.parse(text));
     return { service, demand: { ...EMPTY_DEMAND, ...demand }, meanSeconds: null };
   } catch {
-    return NOTHING_LEARNED;
+    return EMPTY_MODEL;
   }
 };

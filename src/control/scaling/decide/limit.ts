@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A change of replicas is not all or nothing: it is cut down to what the guards accept before it enters the pipeline. */
+import { SCALE_DOWN_DELAY_SECONDS } from '../../../theory/control/scale.ts';
 import { firstRefusal, type GuardRefusal, refusals } from '../../safety/guard-table.ts';
 import type { GuardId } from '../../safety/guards/index.ts';
 import { StepBudget } from '../../safety/step-budget.ts';
 import type { AutoscaleFacts, ScalingRefusal } from './change.ts';
 import { autoscaleAction } from './guards.ts';
 import type { ScalingProposal } from './propose.ts';
-
-/** Least time between a change and the next one down. */
-const SCALE_DOWN_DELAY_MS = 15_000;
 
 /** Guards that refuse a direction, whatever the size of the change; the most informative first. */
 const OF_DIRECTION: readonly GuardId[] = [
@@ -47,7 +45,9 @@ export const limitDirection = (
     return { ...proposal, to: from, reason: refusal.reason, message, refusal };
   }
   const sinceLastMs = facts.nowMs - Date.parse(facts.status.changes?.at(-1)?.time ?? '');
-  return to < from && sinceLastMs < SCALE_DOWN_DELAY_MS ? { ...proposal, to: from } : proposal;
+  return to < from && sinceLastMs < 1_000 * SCALE_DOWN_DELAY_SECONDS
+    ? { ...proposal, to: from }
+    : proposal;
 };
 
 /** Finds the largest part of a change that the guards accept, by bisection. */

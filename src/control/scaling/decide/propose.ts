@@ -9,11 +9,13 @@ import { type DemandForecast, forecastDemand } from '../../../theory/control/dem
 import {
   type Asked,
   type Decider,
-  decideScale,
   NEW_SCALE,
   type ScaleRules,
   type ScaleState,
 } from '../../../theory/control/scale.ts';
+import { NEW_QUEUE, type Surge } from '../../../theory/control/surge.ts';
+import { decideWithSurge } from '../../../theory/control/surge-scale.ts';
+import { capacityOf } from '../../../theory/control/workload-model.ts';
 import type { ScalingFacts } from './facts.ts';
 import { type LearnedModel, settingsOf } from './learned.ts';
 import { boundsWithin, rulesOf } from './rules.ts';
@@ -72,6 +74,8 @@ const explain = (
         reason: 'DemandExpected',
         message: asked.upper > asked.expected ? `${need}, ${asked.upper} with the margin` : need,
       };
+    case 'queue gone':
+      return { reason: 'SurgeEnded', message: `the surge has ended; ${need}` };
     case 'fallen demand':
       return { reason: 'DemandFallen', message: `${need}, and at most ${asked.recent} recently` };
     case 'window not over':
@@ -89,6 +93,11 @@ const explain = (
       return { reason: 'Steady', message: need };
   }
 };
+
+const explainSurge = ({ inFlight, perSecond }: Surge): Why => ({
+  reason: 'RequestsQueued',
+  message: `requests queue: about ${significant(inFlight, 2)} are in flight, and up to ${significant(perSecond, 2)} arrive a second`,
+});
 
 const explainWithoutDemand = (
   { demand }: ScalingFacts,
@@ -121,13 +130,13 @@ export const propose = (
     pods,
     workload,
     demand: measured,
+    queue = NEW_QUEUE,
     step: { params },
   } = facts;
   const [how, from, settings] = [howOf(facts), currentOf(facts, status), settingsOf(facts)];
   const rules = rulesOf(params, boundsOf(facts, status));
   const demand = measured.kind === 'known' ? forecastDemand(learned.demand, settings) : null;
-  const { seconds: serviceSeconds, weight } = learned.service;
-  const capacity = weight > 0 ? { serviceSeconds, concurrency: params.slo.concurrency } : null;
+  const capacity = capacityOf(learned, params.slo.concurrency);
   const changes = (status.changes ?? [])
     .filter((each) => each.how === how)
     .map((each) => ({ at: Date.parse(each.time) / 1_000, by: each.to - each.from }));
@@ -140,7 +149,7 @@ export const propose = (
   ).length;
   const counts = { current: Math.max(1, from), running: workload.desiredReplicas, started };
   const known = { now: nowMs / 1_000, ...counts, demand, capacity, holds: [] };
-  const { state: scale, replicas, by, asked } = decideScale(state, known, rules);
+  const { state: scale, replicas, by, asked } = decideWithSurge(state, known, rules, queue);
   // If the autoscaler can scale to zero, it chooses between one pod and none.
   const isOwnersChoice =
     replicas === 1 && owner.bounds?.min === 0 && params.minReplicas === undefined;
@@ -161,9 +170,10 @@ export const propose = (
     present: significant(demand.present, 3),
     expected: significant(demand.expected, 3),
     upper: significant(demand.upper, 3),
-    serviceSeconds: significant(serviceSeconds, 3),
+    serviceSeconds: significant(learned.service.seconds, 3),
     horizonSeconds: Math.round(settings.horizonSeconds),
   };
-  const why = explain(by, demand, asked, rules);
+  const why =
+    by === 'queue' && queue.surge ? explainSurge(queue.surge) : explain(by, demand, asked, rules);
   return { ...change, ...why, estimates: { demand: shown, asked: { ...asked, max: rules.max } } };
 };

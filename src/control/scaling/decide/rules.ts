@@ -7,6 +7,7 @@ import { type DemandSettings, settingsForStart } from '../../../theory/control/d
 import type { Pace } from '../../../theory/control/pace.ts';
 import type { LatencyGoal } from '../../../theory/control/queue.ts';
 import { type ScaleRules, USUAL_RULES } from '../../../theory/control/scale.ts';
+import { USUAL_SURGE } from '../../../theory/control/surge-scale.ts';
 
 /** Returns the latency objective. */
 export const goalOf = ({ slo: { latency, percentile = 95 } }: Autoscale): LatencyGoal => ({
@@ -49,6 +50,14 @@ export const rulesOf = (params: Autoscale, bounds: Bounds): ScaleRules => ({
   // A window that a user has set always holds.
   overdrawnWindowSeconds:
     params.behavior?.scaleDown?.stabilizationWindowSeconds ?? USUAL_RULES.overdrawnWindowSeconds,
+  ...(params.surge === true && {
+    surge: {
+      scaleUp: paceOf(params.behavior?.scaleUp, USUAL_SURGE.scaleUp),
+      scaleDown: paceOf(params.behavior?.scaleDown, USUAL_SURGE.scaleDown),
+      windowSeconds:
+        params.behavior?.scaleDown?.stabilizationWindowSeconds ?? USUAL_SURGE.windowSeconds,
+    },
+  }),
 });
 
 /** Returns the forecast settings for pods with this typical startup time. */

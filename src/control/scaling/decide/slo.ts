@@ -23,6 +23,11 @@ export const sloMissed = (facts: ScalingFacts): Why | null => {
 
 /** Adding callers would only increase the load on a dependency that already has a problem. */
 export const dependencyProblem = (facts: ScalingFacts): Why | null => {
+  if (facts.queue !== undefined && facts.nowMs / 1_000 < facts.queue.heldUntil) {
+    const message =
+      'its calls to a database or another service have recently been slower than usual';
+    return { reason: 'TroubleElsewhere', message };
+  }
   const callee = facts.demand.kind === 'known' ? facts.demand.value.troubledCallee : null;
   return callee !== null && sloMissed(facts) !== null
     ? { reason: 'TroubleElsewhere', message: `the workload misses its SLO and calls ${callee}` }

@@ -74,22 +74,31 @@ const onScaleDown =
   (facts) =>
     facts.to < facts.from ? onChange(check)(facts) : null;
 
+/** The pods of a surge must not stay because they did not fit into the cluster, or did not help. */
+const unlessSurgeEnds =
+  (rule: Rule): Rule =>
+  (facts) =>
+    facts.endsSurge === true ? null : rule(facts);
+
 /** Refuses every change during a livelock, and while the workload misses its SLO and calls a service that has a problem. */
-export const problemElsewhere = onChange(
-  (facts, shortForMs) => livelocked(facts, shortForMs) ?? dependencyProblem(facts),
-);
+export const problemElsewhere: Rule = (facts) =>
+  onChange(livelocked)(facts) ?? unlessSurgeEnds(onChange(dependencyProblem))(facts);
 
 /** Refuses every change while pods cannot be scheduled or created. */
-export const podsStuck = onChange((...args) => podsPending(...args) ?? podsMissing(...args));
+export const podsStuck = unlessSurgeEnds(
+  onChange((...args) => podsPending(...args) ?? podsMissing(...args)),
+);
 
 /** Refuses a scale-down while the pods of the workload are changing. */
 export const workloadBusy: Rule = (facts) =>
   facts.to < facts.from
-    ? (runningHealingAction(facts) ?? rollout(facts.scaling, 0) ?? unsettled(facts.scaling, 0))
+    ? (runningHealingAction(facts) ??
+      rollout(facts.scaling, 0) ??
+      unlessSurgeEnds(onChange(unsettled))(facts))
     : null;
 
 /** Refuses a scale-down while the demand is unknown or in doubt. */
 export const demandInDoubt = onScaleDown(unreliableDemand);
 
 /** Refuses a scale-down while the workload misses its SLO. */
-export const missesSlo = onScaleDown(sloMissed);
+export const missesSlo = unlessSurgeEnds(onScaleDown(sloMissed));

@@ -137,29 +137,39 @@ const cores = (containers: readonly unknown[], text: (container: unknown) => str
 /** Reads the cores that some pods use together, by metrics.k8s.io, and that one may use: its limit, else its request. */
 export const readCpu = async (
   ports: ReadPorts,
-  { ref: { namespace }, podLabels }: WorkloadFacts,
+  workload: WorkloadFacts,
   pods: readonly [PodFacts, ...PodFacts[]],
 ): Promise<Fact<{ readonly used: number; readonly ofOnePod: number }>> => {
-  const metrics = { ...PODS, group: 'metrics.k8s.io', version: 'v1beta1' };
+  const { namespace } = workload.ref;
   const [pod, listed] = await Promise.all([
     readObject(ports, { ...PODS, namespace, name: pods[0].name }),
-    readList(ports, { ...metrics, namespace, ...labelled(podLabels) }),
+    readCoresByPod(ports, workload),
   ]);
   if (listed.kind === 'unknown') return listed;
-  const names = new Set(pods.map(({ name }) => name));
-  const own = listed.value.filter((each) => names.has(textAt(each, 'metadata', 'name')));
+  const own = pods.flatMap(({ name }) => listed.value.get(name) ?? []);
   if (own.length < pods.length)
     return unknown(`metrics.k8s.io has metrics for ${own.length} of the ${pods.length} pods`);
   if (pod.kind === 'known' && pod.value === null) return unknown(`pod ${pods[0].name} is gone`);
   return bothFacts(pod, listed, (raw) => ({
-    used: cores(
-      own.flatMap((each) => listAt(each, 'containers')),
-      (each) => textAt(each, 'usage', 'cpu'),
-    ),
+    used: own.reduce((sum, each) => sum + each, 0),
     ofOnePod: cores(
       listAt(raw, 'spec', 'containers'),
       (each) =>
         textAt(each, 'resources', 'limits', 'cpu') || textAt(each, 'resources', 'requests', 'cpu'),
     ),
   }));
+};
+
+/** Reads the cores that each pod of a workload uses, by its name. */
+export const readCoresByPod = async (
+  ports: ReadPorts,
+  { ref: { namespace }, podLabels }: WorkloadFacts,
+): Promise<Fact<ReadonlyMap<string, number>>> => {
+  const metrics = { ...PODS, group: 'metrics.k8s.io', version: 'v1beta1' };
+  const usedBy = (pod: unknown): number =>
+    cores(listAt(pod, 'containers'), (each) => textAt(each, 'usage', 'cpu'));
+  return mapFact(
+    await readList(ports, { ...metrics, namespace, ...labelled(podLabels) }),
+    (pods) => new Map(pods.map((pod) => [textAt(pod, 'metadata', 'name'), usedBy(pod)])),
+  );
 };

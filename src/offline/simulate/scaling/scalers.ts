@@ -1,14 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The autoscalers of a simulation, each fed as its controller is fed. */
-import {
-  type DemandSettings,
-  type DemandState,
-  EMPTY_DEMAND,
-  forecastDemand,
-  observeDemand,
-} from '../../../theory/control/demand.ts';
 import type { PodCapacity } from '../../../theory/control/queue.ts';
-import { decideScale, NEW_SCALE, type ScaleRules } from '../../../theory/control/scale.ts';
 import { type CpuSample, Hpa, type HpaSpec } from './hpa.ts';
 import { KPA_TICK, Kpa } from './kpa.ts';
 import type { SimulatedService } from './service.ts';
@@ -79,55 +71,5 @@ export const kpaScaler = (
     kpa.observe(service.inFlight);
     if (now % KPA_TICK !== 0) return replicas;
     return Math.min(max, Math.max(min, kpa.decide(service.ready, now)));
-  };
-};
-
-/** What ours sees and how: as the operator does with its traces. */
-export interface OwnSettings {
-  readonly rules: ScaleRules;
-  readonly demand: DemandSettings;
-  /** Changes what is known after each figure: what a part of it is worth shows without it. */
-  readonly without?: (state: DemandState) => DemandState;
-}
-
-/** Seconds from the end of a step until its requests have all been reported. */
-const REPORTED_AFTER = 5;
-
-/** Our own decisions. */
-export const ownScaler = (
-  capacity: PodCapacity,
-  { rules, demand, without = (state) => state }: OwnSettings,
-): Scaler => {
-  const step = demand.stepSeconds;
-  let known = EMPTY_DEMAND;
-  let state = NEW_SCALE;
-  let counted = 0;
-  let ended = { at: 0, requests: 0 };
-  let held = Number.NaN;
-  return (now, service, replicas) => {
-    if (Number.isNaN(held)) held = replicas;
-    counted += service.arrivals;
-    if ((now + 1) % step === 0) {
-      ended = { at: now + 1, requests: counted };
-      counted = 0;
-    }
-    if (ended.at === 0 || now + 1 - ended.at !== REPORTED_AFTER) return held;
-    known = without(observeDemand(known, ended.at, ended.requests / step, demand));
-    const decision = decideScale(
-      state,
-      {
-        now,
-        current: held,
-        running: replicas,
-        started: service.ready,
-        demand: forecastDemand(known, demand),
-        capacity,
-        holds: [],
-      },
-      rules,
-    );
-    state = decision.state;
-    held = decision.replicas;
-    return held;
   };
 };

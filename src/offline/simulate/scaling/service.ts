@@ -41,6 +41,7 @@ export class SimulatedService {
   #pods: SimulatedPod[];
   #queued = 0;
   ready: number;
+  expected = 0;
   arrivals = 0;
   lost = 0;
   /** Workers that were busy, on average, all pods together. */
@@ -85,6 +86,7 @@ export class SimulatedService {
     let ready = 0;
     for (const pod of this.#pods) if (pod.readyAt <= now) ready += 1;
     this.ready = ready;
+    this.expected = expected;
     this.arrivals = drawArrivals(expected, this.#chance.arrivals);
     const capacity = (ready * concurrency) / serviceSeconds;
     const work = this.#queued + this.arrivals;

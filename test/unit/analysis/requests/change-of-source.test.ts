@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The load is steady throughout; only what reports it changes. */
 import { describe, expect, it } from 'vitest';
-import { learn, NOTHING_LEARNED } from '../../../../src/control/scaling/decide/learned.ts';
+import { learn } from '../../../../src/control/scaling/decide/learned.ts';
+import { EMPTY_MODEL } from '../../../../src/theory/control/workload-model.ts';
 import { Shop as Services } from '../../../bench/rca/shop.ts';
 import { Shop } from './shop.ts';
 
@@ -68,13 +69,13 @@ describe('a change of the source that counts', () => {
     const value = { ...serve(new Shop(), 120, BOTH, new Map()).demand(), lastDay: [[90_000, 42]] };
     const params = { startup: '30s', slo: { concurrency: 1, errorPercent: 1 } };
     const facts = { demand: { kind: 'known', value }, step: { params }, pods: [] };
-    const { demand } = learn(NOTHING_LEARNED, facts as unknown as Parameters<typeof learn>[1]);
+    const { demand } = learn(EMPTY_MODEL, facts as unknown as Parameters<typeof learn>[1]);
     expect(demand.day.slice(0, 3)).toEqual([null, 42, null]);
   });
 
   it('is no trend to the autoscaler, and no reason to remove replicas', () => {
     const shop = new Shop();
-    const known = { model: NOTHING_LEARNED };
+    const known = { model: EMPTY_MODEL };
     const follow = (steps: number, pods: typeof BOTH) => {
       for (let step = 0; step < steps; step += 1) {
         const value = serve(shop, 10, pods, new Map()).demand();

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { hpa, own, score } from '../../../bench/autoscale/contenders.ts';
+import { hpa, kpa, own, SURGING, score, USUAL } from '../../../bench/autoscale/contenders.ts';
 import { spikyDemand } from '../../../bench/autoscale/spikes.ts';
 
-const ours = own({ coverage: 0.9, windowSeconds: 600 });
+const ours = own(USUAL);
 
 describe('repeated spikes', () => {
   it('that nothing announces are late for less than two thirds as long as with an HPA', () => {
@@ -14,10 +14,26 @@ describe('repeated spikes', () => {
     expect(found.podHours / rival.podHours).toBeLessThan(1.4);
   });
 
-  it('that came yesterday have their pods in time, although replicas only double at each step', () => {
+  it('that came yesterday are late for less than half as long as on the first day', () => {
     const demand = spikyDemand('spikes by the clock', 100);
-    // The second day is for learning to trust yesterday.
-    const found = score({ ...demand, warmUpSeconds: 2 * 86_400 }, hpa(70, ours));
-    expect(found.violatedSeconds).toBeLessThan(120);
+    const firstDay = { ...demand, perSecond: demand.perSecond.slice(0, 86_400), warmUpSeconds: 0 };
+    const perDay = score(demand, hpa(70, ours)).violatedSeconds / 2;
+    expect(perDay).toBeLessThan(score(firstDay, hpa(70, ours)).violatedSeconds / 2);
+  });
+
+  it('are met by a surge about as well as by Knative, with a tenth of its reversals', () => {
+    const demand = spikyDemand('sudden spikes', 100, 2);
+    const [rival, found] = [score(demand, kpa), score(demand, own(SURGING))];
+    expect(found.violatedSeconds / rival.violatedSeconds).toBeLessThan(1.2);
+    expect(found.podHours / rival.podHours).toBeLessThan(1.1);
+    expect(found.flaps / rival.flaps).toBeLessThan(0.1);
+  });
+
+  it('are met as without `surge` when telemetry is too late for one', () => {
+    const demand = { ...spikyDemand('sudden spikes', 100, 0.25), warmUpSeconds: 0 };
+    const delivery = { intervalSeconds: 5, transitSeconds: 30, hasGauge: true };
+    const late = score(demand, own({ ...USUAL, delivery }));
+    expect(score(demand, own({ ...SURGING, delivery }))).toEqual(late);
+    expect(late.violatedSeconds).toBeGreaterThan(score(demand, ours).violatedSeconds);
   });
 });

@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+// Four pods serve forty requests a second, and usually get twenty.
+import { describe, expect, it } from 'vitest';
+import { PODS } from '../../../src/offline/simulate/api-server.ts';
+import { ofLength } from '../../length.ts';
+import { QueueingWorld } from '../../model/queueing-world.ts';
+import type { ScalingOptions } from '../../model/scaling-world.ts';
+
+type Setup = Partial<QueueingWorld>;
+
+/** Runs the world, and returns the most replicas that it had. */
+const peak = async (world: QueueingWorld, seconds: number, rate: number): Promise<number> => {
+  let most = 0;
+  for (let passed = 0; passed < seconds; passed += 5) {
+    await world.run(5, rate);
+    most = Math.max(most, world.replicas);
+  }
+  return most;
+};
+
+describe.each(ofLength([1], [1, 2, 3]))('`surge`, seed %d', (seed) => {
+  const calm = async (setup: Setup = {}, options: ScalingOptions = {}) => {
+    const world = Object.assign(new QueueingWorld(options, seed), setup);
+    await world.run(30, 10);
+    await world.run(90, 20);
+    expect(world.replicas).toBe(4);
+    return world;
+  };
+
+  it.each<[string, Setup, ScalingOptions?]>([
+    ['spans', {}],
+    ['metrics', { source: 'metrics' }],
+    ['a gauge that has drifted below zero', { heldOpen: -500 }],
+    ['a queue so short that most requests are refused', { patienceMs: 200 }],
+    ['an HPA', {}, { owner: 'HPA' }],
+  ])('answers a spike and gives the pods back, with %s', async (_, setup, options) => {
+    const world = await calm(setup, options);
+    expect(await peak(world, 15, 80)).toBeGreaterThan(16);
+    expect(world.status).toMatchObject({ reason: 'RequestsQueued', surge: { state: 'Surging' } });
+    await world.run(80);
+    expect(world.replicas).toBeGreaterThan(8);
+    expect(world.replicas).toBeLessThanOrEqual(16);
+  });
+
+  it('does nothing without the option', async () => {
+    const world = await calm({}, { autoscale: { surge: undefined } });
+    expect(await peak(world, 15, 80)).toBeLessThanOrEqual(8);
+    expect(world.status.surge).toBeUndefined();
+  });
+
+  it('takes the length of the queue from a gauge, less the streams that were open before', async () => {
+    const resultOf = async (heldOpen: number | null) => peak(await calm({ heldOpen }), 10, 55);
+    const gauged = await resultOf(0);
+    expect(gauged).toBeGreaterThan(await resultOf(null));
+    expect(await resultOf(1_000)).toBe(gauged);
+  });
+
+  it.each([
+    [{ maxReplicas: 9 }, 9],
+    [{ behavior: { scaleUp: { selectPolicy: 'Disabled' } } }, 4],
+    [{ behavior: { scaleUp: { stabilizationWindowSeconds: 60 } } }, 4],
+    [{ behavior: { scaleUp: { policies: [{ type: 'Pods', value: 2, periodSeconds: 60 }] } } }, 6],
+  ])('obeys %j', async (autoscale, replicas) => {
+    expect(await peak(await calm({}, { autoscale }), 30, 80)).toBe(replicas);
+  });
+
+  it('keeps its pods for a scale-down window that a user has set', async () => {
+    const behavior = { scaleDown: { stabilizationWindowSeconds: 120 } };
+    const world = await calm({}, { autoscale: { behavior } });
+    const most = await peak(world, 40, 80);
+    await world.run(90, 20);
+    expect(world.replicas).toBe(most);
+    await world.run(90);
+    expect(world.replicas).toBeLessThan(8);
+  });
+
+  it.each<[string, Setup, number]>([
+    ['by spans', {}, 20],
+    ['by metrics', { source: 'metrics' }, 20],
+    ['while clients retry', {}, 60],
+  ])('adds no pod for a slow database or its recovery, %s', async (_, setup, rate) => {
+    const world = Object.assign(await calm(setup), { slowdown: 4 });
+    expect(await peak(world, ofLength(100, 400), rate)).toBe(4);
+    expect(world.status.surge?.state).toBe('SlowDependency');
+    world.slowdown = 1;
+    expect(await peak(world, 100, 20)).toBe(4);
+    expect(await peak(world, 15, 80)).toBeGreaterThan(16);
+  });
+
+  it.each<[string, Setup, number]>([
+    ['a lock', { slowdown: 4 }, 20],
+    ['a lock during a spike', { slowdown: 4 }, 80],
+    ['a deadlock', { slowdown: 1e6 }, 80],
+    ['one pod that has all connections', { connectedPods: 1 }, 40],
+    ['a thousand new streams', { heldOpen: 250 }, 30],
+  ])('does not surge for %s', async (_, fault, rate) => {
+    const world = Object.assign(await calm({ hasCalls: false, heldOpen: 0 }), fault);
+    for (let step = 0; step < 18; step += 1) {
+      await world.run(5, rate);
+      expect(world.status.surge?.state).not.toBe('Surging');
+    }
+  });
+
+  it('is not held up by one slow query', async () => {
+    const world = await calm();
+    const { pipeline } = world;
+    world.pipeline = (spans) => {
+      world.pipeline = pipeline;
+      const all = pipeline(spans);
+      const startMs = world.clock.wallMs() - 62_000;
+      return [...all, { ...all[0]!, id: 3, startMs, durationMs: 60_000 }];
+    };
+    await world.run(15);
+    expect(await peak(world, 15, 80)).toBeGreaterThan(16);
+  });
+
+  it('does not take long polls for a queue', async () => {
+    const world = new QueueingWorld({}, seed);
+    const { pipeline } = Object.assign(world, { hasCalls: false });
+    world.pipeline = (spans) =>
+      pipeline(spans).flatMap((span) => [
+        span,
+        {
+          ...span,
+          id: 3,
+          name: 'GET /poll',
+          startMs: (span.startMs ?? 0) - 30_000,
+          durationMs: 30_000,
+        },
+      ]);
+    await world.run(60, 10);
+    expect(await peak(world, 90, 20)).toBe(4);
+    expect(world.status.surge?.state).toBe('NoQueue');
+  });
+
+  it.each<[string, Setup, boolean]>([
+    ['are idle behind sticky connections go', { connectedPods: 4 }, true],
+    ['have lost their telemetry stay', { reportingPods: 4 }, false],
+  ])('pods that %s', async (_, setup, areRemoved) => {
+    const world = await calm(setup);
+    const most = await peak(world, 30, 80);
+    await world.run(90, areRemoved ? 20 : 80);
+    expect(most).toBeGreaterThan(16);
+    expect(world.replicas < most).toBe(areRemoved);
+  });
+
+  it('gives back pods that cannot be scheduled', async () => {
+    const world = await calm();
+    await world.run(40, 80);
+    const { metadata } = world.web.pods().at(-1)!;
+    world.web.setReady(metadata.name, false);
+    world.server.update(PODS, metadata, ({ spec }) => Reflect.deleteProperty(spec, 'nodeName'));
+    world.server.remove({ group: 'metrics.k8s.io', resource: 'pods' }, metadata);
+    expect(world.replicas).toBeGreaterThan(16);
+    await world.run(60, 20);
+    expect(world.replicas).toBeLessThanOrEqual(16);
+  });
+
+  it('says when telemetry is too late, and leaves a spike to the forecast', async () => {
+    const world = await calm({ delayMs: 30_000 });
+    expect(world.status.surge?.state).toBe('TelemetryTooLate');
+    expect(world.condition('Scaling').message).toContain(world.status.surge?.message);
+    expect(await peak(world, 45, 80)).toBeLessThanOrEqual(8);
+    expect(await peak(world, 45, 80)).toBeGreaterThan(4);
+  });
+});
