@@ -207,6 +207,8 @@ const MAY_IMPORT = {
     'control/incidents/concurrency-drawing.ts',
     'control/scaling/decide',
     'control/quorum/decide',
+    'control/quorum/adapters/patroni/layout.ts',
+    'control/quorum/adapters/sentinel/layout.ts',
     'offline',
     'ingestion/prometheus',
     'control/verify',

@@ -73,7 +73,16 @@ it.each([
   [1, COPY, specOf(1)],
   [0, OF_CHART, specOf(2)],
   [0, { ...COPY, name: 'own' }, specOf(1)],
-  [0, COPY, { ...specOf(2), actions: [{ name: 'restart', restart: { stateful: 'Allow' } }] }],
+  [
+    0,
+    COPY,
+    {
+      ...specOf(2),
+      actions: [
+        { name: 'restart', restart: { stateful: 'Allow', argoRollouts: 'RequireApproval' } },
+      ],
+    },
+  ],
 ])('has %i findings about version 2 for %j', async (count, metadata, spec) => {
   expect(await findings('version 2', { metadata, spec })).toHaveLength(count);
 });
