@@ -48,6 +48,10 @@ export interface MemberReport {
   readonly refusesWrites?: boolean | undefined;
   /** Why clients cannot write to it as the primary, for that or any other reason. */
   readonly writeRefusal?: string | undefined;
+  /** Why they may be unable to. It changes no verdict. */
+  readonly writeDoubt?: string | undefined;
+  /** What can prevent writes without showing in any probe. */
+  readonly unchecked?: string | undefined;
   /**
    * For a primary: what was seen that is not accounted for, and what a handover from it, or a fence, could therefore
    * cost. Either then needs approval. Free of positions and times, because an approval is for exactly this text.

@@ -106,6 +106,18 @@ test('the status shows a pause, commits that hang, and a part of the cluster', a
   );
 });
 
+test('a primary that is read-only by default is not called Writable', async () => {
+  const { world, patroni, write, until } = await start({ synchronous_mode: false });
+  const readOnly = (value: string) =>
+    patroni.patronictl(['edit-config', '--force', '-p', `default_transaction_read_only=${value}`]);
+  const isRefused = async () => String(await write().catch(String)).includes('read-only');
+  await readOnly('on');
+  await until(async () => world.status.writable?.status === 'Unknown' && (await isRefused()));
+  expect(world.incidents).toEqual([]);
+  await readOnly('off');
+  await until(async () => world.status.writable?.status === 'True' && !(await isRefused()));
+});
+
 test('a replica that cannot start is withdrawn, with advice, until it has caught up', async () => {
   const { world, plane, patroni, until } = await start({ synchronous_mode: false });
   world.edit({ actions: [{ name: 'steer', steer: { stoppedReplicas: true } }] });

@@ -53,6 +53,26 @@ describe('db-0 leaks', () => {
     ]);
   });
 
+  it('as a replica: a pause and the verdict CannotFailOver hold up its restart, but the conditions do not', async () => {
+    const { world, leak, until } = await leaking();
+    const { database } = world;
+    const failoverObstacle = { isCertain: true, message: 'switched off' };
+    database.split(1);
+    database.heal();
+    database.member(1).reports = { writeDoubt: 'read-only' };
+    database.reports = { failoverObstacle, inProgress: 'paused' };
+    await world.run(135);
+    expect(JSON.stringify(leak())).toContain('paused');
+    database.reports = { cannotFailOver: '2 of 5 can vote' };
+    await world.run(35);
+    expect([world.status.verdict, world.evicted]).toEqual(['CannotFailOver', []]);
+    database.reports = { failoverObstacle };
+    await until(() => world.evicted.length > 0);
+    const { failoverReady, writable } = world.status;
+    expect([failoverReady?.status, writable?.status]).toEqual(['False', 'Unknown']);
+    expect([database.calls, world.evicted]).toEqual([[], ['db-0']]);
+  });
+
   it('and cannot hand over safely: a user is asked, and once they have done it the restart follows', async () => {
     const { world, leak, until } = await leaking();
     const heard = listen(world);

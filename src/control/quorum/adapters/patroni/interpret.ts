@@ -20,6 +20,9 @@ const NOT_ASKED = { kind: 'silent', reason: 'it was not asked' } as const;
 
 const PAUSED = 'Patroni is paused for maintenance, until `patronictl resume`';
 
+/** Each needs a login: PostgreSQL says that only reserved connections are left after it has authenticated the client. */
+const UNCHECKED = 'free connections, disk space, and read-only settings made outside Patroni';
+
 const NO_VOLUME = {
   setting: 'volumeClaimTemplates',
   message:
@@ -211,6 +214,15 @@ const writeRefusalOf = ({ primary, settings }: Context): string | undefined =>
     ? 'completes no commit: it has no synchronous standby, and `synchronous_mode_strict` is on'
     : undefined;
 
+const writeDoubtOf = ({ primary, settings }: Context): string | undefined => {
+  if (primary?.xlog === undefined)
+    return 'its Patroni cannot query PostgreSQL. Check its log, and `max_connections`';
+  if (settings === undefined) return "Patroni's configuration cannot be read";
+  return settings.isReadOnlyByDefault
+    ? "`default_transaction_read_only` is on in Patroni's configuration, so only clients that override it can write"
+    : undefined;
+};
+
 /** The statuses of the members that gave one. */
 export const statusesOf = ({ members }: PatroniAnswers): ReadonlyMap<string, Status> =>
   new Map(
@@ -244,6 +256,8 @@ export const interpret = (
     ...(member === holder && {
       atStake: atStakeWith(clients),
       writeRefusal: writeRefusalOf(context),
+      writeDoubt: writeDoubtOf(context),
+      unchecked: UNCHECKED,
     }),
   }));
   const nobody: Authority = typeof named === 'string' ? { kind: 'vacant' } : named;

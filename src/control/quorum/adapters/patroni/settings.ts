@@ -36,6 +36,8 @@ export interface Settings {
   readonly failoverMs: number;
   /** Commits wait even while there is no standby. */
   readonly needsStandby: boolean;
+  /** A role or session can override it. */
+  readonly isReadOnlyByDefault: boolean;
   readonly mode: 'async' | 'sync' | 'quorum';
   readonly isStandbyCluster: boolean;
   /** Members without which the primary takes no writes. */
@@ -108,6 +110,7 @@ export const settingsOf = (body: unknown, hasClients = false): Settings | undefi
     ttlMs: data.ttl * 1000,
     failoverMs: (data.ttl + 2 * data.loop_wait) * 1000,
     needsStandby: isStrict && !applies.synchronous_commit,
+    isReadOnlyByDefault: isOn(parameters.get('default_transaction_read_only') ?? ''),
     mode,
     isStandbyCluster: Object.values(data.standby_cluster ?? {}).some(Boolean),
     minReady: isStrict ? 1 + data.synchronous_node_count : 1,

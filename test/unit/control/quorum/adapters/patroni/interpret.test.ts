@@ -369,6 +369,23 @@ test.for<[object, object, string]>([
   expect(abilities?.writable.status).toBe(status);
 });
 
+const readOnly = (value: unknown) => ({
+  postgresql: { parameters: { Default_Transaction_Read_Only: value } },
+});
+
+test.for<[object | undefined, object, string, string]>([
+  [readOnly('ON'), {}, 'Unknown', 'default_transaction_read_only'],
+  [readOnly(true), {}, 'Unknown', 'default_transaction_read_only'],
+  [readOnly('off'), {}, 'True', 'not checked'],
+  [undefined, {}, 'Unknown', 'configuration'],
+  [{}, { state: 'unknown', xlog: undefined }, 'Unknown', 'max_connections'],
+])('with %j and the primary %j, Writable is only %s', ([config, primary, status, named]) => {
+  const progress = track(NO_PROGRESS, probeOf([primary], { config }), 0);
+  const { abilities, verdict } = classifyReplication(progress, 3);
+  expect(abilities?.writable).toEqual({ status, message: expect.stringContaining(named) });
+  expect(verdict).not.toBe('WritesRefused');
+});
+
 test('no failover is advised while the lease is held, and its timers set the wait', () => {
   const probe = probeOf([{ state: 'starting', xlog: undefined }], {
     config: { ttl: 60, loop_wait: 20 },
