@@ -89,10 +89,12 @@ export class Call {
 
   /** Runs a tool, and never rejects. */
   async resultOf(run: () => Promise<object>): Promise<{ data: object; isError: boolean }> {
-    const { data, isError } = await run().then(
-      (found) => ({ data: found, isError: false }),
-      (error: unknown) => ({ data: { error: this.#explained(error) }, isError: true }),
-    );
+    const { data, isError } = await Promise.resolve()
+      .then(run)
+      .then(
+        (found) => ({ data: found, isError: false }),
+        (error: unknown) => ({ data: { error: this.#explained(error) }, isError: true }),
+      );
     const context = this.#cluster?.context ?? null;
     const named = context === 'in-cluster' ? null : context;
     return { data: readable({ context, ...data }, named), isError };
