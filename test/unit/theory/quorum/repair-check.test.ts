@@ -260,7 +260,9 @@ it('allows nothing on a verdict of blindness, and new members only by consensus'
     'Crashed,Isolated',
     'NoMajority',
   ]);
-  const unfit = 'Crashed,Isolated,NotReplicating,Partial,TwoPrimaries';
-  for (const kind of ['lease', 'async'] as const)
-    expect(allowed(kind)).toEqual([unfit, 'Healthy,Partial', '', '']);
+  const unfit = 'NotReplicating,Partial,TwoPrimaries,WritesRefused';
+  const others = ['Healthy,Partial', '', ''];
+  expect(allowed('async')).toEqual([`Crashed,Isolated,${unfit}`, ...others]);
+  // A Patroni replica whose PostgreSQL stays down counts as lagging.
+  expect(allowed('lease')).toEqual([`Crashed,Isolated,Lagging,${unfit}`, ...others]);
 });
