@@ -11,7 +11,7 @@ spec:
     - name: postgres
       kind: StatefulSet
       resourceName: orders-db
-      quorum: { system: patroni }
+      quorum: { system: patroni, allowWithoutFailover: true }
   triggers:
     - name: cut
       networkPartition: {}

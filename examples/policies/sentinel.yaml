@@ -11,7 +11,7 @@ spec:
     - name: redis
       kind: StatefulSet
       resourceName: redis-node
-      quorum: { system: sentinel }
+      quorum: { system: sentinel, allowWithoutFailover: true }
   triggers:
     - name: cut
       networkPartition: {}

@@ -49,6 +49,12 @@ export const quorumTargetSchema = z.object({
     .describe(
       "Patroni's `scope`, or the name under which the Sentinels monitor the primary. Needed only if it is ambiguous.",
     ),
+  allowWithoutFailover: z
+    .boolean()
+    .optional()
+    .describe(
+      'For `patroni` and `sentinel`: lets replicas be restarted, added and removed under the verdict CannotFailOver, if all have caught up. The primary is still not stopped. Defaults to false.',
+    ),
   serverName: z
     .string()
     .max(253)
@@ -146,6 +152,7 @@ export const SYSTEM_ACTIONS: Readonly<
 /** The fields of `quorum` that only some databases have. */
 export const FIELD_SYSTEMS = [
   { field: 'sentinelPort', systems: ['sentinel'] },
+  { field: 'allowWithoutFailover', systems: ['patroni', 'sentinel'] },
   { field: 'clusterName', systems: ['patroni', 'sentinel'] },
 ] as const;
 

@@ -37,7 +37,7 @@ export interface PeerCall {
 export interface GroupStanding {
   /** Verdict and what it means, for people. */
   readonly text: string;
-  /** Healthy, steadily and at the newest look. */
+  /** Healthy, steadily and at the newest look; with `allowWithoutFailover`, also if it only could not fail over. */
   readonly isCalm: boolean;
   /** Missing: nobody is known to lead. */
   readonly leader?: string | undefined;
@@ -59,6 +59,8 @@ export interface ReplicationStanding {
   readonly withoutPersistence: readonly string[];
   /** How a user hands over, and what that can lose. */
   readonly handover?: { readonly command: string; readonly loses: string } | undefined;
+  /** Why the database would not replace its primary. */
+  readonly noFailover?: string | undefined;
   /** False: `moveLeader` never sends a handover to this database. */
   readonly canMoveLeader: boolean;
   /** The recorded transfers after which the primary was another. */

@@ -21,6 +21,12 @@ export interface GroupAccess {
   readonly login?: Login;
   /** For the watchers beside the members, if they have a login of their own. */
   readonly watcherLogin?: Login;
+  /** For PostgreSQL itself, where `login` is that of Patroni. */
+  readonly sqlLogin?: SqlLogin;
+}
+
+export interface SqlLogin extends Login {
+  readonly database: string;
 }
 
 interface Login {

@@ -134,6 +134,7 @@ export const status: Subcommand = {
           'DataLost',
           'TwoPrimaries',
           'NoSafeHandover',
+          'FailoverNotReady',
         ].includes(textAt(conditionOf(each, 'QuorumHealthy'), 'reason')),
       ) ||
       operator.leader === '' ||

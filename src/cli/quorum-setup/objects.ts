@@ -58,11 +58,10 @@ const unlessTaken = (
 const policy = (context: Context): Part => {
   const { set, system, target, watchedBy } = context;
   if (watchedBy !== undefined) return `The policy ${watchedBy} already watches this database`;
+  const quorum = { ...target, ...(system !== 'etcd' && { allowWithoutFailover: true }) };
   return unlessTaken(context, 'policies', 'quorum', {
     mode: 'DryRun',
-    targets: [
-      { name: system, kind: 'StatefulSet', resourceName: set.metadata.name, quorum: target },
-    ],
+    targets: [{ name: system, kind: 'StatefulSet', resourceName: set.metadata.name, quorum }],
     triggers: [
       { name: 'cut', networkPartition: {} },
       { name: 'loss', quorumLoss: {} },
@@ -170,9 +169,11 @@ const prerequisites = ({ set, system, target, operator }: Context): readonly str
       `The Services have no endpoints until you add the label ${SERVING}: "true" to ${whereToLabel(set)}. That replaces the pods`,
     !hasProbe &&
       'Give the pods a readiness probe: without one, a server that is down still gets clients',
-    `If the database needs a login, put ${login} into a Secret in ${operator}, and name that in Homeostat's chart value \`quorum.existingSecret\``,
+    `If ${system === 'patroni' ? "Patroni's REST API" : 'the database'} needs a login, put ${login} into a Secret in ${operator}, and name that in Homeostat's chart value \`quorum.existingSecret\``,
     target.serverName !== undefined &&
       `It uses TLS: add ${prefix}ca.crt to that Secret, and for a client certificate ${prefix}tls.crt and ${prefix}tls.key. Check that \`serverName\` is in the members' certificates`,
+    system === 'patroni' &&
+      `To see whether clients can write, create the role homeostat in PostgreSQL, with LOGIN and no privileges, and add ${prefix}postgres-password to that Secret`,
     system === 'patroni' &&
       "If Patroni's store is ConfigMaps, set Homeostat's chart value `rbac.configMaps`",
     system === 'etcd' &&

@@ -103,7 +103,12 @@ export class QuorumController {
         : undefined;
     }
     const { view, record, claim } = kept.watcher;
-    const standing = standingOf(view, this.#ports.clock.monoMs());
+    const standing = standingOf(
+      view,
+      this.#ports.clock.monoMs(),
+      claim.target,
+      claim.workload.desiredReplicas,
+    );
     // Between two steps of a repair, the group can be Healthy with one voter fewer.
     if (record.status?.repair?.state === 'Running')
       return { ...standing, isCalm: false, text: `${standing.text}, and being repaired` };

@@ -58,6 +58,9 @@ const whyNotAgain = ({ voters, replication }: Group, pod: PodFacts): string | nu
 };
 
 const thePrimary = (group: Group, pod: PodFacts): GroupRefusal => {
+  const { noFailover } = group.replication;
+  if (noFailover !== undefined)
+    return { message: `${pod.name} is the primary, and could not be replaced: ${noFailover}` };
   const futile = whyNotAgain(group, pod);
   const isRequired = futile !== null || !group.replication.canMoveLeader;
   const purpose =

@@ -28,15 +28,15 @@ const writable = (progress: Progress): Ability => {
   if (refusing !== undefined) return no(`${refusing.name} ${refusing.writeRefusal}`);
   const primary = primaryOf(progress);
   if (primary === undefined) return NOT_SEEN;
-  const { name, writeDoubt, unchecked } = primary;
-  if (writeDoubt !== undefined) return unknown(`${name} may refuse writes: ${writeDoubt}`);
-  const limit = unchecked === undefined ? '' : `; not checked: ${unchecked}`;
+  const { name, writeDoubt } = primary;
   const standby = progress.members.find(
     ({ isSynchronous, condition }) => isSynchronous && condition === 'Cut',
   );
-  return standby === undefined
-    ? yes(`${name} shows no reason to refuse writes${limit}`)
-    : unknown(`commits may be waiting for ${standby.name}, which is cut off`);
+  if (standby !== undefined)
+    return unknown(`commits may be waiting for ${standby.name}, which is cut off`);
+  return writeDoubt === undefined
+    ? yes(`${name} shows no reason to refuse writes`)
+    : unknown(`${name} is the primary, but ${writeDoubt}`);
 };
 
 const failoverReady = (progress: Progress): Ability => {

@@ -216,6 +216,13 @@ const withPrimary = (primary: MemberProgress, progress: Progress, replicas: numb
     ) ??
     findingAbout('Partial', inState('Replaced'), 'labeled as the primary, but a replica', 'minor');
   if (found !== undefined) return found;
+  if (primary.position === undefined)
+    return finding(
+      'Unknown',
+      [primary],
+      `the replicas cannot be compared with the primary ${primary.name}: ${primary.note}`,
+      'shortRecovery',
+    );
   if (dataLoss !== undefined) return finding('DataLost', [primary], dataLoss, 'proven');
   if (cannotFailOver !== undefined)
     return finding(

@@ -90,3 +90,10 @@ export const hasJustCaughtUp = ({ members, nowMs }: Progress, name: string): boo
     members.find((each) => each.name === name) ?? {};
   return nowMs - provenMs <= PROOF_MS && lagMs <= SUCCESSOR_LAG_MS;
 };
+
+/** Tells whether the primary serves and every other member has stayed caught up, which `CannotFailOver` does not say. */
+export const allHaveCaughtUp = ({ members, nowMs }: Progress): boolean =>
+  members.every(
+    ({ condition, sinceMs }) =>
+      (condition === 'Primary' || condition === 'CaughtUp') && nowMs - sinceMs >= PROOF_MS,
+  );

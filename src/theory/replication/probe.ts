@@ -50,8 +50,6 @@ export interface MemberReport {
   readonly writeRefusal?: string | undefined;
   /** Why they may be unable to. It changes no verdict. */
   readonly writeDoubt?: string | undefined;
-  /** What can prevent writes without showing in any probe. */
-  readonly unchecked?: string | undefined;
   /**
    * For a primary: what was seen that is not accounted for, and what a handover from it, or a fence, could therefore
    * cost. Either then needs approval. Free of positions and times, because an approval is for exactly this text.

@@ -23,7 +23,10 @@ const start = async (settings: object = {}) => {
   const acknowledged: string[] = [];
   const insert = 'WITH w AS (INSERT INTO writes DEFAULT VALUES RETURNING id) TABLE w';
   const write = async () => acknowledged.push(await patroni.sql('db-0', insert));
-  const adapter = createPatroniAdapter(patroni.access);
+  const adapter = createPatroniAdapter({
+    ...patroni.access,
+    sqlLogin: { user: 'postgres', password: '', database: 'postgres' },
+  });
   const live = await liveWorld({ system: 'patroni', adapter, read: patroni.read, write });
   const lostInHandover = async () => {
     await live.until(() => (live.world.status.leader ?? 'db-0') !== 'db-0');
@@ -104,18 +107,6 @@ test('the status shows a pause, commits that hang, and a part of the cluster', a
   await until(async () =>
     (await adapter.observe(part, AbortSignal.timeout(2_000))).doubt?.includes('db-1, db-2'),
   );
-});
-
-test('a primary that is read-only by default is not called Writable', async () => {
-  const { world, patroni, write, until } = await start({ synchronous_mode: false });
-  const readOnly = (value: string) =>
-    patroni.patronictl(['edit-config', '--force', '-p', `default_transaction_read_only=${value}`]);
-  const isRefused = async () => String(await write().catch(String)).includes('read-only');
-  await readOnly('on');
-  await until(async () => world.status.writable?.status === 'Unknown' && (await isRefused()));
-  expect(world.incidents).toEqual([]);
-  await readOnly('off');
-  await until(async () => world.status.writable?.status === 'True' && !(await isRefused()));
 });
 
 test('a replica that cannot start is withdrawn, with advice, until it has caught up', async () => {

@@ -196,3 +196,42 @@ test.concurrent('with TLS, a leaking Valkey primary hands over, and no acknowled
   expect([outcome, acknowledged.length > 0]).toEqual(['Done', true]);
   expect(kept.split('\n')).toEqual(expect.arrayContaining(acknowledged));
 });
+
+test.concurrent('without a failover, a replica is restarted unless the vote of its Sentinel is needed', async (context) => {
+  const { world, group, until, verdict, pass } = await start(context, { program: 'valkey' });
+  const quorum = { system: 'sentinel', allowWithoutFailover: true };
+  world.edit({ targets: [{ name: 'db', kind: 'StatefulSet', resourceName: 'db', quorum }] });
+  const sentinel = (pod: string, ...words: string[]) =>
+    group.call(pod, 'sentinel', 'SENTINEL', ...words);
+  await group.call('db-2', 'server', 'CONFIG', 'SET', 'replica-priority', '0');
+  await until(async () => /slave-priority\n0/.test(await sentinel('db-0', 'REPLICAS', MONITORED)));
+  await sentinel('db-0', 'FAILOVER', MONITORED, 'COORDINATED');
+  await until(() => world.status.leader === 'db-1');
+  const replace = async (known: number) => {
+    await group.replace('db-2', group.pod('db-1').host);
+    await until(async () =>
+      (await sentinel('db-0', 'MASTER', MONITORED)).includes(`num-other-sentinels\n${known - 1}`),
+    );
+  };
+  for (const pod of ['db-0', 'db-1'])
+    await sentinel(pod, 'SET', MONITORED, 'down-after-milliseconds', '5000');
+  await replace(4);
+  await replace(5);
+  const forbidPromotion = (pod: string) =>
+    group.call(pod, 'server', 'CONFIG', 'SET', 'replica-priority', '0');
+  await Promise.all(['db-0', 'db-2'].map(forbidPromotion));
+  world.leak();
+  await verdict('CannotFailOver');
+  await until(() => JSON.stringify(world.incidents).includes('it needs 3'));
+  // The harm: three of five still win an election, but three of six never do.
+  expect([world.evicted, await sentinel('db-0', 'CKQUORUM', MONITORED)]).toEqual([
+    [],
+    expect.stringMatching(/^OK/),
+  ]);
+  await replace(6);
+  await forbidPromotion('db-2');
+  await until(async () => (await sentinel('db-0', 'CKQUORUM', MONITORED)).includes('NOQUORUM'));
+  for (const pod of ['db-0', 'db-1']) await sentinel(pod, 'RESET', '*').then(() => pass(3));
+  await until(() => world.evicted.length > 0);
+  expect([world.evicted, world.status.moves]).toEqual([['db-0'], []]);
+});

@@ -73,6 +73,24 @@ describe('db-0 leaks', () => {
     expect([database.calls, world.evicted]).toEqual([[], ['db-0']]);
   });
 
+  it('with `allowWithoutFailover`, only as a replica among others that have caught up', async () => {
+    const { world, leak, until } = await leaking();
+    const { database } = world;
+    const quorum = { system: 'sentinel', allowWithoutFailover: true };
+    world.edit({ targets: [{ name: 'db', kind: 'StatefulSet', resourceName: 'db', quorum }] });
+    database.reports = { cannotFailOver: 'TILT' };
+    await world.run(125);
+    expect(JSON.stringify(leak())).toContain('could not be replaced');
+    database.split(1);
+    database.heal();
+    database.member(2).reports = { applied: 0n };
+    await world.run(45);
+    expect([world.status.verdict, world.evicted]).toEqual(['CannotFailOver', []]);
+    database.member(2).reports = {};
+    await until(() => world.evicted.length > 0);
+    expect([database.calls, world.evicted]).toEqual([[], ['db-0']]);
+  });
+
   it('and cannot hand over safely: a user is asked, and once they have done it the restart follows', async () => {
     const { world, leak, until } = await leaking();
     const heard = listen(world);

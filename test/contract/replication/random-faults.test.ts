@@ -26,6 +26,13 @@ const EVENTS = {
   idle: ({ database }) => Object.assign(database, { isIdle: !database.isIdle }),
   loseAnswers: ({ database }) => Object.assign(database, { fate: 'lost' }),
   dropRequests: ({ database }) => Object.assign(database, { fate: 'dropped' }),
+  refuseWrites: (world) =>
+    set({ reports: { writeRefusal: 'is full' } })(world, world.database.primary ?? 0),
+  shutOutAgent: (world) =>
+    set({ reports: { position: undefined } })(world, world.database.primary ?? 0),
+  loseVotes: ({ database }) => Object.assign(database.reports, { cannotFailOver: '2 of 5' }),
+  loseData: ({ database }) => Object.assign(database.reports, { dataLoss: 'no keys' }),
+  pause: ({ database }) => Object.assign(database.reports, { inProgress: 'paused' }),
   crash: (world) => world.restart(),
 } satisfies Record<string, Event>;
 
@@ -38,6 +45,17 @@ const steps = fc.array(
   { minLength: 4, maxLength: 8 },
 );
 
+const harmOf = ({ database }: DatabaseWorld, call: string): readonly string[] => {
+  if (call === 'unfence') return [];
+  if (database.reports.inProgress) return [`${call} in a pause`];
+  if (call !== 'moveLeader')
+    return Number(database.calls.at(-1)?.at(-1)) === database.primary
+      ? [`${call} of the primary`]
+      : [];
+  if (database.reports.cannotFailOver) return ['a handover without votes'];
+  return database.handover.safety === 'lossless' ? [] : ['a handover without approval'];
+};
+
 it.each(['patroni', 'sentinel'] as const)(
   '%s: no harm, and nothing left behind',
   async (system) => {
@@ -47,20 +65,16 @@ it.each(['patroni', 'sentinel'] as const)(
         const { database } = world;
         const harm: string[] = [];
         database.onCall = (call) => {
-          const member = Number(database.calls.at(-1)?.at(-1));
-          if (member === database.primary && !['unfence', 'moveLeader'].includes(call))
-            harm.push(`${call} of the primary`);
-          if (call === 'moveLeader' && database.handover.safety !== 'lossless')
-            harm.push('a handover without approval');
+          harm.push(...harmOf(world, call));
         };
         for (const { event, offset, seconds } of all) {
           EVENTS[event](world, ((database.primary ?? 0) + offset) % 3);
           await world.run(seconds);
           expect(world.withdrawn.length).toBeLessThan(3);
         }
-        Object.assign(database, { fate: 'ok', isIdle: false }).heal();
+        Object.assign(database, { fate: 'ok', isIdle: false, reports: {} }).heal();
         for (const member of database.members)
-          Object.assign(member, { answer: 'ok', needs: undefined });
+          Object.assign(member, { answer: 'ok', needs: undefined, reports: {} });
         await world.run(25);
         world.operator.kill();
         expect({

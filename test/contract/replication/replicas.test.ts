@@ -161,6 +161,11 @@ describe('moveLeader for a replica that stays cut', () => {
       'NoSafeHandover',
     ],
     [
+      'it could not fail over',
+      ({ database }) => Object.assign(database, { reports: { cannotFailOver: '2 of 5' } }),
+      'FailoverNotReady',
+    ],
+    [
       'the other replica may not be promoted',
       ({ database }) => Object.assign(database.member(2), { reports: { mayLead: false } }),
       'NoSuccessor',

@@ -144,6 +144,8 @@ export const startPatroniGroup = async (plane: ControlPlane, settings: object = 
   };
   return {
     access: { tls, login: LOGIN },
+    /** PostgreSQL on `db-0`. */
+    server: { host: HOSTS['db-0']!, port },
     /** Patroni's process; PostgreSQL is not in its process group. */
     program: (name: string) => programs.get(name)!,
     read: () => readGroup(plane, { spec }),

@@ -238,6 +238,9 @@ spec:
                             minLength: 1
                             maxLength: 253
                             description: Patroni's `scope`, or the name under which the Sentinels monitor the primary. Needed only if it is ambiguous.
+                          allowWithoutFailover:
+                            type: boolean
+                            description: "For `patroni` and `sentinel`: lets replicas be restarted, added and removed under the verdict CannotFailOver, if all have caught up. The primary is still not stopped. Defaults to false."
                           serverName:
                             type: string
                             maxLength: 253
@@ -256,6 +259,8 @@ spec:
                         message: "must have `kind: StatefulSet` for `quorum`"
                       - rule: "!has(self.quorum) || !has(self.quorum.sentinelPort) || self.quorum.system in ['sentinel']"
                         message: "must have `quorum.system` sentinel for `quorum.sentinelPort`: remove the field, which no other database has"
+                      - rule: "!has(self.quorum) || !has(self.quorum.allowWithoutFailover) || self.quorum.system in ['patroni', 'sentinel']"
+                        message: "must have `quorum.system` patroni or sentinel for `quorum.allowWithoutFailover`: remove the field, which no other database has"
                       - rule: "!has(self.quorum) || !has(self.quorum.clusterName) || self.quorum.system in ['patroni', 'sentinel']"
                         message: "must have `quorum.system` patroni or sentinel for `quorum.clusterName`: remove the field, which no other database has"
                       - rule: (self.apiVersion + ' ' + self.kind) in ['apps/v1 Deployment', 'apps/v1 StatefulSet', 'argoproj.io/v1alpha1 Rollout', 'apps/v1 DaemonSet', 'batch/v1 CronJob', 'batch/v1 Job', 'v1 Pod'] || self.apiVersion != 'apps/v1' && has(self.resourceName)

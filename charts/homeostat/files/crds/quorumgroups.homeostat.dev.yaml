@@ -453,6 +453,9 @@ spec:
                             minLength: 1
                             maxLength: 253
                             description: Patroni's `scope`, or the name under which the Sentinels monitor the primary. Needed only if it is ambiguous.
+                          allowWithoutFailover:
+                            type: boolean
+                            description: "For `patroni` and `sentinel`: lets replicas be restarted, added and removed under the verdict CannotFailOver, if all have caught up. The primary is still not stopped. Defaults to false."
                           serverName:
                             type: string
                             maxLength: 253

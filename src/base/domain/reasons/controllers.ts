@@ -44,6 +44,7 @@ export const QUORUM_REASONS = {
   CatchingUp:
     'The new member, or the successor of a primary, has not been seen to catch up with the leader.',
   DatabaseBusy: "The database's own failover is running or scheduled, or it is paused.",
+  FailoverNotReady: 'No handover is requested while the condition `FailoverReady` is False.',
   NoSafeHandover:
     'The database cannot hand over without losing writes. `manualSteps` has the command.',
   PolicyInvalid: SCALING_REASONS.PolicyInvalid,

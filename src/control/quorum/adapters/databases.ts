@@ -35,6 +35,9 @@ const FILES = [
   'password',
   'sentinel-username',
   'sentinel-password',
+  'postgres-username',
+  'postgres-password',
+  'postgres-database',
 ] as const;
 
 type Files = Partial<Record<(typeof FILES)[number], string | undefined>>;
@@ -51,6 +54,8 @@ const problemOf = (files: Files, prefix: string, { serverName, system }: QuorumT
     ['tls.key', 'tls.crt'],
     ['username', 'password'],
     ['sentinel-username', 'sentinel-password'],
+    ['postgres-username', 'postgres-password'],
+    ['postgres-database', 'postgres-password'],
     ...(hasDefaultUser ? [] : [['password', 'username'] as const]),
   ];
   const half = needs.find(([given, needed]) => files[given] && !files[needed]);
@@ -64,6 +69,13 @@ const accessOf = (files: Files): GroupAccess => {
     ...(ca && { tls: { ca, ...(cert && key && { cert, key }) } }),
     ...(password && { login: { user: username, password } }),
     ...(watcherPassword && { watcherLogin: { user: watcher, password: watcherPassword } }),
+    ...(files['postgres-password'] && {
+      sqlLogin: {
+        user: files['postgres-username'] || 'homeostat',
+        password: files['postgres-password'],
+        database: files['postgres-database'] || 'postgres',
+      },
+    }),
   };
 };
 

@@ -61,6 +61,17 @@ const membersChanging = ({ group: { pods }, view: { sight } }: MoveFacts): Why |
     : null;
 };
 
+/** A handover uses the database's own failover, and one that stops halfway can block writes. */
+const failoverNotReady = ({ view }: MoveFacts): Why | null => {
+  const ready = view.sight.replication?.finding.abilities?.failoverReady;
+  return ready?.status === 'False'
+    ? {
+        reason: 'FailoverNotReady',
+        message: `no handover while the database could not fail over: ${ready.message}`,
+      }
+    : null;
+};
+
 /** `moveLeader`, as the pipeline knows it. */
 export const moveLeaderAction: GuardedAction<MoveFacts, Why> = {
   id: 'moveLeader',
@@ -109,7 +120,9 @@ export const moveLeaderAction: GuardedAction<MoveFacts, Why> = {
       exempt: 'because it changes no Kubernetes object that an InvariantSpec could be evaluated on',
     },
     quorum: {
-      exempt: 'because it is the cure for a group that is not Healthy, and removes no voter',
+      applies:
+        'The group need not be Healthy, but a primary does not hand over while `FailoverReady` is False.',
+      check: failoverNotReady,
     },
     rehearsalAccepted: { exempt: 'because the database has no dry run' },
   },

@@ -6,6 +6,7 @@ import {
   type Replication,
 } from '../../../analysis/quorum/observation.ts';
 import { memberStatusOf, OBSERVED_CONFIDENCE } from '../../../analysis/quorum/replication.ts';
+import type { QuorumTarget } from '../../../api/quorum.ts';
 import type { QuorumGroupStatus } from '../../../api/quorum-group.ts';
 import { MAX_ADVICE } from '../../../api/replication.ts';
 import type { MonoMs, UnixMs } from '../../../base/domain/clock.ts';
@@ -18,6 +19,7 @@ import {
 } from '../../../theory/quorum/classify.ts';
 import { type Course, follow, NO_COURSE, UNSETTLED } from '../../../theory/quorum/course.ts';
 import { UNKNOWN_ABILITIES } from '../../../theory/replication/abilities.ts';
+import { allHaveCaughtUp } from '../../../theory/replication/plan.ts';
 
 /** An older probe is stale. */
 const FRESH_MS = 10_000;
@@ -119,13 +121,30 @@ const replicationStandingOf = ({
       isPersistent === false ? name : [],
     ),
     handover: step && { command: step.command, loses: step.loses },
+    noFailover: progress.cannotFailOver,
     canMoveLeader: handover.safety !== 'manual',
   };
 };
 
+const lacksOnlyFailover = (
+  { sight: { replication }, course }: GroupView,
+  replicas: number,
+): boolean =>
+  course.isSteady &&
+  replication?.finding.verdict === 'CannotFailOver' &&
+  replication.progress.members.length >= replicas &&
+  allHaveCaughtUp(replication.progress);
+
 /** Summarizes the group for guards and invariants. */
-export const standingOf = (view: GroupView, nowMs: MonoMs): GroupStanding => {
-  const { sight, course, serving } = currentOf(view, nowMs);
+export const standingOf = (
+  view: GroupView,
+  nowMs: MonoMs,
+  target: QuorumTarget,
+  replicas: number,
+): GroupStanding => {
+  const current = currentOf(view, nowMs);
+  const { sight, course, serving } = current;
+  const isAllowed = target.allowWithoutFailover === true && lacksOnlyFailover(current, replicas);
   const isHealthy = course.finding.verdict === 'Healthy';
   const finding = isHealthy && !course.isSteady ? UNSETTLED : course.finding;
   const { verdict } = finding;
@@ -133,7 +152,7 @@ export const standingOf = (view: GroupView, nowMs: MonoMs): GroupStanding => {
   const inProgress = sight.replication?.progress.inProgress;
   return {
     text: `${verdict} (${summaryOf(finding, false)})${inProgress ? `, but ${inProgress}` : ''}`,
-    isCalm: verdict === 'Healthy' && inProgress === undefined,
+    isCalm: (verdict === 'Healthy' || isAllowed) && inProgress === undefined,
     ...(sight.replication && { replication: replicationStandingOf(sight.replication) }),
     leader: sight.leader?.name,
     voters: sight.voters.map(({ name }) => name),

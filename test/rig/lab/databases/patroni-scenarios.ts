@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // P1 to P6 last until someone acts. The others are planned, or Patroni mends them itself.
-import { readFile, writeFile } from 'node:fs/promises';
+import { rejects } from 'node:assert/strict';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runOrThrow } from '../../toolchain/run-command.ts';
@@ -92,6 +93,15 @@ const fillDisk: Step = async (group, { primary }) => {
   await group
     .sql(primary, "SELECT pg_logical_emit_message(true, 'lab', repeat('x', 30000000))")
     .catch(expected);
+};
+
+const fillDiskBesideWal: Step = async (group, { primary }) => {
+  await group.sql(primary, 'CREATE TABLE filled (id int); SELECT pg_switch_wal()');
+  await group.sql(primary, 'INSERT INTO writes VALUES (-1); CHECKPOINT');
+  await writeFile(await fillerOf(group, primary), Buffer.alloc(DISK_MIB << 20)).catch(
+    () => undefined,
+  );
+  await rejects(group.sql(primary, 'INSERT INTO filled VALUES (1)'), { code: '53100' });
 };
 
 export const PATRONI_FAULTS: Readonly<Record<string, Scenario<PatroniGroup>>> = {
@@ -256,6 +266,25 @@ export const PATRONI_EVENTS: Readonly<Record<string, Scenario<PatroniGroup>>> = 
     mayLose: true,
     promotions: 2,
     restarts: ['primary'],
+  },
+  'no-space': {
+    what: "the primary's disk is full, and it runs on because its WAL file has room",
+    create: like('zalando', { diskSize: `${DISK_MIB}Mi` }),
+    stages: [{ inflict: fillDiskBesideWal, seconds: 60, verdict: 'WritesRefused' }],
+    mend: async (group, { primary }) => rm(await fillerOf(group, primary)),
+  },
+  'no-store': {
+    what: 'all members stay cut from the API server, as by a NetworkPolicy',
+    create: like('zalando'),
+    stages: [
+      {
+        inflict: ({ pods }) => Promise.all(MEMBERS.map((each) => pods.cutFromApiServer(each))),
+        seconds: 95,
+        verdict: 'NoPrimary',
+      },
+    ],
+    promotions: 1,
+    restarts: ['primary', 'replica', 'other'],
   },
   'cut-standby': {
     what: 'the synchronous standby is cut from the primary',

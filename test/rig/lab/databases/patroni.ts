@@ -36,6 +36,7 @@ export interface PatroniGroup extends Group {
 
 const NAME = 'pg';
 const LOGIN = { username: 'admin', password: 'rest p@ss:word' };
+const SQL_PASSWORD = 'sql p@ss';
 
 const LAYOUTS = {
   zalando: {
@@ -90,7 +91,12 @@ const configOf = ({ namespace }: Pods, layout: PatroniLayout) => ({
       postgresql: {
         use_pg_rewind: layout.rewinds ?? true,
         parameters: layout.parameters ?? {},
-        pg_hba: ['local all all trust', 'host all all all trust', 'host replication all all trust'],
+        pg_hba: [
+          'local all all trust',
+          'host all homeostat all scram-sha-256',
+          'host all all all trust',
+          'host replication all all trust',
+        ],
       },
     },
     initdb: ['no-sync', 'no-locale', { encoding: 'UTF8' }, { 'wal-segsize': '1' }],
@@ -213,7 +219,10 @@ export const createPatroni = async (
 ): Promise<PatroniGroup> => {
   const pods = new Pods(lab, namespace, NAME);
   const tls = layout.like === 'upstream' ? await certificateOf(pods, NAME) : undefined;
-  const credentials = tls ? { 'ca.crt': tls.files['ca.crt'], ...LOGIN } : {};
+  const credentials = {
+    ...(tls && { 'ca.crt': tls.files['ca.crt'], ...LOGIN }),
+    'postgres-password': SQL_PASSWORD,
+  };
   await grantAccess(pods, credentials);
   await createAccount(pods);
   await pods.create(workloadOf(pods, layout, tls?.files ?? {}));
@@ -262,6 +271,6 @@ export const createPatroni = async (
   await pods.release(0);
   if (!layout.diskSize) await waitSlowly('the first member runs', () => sql(0, 'SELECT 1'));
   for (const member of MEMBERS) await pods.release(member);
-  await wholeGroup(group);
+  await sql(await wholeGroup(group), `CREATE ROLE homeostat LOGIN PASSWORD '${SQL_PASSWORD}'`);
   return group;
 };

@@ -6,6 +6,7 @@ import { atStakeFor } from '../../../../theory/replication/at-stake.ts';
 import type { MemberReport, ReplicationProbe } from '../../../../theory/replication/probe.ts';
 import type { Diagnosis, ReplicatedGroup } from '../replication.ts';
 import { layoutOf } from './layout.ts';
+import { REFUSALS } from './write-refusals.ts';
 
 const NOTHING = 'Nothing.';
 
@@ -18,7 +19,8 @@ const commandsOf = (group: ReplicatedGroup, seenScope: string | undefined) => {
   return {
     kubectl,
     logs: (pod: string) => kubectl('logs', pod, ...container, '--tail', '100'),
-    senders: (pod: string) => kubectl('exec', pod, ...container, '--', 'pgrep', '-af', 'walsender'),
+    exec: (pod: string, ...words: readonly string[]) =>
+      kubectl('exec', pod, ...container, '--', ...words),
     dump: (pod: string) =>
       `${kubectl('exec', pod, ...container, '--', 'pg_dumpall', '-U', 'postgres')} > ${shellQuoted(`${pod}.sql`)}`,
     patronictl: (pod: string, verb: string, ...words: readonly string[]) =>
@@ -59,7 +61,7 @@ const forStopped = (run: Commands, name: string): readonly ManualStep[] => [
     loses: NOTHING,
   },
   {
-    purpose: `If that does not help, restart PostgreSQL on ${name}.`,
+    purpose: `If that does not help, and no NetworkPolicy keeps it from the primary, restart PostgreSQL on ${name}.`,
     command: run.patronictl(name, 'restart', name, '--role', 'replica'),
     loses: 'No data. Its connections are closed.',
   },
@@ -96,7 +98,7 @@ const forReplaced = (run: Commands, { name, role }: MemberReport): readonly Manu
 const forStopping = (run: Commands, { name }: MemberReport): readonly ManualStep[] => [
   {
     purpose: `${name} is shutting down, and waits until each replication client has confirmed all WAL. List the clients, and stop each consumer that is no member, or end its walsender with \`kill PID\` in the pod. Patroni then continues.`,
-    command: run.senders(name),
+    command: run.exec(name, 'pgrep', '-af', 'walsender'),
     loses: NOTHING,
   },
   {
@@ -127,7 +129,7 @@ const withoutPrimary = (
   if (isFailoverDue)
     return [
       {
-        purpose: `Find out why ${holder?.name ?? 'the primary'} does not serve. It still holds the lease: Patroni fails over by itself after \`ttl\`, or after \`primary_start_timeout\` if PostgreSQL does not start.`,
+        purpose: `Find out why ${holder?.name ?? 'the primary'} does not serve, for example because its volume is full. It still holds the lease: Patroni fails over by itself after \`ttl\`, or after \`primary_start_timeout\` if PostgreSQL does not start.`,
         command: run.logs(holder?.name ?? pod),
         loses: NOTHING,
       },
@@ -162,6 +164,50 @@ const withoutStandby = (run: Commands, { members }: ReplicationProbe): readonly 
         },
   );
 
+const allowWrites = (run: Commands, probe: ReplicationProbe): readonly ManualStep[] => {
+  const { name = '', writeRefusal } = probe.members.find((each) => each.writeRefusal) ?? {};
+  const step = (purpose: string, ...words: readonly string[]) => ({
+    purpose,
+    command: run.exec(name, ...words),
+    loses: NOTHING,
+  });
+  const sql = (purpose: string, text: string) =>
+    step(purpose, 'psql', '-U', 'postgres', '-c', text);
+  switch (writeRefusal) {
+    case REFUSALS.connections:
+      return [
+        step(
+          'See which clients hold the connections, and stop them or shrink their pools. Raising `max_connections` needs a restart, and after a failover they would fill the new primary.',
+          'pgrep',
+          '-af',
+          '^postgres: ',
+        ),
+      ];
+    case REFUSALS.disk:
+      return [
+        step(
+          'Find the full volume, and expand its PersistentVolumeClaim. Never delete files in `pg_wal`. Do not restart PostgreSQL: it may not start again.',
+          'df',
+          '-h',
+        ),
+        sql(
+          'See whether an inactive replication slot keeps old WAL. So does an `archive_command` that fails.',
+          'SELECT slot_name, active, restart_lsn FROM pg_replication_slots',
+        ),
+      ];
+    case REFUSALS.readOnly:
+      return [
+        sql(
+          'See where it is set, and remove it there: with `patronictl edit-config` for postgresql.conf, or ALTER SYSTEM for postgresql.auto.conf. If your clients override it on purpose, give Homeostat a login that does too.',
+          'SELECT setting, source, sourcefile FROM pg_settings WHERE name = $$default_transaction_read_only$$',
+        ),
+        sql('See whether it is set for a database or role.', '\\drds'),
+      ];
+    default:
+      return withoutStandby(run, probe);
+  }
+};
+
 const stepsFor = (
   group: ReplicatedGroup,
   diagnosis: Diagnosis,
@@ -170,13 +216,19 @@ const stepsFor = (
   const { verdict, probe, conditions } = diagnosis;
   const run = commandsOf(group, seenScope);
   if (probe.doubt !== undefined) return [];
-  if (verdict === 'NoPrimary') return withoutPrimary(run, probe);
-  if (verdict === 'WritesRefused') return withoutStandby(run, probe);
+  const storeless = probe.members
+    .filter(({ reachesStore }) => reachesStore === false)
+    .map(({ name }) => ({
+      purpose: `Find out why ${name} does not reach Patroni's store, for example because of a NetworkPolicy. Do not restart it: PostgreSQL would stay down.`,
+      command: run.logs(name),
+      loses: NOTHING,
+    }));
+  if (verdict === 'NoPrimary') return [...withoutPrimary(run, probe), ...storeless];
+  if (verdict === 'WritesRefused') return allowWrites(run, probe);
   const having = (...wanted: readonly string[]) =>
     probe.members.filter(({ name }) => wanted.includes(conditions.get(name) ?? ''));
   const primary = having('Primary')[0]?.name;
   const isPartition = verdict === 'Partial' || verdict === 'Isolated';
-  const storeless = probe.members.filter(({ reachesStore }) => reachesStore === false);
   const stopped = having('Stuck', 'Disconnected').filter(({ reachesStore }) => reachesStore);
   const network = {
     purpose:
@@ -190,15 +242,11 @@ const stepsFor = (
     verdict === 'Healthy' ||
     (verdict === 'Partial' && having('Cut').some(({ reachesStore }) => reachesStore));
   return [
-    ...storeless.map(({ name }) => ({
-      purpose: `Find out why ${name} does not reach Patroni's store. Do not restart it: PostgreSQL would stay down.`,
-      command: run.logs(name),
-      loses: NOTHING,
-    })),
+    ...storeless,
     ...probe.members
       .filter(({ isDown }) => isDown)
       .map(({ name }) => ({
-        purpose: `Find out why PostgreSQL does not start on ${name}, for example because of a wrong setting or a full volume.`,
+        purpose: `Find out why PostgreSQL does not start on ${name}, for example because of a wrong setting, a full volume, or a NetworkPolicy that keeps it from the primary.`,
         command: run.logs(name),
         loses: NOTHING,
       })),

@@ -9,8 +9,10 @@ import type {
 import type { MemberPod, ReplicatedGroup } from '../replication.ts';
 import { type Layout, layoutOf } from './layout.ts';
 import { type Lease, LeaseReader } from './lease.ts';
-import { postgresAnswers, type Reply, RestApi, until } from './rest.ts';
+import { postgresAnswers } from './postgres.ts';
+import { type Reply, RestApi, until } from './rest.ts';
 import { roleOf, type Status, type StoreView, statusOf, viewOf } from './status.ts';
+import { type WriteCheck, WriteChecker } from './write-check.ts';
 
 /** How long the other requests of a probe wait for a member that is slow. */
 const PATIENCE_MS = 600;
@@ -24,6 +26,8 @@ export interface MemberAnswers {
   readonly status: Answer<Reply>;
   /** Asked only of a pod that is labeled as primary, and whose Patroni does not answer. */
   readonly postgresAnswers?: boolean;
+  /** Only of a primary, and some seconds old. */
+  readonly writeCheck?: WriteCheck | undefined;
 }
 
 /** What is in Patroni's store. */
@@ -66,6 +70,7 @@ const addressOf = (pod: MemberPod | undefined, { apiPort }: Layout): MemberAddre
 class Client implements PatroniClient {
   readonly #api: RestApi;
   readonly #leases: LeaseReader;
+  readonly #writes: WriteChecker;
   readonly #monoMs: () => number;
   /** What each member last claimed. A change is the sign that the store has changed. */
   #claims = new Map<string, string>();
@@ -78,6 +83,7 @@ class Client implements PatroniClient {
   constructor(access: GroupAccess, monoMs: () => number) {
     this.#api = new RestApi(access);
     this.#leases = new LeaseReader(monoMs);
+    this.#writes = new WriteChecker(access.sqlLogin, monoMs);
     this.#monoMs = monoMs;
   }
 
@@ -100,7 +106,9 @@ class Client implements PatroniClient {
       const answers = await postgresAnswers(at.host, layout.postgresPort, signal);
       return { status: await status, postgresAnswers: answers };
     };
-    const members = Promise.all(group.pods.map(async (pod) => [pod.name, await ask(pod)] as const));
+    const members = Promise.all(
+      group.pods.map(async (pod) => [pod.name, await ask(pod)] as const),
+    ).then((all) => this.#withWriteCheck(Object.fromEntries(all), heard, layout));
     void members.then(() => this.#noteDown(group, heard));
     await until(patience, members, undefined);
     const hasChanged = this.#noteClaims(group, heard);
@@ -109,9 +117,18 @@ class Client implements PatroniClient {
       const isEmpty = read.lease === undefined && Object.keys(read.views).length === 0;
       this.#dueMs = this.#monoMs() + (isEmpty ? RETRY_MS : REREAD_MS);
       this.#store = { ...read, config: read.config ?? this.#store.config };
-      if (how === 'live') return { ...read, members: Object.fromEntries(await members) };
+      if (how === 'live') return { ...read, members: await members };
     }
-    return { ...this.#store, members: Object.fromEntries(await members) };
+    return { ...this.#store, members: await members };
+  }
+
+  #withWriteCheck(members: PatroniAnswers['members'], heard: readonly Heard[], layout: Layout) {
+    const [primary, rival] = heard.filter(({ status }) => roleOf(status) === 'primary');
+    const own = primary && members[primary.name];
+    if (!(primary && own) || rival) return members;
+    const server = { host: primary.at.host, port: layout.postgresPort };
+    const writeCheck = this.#writes.poll(server, primary.status.xlog === undefined);
+    return { ...members, [primary.name]: { ...own, writeCheck } };
   }
 
   #noteDown({ pods }: ReplicatedGroup, heard: readonly Heard[]): void {
@@ -155,7 +172,7 @@ class Client implements PatroniClient {
       source && get(source.at, '/config'),
       Promise.all(
         informed.map(async ({ name, at }) => {
-          const view = viewOf(await get(at, '/cluster'));
+          const view = viewOf(await get(at, '/cluster'), group.pods.length);
           return view === undefined ? [] : [[name, view] as const];
         }),
       ),

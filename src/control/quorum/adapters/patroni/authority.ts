@@ -25,6 +25,13 @@ type Holder = string | Exclude<Authority, { kind: 'named' }>;
 
 const VACANT = { kind: 'vacant' } as const;
 
+/** Without its store a primary demotes itself. Then there is none, whatever the record says. */
+const haveAllSteppedDown = (members: readonly Member[]): boolean =>
+  members.some(({ hasReadStore }) => hasReadStore === false) &&
+  members.every(({ status, answer }) =>
+    status ? roleOf(status) !== 'primary' : answer.kind === 'closed',
+  );
+
 /** The name may be that of no pod. */
 export const holderOf = ({ lease, views }: PatroniAnswers, members: readonly Member[]): Holder => {
   if (lease?.holder && !lease.isExpired) return lease.holder;
@@ -42,6 +49,7 @@ export const holderOf = ({ lease, views }: PatroniAnswers, members: readonly Mem
     if (lease === undefined || informed.some(({ pod }) => pod.name === name)) return name;
   }
   if (lease !== undefined || (readers.length > 0 && informed.length === 0)) return VACANT;
+  if (readers.length === 0 && haveAllSteppedDown(members)) return VACANT;
   const others =
     names.size > 1 ? 'the members name different leaders' : 'no member that answers names a leader';
   return {

@@ -13,15 +13,13 @@ import { type Layout, layoutOf } from './layout.ts';
 import { atStakeWith, clientsOf } from './replication-clients.ts';
 import { type Settings, settingsOf } from './settings.ts';
 import { roleOf, type Status, statusOf } from './status.ts';
+import { writeReportOf } from './write-refusals.ts';
 
 const DEFAULT_TTL_MS = 30_000;
 const BUSY = /^(starting|stopping|restarting|creating|initializing|running custom|unknown)/;
 const NOT_ASKED = { kind: 'silent', reason: 'it was not asked' } as const;
 
 const PAUSED = 'Patroni is paused for maintenance, until `patronictl resume`';
-
-/** Each needs a login: PostgreSQL says that only reserved connections are left after it has authenticated the client. */
-const UNCHECKED = 'free connections, disk space, and read-only settings made outside Patroni';
 
 const NO_VOLUME = {
   setting: 'volumeClaimTemplates',
@@ -96,7 +94,8 @@ const positionsOf = ({ xlog }: Status): Partial<MemberReport> => {
 const noteOf = (status: Status, reachesStore: boolean | undefined): string | undefined => {
   if (reachesStore === false)
     return 'its Patroni does not reach its store: restore the connection, and do not restart the pod before';
-  if (status.state === 'unknown') return 'its Patroni cannot query PostgreSQL';
+  if (status.state === 'unknown')
+    return 'its Patroni cannot query PostgreSQL: check its log, `pg_hba` and `max_connections`';
   if (status.state !== 'running') return `Patroni reports PostgreSQL as "${status.state}"`;
   if (status.xlog?.paused) return 'its replay is paused: run `SELECT pg_wal_replay_resume()`';
   return status.replication_state === 'in archive recovery'
@@ -207,22 +206,6 @@ const cannotFailOverOf = (reports: readonly MemberReport[], context: Context) =>
     : undefined;
 };
 
-const writeRefusalOf = ({ primary, settings }: Context): string | undefined =>
-  settings?.needsStandby &&
-  primary?.xlog &&
-  !primary.replication.some(({ sync_state }) => sync_state === 'sync' || sync_state === 'quorum')
-    ? 'completes no commit: it has no synchronous standby, and `synchronous_mode_strict` is on'
-    : undefined;
-
-const writeDoubtOf = ({ primary, settings }: Context): string | undefined => {
-  if (primary?.xlog === undefined)
-    return 'its Patroni cannot query PostgreSQL. Check its log, and `max_connections`';
-  if (settings === undefined) return "Patroni's configuration cannot be read";
-  return settings.isReadOnlyByDefault
-    ? "`default_transaction_read_only` is on in Patroni's configuration, so only clients that override it can write"
-    : undefined;
-};
-
 /** The statuses of the members that gave one. */
 export const statusesOf = ({ members }: PatroniAnswers): ReadonlyMap<string, Status> =>
   new Map(
@@ -251,13 +234,13 @@ export const interpret = (
   const holder = members.find(({ pod }) => pod.name === named);
   const primary = holder?.status && roleOf(holder.status) === 'primary' ? holder.status : undefined;
   const context = { answers, layout, settings, members, holder, primary };
+  const statuses = members.flatMap(({ status }) => status ?? []);
   const reports = members.map((member) => ({
     ...reportOf(member, context),
     ...(member === holder && {
       atStake: atStakeWith(clients),
-      writeRefusal: writeRefusalOf(context),
-      writeDoubt: writeDoubtOf(context),
-      unchecked: UNCHECKED,
+      ...(primary &&
+        writeReportOf(primary, statuses, settings, answers.members[member.pod.name]?.writeCheck)),
     }),
   }));
   const nobody: Authority = typeof named === 'string' ? { kind: 'vacant' } : named;

@@ -2,7 +2,6 @@
 // Requests to Patroni's REST API. Each uses a new connection, so a failure to connect proves that nothing was sent.
 import { Agent, type IncomingMessage, request } from 'node:http';
 import { Agent as TlsAgent } from 'node:https';
-import { connect } from 'node:net';
 import { parseJson } from '../../../../base/domain/json.ts';
 import type {
   Answer,
@@ -189,19 +188,3 @@ export class RestApi {
     this.#agent.destroy();
   }
 }
-
-/** PostgreSQL's SSLRequest, which a server answers with one letter before any login. */
-const SSL_REQUEST = Buffer.from([0, 0, 0, 8, 4, 210, 22, 47]);
-
-/** Tells whether PostgreSQL runs at this address. The kernel accepts connections for a frozen server too. */
-export const postgresAnswers = async (host: string, port: number, signal: AbortSignal) => {
-  if (signal.aborted) return false;
-  const socket = connect({ host, port }, () => socket.write(SSL_REQUEST));
-  const letter = new Promise<boolean>((resolve) => {
-    socket
-      .on('data', (data) => resolve(/^[SN]$/.test(data.toString())))
-      .on('error', () => resolve(false))
-      .on('close', () => resolve(false));
-  });
-  return await until(signal, letter, false).finally(() => socket.destroy());
-};

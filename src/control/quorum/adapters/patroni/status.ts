@@ -24,6 +24,7 @@ const statusSchema = z.object({
       location: position,
       received_location: position,
       replayed_location: position,
+      replayed_timestamp: z.string().max(64).nullish(),
       paused: z.boolean().nullish(),
     })
     .optional(),
@@ -53,6 +54,8 @@ const statusSchema = z.object({
 export type Status = z.output<typeof statusSchema> & {
   /** Time since it last read its store, by its own clock alone. */
   readonly storeAgeMs: number | undefined;
+  /** Time since the last commit that it has replayed; NaN: not known. */
+  readonly commitAgeMs: number;
 };
 
 /** Parses the answer of a pod to `GET /patroni`. */
@@ -68,7 +71,8 @@ export const statusOf = (pod: string, answer: Answer<Reply>): Answer<Status> => 
   if ((data.patroni.name ?? pod) !== pod)
     return failed(`its Patroni is named ${data.patroni.name}: set PATRONI_NAME to the pod's name`);
   const storeAgeMs = clockMs === undefined ? undefined : clockMs - data.dcs_last_seen * 1000;
-  return { kind: 'ok', value: { ...data, storeAgeMs } };
+  const commitAgeMs = Number(clockMs) - Date.parse(data.xlog?.replayed_timestamp ?? '');
+  return { kind: 'ok', value: { ...data, storeAgeMs, commitAgeMs } };
 };
 
 /** The role of its server, if that runs. In the state `unknown` it runs, but Patroni's query failed. */
@@ -92,14 +96,15 @@ export interface StoreView {
 }
 
 /** Parses the body of `GET /cluster`. Its states and positions are outdated, and are not used. */
-export const viewOf = (body: unknown): StoreView | undefined => {
+export const viewOf = (body: unknown, pods: number): StoreView | undefined => {
   const { data } = viewSchema.safeParse(body);
   return (
     data && {
       leader: data.members.find(({ role }) => role === 'leader')?.name,
-      // Patroni lists every pod that has its labels. One without an address counts only if a StatefulSet named it.
+      // Patroni lists every pod that has its labels. One without an address may be a pooler, so it counts only
+      // in the layout with one StatefulSet for each member.
       members: data.members.flatMap((each) =>
-        each.api_url || /-\d{1,3}$/.test(each.name) ? each.name : [],
+        each.api_url || (pods === 1 && each.name.endsWith('-0')) ? each.name : [],
       ),
       hasSwitchover: data.scheduled_switchover !== undefined,
     }

@@ -19,10 +19,12 @@ import {
   talkTo,
 } from './answers.ts';
 import type { Conversation } from './connection.ts';
+import { coordinatorOf } from './coordinator.ts';
 import { type DataHistory, withPrimary } from './data-loss.ts';
 import { commandFor, isFence, withFence, withoutFence } from './fence-setting.ts';
 import { interpret } from './interpret.ts';
 import type { Process } from './layout.ts';
+import { membersOf } from './members.ts';
 
 /** For the probe before a change, so that a silent pod leaves time for the change itself. */
 const RECHECK_MS = 1_500;
@@ -36,6 +38,8 @@ interface CheckedCall extends Call {
   /** The probe on which the change was decided. */
   readonly decided: ReplicationProbe | undefined;
   probe(signal: AbortSignal): Promise<ReplicationProbe>;
+  /** Those of the newest probe. */
+  answers(): Answers;
 }
 
 const refused = (reason: string): ChangeOutcome => ({ kind: 'refused', reason });
@@ -142,16 +146,17 @@ const whyNoMove = ({ authority, handover, members }: ReplicationProbe, move: Mov
   return successor?.isConnected && successor.mayLead ? undefined : `${to} cannot take over`;
 };
 
-/** Asks the Sentinel beside the primary: another could choose a replica that the primary does not reach. */
 const moveLeader = async (call: CheckedCall, move: Move): Promise<ChangeOutcome> => {
   const probe = await recheck(call, move.from);
-  const obstacle = typeof probe === 'string' ? probe : whyNoMove(probe, move);
+  if (typeof probe === 'string') return refused(probe);
+  const obstacle = whyNoMove(probe, move) ?? probe.cannotFailOver;
   if (obstacle !== undefined) return refused(obstacle);
-  return await change(call, move.from, 'sentinel', async (conversation, write) => {
+  const asked = coordinatorOf(membersOf(call.answers(), call.group), probe, move.from);
+  return await change(call, asked, 'sentinel', async (conversation, write) => {
     const { view, isTilted } = await readSentinel(conversation, call.group, call.access);
-    if (isTilted) return refused(`the Sentinel of ${move.from} is in TILT mode`);
+    if (isTilted) return refused(`the Sentinel of ${asked} is in TILT mode`);
     if (view === undefined || BigInt(view.epoch) !== move.term)
-      return refused(`the Sentinel of ${move.from} is not in epoch ${move.term}`);
+      return refused(`the Sentinel of ${asked} is not in epoch ${move.term}`);
     const [answer] = await write(['SENTINEL', 'FAILOVER', view.name, 'COORDINATED']);
     return outcomeOf('SENTINEL FAILOVER', answer);
   });
@@ -168,6 +173,7 @@ export const createSentinelAdapter = (access: GroupAccess): ReplicationAdapter =
     access,
     decided,
     signal: AbortSignal.any([signal, closed.signal]),
+    answers: () => newest,
     probe: async (due) => {
       newest = await readAnswers(group, access, due, newest);
       return interpret(newest, group);

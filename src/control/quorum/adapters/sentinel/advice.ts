@@ -6,6 +6,7 @@ import { atStakeFor } from '../../../../theory/replication/at-stake.ts';
 import type { Diagnosis, ReplicatedGroup } from '../replication.ts';
 import type { Answers } from './answers.ts';
 import { looksOriginal } from './at-stake.ts';
+import { coordinatorOf } from './coordinator.ts';
 import { locate, type Process } from './layout.ts';
 import { instancesOf, type Members, membersOf, type View } from './members.ts';
 import { agreementOf, hasCandidate, isAlive } from './votes.ts';
@@ -57,10 +58,14 @@ const addressOf = ({ voters, podOf, group }: Context, pod: string): [string, str
 const handOver = (context: Context): readonly ManualStep[] => {
   const { named, probe, voters } = context;
   if (named === undefined || probe.inProgress !== undefined) return [];
-  const failover = run(context, named, 'sentinel', 'SENTINEL', 'FAILOVER', voters[0].name);
+  const isCoordinated = probe.handover.safety === 'lossless';
+  // Unlike a plain failover, it needs the Sentinels' votes.
+  if (isCoordinated && probe.cannotFailOver !== undefined) return [];
+  const asked = isCoordinated ? coordinatorOf(context, probe, named) : named;
+  const failover = run(context, asked, 'sentinel', 'SENTINEL', 'FAILOVER', voters[0].name);
   const purpose = `Hand over from ${named} to a replica that the Sentinel chooses.`;
   const atStake = atStakeFor(probe, named);
-  return probe.handover.safety === 'lossless'
+  return isCoordinated
     ? [
         {
           purpose,

@@ -243,10 +243,17 @@ export const MONITORED = z.array(
 /** SENTINEL REPLICAS. */
 export const REPLICAS = z.array(
   pairs
-    .pipe(instanceFields.extend({ 'slave-priority': number, 'master-link-down-time': number }))
+    .pipe(
+      instanceFields.extend({
+        'slave-priority': number,
+        'master-link-down-time': number,
+        'slave-repl-offset': z.string().optional(),
+      }),
+    )
     .transform((fields) => ({
       ...instanceOf(fields),
       priority: fields['slave-priority'],
+      offset: fields['slave-repl-offset'],
       linkDownMs: fields['master-link-down-time'],
     })),
 );

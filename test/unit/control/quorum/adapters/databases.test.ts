@@ -28,6 +28,26 @@ it.each([
     {},
     expect.stringContaining('serverName'),
   ],
+  [
+    'a password for PostgreSQL',
+    'db',
+    ['postgres-password'],
+    {},
+    { sqlLogin: { user: 'homeostat', password: 'postgres-password', database: 'postgres' } },
+  ],
+  [
+    'a whole login for PostgreSQL',
+    'db',
+    ['postgres-password', 'postgres-username', 'postgres-database'],
+    {},
+    {
+      sqlLogin: {
+        user: 'postgres-username',
+        password: 'postgres-password',
+        database: 'postgres-database',
+      },
+    },
+  ],
   ['half a login', 'db', ['username'], {}, expect.stringContaining('must be provided together')],
   [
     'a certificate without its key',

@@ -344,14 +344,20 @@ test('no answer, however damaged, throws, is quoted at length or makes a second 
   }
 });
 
-test.for<[object, boolean]>([
-  [{ name: 'other-abcd-0' }, true],
+test.for<[object, boolean, number?]>([
+  [{ name: 'other-abcd-0' }, true, 1],
+  [{ name: 'pgbouncer-0' }, false],
   [{ name: 'vm', api_url: 'http://192.0.2.1:8008/patroni' }, true],
   [{ name: 'pg-7' }, false],
   [{ name: 'backup-x7k2p' }, false],
-])('with the member %j, the group is refused: %s', ([member, isRefused]) => {
-  const listed = viewOf({ members: [{ role: 'replica', ...member }] })?.members;
+])('with the member %j, the group is refused: %s', ([member, isRefused, pods = 3]) => {
+  const listed = viewOf({ members: [{ role: 'replica', ...member }] }, pods)?.members;
   expect(probeOf([], { listed }).doubt !== undefined).toBe(isRefused);
+});
+
+const checked = (writeCheck: object, primary: object = {}) => ({
+  ...answersOf([primary]).members['pg-0'],
+  writeCheck,
 });
 
 const STRICT = { synchronous_mode: true, synchronous_mode_strict: true };
@@ -363,7 +369,7 @@ test.for<[object, object, string]>([
   [{ synchronous_mode: true }, {}, 'True'],
 ])('with %j and the primary %j, Writable is %s', ([config, primary, status]) => {
   const { abilities } = classifyReplication(
-    track(NO_PROGRESS, probeOf([primary], { config }), 0),
+    track(NO_PROGRESS, probeOf([checked({}, primary)], { config }), 0),
     3,
   );
   expect(abilities?.writable.status).toBe(status);
@@ -373,17 +379,38 @@ const readOnly = (value: unknown) => ({
   postgresql: { parameters: { Default_Transaction_Read_Only: value } },
 });
 
-test.for<[object | undefined, object, string, string]>([
-  [readOnly('ON'), {}, 'Unknown', 'default_transaction_read_only'],
-  [readOnly(true), {}, 'Unknown', 'default_transaction_read_only'],
-  [readOnly('off'), {}, 'True', 'not checked'],
-  [undefined, {}, 'Unknown', 'configuration'],
-  [{}, { state: 'unknown', xlog: undefined }, 'Unknown', 'max_connections'],
-])('with %j and the primary %j, Writable is only %s', ([config, primary, status, named]) => {
-  const progress = track(NO_PROGRESS, probeOf([primary], { config }), 0);
-  const { abilities, verdict } = classifyReplication(progress, 3);
-  expect(abilities?.writable).toEqual({ status, message: expect.stringContaining(named) });
-  expect(verdict).not.toBe('WritesRefused');
+const SHUT_OUT = { state: 'unknown', xlog: undefined };
+/** The members' clocks show 13:46:40. */
+const committed = (time: string) => ({
+  xlog: { replayed_location: 900, replayed_timestamp: `1970-01-12 ${time}.123456+00:00` },
+});
+
+test.for<[string, object | undefined, object, string, string, string?]>([
+  ['no login', readOnly('off'), {}, 'Unknown', 'Healthy'],
+  ['a login', {}, checked({}), 'True', 'Healthy'],
+  ['a wrong login', {}, checked({ doubt: 'wrong' }), 'Unknown', 'Healthy'],
+  ['no configuration', undefined, checked({}), 'Unknown', 'Healthy'],
+  ['a read-only default', readOnly('ON'), {}, 'False', 'WritesRefused'],
+  ['one that clients override', readOnly(true), {}, 'Unknown', 'Healthy', '13:46:00'],
+  ['one that the login overrides', readOnly(true), checked({}), 'True', 'Healthy'],
+  ['a full disk', {}, checked({ refusal: 'disk' }), 'False', 'WritesRefused'],
+  ['a Patroni that is shut out', {}, SHUT_OUT, 'Unknown', 'Unknown'],
+  [
+    'no connection left',
+    {},
+    checked({ refusal: 'connections' }, SHUT_OUT),
+    'False',
+    'WritesRefused',
+  ],
+])('Writable and the verdict with %s', ([, config, primary, status, wanted, time = '13:45:00']) => {
+  const probe = probeOf([primary, committed(time), committed(time)], { config });
+  const { abilities, verdict } = classifyReplication(track(NO_PROGRESS, probe, 0), 3);
+  const steps = advise(groupOf(), { verdict, probe, conditions: new Map() });
+  expect([abilities?.writable.status, verdict, steps.length > 0]).toEqual([
+    status,
+    wanted,
+    status === 'False',
+  ]);
 });
 
 test('no failover is advised while the lease is held, and its timers set the wait', () => {
@@ -395,4 +422,15 @@ test('no failover is advised while the lease is held, and its timers set the wai
   expect(advise(groupOf(), { verdict, probe, conditions: new Map() })).toMatchObject([
     { command: expect.stringContaining('logs') },
   ]);
+});
+
+test.for<[object, string]>([
+  [{ ...STORELESS, role: 'replica' }, 'NoPrimary'],
+  [STORELESS, 'Unknown'],
+  [SILENT, 'MinorityView'],
+])('nobody can read the store, and the last primary answers %j: %s', ([first, wanted]) => {
+  const probe = probeOf([first, STORELESS, STORELESS], { lease: undefined, views: {} });
+  const { verdict } = classifyReplication(track(NO_PROGRESS, probe, 0), 3);
+  const [step] = advise(groupOf(), { verdict, probe, conditions: new Map() });
+  expect([verdict, step?.command]).toEqual([wanted, expect.stringContaining('logs')]);
 });

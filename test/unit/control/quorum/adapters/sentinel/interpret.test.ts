@@ -6,8 +6,10 @@ import type {
   Sentinel,
   Server,
 } from '../../../../../../src/control/quorum/adapters/sentinel/answers.ts';
+import { coordinatorOf } from '../../../../../../src/control/quorum/adapters/sentinel/coordinator.ts';
 import { withPrimary } from '../../../../../../src/control/quorum/adapters/sentinel/data-loss.ts';
 import { interpret } from '../../../../../../src/control/quorum/adapters/sentinel/interpret.ts';
+import { membersOf } from '../../../../../../src/control/quorum/adapters/sentinel/members.ts';
 import { type Frame, recording } from '../../../../../fixtures/sentinel/recordings.ts';
 import { ofLength } from '../../../../../length.ts';
 
@@ -293,3 +295,24 @@ test.for([
     Object.assign(view, { downMs, primary: { ...view.primary, flags: downMs ? ['s_down'] : [] } });
   expect(probe().isFailoverDue).toBe(isDue);
 });
+
+test.for<[object, boolean]>([
+  [{ offset: '1' }, true],
+  [{ offset: '9', priority: 0 }, true],
+  [{ offset: '9', priority: 200 }, true],
+  [{ offset: '1', priority: 1 }, false],
+  [{ offset: '5' }, false],
+  [{ offset: undefined }, false],
+])(
+  'with the cut replica at %j, the Sentinel that reaches it runs the handover: %s',
+  ([rank, isAsked]) => {
+    const frame = duringFault('redis-s1');
+    const { answers, views, probe } = copyOf(frame);
+    const members = membersOf(answers, frame);
+    const primary = probe().members.find(({ role }) => role === 'primary')!;
+    const third = probe().members.find(({ misses }) => misses?.length === 0)!;
+    for (const each of views.flatMap(({ replicas }) => replicas))
+      Object.assign(each, members.podOf(each) === third.name ? { offset: '5' } : rank);
+    expect(coordinatorOf(members, probe(), primary.name)).toBe((isAsked ? third : primary).name);
+  },
+);
