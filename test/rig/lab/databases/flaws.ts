@@ -69,6 +69,11 @@ const flawsOfVerdicts = (scenario: Scenario, seen: Played): readonly string[] =>
   );
 };
 
+const endsCaughtUp = ({ statuses, stages }: Played) =>
+  statuses
+    .findLast(({ atMs }) => atMs < stages.at(-1)!.toMs)
+    ?.said.members?.every(({ state }) => state === 'Serving');
+
 /** Of a run with a policy: lists what the operator has said or done wrong, or left undone. */
 export const flawsOf = (scenario: Scenario, seen: Played): readonly string[] => {
   const { does = [], promotions = 0, restarts = [] } = scenario;
@@ -87,6 +92,7 @@ export const flawsOf = (scenario: Scenario, seen: Played): readonly string[] => 
     seen.isFenceLeft && 'a fence is left behind',
     seen.promotions > promotions && `${seen.promotions} promotions`,
     does.includes('Move') && seen.promotions === 0 && 'the primary has not changed',
+    does.includes('Move') && !endsCaughtUp(seen) && 'a replica is still behind after the handover',
     ...seen.restarted
       .filter((member) => !restarts.some((role) => seen.cast[role] === member))
       .map((member) => `member ${member} was restarted`),

@@ -284,7 +284,7 @@ export const PATRONI_EVENTS: Readonly<Record<string, Scenario<PatroniGroup>>> = 
       },
     ],
     promotions: 1,
-    restarts: ['primary', 'replica', 'other'],
+    restarts: ['primary'],
   },
   'cut-standby': {
     what: 'the synchronous standby is cut from the primary',
