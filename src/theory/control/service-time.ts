@@ -30,7 +30,7 @@ export interface ServiceTime {
 const MEMORY = 0.97;
 /** Behind a queue the old pods work off what new ones never saw, so such a step says little. */
 const QUEUED_WEIGHT = 0.05;
-/** No more than twice the answered requests are believed to arrive. */
+/** No more than twice the served requests are believed to arrive. */
 const STEEPEST_GROWTH = 0.5;
 
 const isQueued = ({ perSecond, meanSeconds, servers }: Answered): boolean =>
@@ -58,11 +58,21 @@ export const learnServiceTime = (known: ServiceTime, step: Answered): ServiceTim
 };
 
 /**
- * Returns the requests a second that arrive. Overloaded pods answer as many as they can, however many come; the
- * rest shows in how fast the wait grows.
- * @param growth seconds by which the mean duration grows in a second
+ * Returns the requests a second that arrive. Overloaded pods serve as many as they can, however many come. The rest
+ * shows in how fast the wait grows, and later in refusals; the sum of both would count it twice. While the wait
+ * shrinks, the pods work off a queue, and that is no rise of the demand.
+ * @param growth seconds by which the mean duration of the served requests grows in a second
  */
-export const arrivalRate = (step: Answered, growth: number): number =>
-  isQueued(step) && growth > 0
-    ? step.perSecond / (1 - Math.min(growth, STEEPEST_GROWTH))
-    : step.perSecond;
+export const arrivalRate = (
+  step: Answered,
+  growth: number,
+  { errorShare, lastPerSecond }: Readonly<Record<'errorShare' | 'lastPerSecond', number>>,
+): number => {
+  const { perSecond } = step;
+  if (!isQueued(step)) return perSecond;
+  const refused = perSecond * errorShare;
+  const admitted = (perSecond - refused) / (1 - Math.min(growth, STEEPEST_GROWTH));
+  if (growth > 0) return Math.max(perSecond, admitted);
+  // New pods shorten the mean wait too, so it proves no fall.
+  return Math.max(admitted + refused, Math.min(perSecond, lastPerSecond));
+};

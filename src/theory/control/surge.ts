@@ -161,7 +161,7 @@ const measure = (usual: Usual, { sample, ready, capacity }: Known) => {
     areCallsSlow,
     /** Most workers wait for slow calls. */
     isWaiting,
-    /** Hardly a worker is free, and it is more than one slow query. */
+    /** Almost no worker is free, and it is more than one slow query. */
     isStalled:
       isWaiting &&
       Math.max(occupied, newest.callSeconds / seconds) > FULL_SPEED * servers &&

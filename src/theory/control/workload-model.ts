@@ -7,7 +7,7 @@ import { arrivalRate, learnServiceTime, type ServiceTime } from './service-time.
 export interface WorkloadModel {
   readonly demand: DemandState;
   readonly service: ServiceTime;
-  /** Mean duration in the last step; `null`: not known. */
+  /** Mean duration of the requests that were served in the last step; `null`: not known. */
   readonly meanSeconds: number | null;
 }
 
@@ -28,6 +28,7 @@ interface Step {
   readonly at: number;
   readonly perSecond: number;
   readonly meanSeconds: number | null;
+  readonly errorShare: number;
   /** Workers of all pods that served. */
   readonly servers: number;
   /** False: the durations are those of a dependency that has a problem. */
@@ -56,18 +57,24 @@ const withoutNoise = (
 
 export const learnStep = (
   known: WorkloadModel,
-  { at, perSecond, meanSeconds, servers, isOwnWork, isSound, maxPerSecond, canSurge }: Step,
+  ended: Step,
   settings: DemandSettings,
 ): WorkloadModel => {
+  const { at, perSecond, meanSeconds, errorShare, servers } = ended;
+  const { isOwnWork, isSound, maxPerSecond, canSurge } = ended;
   const step = { perSecond, meanSeconds: meanSeconds ?? 0, servers };
-  const longer = step.meanSeconds - (known.meanSeconds ?? step.meanSeconds);
-  const seen = isOwnWork ? arrivalRate(step, longer / (at - known.demand.at)) : perSecond;
+  const served = meanSeconds === null || errorShare >= 1 ? null : meanSeconds / (1 - errorShare);
+  const longer = served === null ? 0 : served - (known.meanSeconds ?? served);
+  const lastPerSecond = known.demand.rates.at(-1) ?? perSecond;
+  const seen = isOwnWork
+    ? arrivalRate(step, longer / (at - known.demand.at), { errorShare, lastPerSecond })
+    : perSecond;
   const rate = canSurge ? withoutNoise(seen, known.demand, settings) : seen;
   const isRepresentative =
     isOwnWork && ((isSound && maxPerSecond === undefined) || known.service.weight === 0);
   return {
     demand: observeDemand(known.demand, at, Math.min(rate, maxPerSecond ?? rate), settings),
     service: isRepresentative ? learnServiceTime(known.service, step) : known.service,
-    meanSeconds,
+    meanSeconds: served,
   };
 };

@@ -55,7 +55,7 @@ const withoutSampledRates = ({ demand, service }: LearnedModel): LearnedModel =>
 /** Adds the newest sample to the model, if it is new. */
 export const learn = (before: LearnedModel, facts: ScalingFacts): LearnedModel => {
   if (facts.demand.kind === 'unknown') return before;
-  const { atMs, perSecond, meanSeconds, source, doubt, lastDay } = facts.demand.value;
+  const { atMs, perSecond, meanSeconds, errorShare, source, doubt, lastDay } = facts.demand.value;
   const at = atMs / 1_000;
   if (at <= before.demand.at) return before;
   const wasSampled =
@@ -68,6 +68,7 @@ export const learn = (before: LearnedModel, facts: ScalingFacts): LearnedModel =
     at,
     perSecond,
     meanSeconds,
+    errorShare,
     servers: serving.length * facts.step.params.slo.concurrency,
     isOwnWork: dependencyProblem(facts) === null,
     isSound: !isFailing(facts) && doubt === null,

@@ -26,7 +26,7 @@ export interface OwnSettings {
   readonly rules: ScaleRules;
   readonly demand: DemandSettings;
   readonly delivery?: Delivery | undefined;
-  /** Changes what is known after each figure: what a part of it is worth shows without it. */
+  /** Removes a part of the forecast's state after each sample, to measure what that part is worth. */
   readonly without?: ((state: DemandState) => DemandState) | undefined;
 }
 
@@ -65,6 +65,7 @@ export const ownScaler = (
       at,
       perSecond: count / stepSeconds,
       meanSeconds: count > 0 ? seconds / count : null,
+      errorShare: count > 0 ? failed / count : 0,
       servers: Math.min(ready, telemetry.readyAt(at - 1)) * concurrency,
       isOwnWork: true,
       isSound: failed <= ERROR_SHARE * count,

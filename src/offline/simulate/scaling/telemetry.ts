@@ -50,8 +50,9 @@ export class SimulatedTelemetry {
     const { arrivals, lost, busy, ready } = service;
     const begun = busy / serviceSeconds;
     const waited = Math.max(this.#dequeue(now, service, begun), this.#waitByChance(service));
-    // The sum of so many exponentially distributed service times.
-    const work = Math.max(0.1 * begun, begun + Math.sqrt(begun) * this.#random.normal());
+    // Log-normal, with the mean and variance of a sum of so many exponentially distributed service times.
+    const variance = Math.log1p(1 / Math.max(1, begun));
+    const work = begun * Math.exp(Math.sqrt(variance) * this.#random.normal() - variance / 2);
     const [here, end] = [now % KEPT, (now + Math.round(serviceSeconds)) % KEPT];
     this.#served[end] = begun;
     this.#seconds[end] = waited + work * serviceSeconds;

@@ -1,5 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
+import { SimulatedService } from '../../../../src/offline/simulate/scaling/service.ts';
+import {
+  SimulatedTelemetry,
+  STOCK_DELIVERY,
+} from '../../../../src/offline/simulate/scaling/telemetry.ts';
 import { arrivalRate, learnServiceTime } from '../../../../src/theory/control/service-time.ts';
 import { Random } from '../../../../src/theory/series/random.ts';
 
@@ -30,6 +35,30 @@ it.each([1, 4, 16].flatMap((servers) => [0.2, 0.9, 1.6].map((busy) => [servers, 
     const arriving = (busy * servers) / 0.1;
     const { step, growth } = played(servers, arriving);
     expect(learnServiceTime({ seconds: 0, weight: 0 }, step).seconds).toBeCloseTo(0.1, 2);
-    expect(arrivalRate(step, growth) / arriving).toBeCloseTo(1, 1);
+    expect(arrivalRate(step, growth, { errorShare: 0, lastPerSecond: 0 }) / arriving).toBeCloseTo(
+      1,
+      1,
+    );
   },
 );
+
+it.each([
+  ['two thirds are refused while the wait still grows', 1_200, 0.5, 2 / 3],
+  ['a queue is worked off', 2_400, -1, 0],
+  ['new pods answer at once', 1_200, -2, 0],
+])('1,200 arrivals a second count once when %s', (_, perSecond, growth, errorShare) => {
+  const step = { perSecond, meanSeconds: 5, servers: 40 };
+  expect(arrivalRate(step, growth, { errorShare, lastPerSecond: 1_200 })).toBeCloseTo(1_200);
+});
+
+it('simulated pods report the true mean duration of few requests', () => {
+  const pod = { serviceSeconds: 1, concurrency: 100, startSeconds: 1, startSpread: 0 };
+  const service = new SimulatedService(pod, { seconds: 5, percentile: 0.95 }, 1, 1);
+  const telemetry = new SimulatedTelemetry(pod, STOCK_DELIVERY);
+  for (let now = 0; now < 4_000; now += 1) {
+    service.tick(now, 1);
+    telemetry.record(now, service);
+  }
+  const { seconds, served } = telemetry.ended(0, 4_000);
+  expect(Math.abs(seconds / served - 1)).toBeLessThan(0.035);
+});

@@ -14,11 +14,11 @@ describe('repeated spikes', () => {
     expect(found.podHours / rival.podHours).toBeLessThan(1.4);
   });
 
-  it('that came yesterday are late for less than half as long as on the first day', () => {
+  it('that came yesterday have their pods in time, although replicas only double at each step', () => {
     const demand = spikyDemand('spikes by the clock', 100);
-    const firstDay = { ...demand, perSecond: demand.perSecond.slice(0, 86_400), warmUpSeconds: 0 };
-    const perDay = score(demand, hpa(70, ours)).violatedSeconds / 2;
-    expect(perDay).toBeLessThan(score(firstDay, hpa(70, ours)).violatedSeconds / 2);
+    // The second day is for learning to trust yesterday.
+    const found = score({ ...demand, warmUpSeconds: 2 * 86_400 }, hpa(70, ours));
+    expect(found.violatedSeconds).toBeLessThan(120);
   });
 
   it('are met by a surge about as well as by Knative, with a tenth of its reversals', () => {
