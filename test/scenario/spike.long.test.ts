@@ -4,57 +4,28 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { ReplicaHold } from '../../src/api/replica-hold.ts';
-import { bundleOperator } from '../rig/operator/bundle-operator.ts';
-import {
-  apply,
-  installKinds,
-  namespaceObject,
-  OPERATOR,
-  operatorObjects,
-} from '../rig/operator/objects.ts';
-import { startOperatorProcess } from '../rig/operator/operator-process.ts';
-import { weighNodeGroup } from '../rig/real-node/cgroups.ts';
+import { apply } from '../rig/operator/objects.ts';
 import type { RealNodeCluster } from '../rig/real-node/real-node-cluster.ts';
 import { reasonToSkipRealNode } from '../rig/real-node/requirements.ts';
 import { startRealNode } from '../rig/real-node/start-real-node.ts';
-import { arrivalsOf, isServed, type Outcome } from '../rig/surge/load.ts';
-import { POD } from '../rig/surge/pod.ts';
+import type { Outcome } from '../rig/surge/load.ts';
+import { addressOf, generateLoad, install, read, SHOP, scalingPolicy } from '../rig/surge/stage.ts';
 import { surgeImage, surgeObjects } from '../rig/surge/workload.ts';
 
 const skip = await reasonToSkipRealNode();
 if (skip !== undefined) console.warn(skip);
 
-const [SHOP, HOME] = ['shop', 'homeostat-system'];
 const NAMES = ['plain', 'surging', 'waiting'] as const;
 type Name = (typeof NAMES)[number];
-const GENERATOR = join(import.meta.dirname, '../rig/surge/generator.ts');
-const [CALM_SECONDS, SECONDS] = [80, 170];
+
+const [CALM_SECONDS, SECONDS] = [80, 200];
 /** Requests a second. Two pods serve twenty. */
 const [RATE, REPLICAS] = [10, 2];
 
-const policyOf = (name: Name) => ({
-  apiVersion: 'homeostat.dev/v1alpha1',
-  kind: 'HealingPolicy',
-  metadata: { name, namespace: SHOP },
-  spec: {
-    mode: 'Auto',
-    targets: [{ name: 'web', kind: 'Deployment', resourceName: name }],
-    actions: [
-      {
-        name: 'scale',
-        autoscale: {
-          slo: { latency: '2s', concurrency: POD.workers },
-          minReplicas: REPLICAS,
-          maxReplicas: 8,
-          surge: name !== 'plain',
-        },
-      },
-    ],
-  },
-});
+const policyOf = (name: Name) =>
+  scalingPolicy(name, { minReplicas: REPLICAS, maxReplicas: 14, surge: name !== 'plain' });
 
 let cluster: RealNodeCluster;
 let slowFromMs = Number.POSITIVE_INFINITY;
@@ -67,8 +38,11 @@ const database = createServer(({ url = '' }, response) => {
   setTimeout(() => response.end(), factor * Number(workMs));
 });
 
-const read = async <T>(api: string, path: string): Promise<T> =>
-  (await cluster.request<T>('GET', `${api}/namespaces/${SHOP}/${path}`)).body;
+const readyPods = async (name: Name): Promise<number> => {
+  type Deployment = { status: { readyReplicas?: number } };
+  const { status } = await read<Deployment>(cluster, '/apis/apps/v1', `deployments/${name}`);
+  return status.readyReplicas ?? 0;
+};
 
 /** @returns the address of its Service, when all its pods are Ready */
 const deploy = async (name: Name, endpoint: string): Promise<string> => {
@@ -81,24 +55,13 @@ const deploy = async (name: Name, endpoint: string): Promise<string> => {
     startSeconds: 10,
   });
   await apply(cluster, [deployment, service, policyOf(name)]);
-  await cluster.waitFor(`${name} has its pods`, async () => {
-    const { status } = await read<{ status: { readyReplicas?: number } }>(
-      '/apis/apps/v1',
-      `deployments/${name}`,
-    );
-    return status.readyReplicas === REPLICAS;
-  });
-  const { spec } = await read<{ spec: { clusterIP: string } }>('/api/v1', `services/${name}`);
-  await cluster.waitFor(`${name} answers`, () => isServed(spec.clusterIP, POD.serviceMs));
-  return spec.clusterIP;
+  await cluster.waitFor(`${name} has its pods`, async () => (await readyPods(name)) === REPLICAS);
+  return addressOf(cluster, name);
 };
 
 const send = async (hosts: readonly string[], factor: number): Promise<Outcome['answers']> => {
   const rates = new Float64Array(SECONDS).fill(RATE).fill(factor * RATE, CALM_SECONDS);
-  const input = JSON.stringify(arrivalsOf(rates, 1));
-  const sent = await cluster.exec([process.execPath, GENERATOR, ...hosts], { input });
-  expect(sent.code, sent.stderr).toBe(0);
-  return (JSON.parse(sent.stdout) as Outcome).answers;
+  return (await generateLoad(cluster, hosts, rates)).answers;
 };
 
 const resultOf = (name: Name) => {
@@ -116,6 +79,7 @@ const resultOf = (name: Name) => {
   return {
     status,
     refused,
+    changes,
     added: changes.filter(({ from, to, second }) => second > 0 && to > from),
   };
 };
@@ -123,29 +87,17 @@ const resultOf = (name: Name) => {
 describe.skipIf(skip !== undefined)('`surge` on a real node', () => {
   beforeAll(async () => {
     cluster = await startRealNode({ name: 'spike', dns: false, images: [await surgeImage()] });
-    // Starved of CPU, more pods would serve no more.
-    await weighNodeGroup(cluster.netnsName, 20);
     await once(database.listen(0, cluster.hostIp), 'listening');
-    const [main] = await Promise.all([bundleOperator(cluster), installKinds(cluster)]);
-    const rights = operatorObjects({ namespace: HOME, watches: SHOP });
-    await apply(cluster, [...[SHOP, HOME].map(namespaceObject), ...rights]);
-    const { ports } = await startOperatorProcess({
-      main,
-      namespace: HOME,
-      watchdog: cluster.watchdog,
-      kubeconfig: await cluster.kubeconfigFor({
-        serviceAccount: { namespace: HOME, name: OPERATOR },
-      }),
-      logFile: join(cluster.dir, 'operator.log'),
-      args: [`--watch-namespaces=${SHOP}`, `--otlp-http-address=${cluster.hostIp}:0`],
-    });
+    const startOperator = await install(cluster);
+    const { ports } = await startOperator('operator');
     const hosts = await Promise.all(
       NAMES.map((name) => deploy(name, `http://${cluster.hostIp}:${ports.http}`)),
     );
     slowFromMs = Date.now() + 1_000 * CALM_SECONDS;
     answers = (await Promise.all([send(hosts.slice(0, 2), 4), send(hosts.slice(2), 1)])).flat();
-    holds = (await read<{ items: ReplicaHold[] }>('/apis/homeostat.dev/v1alpha1', 'replicaholds'))
-      .items;
+    holds = (
+      await read<{ items: ReplicaHold[] }>(cluster, '/apis/homeostat.dev/v1alpha1', 'replicaholds')
+    ).items;
   });
   afterAll(async () => {
     database.close().closeAllConnections();
@@ -154,6 +106,15 @@ describe.skipIf(skip !== undefined)('`surge` on a real node', () => {
 
   it('refuses fewer requests of a fourfold spike', () => {
     expect(resultOf('surging').refused).toBeLessThan(resultOf('plain').refused);
+  });
+
+  it('gives pods back while the spike lasts, before any stabilization window is over', async () => {
+    const { changes } = resultOf('surging');
+    const most = Math.max(...changes.map(({ to }) => to));
+    const left = await readyPods('surging');
+    expect(changes.at(-1)?.to).toBeLessThan(most);
+    expect(left).toBeLessThan(most);
+    expect(left, 'four are busy all the time').toBeGreaterThan(4);
   });
 
   it('adds no pod for a slow database', () => {

@@ -2,7 +2,6 @@
 // Two equal Deployments on a real node get the same requests, which grow ninefold. Both have the same HPA on
 // CPU, fed by the real kubelet and metrics-server; one also has a policy, which has never seen this demand.
 // At the height of the surge the operator is killed. The next one gets no telemetry: all it finds is a floor.
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { FLOOR } from '../../src/base/domain/marks.ts';
@@ -10,30 +9,29 @@ import type { Floor } from '../../src/base/domain/scaling.ts';
 import { ratesOf } from '../../src/offline/simulate/scaling/trace/read-trace.ts';
 import { ofLength } from '../length.ts';
 import type { AuditEvent } from '../rig/control-plane/audit.ts';
-import { bundleOperator } from '../rig/operator/bundle-operator.ts';
-import {
-  apply,
-  installKinds,
-  namespaceObject,
-  OPERATOR,
-  operatorObjects,
-} from '../rig/operator/objects.ts';
-import { type OperatorProcess, startOperatorProcess } from '../rig/operator/operator-process.ts';
-import { weighNodeGroup } from '../rig/real-node/cgroups.ts';
+import { apply, OPERATOR } from '../rig/operator/objects.ts';
+import type { OperatorProcess } from '../rig/operator/operator-process.ts';
 import type { RealNodeCluster } from '../rig/real-node/real-node-cluster.ts';
 import { reasonToSkipRealNode } from '../rig/real-node/requirements.ts';
 import { startRealNode } from '../rig/real-node/start-real-node.ts';
-import { arrivalsOf, isServed, type Outcome, secondsAbove } from '../rig/surge/load.ts';
-import { POD } from '../rig/surge/pod.ts';
+import { type Outcome, secondsAbove } from '../rig/surge/load.ts';
+import {
+  addressOf,
+  generateLoad,
+  HOME,
+  install,
+  read,
+  SHOP,
+  scalingPolicy,
+} from '../rig/surge/stage.ts';
 import { surgeImage, surgeObjects } from '../rig/surge/workload.ts';
 
 const skip = await reasonToSkipRealNode();
 if (skip !== undefined) console.warn(skip);
 
-const [SHOP, HOME] = ['shop', 'homeostat-system'];
 const [PLAIN, HELPED] = ['plain', 'helped'];
 const NAMES = [PLAIN, HELPED];
-const GENERATOR = join(import.meta.dirname, '../rig/surge/generator.ts');
+
 const GOAL = { seconds: 2, percentile: 0.95 };
 const START_SECONDS = ofLength(10, 20);
 /** Requests a second, with straight lines between. One pod serves ten. */
@@ -45,24 +43,8 @@ const RATES = ratesOf({
 });
 const KILLED_AT_MS = 1_000 * (RATES.length - 35);
 
-const POLICY = {
-  apiVersion: 'homeostat.dev/v1alpha1',
-  kind: 'HealingPolicy',
-  metadata: { name: 'scale', namespace: SHOP },
-  spec: {
-    mode: 'Auto',
-    targets: [{ name: 'web', kind: 'Deployment', resourceName: HELPED }],
-    actions: [
-      {
-        name: 'scale',
-        autoscale: {
-          slo: { latency: `${GOAL.seconds}s`, concurrency: POD.workers },
-          expiry: '30s',
-        },
-      },
-    ],
-  },
-};
+/** The floor has expired when the Lease has. */
+const LEASE = ['--lease-duration=32s', '--renew-deadline=28s'];
 
 /** An HPA, a scale or a Lease, as much as is read here. */
 interface Written {
@@ -73,9 +55,6 @@ interface Written {
 let cluster: RealNodeCluster;
 let audit: readonly AuditEvent[] = [];
 let load: Outcome;
-
-const read = async <T>(api: string, plural: string, name: string): Promise<T> =>
-  (await cluster.request<T>('GET', `${api}/namespaces/${SHOP}/${plural}/${name}`)).body;
 
 const floorOn = ({ metadata }: Written): Floor | null =>
   JSON.parse(metadata.annotations?.[FLOOR] ?? 'null');
@@ -111,25 +90,6 @@ const resultOf = (name: string) => {
   return { seconds, mostPods: Math.max(...pods), text };
 };
 
-const startOperator = async (main: string, identity: string): Promise<OperatorProcess> =>
-  startOperatorProcess({
-    main,
-    namespace: HOME,
-    watchdog: cluster.watchdog,
-    kubeconfig: await cluster.kubeconfigFor({
-      serviceAccount: { namespace: HOME, name: OPERATOR },
-    }),
-    logFile: join(cluster.dir, `${identity}.log`),
-    args: [
-      `--identity=${identity}`,
-      `--watch-namespaces=${SHOP}`,
-      // The floor has expired when the Lease has.
-      '--lease-duration=32s',
-      '--renew-deadline=28s',
-      `--otlp-http-address=${cluster.hostIp}:0`,
-    ],
-  });
-
 /** @returns the address of its Service, when that answers */
 const deploy = async (name: string, { ports }: OperatorProcess): Promise<string> => {
   const endpoint = `http://${cluster.hostIp}:${ports.http}`;
@@ -137,37 +97,31 @@ const deploy = async (name: string, { ports }: OperatorProcess): Promise<string>
     cluster,
     surgeObjects({ namespace: SHOP, name, endpoint, startSeconds: START_SECONDS }),
   );
-  const { spec } = await read<{ spec: { clusterIP: string } }>('/api/v1', 'services', name);
-  await cluster.waitFor(`${name} answers`, () => isServed(spec.clusterIP, POD.serviceMs));
-  return spec.clusterIP;
+  return addressOf(cluster, name);
 };
 
 describe.skipIf(skip !== undefined)('a surge, with and without a policy on the HPA', () => {
   beforeAll(async () => {
     cluster = await startRealNode({ name: 'surge', dns: false, images: [await surgeImage()] });
-    // Pods and generator need half a core. Starved of it, more pods would serve no more.
-    await weighNodeGroup(cluster.netnsName, 20);
-    const [main] = await Promise.all([bundleOperator(cluster), installKinds(cluster)]);
-    const rights = operatorObjects({ namespace: HOME, watches: SHOP });
-    await apply(cluster, [...[SHOP, HOME].map(namespaceObject), ...rights, POLICY]);
-    const first = await startOperator(main, 'first');
+    const startOperator = await install(cluster);
+    await apply(cluster, [scalingPolicy(HELPED, { expiry: '30s' })]);
+    const first = await startOperator('first', LEASE);
     const hosts = await Promise.all(NAMES.map((name) => deploy(name, first)));
-    const input = JSON.stringify(arrivalsOf(RATES, 1));
-    const [sent] = await Promise.all([
-      cluster.exec([process.execPath, GENERATOR, ...hosts], { input }),
+    [load] = await Promise.all([
+      generateLoad(cluster, hosts, RATES),
       sleep(KILLED_AT_MS).then(() => {
         first.signal('SIGKILL');
-        return startOperator(main, 'successor');
+        return startOperator('successor', LEASE);
       }),
     ]);
-    expect(sent.code, sent.stderr).toBe(0);
-    load = JSON.parse(sent.stdout);
     for (const { message, detail } of first.log())
       if (message === 'the scaling of a workload has changed') console.log(detail);
     await cluster.waitFor(
       'no floor stands',
       async () =>
-        floorOn(await read('/apis/autoscaling/v2', 'horizontalpodautoscalers', HELPED)) === null,
+        floorOn(
+          await read(cluster, '/apis/autoscaling/v2', `horizontalpodautoscalers/${HELPED}`),
+        ) === null,
     );
     audit = await cluster.audit.read();
   });
