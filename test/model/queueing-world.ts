@@ -31,6 +31,9 @@ export class QueueingWorld extends ScalingWorld {
   source: 'spans' | 'metrics' = 'spans';
   /** What each pod's gauge of active requests counts beyond them; `null`: there is no gauge. */
   heldOpen: number | null = null;
+  gauge = 'http.server.active_requests';
+  /** The service name under which each request is reported a second time, as a sidecar proxy does. */
+  repeatedBy: string | null = null;
   readonly #random: Random;
   readonly #freeMs = new Map<string, number[]>();
   #open: Request[] = [];
@@ -97,9 +100,17 @@ export class QueueingWorld extends ScalingWorld {
       id: 1,
       kind: 'server',
       service: 'web',
+      claimsService: true,
       durationMs: endMs - request.startMs,
     };
-    if (workMs === 0) return [{ ...span, status: 'error' }];
+    const spans =
+      this.repeatedBy === null
+        ? [span]
+        : [
+            { ...span, parent: 9 },
+            { ...span, id: 9, service: this.repeatedBy },
+          ];
+    if (workMs === 0) return spans.map((each) => ({ ...each, status: 'error' }));
     const call: TestSpan = {
       ...span,
       id: 2,
@@ -108,7 +119,7 @@ export class QueueingWorld extends ScalingWorld {
       startMs: endMs - workMs,
       durationMs: workMs,
     };
-    return this.hasCalls ? [call, span] : [span];
+    return this.hasCalls ? [call, ...spans] : spans;
   }
 
   #points({ metadata: { uid, name } }: ModelObject, ended: readonly Request[]): MetricPoint[] {
@@ -152,10 +163,16 @@ export class QueueingWorld extends ScalingWorld {
         served.map(({ workMs }) => workMs),
       ),
     ];
+    if (!this.hasCalls) histograms.pop();
+    if (this.repeatedBy !== null) {
+      const proxy = { claim: { ...claim, serviceName: this.repeatedBy }, sender: `${uid} proxy` };
+      for (const each of histograms.slice(0, 2))
+        histograms.push({ ...each, series: { ...each.series, ...proxy } });
+    }
     const gauge: MetricPoint = {
       kind: 'level',
       timeMs,
-      series: { ...series, quantity: 'http.server.active_requests' },
+      series: { ...series, quantity: this.gauge },
       value: (this.heldOpen ?? 0) + this.#open.filter(({ podUid }) => podUid === uid).length,
     };
     return [

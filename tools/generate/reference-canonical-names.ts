@@ -38,10 +38,11 @@ event and a log record both report counts once for each trace, span and type.`;
 const UNIT_NAMES = { ...CANONICAL_UNIT, count: '1' } as const;
 
 const oldName = (old: string | OldName): string => {
-  const { name, unit, set, where } = typeof old === 'string' ? { name: old } : old;
+  const { name, unit, set, where, wherePrefix } = typeof old === 'string' ? { name: old } : old;
   const notes = [
     ...(unit === undefined ? [] : [unit]),
     ...Object.entries(set ?? {}).map(([key, value]) => `${code(key)} = ${value}`),
+    ...(wherePrefix ? [`only ${code(wherePrefix[0])} = ${wherePrefix[1]}…`] : []),
     ...(where === undefined ? [] : [`only ${code(where[0])} = ${where[1]}`]),
   ];
   return notes.length === 0 ? code(name) : `${code(name)} (${notes.join('; ')})`;

@@ -77,6 +77,8 @@ export class Span implements SpanIds {
   peerKind = 0;
   /** How the ledger classified it. */
   requestKind: RequestKind = 'none';
+  /** For a request: its service has already reported it with another span. */
+  isRepeated = false;
   /** The service graph's id for the peer. It outlives the batch. */
   peerId = 0;
   #rows!: SpanRows;

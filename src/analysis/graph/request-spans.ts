@@ -178,7 +178,8 @@ export class RequestSpans {
     }
     const isError = span.isFailed;
     if (isError && !isFlagged) this.#failOperation(sequence);
-    if (this.#own > 0) this.#leaveOut(sequence, LEFT_OUT.repeated, isError && this.#hasOwnFailed);
+    span.isRepeated = this.#own > 0;
+    if (span.isRepeated) this.#leaveOut(sequence, LEFT_OUT.repeated, isError && this.#hasOwnFailed);
     else if (kind === 'stream') this.#leaveOut(sequence, LEFT_OUT.stream, false);
   }
 

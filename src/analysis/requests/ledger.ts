@@ -289,7 +289,7 @@ export class RequestLedger {
 }
 
 /** Preforked workers share a key and are summed; a proxy and the application behind it have different keys. */
-const programOf = ({
+export const programOf = ({
   claim: { container = '', serviceName = '' },
   via = '',
 }: MetricSeries): string => `${container}/${serviceName}/${via}`;

@@ -49,7 +49,7 @@ export interface QueueSample {
   readonly delaySeconds: number;
   /** Requests represented by each one reported. */
   readonly weight: number;
-  /** `http.server.active_requests` of all pods; `null`: not sent, or too late. */
+  /** The gauges of active requests of all pods; `null`: not sent, or too late. */
   readonly active: number | null;
 }
 

@@ -53,6 +53,21 @@ describe.each(ofLength([1], [1, 2, 3]))('`surge`, seed %d', (seed) => {
     const gauged = await resultOf(0);
     expect(gauged).toBeGreaterThan(await resultOf(null));
     expect(await resultOf(1_000)).toBe(gauged);
+    const meshed = await calm({ heldOpen: 0, gauge: 'proxy.server.active_requests' });
+    expect(await peak(meshed, 10, 55)).toBe(gauged);
+  });
+
+  it.each<[string, Setup]>([
+    ["a proxy's spans", { repeatedBy: 'web.shop' }],
+    ["a proxy's metric", { repeatedBy: 'web.shop', source: 'metrics' }],
+    ["a framework's spans", { repeatedBy: 'web' }],
+  ])('counts a request once despite %s', async (_, setup) => {
+    const world = await calm(setup);
+    for (let step = 0; step < 4; step += 1) {
+      await world.run(5, 30);
+      expect(world.status.surge?.state).toBe('NoQueue');
+    }
+    expect(await peak(world, 15, 120)).toBeGreaterThan(16);
   });
 
   it.each([
@@ -142,6 +157,39 @@ describe.each(ofLength([1], [1, 2, 3]))('`surge`, seed %d', (seed) => {
     await world.run(90, areRemoved ? 20 : 80);
     expect(most).toBeGreaterThan(16);
     expect(world.replicas < most).toBe(areRemoved);
+  });
+
+  it('gives the pods back although the gauge is stuck, and keeps those that a lasting load needs', async () => {
+    const world = await calm({ heldOpen: 0 });
+    await world.run(15, 80);
+    world.heldOpen = 500;
+    await world.run(80);
+    for (let step = 0; step < ofLength(2, 90); step += 1) {
+      expect(await peak(world, 10, 80)).toBeLessThanOrEqual(16);
+      expect(world.replicas).toBeGreaterThan(8);
+    }
+  });
+
+  it('keeps its pods while they start more slowly than usual', async () => {
+    const world = await calm({}, { autoscale: { startup: '5s' } });
+    const old = new Set(world.web.pods().map(({ metadata }) => metadata.name));
+    for (let step = 0; step < 12; step += 1) {
+      await world.run(5, 80);
+      for (const { metadata } of world.web.pods())
+        if (!old.has(metadata.name)) world.web.setReady(metadata.name, false);
+    }
+    expect(world.replicas).toBeGreaterThan(16);
+  });
+
+  it('uses a metric when spans are too late', async () => {
+    const world = await calm({ source: 'metrics' });
+    const { pipeline } = world;
+    world.pipeline = (spans) => [
+      ...pipeline(spans),
+      ...spans.map((span) => ({ ...span, startMs: (span.startMs ?? 0) - 30_000 })),
+    ];
+    await world.run(20);
+    expect(world.status.surge?.state).toBe('NoQueue');
   });
 
   it('gives back pods that cannot be scheduled', async () => {

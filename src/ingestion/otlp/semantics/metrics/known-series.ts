@@ -121,7 +121,10 @@ export class KnownSeries implements Stateful<SeriesState | undefined> {
     this.name = applies(metric.name) ? metric.name : (metric.name.otherwise ?? metric.name);
     const read = this.name.isOfSpans ? asRequestAttributes(attributes) : attributes;
     this.#attributes = labelled?.attributes ?? read ?? NO_ATTRIBUTES;
-    this.isWanted = applies(this.name) && read !== undefined;
+    const { wherePrefix } = this.name;
+    const hasPrefix =
+      !wherePrefix || (attributes.get(wherePrefix[0]) ?? '').startsWith(wherePrefix[1]);
+    this.isWanted = applies(this.name) && hasPrefix && read !== undefined;
   }
 
   /** The canonical series. */

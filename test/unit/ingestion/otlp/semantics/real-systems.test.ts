@@ -201,6 +201,23 @@ const served = (
 });
 
 describe('the sidecar of Istio', () => {
+  it('has the requests in flight at each inbound port', () => {
+    const inbound = ['inbound_0.0.0.0_8080', 'inbound_0.0.0.0_9090;'];
+    const dataPoints = [...inbound, 'outbound_0.0.0.0_80', 'stats', 'admin'].map((stringValue) => ({
+      attributes: [{ key: 'http_conn_manager_prefix', value: { stringValue } }],
+      timeUnixNano: nano(NOW),
+      asDouble: 1,
+    }));
+    const metric = { name: 'envoy_http_downstream_rq_active', gauge: { dataPoints } };
+    expect(series(feed(new Normaliser(), 'metrics', metricsRequest([metric])))).toEqual(
+      inbound.map((each) => [
+        'level',
+        'proxy.server.active_requests',
+        { http_conn_manager_prefix: each },
+      ]),
+    );
+  });
+
   it('counts what it lets in as requests of its pod, and not what it lets out', () => {
     const run = (reporter: string) => {
       const tags = { reporter, response_code: '503', destination_workload: 'web' };

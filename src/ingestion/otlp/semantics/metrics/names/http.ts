@@ -65,6 +65,15 @@ export const HTTP: readonly Quantity[] = [
     old: [{ name: 'http.client.duration', unit: 'ms' }, micrometer('client')],
   }),
   level('http.server.active_requests', 'count'),
+  // Istio's sidecar. It is no other name for the above, in which the deadlock detector reads the program's own count.
+  level('proxy.server.active_requests', 'count', {
+    old: [
+      {
+        name: 'envoy_http_downstream_rq_active',
+        wherePrefix: ['http_conn_manager_prefix', 'inbound_'],
+      },
+    ],
+  }),
   level('http.client.active_requests', 'count'),
   level('http.client.open_connections', 'count'),
   level('kestrel.active_connections', 'count'),

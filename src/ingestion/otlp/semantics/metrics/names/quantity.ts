@@ -22,6 +22,8 @@ export interface OldName {
   readonly set?: Readonly<Record<string, string>>;
   /** The only points that count, by an attribute and its value. */
   readonly where?: readonly [key: string, value: string];
+  /** The same by the start of a value. The attribute is kept. */
+  readonly wherePrefix?: readonly [key: string, prefix: string];
   /** The spanmetrics connector makes it of spans. Such a name has one meaning for each `where`. */
   readonly isOfSpans?: true;
   /** A gauge whose value is a counter since an unknown start. */
