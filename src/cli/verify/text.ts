@@ -116,7 +116,7 @@ const printVerdict = (page: Page, result: Result, isWide: boolean): void => {
   const rules = new Set(left.filter(({ kind }) => kind === 'InvariantSpec').map(objectText));
   const without = [
     rules.size > 0 && counted(rules.size, 'InvariantSpec'),
-    left.some(({ kind }) => kind !== 'InvariantSpec') && 'the steps that were not explored',
+    left.some(({ kind }) => kind !== 'InvariantSpec') && 'the parts that were not explored',
   ].filter(Boolean);
   const except = without.length === 0 ? '' : `, without ${without.join(' and ')}`;
   page.line(

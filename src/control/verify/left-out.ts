@@ -4,7 +4,7 @@ import { actionOf, detectorOf } from '../../api/healing-policy.ts';
 import { UNAVAILABLE } from '../../base/domain/outage.ts';
 import type { Invariants } from './model/invariants.ts';
 import type { Model } from './model/model.ts';
-import { MAX_REPLICAS, type World } from './model/world.ts';
+import type { World } from './model/world.ts';
 
 /** Any other action counts as left out, also one that is added later. */
 const MODELLED = ['restart', 'resize', 'rollback', 'autoscale'];
@@ -23,9 +23,7 @@ export const stepsLeftOut = ({ policies }: World): Invariants['notExplored'] =>
   });
 
 /** Says why a finished search still does not show that its properties hold; `null`: it does. */
-export const whyPartial = ({ world, mostReplicas, invariants }: Model): string | null => {
-  if (mostReplicas > MAX_REPLICAS)
-    return `it may be scaled to ${mostReplicas} replicas, and only ${MAX_REPLICAS} were explored`;
+export const whyPartial = ({ world, invariants }: Model): string | null => {
   const reverts = world.policies.some(({ value }) =>
     value.spec.actions.some((step) => 'revert' in step),
   );

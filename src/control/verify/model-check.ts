@@ -51,6 +51,7 @@ const boundsOf = ({ model, graph }: Explored, { maxStates }: Limits): string => 
   const isSized = !model.world.inventory.isAssumed || sizes.length > 1;
   return [
     isSized ? `replicas ${sizes.join(', ')}` : 'only the rules of its policies',
+    ...(model.mostReplicas > MAX_REPLICAS ? [`not beyond ${MAX_REPLICAS} replicas`] : []),
     ...(model.faults.length > 0 ? [`loss of one ${model.faults.join(' or ')}`] : []),
   ].join('; ');
 };

@@ -45,7 +45,7 @@ export interface WorkloadResult {
   readonly states: number;
   /** What the search covered, or why it ended early. */
   readonly bounds: string;
-  /** InvariantSpecs that the model cannot evaluate and policies with steps that it lacks, each with the reason. */
+  /** Rules and steps that the model lacks, and values of patches and copies, each with the reason. */
   readonly notExplored: readonly { readonly object: ObjectId; readonly reason: string }[];
 }
 
@@ -147,6 +147,7 @@ const checkModels = (
   inventories: readonly Inventory[],
   repairs: Repairs,
   budget: Budget,
+  copiesOf: (manifest: Manifest) => readonly Manifest[],
 ): Pick<Report, 'findings' | 'workloads'> => {
   const all = inventories.map((inventory) => repairs.check(inventory));
   const results = all.map((checked) => {
@@ -166,7 +167,10 @@ const checkModels = (
       isCutShort,
       ...(checked.partial && { isPartial: true }),
       states,
-      notExplored,
+      notExplored: [
+        ...notExplored,
+        ...manifestsOf(inventory).flatMap((each) => contradictedIn(each, copiesOf(each))),
+      ],
       bounds: isUndecided ? OVERDUE : (checked.isComplete && checked.partial) || checked.bounds,
     };
     return { findings, result };
@@ -216,11 +220,10 @@ export const checkManifests = (
   const gaps = [
     ...uncheckedIn(manifests, all, circumstances),
     ...inventories.flatMap(unreadableOf),
-    ...inventories.flatMap(manifestsOf).flatMap((each) => contradictedIn(each, copiesOf(each))),
   ];
   const unchecked = [...new Map(gaps.map((each) => [JSON.stringify(each), each])).values()];
   const repairs = new Repairs({ manifests, inventories: all, circumstances }, budget);
-  const { findings: modelled, workloads } = checkModels(inventories, repairs, budget);
+  const { findings: modelled, workloads } = checkModels(inventories, repairs, budget, copiesOf);
   const findings = [...modelled, ...checkConfiguration(readable, repairs, modelled)];
   const others = manifests.filter((each) => !isUsable(each));
   const skipped = [...Map.groupBy(others, ({ id }) => id.kind)].map(([kind, { length }]) => [

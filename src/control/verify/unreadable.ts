@@ -120,10 +120,7 @@ export const unreadableIn = (manifest: Manifest): readonly Unchecked[] => {
 };
 
 /** Lists the values of an object that a patch or a second copy sets differently. Only one of each is explored. */
-export const contradictedIn = (
-  manifest: Manifest,
-  copies: readonly Manifest[],
-): readonly Unchecked[] => {
+export const contradictedIn = (manifest: Manifest, copies: readonly Manifest[]) => {
   const isRule = textAt(manifest.raw, 'apiVersion').startsWith('homeostat.dev/');
   const paths = isRule ? [['spec']] : valuesOf(manifest).map(([path]) => path);
   const valueAt = ({ raw }: Manifest, path: Field['path']) =>
@@ -133,9 +130,7 @@ export const contradictedIn = (
       copies.some((each) => ![undefined, valueAt(manifest, path)].includes(valueAt(each, path))),
     )
     .map((path) => ({
-      cause: 'Unreadable',
       object: manifest.id,
-      path,
-      message: `a patch or a second copy has another \`${pathText(path)}\`: render and verify each environment by itself`,
+      reason: `with the \`${pathText(path)}\` of a patch or a second copy (render and verify each environment by itself)`,
     }));
 };

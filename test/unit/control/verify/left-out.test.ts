@@ -5,7 +5,6 @@ import { checkManifests } from '../../../../src/control/verify/report.ts';
 import {
   CIRCUMSTANCES,
   deployment,
-  hpa,
   invariant,
   manifestsOf,
   policy,
@@ -40,8 +39,7 @@ it.each([
   ['a DaemonSet', false, [all, agent]],
   ['a workloadRef', false, [all, rollout({ template: undefined, workloadRef: { name: 'web' } })]],
   ['a placeholder', false, [all, rollout({ strategy: { canary: { maxSurge: '$SURGE' } } })]],
-  ['an HPA beyond the model', false, [all, hpa(web, 3, 1_001)]],
-  ['autoscale beyond the model', false, [scalingPolicy(web, { maxReplicas: 1_001 })]],
+  ['autoscale beyond the model', true, [scalingPolicy(web, { maxReplicas: 1_001 })]],
   ['a revert under a rule', false, [reverting, invariant(web, { minReady: { replicas: 2 } })]],
 ])('with %s it holds: %s', (_, holds, objects) => {
   const manifests = manifestsOf([web, ...objects]);
@@ -81,11 +79,13 @@ it.each([
 );
 
 it.each([
-  ['an equal copy', 'Holds', deployment({ replicas: 3 })],
-  ['a patch of another field', 'Holds', { ...web, spec: { progressDeadlineSeconds: 60 } }],
-  ['a smaller copy', 'Inconclusive', deployment({ replicas: 1 })],
-  ['a patch of the replicas', 'Inconclusive', { ...web, spec: { replicas: 1 } }],
-  ['another policy of the same name', 'Inconclusive', reverting],
-])('beside %s the result is %s', (_, verdict, copy) => {
-  expect(reportOf(manifestsOf([web, all, copy])).verdict).toBe(verdict);
+  ['an equal copy', 0, deployment({ replicas: 3 })],
+  ['a patch of another field', 0, { ...web, spec: { progressDeadlineSeconds: 60 } }],
+  ['a smaller copy', 1, deployment({ replicas: 1 })],
+  ['a patch of the replicas', 1, { ...web, spec: { replicas: 1 } }],
+  ['another policy of the same name', 1, reverting],
+])('beside %s the first counts, and %i values are named as not explored', (_, count, copy) => {
+  const { verdict, workloads } = reportOf(manifestsOf([web, all, copy]));
+  expect(verdict).toBe('Holds');
+  expect(workloads[0]?.notExplored).toHaveLength(count);
 });

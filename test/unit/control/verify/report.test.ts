@@ -305,7 +305,7 @@ describe('what is not explored', () => {
     const manifests = manifestsOf([web, policy(web)]);
     expect(checkManifests(manifests, CIRCUMSTANCES, budget).verdict).toBe('Inconclusive');
     expect(check(deployment({ replicas: 2 ** 31 - 1 }), policy(web)).verdict).toBe('Inconclusive');
-    expect(check(web, policy(web), hpa(web, 1, 2 ** 31 - 1)).verdict).toBe('Inconclusive');
+    expect(check(web, policy(web), hpa(web, 1, 2 ** 31 - 1)).verdict).toBe('Holds');
   });
 
   it.each([{ restart: null }, { hibernate: {} }])(
