@@ -168,13 +168,16 @@ it.each([
   ['console.url=ops.example.com,console.enabled=false', 'must be https://'],
   ['console.url=https://ops.example.com/homeostat', 'no path'],
   ['console.sessionDuration=1d', '24h'],
-  [
-    'console.impersonation.enabled=true,console.impersonation.usernamePrefix=oidc:,console.impersonation.users={a@example.com}',
-    'oidc:a@example.com',
-  ],
   ['console.httpRoute.enabled=true', 'needs console.httpRoute.parentRefs'],
 ])('refuses %s', async (setting, says) => {
   const { code, stderr } = await template([...ON, `--set=${setting}`]);
   expect(code).not.toBe(0);
   expect(stderr).toContain(says);
+});
+
+it('still renders users without the prefix, so that such a release can be upgraded', async () => {
+  const { all } = await render(
+    `--set=${IMPERSONATE},console.impersonation.usernamePrefix=oidc:,console.impersonation.users={ann}`,
+  );
+  expect(all('Deployment')).toHaveLength(2);
 });

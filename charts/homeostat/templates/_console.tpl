@@ -89,12 +89,6 @@ labels: {{- include "homeostat.consoleLabels" (first .) | nindent 2 }}
 {{- fail (printf "console.impersonation lists %q: a name must not be empty, contain * or begin with system:" (toString .)) -}}
 {{- end -}}
 {{- end -}}
-{{- $prefix := .usernamePrefix | default "" -}}
-{{- $canLogIn := false -}}
-{{- range .users }}{{ $canLogIn = or $canLogIn (hasPrefix $prefix (toString .)) }}{{ end -}}
-{{- if and .users (not $canLogIn) -}}
-{{- fail (printf "no name in console.impersonation.users begins with the usernamePrefix %q, so nobody could use the console: write %q" $prefix (print $prefix (first .users))) -}}
-{{- end -}}
 {{- if and .constrained (semverCompare "<1.35-0" $.Capabilities.KubeVersion.Version) -}}
 {{- fail "console.impersonation.constrained needs Kubernetes 1.36, or 1.35 with the feature gate ConstrainedImpersonation" -}}
 {{- end -}}
