@@ -54,7 +54,9 @@ const found = async (cluster: Cluster, said: string): Promise<readonly FoundWork
   const referring = all.filter(
     ({ object }) => textAt(object, 'spec', 'workloadRef', 'name') === name,
   );
-  return referring.length > 0 ? referring : all;
+  if (referring.length > 0) return referring;
+  const builtIn = all.filter(({ type }) => type.group === 'apps');
+  return builtIn.length > 0 ? builtIn : all;
 };
 
 /** Names of the workloads of the namespace, for whoever types or has mistyped one. */
