@@ -32,6 +32,12 @@ spec:
     # requestRate and newLogPattern are left out: they also fire when no request is harmed.
   actions:
     # In Approve and Auto, rollback needs the chart value rbac.rollback=true.
-    - { name: back, rollback: { startupGrace: 5m, argoRollouts: Allow } } # lets new pods exit for that long while the previous ones serve
-    - { name: restart, restart: { stateful: RequireApproval, argoRollouts: Allow } } # asks before it restarts what may hold data
+    - name: back
+      rollback:
+        startupGrace: 5m # lets new pods exit for that long while the previous ones serve
+        argoRollouts: Allow # rolls back a promoted Argo Rollout without approval
+    - name: restart
+      restart:
+        stateful: RequireApproval # asks before it restarts what may hold data
+        argoRollouts: Allow # restarts pods of an Argo Rollout without approval
     - { name: undo, revert: {} } # asks to undo the change behind a failure, with the chart value revert.enabled=true

@@ -60,7 +60,7 @@ export const RECOMMENDED_CHANGES = `
     - rollback
     - argoRollouts
   value: Allow
-  comment: lets new pods exit for that long while the previous ones serve
+  comment: rolls back a promoted Argo Rollout without approval
 - path:
     - actions
     - restart
@@ -74,7 +74,7 @@ export const RECOMMENDED_CHANGES = `
     - restart
     - argoRollouts
   value: Allow
-  comment: asks before it restarts what may hold data
+  comment: restarts pods of an Argo Rollout without approval
 - path:
     - actions
     - undo
