@@ -191,7 +191,7 @@ export const isNotReadyYet = ({
   (phase === 'Pending' ||
     containers.some(({ startedAtMs }) => startedAtMs !== null && startedAtMs >= notReadySinceMs));
 
-/** How a Deployment or an Argo Rollout replaces its pods, as it stands in its spec. */
+/** How a Deployment or an Argo Rollout replaces its pods, according to its spec. */
 export interface RolloutFacts {
   /** `RollingUpdate`, which includes a canary, `Recreate` or `BlueGreen`. */
   readonly strategy: string;

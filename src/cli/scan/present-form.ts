@@ -3,7 +3,7 @@
 import { podCondition } from '../../kubernetes/objects/pod-trouble.ts';
 import { at, listAt } from '../../kubernetes/objects/raw-json.ts';
 
-/** A field that tells each kind from the later ones. */
+/** A field that distinguishes each kind from the later ones. */
 const SIGNS = {
   Pod: ['spec', 'containers'],
   Event: ['involvedObject'],

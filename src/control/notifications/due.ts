@@ -129,7 +129,7 @@ const stateBefore = (
   ...lastSent,
 });
 
-/** Returns the severity of the problem as it stands, not of this message. */
+/** Returns the current severity of the problem, not of this message. */
 export const severityIn = ({ problem, episode, news, audience }: DueMessage): Severity => {
   if (episode.incidents.some(isEscalated)) return audience.severityAt('Escalated');
   return audience.severityAt(news !== 'Resolved' && problem.waiting.length > 0 ? 'Asked' : 'Found');

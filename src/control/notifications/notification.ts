@@ -63,7 +63,7 @@ export interface Notification {
   /** The same in all notifications about one problem. */
   readonly id: string;
   readonly news: News | Update;
-  /** Of the problem as it stands, not of this message. */
+  /** Of the problem now, not of this message. */
   readonly severity: Severity;
   readonly impactLevel: ImpactLevel;
   /** The Incident in the console, with its request if exactly one is pending. */

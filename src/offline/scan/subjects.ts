@@ -43,7 +43,7 @@ const isExpectedReady = ({ facts, trouble, obstacle, runsToCompletion }: Observe
     : isPending && isStuck;
 };
 
-/** It wants as many pods as it has. Without its object a Job has no runs, so it is judged by its pods too. */
+/** It wants as many pods as it has. Without its object a Job has no runs, so it is evaluated by its pods too. */
 const inferred = (all: readonly ObservedPod[]): readonly Subject[] => {
   const owner = ownerOf((all[0] as ObservedPod).facts);
   const type = { kind: owner.kind, apiVersion: isBatch(owner) ? '' : owner.apiVersion };
