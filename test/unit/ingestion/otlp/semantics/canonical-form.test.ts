@@ -82,11 +82,12 @@ describe('an old name', () => {
   const plain = oldNames.filter(([, , old]) => old.codes === undefined && !old.isCounterGauge);
 
   it.each(plain)('%s comes out as its new name does', (name, quantity, old) => {
-    const attributes = old.where === undefined ? {} : { [old.where[0]]: old.where[1] };
+    const kept = old.wherePrefix ? { [old.wherePrefix[0]]: `${old.wherePrefix[1]}80` } : {};
+    const attributes = old.where === undefined ? kept : { [old.where[0]]: old.where[1] };
     const unit = old.unit ?? CANONICAL_UNIT[quantity.dimension];
     const scale = unit === 'ms' ? 1_000 : unit === 'ns' ? 1e9 : 1;
     // A span without a status has succeeded.
-    const implied = old.isOfSpans ? { 'otel.status_code': 'OK' } : (old.set ?? {});
+    const implied = old.isOfSpans ? { 'otel.status_code': 'OK' } : (old.set ?? kept);
     const expected = canonical(metricOf(quantity, quantity.name, { attributes: implied }));
     expect(expected).toHaveLength(1);
     // By the unit of the point, and by that of the name when the point has none.

@@ -43,8 +43,8 @@ const FOREIGN = new Set([
 const OWN = Object.entries(AREAS)
   .filter(([area]) => !FOREIGN.has(area))
   .flatMap(([, quantities]) => quantities)
-  // Micrometer's: the conventions have no metric for deadlocks.
-  .filter(({ name }) => name !== 'jvm.threads.deadlocked')
+  // The conventions have no metric for deadlocks, and none for a proxy.
+  .filter(({ name }) => name !== 'jvm.threads.deadlocked' && !name.startsWith('proxy.'))
   .filter(
     ({ name }) => !name.startsWith('otelcol_') && !name.startsWith('system.cpu.load_average'),
   );
