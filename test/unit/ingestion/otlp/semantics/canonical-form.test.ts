@@ -78,11 +78,14 @@ const oldNames = QUANTITIES.flatMap((quantity) =>
   }),
 );
 
+const keptBy = ({ wherePrefix }: OldName): Record<string, string> =>
+  wherePrefix ? { [wherePrefix[0]]: `${wherePrefix[1]}80` } : {};
+
 describe('an old name', () => {
   const plain = oldNames.filter(([, , old]) => old.codes === undefined && !old.isCounterGauge);
 
   it.each(plain)('%s comes out as its new name does', (name, quantity, old) => {
-    const kept = old.wherePrefix ? { [old.wherePrefix[0]]: `${old.wherePrefix[1]}80` } : {};
+    const kept = keptBy(old);
     const attributes = old.where === undefined ? kept : { [old.where[0]]: old.where[1] };
     const unit = old.unit ?? CANONICAL_UNIT[quantity.dimension];
     const scale = unit === 'ms' ? 1_000 : unit === 'ns' ? 1e9 : 1;
