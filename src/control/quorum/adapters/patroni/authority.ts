@@ -27,7 +27,7 @@ const VACANT = { kind: 'vacant' } as const;
 
 /** Without its store a primary demotes itself. Then there is none, whatever the record says. */
 const haveAllSteppedDown = (members: readonly Member[]): boolean =>
-  members.some(({ hasReadStore }) => hasReadStore === false) &&
+  members.some(({ status }) => status) &&
   members.every(({ status, answer }) =>
     status ? roleOf(status) !== 'primary' : answer.kind === 'closed',
   );
@@ -49,7 +49,7 @@ export const holderOf = ({ lease, views }: PatroniAnswers, members: readonly Mem
     if (lease === undefined || informed.some(({ pod }) => pod.name === name)) return name;
   }
   if (lease !== undefined || (readers.length > 0 && informed.length === 0)) return VACANT;
-  if (readers.length === 0 && haveAllSteppedDown(members)) return VACANT;
+  if (haveAllSteppedDown(members)) return VACANT;
   const others =
     names.size > 1 ? 'the members name different leaders' : 'no member that answers names a leader';
   return {

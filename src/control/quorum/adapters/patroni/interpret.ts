@@ -258,7 +258,9 @@ export const interpret = (
       ? { isCertain: true, message: PAUSED }
       : undefined,
     failoverMs: settings?.failoverMs,
-    isFailoverDue: typeof named === 'string',
+    isFailoverDue:
+      typeof named === 'string' ||
+      members.some(({ hasReadStore, status }) => hasReadStore && !status?.cluster_unlocked),
     // In failsafe mode the primary steps down as soon as one member is missing.
     minReady: isFailsafe ? members.length : (settings?.minReady ?? 1),
     handover: settings?.handover ?? { safety: 'risky', successor: 'named' },

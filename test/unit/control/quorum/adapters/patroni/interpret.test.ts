@@ -426,11 +426,12 @@ test('no failover is advised while the lease is held, and its timers set the wai
 
 test.for<[object, string]>([
   [{ ...STORELESS, role: 'replica' }, 'NoPrimary'],
+  [{ role: 'replica' }, 'NoPrimary'],
   [STORELESS, 'Unknown'],
   [SILENT, 'MinorityView'],
 ])('nobody can read the store, and the last primary answers %j: %s', ([first, wanted]) => {
   const probe = probeOf([first, STORELESS, STORELESS], { lease: undefined, views: {} });
   const { verdict } = classifyReplication(track(NO_PROGRESS, probe, 0), 3);
-  const [step] = advise(groupOf(), { verdict, probe, conditions: new Map() });
+  const step = advise(groupOf(), { verdict, probe, conditions: new Map() }).at(-1);
   expect([verdict, step?.command]).toEqual([wanted, expect.stringContaining('logs')]);
 });
