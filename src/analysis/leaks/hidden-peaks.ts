@@ -4,28 +4,25 @@
  * jump by its whole height. The trend analysis takes that for steps and plateaus, and the peaks stay unseen for
  * minutes. But the jumps show how far above the samples the peaks can be.
  */
-import type { ContainerFacts } from '../../base/domain/entity.ts';
 import { at } from '../../theory/series/element.ts';
 import { fitLine } from '../../theory/series/least-squares.ts';
 import { median, quantile } from '../../theory/series/quantile.ts';
-import type { GaugeView } from '../core/gauge-view.ts';
-import { EVEN, type LastChanceContext } from './last-chance.ts';
-import { type Pace, samplesSince } from './pace.ts';
+import {
+  EVEN,
+  MIN_T_STATISTIC,
+  type Pace,
+  type RecentMemory,
+  type Samples,
+  samplesSince,
+} from './pace.ts';
 
 /** As shares of the limit: memory is this high, and has risen this much, half of it above all earlier peaks. */
 const [HIGH, RISE] = [0.75, 0.3];
 /** The height of a tooth, as a share of the limit. A smaller jump is noise, and a larger one a real change. */
 const TOOTH = { least: 0.06, most: 0.15 } as const;
 const MIN_POINTS = 6;
-/** The slope must be this many times its standard error. */
-const MIN_T_STATISTIC = 5;
 /** How long a program is assumed to be loading, and how long it may be warming up. */
 const [LOADING_MS, WARM_UP_MS] = [45_000, 1_200_000];
-
-interface Samples {
-  readonly x: Float64Array;
-  readonly y: Float64Array;
-}
 
 /** The growth from each sample to the next, in bytes per ms. */
 const ratesOf = ({ x, y }: Samples): Float64Array =>
@@ -42,18 +39,10 @@ const toothOf = ({ x, y }: Samples, limitBytes: number): number => {
   return bytes > TOOTH.least * limitBytes && bytes < TOOTH.most * limitBytes ? bytes : 0;
 };
 
-/**
- * Finds the rate at which unseen peaks reach the limit within the needed time; `null` if they do not.
- * @param hasLeaked an earlier run of the template leaked. Otherwise a young container is skipped.
- */
-export const hiddenPeaks = (
-  { buckets, newestValue }: GaugeView,
-  facts: Pick<ContainerFacts, 'startedAtMs' | 'memoryLimitBytes'>,
-  { nowMs, neededMs, highBytes }: Pick<LastChanceContext, 'nowMs' | 'neededMs' | 'highBytes'>,
-  hasLeaked: boolean,
-): Pace | null => {
-  const { startedAtMs, memoryLimitBytes: limitBytes } = facts;
-  if (startedAtMs === null || limitBytes === null || newestValue < HIGH * limitBytes) return null;
+export const hiddenPeaks = (memory: RecentMemory): Pace | null => {
+  const { startedAtMs, limitBytes, nowMs, hasLeaked, usualHighBytes } = memory;
+  const { buckets, newestValue } = memory.gauge;
+  if (newestValue < HIGH * limitBytes) return null;
   if (!hasLeaked && nowMs - startedAtMs < WARM_UP_MS) return null;
   const all = samplesSince(buckets, startedAtMs + LOADING_MS);
   const from = Math.min(
@@ -61,7 +50,7 @@ export const hiddenPeaks = (
     all.y.length - MIN_POINTS,
   );
   if (from < 0) return null;
-  const earlierBytes = Math.max(highBytes(), ...all.y.subarray(0, from));
+  const earlierBytes = Math.max(usualHighBytes(), ...all.y.subarray(0, from));
   if (newestValue < earlierBytes + (RISE / 2) * limitBytes) return null;
   const [x, y] = [all.x.subarray(from), all.y.subarray(from)];
   const { slope, slopeError, intercept } = fitLine(x, y);
@@ -76,6 +65,5 @@ export const hiddenPeaks = (
   // A jump downwards flattens the line.
   const bytesPerMs = Math.max(slope, median(rates));
   const leftMs = Math.max(0, limitBytes - floorBytes - toothBytes) / bytesPerMs;
-  if (!(leftMs < neededMs)) return null;
   return { bytesPerMs, fromMs: at(x, 0), floorBytes, points: x.length, leftMs };
 };

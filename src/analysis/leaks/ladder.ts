@@ -2,10 +2,12 @@
 /**
  * Evaluates memory at several resolutions at once, so that users need not know how fast a leak is: the coarse ones
  * cover hours and days, the fine one minutes. A container far from its limit costs one cheap check a minute.
+ *
+ * Is it a leak? Each window's trend says so (`level.ts`), or bursts (`burst-watch.ts`), or the newest samples
+ * (`fast-leaks.ts`). Is it urgent? See `urgency.ts`. README.md lists what each estimate contributes.
  */
 
 import type { UnixMs } from '../../base/domain/clock.ts';
-import { humanDuration } from '../../base/domain/duration.ts';
 import { type ContainerFacts, containerKey } from '../../base/domain/entity.ts';
 import type { Evidence } from '../../base/domain/evidence.ts';
 import { at } from '../../theory/series/element.ts';
@@ -28,8 +30,7 @@ import {
   unlessFallen,
   untilActMs,
 } from './evaluation.ts';
-import { hiddenPeaks } from './hidden-peaks.ts';
-import { lastChance, straightRun } from './last-chance.ts';
+import { urgentFastLeak } from './fast-leaks.ts';
 import {
   isContested,
   Level,
@@ -38,17 +39,13 @@ import {
   MINIMUM_AGE_BUCKETS,
 } from './level.ts';
 import { unlessSamplesLeaveTime } from './measured-headroom.ts';
-import { evidenceOfPace, PACE_POINTS } from './pace.ts';
-import { growsOnlyAsPageCache } from './page-cache.ts';
-import { evidenceOfRepeat, matchingPace, PreviousRuns, RunGrowth } from './previous-runs.ts';
-import { risingPeaks } from './rising-peaks.ts';
+import { samplesSince } from './pace.ts';
+import { PreviousRuns, RunGrowth } from './previous-runs.ts';
 import { isStarting } from './startup.ts';
-import { sustainedRise } from './sustained-rise.ts';
 import { TemplateHistory } from './template-history.ts';
 import {
   asLateAsSafe,
   COUNTDOWN_STEP_MS,
-  leadMs,
   longestLeadMs,
   neededMs,
   usualReplacementMs,
@@ -294,16 +291,15 @@ export class Ladder implements BoundDetector {
     this.#leaked.note(facts, bytes, atMs);
   }
 
+  #urgency({ fine, source, neededMs: needed }: ContainerSnapshot) {
+    if (this.#horizonMs !== null) return within(this.#horizonMs, needed);
+    const longestMs = longestLeadMs(needed, source?.gauge.sampleIntervalMs ?? 0);
+    return asLateAsSafe(needed, fine.facts.memoryLimitBytes ?? 0, longestMs);
+  }
+
   #evaluate(watched: WatchedRun, subject: ContainerSnapshot): void {
-    const { nowMs, fine, source, coarse, neededMs: needed } = subject;
-    const urgency =
-      this.#horizonMs === null
-        ? asLateAsSafe(
-            needed,
-            fine.facts.memoryLimitBytes ?? 0,
-            longestLeadMs(needed, source?.gauge.sampleIntervalMs ?? 0),
-          )
-        : within(this.#horizonMs, needed);
+    const { nowMs, fine, source, coarse } = subject;
+    const urgency = this.#urgency(subject);
     if (!hasUsableSamples(subject)) {
       // Earlier results may be outdated, but are kept for when samples resume.
       const evidence = this.#fine.evaluate({ container: fine, source, nowMs, urgency });
@@ -329,74 +325,42 @@ export class Ladder implements BoundDetector {
       // The coarse windows suffice.
       watched.fine = null;
     }
-    this.#evaluatePace(watched, subject, urgency.leastMs);
-    const isProven = [watched.fine, ...watched.coarse].some(
-      (evaluation) => evaluation?.evidence.firing,
-    );
-    const known = watched.fine ?? watched.coarse.find((evaluation) => !isUnknown(evaluation));
-    const evidence = known
-      ? watched.bursts.check(known.evidence, subject, {
-          isProven,
-          leastBytesPerMs: this.#leastBytesPerMs,
-          previousBytes: this.#leaked.of(fine.facts),
-        })
-      : null;
-    watched.burst = evidence === null ? null : { atMs: nowMs, evidence };
-  }
-
-  /** Evaluates the growth rate alone: if previous runs grew the same way, or just before an OOM kill. */
-  #evaluatePace(watched: WatchedRun, subject: ContainerSnapshot, horizonMs: number): void {
-    watched.pace = null;
-    const { source, fine, nowMs } = subject;
-    if (source === null) return;
-    if (isStarting(fine.facts)) watched.growth = new RunGrowth();
-    watched.growth.add(source.gauge);
-    const known = watched.fine?.evidence;
-    if (watched.fine === null || known === undefined) return;
-    if (known.firing && untilActMs(adjustedToGrowth(watched.fine, source.gauge), nowMs) < 0) return;
-    const killedRun = this.#previousRuns.of(fine.facts);
-    // The start-up of a container also grows fast.
-    const alike =
-      killedRun === null || !fine.facts.podReady
-        ? null
-        : matchingPace(source.gauge, fine.facts, killedRun);
-    if (killedRun !== null && alike !== null && alike.leftMs <= horizonMs) {
-      const about = { killedRun, horizonMs, nowMs };
-      watched.pace = { atMs: nowMs, evidence: evidenceOfRepeat(known, alike, about) };
-      return;
-    }
-    const evidence = this.#lastChance(known, subject);
-    if (evidence !== null) watched.pace = { atMs: nowMs, evidence };
-  }
-
-  /** Returns evidence if this is the last chance to replace the pod in time. */
-  #lastChance(
-    known: Evidence,
-    { source, fine, coarse, nowMs, neededMs: needed }: ContainerSnapshot,
-  ): Evidence | null {
-    if (source === null) return null;
-    const occasion = {
-      nowMs,
-      neededMs: needed,
-      isProven: known.firing,
-      // A proven leak has its own prediction, which the newest samples override only at the last moment.
-      withinMs: known.firing ? leadMs(needed, 0) : needed,
-      highBytes: () => usualHigh(coarse[DAY], source.quantity, nowMs - PRESENT_MS),
+    if (source !== null) watched.growth.add(source.gauge, isStarting(fine.facts));
+    watched.pace = this.#fastLeak(watched.fine, subject, urgency.leastMs);
+    const trends = [watched.fine, ...watched.coarse];
+    const known = watched.fine ?? trends.find((trend) => !isUnknown(trend)) ?? null;
+    const context = {
+      isProven: trends.some((trend) => trend?.evidence.firing),
+      leastBytesPerMs: this.#leastBytesPerMs,
+      previousBytes: this.#leaked.of(fine.facts),
     };
-    const found =
-      lastChance(source.gauge, fine.facts, occasion) ??
-      straightRun(source.gauge, fine.facts, occasion) ??
-      sustainedRise(source.gauge, fine.facts, occasion) ??
-      risingPeaks(source.gauge, fine.facts, occasion) ??
-      hiddenPeaks(source.gauge, fine.facts, occasion, this.#leaked.of(fine.facts) !== null);
-    if (found === null || found.bytesPerMs < this.#leastBytesPerMs) return null;
-    if (
-      source.resident !== null &&
-      growsOnlyAsPageCache(source.resident.buckets, found, PACE_POINTS)
-    )
-      return null;
-    const summary = `memory is higher than ever and rises fast; out of memory in about ${humanDuration(found.leftMs)}`;
-    return evidenceOfPace(known, found, { summary, horizonMs: needed, nowMs });
+    const evidence = known && watched.bursts.check(known.evidence, subject, context);
+    watched.burst = evidence && { atMs: nowMs, evidence };
+  }
+
+  /** Checks the newest samples, unless the trend already calls for action. */
+  #fastLeak(trend: Evaluation | null, subject: ContainerSnapshot, horizonMs: number) {
+    const { source, fine, coarse, nowMs } = subject;
+    const { startedAtMs, memoryLimitBytes: limitBytes, podReady } = fine.facts;
+    if (!trend || !source || startedAtMs === null || limitBytes === null) return null;
+    const isProven = trend.evidence.firing;
+    if (isProven && untilActMs(adjustedToGrowth(trend, source.gauge), nowMs) < 0) return null;
+    const memory = {
+      ...source,
+      ...samplesSince(source.gauge.buckets, startedAtMs),
+      startedAtMs,
+      limitBytes,
+      nowMs,
+      isProven,
+      neededMs: subject.neededMs,
+      hasLeaked: this.#leaked.of(fine.facts) !== null,
+      usualHighBytes: () => usualHigh(coarse[DAY], source.quantity, nowMs - PRESENT_MS),
+    };
+    // The start-up of a container also grows fast.
+    const killedRun = podReady ? this.#previousRuns.of(fine.facts) : null;
+    const context = { killedRun, horizonMs, leastBytesPerMs: this.#leastBytesPerMs };
+    const evidence = urgentFastLeak(trend.evidence, memory, context);
+    return evidence && { atMs: nowMs, evidence };
   }
 
   #isFineDue(watched: WatchedRun, subject: ContainerSnapshot): boolean {

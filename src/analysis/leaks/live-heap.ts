@@ -3,15 +3,13 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { at } from '../../theory/series/element.ts';
 import { fitLine } from '../../theory/series/least-squares.ts';
-import { EVEN } from './last-chance.ts';
-import type { Pace } from './pace.ts';
+import { EVEN, MIN_T_STATISTIC, type Pace } from './pace.ts';
 import { SPARE_SHARE } from './urgency.ts';
 
 /** Each scale keeps `points` points, and passes the lowest of every `merged` on to the next coarser scale. */
 const SCALE = { count: 6, points: 16, merged: 4 };
 const MIN_POINTS = 6;
 const STALE_MS = 180_000;
-const MIN_T_STATISTIC = 5;
 /** At this fraction of the ceiling a runtime does little but collect. */
 const FULL = 0.9;
 /** Below this fraction, growth may be a warm-up. V8 lets garbage fill half of what is free, so its threshold is higher. */

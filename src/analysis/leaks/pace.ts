@@ -3,9 +3,30 @@ import type { UnixMs } from '../../base/domain/clock.ts';
 import type { Evidence } from '../../base/domain/evidence.ts';
 import { at } from '../../theory/series/element.ts';
 import type { BucketSeries } from '../core/gauge-view.ts';
+import type { MemorySource } from '../windows/memory-source.ts';
 
 /** A pace is based on few samples, so equally few RSS samples suffice to contradict it. */
 export const PACE_POINTS = 4;
+/** A slope must be this many times its standard error. */
+export const MIN_T_STATISTIC = 5;
+/** Every part of a stretch must rise at this fraction of its slope, or it was a jump. */
+export const EVEN = 0.3;
+
+/** Times (`x`) and bytes (`y`). */
+export type Samples = Readonly<Record<'x' | 'y', Float64Array>>;
+
+/** The samples of one container run in the finest window. */
+export interface RecentMemory extends Samples, MemorySource {
+  readonly startedAtMs: UnixMs;
+  readonly limitBytes: number;
+  readonly nowMs: UnixMs;
+  readonly neededMs: number;
+  /** The trend analysis has found a leak. */
+  readonly isProven: boolean;
+  /** An earlier run of the template leaked. */
+  readonly hasLeaked: boolean;
+  readonly usualHighBytes: () => number;
+}
 
 /** The growth of a container run towards its limit, from a line fitted to its newest samples. */
 export interface Pace {
@@ -19,11 +40,10 @@ export interface Pace {
   readonly fastestBytesPerMs?: number;
 }
 
-/** Returns times (`x`) and bytes (`y`). */
 export const samplesSince = (
   { startMs, stepMs, count, p30, length }: BucketSeries,
   sinceMs: UnixMs,
-): { readonly x: Float64Array; readonly y: Float64Array } => {
+): Samples => {
   const x: number[] = [];
   const y: number[] = [];
   for (let i = Math.max(0, Math.ceil((sinceMs - startMs) / stepMs)); i < length; i += 1) {

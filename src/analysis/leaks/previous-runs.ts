@@ -10,7 +10,7 @@ import type { Evidence } from '../../base/domain/evidence.ts';
 import { at } from '../../theory/series/element.ts';
 import { fitLine } from '../../theory/series/least-squares.ts';
 import type { GaugeView } from '../core/gauge-view.ts';
-import { evidenceOfPace, type Pace, samplesSince } from './pace.ts';
+import { evidenceOfPace, type Pace, type RecentMemory } from './pace.ts';
 
 /** Minimum number of samples for a comparison with a previous run. */
 const MIN_POINTS = 4;
@@ -25,14 +25,14 @@ export interface KilledRun {
   readonly killedMs: UnixMs;
 }
 
-/** A run's mean growth rate, from its first and its newest sample. */
+/** A run's mean growth rate, from the end of its start-up to its newest sample. */
 export class RunGrowth {
   #first: Pick<GaugeView, 'newestSampleMs' | 'newestValue'> | null = null;
   #newest = { newestSampleMs: 0, newestValue: 0 };
 
-  add({ newestSampleMs, newestValue }: GaugeView): void {
+  add({ newestSampleMs, newestValue }: GaugeView, isStarting = false): void {
     this.#newest = { newestSampleMs, newestValue };
-    this.#first ??= this.#newest;
+    if (isStarting || this.#first === null) this.#first = this.#newest;
   }
 
   /** NaN with fewer than two samples. */
@@ -67,13 +67,8 @@ export class PreviousRuns {
 }
 
 /** Compares a run, from its start, with an OOM-killed one; `null` if it grows differently. */
-export const matchingPace = (
-  { buckets, newestValue }: GaugeView,
-  { startedAtMs, memoryLimitBytes }: ContainerFacts,
-  killedRun: KilledRun,
-): Pace | null => {
-  if (startedAtMs === null || memoryLimitBytes === null) return null;
-  const { x, y } = samplesSince(buckets, startedAtMs);
+export const matchingPace = (memory: RecentMemory, killedRun: KilledRun): Pace | null => {
+  const { x, y, gauge, limitBytes } = memory;
   if (x.length < MIN_POINTS) return null;
   const { slope, r2 } = fitLine(x, y);
   const ratio = slope / killedRun.bytesPerMs;
@@ -81,13 +76,9 @@ export const matchingPace = (
   // A warm-up is fast too, but slows down.
   const [half, last] = [x.length >> 1, x.length - 1];
   if (at(y, last) - at(y, half) < SLOWEST * slope * (at(x, last) - at(x, half))) return null;
-  return {
-    bytesPerMs: slope,
-    fromMs: at(x, 0),
-    floorBytes: newestValue,
-    points: x.length,
-    leftMs: Math.max(0, memoryLimitBytes - newestValue) / slope,
-  };
+  const floorBytes = gauge.newestValue;
+  const leftMs = Math.max(0, limitBytes - floorBytes) / slope;
+  return { bytesPerMs: slope, fromMs: at(x, 0), floorBytes, points: x.length, leftMs };
 };
 
 export const evidenceOfRepeat = (

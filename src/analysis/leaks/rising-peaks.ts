@@ -3,13 +3,10 @@
  * An OOM kill happens at a peak. If garbage is collected about as often as memory is sampled, the samples give no clean
  * baseline and show only some peaks. So near the limit it suffices that both highs and lows keep rising.
  */
-import type { ContainerFacts } from '../../base/domain/entity.ts';
 import { at } from '../../theory/series/element.ts';
 import { fitLine } from '../../theory/series/least-squares.ts';
-import type { GaugeView } from '../core/gauge-view.ts';
 import { NEW_HIGH_SHARE } from './earlier-highs.ts';
-import { EVEN, type LastChanceContext } from './last-chance.ts';
-import { type Pace, samplesSince } from './pace.ts';
+import { EVEN, type Pace, type RecentMemory, samplesSince } from './pace.ts';
 import { SPARE_SHARE } from './urgency.ts';
 
 /** A stretch of this many times `neededMs` is divided into `PARTS`, each with a high and a low. */
@@ -30,14 +27,10 @@ const levelsOff = (highs: readonly number[]): boolean => {
   return rises(gains) && 2 * at(gains, 0) < at(gains, gains.length - 1);
 };
 
-/** Finds the pace at which the peaks reach the limit within the needed time; `null`: they do not. */
-export const risingPeaks = (
-  { buckets }: GaugeView,
-  { startedAtMs, memoryLimitBytes }: Pick<ContainerFacts, 'startedAtMs' | 'memoryLimitBytes'>,
-  { nowMs, neededMs, highBytes }: Pick<LastChanceContext, 'nowMs' | 'neededMs' | 'highBytes'>,
-): Pace | null => {
-  if (startedAtMs === null || memoryLimitBytes === null) return null;
-  const { x, y } = samplesSince(buckets, Math.max(startedAtMs, nowMs - STRETCH.most * neededMs));
+export const risingPeaks = (memory: RecentMemory): Pace | null => {
+  const { gauge, startedAtMs, limitBytes, nowMs, neededMs, usualHighBytes } = memory;
+  const sinceMs = Math.max(startedAtMs, nowMs - STRETCH.most * neededMs);
+  const { x, y } = samplesSince(gauge.buckets, sinceMs);
   const width = Math.floor(x.length / PARTS);
   if (width < 2 || nowMs - at(x, 0) < STRETCH.least * neededMs) return null;
   const starts = Array.from({ length: PARTS }, (_, part) => x.length - (PARTS - part) * width);
@@ -45,7 +38,7 @@ export const risingPeaks = (
   const lows = starts.map((from) => Math.min(...y.subarray(from, from + width)));
   const last = PARTS - 1;
   const peakBytes = at(highs, last);
-  if (!(peakBytes > HIGH * memoryLimitBytes && rises(highs) && rises(lows))) return null;
+  if (!(peakBytes > HIGH * limitBytes && rises(highs) && rises(lows))) return null;
   if (levelsOff(highs)) return null;
   const timesMs = Float64Array.from(starts, (from, part) =>
     at(x, y.indexOf(at(highs, part), from)),
@@ -53,18 +46,14 @@ export const risingPeaks = (
   const { slope } = fitLine(timesMs, Float64Array.from(highs));
   const fromMs = at(x, at(starts, 0));
   if (peakBytes - at(highs, last - 1) < (EVEN * slope * (nowMs - fromMs)) / PARTS) return null;
-  const endMs = at(timesMs, last) + ((1 - SPARE_SHARE) * memoryLimitBytes - peakBytes) / slope;
+  const endMs = at(timesMs, last) + ((1 - SPARE_SHARE) * limitBytes - peakBytes) / slope;
   const leftMs = Math.max(0, endMs - nowMs);
-  if (!(leftMs < neededMs)) return null;
   // Samples that drift along a sawtooth also rise for a while, but by less than a tooth and not above earlier highs.
-  const usualBytes = highBytes();
+  const usualBytes = usualHighBytes();
   const toothBytes = peakBytes - at(lows, last);
-  if (
-    peakBytes <=
-    (Number.isFinite(usualBytes)
-      ? usualBytes + NEW_HIGH_SHARE * memoryLimitBytes
-      : at(highs, 0) + toothBytes)
-  )
-    return null;
+  const earlierBytes = Number.isFinite(usualBytes)
+    ? usualBytes + NEW_HIGH_SHARE * limitBytes
+    : at(highs, 0) + toothBytes;
+  if (peakBytes <= earlierBytes) return null;
   return { bytesPerMs: slope, fromMs, floorBytes: at(lows, last), points: PARTS * width, leftMs };
 };

@@ -51,7 +51,7 @@ const MIN_SPARE = 0.25;
  * Returns how long before the OOM kill to act. Growth in a young run usually ends by itself (warm-ups, caches), so it
  * gets only part of the safety margin. The time for the replacement itself is never reduced.
  */
-export const leadMs = (neededMs: number, ageMs: number): number => {
+const leadMs = (neededMs: number, ageMs: number): number => {
   const spare = (ageMs / neededMs - 1) / (SETTLED - 1);
   return (neededMs / 2) * (1 + Math.min(1, Math.max(MIN_SPARE, spare)));
 };
@@ -62,6 +62,10 @@ export const leadMs = (neededMs: number, ageMs: number): number => {
  */
 export const longestLeadMs = (neededMs: number, sampleIntervalMs: number): number =>
   neededMs - (sampleIntervalMs || 0) - 2 * COUNTDOWN_STEP_MS;
+
+/** Returns how long before the OOM kill to act on a steady rise that has been observed for `observedMs`. */
+export const steadyLeadMs = (neededMs: number, observedMs: number, intervalMs: number): number =>
+  Math.min(leadMs(neededMs, 2 * observedMs), longestLeadMs(neededMs, intervalMs));
 
 /**
  * Acts when the expected time left is twice the replacement time, and at the latest when the risk of being too late

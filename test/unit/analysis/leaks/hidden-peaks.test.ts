@@ -2,9 +2,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { hiddenPeaks } from '../../../../src/analysis/leaks/hidden-peaks.ts';
-import { factsOf, gaugeOf } from '../view-of.ts';
+import { gaugeOf } from '../view-of.ts';
+import { LIMIT, memoryOf } from './recent-memory.ts';
 
-const LIMIT = 1_000_000;
 const FLAT = 0.3;
 const TOOTH = 0.12;
 /** Memory begins to grow after a day. */
@@ -20,15 +20,15 @@ const firesAfter = (
   { everyS = 30, isYoung = false, hasLeaked = false } = {},
 ): number => {
   const startedAtMs = isYoung ? 1_000 * ONSET_S : 0;
-  const facts = factsOf({ startedAtMs, memoryLimitBytes: LIMIT });
   for (let nowS = 6 * everyS; nowS < endS; nowS += everyS) {
     const seconds = Array.from({ length: 900 / everyS }, (_, i) => nowS - 900 + (i + 1) * everyS);
     const timeMs = seconds.map((each) => 1_000 * (ONSET_S + each));
     const value = seconds.map((each) => LIMIT * (FLAT + grown(Math.max(0, each))));
     const nowMs = 1_000 * (ONSET_S + nowS + 10);
     const gauge = gaugeOf({ timeMs, value }, { resolutionMs: 10_000, nowMs, windowBuckets: 120 });
-    const occasion = { nowMs, neededMs: 200_000, highBytes: () => FLAT * LIMIT };
-    if (hiddenPeaks(gauge, facts, occasion, hasLeaked) !== null) return nowS;
+    const usualHighBytes = () => FLAT * LIMIT;
+    const found = hiddenPeaks(memoryOf(gauge, { startedAtMs, hasLeaked, usualHighBytes }));
+    if (found !== null && found.leftMs < 200_000) return nowS;
   }
   return Number.POSITIVE_INFINITY;
 };

@@ -7,9 +7,9 @@ import {
   RunGrowth,
 } from '../../../../src/analysis/leaks/previous-runs.ts';
 import { factsOf, gaugeOf } from '../view-of.ts';
+import { LIMIT, memoryOf } from './recent-memory.ts';
 
 const STEP_MS = 10_000;
-const LIMIT = 1_000_000;
 const FACTS = factsOf({ startedAtMs: 0, memoryLimitBytes: LIMIT });
 
 /** The gauge of a life that grows by so many bytes per ms, with one figure every 10 s. */
@@ -28,7 +28,7 @@ describe('likeness', () => {
       fc.property(pace, fc.double({ min: 0.55, max: 2.4, noNaN: true }), (former, factor) => {
         const lesson = { bytesPerMs: former, podUid: 'other', killedMs: 0 };
         const gauge = growing(former * factor, 5);
-        const found = matchingPace(gauge, FACTS, lesson);
+        const found = matchingPace(memoryOf(gauge), lesson);
         expect((found?.bytesPerMs ?? 0) / (former * factor)).toBeCloseTo(1, 6);
         const leftMs = (LIMIT - gauge.newestValue) / (former * factor);
         expect((found?.leftMs ?? 0) / leftMs).toBeCloseTo(1, 6);
@@ -39,7 +39,7 @@ describe('likeness', () => {
   it('finds none at another pace, in a jump, or with too few figures', () => {
     const lesson = { bytesPerMs: 1, podUid: 'other', killedMs: 0 };
     for (const other of [growing(0.4, 8), growing(3, 8), growing(-1, 8), growing(1, 3)]) {
-      expect(matchingPace(other, FACTS, lesson)).toBeNull();
+      expect(matchingPace(memoryOf(other), lesson)).toBeNull();
     }
     const timeMs = Array.from({ length: 8 }, (_, i) => i * STEP_MS);
     const value = timeMs.map((time) => (time < 4 * STEP_MS ? 0 : 70_000));
@@ -47,7 +47,7 @@ describe('likeness', () => {
       { timeMs, value },
       { resolutionMs: STEP_MS, nowMs: 8 * STEP_MS, windowBuckets: 8 },
     );
-    expect(matchingPace(jump, FACTS, lesson)).toBeNull();
+    expect(matchingPace(memoryOf(jump), lesson)).toBeNull();
   });
 });
 
