@@ -111,6 +111,10 @@ bench: $(INSTALLED) ## Benchmarks (QUICK=1: each under three minutes)
 	@npm run -s bench:verify -- $(if $(QUICK),--quick)
 	@npm run -s bench:rca -- $(if $(QUICK),--quick)
 
+.PHONY: bench-release
+bench-release: $(INSTALLED) ## Compare CPU time and memory with the last release; fails if either has grown
+	@npm run -s bench:release -- $(if $(QUICK),--quick)
+
 .PHONY: image-tree
 image-tree: $(INSTALLED) ## Assemble the file tree of the image below dist/image
 	@node tools/node24.cjs tools/image/main.ts tree

@@ -37,6 +37,13 @@ jobs:
       target: tools
       tools: long
 
+  bench-release:
+    needs: tools
+    uses: ./.github/workflows/make.yaml
+    with:
+      target: bench-release
+      tools: long
+
   long:
     needs: tools
     strategy:

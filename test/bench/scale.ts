@@ -8,7 +8,6 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { cpus, loadavg, release, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { bundle } from '../../tools/image/bundle.ts';
-import type { TarEntry } from '../../tools/image/tar.ts';
 import { writeTree } from '../../tools/image/tree.ts';
 import { startWatchdog } from '../rig/control-plane/watchdog.ts';
 import { minorOf } from '../rig/toolchain/assets.ts';
@@ -20,6 +19,7 @@ import { measureAgainst } from './scale/against.ts';
 import { measureCollector } from './scale/collector-cost.ts';
 import { measureIndependence } from './scale/independence.ts';
 import { measureScale, type ScaleSetting } from './scale/measure.ts';
+import { acceptOldSamples } from './scale/memory-figures.ts';
 
 const OF_ONE_OPERATOR = ['watching', 'telemetry', 'leaks', 'storm'];
 const PARTS = [...OF_ONE_OPERATOR, 'shards', 'collector'];
@@ -47,14 +47,6 @@ const progress = (text: string): void => {
   process.stderr.write(`[${seconds} s] ${text}\n`);
 };
 
-/** The receiver refuses figures of more than a day ago, and nobody waits five for the windows to fill. */
-const takingOldFigures = (files: readonly TarEntry[]): readonly TarEntry[] =>
-  files.map((file) => {
-    if (!('content' in file)) return file;
-    const text = Buffer.from(file.content).toString();
-    return { ...file, content: text.replace(/maxAgeMs:\s*864e5/, '$&*5') };
-  });
-
 /** Bundles the operator of another checkout, with the tools of that one. @returns the folder */
 const bundleOf = async (checkout: string, folder: string): Promise<string> => {
   const tools: { bundle: typeof bundle } = await import(resolve(checkout, 'tools/image/bundle.ts'));
@@ -68,7 +60,8 @@ const main = async (): Promise<void> => {
   const rows: Row[] = [];
   try {
     const { 'kube-apiserver': server } = await ensureBinaries(['kube-apiserver']);
-    await writeTree(program, takingOldFigures(await bundle('')));
+    await writeTree(program, await bundle(''));
+    acceptOldSamples(program);
     console.log(
       `conditions: ${cpus().length} x ${cpus()[0]?.model.trim()}, Linux ${release()}, load average ${loadavg()[0]?.toFixed(1)}; ` +
         `Node ${process.versions.node}; kube-apiserver ${await minorOf(server)}, client-go ${binaries.informer.version}`,

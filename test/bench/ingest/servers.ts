@@ -22,6 +22,11 @@ const TRANSPORTS = [
 const END_TO_END_GOAL = 1.5;
 const SPANS_PER_CPU_SECOND_GOAL = 250_000;
 
+/** What a run without the Collector needs. */
+type OwnSetting = Omit<Setting, 'binaries' | 'nodeFlags'> & {
+  readonly binaries: Pick<Setting['binaries'], 'load'>;
+};
+
 const threadsOf = ({ threads }: Series): string =>
   [...threads]
     .filter(([, ms]) => ms >= 0.005)
@@ -31,7 +36,7 @@ const threadsOf = ({ threads }: Series): string =>
 
 /** Prints what each cost, and how many times as much as the first. */
 const report = (
-  { print }: Setting,
+  { print }: OwnSetting,
   title: string,
   [ours, ...others]: readonly [Series, ...Series[]],
 ): void => {
@@ -52,7 +57,7 @@ const report = (
 const ratioToBest = (ours: Series, rivals: readonly Series[]): number =>
   Math.min(...rivals.map((each) => medianRatio(each.cpuMs, ours.cpuMs)));
 
-const plan = (setting: Setting, folder: string, perRound: number) => ({
+const plan = (setting: OwnSetting, folder: string, perRound: number) => ({
   rounds: setting.isQuick ? 5 : 9,
   requests: setting.isQuick ? perRound : 3 * perRound,
   warmUp: WARM_UP,
@@ -136,7 +141,7 @@ export const benchEndToEnd = async (setting: Setting): Promise<readonly Row[]> =
         id: 'ingest.end-to-end.concurrency',
         value: ratioToBest(concurrency, connectors),
         unit: 'x Collector with connectors',
-        goal: 1,
+        goal: END_TO_END_GOAL,
         better: 'higher',
       },
       {
@@ -147,5 +152,24 @@ export const benchEndToEnd = async (setting: Setting): Promise<readonly Row[]> =
         better: 'higher',
       },
     ];
+  });
+};
+
+/** The CPU time with all triggers, divided by that of the program in another folder. */
+export const costRelativeTo = async (other: string, setting: OwnSetting): Promise<number> => {
+  const { binaries, watchdog, program } = setting;
+  const bodies = writeBodies(join(watchdog.folder, 'renewed'), traceBodies(), { isRenewed: true });
+  const contenders = [
+    await startOurs({ variant: 'concurrency', program, watchdog }),
+    { ...(await startOurs({ variant: 'concurrency', program: other, watchdog })), name: 'release' },
+  ];
+  return withAll(contenders, async () => {
+    const [ours, theirs] = (await interleave(contenders, {
+      ...plan(setting, bodies, 250),
+      load: { binary: binaries.load, protocol: 'grpc', bodies },
+      onRound: (round) => setting.progress(`ingestion: round ${round + 1}`),
+    })) as [Series, Series];
+    report(setting, 'end to end, grpc', [ours, theirs]);
+    return medianRatio(ours.cpuMs, theirs.cpuMs);
   });
 };

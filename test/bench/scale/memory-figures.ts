@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the pods of a crowd hold, told to an operator over OTLP and to whoever asks metrics.k8s.io. */
+import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PodMetrics } from '../../rig/control-plane/metrics-api.ts';
 import { CONTAINER, type Crowd } from './crowd.ts';
@@ -32,6 +33,12 @@ const HISTORY_AGES_MS = [
   ...agesMs(3, 0, INTERVAL_MS),
 ];
 const HISTORIES_AT_ONCE = 8;
+
+/** Edits a bundled operator: it refuses samples that are older than a day, and nobody waits five for its windows to fill. */
+export const acceptOldSamples = (program: string): void => {
+  for (const file of globSync(`${program}/*.mjs`))
+    writeFileSync(file, readFileSync(file, 'utf8').replace(/maxAgeMs:\s*864e5/, '$&*5'));
+};
 
 const attribute = (key: string, value: string) => ({ key, value: { stringValue: value } });
 
