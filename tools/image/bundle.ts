@@ -2,16 +2,18 @@
 // Bundles the operator for the image: the main thread and the worker threads side by side in one
 // folder, where the main thread looks for the others.
 import { join } from 'node:path';
-import { type BuildOptions, build, type Plugin } from 'esbuild';
+import { type BuildOptions, build, type Plugin, transform } from 'esbuild';
 import { embedPage } from '../package/embed-page.ts';
+import { restoreConstants } from './restore-constants.ts';
 import type { TarEntry } from './tar.ts';
 
 const root = join(import.meta.dirname, '../..');
+const ANALYSIS = 'analysis-worker';
 
 /** Gives, for each file of the bundle that a thread begins with, its source below `src`. */
 export const THREAD_ENTRIES: Readonly<Record<string, string>> = {
   main: 'main.ts',
-  'analysis-worker': 'operator/threads/analysis-worker.ts',
+  [ANALYSIS]: 'operator/threads/analysis-worker.ts',
   'polling-worker': 'operator/threads/polling-worker.ts',
   'verify-worker': 'operator/threads/verify-worker.ts',
   'receiver-thread': 'ingestion/otlp/server/receiver-thread.ts',
@@ -36,8 +38,18 @@ const consoleApart: Plugin = {
     })),
 };
 
-const bundled = async (folder: string, options: BuildOptions): Promise<readonly TarEntry[]> => {
+/** Each thread keeps the text of what it loads, in two bytes a character if a single one needs them. Names stay. */
+const textOptions = ({ packages }: BuildOptions) =>
+  ({
+    charset: 'ascii',
+    minifyWhitespace: packages === 'bundle',
+    lineLimit: 200,
+    legalComments: 'inline',
+  }) as const;
+
+const bundled = async (folder: string, options: BuildOptions) => {
   const { outputFiles } = await build({
+    ...textOptions(options),
     ...options,
     absWorkingDir: root,
     outdir: 'dist/bundle',
@@ -48,12 +60,7 @@ const bundled = async (folder: string, options: BuildOptions): Promise<readonly 
     platform: 'node',
     format: 'esm',
     target: 'node24',
-    // Each thread keeps the text of what it loads, in two bytes a character if a single one needs them. Names stay.
-    charset: 'ascii',
-    minifyWhitespace: options.packages === 'bundle',
-    lineLimit: 200,
     banner: { js: banner },
-    legalComments: 'inline',
     logLevel: 'error',
     write: false,
   });
@@ -62,6 +69,22 @@ const bundled = async (folder: string, options: BuildOptions): Promise<readonly 
     path: `${folder}${path.slice(outdir.length)}`,
     content: contents,
   }));
+};
+
+/** The analysis runs for every span. It gets a single file, because V8 does not treat imports as constants. */
+const bundledAnalysis = async (folder: string, options: BuildOptions): Promise<TarEntry> => {
+  const [file] = await bundled(folder, {
+    ...options,
+    entryPoints: { [ANALYSIS]: `src/${THREAD_ENTRIES[ANALYSIS]}` },
+    minifyWhitespace: false,
+    lineLimit: 0,
+  });
+  if (file === undefined) throw new Error('esbuild wrote no file for the analysis thread');
+  const { code } = await transform(await restoreConstants(Buffer.from(file.content).toString()), {
+    ...textOptions(options),
+    logOverride: { 'assign-to-constant': 'error' },
+  });
+  return { path: file.path, content: Buffer.from(code) };
 };
 
 /**
@@ -82,12 +105,13 @@ export const bundle = async (
     out,
   }));
   const others = Object.entries(more).map(([out, path]) => ({ in: path, out }));
-  return bundled(folder, {
-    entryPoints: [...threads, ...others],
+  const files = await bundled(folder, {
+    entryPoints: [...threads.filter(({ out }) => out !== ANALYSIS), ...others],
     packages,
     plugins: [consoleApart, ...plugins],
     splitting: true,
   });
+  return [...files, await bundledAnalysis(folder, { packages, plugins })];
 };
 
 /** Bundles the shared console with its page, as the file that `main.mjs console` loads. */
