@@ -8,7 +8,7 @@ import { PRIORITIES, type SavedState } from './saved-state.ts';
 
 /** A piece ends after this many characters or lines. Lines longer than `maxLine` are left out. */
 const PIECE = { characters: 2 ** 17, lines: 256, maxLine: 2 ** 21 } as const;
-/** The checkpoint and a few replicas at once. An abandoned pass stays until it is evicted. */
+/** The checkpoint and a few replicas at once. */
 const MAX_PASSES = 4;
 
 interface PendingLine {
@@ -69,7 +69,9 @@ const nextPiece = (
   return { text, isLast: false };
 };
 
-export const checkpointQueries = (states: readonly SavedState[]): Answers<'save' | 'restore'> => {
+export const checkpointQueries = (
+  states: readonly SavedState[],
+): Answers<'save' | 'stop-saving' | 'restore'> => {
   const passes = new Map<number, Iterator<string>>();
   let lastCursor = 0;
   return {
@@ -83,6 +85,10 @@ export const checkpointQueries = (states: readonly SavedState[]): Answers<'save'
       passes.set(lastCursor, lines);
       dropOldest(passes, MAX_PASSES);
       return { kind, text, cursor: lastCursor };
+    },
+    'stop-saving': ({ kind, cursor }) => {
+      passes.delete(cursor);
+      return { kind };
     },
     restore: ({ kind, text, nowMs }) => {
       const lines = text.split('\n').filter((line) => line !== '');

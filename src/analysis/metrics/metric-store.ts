@@ -48,7 +48,7 @@ export interface EntityRecord {
   /** Series by quantity, then by their attributes. */
   readonly quantities: Map<string, Map<string, StoredSeries>>;
   /** The exports of processes with delta temporality, by sender. */
-  readonly exports: Map<string, SenderExports>;
+  exports: Map<string, SenderExports> | null;
   /**
    * Key of the service that the entity reports for; `null`: none. Senders choose the names, so only one is kept: the
    * alphabetically first, which does not depend on the order of arrival.
@@ -156,7 +156,7 @@ export class MetricStore {
       series.beginRun(startMs);
       this.#account(record, series.bytes - before);
     }
-    for (const sender of record.exports.keys()) this.#forgetExporter(record, sender);
+    for (const sender of record.exports?.keys() ?? []) this.#forgetExporter(record, sender);
   }
 
   forget(key: EntityKey): void {
@@ -220,7 +220,7 @@ export class MetricStore {
   #noteExport({ record, stored }: Placement, point: MetricPoint): void {
     const { sender } = point.series;
     const isDelta = 'isDelta' in point && point.isDelta === true;
-    let exports = record.exports.get(sender);
+    let exports = record.exports?.get(sender);
     if (isDelta) {
       exports ??= this.#addExporter(record, sender);
       stored.exports = exports;
@@ -232,6 +232,7 @@ export class MetricStore {
   #addExporter(record: EntityRecord, sender: string): SenderExports | undefined {
     const { stepMs: resolutionMs, windowBuckets } = this.limits;
     const bytes = SenderExports.maxBytes(windowBuckets);
+    record.exports ??= new Map();
     const [oldest] = record.exports.keys();
     if (record.exports.size >= MAX_EXPORTERS && oldest !== undefined) {
       this.#forgetExporter(record, oldest);
@@ -244,10 +245,10 @@ export class MetricStore {
   }
 
   #forgetExporter(record: EntityRecord, sender: string): void {
-    const exports = record.exports.get(sender);
+    const exports = record.exports?.get(sender);
     if (exports === undefined) return;
     exports.forget();
-    record.exports.delete(sender);
+    record.exports?.delete(sender);
     this.#account(record, -SenderExports.maxBytes(this.limits.windowBuckets));
   }
 
@@ -284,7 +285,7 @@ export class MetricStore {
             entity,
             tenant,
             quantities: new Map(),
-            exports: new Map(),
+            exports: null,
             service: null,
             series: 0,
             bytes: 0,
@@ -362,7 +363,7 @@ export class MetricStore {
         }
         if (byAttributes.size === 0) record.quantities.delete(quantity);
       }
-      for (const [sender, { newestMs }] of record.exports) {
+      for (const [sender, { newestMs }] of record.exports ?? []) {
         if (newestMs <= oldestMs) this.#forgetExporter(record, sender);
       }
       if (record.series === 0) empty.push(key);

@@ -249,6 +249,8 @@ export interface Queries {
     readonly asks: { readonly cursor: number | null; readonly nowMs: UnixMs };
     readonly answer: { readonly text: string; readonly cursor: number | null };
   };
+  /** Frees what was prepared for the remaining pieces. */
+  readonly 'stop-saving': { readonly asks: { readonly cursor: number }; readonly answer: object };
   /** Takes in a piece that another process has saved, and counts its lines. */
   readonly restore: {
     readonly asks: { readonly text: string; readonly nowMs: UnixMs };

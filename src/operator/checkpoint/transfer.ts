@@ -45,6 +45,7 @@ export const save = async (
     // One that no part could ever hold does not end the others.
     else isFull = framedBytes(piece) <= partBytes;
   } while (cursor !== null && !isFull && clock.monoMs() < untilMs);
+  if (cursor !== null) await analysis.query({ kind: 'stop-saving', cursor });
   return { parts: parts.map(({ pieces }) => pieces), isComplete: cursor === null && !isFull };
 };
 

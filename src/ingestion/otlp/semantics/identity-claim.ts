@@ -57,7 +57,7 @@ export interface Source {
   /** Its `k8s.*` attributes were dropped: the sender may not speak for the namespace they name. */
   readonly isCutOff: boolean;
   /** Canonical series of its log records and exceptions, by quantity and text. */
-  readonly logSeries: Map<string, MetricSeries>;
+  logSeries: Map<string, MetricSeries> | null;
 }
 
 /** True when nothing says what the telemetry of a source is about. */
@@ -230,7 +230,7 @@ export const readSource = (
     instance,
     names: names.size === 0 ? NO_NAMES : names,
     reported: new Map(),
-    logSeries: new Map(),
+    logSeries: null,
   };
 };
 

@@ -232,6 +232,7 @@ const severityOf = (columns: Columns, row: number): string => {
 /** The canonical series of a text; beyond the limit all texts are one, which says so. */
 const seriesOf = (source: Source, quantity: LogCount, text: string): MetricSeries => {
   const name = `${quantity} ${text}`;
+  source.logSeries ??= new Map();
   const known = source.logSeries.get(name);
   if (known !== undefined) return known;
   const isOverflow = source.logSeries.size >= MAX_TEXTS;

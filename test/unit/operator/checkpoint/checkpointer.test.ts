@@ -47,6 +47,7 @@ const replica = (
               cursor: at + 1 < learned.length ? at + 1 : null,
             };
           },
+          'stop-saving': ({ kind }) => ({ kind }),
           restore: ({ kind, text }) => ({ kind, restored: seen.restored.push(text), invalid: 0 }),
         }),
       },
