@@ -7,7 +7,7 @@ import { systemClock } from '../base/instrumentation/system-clock.ts';
 import { VERSION } from '../base/version.ts';
 import { readProcessConfig, readProcessEndpoint, settingsTable } from './config.ts';
 import { startOperator } from './operator.ts';
-import { TIGHT_HEAP, tuneGarbageCollection } from './threads/gc-tuning.ts';
+import { START_FLAGS, tuneGarbageCollection } from './threads/gc-tuning.ts';
 import { finishInstallation } from './uninstall/finish.ts';
 
 const complain = (error: HomeostatError): number => {
@@ -19,9 +19,7 @@ const complain = (error: HomeostatError): number => {
 };
 
 const run = async (argv: readonly string[]): Promise<number> => {
-  // The flag of the command line is for this thread: those of telemetry have limits of their own.
-  setFlagsFromString('--max-semi-space-size=0');
-  setFlagsFromString(TIGHT_HEAP);
+  for (const flag of START_FLAGS) setFlagsFromString(flag);
   const config = readProcessConfig(argv);
   const log = createLog(config.logLevel);
   const operator = await startOperator(config, await readProcessEndpoint(config), log);

@@ -84,8 +84,8 @@ export class SpanRing {
   #count = 0;
   /** Set by {@link findSame}: a row with the same id and another kind; -1: none. */
   twin = -1;
-  readonly #ownHashes = new Uint32Array(BLOCK);
-  readonly #parentHashes = new Uint32Array(BLOCK);
+  readonly #ownHashes = new Int32Array(BLOCK);
+  readonly #parentHashes = new Int32Array(BLOCK);
   #firstPrepared = 0;
   #touched = 0;
   #spans: SpanRows | null = null;
@@ -417,7 +417,8 @@ export class SpanRing {
     hash = Math.imul(hash ^ (hash >>> 16), 0x9e3779b1) ^ ids[id]!;
     hash = Math.imul(hash ^ (hash >>> 15), 0x85ebca6b) ^ ids[id + 1]!;
     hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
-    return (hash ^ (hash >>> 16)) >>> 0;
+    // Signed: V8 allocates a number above 2^31 whenever it is passed on.
+    return hash ^ (hash >>> 16);
   }
 
   /** Follows a chain to the first row with an id. */
@@ -442,16 +443,15 @@ export class SpanRing {
   /** Doubles the capacity, moves the rows and rebuilds the indexes. */
   #grow(): void {
     const before = this.#words;
-    const mask = this.#capacity - 1;
     this.#capacity *= 2;
     this.#words = new Uint32Array(this.#capacity * WORDS);
+    // Each row belongs at its old place in one of the two halves.
+    this.#words.set(before);
+    this.#words.set(before, before.length);
     this.#doubles = new Float64Array(this.#words.buffer);
     this.#cells = new Uint32Array(this.#capacity * CELL_WORDS);
     for (let index = 0; index < this.#count; index += 1) {
       const sequence = (this.#oldest + index) >>> 0;
-      const from = (sequence & mask) * WORDS;
-      const at = this.#at(sequence);
-      this.#words.set(before.subarray(from, from + WORDS), at);
       if (!this.has(sequence, FLAG.isLink)) {
         this.#chain(OWN, this.ownHash(sequence), sequence, WORD.nextOwn);
       }

@@ -23,6 +23,7 @@ export class Ingest {
   readonly #parts: IngestParts;
   readonly #columns = new Columns();
   #wanted = wantedSpanAttributes();
+  #wantedNames = '';
   #last: Promise<unknown> = Promise.resolve();
 
   constructor(parts: IngestParts) {
@@ -34,11 +35,10 @@ export class Ingest {
    * in force from the next request on.
    */
   want(names: readonly string[]): void {
-    const wanted = wantedSpanAttributes(names);
-    const isSame =
-      wanted.lastSymbolic === this.#wanted.lastSymbolic &&
-      wanted.names.join('\0') === this.#wanted.names.join('\0');
-    if (!isSame) this.#wanted = wanted;
+    // Called after every query, and compiling the set takes milliseconds.
+    const joined = names.join('\0');
+    if (joined !== this.#wantedNames) this.#wanted = wantedSpanAttributes(names);
+    this.#wantedNames = joined;
   }
 
   /** Never rejects. */

@@ -66,7 +66,8 @@ export class AnalysisLoop {
   #poller: MessagePort | null = null;
   readonly #limitBytes: number;
   #isStopping: boolean = false;
-  #wake = new AbortController();
+  /** Set only while the loop sleeps: an abort is too slow to make one for each request. */
+  #wake: AbortController | null = null;
   /** When the last beat was, by the monotonic clock. */
   #beatMs = Number.POSITIVE_INFINITY;
 
@@ -140,7 +141,7 @@ export class AnalysisLoop {
         this.#isStopping = true;
         break;
     }
-    this.#wake.abort(WOKEN);
+    this.#wake?.abort(WOKEN);
   }
 
   #bind({ bindings, faults }: Extract<AnalysisCommand, { kind: 'start' | 'bind' }>): void {
@@ -189,7 +190,7 @@ export class AnalysisLoop {
       // The poller has a turn of its own: unlike a Collector, it cannot send again.
       const sender = ingest === this.#ingest ? (job.speaksFor?.join() ?? '') : '*';
       if (this.#queue.offer({ job, ingest, body: job.body, answer }, sender))
-        this.#wake.abort(WOKEN);
+        this.#wake?.abort(WOKEN);
       else answer({ kind: 'busy', retryAfterMs: this.#queue.retryAfterMs() });
     });
   }
@@ -226,12 +227,13 @@ export class AnalysisLoop {
   /** Lets messages and timers in; sleeps when nothing waits. */
   async #pause(): Promise<void> {
     const dueInMs = this.#engine.dueInMs(this.#clock.wallMs());
-    if (this.#queue.length === 0 && dueInMs > 0 && !this.#wake.signal.aborted) {
+    if (this.#queue.length === 0 && dueInMs > 0 && !this.#isStopping) {
+      this.#wake = new AbortController();
       await this.#clock.sleep(Math.min(dueInMs, MAX_NAP_MS), this.#wake.signal);
+      this.#wake = null;
     } else {
       await new Promise((resolve) => setImmediate(resolve));
     }
-    if (this.#wake.signal.aborted) this.#wake = new AbortController();
   }
 
   #report(report: AnalysisReport): void {

@@ -30,6 +30,16 @@ export interface TuningPorts {
 
 /** V8 lets a heap grow to four times what lives in it before it collects, and nearly all here lives long. */
 export const TIGHT_HEAP = '--heap-growing-percent=15';
+/** The flags of V8 that are set before any worker thread starts. */
+export const START_FLAGS = [
+  // The flag of the command line is for the main thread: the others have limits of their own.
+  '--max-semi-space-size=0',
+  TIGHT_HEAP,
+  // Otherwise request bodies cause full collections, although they are freed at once.
+  '--external-memory-accounted-in-global-limit',
+  // Each span passes through many small functions.
+  '--max-inlined-bytecode-size-cumulative=2000',
+] as const;
 /** With a tight heap, a storm of leaks among ten thousand pods causes a full collection almost every second. */
 const ROOMY_HEAP = '--heap-growing-percent=60';
 /** Busy intervals in a row before the heap may grow: one large list must not raise the memory of a calm process. */

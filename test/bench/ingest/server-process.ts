@@ -12,11 +12,13 @@
 import { extname } from 'node:path';
 import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
+import { setFlagsFromString } from 'node:v8';
 import { Worker } from 'node:worker_threads';
 import { DETECTORS } from '../../../src/analysis/registry.ts';
 import { isConcurrencyDetector } from '../../../src/base/domain/deadlock.ts';
 import { containerKey } from '../../../src/base/domain/entity.ts';
 import { systemClock } from '../../../src/base/instrumentation/system-clock.ts';
+import { START_FLAGS } from '../../../src/operator/threads/gc-tuning.ts';
 import { startTelemetryThreads } from '../../../src/operator/threads/telemetry-threads.ts';
 import type { CountingWorkerData } from './counting-worker.ts';
 import { NAMESPACE, objectDeltas } from './shop.ts';
@@ -32,6 +34,7 @@ const { values } = parseArgs({
 });
 const { variant } = values;
 
+for (const flag of START_FLAGS) setFlagsFromString(flag);
 const counted = new BigUint64Array(new SharedArrayBuffer(8));
 const threads = await startTelemetryThreads({
   clock: systemClock,

@@ -21,6 +21,8 @@ const STUCK = { afterMs: 30_000, perPod: 256 } as const;
 const SWEEP_MS = 5_000;
 /** Longer than the interval at which SDKs export. */
 const RATE_MS = 10_000;
+/** After this many spans, the share may fall without waiting for the end of that interval. */
+const BURST_SPANS = 1_024;
 const UNITS_PER_SPAN = 5;
 /** Assembling a span costs several times the CPU of counting it, so a namespace's busy workloads share a rate. */
 const SPANS_PER_SECOND = { shared: 1_500, least: 100 } as const;
@@ -48,6 +50,8 @@ const sizeOf = ({ steps }: ObservedRequest): number => UNITS.request + unitsOf(s
 
 /** Turns a hash into a number from 0 to 1. */
 const fractionOf = (samplingHash: number): number => (samplingHash >>> 0) / 2 ** 32;
+
+const powerOfTwoBelow = (value: number): number => 2 ** Math.floor(Math.log2(value));
 
 export class WorkloadRequests implements Observation {
   readonly sinceMs: UnixMs;
@@ -138,6 +142,7 @@ export class WorkloadRequests implements Observation {
   open(pod: PodState, span: Pick<Span, 'traceWord' | 'traceId'>, nowMs: UnixMs): PodTrace | null {
     const samplingHash = mix(span.traceWord(3) ^ mix(span.traceWord(1) ^ this.#seed)) | 0;
     this.#offered.spans += 1;
+    if (this.#offered.spans % BURST_SPANS === 0) this.#limitBurst(nowMs);
     const isChosen = fractionOf(samplingHash) < this.#share;
     if (!isChosen && fractionOf(samplingHash) > pod.highestHash) return null;
     // Signed 32-bit integers are the fastest map keys.
@@ -239,19 +244,30 @@ export class WorkloadRequests implements Observation {
     if (Math.abs(nowMs - sinceMs) < RATE_MS) return;
     this.#offered = { spans: 0, sinceMs: nowMs };
     this.#rates = [...this.#rates, (1_000 * spans) / Math.abs(nowMs - sinceMs)].slice(-RATES);
-    const rate = Math.max(1, ...this.#rates);
+    const fitting = this.#fittingShare(Math.max(1, ...this.#rates));
+    // The share rises only with ample headroom, so that it does not flap under steady load.
+    if (fitting >= this.#share && fitting < Math.min(1.5, 3 * this.#share)) return;
+    const share = Math.min(1, powerOfTwoBelow(fitting));
+    if (share > this.#share) this.#gapMs = this.#raisedMs = nowMs;
+    this.#share = share;
+  }
+
+  /** A burst would otherwise fill the memory, and the traces that are open then would lose spans. */
+  #limitBurst(nowMs: UnixMs): void {
+    const { spans, sinceMs } = this.#offered;
+    const rate = Math.max((1_000 * spans) / Math.max(RATE_MS, nowMs - sinceMs), ...this.#rates);
+    this.#share = Math.min(this.#share, powerOfTwoBelow(this.#fittingShare(rate)));
+  }
+
+  /** The share of so many spans a second that memory and CPU time allow; it may be above 1. */
+  #fittingShare(rate: number): number {
     const { shared, least } = SPANS_PER_SECOND;
     const busy = this.#memory.countBusy(this.#namespace, this, rate > least);
     const needed = (rate * UNITS_PER_SPAN * (SETTLE_MS + FINISHED_MS)) / 1_000;
-    const fitting = Math.min(
+    return Math.min(
       Math.max(1, this.#units + this.#spare()) / needed,
       Math.max(least, shared / Math.max(1, busy)) / rate,
     );
-    // The share rises only with ample headroom, so that it does not flap under steady load.
-    if (fitting >= this.#share && fitting < Math.min(1.5, 3 * this.#share)) return;
-    const share = Math.min(1, 2 ** Math.floor(Math.log2(fitting)));
-    if (share > this.#share) this.#gapMs = this.#raisedMs = nowMs;
-    this.#share = share;
   }
 
   #spare(): number {

@@ -99,66 +99,42 @@ export const readWantedAttributes = (
   let row = table.rows;
   let { pos } = reader;
   while (row < lastRow && pos + 4 < end) {
-    let stop = pos + 1 + bytes[pos]!;
-    let keyStart = pos + 3;
-    if (bytes[pos]! > 0x7f) {
-      // A length of two bytes: a long value such as a statement.
-      if (bytes[pos + 1]! > 0x7f) break;
-      stop = pos + 2 + (bytes[pos]! & 0x7f) + bytes[pos + 1]! * 0x80;
-      keyStart = pos + 4;
-    }
-    const keyStop = keyStart + bytes[keyStart - 1]!;
-    if (bytes[keyStart - 2] !== KEY || bytes[keyStart - 1]! > 0x7f) break;
-    if (stop > end || keyStop + 2 > stop || bytes[keyStop] !== VALUE_FIELD) break;
-    let valueStart = keyStop + 2;
-    let valueStop = valueStart + bytes[keyStop + 1]!;
-    if (bytes[keyStop + 1]! > 0x7f) {
-      if (keyStop + 3 > stop || bytes[keyStop + 2]! > 0x7f) break;
-      valueStart = keyStop + 3;
-      valueStop = valueStart + (bytes[keyStop + 1]! & 0x7f) + bytes[keyStop + 2]! * 0x80;
-    }
-    if (valueStop !== stop) break;
-    const id = wanted.find(view, keyStart, keyStop - keyStart);
+    // Each read has its checks, so the bytes before the key and those after it are read as one word each.
+    const before = view.getInt32(pos, true);
+    const stop = pos + 1 + (before & 0x7f);
+    const keyBytes = (before >> 16) & 0x7f;
+    const start = pos + 7 + keyBytes;
+    if ((before & 0x80ff80) !== KEY << 8 || stop > end || start > stop) break;
+    const after = view.getInt32(start - 4, true);
+    if ((after & 0xffff) !== (VALUE_FIELD | ((stop - start + 2) << 8))) break;
+    const id = wanted.find(view, pos + 3, keyBytes);
     if (id !== 0) {
-      keyOffset[row] = keyStart;
-      keyLength[row] = keyStop - keyStart;
-      key[row] = id;
-      const start = valueStart + 2;
-      if (
-        start <= stop &&
-        bytes[valueStart] === STRING &&
-        start + bytes[valueStart + 1]! === stop
-      ) {
+      if (after >> 16 === (STRING | ((stop - start) << 8))) {
         kind[row] = VALUE.string;
         offset[row] = start;
         length[row] = stop - start;
         symbol[row] = id > lastSymbolic ? 0 : symbols.id(start, stop - start, id);
       } else {
-        const isInt = start <= stop && bytes[valueStart] === INT;
-        const int = isInt ? shortVarint(bytes, valueStart + 1, stop) : -1;
-        kind[row] = int < 0 ? VALUE.none : VALUE.int;
+        const int = ((after >> 16) & 0xff) === INT ? shortVarint(bytes, start - 1, stop) : -1;
+        if (int < 0) break;
+        kind[row] = VALUE.int;
         offset[row] = 0;
         length[row] = 0;
         symbol[row] = 0;
-        if (int >= 0) {
-          intLo[row] = int;
-          intHi[row] = 0;
-        } else {
-          reader.pos = valueStart;
-          readAnyValue(columns, table, row, stop);
-          if (kind[row] === VALUE.string && id <= lastSymbolic)
-            symbol[row] = symbols.id(offset[row]!, length[row]!, id);
-        }
+        intLo[row] = int;
+        intHi[row] = 0;
       }
+      keyOffset[row] = pos + 3;
+      keyLength[row] = keyBytes;
+      key[row] = id;
       row += 1;
     }
-    pos = stop;
-    if (pos >= end || bytes[pos] !== tag) {
+    if (stop === end || view.getUint8(stop) !== tag) {
       table.rows = row;
-      reader.pos = pos;
+      reader.pos = stop;
       return;
     }
-    pos += 1;
+    pos = stop + 1;
   }
   table.rows = row;
   reader.pos = pos;

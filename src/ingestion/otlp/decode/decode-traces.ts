@@ -7,6 +7,10 @@ import { readSpanId, readTraceId } from './decode-envelope.ts';
 const TRACE_ID = 0x0a10;
 const SPAN_ID = 0x1208;
 const PARENT_ID = 0x2208;
+/** Tags, with zeros in place of a length or a value. */
+const NAME = 0x2a00;
+const KIND_AND_START = 0x300039;
+const END = 0x41;
 
 /** Reads one span that ends at `end`. */
 export const readSpan = (columns: Columns, end: number, scope: number): void => {
@@ -17,6 +21,7 @@ export const readSpan = (columns: Columns, end: number, scope: number): void => 
   spans.firstEvent[row] = columns.events.rows;
   spans.firstLink[row] = columns.links.rows;
   readIds(columns, end, row);
+  readNameAndTimes(columns, end, row);
   while (reader.pos < end) readSpanField(columns, end, row);
   spans.attributeCount[row] = attributes.rows - spans.firstAttribute[row]!;
   spans.eventCount[row] = columns.events.rows - spans.firstEvent[row]!;
@@ -51,6 +56,25 @@ const readIds = ({ reader, spans }: Columns, end: number, row: number): void => 
     pos += 10;
   }
   reader.pos = pos;
+};
+
+/** The same for a short name, the kind and both times, which come next. */
+const readNameAndTimes = ({ reader, spans }: Columns, end: number, row: number): void => {
+  const { view, pos } = reader;
+  if (pos + 2 > end) return;
+  const name = view.getUint16(pos);
+  const at = pos + 2 + (name & 0x7f);
+  if ((name & 0xff80) !== NAME || at + 20 > end) return;
+  const kind = view.getInt32(at) >> 8;
+  if ((kind & 0xff80ff) !== KIND_AND_START || view.getUint8(at + 11) !== END) return;
+  spans.nameOffset[row] = pos + 2;
+  spans.nameLength[row] = name & 0x7f;
+  spans.kind[row] = (kind >> 8) & 0x7f;
+  spans.startLo[row] = view.getInt32(at + 3, true);
+  spans.startHi[row] = view.getInt32(at + 7, true);
+  spans.endLo[row] = view.getInt32(at + 12, true);
+  spans.endHi[row] = view.getInt32(at + 16, true);
+  reader.pos = at + 20;
 };
 
 const readSpanField = (columns: Columns, end: number, row: number): void => {

@@ -50,13 +50,13 @@ export class SymbolTable {
   readonly #slotMask: number;
   /** Symbol in each slot; 0: free. */
   readonly #slots: Uint16Array;
-  readonly #hashes: Uint32Array;
+  readonly #hashes: Int32Array;
   /** Where each symbol's bytes begin, a multiple of four; they are padded with zeros. */
-  readonly #offsets: Uint32Array;
+  readonly #offsets: Int32Array;
   readonly #lengths: Uint8Array;
   /** The last four bytes of each symbol, as {@link tailWord} gives them. */
-  readonly #tails: Uint32Array;
-  readonly #store: Uint32Array;
+  readonly #tails: Int32Array;
+  readonly #store: Int32Array;
   readonly #storeBytes: Uint8Array;
   #storeWords = 0;
   #symbols = 0;
@@ -75,18 +75,18 @@ export class SymbolTable {
   readonly #scratchView = new DataView(this.#scratch.buffer);
 
   constructor(options: SymbolTableOptions = {}) {
-    this.#seed = options.seed ?? randomInt(2 ** 32);
+    this.#seed = (options.seed ?? randomInt(2 ** 32)) | 0;
     this.#maxSymbols = options.maxSymbols ?? MAX_SYMBOLS;
     this.#maxPerKey = options.maxPerKey ?? MAX_PER_KEY;
-    this.#hashMask = 0xffffffff >>> (32 - (options.hashBits ?? 32));
+    this.#hashMask = (0xffffffff >>> (32 - (options.hashBits ?? 32))) | 0;
     const slots = this.#maxSymbols * SLOTS_PER_SYMBOL;
     this.#slotMask = slots - 1;
     this.#slots = new Uint16Array(slots);
-    this.#hashes = new Uint32Array(this.#maxSymbols + 1);
-    this.#offsets = new Uint32Array(this.#maxSymbols + 1);
+    this.#hashes = new Int32Array(this.#maxSymbols + 1);
+    this.#offsets = new Int32Array(this.#maxSymbols + 1);
     this.#lengths = new Uint8Array(this.#maxSymbols + 1);
-    this.#tails = new Uint32Array(this.#maxSymbols + 1);
-    this.#store = new Uint32Array((this.#maxSymbols * MAX_SYMBOL_BYTES) / 4);
+    this.#tails = new Int32Array(this.#maxSymbols + 1);
+    this.#store = new Int32Array((this.#maxSymbols * MAX_SYMBOL_BYTES) / 4);
     this.#storeBytes = new Uint8Array(this.#store.buffer);
   }
 
@@ -195,11 +195,11 @@ export class SymbolTable {
     let hash = Math.imul(this.#seed ^ length ^ tailWord(view, offset, length), MULTIPLIER);
     // The last bytes are hashed already.
     for (let pos = offset; pos < offset + length - 4; pos += 4) {
-      const mixed = Math.imul(hash ^ view.getUint32(pos, true), MULTIPLIER);
+      const mixed = Math.imul(hash ^ view.getInt32(pos, true), MULTIPLIER);
       hash = (mixed << 13) | (mixed >>> 19);
     }
     hash = Math.imul(hash ^ (hash >>> 15), MULTIPLIER);
-    return ((hash ^ (hash >>> 16)) & this.#hashMask) >>> 0;
+    return (hash ^ (hash >>> 16)) & this.#hashMask;
   }
 
   #isEqual(symbol: number, offset: number, length: number): boolean {
@@ -209,7 +209,7 @@ export class SymbolTable {
     const store = this.#store;
     let at = this.#offsets[symbol]! >>> 2;
     for (let pos = offset; pos < offset + length - 4; pos += 4) {
-      if (store[at++] !== view.getUint32(pos, true)) return false;
+      if (store[at++] !== view.getInt32(pos, true)) return false;
     }
     return true;
   }

@@ -30,15 +30,12 @@ export class WantedKeys {
   /** Values of keys with an id up to this one get symbols. */
   readonly lastSymbolic: number;
   readonly #ids = new Map<string, number>();
-  readonly #slots: Uint16Array;
+  /** Where a key begins in {@link #words}; 0: free. */
+  readonly #slots: number[];
   readonly #mask: number;
   readonly #multiplier: number;
-  readonly #lengths: Uint8Array;
-  /** First word of each key in {@link #words}. */
-  readonly #starts: Uint32Array;
-  /** The keys in words of four bytes, without their last ones, which are in {@link #tails}. */
-  readonly #words: Uint32Array;
-  readonly #tails: Uint32Array;
+  /** For each key: its id, its length, its last four bytes, and the others. Plain arrays need fewer checks than typed ones. */
+  readonly #words = [0];
 
   constructor(names: readonly string[], texts: readonly string[]) {
     const symbolic = new Set(names);
@@ -52,25 +49,17 @@ export class WantedKeys {
     let slots = MIN_SLOTS;
     while (slots < keys.length * SLOTS_PER_KEY) slots *= 2;
     this.#mask = slots - 1;
-    this.#slots = new Uint16Array(slots);
-    this.#lengths = new Uint8Array(keys.length + 1);
-    this.#starts = new Uint32Array(keys.length + 1);
-    this.#tails = new Uint32Array(keys.length + 1);
-    this.#words = new Uint32Array(keys.reduce((sum, key) => sum + (key.length >>> 2), 0));
+    this.#slots = Array.from({ length: slots }, () => 0);
     const views = keys.map((key) => new DataView(key.buffer, key.byteOffset, key.length));
     this.#multiplier = bestMultiplier(views, this.#mask);
-    let used = 0;
     for (const [index, view] of views.entries()) {
       const length = view.byteLength;
       this.#ids.set(this.names[index]!, index + 1);
-      this.#starts[index + 1] = used;
-      this.#lengths[index + 1] = length;
-      this.#tails[index + 1] = tailWord(view, 0, length);
-      for (let pos = 0; pos + 4 <= length; pos += 4)
-        this.#words[used++] = view.getUint32(pos, true);
-      let slot = hashOf(view, 0, length, this.#multiplier) & this.#mask;
+      let slot = hashOfKey(view, this.#multiplier) & this.#mask;
       while (this.#slots[slot] !== 0) slot = (slot + 1) & this.#mask;
-      this.#slots[slot] = index + 1;
+      this.#slots[slot] = this.#words.length;
+      this.#words.push(index + 1, length, tailWord(view, 0, length), headWord(view, 0, length));
+      for (let pos = 4; pos < length - 4; pos += 4) this.#words.push(view.getInt32(pos, true));
     }
   }
 
@@ -81,40 +70,46 @@ export class WantedKeys {
 
   /** Gives the id of the key whose bytes are at an offset, which the caller checks; 0 if there is none. */
   find(view: DataView, offset: number, length: number): number {
-    let slot = hashOf(view, offset, length, this.#multiplier) & this.#mask;
-    for (;;) {
-      const id = this.#slots[slot]!;
-      if (id === 0) return 0;
-      if (this.#lengths[id] === length && this.#isKey(id, view, offset)) return id;
-      slot = (slot + 1) & this.#mask;
-    }
-  }
-
-  #isKey(id: number, view: DataView, offset: number): boolean {
-    const length = this.#lengths[id]!;
-    if (this.#tails[id] !== tailWord(view, offset, length)) return false;
+    const tail = tailWord(view, offset, length);
+    const head = headWord(view, offset, length);
     const words = this.#words;
-    let at = this.#starts[id]!;
-    for (let pos = offset; pos <= offset + length - 4; pos += 4) {
-      if (words[at++] !== view.getUint32(pos, true)) return false;
+    for (let slot = hashOf(head, tail, length, this.#multiplier); ; slot += 1) {
+      const start = this.#slots[slot & this.#mask]!;
+      if (start === 0) return 0;
+      if (words[start + 1] !== length || words[start + 2] !== tail || words[start + 3] !== head)
+        continue;
+      const last = offset + length - 4;
+      let pos = offset + 4;
+      for (let at = start + 4; pos < last && words[at] === view.getInt32(pos, true); at += 1)
+        pos += 4;
+      if (pos >= last) return words[start]!;
     }
-    return true;
   }
 }
 
+const headWord = (view: DataView, offset: number, length: number): number =>
+  length >= 4 ? view.getInt32(offset, true) : 0;
+
 /** Hashes the length, the beginning and the end. */
-const hashOf = (view: DataView, offset: number, length: number, multiplier: number): number => {
-  const head = length >= 4 ? view.getUint32(offset, true) : 0;
-  const mixed = Math.imul(head ^ length, 0x85ebca6b) ^ tailWord(view, offset, length);
+const hashOf = (head: number, tail: number, length: number, multiplier: number): number => {
+  const mixed = Math.imul(head ^ length, 0x85ebca6b) ^ tail;
   return Math.imul(mixed ^ (mixed >>> 15), multiplier) >>> 16;
 };
+
+const hashOfKey = (key: DataView, multiplier: number): number =>
+  hashOf(
+    headWord(key, 0, key.byteLength),
+    tailWord(key, 0, key.byteLength),
+    key.byteLength,
+    multiplier,
+  );
 
 const bestMultiplier = (keys: readonly DataView[], mask: number): number => {
   let best = 1;
   let fewest = Number.POSITIVE_INFINITY;
   for (let attempt = 0; attempt < ATTEMPTS && fewest > 0; attempt += 1) {
     const multiplier = Math.imul(2 * attempt + 1, 0x9e3779b1) | 1;
-    const taken = new Set(keys.map((key) => hashOf(key, 0, key.byteLength, multiplier) & mask));
+    const taken = new Set(keys.map((key) => hashOfKey(key, multiplier) & mask));
     const shared = keys.length - taken.size;
     if (shared < fewest) {
       fewest = shared;

@@ -73,6 +73,14 @@ export class SpanAttributes {
     return this.has(role) ? this.#columns.attributes.symbol[this.#rows[role]!]! : 0;
   }
 
+  /** The same for a role whose texts get no symbols from the decoder. */
+  intern(role: number): number {
+    if (!this.has(role)) return 0;
+    const { offset, length, key } = this.#columns.attributes;
+    const row = this.#rows[role]!;
+    return this.#columns.symbols.id(offset[row]!, length[row]!, key[row]!);
+  }
+
   /** A number of up to three digits, also one that was sent as text; -1: none. */
   code(role: number): number {
     if (!this.has(role)) return -1;

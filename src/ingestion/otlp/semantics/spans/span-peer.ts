@@ -136,7 +136,7 @@ export class SpanPeerReader {
   }
 
   #hostOf(columns: Columns): number {
-    const host = this.#first(SPAN_ROLE.host, SPAN_ROLE.oldHost);
+    const host = this.#span.intern(SPAN_ROLE.host) || this.#span.intern(SPAN_ROLE.oldHost);
     if (host !== 0 || !this.#says(SPAN_ROLE.oldUrl)) return host;
     return hostOfUrl(columns, this.#span.row(SPAN_ROLE.oldUrl));
   }

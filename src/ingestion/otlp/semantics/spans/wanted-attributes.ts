@@ -48,8 +48,6 @@ const ROLES: Readonly<Record<string, number>> = {
   'messaging.system': SPAN_ROLE.messagingSystem,
   'messaging.destination.name': SPAN_ROLE.destination,
   'messaging.destination': SPAN_ROLE.oldDestination,
-  'server.address': SPAN_ROLE.host,
-  'net.peer.name': SPAN_ROLE.oldHost,
   'network.peer.address': SPAN_ROLE.address,
   'net.sock.peer.addr': SPAN_ROLE.oldAddress,
   'net.peer.ip': SPAN_ROLE.olderAddress,
@@ -61,6 +59,9 @@ const ROLES: Readonly<Record<string, number>> = {
 
 /** The same for values that get no symbols: they differ each time, or only their bytes are compared. */
 const TEXT_ROLES: Readonly<Record<string, number>> = {
+  // Only the host of a call becomes a symbol: that of a server span is whatever its client sent.
+  'server.address': SPAN_ROLE.host,
+  'net.peer.name': SPAN_ROLE.oldHost,
   // All that clients for Python say of the other end, unless they were told to use the new names.
   'http.url': SPAN_ROLE.oldUrl,
   'http.response.status_code': SPAN_ROLE.httpStatus,

@@ -226,6 +226,15 @@ describe('the memory for requests', () => {
     expect(all.map(({ isSampledHere }) => isSampledHere)).toEqual([true, true, false]);
   });
 
+  it('samples a burst before it fills the memory', () => {
+    const workload = new WorkloadRequests('a', new MemoryQuota(1e6), 0);
+    const kept = Array.from({ length: 200_000 }, (_, id) => id).filter((id) =>
+      workload.open(workload.pod('p'), traceOf(id), 1_000),
+    );
+    expect(kept[14_999]).toBe(14_999);
+    expect(workload).toMatchObject({ isSampledHere: true, droppedMs: 0 });
+  });
+
   it('samples whole traces of a busy workload, and leaves room for another namespace', () => {
     const memory = new MemoryQuota(4_000);
     const [busy, quiet] = ['busy', 'quiet'].map(
