@@ -59,6 +59,12 @@ describe.skipIf(process.platform !== 'linux')('the image', () => {
     for (const kind of kinds) expect(paths.some((path) => kind.test(path))).toBe(true);
   });
 
+  // A single other character doubles the memory that a file takes.
+  it.each(Object.keys(THREAD_ENTRIES))('has only Latin-1 in the file of %s', async (name) => {
+    const text = await readFile(join(tree, `app/${name}.mjs`), 'utf8');
+    expect(text.match(/[\u0100-\uffff].{0,40}/g)).toBeNull();
+  });
+
   it('has nothing that its user, or anybody else, may write', async () => {
     const listing = Object.entries(await archiveListing(packed.path));
     expect(listing.filter(([, mode]) => mode[5] === 'w' || mode[8] === 'w')).toEqual([]);

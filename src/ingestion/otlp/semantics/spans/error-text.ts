@@ -13,7 +13,8 @@ const NO_TYPES = ['', 'none', 'None', '_OTHER', 'errorString', 'wrapError'];
 /** A class, with or without its package, or a constant such as ECONNREFUSED. */
 const TYPE = /^\*?(?:[\w$/-]+(?:\.|::|\\))*([a-z_][\w$]{0,63})$/i;
 /** What log templates do not mask: a quote that was cut off, backticks, and a value after a key in brackets. */
-const QUOTED = /`[^`]*(?:`|$)|(?<!\w)'[^']*(?:'|$)|=\([^)]*(?:\)|$)|[“‘«][^”’»]*(?:[”’»]|$)/g;
+const QUOTED =
+  /`[^`]*(?:`|$)|(?<!\w)'[^']*(?:'|$)|=\([^)]*(?:\)|$)|[\u201c\u2018«][^\u201d\u2019»]*(?:[\u201d\u2019»]|$)/g;
 /** Host names, file names and hexadecimal ids. */
 const NAME_OR_ID = /\w[.\\]\w|^[a-f-]{8,}$/i;
 
