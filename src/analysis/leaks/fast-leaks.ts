@@ -31,7 +31,7 @@ export const urgentFastLeak = (
   const steady = steadyRises(memory);
   const peaks = [risingPeaks(memory), hiddenPeaks(memory)].filter((pace) => pace !== null);
   // Is it urgent? A steady rise may be a cache, so it waits longest.
-  if (killedRun && repeat && repeat.leftMs <= horizonMs)
+  if (killedRun && repeat && repeat.bytesPerMs >= leastBytesPerMs && repeat.leftMs <= horizonMs)
     return evidenceOfRepeat(known, repeat, { killedRun, horizonMs, nowMs });
   const leadMs = (fromMs: number) => steadyLeadMs(neededMs, nowMs - fromMs, gauge.sampleIntervalMs);
   const urgent =

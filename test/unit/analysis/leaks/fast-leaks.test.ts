@@ -59,9 +59,20 @@ describe('is a steady rise a leak?', () => {
 });
 
 describe('is it urgent?', () => {
-  const known = { subject: { container: 'web' }, measures: {} } as Evidence;
+  const known = { subject: { container: 'web', pod: { uid: 'own' } }, measures: {} } as Evidence;
   const context = { killedRun: null, horizonMs: 180_000, leastBytesPerMs: 0 };
   const fires = (memory: RecentMemory) => urgentFastLeak(known, memory, context) !== null;
+
+  it('respects the minimum growth, also after an OOM kill', () => {
+    const killedRun = { bytesPerMs: (0.04 * LIMIT) / 60_000, podUid: 'other', killedMs: 0 };
+    const firesAbove = (factor: number) =>
+      urgentFastLeak(known, memoryOf(endingAt(0.92, 0.04)), {
+        ...context,
+        killedRun,
+        leastBytesPerMs: factor * killedRun.bytesPerMs,
+      }) !== null;
+    expect([0.9, 1.1].map(firesAbove)).toEqual([true, false]);
+  });
 
   it.each([
     [2, true],
