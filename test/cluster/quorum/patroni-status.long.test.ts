@@ -129,15 +129,9 @@ test('with a login, it sees that only reserved connections are left, and a read-
   await recovers();
 });
 
-test("without a login, it sees Patroni's read-only setting, and that no connection is left for Patroni", async () => {
-  const { world, until, refuses, recovers } = await watch();
+test('without a login, it sees that no connection is left for Patroni', async () => {
+  const { world, until, refuses } = await watch();
   expect(world.status.writable?.status).toBe('Unknown');
-  const readOnly = (value: string) =>
-    patroni.patronictl(['edit-config', '--force', '-p', `default_transaction_read_only=${value}`]);
-  await readOnly('on');
-  await refuses('25006');
-  await readOnly('off');
-  await recovers();
 
   const own = await connect('postgres');
   patroni.program('db-0').pause();

@@ -240,7 +240,7 @@ export const interpret = (
     ...(member === holder && {
       atStake: atStakeWith(clients),
       ...(primary &&
-        writeReportOf(primary, statuses, settings, answers.members[member.pod.name]?.writeCheck)),
+        writeReportOf(primary, settings, answers.members[member.pod.name]?.writeCheck)),
     }),
   }));
   const nobody: Authority = typeof named === 'string' ? { kind: 'vacant' } : named;

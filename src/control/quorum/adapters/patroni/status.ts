@@ -24,7 +24,6 @@ const statusSchema = z.object({
       location: position,
       received_location: position,
       replayed_location: position,
-      replayed_timestamp: z.string().max(64).nullish(),
       paused: z.boolean().nullish(),
     })
     .optional(),
@@ -54,8 +53,6 @@ const statusSchema = z.object({
 export type Status = z.output<typeof statusSchema> & {
   /** Time since it last read its store, by its own clock alone. */
   readonly storeAgeMs: number | undefined;
-  /** Time since the last commit that it has replayed; NaN: not known. */
-  readonly commitAgeMs: number;
 };
 
 /** Parses the answer of a pod to `GET /patroni`. */
@@ -71,8 +68,7 @@ export const statusOf = (pod: string, answer: Answer<Reply>): Answer<Status> => 
   if ((data.patroni.name ?? pod) !== pod)
     return failed(`its Patroni is named ${data.patroni.name}: set PATRONI_NAME to the pod's name`);
   const storeAgeMs = clockMs === undefined ? undefined : clockMs - data.dcs_last_seen * 1000;
-  const commitAgeMs = Number(clockMs) - Date.parse(data.xlog?.replayed_timestamp ?? '');
-  return { kind: 'ok', value: { ...data, storeAgeMs, commitAgeMs } };
+  return { kind: 'ok', value: { ...data, storeAgeMs } };
 };
 
 /** The role of its server, if that runs. In the state `unknown` it runs, but Patroni's query failed. */

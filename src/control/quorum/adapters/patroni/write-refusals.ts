@@ -5,9 +5,6 @@ import type { Settings } from './settings.ts';
 import type { Status } from './status.ts';
 import type { WriteCheck } from './write-check.ts';
 
-/** While the replicas replay commits, some clients override a read-only default. */
-const RECENT_COMMIT_MS = 60_000;
-
 /** Each follows the name of the pod. */
 export const REFUSALS = {
   standby:
@@ -23,7 +20,6 @@ const NO_LOGIN =
 
 export const writeReportOf = (
   primary: Status,
-  all: readonly Status[],
   settings: Settings | undefined,
   check: WriteCheck = { doubt: NO_LOGIN },
 ): Pick<MemberReport, 'writeRefusal' | 'writeDoubt'> => {
@@ -38,10 +34,6 @@ export const writeReportOf = (
   if (settings === undefined) return { writeDoubt: "Patroni's configuration cannot be read" };
   if (!settings.isReadOnlyByDefault || check.doubt === undefined)
     return { writeDoubt: check.doubt };
-  return all.some(({ commitAgeMs }) => commitAgeMs < RECENT_COMMIT_MS)
-    ? {
-        writeDoubt:
-          '`default_transaction_read_only` is on: only clients that override it can write',
-      }
-    : { writeRefusal: REFUSALS.readOnly };
+  // Clients may override it, so the setting alone proves no refusal.
+  return { writeDoubt: `\`default_transaction_read_only\` is on; ${check.doubt}` };
 };

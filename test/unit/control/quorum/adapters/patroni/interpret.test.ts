@@ -380,18 +380,20 @@ const readOnly = (value: unknown) => ({
 });
 
 const SHUT_OUT = { state: 'unknown', xlog: undefined };
-/** The members' clocks show 13:46:40. */
-const committed = (time: string) => ({
-  xlog: { replayed_location: 900, replayed_timestamp: `1970-01-12 ${time}.123456+00:00` },
-});
 
-test.for<[string, object | undefined, object, string, string, string?]>([
+test.for<[string, object | undefined, object, string, string]>([
   ['no login', readOnly('off'), {}, 'Unknown', 'Healthy'],
   ['a login', {}, checked({}), 'True', 'Healthy'],
   ['a wrong login', {}, checked({ doubt: 'wrong' }), 'Unknown', 'Healthy'],
   ['no configuration', undefined, checked({}), 'Unknown', 'Healthy'],
-  ['a read-only default', readOnly('ON'), {}, 'False', 'WritesRefused'],
-  ['one that clients override', readOnly(true), {}, 'Unknown', 'Healthy', '13:46:00'],
+  ['a read-only default', readOnly('ON'), {}, 'Unknown', 'Healthy'],
+  [
+    'one that refuses the login',
+    readOnly(true),
+    checked({ refusal: 'readOnly' }),
+    'False',
+    'WritesRefused',
+  ],
   ['one that the login overrides', readOnly(true), checked({}), 'True', 'Healthy'],
   ['a full disk', {}, checked({ refusal: 'disk' }), 'False', 'WritesRefused'],
   ['a Patroni that is shut out', {}, SHUT_OUT, 'Unknown', 'Unknown'],
@@ -402,8 +404,8 @@ test.for<[string, object | undefined, object, string, string, string?]>([
     'False',
     'WritesRefused',
   ],
-])('Writable and the verdict with %s', ([, config, primary, status, wanted, time = '13:45:00']) => {
-  const probe = probeOf([primary, committed(time), committed(time)], { config });
+])('Writable and the verdict with %s', ([, config, primary, status, wanted]) => {
+  const probe = probeOf([primary], { config });
   const { abilities, verdict } = classifyReplication(track(NO_PROGRESS, probe, 0), 3);
   const steps = advise(groupOf(), { verdict, probe, conditions: new Map() });
   expect([abilities?.writable.status, verdict, steps.length > 0]).toEqual([
