@@ -234,7 +234,6 @@ export const interpret = (
   const holder = members.find(({ pod }) => pod.name === named);
   const primary = holder?.status && roleOf(holder.status) === 'primary' ? holder.status : undefined;
   const context = { answers, layout, settings, members, holder, primary };
-  const statuses = members.flatMap(({ status }) => status ?? []);
   const reports = members.map((member) => ({
     ...reportOf(member, context),
     ...(member === holder && {

@@ -405,7 +405,8 @@ test.for<[string, object | undefined, object, string, string]>([
     'WritesRefused',
   ],
 ])('Writable and the verdict with %s', ([, config, primary, status, wanted]) => {
-  const probe = probeOf([primary], { config });
+  const caughtUp = { xlog: { replayed_location: 900 } };
+  const probe = probeOf([primary, caughtUp, caughtUp], { config });
   const { abilities, verdict } = classifyReplication(track(NO_PROGRESS, probe, 0), 3);
   const steps = advise(groupOf(), { verdict, probe, conditions: new Map() });
   expect([abilities?.writable.status, verdict, steps.length > 0]).toEqual([
