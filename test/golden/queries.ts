@@ -59,7 +59,6 @@ const ARGUMENTS: {
   restore: null,
   reverted: null,
   save: null,
-  'stop-saving': null,
   'wanted-history': null,
   coverage: now,
   'watched-coverage': now,
