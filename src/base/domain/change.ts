@@ -50,6 +50,8 @@ export interface ObservedChange {
   readonly earliestMs?: UnixMs | undefined;
   /** Of a NetworkPolicy, route or quota: its `spec` before the change, as JSON, if that is small. */
   readonly previousSpec?: string;
+  /** Of a Node. */
+  readonly isControlPlane?: boolean;
 }
 
 /** A change as it has reached one workload. */

@@ -70,3 +70,12 @@ export const nodeFacts = (raw: unknown): NodeFacts => ({
     }))
     .filter(({ effect }) => effect !== 'PreferNoSchedule'),
 });
+
+/** As kubeadm, kOps, RKE and MicroK8s write the role: in the key, or in the value. */
+const CONTROL_PLANE =
+  /^(?:node-role\.kubernetes\.io\/|node\.kubernetes\.io\/(?:microk8s-)?|(?:node\.)?kubernetes\.io\/role=)(?:control-?plane|master|etcd|api-server)(?:=|$)/;
+
+export const isControlPlane = ({ labels, taints }: NodeFacts): boolean =>
+  [...Object.entries(labels).map((pair) => pair.join('=')), ...taints.map(({ key }) => key)].some(
+    (each) => CONTROL_PLANE.test(each),
+  );

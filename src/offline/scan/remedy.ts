@@ -8,6 +8,7 @@ import { isOnlyUnready } from '../../control/healing/actions/restart/unready.ts'
 import type { RollbackPlan } from '../../control/healing/actions/rollback/revisions.ts';
 import type { Finding } from '../../control/healing/availability/finding.ts';
 import { isSelectedNode } from '../../control/safety/spread.ts';
+import { isControlPlane } from '../../kubernetes/objects/placement.ts';
 import type { Inventory } from './inventory.ts';
 import type { LastChange } from './last-change.ts';
 import type { Problem } from './report.ts';
@@ -74,6 +75,7 @@ const FIXES: Partial<Record<OutageReason, (of: Case, inventory: Inventory) => Wo
       const node = nodes.find(
         (each) =>
           pod &&
+          !isControlPlane(each) &&
           isSelectedNode(each, pod) &&
           each.taints.map(({ key }) => key).join() === 'node.kubernetes.io/unschedulable',
       );

@@ -101,6 +101,18 @@ describe('a snapshot', () => {
     },
   );
 
+  it.each([
+    ['node', 1],
+    ['master', 0],
+  ])('uncordons no control plane: for a %s it has %i commands', async (role, count) => {
+    const nodes = structuredClone(only(/./, 'Node'));
+    for (const { metadata } of nodes)
+      metadata.labels = { ...metadata.labels, 'kubernetes.io/role': role };
+    const { problems } = await scan([...ALL.filter(({ kind }) => kind !== 'Node'), ...nodes]);
+    const commands = problems.flatMap(({ fix }) => fix.commands);
+    expect(commands.filter((each) => each.includes('uncordon'))).toHaveLength(count);
+  });
+
   it('without pods is no pass', async () => {
     const well = named(/^well/);
     expect((await run(JSON.stringify(well))).code).toBe(0);

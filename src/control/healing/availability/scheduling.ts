@@ -4,6 +4,7 @@
 import type { NodeFacts, PodFacts } from '../../../base/domain/healing.ts';
 import { oncePer } from '../../../base/domain/once-per.ts';
 import type { OutageReason } from '../../../base/domain/outage.ts';
+import { isControlPlane } from '../../../kubernetes/objects/placement.ts';
 import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
 import { isSelectedNode, isTolerated } from '../../safety/spread.ts';
 import { type Evaluation, type Finding, quoted } from './finding.ts';
@@ -48,7 +49,7 @@ const OBSTACLES: readonly Obstacle[] = [
   {
     reason: 'NodesCordoned',
     pattern: /were unschedulable/,
-    fix: 'uncordon a node, or add one',
+    fix: 'uncordon a worker node, or add one',
     mayPass: true,
   },
   {
@@ -83,11 +84,6 @@ const REFUSED = ['NotTriggerScaleUp', 'FailedScaleUp'];
 const MAX_RULE_CHARS = 2_048;
 
 const verdictsFor = oncePer((_: readonly NodeFacts[]) => new Map<string, string>());
-
-const isControlPlane = ({ labels, taints }: NodeFacts): boolean =>
-  [...Object.keys(labels), ...taints.map(({ key }) => key)].some((key) =>
-    /^node-role\.kubernetes\.io\/(?:control-plane|master)$/.test(key),
-  );
 
 /** Says in the scheduler's words what keeps a pod off the nodes that it selects; empty: that is not known. */
 const verdictOn = (nodes: readonly NodeFacts[], pod: PodFacts): string => {

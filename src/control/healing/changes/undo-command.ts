@@ -10,8 +10,13 @@ const below = (prefix: string, fields: readonly ChangedField[]): readonly Change
 
 const isAdded = ({ how }: ChangedField): boolean => how === 'added';
 
-const ofNode = ({ object: { name }, fields }: ObservedChange): readonly string[] => {
-  if (!fields.every(isAdded)) return [];
+const ofNode = ({
+  object: { name },
+  fields,
+  isControlPlane,
+}: ObservedChange): readonly string[] => {
+  // Workloads are kept off a control plane on purpose.
+  if (isControlPlane || !fields.every(isAdded)) return [];
   const taints = below('spec.taints.', fields).map(({ path }) => `${path}-`);
   if (taints.length > 0) return ['taint', 'nodes', name, ...taints];
   return below('spec.unschedulable', fields).length > 0 ? ['uncordon', name] : [];

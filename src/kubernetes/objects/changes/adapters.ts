@@ -6,6 +6,7 @@ import { digest } from '../../../base/domain/hash-name.ts';
 import type { Selector } from '../../../base/domain/label-selector.ts';
 import { WORKLOAD_KINDS } from '../../../base/domain/workload-kinds.ts';
 import { ARGO_HASH } from '../argo-rollout.ts';
+import { isControlPlane, nodeFacts } from '../placement.ts';
 import { at, listAt, textAt, textsAt } from '../raw-json.ts';
 import { type Backend, backendKey, httpRouteBackends, ingressBackends } from '../route-backends.ts';
 import { selectingService, selectorAt } from '../selecting-facts.ts';
@@ -16,6 +17,7 @@ export interface Scope {
   readonly pods?: Selector | undefined;
   readonly services?: readonly string[];
   readonly nodeLabels?: Readonly<Record<string, string>>;
+  readonly isControlPlane?: true;
   readonly workload?: string;
 }
 
@@ -199,7 +201,10 @@ const node: Adapter = {
         .map((each) => [`${at(each, 'key')}:${at(each, 'effect')}`, digest(at(each, 'value'))]),
     ),
   }),
-  scope: (raw) => ({ nodeLabels: textsAt(raw, 'metadata', 'labels') }),
+  scope: (raw) => ({
+    nodeLabels: textsAt(raw, 'metadata', 'labels'),
+    ...(isControlPlane(nodeFacts(raw)) && { isControlPlane: true }),
+  }),
 };
 
 /** By resource: the kind of its objects, and their adapters. */

@@ -161,6 +161,7 @@ export const changesBetween = (
         object,
         ...each,
         ...(before?.spec && { previousSpec: before.spec }),
+        ...(scopes.some((scope) => scope.isControlPlane) && { isControlPlane: true }),
       },
       scopes,
     }));

@@ -60,3 +60,16 @@ it.each([
     );
   },
 );
+
+it.each([
+  [{ 'node-role.kubernetes.io/control-plane': '' }, { unschedulable: true }],
+  [{ 'node-role.kubernetes.io/controlplane': 'true' }, { taints: [TAINT] }],
+  [{ 'node.kubernetes.io/microk8s-controlplane': 'x' }, { unschedulable: true }],
+  [{ 'kubernetes.io/role': 'master' }, { unschedulable: true }],
+  [{}, { taints: [{ ...TAINT, key: 'node-role.kubernetes.io/master' }] }],
+])('does not open a control plane with the labels %j after %j', (labels, to) => {
+  const [before, now] = [{}, to].map((spec) => snapshotOf('nodes', { metadata: { labels }, spec }));
+  const object = { kind: 'Node', namespace: '', name: 'x' };
+  const [found] = changesBetween('nodes', object, [before, now], { atMs: 0 });
+  expect(undoCommandOf(found!.change)).toBeUndefined();
+});
