@@ -295,7 +295,13 @@ export const incidentStatusSchema = z.object({
     .enum(INCIDENT_OUTCOMES)
     .optional()
     .describe(
-      'Set while Resolved: how the problem ended, unless it is over for an unknown reason. Healed: by Homeostat. NoLongerObserved: it is not known to be over. Merged: see `foldedInto`.',
+      'Set while Resolved: how the problem ended. Healed: by Homeostat. NoLongerObserved: it is not known to be over or, with `outcomeDoubt`, it ended for an unknown reason. Merged: see `foldedInto`.',
+    ),
+  outcomeDoubt: z
+    .enum(['ChangesNotObserved', 'FixUnknown'])
+    .optional()
+    .describe(
+      'Set if the problem is over, but `outcome` may not say why. ChangesNotObserved: a fix may have been missed. FixUnknown: what ended it was not determined.',
     ),
   problems: problemsSchema.optional(),
   occurrences: occurrencesSchema.optional().describe('What has happened since `openedAt`.'),

@@ -5,6 +5,7 @@ import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { branchesOf } from '../../console/views/chain.ts';
 import { changesView } from '../../console/views/changes.ts';
+import { certainOutcome } from '../../control/incidents/outcome.ts';
 import { suspectsOf } from '../../control/incidents/text/diagnosis.ts';
 import type { IncidentFacts } from '../../control/incidents/text/facts.ts';
 import { stateText } from '../../control/incidents/text/response.ts';
@@ -75,7 +76,7 @@ export const printIncident = (
   const { diagnosis, quorum, concurrency = [] } = status;
   const { kind, name } = spec.subject.workload;
   const summary = summaryOf(facts, { nowMs: now, medium: 'screen' }, program);
-  const isOver = status.state === 'Resolved' && status.outcome !== 'NoLongerObserved';
+  const isOver = status.state === 'Resolved' && certainOutcome(status) !== 'NoLongerObserved';
   page.line(
     { strong: `${summary.title} (${kind} ${metadata.namespace}/${name}): ` },
     isOver ? { good: stateText(status) } : { bad: stateText(status) },

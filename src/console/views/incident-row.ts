@@ -4,6 +4,7 @@ import type { HealingAction } from '../../api/healing-action.ts';
 import type { IncidentState } from '../../api/incident.ts';
 import { worstImpactFirst } from '../../base/domain/impact-level.ts';
 import { impactLevelOf } from '../../control/incidents/impact-level.ts';
+import { certainOutcome } from '../../control/incidents/outcome.ts';
 import { detectorOf, factsOf } from '../../control/incidents/text/facts.ts';
 import { stateText } from '../../control/incidents/text/response.ts';
 import { summaryOf } from '../../control/incidents/text/summary.ts';
@@ -22,8 +23,8 @@ const HEALTH: Readonly<Record<IncidentState, Health>> = {
 
 /** Rates an Incident. */
 export const incidentHealth = (incident: AnyIncident): Health => {
-  const { state = 'Open', reason, outcome } = incident.status ?? {};
-  if (outcome === 'NoLongerObserved') return 'unknown';
+  const { state = 'Open', reason } = incident.status ?? {};
+  if (certainOutcome(incident.status) === 'NoLongerObserved') return 'unknown';
   if (state === 'Resolved' && reason === 'Effective') return 'ok';
   // A race stays open until its code is fixed, and must not hide an outage.
   return state === 'Open' && detectorOf(incident) === 'Race' ? 'warning' : HEALTH[state];

@@ -9,6 +9,7 @@ import { humanDuration } from '../../base/domain/duration.ts';
 import { counted } from '../../base/domain/format.ts';
 import { GUARD_REASONS } from '../../base/domain/reasons/actions.ts';
 import { isRefusalReason } from '../../base/domain/verdict.ts';
+import { certainOutcome } from '../../control/incidents/outcome.ts';
 import type { Reading } from '../../control/incidents/text/time.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { isApprovedButDelayed, requestOf } from '../../kubernetes/objects/approval-request.ts';
@@ -90,7 +91,7 @@ const endingOf = (
     state.text === 'Escalated'
       ? (['escalated', 'escalated'] as const)
       : (RESOLVED.get(reason) ?? ['other', `resolved (${reason})`]);
-  const shown = status?.outcome === undefined ? text : standing;
+  const shown = certainOutcome(status) === undefined ? text : standing;
   return { ending, endingText: `${shown} after ${humanDuration(closedMs - openedMs)}` };
 };
 

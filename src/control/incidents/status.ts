@@ -2,14 +2,10 @@
 /** The rules that the status of every Incident follows, whoever reports on it. */
 import type { Refusal } from '../../api/container-decision.ts';
 import type { HealingAction } from '../../api/healing-action.ts';
-import {
-  type Incident,
-  type IncidentStatus,
-  MAX_ACTIONS,
-  NOT_WATCHED,
-} from '../../api/incident.ts';
+import { type Incident, type IncidentStatus, MAX_ACTIONS } from '../../api/incident.ts';
 import { timeText, type UnixMs } from '../../base/domain/clock.ts';
 import { isRefusalReason } from '../../base/domain/verdict.ts';
+import { outcomeOf } from './outcome.ts';
 
 /** The longest message that an Incident can store. */
 export const MAX_MESSAGE = 2048;
@@ -78,13 +74,6 @@ const closedAtOf = (
   return (isSameEnd ? before.closedAt : undefined) ?? timeText(nowMs);
 };
 
-const outcomeOf = ({ state, reason, outcome }: IncidentReport): IncidentStatus['outcome'] => {
-  if (state !== 'Resolved') return undefined;
-  return reason === 'SubjectGone' || reason === NOT_WATCHED
-    ? (outcome ?? 'NoLongerObserved')
-    : outcome;
-};
-
 /** Computes the status that follows from a report. */
 export const nextStatus = (
   { metadata, status: before }: Pick<Incident, 'metadata'> & Optional<Pick<Incident, 'status'>>,
@@ -92,6 +81,7 @@ export const nextStatus = (
   nowMs: UnixMs,
 ): IncidentStatus => {
   const merged = { ...before, ...report };
+  const { outcome, outcomeDoubt } = outcomeOf(report);
   const status = {
     ...merged,
     message: merged.message?.slice(0, MAX_MESSAGE),
@@ -99,7 +89,8 @@ export const nextStatus = (
     leaderToMove: report.leaderToMove,
     manualStep: report.manualStep,
     blockedUntil: report.blockedUntil,
-    outcome: outcomeOf(report),
+    outcome,
+    outcomeDoubt,
     suspension: merged.state === 'Resolved' ? undefined : merged.suspension,
     previousRefusal:
       isRefusalReason(before?.reason) && !isRefusalReason(merged.reason)

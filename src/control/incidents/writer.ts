@@ -16,6 +16,7 @@ import { isSameStatus, writeStatus } from '../../kubernetes/client/write-status.
 import { at } from '../../kubernetes/objects/raw-json.ts';
 import { eventFor } from './events.ts';
 import { type Detection, newIncident } from './new-incident.ts';
+import type { Outcome } from './outcome.ts';
 import type { IncidentPorts } from './ports.ts';
 import { type IncidentReport, nextStatus } from './status.ts';
 import { factsOf } from './text/facts.ts';
@@ -163,6 +164,7 @@ const mergeStatus = (
   cluster: ClusterPort,
   { name, namespace, uid }: Incident['metadata'],
   status: object,
+  precondition: { readonly resourceVersion?: string } = {},
 ): Promise<ApiReply> =>
   cluster.send({
     ...INCIDENTS,
@@ -171,7 +173,7 @@ const mergeStatus = (
     subresource: 'status',
     namespace,
     name,
-    body: { metadata: { uid }, status },
+    body: { metadata: { uid, ...precondition }, status },
   });
 
 /** Stores what one receiver was sent. */
@@ -182,6 +184,14 @@ export const recordNotification = (
   sent: Told,
 ): Promise<ApiReply> =>
   mergeStatus(cluster, metadata, { notices: { [receiver]: { ...EMPTY_ENTRY, ...sent } } });
+
+/** Stores the outcome, unless the Incident has changed: it may have been reopened. */
+export const recordOutcome = (
+  cluster: ClusterPort,
+  metadata: Incident['metadata'],
+  outcome: Outcome,
+): Promise<ApiReply> =>
+  mergeStatus(cluster, metadata, outcome, { resourceVersion: metadata.resourceVersion });
 
 /** Stores the plot. */
 export const recordPlot = (

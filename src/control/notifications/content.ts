@@ -49,10 +49,10 @@ const visibleStatus = (
   { covers, coversWorkload }: Route,
 ): IncidentStatus => {
   const { status, metadata } = tracked;
-  const { state, reason, openedAt, closedAt, outcome, diagnosis } = status;
+  const { state, reason, openedAt, closedAt, outcome, outcomeDoubt, diagnosis } = status;
   if (!covers(causeNamespaceOf(tracked) ?? metadata.namespace)) {
     const cause = { type: 'Elsewhere', summary: 'The root cause is in another namespace.' };
-    return { state, reason, openedAt, closedAt, outcome, cause };
+    return { state, reason, openedAt, closedAt, outcome, outcomeDoubt, cause };
   }
   if (diagnosis === undefined) return status;
   const chain = diagnosis.chain.filter(({ workloadUid }) => coversWorkload(workloadUid));
@@ -63,7 +63,8 @@ const visibleStatus = (
 };
 
 const detailsOf = (facts: IncidentFacts, questions: readonly ApprovalPrompt[], nowMs: UnixMs) => {
-  const { reason, message, outcome, occurrences, diagnosis, concurrency, source } = facts.status;
+  const { reason, message, occurrences, diagnosis, concurrency, source } = facts.status;
+  const { outcome, outcomeDoubt } = facts.status;
   const { title, cause, commands, ...lines } = summaryOf(facts, { nowMs, medium: 'message' });
   return {
     headline: title,
@@ -72,6 +73,7 @@ const detailsOf = (facts: IncidentFacts, questions: readonly ApprovalPrompt[], n
     commands: commands.filter((each) => !questions.some(({ approve }) => approve.includes(each))),
     evidence: furtherEvidence(facts, { cause, ...lines }).flatMap(({ text }) => text || []),
     ...(outcome && { outcome }),
+    ...(outcomeDoubt && { outcomeDoubt }),
     ...(occurrences && { oomKills: occurrences.oomKills, crashes: occurrences.crashes }),
     ...(diagnosis && { diagnosis }),
     ...(concurrency && { concurrency }),

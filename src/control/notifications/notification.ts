@@ -10,6 +10,7 @@ import type {
   AlertKind,
   DecisionResult,
   IncidentOutcome,
+  IncidentStatus,
   News,
   Update,
 } from '../../api/incident.ts';
@@ -93,6 +94,7 @@ export interface Notification {
   readonly crashes?: number;
   /** How a resolved problem ended. */
   readonly outcome?: IncidentOutcome;
+  readonly outcomeDoubt?: IncidentStatus['outcomeDoubt'];
   /** The root cause and the affected workloads. */
   readonly diagnosis?: IncidentDiagnosis;
   /** Deadlocks, livelocks, races and stale reads. */

@@ -10,6 +10,7 @@ import {
   shortCommit,
 } from '../gitops/source-text.ts';
 import { edgeText, findingHeadline, isCycle, mainPathOf } from '../incidents/concurrency-text.ts';
+import { certainOutcome } from '../incidents/outcome.ts';
 import { suspectsOf } from '../incidents/text/diagnosis.ts';
 import { stateText } from '../incidents/text/response.ts';
 import { labeledLines } from '../incidents/text/summary.ts';
@@ -40,7 +41,9 @@ const deciderText = ({ decision, approver }: NotifiedDecision): string =>
   `${decision === 'Approve' ? 'Approved' : 'Rejected'} by ${approver}`;
 
 /** A problem that is out of sight, or part of another, is not known to be over. */
-const headingOf = ({ news, outcome, oomKills, cause, decisions }: Notification): string => {
+const headingOf = (notification: Notification): string => {
+  const { news, oomKills, cause, decisions } = notification;
+  const outcome = certainOutcome(notification);
   const decided = decisions?.at(-1);
   const isRequestOnly = Object.values<string>(REQUEST_CAUSES).includes(cause);
   if (decided && (news === 'Decided' || (news === 'Resolved' && isRequestOnly)))

@@ -34,6 +34,7 @@ import { SourceController } from '../../control/healing/source/controller.ts';
 import { SuspensionController } from '../../control/healing/suspension/controller.ts';
 import { Takeover } from '../../control/healing/takeover.ts';
 import { HistoryCleaner } from '../../control/incidents/expiry.ts';
+import { missingOutcomes } from '../../control/incidents/missing-outcomes.ts';
 import { IncidentPlots } from '../../control/incidents/plots.ts';
 import { unwatchedTasks } from '../../control/incidents/unwatched.ts';
 import { NotificationController } from '../../control/notifications/controller.ts';
@@ -311,6 +312,7 @@ export class Loop {
       (watched) => groups.incidentTasks(watched),
       () => holdIncidents.tasks(),
       () => unwatchedTasks(ports),
+      missingOutcomes(ports),
       () => plots?.tasks() ?? [],
       () => sources.recordTasks(),
       (watched, signal) => sources.hostTasks(watched, signal),

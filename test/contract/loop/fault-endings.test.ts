@@ -8,7 +8,9 @@ const incidents = ({ state }: CauseWorld) =>
   state
     .incidents()
     .map(({ spec, status }) =>
-      [spec.subject.workload.name, status?.state, status?.outcome].filter(Boolean).join(' '),
+      [spec.subject.workload.name, status?.state, status?.outcome, status?.outcomeDoubt]
+        .filter(Boolean)
+        .join(' '),
     );
 
 const failing = async (mode: string, kind: 'Rollout' | 'Code'): Promise<CauseWorld> => {
@@ -64,12 +66,12 @@ it('stays escalated while the fault lasts, and ends with it', async () => {
   world.recover();
   await world.pass(3);
   // The release that it blames was rolled back, so it neither claims a cure nor denies one.
-  expect(incidents(world)).toEqual(['stock Resolved']);
+  expect(incidents(world)).toEqual(['stock Resolved NoLongerObserved FixUnknown']);
 });
 
 it.each([
-  ['Resolved', 'stock'],
-  ['Resolved', 'web'],
+  ['Resolved NoLongerObserved FixUnknown', 'stock'],
+  ['Resolved NoLongerObserved FixUnknown', 'web'],
   ['Resolved GoneByItself', undefined],
 ])('ends as %s without a confirmed cause, just after a release of %s', async (ending, name) => {
   const world = new CauseWorld({ mode: 'Observe' });

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** An Incident ends when its problem has ended, and says truly who ended it. */
 import type { Incident } from '../../../src/api/incident.ts';
+import { certainOutcome } from '../../../src/control/incidents/outcome.ts';
 import { withDependencies } from '../episode.ts';
 import { kindOf } from '../events/index.ts';
 import type { Action, Version } from '../record.ts';
@@ -163,17 +164,18 @@ const whyStillObserved: Rule = ({ schedule }, { service }, { atS }) =>
 
 /** To claim nothing is right only if several things happened, which includes a restart of the operator. */
 const whyNoOutcome: Rule = ({ schedule }, _, resolution) =>
+  resolution.object.status?.outcomeDoubt !== undefined &&
   schedule.filter((event) => overlaps(event, occurredS(resolution) - AFTERMATH_S, resolution.atS))
     .length > 1
     ? { apart: 'it claims no outcome among several events' }
-    : 'it has no outcome';
+    : 'it has no certain outcome';
 
 const whyMisattributed: Rule = (run, history, resolution) => {
   const {
     atS,
     object: { status, spec },
   } = resolution;
-  const { outcome, reason } = status!;
+  const [outcome, reason] = [certainOutcome(status), status!.reason];
   const sole = soleProblemOf(history);
   // A second bad release joins the open Incident, whose outcome is then about that one.
   const hasJoined = run.schedule.some(
@@ -211,7 +213,8 @@ const checkResolutions = (run: Run, ruleOf: (history: History) => Rule): readonl
   historiesOf(run).flatMap((history) =>
     resolutionsOf(history).map((resolution): Check => {
       const why = ruleOf(history)(run, history, resolution);
-      const { outcome, reason } = resolution.object.status!;
+      const { reason } = resolution.object.status!;
+      const outcome = certainOutcome(resolution.object.status);
       const [result, text] =
         typeof why === 'string' ? ['failed' as const, why] : ['apart' as const, why?.apart];
       return {
@@ -229,7 +232,7 @@ export const trulyResolved: Oracle = {
   check: (run) =>
     checkResolutions(run, ({ isLeak }) => (_, history, resolution) => {
       const isBlind =
-        resolution.object.status?.outcome === 'NoLongerObserved' &&
+        certainOutcome(resolution.object.status) === 'NoLongerObserved' &&
         whyStillObserved(run, history, resolution) === null;
       return isBlind
         ? null

@@ -306,7 +306,13 @@ spec:
                     - GoneByItself
                     - NoLongerObserved
                     - Merged
-                  description: "Set while Resolved: how the problem ended, unless it is over for an unknown reason. Healed: by Homeostat. NoLongerObserved: it is not known to be over. Merged: see `foldedInto`."
+                  description: "Set while Resolved: how the problem ended. Healed: by Homeostat. NoLongerObserved: it is not known to be over or, with `outcomeDoubt`, it ended for an unknown reason. Merged: see `foldedInto`."
+                outcomeDoubt:
+                  type: string
+                  enum:
+                    - ChangesNotObserved
+                    - FixUnknown
+                  description: "Set if the problem is over, but `outcome` may not say why. ChangesNotObserved: a fix may have been missed. FixUnknown: what ended it was not determined."
                 problems:
                   type: array
                   items:

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Decides from the changes before a recovery who ended a fault. In doubt it names nobody. Pure. */
 import type { HealingAction } from '../../../api/healing-action.ts';
-import type { Incident, IncidentOutcome } from '../../../api/incident.ts';
+import type { Incident, IncidentOutcome, IncidentStatus } from '../../../api/incident.ts';
 import {
   CHANGE_KINDS,
   type ChangeKind,
@@ -32,7 +32,9 @@ export interface WorkloadHistory {
 }
 
 export interface Ending {
+  /** `undefined` is stored as NoLongerObserved, with the doubt FixUnknown. */
   readonly outcome: IncidentOutcome | undefined;
+  readonly outcomeDoubt?: IncidentStatus['outcomeDoubt'];
   /** What ended the fault, or why that is not known. */
   readonly cause: string;
 }
@@ -167,6 +169,13 @@ const unknown = (why: string): Ending => ({
   cause: `it is not known what ended the problem (${why})`,
 });
 
+/** No observed change explains the recovery, but one may have been missed. */
+const unobserved = (why: string): Ending => ({
+  ...unknown(why),
+  outcome: 'GoneByItself',
+  outcomeDoubt: 'ChangesNotObserved',
+});
+
 /** The next run may be a day after the fix. What else a Job depends on is not observed. */
 const endingOfRuns = (incident: Incident, [own]: readonly WorkloadHistory[]): Ending => {
   const failedMs = Date.parse(incident.status?.diagnosis?.since ?? '');
@@ -216,10 +225,10 @@ const endingOfPods = (
     return unknown(`changes of ${cause?.name} are not visible here`);
   const fromMs = Math.max(occurredAtMs(incident) + SLACK_MS, clearedMs - DELAY_MS);
   const [gap] = reach.flatMap(({ unknownSince }) => unknownSince(fromMs));
-  if (gap !== undefined) return unknown(`changes of ${CHANGE_KINDS[gap]} were not observed`);
+  if (gap !== undefined) return unobserved(`changes of ${CHANGE_KINDS[gap]} were not observed`);
   // Sampled telemetry may not show that a flag was switched back.
   return cause?.kind === 'Configuration'
-    ? unknown('the suspected change was not seen to be reverted')
+    ? unobserved('the suspected change was not seen to be reverted')
     : { outcome: 'GoneByItself', cause: '' };
 };
 

@@ -90,6 +90,7 @@ interface Standing extends Refusal {
   readonly foldedInto?: string | undefined;
   readonly blockedUntil?: string | undefined;
   readonly outcome?: IncidentStatus['outcome'];
+  readonly outcomeDoubt?: IncidentStatus['outcomeDoubt'];
   readonly manualStep?: IncidentStatus['manualStep'];
 }
 
@@ -122,12 +123,13 @@ const withoutSymptom = (input: FaultCaseInput): Standing => {
   if (recovery.state === 'Firing') return open('Detected', recovery.message);
   if (recovery.state === 'Unknown')
     return open('NoData', `cannot determine whether the problem is over: ${recovery.message}`);
-  const { outcome, cause } = input.ending();
+  const { outcome, outcomeDoubt, cause } = input.ending();
   // How the fault ended is told by the Incident of its root cause.
   if (incident.status?.foldedInto !== undefined && !actions.some(hasActed))
     return { state, reason: 'SignalCleared', outcome: 'Merged', message: recovery.message };
   const message = [cause, recovery.message].filter(Boolean).join(': ');
-  return { state, reason: outcome === 'Healed' ? 'Effective' : 'SignalCleared', outcome, message };
+  const reason = outcome === 'Healed' ? 'Effective' : 'SignalCleared';
+  return { state, reason, outcome, outcomeDoubt, message };
 };
 
 /** The evidence of a fault fades as it ends. An Incident that keeps its diagnosis keeps its reason too. */

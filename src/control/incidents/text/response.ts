@@ -10,6 +10,7 @@ import {
   isOpen,
   phaseOf,
 } from '../../../kubernetes/objects/healing-action.ts';
+import { certainOutcome } from '../outcome.ts';
 import { actionText, appliedText, isApplied } from './action.ts';
 import { withoutSubject } from './diagnosis.ts';
 import { type IncidentFacts, isLeak } from './facts.ts';
@@ -25,8 +26,12 @@ const OUTCOMES: Readonly<Record<IncidentOutcome, string>> = {
 };
 
 /** Names how an Incident stands: its outcome once it is resolved. An earlier release stored none. */
-export const stateText = ({ state, outcome }: Pick<IncidentStatus, 'state' | 'outcome'>): string =>
-  state === 'Resolved' && outcome !== undefined ? OUTCOMES[outcome] : state;
+export const stateText = (
+  status: Pick<IncidentStatus, 'state' | 'outcome' | 'outcomeDoubt'>,
+): string => {
+  const outcome = certainOutcome(status);
+  return status.state === 'Resolved' && outcome !== undefined ? OUTCOMES[outcome] : status.state;
+};
 
 /** The last change of each kind. Replacements are counted by the Incident, because it outlasts their HealingActions. */
 const changesText = ({ status, actions }: IncidentFacts, reading: Reading): string => {

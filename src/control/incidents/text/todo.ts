@@ -8,6 +8,7 @@ import {
   isAwaitingApproval,
   phaseOf,
 } from '../../../kubernetes/objects/healing-action.ts';
+import { certainOutcome } from '../outcome.ts';
 import { decisionText, dueMs } from './action.ts';
 import { adviceLines } from './diagnosis.ts';
 import { type IncidentFacts, isLeak, withoutOwnName } from './facts.ts';
@@ -149,7 +150,7 @@ const openSteps = (facts: IncidentFacts, reading: Reading, program: string) => {
 /** A restart or a rollback ends a failure, but leaves its cause in the code or in Git. */
 const closedSteps = (facts: IncidentFacts, program: string) => {
   const { outcome, reason } = facts.status;
-  if (outcome === 'NoLongerObserved')
+  if (certainOutcome(facts.status) === 'NoLongerObserved')
     return [{ text: 'it is not known to be over: if the workload still runs, check it yourself' }];
   if (outcome === undefined ? reason !== 'Effective' : outcome !== 'Healed') return [];
   const cure = facts.actions.findLast((each) => phaseOf(each) === 'Succeeded');

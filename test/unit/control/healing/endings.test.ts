@@ -102,11 +102,12 @@ describe('a fault of web from minute 29 to 40', () => {
     ],
   });
   const [FIXED, GONE] = ['FixedBySomeone', 'GoneByItself'];
+  const UNSEEN = 'GoneByItself ChangesNotObserved';
 
   // A kind with a question mark is not confirmed.
   it.each<[string, string, string | undefined, object, object?]>([
     ['Code', 'nothing', GONE, {}],
-    ['Code', 'a gap in the log', undefined, { unknownSince: () => ['ConfigMap'] }],
+    ['Code', 'a gap in the log', UNSEEN, { unknownSince: () => ['ConfigMap'] }],
     ['Code', 'an edit', FIXED, edits('ConfigMap', 39)],
     ['Code', 'an edit long before the end', GONE, edits('ConfigMap', 31)],
     ['Code', 'an unread edit', GONE, { changes: [change('ConfigMap', 39, { effectiveMs: null })] }],
@@ -120,7 +121,7 @@ describe('a fault of web from minute 29 to 40', () => {
     ['Code?', 'a flag that is switched back', FIXED, edits('Flag', 29, 39)],
     ['Code?', 'a Service that is restored elsewhere', FIXED, {}, edits('Service', 29, 39)],
     ['Code?', 'a rollback elsewhere', undefined, {}, action('rollback', 39)],
-    ['Configuration', 'only the harmful edit', undefined, edits('ConfigMap', 29)],
+    ['Configuration', 'only the harmful edit', UNSEEN, edits('ConfigMap', 29)],
     ['Rollout', 'a slow rollback', 'Healed', action('rollback', 37, 'Failed', 'SettleTimeout')],
     [
       'Rollout',
@@ -149,6 +150,7 @@ describe('a fault of web from minute 29 to 40', () => {
       { uid: 'web', ...quiet, ...own },
       { uid: 'cart', ...quiet, ...other },
     ];
-    expect(faultEndingOf(incident, histories, 40 * MINUTE).outcome).toBe(outcome);
+    const ending = faultEndingOf(incident, histories, 40 * MINUTE);
+    expect([ending.outcome, ending.outcomeDoubt].join(' ').trim()).toBe(outcome ?? '');
   });
 });

@@ -72,6 +72,18 @@ it('writes, emits and counts each change once', async () => {
   });
 });
 
+it.each(['SignalCleared', 'SubjectGone', 'Effective', 'NoData', 'NotWatched'] as const)(
+  'has an outcome exactly while it is Resolved as %s',
+  async (reason) => {
+    const { report } = setUp();
+    const resolved = await report({ state: 'Resolved', reason });
+    expect(resolved?.outcome).toBe(reason === 'Effective' ? 'Healed' : 'NoLongerObserved');
+    expect(resolved?.outcomeDoubt).toBe(reason === 'SignalCleared' ? 'FixUnknown' : undefined);
+    const reopened = await report({ state: 'Open', reason: 'Detected' });
+    expect([reopened?.outcome, reopened?.outcomeDoubt]).toEqual([undefined, undefined]);
+  },
+);
+
 it('reports nothing that the API server did not store', async () => {
   const { seen, server, report } = setUp();
   server.reply = { kind: 'refused', status: 422 } as ApiReply;
