@@ -1,6 +1,7 @@
 # The recommended policy, version 2: it watches every workload of one namespace for the usual faults.
 # It changes nothing until you raise its mode. Apply it with: kubectl apply -n NAMESPACE -f recommended.yaml
 # The chart values recommendedPolicy.enabled=true,recommendedPolicy.version=2 install it for all namespaces.
+# This version no longer changes. The newest is recommended-v3.yaml.
 # Setup: docs/howto/heal-the-cause.md
 apiVersion: homeostat.dev/v1alpha1
 kind: HealingPolicy

@@ -72,10 +72,13 @@ describe('the chart', () => {
     );
   });
 
-  it('renders `offerFixes` as the values that it stands for', async () => {
-    expect(await objects(['--set=offerFixes=true'])).toEqual(
+  it.each([
+    [2, []],
+    [3, ['--set-string=recommendedPolicy.version=3']],
+  ])('renders `offerFixes` as version %i and its permissions', async (version, more) => {
+    expect(await objects(['--set=offerFixes=true', ...more])).toEqual(
       await objects([
-        '--set=recommendedPolicy.enabled=true,recommendedPolicy.version=2,recommendedPolicy.mode=Approve',
+        `--set=recommendedPolicy.enabled=true,recommendedPolicy.version=${version},recommendedPolicy.mode=Approve`,
         '--set=rbac.rollback=true,rbac.configMaps=true,revert.enabled=true',
       ]),
     );
@@ -113,20 +116,51 @@ describe('the chart', () => {
     ]);
   });
 
-  it('lets ConfigMaps be read only with `rbac.configMaps`', async () => {
+  it.each([
+    ['rbac.rollback=false', false],
+    ['rbac.configMaps=true', true],
+    ['rbac.rollback=true,recommendedPolicy.version=2', false],
+    ['rbac.rollback=true,recommendedPolicy.version=3', true],
+    ['recommendedPolicy.version=3', false],
+  ])('with %s lets ConfigMaps be read: %s', async (values, isGranted) => {
     const rule = '"resources":["configmaps"],"verbs":["get"]';
-    expect(JSON.stringify(await objects([]))).not.toContain(rule);
-    expect(JSON.stringify(await objects(['--set', 'rbac.configMaps=true']))).toContain(rule);
+    expect(JSON.stringify(await objects(['--set', values])).includes(rule)).toBe(isGranted);
   });
 
-  it('has the recommended policy of the examples, as a plain object, only when asked', async () => {
-    const example = join(CHART, '../../examples/policies/recommended.yaml');
+  it.each(['Auto', 'DryRun'])('warns if `offerFixes` acts without approval: %s', async (mode) => {
+    const values = `--set=crds.enabled=false,offerFixes=true,recommendedPolicy.mode=${mode}`;
+    const { code, stdout, stderr } = await helm([
+      'install',
+      'h',
+      CHART,
+      '--dry-run=client',
+      values,
+    ]);
+    expect(code, stderr).toBe(0);
+    expect(/WARNING.*offerFixes/.test(stdout)).toBe(mode === 'Auto');
+  });
+
+  it.each([
+    'offerFixes=true',
+    'offerFixes=true,recommendedPolicy.version=1,recommendedPolicy.mode=Auto',
+    'recommendedPolicy.enabled=true,recommendedPolicy.version=2',
+  ])('renders the policy of 81d9290 for %s', async (values) => {
+    const args = ['-s', 'templates/recommended-policy.yaml', '--set', values];
+    const released = await helm(['template', 'homeostat', releasedChart('81d9290'), ...args]);
+    expect((await objects(args))[0]?.spec).toEqual(parse(released.stdout).spec);
+  });
+
+  it.each([
+    [2, 'recommended.yaml'],
+    [3, 'recommended-v3.yaml'],
+  ])('has version %i of the policy, as a plain object, only when asked', async (version, file) => {
+    const example = join(CHART, '../../examples/policies', file);
     const { spec } = parse(await readFile(example, 'utf8'));
     const policies = async (values: string) =>
       (await objects(['--set', `crds.enabled=false,${values}`]))
         .filter(({ kind }) => kind.endsWith('HealingPolicy'))
         .map(({ kind, metadata, spec: own }) => [kind, metadata.annotations, own]);
-    const enabled = 'recommendedPolicy.enabled=true,recommendedPolicy.version=2';
+    const enabled = `recommendedPolicy.enabled=true,recommendedPolicy.version=${version}`;
     expect(await policies('recommendedPolicy.mode=Auto')).toEqual([]);
     expect(await policies(enabled)).toEqual([
       ['ClusterHealingPolicy', undefined, { ...spec, mode: 'DryRun', namespaceSelector: {} }],

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import type { Generator } from './generator.ts';
+import { NEWEST_POLICY } from './newest-policy.ts';
 
-const SOURCE = 'examples/policies/recommended.yaml';
-const FILE = 'recommended-policy-v2.yaml';
-const HEADER = `# Generated from ${SOURCE} by \`npm run gen\`; do not edit.\n`;
+const FILE = `recommended-policy-v${NEWEST_POLICY.version}.yaml`;
+const HEADER = `# Generated from ${NEWEST_POLICY.source} by \`npm run gen\`; do not edit.\n`;
 
 /** Generates the chart's copy of the recommended policy: templates can read only files of the chart. */
 export const chartRecommendedPolicy: Generator = {
@@ -14,7 +13,7 @@ export const chartRecommendedPolicy: Generator = {
   folder: 'charts/homeostat/files',
   suffix: FILE,
   files: () => {
-    const { spec } = parse(readFileSync(join(import.meta.dirname, '../..', SOURCE), 'utf8'));
+    const { spec } = parse(readFileSync(NEWEST_POLICY.path, 'utf8'));
     return new Map([[FILE, HEADER + stringify(spec)]]);
   },
 };

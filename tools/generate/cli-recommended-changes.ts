@@ -6,8 +6,9 @@ import { isNode, parse, parseDocument, stringify } from 'yaml';
 import { isRecord } from '../../src/base/domain/json.ts';
 import { at, listAt, textAt } from '../../src/kubernetes/objects/raw-json.ts';
 import type { Generator } from './generator.ts';
+import { NEWEST_POLICY } from './newest-policy.ts';
 
-const SOURCE = 'examples/policies/recommended.yaml';
+const SOURCE = NEWEST_POLICY.source;
 const FILE = 'recommended-changes.ts';
 
 const read = (path: string): string =>
@@ -55,7 +56,10 @@ export const cliRecommendedChanges: Generator = {
         `// SPDX-License-Identifier: Apache-2.0
 // Generated from ${SOURCE} by \`npm run gen\`; do not edit.
 
-/** The fields that version 2 of the recommended policy sets, in YAML, each with its comment in the example. */
+export const RECOMMENDED_VERSION = ${NEWEST_POLICY.version};
+export const RECOMMENDED_EXAMPLE = '${SOURCE}';
+
+/** The fields that it has beyond version 1, in YAML, each with its comment in the example. */
 export const RECOMMENDED_CHANGES = \`
 ${stringify(changes()).replaceAll(/[\\`]|\$\{/g, '\\$&')}\`;
 `,

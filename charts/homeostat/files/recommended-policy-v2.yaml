@@ -1,4 +1,4 @@
-# Generated from examples/policies/recommended.yaml by `npm run gen`; do not edit.
+# Version 2 as it was released, the same as examples/policies/recommended.yaml. It must not change.
 mode: DryRun
 targets:
   - name: deployments

@@ -246,6 +246,8 @@ export interface WorkloadFacts {
   readonly update: UpdateFacts;
   /** Of a DaemonSet: its template is privileged, or uses the host's network. */
   readonly hasHostAccess?: true;
+  /** Of a DaemonSet: its template has a host port or a critical priority. */
+  readonly isCritical?: true;
   readonly generation: number;
   readonly observedGeneration: number;
   readonly labels: Readonly<Record<string, string>>;

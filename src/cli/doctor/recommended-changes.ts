@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Generated from examples/policies/recommended.yaml by `npm run gen`; do not edit.
+// Generated from examples/policies/recommended-v3.yaml by `npm run gen`; do not edit.
 
-/** The fields that version 2 of the recommended policy sets, in YAML, each with its comment in the example. */
+export const RECOMMENDED_VERSION = 3;
+export const RECOMMENDED_EXAMPLE = 'examples/policies/recommended-v3.yaml';
+
+/** The fields that it has beyond version 1, in YAML, each with its comment in the example. */
 export const RECOMMENDED_CHANGES = `
 - path:
     - targets
@@ -63,6 +66,20 @@ export const RECOMMENDED_CHANGES = `
   comment: rolls back a promoted Argo Rollout without approval
 - path:
     - actions
+    - back
+    - rollback
+    - unreadConfigMaps
+  value: RequireApproval
+  comment: asks if an edit of a ConfigMap could not be ruled out
+- path:
+    - actions
+    - back
+    - rollback
+    - criticalDaemonSets
+  value: RequireApproval
+  comment: asks before it rolls back a DaemonSet with a host port or a critical priority
+- path:
+    - actions
     - restart
     - restart
     - stateful
@@ -75,6 +92,14 @@ export const RECOMMENDED_CHANGES = `
     - argoRollouts
   value: Allow
   comment: restarts pods of an Argo Rollout without approval
+- path:
+    - actions
+    - restart
+    - restart
+    - criticalDaemonSets
+  value: RequireApproval
+  comment: asks before it restarts a pod of a DaemonSet with a host port or a
+    critical priority
 - path:
     - actions
     - undo

@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Says what version 2 of the recommended policy would change in an installed one. */
+/** Says what the newest version of the recommended policy would change in an installed one. */
 import { parse } from 'yaml';
 import { chartCommand, isOfChart } from '../../console/views/policy-state.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { at } from '../../kubernetes/objects/raw-json.ts';
 import type { Check } from './check.ts';
 import { allPolicies, policyFindings } from './policies.ts';
-import { RECOMMENDED_CHANGES } from './recommended-changes.ts';
+import {
+  RECOMMENDED_CHANGES,
+  RECOMMENDED_EXAMPLE,
+  RECOMMENDED_VERSION,
+} from './recommended-changes.ts';
 
 interface Change {
   /** Below `spec`. An item of a list goes by its name. */
@@ -40,11 +44,13 @@ export const recommended: Check = async (patient) => {
     const lacking = changes.filter((each) => lacks(policy, each)).map(describe);
     if (lacking.length === 0) return '';
     const remedy = isOfChart(policy)
-      ? 'Set the chart value recommendedPolicy.version=2'
-      : 'Copy that from examples/policies/recommended.yaml';
-    return `version 2 of the recommended policy would add ${lacking.join(', ')}. ${remedy}`;
+      ? `Set the chart value recommendedPolicy.version=${RECOMMENDED_VERSION}`
+      : `Copy that from ${RECOMMENDED_EXAMPLE}`;
+    return `version ${RECOMMENDED_VERSION} of the recommended policy would add ${lacking.join(', ')}. ${remedy}`;
   };
   const { policies } = await allPolicies(patient);
   const own = policies.filter(({ metadata }) => /(?:^|-)recommended$/.test(metadata.name));
-  return policyFindings(own, 'warning', messageOf, (each) => chartCommand(each, 'version=2'));
+  return policyFindings(own, 'warning', messageOf, (each) =>
+    chartCommand(each, `version=${RECOMMENDED_VERSION}`),
+  );
 };

@@ -5,9 +5,10 @@ import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Check } from './check.ts';
 import { allPolicies, policyFindings } from './policies.ts';
+import { RECOMMENDED_VERSION } from './recommended-changes.ts';
 
 const commandOf = (policy: KubeObject): string | null => {
-  if (isOfChart(policy)) return chartCommand(policy, 'version=2');
+  if (isOfChart(policy)) return chartCommand(policy, `version=${RECOMMENDED_VERSION}`);
   const patch = listAt(policy, 'spec', 'actions').flatMap((step, index) =>
     at(step, 'restart') === undefined || at(step, 'restart', 'stateful') !== undefined
       ? []

@@ -84,6 +84,10 @@ export interface ActionFacts<Params = unknown> {
   readonly dependencies?: Readonly<Record<string, unknown>>;
   /** The Jobs that {@link Action.jobs} selects. */
   readonly jobs?: readonly JobFacts[];
+  /** The last successful read of each ConfigMap of the workload's pods. */
+  readonly configMapReads?:
+    | readonly { readonly name: string; readonly readMs: UnixMs | null }[]
+    | undefined;
   /** When the failure began, if known. */
   readonly sinceMs?: UnixMs;
   /** The finding that the action responds to. */

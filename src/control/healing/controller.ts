@@ -42,6 +42,7 @@ import {
   recurringOf,
 } from './leak-incident/identity.ts';
 import { hasTriggerFor } from './leaks.ts';
+import { mayRiskNode } from './node-at-risk.ts';
 import type { HealingOptions, HealingPorts } from './ports.ts';
 import { type Refusals, refusalKey, runKey, stopgapKey } from './refusals.ts';
 import type { HealthyVersions } from './revert/healthy-versions.ts';
@@ -304,10 +305,10 @@ export class HealingController {
     const target = peers.find(({ uid }) => uid === pod.uid);
     if (target === undefined) return false;
     const workloads = this.#ports.state.workloads(workload.namespace);
-    if (workloads.some(({ ref, hasHostAccess }) => hasHostAccess && ref.uid === workload.uid))
+    const policyParams = policyParamsOf(plan, policy);
+    if (workloads.some((each) => each.ref.uid === workload.uid && mayRiskNode(each, policyParams)))
       return true;
     const isQuorumGroup = this.#ports.group(workload.uid) !== undefined;
-    const policyParams = policyParamsOf(plan, policy);
     const { evidence } = plan.diagnosis;
     const facts = { target, peers, container, evidence, isQuorumGroup, policyParams };
     return (stateAtRisk(facts) ?? unconfirmedLeak(facts)) !== null;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { at, listAt } from './raw-json.ts';
+import { at, listAt, textAt } from './raw-json.ts';
 
 const isPrivileged = (container: unknown): boolean =>
   at(container, 'securityContext', 'privileged') === true ||
@@ -7,12 +7,26 @@ const isPrivileged = (container: unknown): boolean =>
     /^ALL$|_ADMIN$/i.test(String(each)),
   );
 
-export const hasHostAccess = (podSpec: unknown): boolean =>
-  at(podSpec, 'hostNetwork') === true ||
-  ['containers', 'initContainers'].some((field) => listAt(podSpec, field).some(isPrivileged));
+const containersOf = (podSpec: unknown): readonly unknown[] =>
+  ['containers', 'initContainers'].flatMap((field) => listAt(podSpec, field));
 
-/** Reads a workload's template, or the result that the cache keeps in its place. */
-export const hostAccessOf = (workload: unknown): { readonly hasHostAccess?: true } =>
-  at(workload, 'hasHostAccess') === true || hasHostAccess(at(workload, 'spec', 'template', 'spec'))
-    ? { hasHostAccess: true }
-    : {};
+export const hasHostAccess = (podSpec: unknown): boolean =>
+  at(podSpec, 'hostNetwork') === true || containersOf(podSpec).some(isPrivileged);
+
+/** Returns whether a pod has a host port or a critical priority, which only the two built-in classes can give. */
+export const isCritical = (podSpec: unknown): boolean =>
+  /^system-(node|cluster)-critical$/.test(textAt(podSpec, 'priorityClassName')) ||
+  containersOf(podSpec).some((container) =>
+    listAt(container, 'ports').some((port) => Number(at(port, 'hostPort')) > 0),
+  );
+
+/** Reads a workload's template, or the results that the cache keeps in its place. */
+export const hostAccessOf = (
+  workload: unknown,
+): { readonly hasHostAccess?: true; readonly isCritical?: true } => {
+  const spec = at(workload, 'spec', 'template', 'spec');
+  return {
+    ...((at(workload, 'hasHostAccess') === true || hasHostAccess(spec)) && { hasHostAccess: true }),
+    ...((at(workload, 'isCritical') === true || isCritical(spec)) && { isCritical: true }),
+  };
+};

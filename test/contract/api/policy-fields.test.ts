@@ -274,6 +274,28 @@ const ROWS: readonly Row[] = [
         approvalReason?.({ ...asRollout(), policyParams: actionOf(each.spec.actions[0]!).params }),
     }),
   ),
+  ...(
+    [
+      [restart, 'criticalDaemonSets'],
+      [rollback, 'criticalDaemonSets'],
+      [rollback, 'unreadConfigMaps'],
+    ] as const
+  ).map(
+    ([{ id, approvalReason }, name]): Row => ({
+      field: `actions[].${id}.${name}`,
+      one: { actions: [{ name: 'step', [id]: {} }] },
+      other: { actions: [{ name: 'step', [id]: { [name]: 'RequireApproval' } }] },
+      ends: (each) =>
+        approvalReason?.({
+          ...actFacts,
+          params: {},
+          workload: { ...workload, ref: { ...workload.ref, kind: 'DaemonSet' } },
+          rawTarget: { spec: { priorityClassName: 'system-node-critical' } },
+          configMapReads: [{ name: 'settings', readMs: null }],
+          policyParams: actionOf(each.spec.actions[0]!).params,
+        }),
+    }),
+  ),
   action('settle', { settle: '2m' }, { settle: '5m' }, (each) => settlingFor(each, 3 * MINUTE)),
   {
     field: 'approval.timeout',

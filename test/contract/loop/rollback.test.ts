@@ -52,6 +52,34 @@ const putMap = ({ server }: CauseWorld) =>
   server.put(MAPS, { metadata: { namespace, name: 'old' } });
 
 describe('a rollback in mode Auto', () => {
+  it.each([
+    ['RequireApproval', 403, true],
+    ['RequireApproval', null, false],
+    [undefined, 403, false],
+  ])(
+    'with unreadConfigMaps %s and the refusal %s asks: %s',
+    async (unreadConfigMaps, status, asks) => {
+      const world = new CauseWorld({ actions: [{ name: 'back', rollback: { unreadConfigMaps } }] });
+      const stock = world.workloads.get('stock')!;
+      putMap(world);
+      refusingMaps(world, { status });
+      await world.clock.advance(600_000);
+      stock.rollOut();
+      await world.clock.advance(10_000);
+      for (const { metadata } of stock.pods())
+        world.server.update(PODS, metadata, ({ spec }) => {
+          spec.containers[0].envFrom = [OLD_MAP];
+        });
+      world.fail('stock');
+      world.blame({}, ['stock']);
+      await world.pass(8);
+      expect(
+        world.state.actions().map((each) => each.status?.phase === 'AwaitingApproval'),
+      ).toEqual([asks]);
+      expect(world.writes()).toEqual(asks ? [] : ['deployments stock']);
+    },
+  );
+
   it('is refused while a ConfigMap is missing, and waits while it cannot be looked up', async () => {
     const world = await afterBadRelease(OLD_MAP);
     const refusal = { status: 500 as number | null };

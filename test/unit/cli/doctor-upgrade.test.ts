@@ -56,35 +56,43 @@ it.each([
   },
 );
 
-it('names every field that version 2 of the recommended policy adds to a step', async () => {
-  const [found] = await findings('version 2', { metadata: OF_CHART, spec: specOf(1) });
+it('names every field that version 3 of the recommended policy adds to a step', async () => {
+  const [found] = await findings('version 3', { metadata: OF_CHART, spec: specOf(1) });
   expect(found).toMatchObject({
     state: 'warning',
-    mend: [expect.stringMatching(/ops .*-n infra .*version=2$/)],
+    mend: [expect.stringMatching(/ops .*-n infra .*version=3$/)],
   });
   const keysOf = (version: number) =>
     new Set(JSON.stringify(specOf(version).actions).match(/\w+(?=":)/g));
-  const added = [...keysOf(2)].filter((key) => !keysOf(1).has(key));
+  const added = [...keysOf(3)].filter((key) => !keysOf(1).has(key));
   expect(added).toContain('stateful');
   for (const key of added) expect(found?.says).toContain(key);
 });
 
 it.each([
   [1, COPY, specOf(1)],
-  [0, OF_CHART, specOf(2)],
+  [1, OF_CHART, specOf(2)],
+  [0, OF_CHART, specOf(3)],
   [0, { ...COPY, name: 'own' }, specOf(1)],
   [
     0,
     COPY,
     {
-      ...specOf(2),
+      ...specOf(3),
       actions: [
-        { name: 'restart', restart: { stateful: 'Allow', argoRollouts: 'RequireApproval' } },
+        {
+          name: 'restart',
+          restart: {
+            ...Object(specOf(3).actions[1]).restart,
+            stateful: 'Allow',
+            argoRollouts: 'RequireApproval',
+          },
+        },
       ],
     },
   ],
-])('has %i findings about version 2 for %j', async (count, metadata, spec) => {
-  expect(await findings('version 2', { metadata, spec })).toHaveLength(count);
+])('has %i findings about version 3 for %j', async (count, metadata, spec) => {
+  expect(await findings('version 3', { metadata, spec })).toHaveLength(count);
 });
 
 it('names the stores that a policy restarts, with a patch for its step', async () => {

@@ -603,6 +603,12 @@ spec:
                               - RequireApproval
                               - Allow
                             description: "What mode Auto does with a pod that may hold state: one of a StatefulSet, or with a writable volume claim, unless a policy names its workload as a `quorum` target. RequireApproval: its restart waits for approval. Allow: it is restarted like any other pod. If not set, it is restarted too, and the condition `StateProtected` names its workload."
+                          criticalDaemonSets:
+                            type: string
+                            enum:
+                              - RequireApproval
+                              - Allow
+                            description: "What mode Auto does with a DaemonSet that has a host port or a critical priority class. RequireApproval: it asks first. Defaults to Allow. One that is privileged or uses the host's network always needs approval."
                           argoRollouts:
                             type: string
                             enum:
@@ -665,6 +671,18 @@ spec:
                           requireRecognizableFix:
                             type: boolean
                             description: "With `git: Suspend`: refuses the rollback where only a plain revert would end the suspension, as without a listed repository. Defaults to false."
+                          unreadConfigMaps:
+                            type: string
+                            enum:
+                              - RequireApproval
+                              - Allow
+                            description: "What mode Auto does if a ConfigMap of the workload could not be read since the failure began, so that an edit of it may be the cause. RequireApproval: it asks first. Defaults to Allow."
+                          criticalDaemonSets:
+                            type: string
+                            enum:
+                              - RequireApproval
+                              - Allow
+                            description: "What mode Auto does with a DaemonSet that has a host port or a critical priority class. RequireApproval: it asks first. Defaults to Allow. One that is privileged or uses the host's network always needs approval."
                           argoRollouts:
                             type: string
                             enum:

@@ -350,6 +350,7 @@ const gatherOne = async (
       action?.withValues ? await withRevertFacts(ports, options, request, common) : common,
       (facts) => ({
         ...facts,
+        configMapReads: ports.changes?.configMapReads(facts.workload.ref),
         ...more,
         changes: changesAround(ports.changes, facts),
       }),

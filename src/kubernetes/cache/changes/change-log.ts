@@ -167,6 +167,15 @@ export class ChangeLog {
     });
   }
 
+  /** When each ConfigMap of a workload was last read. A request that was denied or failed is no read. */
+  configMapReads(workload: Workload): readonly { name: string; readMs: UnixMs | null }[] {
+    const reads = this.#namespaces.get(workload.namespace)?.reads;
+    return configMapsOf(this.#reached(workload).pods).map((name) => ({
+      name,
+      readMs: reads?.get(keyOf({ kind: 'ConfigMap', name }))?.[1] ?? null,
+    }));
+  }
+
   #wereRead(workload: Workload, fromMs: UnixMs, toMs: UnixMs): boolean {
     const reads = this.#namespaces.get(workload.namespace)?.reads;
     return configMapsOf(this.#reached(workload).pods).every((name) => {

@@ -11,6 +11,7 @@ import { selectorMatches } from '../../../../base/domain/label-selector.ts';
 import { ARGO_HASH } from '../../../../kubernetes/objects/argo-rollout.ts';
 import type { Objection } from '../../../safety/gathered-facts.ts';
 import type { ActionFacts, ActionVariant } from '../../action.ts';
+import { criticalDaemonSets } from '../../node-at-risk.ts';
 import { exceededBudget } from './deadlock.ts';
 
 /** Label that ties a pod to its ReplicaSet. */
@@ -37,6 +38,7 @@ export const restartParams = z
       .describe(
         'What mode Auto does with a pod that may hold state: one of a StatefulSet, or with a writable volume claim, unless a policy names its workload as a `quorum` target. RequireApproval: its restart waits for approval. Allow: it is restarted like any other pod. If not set, it is restarted too, and the condition `StateProtected` names its workload.',
       ),
+    criticalDaemonSets,
     argoRollouts: z
       .enum(['RequireApproval', 'Allow'])
       .optional()

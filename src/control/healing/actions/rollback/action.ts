@@ -32,6 +32,7 @@ import {
   suspension,
   suspensionReads,
 } from './suspend.ts';
+import { unreadConfigMaps } from './unread-config-maps.ts';
 import { verdictOn } from './verdict.ts';
 import { verify } from './verify.ts';
 
@@ -120,6 +121,7 @@ export const rollback: Action<'rollback', RollbackParams> = {
       argoDoubt(facts),
       leftBehind(facts),
       nodeAtRisk(facts),
+      unreadConfigMaps(facts),
       unreadableDependencies(facts),
       tooManyInARow(facts),
     ]

@@ -8,6 +8,7 @@ import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
 import type { ActionFacts, Precondition } from '../../action.ts';
+import { criticalDaemonSets } from '../../node-at-risk.ts';
 import { holderBlocked } from './argo.ts';
 import { missingDependencies } from './dependencies.ts';
 import { couldBeCause } from './relevance.ts';
@@ -58,6 +59,13 @@ export const rollbackParams = z
       .describe(
         'With `git: Suspend`: refuses the rollback where only a plain revert would end the suspension, as without a listed repository. Defaults to false.',
       ),
+    unreadConfigMaps: z
+      .enum(['RequireApproval', 'Allow'])
+      .optional()
+      .describe(
+        'What mode Auto does if a ConfigMap of the workload could not be read since the failure began, so that an edit of it may be the cause. RequireApproval: it asks first. Defaults to Allow.',
+      ),
+    criticalDaemonSets,
     argoRollouts: z
       .enum(['RequireApproval', 'Allow'])
       .optional()
