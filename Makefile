@@ -46,11 +46,15 @@ check: $(INSTALLED) ## Types, lint, import directions, unused code, generated fi
 	@npm run -s check
 
 .PHONY: test
-test: $(INSTALLED) ## The checks, and all short tests that need only Node
+test: $(INSTALLED) ## The checks, and the fast tests that need only Node
 	@$(RUN_TESTS) test
 
+.PHONY: test-loop
+test-loop: $(INSTALLED) ## The slow tests that need only Node: most run the whole control loop
+	@$(RUN_TESTS) test-loop
+
 .PHONY: test-live
-test-live: $(INSTALLED) ## The short tests with Kubernetes and other real programs, which it installs
+test-live: $(INSTALLED) ## test-loop, and the short tests with Kubernetes and other real programs, which it installs
 	@$(RUN_TESTS) test-live
 
 .PHONY: quick

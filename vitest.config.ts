@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { IS_LONG, ofLength } from './test/length.ts';
+import { IS_BACKGROUND } from './test/runner/background.ts';
 import { CountReporter } from './test/runner/count-reporter.ts';
 import { LongestFirst } from './test/runner/longest-first.ts';
 import { ProgressReporter } from './test/runner/progress-reporter.ts';
@@ -47,7 +48,10 @@ const ALONE: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Many files wait for programs: three keep two cores busy, and with more a leader may lose its Lease for lack of CPU. */
-const WORKERS = 3;
+const WORKERS = IS_BACKGROUND ? 2 : 3;
+
+/** In the background a test may get almost no CPU until the tests with real programs have ended. */
+const timeoutMs = (minutes: number): number => (IS_BACKGROUND ? 60 : minutes) * MINUTE;
 
 const kinds: readonly Kind[] = [
   { name: 'unit', minutes: ofLength(6, 20), isolate: false },
@@ -82,8 +86,8 @@ export default defineConfig({
           ...(WITH_LONG_FILES ? [] : ['**/*.long.test.ts']),
           ...(name in ALONE ? [] : Object.values(ALONE).flat()),
         ],
-        testTimeout: minutes * MINUTE,
-        hookTimeout: minutes * MINUTE,
+        testTimeout: timeoutMs(minutes),
+        hookTimeout: timeoutMs(minutes),
         maxWorkers: name in ALONE ? 1 : WORKERS,
         pool: 'forks',
         isolate,

@@ -18,6 +18,7 @@ jobs:
     with:
       target: test
 
+  # It also runs the tests of `make test-loop`.
   test-live:
     uses: ./.github/workflows/make.yaml
     with:

@@ -5,7 +5,7 @@ import type { Case } from './record.ts';
 
 export const CASES: readonly Case[] = [...GENERATED_CASES, ...PLAYED_CASES];
 
-/** The cases of `make test`: those that reach the most code of the analysis for their time. */
+/** The cases of `make test-loop`: those that reach the most code of the analysis for their time. */
 export const SHORT: readonly string[] = [
   'errors',
   'symptoms-sampled',

@@ -12,7 +12,7 @@ const USAGE = `Usage: npm run golden -- [--short] [--update] [--dump DIR] [CASE.
 Compares what the analysis produces with test/golden/expected.
 
   CASE        a name, or its first words: "soak" is every soak-* case. Default: all
-  --short     the cases of \`make test\`
+  --short     the cases of \`make test-loop\`
   --update    rewrites the golden files
   --dump DIR  also writes every value in full, one a line, to DIR/CASE/SECTION.txt
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Reporter, TestCase, TestModule } from 'vitest/node';
+import { IS_BACKGROUND } from './background.ts';
 import { type FileTime, recordDurations } from './durations.ts';
 
 /** One failed test, or a file that could not be run. */
@@ -115,7 +116,8 @@ export class CountReporter implements Reporter {
       ...modules.flatMap(failuresOf),
     ];
     const times = modules.map(timeOf);
-    if (process.env['HOMEOSTAT_RECORD_DURATIONS'] === '1') recordDurations(times);
+    // In the background a file mostly waits for the CPU.
+    if (process.env['HOMEOSTAT_RECORD_DURATIONS'] === '1' && !IS_BACKGROUND) recordDurations(times);
     const slowest = ['The slowest files:', ...slowestOf(times), ''];
     const summary = [...slowest, ...summaryOf(failures)].map((line) => `${line}\n`);
     const counts = countLine(count('passed'), failures.length, count('skipped'));

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // How long the slower test files take. The numbers order the files, weigh the progress, and limit `make quick`. No
-// result depends on them, so they may be out of date. `HOMEOSTAT_RECORD_DURATIONS=1 make test test-live` renews them.
+// result depends on them, so they may be out of date. `HOMEOSTAT_RECORD_DURATIONS=1 make test test-loop test-live` renews them.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Suite, suiteOf } from './suites.ts';
@@ -16,6 +16,7 @@ const RECORDED: Readonly<Record<string, number>> = JSON.parse(readFileSync(FILE,
 const SHORTEST_RECORDED_SECONDS = 3;
 const USUAL_SECONDS: Readonly<Record<Suite, number>> = {
   test: 0.6,
+  'test-loop': 2,
   'test-live': 2,
   'test-long': 600,
 };

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the test targets of the Makefile run: `main.ts test | test-fast | test-live | test-long PART... | quick [FOLDER]`.
+// What the test targets of the Makefile run: `main.ts test | test-fast | test-loop | test-live | test-long PART... | quick [FOLDER]`.
 import { spawnSync } from 'node:child_process';
 import { filesOf, PARTS } from '../long-parts.ts';
 import { inMinutes } from '../rig/toolchain/progress.ts';
+import { canRunInBackground, startInBackground } from './background.ts';
 import { changedFiles, filesBelow, readImports } from './checkout.ts';
 import { expectedSeconds } from './durations.ts';
 import { planQuickRun } from './quick-plan.ts';
-import { filesOfSuite } from './suites.ts';
+import { filesOfSuite, onlyComputes } from './suites.ts';
 
 const step = (title: string, [program = '', ...args]: readonly string[], env = {}): boolean => {
   console.log(`\n${title} ...`);
@@ -32,7 +33,7 @@ const WITHOUT_PROGRAMS = {
 /** Arguments are those of Vitest. Unless they start with a flag, they choose the files. */
 const testFast = (args: readonly string[]): boolean => {
   const files = (args[0] ?? '-').startsWith('-') ? filesOfSuite('test') : [];
-  return step('Tests that need only Node', [...VITEST, ...files, ...args], WITHOUT_PROGRAMS);
+  return step('Fast tests that need only Node', [...VITEST, ...files, ...args], WITHOUT_PROGRAMS);
 };
 
 const test = (): boolean =>
@@ -43,10 +44,29 @@ const test = (): boolean =>
     'check',
   ]) && testFast([]);
 
-/** The programs come first, so that no compiler takes the CPU from tests that depend on timing. */
-const testLive = (): boolean =>
-  step('Programs for the tests', TOOLS) &&
-  step('Tests with real programs', [...VITEST, ...filesOfSuite('test-live')]);
+const SLOW = 'Slow tests that need only Node';
+const LIVE = 'Tests with real programs';
+const BACKGROUND = 'Slow tests in the background';
+
+const testLoop = (files: readonly string[]): boolean =>
+  step(SLOW, [...VITEST, ...files], WITHOUT_PROGRAMS);
+
+const testLive = async (): Promise<boolean> => {
+  const slow = filesOfSuite('test-loop');
+  const beside = canRunInBackground() ? slow.filter(onlyComputes) : [];
+  const finish = beside.length > 0 && startInBackground([...VITEST, ...beside], WITHOUT_PROGRAMS);
+  const failed: string[] = [];
+  // The programs come first, so that no compiler takes the CPU from tests that depend on timing.
+  const hasPrograms = step('Programs for the tests', TOOLS);
+  if (!(hasPrograms && step(LIVE, [...VITEST, ...filesOfSuite('test-live')]))) failed.push(LIVE);
+  if (!testLoop(slow.filter((file) => !beside.includes(file)))) failed.push(SLOW);
+  if (finish) {
+    console.log(`\n${BACKGROUND} ...`);
+    if (!(await finish())) failed.push(BACKGROUND);
+  }
+  for (const title of failed) console.error(`${title}: FAILED, see above.`);
+  return failed.length === 0;
+};
 
 const testPart = (part: string): boolean => {
   const env = { HOMEOSTAT_TEST_LONG: '1' };
@@ -81,6 +101,7 @@ const quick = ([folder = '']: readonly string[]): boolean => {
   ];
   console.log(`\nRan ${plan.tests.length} test files. Related to these files, and not run:`);
   console.log(`  make test        ${plan.omitted.test} more files`);
+  console.log(`  make test-loop   ${plan.omitted.loop} more files`);
   console.log(`  make test-live   ${plan.omitted.live} files`);
   for (const part of plan.longParts) console.log(`  make test-long PART=${part}`);
   return results.every(Boolean);
@@ -89,9 +110,10 @@ const quick = ([folder = '']: readonly string[]): boolean => {
 const TARGETS = {
   test,
   'test-fast': testFast,
+  'test-loop': () => testLoop(filesOfSuite('test-loop')),
   'test-live': testLive,
   'test-long': testLong,
   quick,
 };
 const [target, ...args] = process.argv.slice(2);
-if (!TARGETS[target as keyof typeof TARGETS](args)) process.exitCode = 1;
+if (!(await TARGETS[target as keyof typeof TARGETS](args))) process.exitCode = 1;

@@ -2,9 +2,10 @@
 import { relative } from 'node:path';
 import type { Reporter, TestModule, TestSpecification } from 'vitest/node';
 import { inMinutes } from '../rig/toolchain/progress.ts';
+import { IS_BACKGROUND } from './background.ts';
 import { expectedSeconds } from './durations.ts';
 
-const INTERVAL_MS = 20_000;
+const INTERVAL_MS = IS_BACKGROUND ? 120_000 : 20_000;
 
 const secondsOf = (files: readonly string[]): number =>
   files.reduce((sum, file) => sum + expectedSeconds(file), 0);

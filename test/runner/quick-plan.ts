@@ -3,7 +3,7 @@
 import { dirname } from 'node:path';
 import { PARTS, partOf } from '../long-parts.ts';
 import { longPartsOfSource } from './source-parts.ts';
-import { suiteOf, TEST_FILE } from './suites.ts';
+import { type Suite, suiteOf, TEST_FILE } from './suites.ts';
 
 /** Of all workers together. */
 export const BUDGET_SECONDS = 90;
@@ -27,8 +27,8 @@ export interface QuickPlan {
   readonly lint: readonly string[];
   readonly checks: readonly string[];
   readonly tests: readonly string[];
-  /** How many related files of `make test` and `make test-live` are not run. */
-  readonly omitted: { readonly test: number; readonly live: number };
+  /** How many related files of `make test`, `make test-loop` and `make test-live` are not run. */
+  readonly omitted: { readonly test: number; readonly loop: number; readonly live: number };
   readonly longParts: readonly string[];
 }
 
@@ -69,19 +69,20 @@ export const planQuickRun = (
     })
     .filter(({ distance }) => distance < Infinity)
     .sort((a, b) => a.distance - b.distance || secondsOf(a.file) - secondsOf(b.file));
-  const { test = [], 'test-live': live = [] } = Object.groupBy(related, ({ file }) =>
-    suiteOf(file),
-  );
+  const within = (...suites: readonly Suite[]) =>
+    related.filter(({ file }) => suites.includes(suiteOf(file)));
 
   const tests: string[] = [];
   let left = BUDGET_SECONDS;
-  for (const { file, distance } of test) {
+  for (const { file, distance } of within('test', 'test-loop')) {
     // One worker runs a file, so it must leave the others their share. A test that was itself named always runs.
     if (distance > 0 && secondsOf(file) > Math.min(left, BUDGET_SECONDS / 2)) continue;
     tests.push(file);
     left -= secondsOf(file);
   }
 
+  const omitted = (suite: Suite) =>
+    within(suite).filter(({ file }) => !tests.includes(file)).length;
   const nearTests = related.filter(({ distance }) => distance < 1).map(({ file }) => file);
   const helpers = files.filter((file) => file.startsWith('test/'));
   const users = [...distancesFrom(helpers, imports).keys()].filter((file) => TEST_FILE.test(file));
@@ -95,7 +96,7 @@ export const planQuickRun = (
       .filter(([, inputs]) => files.some((file) => inputs.test(file)))
       .map(([name]) => name),
     tests,
-    omitted: { test: test.length - tests.length, live: live.length },
+    omitted: { test: omitted('test'), loop: omitted('test-loop'), live: omitted('test-live') },
     longParts: Object.keys(PARTS).filter((part) => parts.has(part)),
   };
 };

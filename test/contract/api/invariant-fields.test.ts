@@ -12,36 +12,38 @@ import type { SpecPatch } from '../../unit/control/safety/valid-input.ts';
 
 const INVARIANTS = { group: 'homeostat.dev', resource: 'invariantspecs' } as const;
 const SECOND = 1_000;
+const schema = invariantSpecSchema(invariants);
 
-/** What happens in the whole loop where this must hold, requests fail, and a pod leaks after a while. */
-const play = async (spec: SpecPatch) => {
+/** Runs the whole loop with these InvariantSpecs while requests fail, and returns what became of each. */
+const play = async (specs: readonly SpecPatch[], { leaks }: { readonly leaks: boolean }) => {
   const world = new LoopWorld({
     policy: { actions: [{ name: 'restart', restart: { order: 'EvictFirst' } }] },
     failing: 2,
-    sampleMs: 1_000,
+    sampleMs: SECOND,
+    roundMs: leaks ? 500 : 10 * SECOND,
   });
-  const metadata = { name: 'kept', namespace: NAMESPACE };
   const target = { kind: 'Deployment', resourceName: 'web' };
-  world.server.put(INVARIANTS, { metadata, spec: { target, ...spec } });
+  const placeOf = (spec: SpecPatch) => ({
+    name: `kept-${specs.indexOf(spec)}`,
+    namespace: NAMESPACE,
+  });
+  for (const spec of new Set(specs))
+    world.server.put(INVARIANTS, { metadata: placeOf(spec), spec: { target, ...spec } });
   await world.clock.advance(10 * SECOND);
-  world.leak(world.web.pods()[0] as ModelObject);
+  if (leaks) world.leak(world.web.pods()[0] as ModelObject);
   await world.clock.advance(150 * SECOND);
   world.stop();
-  const conditions = world.all('invariantspecs')[0]?.status?.conditions ?? [];
   const incidents = world.all('incidents').map(({ status }) => status);
-  return {
-    /** Without sentences: they quote limits, also one that is ignored. */
-    facts: [world.evicted(), conditions[0]?.reason, incidents.map((status) => status?.reason)],
-    sentences: [...conditions, ...incidents].map((each) => each?.message),
+  return (spec: SpecPatch) => {
+    const conditions = world.server.find(INVARIANTS, placeOf(spec))?.status?.conditions ?? [];
+    // A valid one that was never evaluated would also differ from the other of its row.
+    expect(conditions.length > 0).toBe(schema.safeParse({ target, ...spec }).success);
+    return {
+      /** Without sentences: they quote limits, also one that is ignored. */
+      facts: [world.evicted(), conditions[0]?.reason, incidents.map((status) => status?.reason)],
+      sentences: [...conditions, ...incidents].map((each) => each?.message),
+    };
   };
-};
-
-const plays = new Map<SpecPatch, ReturnType<typeof play>>();
-/** Many rows begin with the same InvariantSpec. */
-const played = (spec: SpecPatch): ReturnType<typeof play> => {
-  const before = plays.get(spec) ?? play(spec);
-  plays.set(spec, before);
-  return before;
 };
 
 const three = { minReady: { replicas: 3 } };
@@ -160,17 +162,38 @@ const ROWS: readonly (readonly [field: string, one: SpecPatch, other: SpecPatch]
   ),
 ];
 
+/** These fields show in an action or an Incident, so each value needs a run of its own. */
+const RUN_ALONE: Readonly<Record<string, 'facts' | 'sentences'>> = {
+  description: 'sentences',
+  'exceptions[].reason': 'sentences',
+  enforcement: 'facts',
+  for: 'facts',
+  onUnknown: 'facts',
+};
+
 describe('every field of an InvariantSpec changes what happens', () => {
-  it.each(ROWS)('%s', async (field, one, other) => {
-    const [first, second] = [await played(one), await played(other)];
-    const isForPeople = ['description', 'exceptions[].reason'].includes(field);
-    const seen = isForPeople ? 'sentences' : 'facts';
-    expect(second[seen]).not.toEqual(first[seen]);
+  it.each(ROWS.filter(([field]) => field in RUN_ALONE))('%s', async (field, one, other) => {
+    const seen = async (spec: SpecPatch) =>
+      (await play([spec], { leaks: true }))(spec)[RUN_ALONE[field]!];
+    expect(await seen(other)).not.toEqual(await seen(one));
+  });
+
+  // The others change the status of their own InvariantSpec, so one run evaluates them all.
+  const rows = ROWS.filter(([field]) => !(field in RUN_ALONE));
+  let shared: ReturnType<typeof play> | undefined;
+  it.each(rows)('%s', async (_, one, other) => {
+    shared ??= play(
+      rows.flatMap(([, ...specs]) => specs),
+      { leaks: false },
+    );
+    const outcomeOf = await shared;
+    expect(outcomeOf(other).facts).not.toEqual(outcomeOf(one).facts);
   });
 
   it('and has a row above', () => {
-    const schema = structuralSchema(invariantSpecSchema(invariants), 'spec');
-    const all = fieldRows(schema, 'spec').map(({ path }) => path.replace(/^spec\./, ''));
+    const all = fieldRows(structuralSchema(schema, 'spec'), 'spec').map(({ path }) =>
+      path.replace(/^spec\./, ''),
+    );
     const leaves = all.filter(
       (path) => !all.some((each) => each.startsWith(`${path}.`) || each.startsWith(`${path}[]`)),
     );

@@ -5,7 +5,6 @@ import { describe, expect, it } from 'vitest';
 import { guardedActions } from '../../../src/control/registered.ts';
 import { isExempt } from '../../../src/control/safety/guard-table.ts';
 import { guards } from '../../../src/control/safety/guards/index.ts';
-import { controlOf } from './control.ts';
 import type { Fixture } from './fixture.ts';
 import { FIXTURES } from './fixtures/index.ts';
 import { NOT_COVERED, SCENARIOS } from './matrix.ts';
@@ -29,10 +28,6 @@ const expectationOf = (fixture: Fixture, concern: string, title: string) => {
 for (const fixture of Object.values(FIXTURES).flat()) {
   describe(fixture.name, () => {
     const runs = new Map<Scenario['run'], Promise<object>>();
-
-    it('is recorded and then sent once when nothing is in its way', async () => {
-      expect(await controlOf(fixture)).toMatchObject({ wasRecordedFirst: true, sent: 1 });
-    });
 
     for (const [concern, scenarios] of Object.entries(SCENARIOS)) {
       for (const [title, { run, enforced, ignored }] of Object.entries(scenarios)) {

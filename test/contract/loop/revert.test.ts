@@ -283,5 +283,5 @@ describe.each([
 
   it('does each write once, whenever the operator is killed', async () => {
     for (let killAt = await run(0); killAt > 0; killAt -= 1) await run(killAt);
-  }, 120_000);
+  });
 });

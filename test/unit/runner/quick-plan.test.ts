@@ -35,7 +35,7 @@ describe('the plan of `make quick`', () => {
       lint: [SOURCE],
       checks: ['types', 'generated'],
       tests: [OWN, DIRECT, INDIRECT],
-      omitted: { test: 0, live: 2 },
+      omitted: { test: 0, loop: 0, live: 2 },
       longParts: ['unit', 'control-loop', 'contract', 'gitops'],
     });
   });
@@ -47,7 +47,7 @@ describe('the plan of `make quick`', () => {
         expect(tests.reduce((sum, file) => sum + secondsOf(file), 0)).toBeLessThanOrEqual(
           BUDGET_SECONDS,
         );
-        expect(tests.length + omitted.test).toBe(3);
+        expect(tests.length + omitted.test + omitted.loop).toBe(3);
       }),
     );
   });
