@@ -13,6 +13,9 @@ export const GOOD_START = 4;
 /** These faults build up in a process, so a bad release starts well. */
 const ACCUMULATING: readonly Family[] = ['leak', 'memory', 'pool', 'crash', 'volume'];
 
+export const isAccumulating = (findings: readonly Finding[]): boolean =>
+  findings.some(({ family }) => ACCUMULATING.includes(family));
+
 /** Pods that served this long before becoming unreachable were not broken from the start. */
 const SERVED_MS = 20_000;
 

@@ -46,16 +46,19 @@ export const describeChanges = (
         onsetMs,
         blamed.some(({ kind }) => kind === 'Rollout'),
       );
-  const signs = [...own, ...(other ? [other] : [])].slice(0, 2).map(([at, { text, atMs }]) => {
-    const sinceMs = atMs <= candidate.onsetMs ? candidate.onsetMs : onsetMs;
-    const seconds = Math.round((sinceMs - atMs) / 1_000);
-    const when = seconds > 0 ? `${seconds} s before the fault` : 'as the fault began';
-    return {
-      text: `${at.name}: ${text} ${when}.`,
-      namespace: party.workload?.namespace,
-      traceIds: [],
-    };
-  });
+  const signs = [...own, ...(other ? [other] : [])]
+    .slice(0, 2)
+    .map(([at, { text, atMs, configMap }]) => {
+      const sinceMs = atMs <= candidate.onsetMs ? candidate.onsetMs : onsetMs;
+      const seconds = Math.round((sinceMs - atMs) / 1_000);
+      const when = seconds > 0 ? `${seconds} s before the fault` : 'as the fault began';
+      return {
+        text: `${at.name}: ${text} ${when}.`,
+        namespace: party.workload?.namespace,
+        traceIds: [],
+        ...(configMap !== undefined && { configMap }),
+      };
+    });
   const flag = change === undefined ? other?.[1].flag : change.flag;
   return { signs, ...(flag && { flag }) };
 };

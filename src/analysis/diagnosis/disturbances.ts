@@ -153,11 +153,13 @@ const victimOf = (party: Party, through: Party, findings: readonly Finding[]): V
     .slice(0, 2);
   // A text belongs to one namespace, so omit what callers in other namespaces observed.
   const namespace = party.workload?.namespace ?? shown[0]?.namespace;
-  const texts = shown.filter((each) => each.namespace === namespace).map(({ text }) => text);
+  const own = shown.filter((each) => each.namespace === namespace);
   return {
     party: plain(party),
     through: through.name,
-    text: texts.join('; ') || 'it propagates the failure',
+    text: own.map(({ text }) => text).join('; ') || 'it propagates the failure',
+    errors: own.flatMap(({ errors = [] }) => errors),
+    hosts: own.flatMap(({ hosts = [] }) => hosts),
     ...(namespace !== undefined && { namespace }),
   };
 };

@@ -81,6 +81,7 @@ export const kindOf = (
   candidate: ServiceInGraph,
 ): {
   readonly kind: FaultKind;
+  readonly ownKind: FaultKind;
   readonly surge: Finding | undefined;
   readonly changes: readonly Change[];
 } => {
@@ -96,5 +97,10 @@ export const kindOf = (
     findings.some(({ family }) => family === 'regression') &&
     !isCleared &&
     !FROM_OUTSIDE.includes(shown);
-  return { kind: changes[0]?.kind ?? (isRegression ? 'Rollout' : shown), surge, changes };
+  return {
+    kind: changes[0]?.kind ?? (isRegression ? 'Rollout' : shown),
+    ownKind: shown,
+    surge,
+    changes,
+  };
 };

@@ -14,6 +14,7 @@ export const fromLog = ({
   const what = `its ${object.kind} ${object.name}`;
   return {
     kind: 'Configuration',
+    configMap: object.name,
     atMs,
     ...(earliestMs !== undefined && { earliestMs }),
     lagMs: MOUNT_DELAY_MS,

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns changed signals and new log templates into findings, with their text. */
+
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { Party } from '../../base/domain/disturbance.ts';
 import { significant, wholePercent } from '../../base/domain/format.ts';
@@ -13,6 +14,7 @@ import {
   type ShiftedSignal,
   traceIdsOf,
 } from '../signals/signals.ts';
+import { errorFieldsOf } from './error-fields.ts';
 import type { Family, Finding } from './finding.ts';
 
 /** Programs have about this many times more kinds of warnings than of errors. */
@@ -123,6 +125,14 @@ const familyOf = ({ measure, callee }: ShiftedSignal, isLookup: boolean): Family
   return callee.isDatabase ? 'refused' : 'silence';
 };
 
+/** The detail of any other measure is a statement. */
+const OF_ERRORS: readonly Measure[] = ['errors', 'ownErrors', 'failedCalls', 'unanswered'];
+
+const hostOf = ({ party, callee }: ShiftedSignal): string | undefined =>
+  callee?.workload && callee.workload.namespace !== party.workload?.namespace
+    ? `${callee.name}.${callee.workload.namespace}`
+    : callee?.name;
+
 export const signalFinding = (signal: ShiftedSignal): Finding => {
   const { measure, party, callee, evidence, among, onsetMs, witnesses, size } = signal;
   const { share, usualShare, isFading, goodStart } = signal;
@@ -130,6 +140,7 @@ export const signalFinding = (signal: ShiftedSignal): Finding => {
   const lookup = measure === 'unanswered' ? lookupOf(detailOf(signal)) : undefined;
   const family = familyOf(signal, lookup !== undefined);
   return {
+    ...errorFieldsOf(OF_ERRORS.includes(measure) ? detailOf(signal) : '', hostOf(signal)),
     ...(lookup && { lookup }),
     ...(rejectedBy && { rejectedBy }),
     evidence,
@@ -171,6 +182,7 @@ export const logFindings = (at: Party, logs: ServiceLogs, nowMs: UnixMs): readon
     return {
       at,
       family: 'logs',
+      ...errorFieldsOf(words.join(' ')),
       evidence: evidenceOfRun(run),
       isFading: nowMs - run.toMs > 2 * SLOT_MS + (run.toMs - fromMs) / run.times,
       among: level === 'error' ? 1 : WARNINGS,

@@ -2,7 +2,7 @@
 /** Describes a candidate: its kind of fault, its pod, and the evidence. */
 import type { Party, Sign, Suspect } from '../../base/domain/disturbance.ts';
 import type { ServiceInGraph } from './affected-service.ts';
-import { changesBehind } from './blame.ts';
+import { changesBehind, GOOD_START, isAccumulating } from './blame.ts';
 import type { Candidate } from './candidates.ts';
 import { describeChanges } from './change-signs.ts';
 import {
@@ -80,9 +80,18 @@ const faultyPods = ({ leading, left }: Candidate): Suspect['pods'] => {
   };
 };
 
-const signOf = ({ at, text, namespace, traceIds }: Sign & Pick<Finding, 'at'>): Sign => ({
+const signOf = ({
+  at,
+  text,
+  namespace,
+  traceIds,
+  errors,
+  hosts,
+}: Sign & Pick<Finding, 'at'>): Sign => ({
   text: `${at.name}: ${text}.`,
   ...(namespace !== undefined && { namespace }),
+  ...(errors && { errors }),
+  ...(hosts && { hosts }),
   traceIds,
 });
 
@@ -128,6 +137,16 @@ const memoryBehindCpu = ({ findings, onsetMs }: Candidate): Finding | undefined 
     (each) => each.family === 'memory' && !each.isFading && each.onsetMs <= onsetMs + EXPORT_MS,
   );
 
+const contrastsOf = ({ leading }: Candidate): Pick<Suspect, 'isOnlyDifferent' | 'startedWell'> => {
+  const uids = leading
+    .filter(({ goodStart = 0 }) => goodStart >= GOOD_START)
+    .flatMap(({ call, at }) => (call?.caller ?? at).workload?.uid ?? []);
+  return {
+    ...(uids.length > 0 && !isAccumulating(leading) && { startedWell: [...new Set(uids)] }),
+    ...(leading.every((each) => natureOf(each) === 'form') && { isOnlyDifferent: true }),
+  };
+};
+
 export const suspectOf = (candidate: Candidate): Omit<Suspect, 'probability'> => {
   const { party, findings, leading } = candidate;
   const fault = kindOf(candidate);
@@ -165,6 +184,8 @@ export const suspectOf = (candidate: Candidate): Omit<Suspect, 'probability'> =>
     ...(pods && { pods }),
     ...(release && { release }),
     ...(flag && { flag }),
+    ...(changes.length > 0 && { ownKind: fault.ownKind }),
+    ...contrastsOf(candidate),
     party: plain(party),
     podUid: onlyPod(leading),
     kind,

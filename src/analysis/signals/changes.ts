@@ -17,6 +17,8 @@ export interface Change {
   readonly lagMs?: number;
   /** It was seen at `atMs`, but may have been made since this time. */
   readonly earliestMs?: UnixMs;
+  /** The ConfigMap that was edited. */
+  readonly configMap?: string;
   /** The feature flag that changed. */
   readonly flag?: Pick<Flip, 'key' | 'from'>;
   /** Its new variant, if that may be shown. */

@@ -12,17 +12,26 @@ export interface Party {
   readonly namespace?: string;
 }
 
+/** `ServerState`: the server answers that it cannot do the work now, as a primary that has become a replica does. */
+export type ErrorClass = 'LoginRefused' | 'Unreachable' | 'Timeout' | 'ServerState';
+
 /** Text that may quote telemetry or objects: log lines, span names, statements, names of ConfigMaps. */
 export interface Quote {
   readonly text: string;
   /** The namespace that it came from, and the only one that may see it. Missing: unknown, so none may. */
   readonly namespace?: string | undefined;
+  /** The classes of the errors that it quotes. Decisions read these fields, and never the text. */
+  readonly errors?: readonly ErrorClass[];
+  /** What the calls that it is about went to. Outside its namespace, a name is qualified as in DNS. */
+  readonly hosts?: readonly string[];
 }
 
 /** Something that was seen and speaks for a cause, in one sentence with its figures. */
 export interface Sign extends Quote {
   /** A few traces that show it, in hex. */
   readonly traceIds: readonly string[];
+  /** The ConfigMap whose edit it reports. */
+  readonly configMap?: string;
 }
 
 /** In which way something has failed. `Rollout`: whatever it is, it came with a new template. */
@@ -113,6 +122,12 @@ export interface Suspect {
     readonly isOwn: boolean;
   };
   readonly kind: FaultKind;
+  /** If `kind` names a change: what the fault would be without that. */
+  readonly ownKind?: FaultKind;
+  /** Its requests take other steps than before, and nothing else speaks against it. */
+  readonly isOnlyDifferent?: true;
+  /** The uids of the workloads that report the fault, and whose newest pods at first did not. */
+  readonly startedWell?: readonly string[];
   /** From 0 to 1. */
   readonly probability: number;
   /** Its first sign is a state that Kubernetes reports, not an inference. */
@@ -203,7 +218,9 @@ export const visibleIn = (namespace: string, found: Disturbance): Disturbance =>
     ...found,
     suspects: [visible(first), ...others.map(visible)],
     victims: found.victims.map((victim) =>
-      victim.namespace === namespace ? victim : { ...victim, namespace, text: withheld(victim) },
+      victim.namespace === namespace
+        ? victim
+        : { ...victim, namespace, text: withheld(victim), errors: [], hosts: [] },
     ),
   };
 };

@@ -52,6 +52,8 @@ export interface Outage {
   readonly nodes: readonly string[];
   /** The Service that no longer leads to the pods. */
   readonly service?: string;
+  /** The quota, ConfigMap or Secret that Kubernetes names as the obstacle. */
+  readonly object?: { readonly kind: string; readonly name: string };
   /** Why the workload may be available all the same. */
   readonly doubt?: string;
 }

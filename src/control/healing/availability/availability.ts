@@ -67,7 +67,7 @@ const recalledIn = oncePer(
 );
 
 const outageOf = (found: Finding, ready: number, workload: WorkloadFacts): Outage => {
-  const { reason, message, fix, command, service, doubt, pods = [] } = found;
+  const { reason, message, fix, command, service, object, doubt, pods = [] } = found;
   const nodes = new Set(pods.flatMap(({ nodeName }) => nodeName ?? []));
   return {
     reason,
@@ -77,6 +77,7 @@ const outageOf = (found: Finding, ready: number, workload: WorkloadFacts): Outag
     desired: isBatch(workload.ref) ? 0 : workload.desiredReplicas,
     nodes: [...nodes].slice(0, OUTAGE_LIMITS.nodes),
     ...(service !== undefined && { service }),
+    ...(object && { object }),
     ...(doubt !== undefined && { doubt }),
   };
 };

@@ -5,7 +5,8 @@ import type { Outage } from '../../../base/domain/outage.ts';
 import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
 
 /** One reason for which a workload is unavailable, and has been for long enough. */
-export interface Finding extends Pick<Outage, 'reason' | 'message' | 'service' | 'doubt'> {
+export interface Finding
+  extends Pick<Outage, 'reason' | 'message' | 'service' | 'object' | 'doubt'> {
   readonly sinceMs: UnixMs;
   /** What to do. */
   readonly fix: string;
@@ -56,4 +57,19 @@ export interface Evaluation {
 export const quoted = ({ reason, message }: Pick<ObjectEvent, 'reason' | 'message'>): string => {
   const line = message.replace(/\s+/g, ' ').trim().replace(/\.$/, '');
   return line === '' ? reason : `${reason} (${line})`;
+};
+
+const OBSTACLES = [
+  ['ResourceQuota', /(?:exceeded|failed) quota: ([\w.-]+)/],
+  ['ConfigMap', /(?:configmap "|in ConfigMap [\w-]+\/)([\w.-]+)/],
+  ['Secret', /(?:secret "|in Secret [\w-]+\/)([\w.-]+)/],
+] as const;
+
+/** Finds the object that a message of the kubelet or the API server is about. They have no field for it. */
+export const obstacleIn = (message = ''): Pick<Finding, 'object'> => {
+  for (const [kind, pattern] of OBSTACLES) {
+    const name = pattern.exec(message)?.[1];
+    if (name !== undefined) return { object: { kind, name } };
+  }
+  return {};
 };

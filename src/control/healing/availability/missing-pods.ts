@@ -5,7 +5,7 @@ import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { WorkloadFacts } from '../../../base/domain/healing.ts';
 import { workloadKind } from '../../../base/domain/workload-kinds.ts';
 import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
-import { type Evaluation, type Finding, quoted } from './finding.ts';
+import { type Evaluation, type Finding, obstacleIn, quoted } from './finding.ts';
 
 /** What the workload knows about the pods that it lacks. */
 export interface Vacancy {
@@ -21,7 +21,13 @@ export const ofRefusal = (refusal: string, describe: string): Omit<Finding, 'sin
   const message = `its pods cannot be created: ${quoted({ reason: 'FailedCreate', message: words })}`;
   if (/(?:exceeded|failed|insufficient) quota/.test(words)) {
     const fix = 'raise the ResourceQuota, or change what the pods request';
-    return { reason: 'QuotaExceeded', message, fix, command: 'describe resourcequota' };
+    return {
+      reason: 'QuotaExceeded',
+      message,
+      fix,
+      command: 'describe resourcequota',
+      ...obstacleIn(words),
+    };
   }
   if (/serviceaccount "[^"]+" not found/.test(words)) {
     const fix = 'create the ServiceAccount, or correct serviceAccountName';

@@ -3,7 +3,7 @@
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
 import type { Port } from '../../../kubernetes/objects/pod-ports.ts';
-import { type Evaluation, type Finding, type ObjectEvent, quoted } from './finding.ts';
+import { type Evaluation, type Finding, type ObjectEvent, obstacleIn, quoted } from './finding.ts';
 import { schedulingFinding } from './scheduling.ts';
 
 /** What a start may take if neither a startup probe nor an earlier pod of the template says. */
@@ -60,7 +60,13 @@ const ofStuck = ({ facts, obstacle }: ObservedPod): Reason | null => {
     return { reason: 'ImageUnavailable', message, fix, container };
   }
   if (MISSING_CONFIG.test(obstacle.message))
-    return { reason: 'ConfigMissing', message, fix: CONFIG_FIX, container };
+    return {
+      reason: 'ConfigMissing',
+      message,
+      fix: CONFIG_FIX,
+      container,
+      ...obstacleIn(obstacle.message),
+    };
   return { reason: 'ContainerNotCreated', message, fix: CONTAINER_FIX, container };
 };
 
@@ -154,7 +160,7 @@ const ofUnstarted = (
   const failure = newest && START_FAILURES.includes(newest.reason) ? newest : undefined;
   const message = `pod ${facts.name} has not started${failure ? `: ${quoted(failure)}` : ''}`;
   if (MISSING_CONFIG.test(failure?.message ?? ''))
-    return { reason: 'ConfigMissing', message, fix: CONFIG_FIX };
+    return { reason: 'ConfigMissing', message, fix: CONFIG_FIX, ...obstacleIn(failure?.message) };
   if (
     failure &&
     /Mount|Volume/.test(failure.reason) &&

@@ -197,7 +197,7 @@ export const outageStatus = (
 ): IncidentOutage | undefined => {
   const [first] = group === null ? [] : outagesIn(namespace, group);
   if (first === undefined) return before;
-  const { advice: _, doubt: __, nodes, ...outage } = first.outage;
+  const { advice: _, doubt: __, object: ___, nodes, ...outage } = first.outage;
   return { ...outage, nodes: [...nodes], workload: first.subject.workload?.name ?? '' };
 };
 

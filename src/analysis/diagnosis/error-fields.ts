@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Classifies the error messages of runtimes and drivers, before they become part of a sentence. */
+import type { ErrorClass, Quote } from '../../base/domain/disturbance.ts';
+
+const CLASSES: readonly (readonly [ErrorClass, RegExp])[] = [
+  [
+    'LoginRefused',
+    /auth(?:entication)? ?(?:fail|required|error)|access denied for user|login failed|invalid (?:password|credentials|username|api key)|(?:wrong|bad|incorrect) (?:password|credentials)|\b(?:WRONGPASS|NOAUTH|28P01|ER_ACCESS_DENIED_ERROR|ACCESS_REFUSED|unauthenticated|unauthorized|HTTP 401)\b/i,
+  ],
+  [
+    'Unreachable',
+    /\bE(?:CONNREFUSED|HOSTUNREACH|NOTFOUND|AI_AGAIN|TIMEDOUT)\b|connection refused|no route to host|no such host|name not resolved|timeout expired|(?:connect(?:ion)?|read|command|i\/o) time(?:d )?out/i,
+  ],
+  ['Timeout', /time(?:d[ _]?)?out|deadline[ _]?exceeded/i],
+  [
+    'ServerState',
+    /read[ _-]?only[ _]?(?:sql[ _]?)?(?:transaction|replica|slave|option|mode)|\bnot[ _]?(?:writable[ _]?)?(?:primary|master|leader)|stepped ?down|system is (?:shutting down|starting up|in recovery)|due to administrator command|\b(?:25006|57P0[13]|MASTERDOWN|CLUSTERDOWN)\b/i,
+  ],
+];
+
+/** The error of a span has its host in brackets. A log line has it after the words of the failed step. */
+const HOST =
+  /(?:(?:\bE[A-Z_]{7,11}|refused|reset|timed out|host|unreachable|resolved|known|resolution|failure|resolver error) \(|\b(?:lookup|dial tcp|ENOTFOUND|EAI_AGAIN|ECONNREFUSED|connect(?:ing|ion)? to) )([a-z\d](?:[a-z\d.-]*[a-z\d])?)/;
+
+/** @param callee what the call is known to have gone to */
+export const errorFieldsOf = (message = '', callee?: string): Pick<Quote, 'errors' | 'hosts'> => {
+  const errors = CLASSES.flatMap(([name, words]) => (words.test(message) ? name : []));
+  const hosts = [callee, HOST.exec(message)?.[1]].filter((each) => each !== undefined);
+  return { ...(errors.length > 0 && { errors }), ...(hosts.length > 0 && { hosts }) };
+};

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+import { expect, it } from 'vitest';
+import { errorFieldsOf } from '../../../../src/analysis/diagnosis/error-fields.ts';
+
+it.each([
+  ['ENOTFOUND (stock.shop.svc)', ['Unreachable'], ['stock.shop.svc']],
+  ['dial tcp: lookup stock on *: no such host', ['Unreachable'], ['stock']],
+  ['password authentication failed for user *', ['LoginRefused'], undefined],
+  ['cannot execute UPDATE in a read-only transaction', ['ServerState'], undefined],
+  ["READONLY You can't write against a read only replica", ['ServerState'], undefined],
+  ['NotWritablePrimary', ['ServerState'], undefined],
+  ['read-only file system', undefined, undefined],
+  ['the api (orders) has no such item', undefined, undefined],
+])('classifies "%s"', (message, errors, hosts) => {
+  expect(errorFieldsOf(message)).toEqual({ errors, hosts });
+});
