@@ -11,7 +11,6 @@ const HASH_NAME = '/hash-name\\.ts$';
 /** Folders of plug-ins, each a file or a folder. None may import its sibling: only their index does. */
 const PLUGIN_FOLDERS = [
   'control/healing/actions',
-  'control/healing/strategies',
   'control/safety/guards',
   'control/safety/invariants',
 ];

@@ -12,9 +12,9 @@ import { BudgetLedger } from '../control/change/budget-ledger.ts';
 import { LongLists } from '../control/gather/long-lists.ts';
 import type { GitHosts } from '../control/gitops/git-host.ts';
 import { createGitHosts } from '../control/gitops/hosts/listed-hosts.ts';
+import { actions as remedies } from '../control/healing/actions/index.ts';
 import { Executor } from '../control/healing/executor.ts';
 import { ValueStore } from '../control/healing/revert/value-store.ts';
-import { strategies } from '../control/healing/strategies/index.ts';
 import { createDatabases } from '../control/quorum/adapters/databases.ts';
 import { RequestedPermissions } from '../control/status/requested-permissions.ts';
 import { ServerFeatures } from '../control/status/server-features.ts';
@@ -163,7 +163,7 @@ const createLoop = (
       databases: createDatabases(config.quorumAccess),
       events,
       metrics: resourceMetrics,
-      strategies,
+      remedies,
       log,
       tracer,
       denials: (namespace) => denials.list([namespace, config.namespace, '']),

@@ -11,8 +11,8 @@ import { containerKey } from '../../src/base/domain/entity.ts';
 import type { Evidence } from '../../src/base/domain/evidence.ts';
 import { noTracer } from '../../src/base/instrumentation/trace.ts';
 import { BudgetLedger } from '../../src/control/change/budget-ledger.ts';
+import { actions as remedies } from '../../src/control/healing/actions/index.ts';
 import { Executor } from '../../src/control/healing/executor.ts';
-import { strategies } from '../../src/control/healing/strategies/index.ts';
 import { createDatabases } from '../../src/control/quorum/adapters/databases.ts';
 import { healingPolicySpecSchema } from '../../src/control/registered.ts';
 import { watchedState } from '../../src/offline/backtest/watched-state.ts';
@@ -102,7 +102,7 @@ export class Crowd {
         cluster,
         analysis,
         leadership,
-        strategies,
+        remedies,
         ledger,
         state: watchedState(this.server),
         execution: new Executor(

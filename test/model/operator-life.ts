@@ -13,9 +13,9 @@ import { tracedPort } from '../../src/base/instrumentation/traced-port.ts';
 import { BudgetLedger } from '../../src/control/change/budget-ledger.ts';
 import { fencedPort } from '../../src/control/change/fence.ts';
 import type { GitHosts } from '../../src/control/gitops/git-host.ts';
+import { actions as remedies } from '../../src/control/healing/actions/index.ts';
 import { Executor } from '../../src/control/healing/executor.ts';
 import type { ExecutionPorts } from '../../src/control/healing/executor-ports.ts';
-import { strategies } from '../../src/control/healing/strategies/index.ts';
 import type { Notifier } from '../../src/control/notifications/mail-room.ts';
 import { createDatabases, type Databases } from '../../src/control/quorum/adapters/databases.ts';
 import type { Verifier } from '../../src/control/status/ports.ts';
@@ -130,7 +130,7 @@ export class OperatorLife {
       {
         ...parts,
         execution,
-        strategies,
+        remedies,
         tracer,
         events: options.events,
         log: silentLog,

@@ -9,8 +9,8 @@ import type { Log } from '../../src/base/instrumentation/log.ts';
 import { noTracer } from '../../src/base/instrumentation/trace.ts';
 import { BudgetLedger } from '../../src/control/change/budget-ledger.ts';
 import type { GitHosts } from '../../src/control/gitops/git-host.ts';
+import { actions as remedies } from '../../src/control/healing/actions/index.ts';
 import { Executor } from '../../src/control/healing/executor.ts';
-import { strategies } from '../../src/control/healing/strategies/index.ts';
 import type { Notifier } from '../../src/control/notifications/mail-room.ts';
 import { createDatabases } from '../../src/control/quorum/adapters/databases.ts';
 import { Ingest } from '../../src/ingestion/otlp/ingest.ts';
@@ -149,7 +149,7 @@ export class Operator {
         ...parts,
         state,
         execution,
-        strategies,
+        remedies,
         tracer: noTracer,
         events: { emit: ignore },
         log: { debug: ignore, info: ignore, warn: ignore, error },

@@ -2,7 +2,6 @@
 
 import type { Action } from '../../src/control/healing/action.ts';
 import { actions } from '../../src/control/healing/actions/index.ts';
-import { strategies } from '../../src/control/healing/strategies/index.ts';
 import { guardedActions } from '../../src/control/registered.ts';
 import type { Generator } from './generator.ts';
 import { code, kebab, page, table } from './markdown.ts';
@@ -28,6 +27,7 @@ const section = (action: Action): string =>
   [
     `## ${action.id}`,
     action.title,
+    `Proposed for: ${action.fits}`,
     `Undo: ${'reason' in action.undo ? `none. ${action.undo.reason}` : 'yes, when a later request fails for good or the effect does not settle.'}`,
     'Its preconditions, which the guard `ownership` checks:',
     table(
@@ -52,16 +52,7 @@ export const referenceActions: Generator = {
   folder: 'docs/reference',
   suffix: 'actions.md',
   files: () => {
-    const parts = [
-      INTRO,
-      overview(),
-      ...(actions as readonly Action[]).map(section),
-      '## Strategies',
-      table(
-        ['Strategy', 'What it proposes'],
-        strategies.map(({ id, title }) => [code(id), `${title}.`]),
-      ),
-    ];
+    const parts = [INTRO, overview(), ...(actions as readonly Action[]).map(section)];
     return new Map([['actions.md', page('src/control/healing/actions', 'Actions', parts)]]);
   },
 };

@@ -41,6 +41,7 @@ import type { Objection } from '../safety/gathered-facts.ts';
 import type { GuardInput } from '../safety/guard.ts';
 import type { GuardedAction, Refusal } from '../safety/guard-table.ts';
 import type { Reversal, RevertFacts } from './actions/revert/edits.ts';
+import type { Remedy } from './plan/remedy.ts';
 
 /** One rule of a (Cluster)Role. */
 export interface RbacRule {
@@ -230,7 +231,8 @@ export type VerifyResult =
 
 /** An action as registered. */
 export interface Action<Id extends string = string, Params = unknown>
-  extends GuardedAction<GuardInput, Refusal> {
+  extends GuardedAction<GuardInput, Refusal>,
+    Remedy {
   readonly id: Id;
   /** Schema of its field in a policy's step, with a description; without defaults. */
   readonly params: z.ZodType<Params>;

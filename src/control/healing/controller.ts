@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Turns firing evidence into HealingActions: makes sure that the Incident exists, collects the plans of
- * the strategies and submits them. A refused plan is reported once and proposed again later.
+ * the planner and submits them. A refused plan is reported once and proposed again later.
  */
 
 import type { HealingAction } from '../../api/healing-action.ts';
@@ -41,13 +41,14 @@ import {
   ongoingOf,
   recurringOf,
 } from './leak-incident/identity.ts';
-import { hasTriggerFor } from './leaks.ts';
 import { mayRiskNode } from './node-at-risk.ts';
+import { plansFor } from './plan/planner.ts';
 import type { HealingOptions, HealingPorts } from './ports.ts';
 import { type Refusals, refusalKey, runKey, stopgapKey } from './refusals.ts';
 import type { HealthyVersions } from './revert/healthy-versions.ts';
 import { stateAtRisk } from './state-at-risk.ts';
 import { Submissions } from './submissions.ts';
+import { hasTriggerFor } from './triggers.ts';
 
 /** Refusals that do not apply to the other pods of the workload. */
 const ABOUT_ONE_TARGET: ReadonlySet<string> = new Set([
@@ -280,7 +281,7 @@ export class HealingController {
   }
 
   #propose(policy: HealingPolicy, diagnoses: readonly Diagnosis[]): readonly Plan[] {
-    const { clock, state, strategies } = this.#ports;
+    const { clock, state, remedies } = this.#ports;
     const affected = new Set(diagnoses.map(({ subject }) => subject.workload?.uid));
     const records = state
       .actions(policy.metadata.namespace)
@@ -296,7 +297,7 @@ export class HealingController {
     const mode = modeOf(this.#ports, this.#options, policy);
     const input = { nowMs: clock.wallMs(), policy, mode, diagnoses, records, blockers };
     const willNeedApproval = (plan: Plan): boolean => this.#needsApproval(policy, plan);
-    return strategies.flatMap((strategy) => strategy.plan({ ...input, willNeedApproval }));
+    return plansFor(remedies, { ...input, willNeedApproval });
   }
 
   #needsApproval(policy: HealingPolicy, plan: Plan): boolean {

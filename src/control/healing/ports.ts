@@ -14,9 +14,9 @@ import type { OperatorSettings } from '../change/watched-facts.ts';
 import type { GitHosts } from '../gitops/git-host.ts';
 import type { IncidentObserver } from '../incidents/ports.ts';
 import type { DriveEnd, Submission } from './executor-ports.ts';
+import type { Remedy } from './plan/remedy.ts';
 import type { Adoption } from './protocol/adopt.ts';
 import type { StoreOptions } from './revert/value-store.ts';
-import type { Strategy } from './strategy.ts';
 
 /** The executor, as the controller uses it. */
 export interface Execution {
@@ -43,7 +43,7 @@ export interface HealingPorts extends ControllerPorts {
   readonly leadership: Leadership;
   readonly group: GroupLookup;
   readonly metrics: ResourceMetricsStore;
-  readonly strategies: readonly Strategy[];
+  readonly remedies: readonly Remedy[];
   readonly tracer: DecisionTracer;
   /** Absent if the administrator has listed no repositories. */
   readonly git?: GitHosts;

@@ -5,7 +5,7 @@ import { nextBackoffMs } from '../../base/domain/backoff.ts';
 import type { MonoMs } from '../../base/domain/clock.ts';
 import type { Evidence } from '../../base/domain/evidence.ts';
 import { isStopgap, type Plan } from '../../base/domain/healing.ts';
-import type { Blocker } from './strategy.ts';
+import type { Blocker } from './plan/remedy.ts';
 
 interface RefusalEntry extends Refusal {
   readonly policyGeneration: number;
@@ -69,7 +69,7 @@ export class Refusals {
       : { ...fix, message: `${fix.message}; ${message}` };
   }
 
-  /** Returns the last refusal for strategies, with its remaining duration. */
+  /** Returns the last refusal for the planner, with its remaining duration. */
   blocker(key: string, nowMs: MonoMs): Blocker | null {
     const refusal = this.#byKey.get(key);
     if (refusal === undefined) return null;

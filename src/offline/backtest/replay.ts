@@ -15,11 +15,11 @@ import type { Log } from '../../base/instrumentation/log.ts';
 import { noTracer } from '../../base/instrumentation/trace.ts';
 import { BudgetLedger } from '../../control/change/budget-ledger.ts';
 import type { Action } from '../../control/healing/action.ts';
+import { actions as remedies } from '../../control/healing/actions/index.ts';
 import { Executor } from '../../control/healing/executor.ts';
 import type { Submission } from '../../control/healing/executor-ports.ts';
 import type { Execution } from '../../control/healing/ports.ts';
 import { refusalKey } from '../../control/healing/refusals.ts';
-import { strategies } from '../../control/healing/strategies/index.ts';
 import { createDatabases } from '../../control/quorum/adapters/databases.ts';
 import type { GuardInput } from '../../control/safety/guard.ts';
 import { Ingest } from '../../ingestion/otlp/ingest.ts';
@@ -138,7 +138,7 @@ export class Replay {
       {
         ...parts,
         state,
-        strategies,
+        remedies,
         tracer: noTracer,
         events: { emit: ignore },
         execution: this.#witnessed(executor, state),

@@ -11,7 +11,8 @@ import type { HealingPolicy } from '../../../src/api/healing-policy.ts';
 import type { ContainerFacts } from '../../../src/base/domain/entity.ts';
 import type { Evidence } from '../../../src/base/domain/evidence.ts';
 import { diagnosisOf } from '../../../src/base/domain/healing.ts';
-import { healLeaking } from '../../../src/control/healing/strategies/heal-leaking.ts';
+import { restart } from '../../../src/control/healing/actions/restart/action.ts';
+import { plansFor } from '../../../src/control/healing/plan/planner.ts';
 import { healingPolicySpecSchema } from '../../../src/control/registered.ts';
 import { requestPoint } from '../../fixtures/otlp/new-requests.ts';
 import type { Course } from './course.ts';
@@ -108,7 +109,7 @@ export const playCourse = (course: Course, policy = SHORTEST): Outcome => {
     for (const evidence of engine.tick(nowMs)) {
       if (!evidence.firing) continue;
       const diagnoses = [diagnosisOf('leak', evidence)];
-      if (healLeaking.plan({ nowMs, policy, mode: 'Auto', diagnoses }).length > 0) {
+      if (plansFor([restart], { nowMs, policy, mode: 'Auto', diagnoses }).length > 0) {
         return { plannedMs: ageMs, neededMs: needed, evidence };
       }
     }

@@ -12,7 +12,7 @@ import type { ActionSummary } from '../../../src/base/domain/healing.ts';
 import { resize } from '../../../src/control/healing/actions/resize/action.ts';
 import { restart } from '../../../src/control/healing/actions/restart/action.ts';
 import { rollback } from '../../../src/control/healing/actions/rollback/action.ts';
-import { healLeaking } from '../../../src/control/healing/strategies/heal-leaking.ts';
+import { plansFor } from '../../../src/control/healing/plan/planner.ts';
 import { healingPolicySpecSchema, registered } from '../../../src/control/registered.ts';
 import { highestBudgetUsage } from '../../../src/control/safety/budget-usage.ts';
 import { maintenanceWindow } from '../../../src/control/safety/guards/maintenance-window.ts';
@@ -99,7 +99,8 @@ const leakParams = (name: string, one: unknown, other: unknown, ends: Row['ends'
   return [row('memoryLeak', short), row('detector.params', released)];
 };
 const plans = (each: HealingPolicy): number =>
-  healLeaking.plan({ nowMs: NOW, policy: each, mode: 'Auto', diagnoses: [plan.diagnosis] }).length;
+  plansFor([restart], { nowMs: NOW, policy: each, mode: 'Auto', diagnoses: [plan.diagnosis] })
+    .length;
 
 const action = (field: string, one: SpecPatch, other: SpecPatch, ends: Row['ends']): Row => ({
   field: `actions[].${field}`,

@@ -26,16 +26,16 @@ import { IncidentChanges } from '../changes/incident-changes.ts';
 import type { ChangeTracker } from '../changes/tracker.ts';
 import type { HealingParts } from '../controller.ts';
 import { VerdictReader } from '../gather/release-verdict.ts';
-import { hasTriggerFor } from '../leaks.ts';
+import { type Offer, type Policies, Proposals } from '../plan/proposals.ts';
 import type { HealingOptions, HealingPorts } from '../ports.ts';
 import { Submissions } from '../submissions.ts';
+import { hasTriggerFor } from '../triggers.ts';
 import { actionsByIncident, actionsOn, containersOf, historiesIn } from '../workload-history.ts';
 import { type Fault, type FaultCase, namespaceOf, symptomsIn, workloadUidOf } from './cases.ts';
 import { updateDiagnosis, updateGroupDiagnosis } from './diagnosis.ts';
 import { endingOf } from './ending.ts';
 import { isLeak } from './membership.ts';
 import { isNodeLoss, isOutage, withMissingPods, withSuccessor } from './outages.ts';
-import { type Offer, type Policies, Proposals } from './proposals.ts';
 import {
   NO_MEMORY,
   type Observations,

@@ -4,12 +4,7 @@
 import { actionOf, type HealingPolicy } from '../../../api/healing-policy.ts';
 import { isSure } from '../../../base/domain/disturbance.ts';
 import type { Evidence } from '../../../base/domain/evidence.ts';
-import {
-  type Diagnosis,
-  diagnosisOf,
-  type Plan,
-  type PodFacts,
-} from '../../../base/domain/healing.ts';
+import { type Diagnosis, diagnosisOf, type PodFacts } from '../../../base/domain/healing.ts';
 import { occurredAtMs } from '../../incidents/occurrences.ts';
 import { isOnlyUnready } from '../actions/restart/unready.ts';
 import type { FaultCase } from './cases.ts';
@@ -73,21 +68,4 @@ export const plausibleDiagnoses = (input: Input): readonly Diagnosis[] => {
         },
       ]
     : [];
-};
-
-/** The restart of a Ready pod yields to the rollback of a suspect release. It is offered last, in case there is no way back. */
-export const withRestartRequest = (
-  plans: readonly Plan[],
-  { incident }: FaultCase,
-): readonly Plan[] => {
-  const restart = plans.find(
-    ({ step, diagnosis }) => step.action === 'restart' && diagnosis.fault?.release,
-  );
-  const { verdict = 'Pending' } = incident?.status?.diagnosis?.release ?? {};
-  const isRollbackDue =
-    plans.some(({ step }) => step.action === 'rollback') &&
-    (verdict === 'Pending' || verdict === 'Cause');
-  return restart?.live && !restart.needsApproval && !isRollbackDue
-    ? [...plans, { ...restart, needsApproval: true }]
-    : plans;
 };

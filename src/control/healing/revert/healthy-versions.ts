@@ -47,11 +47,8 @@ interface Use {
   readonly waitMs: number;
 }
 
-export const revertStepOf = ({ spec }: HealingPolicy) => {
-  const index = spec.actions.findIndex((each) => actionOf(each).type === 'revert');
-  const step = spec.actions[index];
-  return step && { index, name: step.name, action: 'revert', params: actionOf(step).params };
-};
+const revertStepOf = ({ spec }: HealingPolicy) =>
+  spec.actions.map(actionOf).find(({ type }) => type === 'revert');
 
 const isAvailable = (workload: WorkloadFacts): boolean => {
   const { desiredReplicas, readyReplicas, updatedReplicas, presentReplicas } = workload;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The problems that a workload can have: one of each kind that a trigger detects, with what the strategies propose. */
+/** The problems that a workload can have: one of each kind that a trigger detects, with what the planner proposes. */
 
 import {
   detectorOf,
@@ -11,7 +11,8 @@ import {
 import { rivalPolicies } from '../../../api/policy-target.ts';
 import type { Diagnosis, PodFacts } from '../../../base/domain/healing.ts';
 import { UNAVAILABLE } from '../../../base/domain/outage.ts';
-import { strategies } from '../../healing/strategies/index.ts';
+import { actions } from '../../healing/actions/index.ts';
+import { plansFor } from '../../healing/plan/planner.ts';
 import type { Problem } from './state.ts';
 import { type World, ZONES } from './world.ts';
 
@@ -108,7 +109,7 @@ export const problemsOf = (world: World): readonly Problem[] => {
         mode: policy.value.spec.mode === 'Approve' ? ('Approve' as const) : ('Auto' as const),
         diagnoses: [diagnosisOf(world, policy.value, found)],
       };
-      const plans = strategies.flatMap((strategy) => strategy.plan(input));
+      const plans = plansFor(actions, input);
       return { policy, kind, pod, plans, trigger: trigger.name };
     })
     .filter(({ plans }) => plans.length > 0);

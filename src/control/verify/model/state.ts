@@ -16,7 +16,7 @@ export interface Problem {
   readonly trigger: string;
   /** Index of the pod that shows it. */
   readonly pod: number;
-  /** What the operator's strategies propose for it. */
+  /** What the operator's planner proposes for it. */
   readonly plans: readonly Plan[];
 }
 

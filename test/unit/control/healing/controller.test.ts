@@ -49,7 +49,7 @@ describe('Healing', () => {
           return { kind: 'ok', status: 201, body: {} };
         },
       },
-      strategies: [],
+      remedies: [],
     } as unknown as LoopPorts;
     evidenceStore = new EvidenceStore();
     healing = new HealingController(

@@ -48,7 +48,7 @@ const watchedOf = (leaks: readonly string[]): readonly WatchedPolicy[] =>
       metadata: { uid: policy, name: policy, namespace: own[0]?.namespace, generation: 1 },
       spec: {
         mode: 'Auto',
-        actions: [],
+        actions: [{ name: 'restart', restart: {} }],
         triggers: [{ name: 'leak', detector: { type: 'MemoryLeak' } }],
       },
     },
@@ -77,9 +77,10 @@ const healing = (leaks: readonly string[]) => {
     clock,
     state: { incidents: () => [], actions: () => [...records], namespaceAnnotations: () => ({}) },
     cluster: { send: async () => ({ kind: 'ok', status: 201, body: {} }) },
-    strategies: [
+    remedies: [
       {
-        plan: ({ diagnoses }: { diagnoses: readonly Plan['diagnosis'][] }) =>
+        id: 'restart',
+        propose: ({ diagnoses }: { diagnoses: readonly Plan['diagnosis'][] }) =>
           diagnoses.map((diagnosis) => ({
             incident: diagnosis.incident,
             step: { name: 'restart', action: 'restart' },

@@ -7,6 +7,7 @@ import type { Action, ActionFacts } from '../../action.ts';
 import { guards } from './guards.ts';
 import { settleResize, verifyResize } from './outcome.ts';
 import { preconditions } from './preconditions.ts';
+import { proposal } from './propose.ts';
 import {
   changeFor,
   changeIn,
@@ -29,6 +30,7 @@ const raised = (pod: PodFacts, facts: ActionFacts<ResizeParams>): PodFacts => ({
  */
 export const resize: Action<'resize', ResizeParams> = {
   id: 'resize',
+  ...proposal,
   title: 'Raises the memory limit of one container in place.',
   params: resizeParams,
   rbac: [{ apiGroups: [''], resources: ['pods/resize'], verbs: ['patch'] }],

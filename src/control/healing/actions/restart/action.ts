@@ -24,6 +24,7 @@ import { evictedPods, unconfirmedDeadlock } from './deadlock.ts';
 import { guards } from './guards.ts';
 import { type RestartParams, resolveOrder, restartParams } from './order.ts';
 import { preconditions } from './preconditions.ts';
+import { proposal } from './propose.ts';
 import { giveBack, probeRelease, release, releaseAnnotationOf } from './release.ts';
 import { argoNotAllowed } from './rollout.ts';
 import { settleRelease, settleRestart } from './settle.ts';
@@ -82,6 +83,7 @@ const recover = (
  */
 export const restart: Action<'restart', RestartParams> = {
   id: 'restart',
+  ...proposal,
   title: 'Evicts one pod, so that its workload replaces it.',
   params: restartParams,
   rbac: [

@@ -10,11 +10,13 @@ import { settle, verify } from './outcome.ts';
 import { type RevertParams, revertParams } from './params.ts';
 import { predict, restarts } from './pods.ts';
 import { preconditions } from './preconditions.ts';
+import { proposal } from './propose.ts';
 import { intents, requestsWith, undoIntents, writtenObjects } from './requests.ts';
 
 /** Writes only values that the operator has read itself, and only into fields that still have the changed ones. */
 export const revert: Action<'revert', RevertParams> = {
   id: 'revert',
+  ...proposal,
   title: 'Restores the last version of a changed object with which its workload was healthy.',
   params: revertParams,
   rbac: [{ apiGroups: [''], resources: ['pods/eviction'], verbs: ['create'] }],

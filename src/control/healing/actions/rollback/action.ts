@@ -20,6 +20,7 @@ import { hasChange, type PatchOperation } from './difference.ts';
 import { guards } from './guards.ts';
 import { leftBehind, preconditions, type RollbackParams, rollbackParams } from './preconditions.ts';
 import { predict, settle } from './progress.ts';
+import { proposal } from './propose.ts';
 import { tooManyInARow } from './repeated.ts';
 import { planRollback, reads, undoCommand } from './revisions.ts';
 import { jobsOfRelease } from './slow-start.ts';
@@ -93,6 +94,7 @@ const doubtAboutRelease = (facts: ActionFacts<RollbackParams>): string | null =>
  */
 export const rollback: Action<'rollback', RollbackParams> = {
   id: 'rollback',
+  ...proposal,
   title: 'Returns a workload to the template that it had before a bad rollout.',
   params: rollbackParams,
   rbac: [

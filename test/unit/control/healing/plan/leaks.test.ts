@@ -2,8 +2,9 @@
 import { describe, expect, it } from 'vitest';
 import type { Evidence } from '../../../../../src/base/domain/evidence.ts';
 import type { Diagnosis } from '../../../../../src/base/domain/healing.ts';
-import { healLeaking } from '../../../../../src/control/healing/strategies/heal-leaking.ts';
-import { strategies } from '../../../../../src/control/healing/strategies/index.ts';
+import { actions as remedies } from '../../../../../src/control/healing/actions/index.ts';
+import { restart } from '../../../../../src/control/healing/actions/restart/action.ts';
+import { plansFor } from '../../../../../src/control/healing/plan/planner.ts';
 import { MINUTE, NOW, plan, policy, recordAged, type SpecPatch } from '../../safety/valid-input.ts';
 
 const { diagnosis } = plan;
@@ -33,11 +34,11 @@ const leak = (
 const propose = (
   diagnoses: readonly Diagnosis[],
   { patch = {} as SpecPatch, mode = 'Auto' as 'Observe' | 'DryRun' | 'Auto' } = {},
-) => healLeaking.plan({ nowMs: NOW, policy: policy(patch), mode, diagnoses });
+) => plansFor([restart], { nowMs: NOW, policy: policy(patch), mode, diagnoses });
 const podsOf = (diagnoses: readonly Diagnosis[]) =>
   propose(diagnoses).map(({ target }) => target.pod.uid);
 
-describe('healLeaking', () => {
+describe('the restart of a leaking pod', () => {
   it('proposes a restart of the pod that leaks, with all that the guards need', () => {
     const one = leak(10);
     expect(propose([one])).toEqual([
@@ -54,15 +55,13 @@ describe('healLeaking', () => {
 
   it('asks an approver before the horizon, and after an expiry only once the request would last to the kill', () => {
     const asks = (hours: number, records: readonly ReturnType<typeof recordAged>[] = []) =>
-      healLeaking
-        .plan({
-          nowMs: NOW,
-          policy: policy(),
-          mode: 'Approve',
-          diagnoses: [leak(60 * hours)],
-          records,
-        })
-        .map(({ needsApproval }) => needsApproval);
+      plansFor([restart], {
+        nowMs: NOW,
+        policy: policy(),
+        mode: 'Approve',
+        diagnoses: [leak(60 * hours)],
+        records,
+      }).map(({ needsApproval }) => needsApproval);
     const expired = [recordAged(MINUTE, { phase: 'Expired', targetUid: 'pod-1' })];
     expect([asks(25), asks(25, expired), asks(23, expired)]).toEqual([[true], [], [true]]);
     expect(propose([leak(60)])).toEqual([]);
@@ -79,7 +78,10 @@ describe('healLeaking', () => {
     const { restart: _, ...settings } = step!;
     const spec = { ...before.spec, actions: [{ ...settings, recycle: {} }] };
     const input = { nowMs: NOW, policy: { ...before, spec }, mode: 'Auto', diagnoses: [leak(10)] };
-    const [proposed] = healLeaking.plan(input as Parameters<typeof healLeaking.plan>[0]);
+    const [proposed] = plansFor(
+      [{ ...restart, id: 'recycle' }],
+      input as Parameters<typeof plansFor>[1],
+    );
     expect(proposed?.step.action).toBe('recycle');
   });
 
@@ -87,14 +89,12 @@ describe('healLeaking', () => {
     const before = policy();
     const scaling = { name: 'scale', autoscale: {}, timeout: '10m', settle: '2m' };
     const stepsFor = (actions: typeof before.spec.actions) =>
-      healLeaking
-        .plan({
-          nowMs: NOW,
-          policy: { ...before, spec: { ...before.spec, actions } },
-          mode: 'Auto',
-          diagnoses: [leak(10)],
-        })
-        .map(({ step }) => step);
+      plansFor([restart], {
+        nowMs: NOW,
+        policy: { ...before, spec: { ...before.spec, actions } },
+        mode: 'Auto',
+        diagnoses: [leak(10)],
+      }).map(({ step }) => step);
     expect(stepsFor([scaling, ...before.spec.actions])).toEqual([
       { index: 1, name: 'restart', action: 'restart' },
     ]);
@@ -150,9 +150,9 @@ describe('healLeaking', () => {
   });
 });
 
-describe('strategies', () => {
+describe('remedies', () => {
   it('are sorted by unique ids', () => {
-    const ids = strategies.map(({ id }) => id);
+    const ids = remedies.map(({ id }) => id);
     expect(ids).toEqual([...new Set(ids)].toSorted());
   });
 });

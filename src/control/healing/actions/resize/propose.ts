@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-import { type ActionSummary, isStopgap } from '../../../base/domain/healing.ts';
-import { isDisturbing, stopgapOn } from '../../safety/counted-records.ts';
-import { type Leak, leaksFor } from '../leaks.ts';
-import type { Strategy, StrategyInput } from '../strategy.ts';
+import { type ActionSummary, isStopgap } from '../../../../base/domain/healing.ts';
+import { isDisturbing, stopgapOn } from '../../../safety/counted-records.ts';
+import { type Leak, leaksFor } from '../../plan/leaks.ts';
+import type { Problem, Remedy } from '../../plan/remedy.ts';
 
 /** The first half of the horizon is left to the fix, because most refusals clear on their own. */
 const HORIZON_SHARE = 0.5;
@@ -17,7 +17,7 @@ const claimsPod = ({ open, phase, actedAtMs }: ActionSummary): boolean =>
 
 const isDue = (
   { plan, timeToOomMs, horizonMs }: Leak,
-  { records = [], blockers }: StrategyInput,
+  { records = [], blockers }: Problem,
 ): boolean => {
   const { target, diagnosis } = plan;
   // A higher limit does not enlarge a heap that has its own ceiling.
@@ -36,13 +36,11 @@ const isDue = (
   return timeToOomMs < Math.min(HORIZON_SHARE * horizonMs, neededMs);
 };
 
-/** Proposes the policy's stopgap for each leaking pod whose fix would come too late, the most urgent first. */
-export const gainTime: Strategy<'gainTime'> = {
-  id: 'gainTime',
-  title:
-    'A resize of each leaking pod that would run out of memory before its replacement is allowed or Ready',
-  plan: (input) =>
-    leaksFor(input, isStopgap)
-      .filter((leak) => isDue(leak, input))
+export const proposal: Omit<Remedy, 'id'> = {
+  fits: 'Each leaking pod that would run out of memory before its replacement is allowed or Ready.',
+  treats: 'Pod',
+  propose: (problem, [step]) =>
+    leaksFor(problem, step)
+      .filter((leak) => isDue(leak, problem))
       .map(({ plan }) => plan),
 };

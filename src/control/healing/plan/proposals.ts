@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Asks the strategies for the next step of an Incident about a workload. */
+/** Chooses the policy for an Incident about a workload, and gathers what the planner needs. */
 
 import type { HealingAction } from '../../../api/healing-action.ts';
 import { type HealingPolicy, MODES } from '../../../api/healing-policy.ts';
@@ -12,12 +12,12 @@ import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import { isDoubtedRestart, isOpen, summarise } from '../../../kubernetes/objects/healing-action.ts';
 import { modeOf } from '../../change/watched-facts.ts';
 import { located } from '../../safety/cures.ts';
+import { type FaultCase, isAtCause, isFinding, workloadUidOf } from '../causes/cases.ts';
+import { isOutage } from '../causes/outages.ts';
+import { plausibleDiagnoses } from '../causes/plausible.ts';
 import type { HealingOptions, HealingPorts } from '../ports.ts';
-import type { HealthyVersions } from '../revert/healthy-versions.ts';
-import { withRevert } from '../revert/offer.ts';
-import { type FaultCase, isAtCause, isFinding, workloadUidOf } from './cases.ts';
-import { isOutage } from './outages.ts';
-import { plausibleDiagnoses, withRestartRequest } from './plausible.ts';
+import { plansFor } from './planner.ts';
+import type { ChangeContext, Problem } from './remedy.ts';
 
 /** The watched policies by uid. */
 export type Policies = ReadonlyMap<string, WatchedPolicy>;
@@ -42,10 +42,10 @@ const joined = ({ blockers }: Deadlock, plans: readonly Plan[]): readonly Plan[]
 export class Proposals {
   readonly #ports: HealingPorts;
   readonly #options: HealingOptions;
-  readonly #versions: HealthyVersions | undefined;
+  readonly #versions: ChangeContext['versions'] | undefined;
 
   /** @param versions without them, nothing is reverted */
-  constructor(ports: HealingPorts, options: HealingOptions, versions?: HealthyVersions) {
+  constructor(ports: HealingPorts, options: HealingOptions, versions?: ChangeContext['versions']) {
     this.#versions = versions;
     this.#ports = ports;
     this.#options = options;
@@ -58,7 +58,6 @@ export class Proposals {
     actions: readonly HealingAction[],
   ): Offer | undefined {
     const own = workloadUidOf(found);
-    if (!isFinding(found)) return this.#offerForSymptoms(found, policies, actions);
     const offer = this.#offerOn(own, found, policies, actions);
     const { deadlock } = found.symptoms[0];
     if (offer === undefined || deadlock?.kind !== 'Cycle') return offer;
@@ -72,75 +71,62 @@ export class Proposals {
     };
   }
 
-  /** A restart that only waits for approval must not delay a rollback or a revert that has become possible. */
-  #offerForSymptoms(
-    found: FaultCase,
-    policies: Policies,
-    all: readonly HealingAction[],
-  ): Offer | undefined {
-    const actions = all.filter((each) => !isDoubtedRestart(each));
-    const offer = this.#offerOn(workloadUidOf(found), found, policies, actions);
-    if (offer === undefined || actions.some(isOpen)) return offer;
-    const { policy } = offer;
-    // While the pending restart is still the policy's first choice, there is no second request.
-    const isFirstChoice = offer.plans[0]?.step.action === 'restart';
-    const plans = all.some(isOpen)
-      ? offer.plans.filter(
-          ({ step, needsApproval }) =>
-            step.action !== 'restart' && !(isFirstChoice && needsApproval),
-        )
-      : offer.plans;
-    const [watched, versions, { incident }] = [
-      policies.get(policy.metadata.uid),
-      this.#versions,
-      found,
-    ];
-    if (!watched || !versions || incident?.metadata.namespace !== policy.metadata.namespace)
-      return { policy, plans };
-    const symptoms = found.symptoms.filter(
-      ({ trigger }) => trigger.policyUid === policy.metadata.uid,
-    );
-    const [{ state }, mode] = [this.#ports, modeOf(this.#ports, this.#options, policy)];
-    const input = { ...watched, state, versions, mode, incident, symptoms, actions };
-    return { policy, plans: withRevert(plans, input) };
-  }
-
   #offerOn(
     workloadUid: string,
     found: FaultCase,
     policies: Policies,
-    actions: readonly HealingAction[],
+    all: readonly HealingAction[],
   ): Offer | undefined {
-    const { clock, state, strategies } = this.#ports;
+    const { remedies, state } = this.#ports;
+    // A restart that only waits for approval must not delay a rollback or a revert that has become possible.
+    const pending = isFinding(found) ? [] : all.filter(isDoubtedRestart);
+    const actions = all.filter((each) => !pending.includes(each));
+    const symptoms = found.symptoms.filter((each) => subjectKey(each) === workloadUid);
+    const acting = this.#acting(symptoms, policies);
+    if (actions.some(isOpen)) return acting[0] && { policy: acting[0], plans: [] };
+    const problems = acting.map((policy) => this.#problem(policy, found, workloadUid, actions));
+    const problem = problems.find((each) => plansFor(remedies, each).length > 0) ?? problems[0];
+    if (problem === undefined) return undefined;
+    const { policy } = problem;
+    const { uid, namespace } = policy.metadata;
+    const [targets, versions] = [policies.get(uid)?.targets, this.#versions];
+    const own = found.symptoms.filter(({ trigger }) => trigger.policyUid === uid);
+    const changes =
+      targets && versions && !isFinding(found) && found.incident?.metadata.namespace === namespace
+        ? { state, targets, versions, symptoms: own }
+        : undefined;
+    const pendingAction = pending.map(summarise)[0]?.action;
+    return { policy, plans: plansFor(remedies, { ...problem, changes, pendingAction }) };
+  }
+
+  #problem(
+    policy: HealingPolicy,
+    found: FaultCase,
+    workloadUid: string,
+    actions: readonly HealingAction[],
+  ): Problem {
+    const input = {
+      nowMs: this.#ports.clock.wallMs(),
+      policy,
+      mode: modeOf(this.#ports, this.#options, policy),
+      records: actions.map(summarise),
+      incident: found.incident ?? undefined,
+    };
     const symptoms = found.symptoms.filter((each) => subjectKey(each) === workloadUid);
     const isOwn = found.incident?.spec.subject.workload.uid === workloadUidOf(found);
     const isHealable = symptoms.every(
       ({ subject: { workload } }) => !workload || !isOnlyWatched(workload),
     );
-    const isDue = isOwn && isHealable && !actions.some(isOpen);
-    const offers = this.#acting(symptoms, policies).map((policy): Offer => {
-      if (!isDue) return { policy, plans: [] };
-      const own = symptoms.filter(
-        (each) => each.trigger.policyUid === policy.metadata.uid && !isReportedByCallers(each),
-      );
-      if (own.length === 0) return { policy, plans: [] };
-      const input = {
-        nowMs: clock.wallMs(),
-        policy,
-        mode: modeOf(this.#ports, this.#options, policy),
-        records: actions.map(summarise),
-      };
-      const plansFor = (diagnoses: readonly Diagnosis[]) =>
-        strategies.flatMap((strategy) => strategy.plan({ ...input, diagnoses }));
-      const plans = isAtCause(found)
-        ? plansFor(this.#diagnoses(found, own, policy.metadata.namespace))
-        : [];
-      if (plans.length > 0) return { policy, plans: withRestartRequest(plans, found) };
-      const pods = state.podsOf(workloadUid).map(({ facts }) => facts);
-      const asked = plansFor(plausibleDiagnoses({ ...input, found, symptoms: own, pods }));
-      return { policy, plans: asked.map((plan) => ({ ...plan, needsApproval: true })) };
-    });
-    return offers.find(({ plans }) => plans.length > 0) ?? offers[0];
+    const own = symptoms.filter(
+      (each) => each.trigger.policyUid === policy.metadata.uid && !isReportedByCallers(each),
+    );
+    if (!isOwn || !isHealable || own.length === 0) return { ...input, diagnoses: [] };
+    const pods = this.#ports.state.podsOf(workloadUid).map(({ facts }) => facts);
+    return {
+      ...input,
+      diagnoses: isAtCause(found) ? this.#diagnoses(found, own, policy.metadata.namespace) : [],
+      unconfirmed: plausibleDiagnoses({ ...input, found, symptoms: own, pods }),
+    };
   }
 
   /** Returns the policies of the symptoms that may act, the most permissive first. */

@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+import { deadlockIn, planForCause, planOn, wasTried } from '../../plan/candidates.ts';
+import type { Remedy } from '../../plan/remedy.ts';
+
+export const proposal: Omit<Remedy, 'id'> = {
+  fits: 'A symptom whose root cause may be the last release, and deadlocks that the database breaks.',
+  treats: 'Release',
+  propose: (problem, steps) => {
+    const stuck = deadlockIn(problem);
+    if (stuck?.evidence.deadlock?.kind === 'Database')
+      return wasTried(problem, steps[0]) ? [] : planOn(problem, steps[0], stuck);
+    return steps.flatMap((step) => planForCause(problem, step));
+  },
+};

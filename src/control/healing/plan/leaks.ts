@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Which leaking pods are due, and in which order. */
+import { APPROVAL_TIMEOUT, type HealingPolicy, isActingMode } from '../../../api/healing-policy.ts';
+import { durationMs } from '../../../base/domain/duration.ts';
+import type { ContainerRef, WorkloadRef } from '../../../base/domain/entity.ts';
+import type { Diagnosis, Plan, PlanStep } from '../../../base/domain/healing.ts';
+import { stopgapOn } from '../../safety/counted-records.ts';
+import { hasTriggerFor } from '../triggers.ts';
+import type { Problem } from './remedy.ts';
+
+/** A firing leak, with the plan that one step of the policy would make for it. */
+export interface Leak {
+  readonly plan: Plan;
+  /** The lower end of the 80 % interval; finite. */
+  readonly timeToOomMs: number;
+  /** NaN if the evidence has no horizon, so that every comparison with it is false. */
+  readonly horizonMs: number;
+}
+
+const ownedBy = (subject: ContainerRef, workload: WorkloadRef): Plan['target'] => ({
+  ...subject,
+  workload,
+});
+
+const isLeakOf = (policy: HealingPolicy, { cause, evidence }: Diagnosis): boolean =>
+  cause === 'MemoryLeak' &&
+  evidence.firing &&
+  evidence.trigger.policyUid === policy.metadata.uid &&
+  hasTriggerFor(policy, evidence);
+
+const byUrgency = (a: Leak, b: Leak): number =>
+  a.timeToOomMs - b.timeToOomMs || (a.plan.target.pod.uid < b.plan.target.pod.uid ? -1 : 1);
+
+/** Lists the leaks, the most urgent first. */
+export const leaksFor = ({ policy, mode, diagnoses }: Problem, step: PlanStep): readonly Leak[] => {
+  const common = { policyUid: policy.metadata.uid, step, live: isActingMode(mode) };
+  return diagnoses
+    .filter((each) => isLeakOf(policy, each))
+    .flatMap((diagnosis) => {
+      const { incident, subject, evidence } = diagnosis;
+      const { lower80TimeToOomMs: timeToOomMs = Number.NaN, horizonMs = Number.NaN } =
+        evidence.measures;
+      if (subject.workload === null || !Number.isFinite(timeToOomMs)) return [];
+      const plan = { ...common, incident, diagnosis, target: ownedBy(subject, subject.workload) };
+      return [{ plan, timeToOomMs, horizonMs }];
+    })
+    .toSorted(byUrgency);
+};
+
+const SIMULATE_AGAIN_MS = 600_000;
+
+/** A dry run leaves the leak in place, and no default cooldown limits an action that keeps every replica Ready. */
+const wasJustSimulated = (
+  { policyUid, target, step }: Plan,
+  { records = [], nowMs }: Problem,
+): boolean =>
+  records.some(
+    (record) =>
+      record.phase === 'Simulated' &&
+      !record.disrupts &&
+      record.policyUid === policyUid &&
+      record.action === step.action &&
+      record.targetUid === target.pod.uid &&
+      record.container === target.container &&
+      nowMs - record.createdAtMs < SIMULATE_AGAIN_MS,
+  );
+
+/**
+ * People need time, so they are asked as soon as the leak is established. After a request has expired, the next one
+ * waits until it would last to the OOM kill.
+ */
+const isTimeToAsk = (
+  { plan, timeToOomMs }: Leak,
+  { mode, policy, records = [], willNeedApproval }: Problem,
+): boolean =>
+  (mode === 'Approve' || (mode === 'Auto' && willNeedApproval?.(plan) === true)) &&
+  (timeToOomMs < durationMs(policy.spec.approval?.timeout ?? APPROVAL_TIMEOUT) ||
+    !records.some(
+      ({ phase, targetUid }) => phase === 'Expired' && targetUid === plan.target.pod.uid,
+    ));
+
+/**
+ * Plans a step for leaking pods before they are OOMKilled, the most urgent first. The controller then
+ * takes one pod of a workload at a time. A pod that has had its stopgap stays due however much time that gained,
+ * because the next chance to replace it may be the only one.
+ */
+export const planForLeaks = (input: Problem, step: PlanStep): readonly Plan[] => {
+  const live = input.records?.filter((record) => record.live) ?? [];
+  return leaksFor(input, step)
+    .flatMap((leak): readonly Plan[] => {
+      const { plan, timeToOomMs, horizonMs } = leak;
+      if (timeToOomMs < horizonMs || stopgapOn(plan.target, live) !== undefined) return [plan];
+      return isTimeToAsk(leak, input) ? [{ ...plan, needsApproval: true }] : [];
+    })
+    .filter((plan) => plan.live || !wasJustSimulated(plan, input));
+};

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Asks every remedy of a policy for its candidates, and ranks them. It knows no remedy by name. Pure. */
+
+import { actionOf } from '../../../api/healing-policy.ts';
+import { isStopgap, type Plan } from '../../../base/domain/healing.ts';
+import type { Problem, Remedy } from './remedy.ts';
+
+interface Entry {
+  readonly plan: Plan;
+  readonly treats: Remedy['treats'];
+  readonly isLastResort: boolean;
+}
+
+/** Returns the entries that remain, in their new order. */
+type Rule = (entries: readonly Entry[], problem: Problem) => readonly Entry[];
+
+const treating = (entries: readonly Entry[], cause: Remedy['treats']) =>
+  entries.filter(({ treats }) => treats === cause);
+
+const releaseVerdict = ({ incident }: Problem) => incident?.status?.diagnosis?.release?.verdict;
+
+/** A stopgap runs beside the fix, wherever the policy lists it. */
+const inPolicyOrder: Rule = (entries) => {
+  const rank = ({ plan: { step } }: Entry) => (isStopgap(step.action) ? -1 : step.index);
+  return entries.toSorted(
+    (a, b) => Number(a.isLastResort) - Number(b.isLastResort) || rank(a) - rank(b),
+  );
+};
+
+const confirmedOverPlausible: Rule = (entries, { unconfirmed = [] }) => {
+  const confirmed = entries.filter(({ plan }) => !unconfirmed.includes(plan.diagnosis));
+  return confirmed.some(({ treats }) => treats !== 'Change') ? confirmed : entries;
+};
+
+/** A rollback that the evidence allows, or soon may, needs no approval, so nobody is asked meanwhile. */
+const awaitReleaseVerdict: Rule = (entries, problem) => {
+  const verdict = releaseVerdict(problem);
+  const isRollbackDue =
+    treating(entries, 'Release').length > 0 && ['Pending', 'Cause'].includes(verdict ?? 'Pending');
+  return entries.filter(
+    ({ treats, isLastResort }) =>
+      !(isLastResort && isRollbackDue) && !(treats === 'Change' && verdict === 'Pending'),
+  );
+};
+
+/** While a pending request is still the policy's first choice, only a suspect change leads to a second one. */
+const oneRequestAtATime: Rule = (entries, { pendingAction }) => {
+  const first = entries.find(({ treats }) => treats !== 'Change');
+  const isFirstChoice = first?.plan.step.action === pendingAction;
+  return entries.filter(
+    ({ treats, plan: { step, needsApproval } }) =>
+      treats === 'Change' || (step.action !== pendingAction && !(isFirstChoice && needsApproval)),
+  );
+};
+
+/** A new pod would only spread a bad setting. Only a release that is proven bad comes before a suspect change. */
+const suspectChangeFirst: Rule = (entries, problem) => {
+  const [changes, releases] = [treating(entries, 'Change'), treating(entries, 'Release')];
+  if (changes.length === 0) return entries;
+  if (releaseVerdict(problem) === 'Cause') return [...releases, ...changes];
+  const isReleaseSuspect = problem.incident?.status?.changes?.some(
+    ({ suspect, type }) => suspect && type === 'Template',
+  );
+  return isReleaseSuspect ? [...changes, ...releases] : changes;
+};
+
+const RULES = [
+  inPolicyOrder,
+  confirmedOverPlausible,
+  awaitReleaseVerdict,
+  oneRequestAtATime,
+  suspectChangeFirst,
+];
+
+/** Returns the plans to try, the best first. */
+export const plansFor = (remedies: readonly Remedy[], problem: Problem): readonly Plan[] => {
+  if (problem.mode === 'Observe') return [];
+  const steps = problem.policy.spec.actions.map((step, index) => ({
+    index,
+    name: step.name,
+    action: actionOf(step).type,
+  }));
+  const entries: Entry[] = [];
+  for (const { id, treats, propose } of remedies) {
+    const [first, ...later] = steps.filter(({ action }) => action === id);
+    if (first === undefined) continue;
+    // The suspects, which may outrank all else, are known with the first report.
+    if (treats === 'Change' && problem.changes && !problem.incident?.status) return [];
+    for (const { isLastResort = false, ...plan } of propose(problem, [first, ...later]))
+      entries.push({ plan, treats, isLastResort });
+  }
+  return RULES.reduce<readonly Entry[]>((left, rule) => rule(left, problem), entries).map(
+    ({ plan }) => plan,
+  );
+};

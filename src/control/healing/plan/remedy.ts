@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What the planner knows of a problem, and what a remedy answers. Both are pure: the guards decide later. */
+
+import type { HealingPolicy, Mode } from '../../../api/healing-policy.ts';
+import type { Incident } from '../../../api/incident.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { Evidence } from '../../../base/domain/evidence.ts';
+import type { ActionSummary, Diagnosis, Plan, PlanStep } from '../../../base/domain/healing.ts';
+import type { IncidentReason } from '../../../base/domain/reasons/status.ts';
+import type { ChangedObject } from '../../../base/domain/revert.ts';
+import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
+import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
+
+/** The last refusal of the fix for a container run. */
+export interface Blocker {
+  readonly reason: IncidentReason;
+  /** Remaining duration in ms; Infinity if unknown. */
+  readonly leftMs: number;
+}
+
+/** What a remedy needs in order to undo a change. */
+export interface ChangeContext {
+  readonly state: ClusterState;
+  readonly targets: WatchedPolicy['targets'];
+  readonly versions: {
+    before(object: ChangedObject['object'], atMs: UnixMs): ChangedObject['healthy'] | undefined;
+  };
+  /** Those that the policy's triggers have found, in any workload of the Incident. */
+  readonly symptoms: readonly Evidence[];
+}
+
+export interface Problem {
+  readonly nowMs: UnixMs;
+  readonly policy: HealingPolicy;
+  /** The mode in force, see `effectiveMode`. */
+  readonly mode: Mode;
+  readonly diagnoses: readonly Diagnosis[];
+  /** Diagnoses that are only plausible. What is proposed for them needs approval. */
+  readonly unconfirmed?: readonly Diagnosis[];
+  readonly incident?: Incident | undefined;
+  /** Absent if no healthy versions are kept, or the Incident is another namespace's. */
+  readonly changes?: ChangeContext | undefined;
+  /** Earlier HealingActions. They alone decide the next step, so a new leader continues where the previous one stopped. */
+  readonly records?: readonly ActionSummary[];
+  /** The action of a request that waits for approval, and that a better remedy may overtake. */
+  readonly pendingAction?: string | undefined;
+  /** By the evidence of the diagnosis. */
+  readonly blockers?: ReadonlyMap<Evidence, Blocker | null>;
+  /** Returns whether a plan will need approval even in mode Auto. */
+  readonly willNeedApproval?: (plan: Plan) => boolean;
+}
+
+export interface Candidate extends Plan {
+  /** It is offered after all others, in case they are refused. */
+  readonly isLastResort?: true;
+}
+
+/** The steps of a policy that name one remedy, in order. */
+export type Steps = readonly [PlanStep, ...PlanStep[]];
+
+/** The part of an action that the planner uses. */
+export interface Remedy {
+  readonly id: string;
+  /** The problems that it is proposed for, as a sentence for the reference. */
+  readonly fits: string;
+  /** What it takes for the cause: the state of a pod, a release, or another change. Remedies are ranked by this. */
+  readonly treats: 'Pod' | 'Release' | 'Change';
+  /** The most urgent first. It need not consider other remedies. */
+  propose(problem: Problem, steps: Steps): readonly Candidate[];
+}

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+import { expect, it } from 'vitest';
+import type { Incident } from '../../../../../src/api/incident.ts';
+import { planOn } from '../../../../../src/control/healing/plan/candidates.ts';
+import { plansFor } from '../../../../../src/control/healing/plan/planner.ts';
+import type {
+  ChangeContext,
+  Problem,
+  Remedy,
+} from '../../../../../src/control/healing/plan/remedy.ts';
+import { NOW, plan, policy } from '../../safety/valid-input.ts';
+
+const remedy = (id: string, treats: Remedy['treats'], own = {}): Remedy => ({
+  id,
+  treats,
+  fits: '',
+  propose: (problem, [step]) =>
+    planOn(problem, step, plan.diagnosis).map((each) => ({ ...each, ...own })),
+});
+const [pod, release, change] = [
+  remedy('restart', 'Pod'),
+  remedy('rollback', 'Release'),
+  remedy('revert', 'Change'),
+];
+const all = [pod, release, change];
+const guess = { ...plan.diagnosis };
+const guessed = remedy('restart', 'Pod', { diagnosis: guess });
+const lastResort = remedy('restart', 'Pod', { isLastResort: true });
+
+const released = (verdict: string) => ({
+  incident: {
+    status: { diagnosis: { release: { verdict } }, changes: [{ suspect: true, type: 'Template' }] },
+  } as Incident,
+});
+
+it.each<[string, readonly Remedy[], Partial<Problem>, string]>([
+  ['the order of the policy', [pod, release], {}, 'restart rollback'],
+  ['a suspect change', all, {}, 'revert'],
+  ['a suspect release too', all, released('Suspected'), 'revert rollback'],
+  ['a proven release', all, released('Cause'), 'rollback revert'],
+  ['a pending verdict', all, released('Pending'), 'restart rollback'],
+  ['suspects that are not known yet', all, { changes: {} as ChangeContext }, ''],
+  ['a last resort', [lastResort, release], released('Suspected'), 'rollback restart'],
+  ['a last resort beside a proven release', [lastResort, release], released('Cause'), 'rollback'],
+  ['a guess alone', [guessed], { unconfirmed: [guess] }, 'restart'],
+  ['a guess beside a confirmed cause', [guessed, release], { unconfirmed: [guess] }, 'rollback'],
+  ['a pending request in Auto', [pod, release], { pendingAction: 'restart' }, 'rollback'],
+  [
+    'a pending request in Approve',
+    [pod, release],
+    { pendingAction: 'restart', mode: 'Approve' },
+    '',
+  ],
+  [
+    'a pending request and a suspect change',
+    all,
+    { pendingAction: 'restart', mode: 'Approve' },
+    'revert',
+  ],
+  ['mode Observe', all, { mode: 'Observe' }, ''],
+])('ranks remedies, however they are registered: %s', (_, remedies, patch, expected) => {
+  const actions = all.map(({ id }) => ({ name: id, [id]: {} }));
+  const problem: Problem = {
+    nowMs: NOW,
+    policy: policy({ actions }),
+    mode: 'Auto',
+    diagnoses: [],
+    ...patch,
+  };
+  for (const order of [remedies, remedies.toReversed()])
+    expect(
+      plansFor(order, problem)
+        .map(({ step }) => step.action)
+        .join(' '),
+    ).toBe(expected);
+});
