@@ -88,6 +88,14 @@ export const withAdditions = (episode: Episode): Episode =>
     return dice.chance(chance) ? add(sofar, dice) : sofar;
   }, episode);
 
+/** One episode in five lacks optional permissions. */
+export const withPermissions = (episode: Episode): Episode => {
+  const dice = new Dice(seedOf(`permissions ${episode.seed}`));
+  return dice.chance(0.2)
+    ? { ...episode, permissions: dice.pick(['default', 'rollback']) }
+    : episode;
+};
+
 /** Few events leave some of those alone that a suite adds, and keep the episode short. */
 export const withFirstEvents = ({ neighbor: _, ...episode }: Episode, dice: Dice): Episode => {
   const events = episode.events.slice(0, dice.pick([1, 1, 2, 4]));

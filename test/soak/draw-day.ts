@@ -2,7 +2,7 @@
 /** Turns a seed into a long episode: a night or a whole day, with little traffic and faults that nobody fixes for hours. */
 import { Dice } from './dice.ts';
 import { drawStateless, QUIET_S } from './draw.ts';
-import { withAdditions } from './draw-additions.ts';
+import { withAdditions, withPermissions } from './draw-additions.ts';
 import type { Episode, Event, Service } from './episode.ts';
 import type { EventKind } from './events/event-kind.ts';
 import { EVENT_KINDS } from './events/index.ts';
@@ -53,7 +53,7 @@ export const drawDay = (seed: number): Episode => {
       anyTime(),
     );
   return withAdditions({
-    ...short,
+    ...withPermissions(short),
     seconds: hours * HOUR_S,
     approverS: null,
     services,

@@ -3,7 +3,7 @@
 import { seedOf } from '../../src/theory/series/random.ts';
 import { Dice } from './dice.ts';
 import { drawStateless, QUIET_S } from './draw.ts';
-import { withEvent, withFirstEvents } from './draw-additions.ts';
+import { withEvent, withFirstEvents, withPermissions } from './draw-additions.ts';
 import { type Episode, isScraped, type Service, withoutService } from './episode.ts';
 import { ciPods, cronJob } from './events/batch.ts';
 import type { EventKind } from './events/event-kind.ts';
@@ -118,5 +118,8 @@ export const drawKinds = (seed: number): Episode => {
   const episode = all
     .filter((add) => add === sure || dice.chance(add === withBatch ? 0.6 : 0.3))
     .reduce((sofar, add) => add(sofar, dice), base);
-  return { ...episode, seconds: episode.seconds + (dice.chance(0.04) ? QUIET_S + 600 : 0) };
+  return {
+    ...withPermissions(episode),
+    seconds: episode.seconds + (dice.chance(0.04) ? QUIET_S + 600 : 0),
+  };
 };

@@ -3,7 +3,7 @@
 
 import { seedOf } from '../../src/theory/series/random.ts';
 import { Dice } from './dice.ts';
-import { withAdditions, withChanges } from './draw-additions.ts';
+import { withAdditions, withChanges, withPermissions } from './draw-additions.ts';
 import type { Episode, Event, Service, Telemetry } from './episode.ts';
 import type { EventKind } from './events/event-kind.ts';
 import { EVENT_KINDS } from './events/index.ts';
@@ -191,6 +191,8 @@ export const drawStateless = (seed: number): Episode => {
   };
 };
 
-export const drawEpisode = (seed: number): Episode => withAdditions(drawStateless(seed));
+export const drawEpisode = (seed: number): Episode =>
+  withPermissions(withAdditions(drawStateless(seed)));
 
-export const drawChanges = (seed: number): Episode => withChanges(drawEpisode(seed));
+export const drawChanges = (seed: number): Episode =>
+  withChanges(withAdditions(drawStateless(seed)));

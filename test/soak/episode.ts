@@ -116,6 +116,8 @@ export interface Episode {
   };
   /** `revert` is enabled, and the policy and every ConfigMap allow it without approval. */
   readonly reverts?: boolean;
+  /** The chart's default permissions, or those with only `rbac.rollback` added; missing: all optional ones too. */
+  readonly permissions?: 'default' | 'rollback';
   readonly gitops?: GitOps;
   readonly services: readonly Service[];
   /** In the order of their times. */

@@ -6,15 +6,12 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { benchFlags } from '../bench/bench-flags.ts';
-import { drawChanges, drawEpisode } from './draw.ts';
-import { drawDay } from './draw-day.ts';
-import { drawGitOps } from './draw-gitops.ts';
-import { drawKinds } from './draw-kinds.ts';
 import type { Episode } from './episode.ts';
 import { examine, failuresOf, shrink } from './examine.ts';
 import { readRates, recordRates } from './rates.ts';
 import { addedFailures, knownFailures, savedEpisode, savedFiles, surprisesOf } from './saved.ts';
 import { type Line, podWatcher, storyOf } from './story.ts';
+import { SUITES } from './suites.ts';
 import { type Summary, tallyOf, tallyText } from './tally.ts';
 
 const QUICK_EPISODES = 40;
@@ -36,6 +33,11 @@ const flags = benchFlags({
     default: false,
     about: 'seeds give episodes with DaemonSets, Rollouts, Jobs and pods of other operators',
   },
+  'second-faults': {
+    type: 'boolean',
+    default: false,
+    about: 'seeds give episodes with a second fault soon after a fix',
+  },
   from: { type: 'string', default: '1', about: 'the first seed of a run of many' },
   episodes: { type: 'string', default: '200', about: 'how many to run' },
   quick: { type: 'boolean', default: false, about: `runs ${QUICK_EPISODES}` },
@@ -54,14 +56,9 @@ const flags = benchFlags({
 });
 
 const suite =
-  (['gitops', 'days', 'changes', 'kinds'] as const).find((each) => flags[each]) ?? 'half-hours';
-const draw = {
-  'half-hours': drawEpisode,
-  gitops: drawGitOps,
-  days: drawDay,
-  changes: drawChanges,
-  kinds: drawKinds,
-}[suite];
+  (['gitops', 'days', 'changes', 'kinds', 'second-faults'] as const).find((each) => flags[each]) ??
+  'half-hours';
+const draw = SUITES[suite];
 
 const numberOf = (
   name: 'seed' | 'from' | 'episodes' | 'jobs' | 'stories',
@@ -144,7 +141,7 @@ const results = async (): Promise<{ summaries: Summary[]; cpuSeconds: number }> 
     const earlier = JSON.parse(readFileSync(flags.read, 'utf8'));
     if (earlier.suite === suite) return earlier;
     console.error(
-      `${flags.read} has no results for ${suite}. Give --days, --gitops, --changes or --kinds as in the run that wrote it.`,
+      `${flags.read} has no results for ${suite}. Give the same flag for the suite as in the run that wrote it.`,
     );
     process.exit(2);
   }
@@ -168,7 +165,7 @@ const soak = async (): Promise<boolean> => {
     recordRates(suite, {
       from: summaries[0]!.seed,
       episodes: summaries.length,
-      oracles: Object.fromEntries(tally.oracles.map(({ name, sample }) => [name, sample])),
+      oracles: Object.fromEntries(tally.oracles.map(({ name, samples }) => [name, samples])),
     });
   for (const { name, failedSeeds } of tally.oracles.filter(({ isMet }) => !isMet)) {
     for (const seed of failedSeeds.slice(0, stories)) {

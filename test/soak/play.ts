@@ -6,6 +6,7 @@ import { parse } from 'yaml';
 import type { ApiRequest } from '../../src/base/domain/cluster.ts';
 import { healingPolicySpecSchema } from '../../src/control/registered.ts';
 import type { Tape } from '../../src/offline/backtest/tape.ts';
+import { NEWEST_POLICY } from '../../tools/generate/newest-policy.ts';
 import { installAdmission, installRevert, say } from '../model/people.ts';
 import { QUIET_S } from './draw.ts';
 import { type Episode, type Event, NAMESPACE, START_MS } from './episode.ts';
@@ -13,19 +14,22 @@ import { kindOf, scheduleEvents } from './events/index.ts';
 import type { NeighborSpec } from './neighbor/draw.ts';
 import { type Neighborhood, neighborOf } from './neighbor/neighbor.ts';
 import { Operator } from './operator.ts';
+import { refusalOf } from './permissions.ts';
 import { Readings } from './readings.ts';
 import { Recorder } from './record.ts';
 import type { Export } from './telemetry/collector.ts';
 import { UNTRUSTED_NAMESPACE } from './telemetry/scrapes.ts';
 import { Telemetry } from './telemetry/telemetry.ts';
+import { Failures } from './world/failures.ts';
 import { Faults } from './world/faults.ts';
 import { CONFIG_MAPS } from './world/manifests.ts';
 import { Traffic } from './world/traffic.ts';
 import { type Pod, World } from './world/world.ts';
 
-const RECOMMENDED = parse(
-  readFileSync(new URL('../../examples/policies/recommended.yaml', import.meta.url), 'utf8'),
-);
+const RECOMMENDED = parse(readFileSync(NEWEST_POLICY.path, 'utf8'));
+
+/** Commits follow each other faster than `startupGrace` would end. */
+const UNDER_GIT = { git: 'Suspend', startupGrace: undefined };
 
 const INCIDENTS = { group: 'homeostat.dev', resource: 'incidents' } as const;
 /** Longer than the slowest telemetry takes to open an Incident. */
@@ -50,6 +54,7 @@ export interface Played {
   readonly traffic: Traffic;
   readonly recorder: Recorder;
   readonly faults: Faults;
+  readonly failures: Failures;
   readonly readings: Readings;
   readonly neighbor: Neighborhood;
 }
@@ -58,9 +63,9 @@ const installPolicies = ({ cluster: { server }, episode }: World): void => {
   const spec = healingPolicySpecSchema.parse({
     ...RECOMMENDED.spec,
     mode: episode.mode,
-    actions: RECOMMENDED.spec.actions.map((step: object) => ({
+    actions: RECOMMENDED.spec.actions.map((step: { rollback?: object }) => ({
       ...step,
-      ...(episode.gitops && 'rollback' in step && { rollback: { git: 'Suspend' } }),
+      ...(episode.gitops && 'rollback' in step && { rollback: { ...step.rollback, ...UNDER_GIT } }),
       ...(episode.reverts && 'revert' in step && { revert: { automatic: true } }),
     })),
   });
@@ -135,11 +140,16 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
   const { cluster, clock } = world;
   const [telemetry, recorder] = [new Telemetry(world), new Recorder(world)];
   const [faults, readings] = [new Faults(world), new Readings(world)];
+  const failures = new Failures(world);
   const traffic = new Traffic(world, {
-    entered: (...request) => telemetry.entered(...request),
+    entered: (...request) => {
+      telemetry.entered(...request);
+      failures.entered(...request);
+    },
     operation: (operation) => {
       telemetry.operation(operation);
       readings.add(operation);
+      failures.operation(operation);
     },
   });
   installPolicies(world);
@@ -149,7 +159,7 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
   const send = async (request: ApiRequest) =>
     request.group === 'metrics.k8s.io'
       ? telemetry.metricsServer.list(request.namespace)
-      : recorder.send(options.tamper?.(request) ?? request);
+      : (refusalOf(episode, request) ?? recorder.send(options.tamper?.(request) ?? request));
   const around = {
     cluster,
     port: { send },
@@ -186,5 +196,5 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
     await clock.advance(1_000);
   }
   operator?.kill();
-  return { world, traffic, recorder, faults, readings, neighbor };
+  return { world, traffic, recorder, faults, failures, readings, neighbor };
 };

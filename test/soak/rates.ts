@@ -2,21 +2,21 @@
 /** The recorded failure rates, and the test of whether a run is worse than they are. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { Random } from '../../src/theory/series/random.ts';
+import type { Suite } from './suites.ts';
 
 const FILE = new URL('./rates.json', import.meta.url);
-/** `make soak` makes about 60 comparisons, so chance alone fails about 1 % of its runs. */
+/** `make soak` makes about 200 different comparisons, so chance alone fails at most 4 % of its runs. */
 const SIGNIFICANCE = 0.0002;
 const SHUFFLES = 100_000;
 
-export type Suite = 'half-hours' | 'gitops' | 'days' | 'changes' | 'kinds';
-
-/** For one oracle, the number of episodes with each result, which is written as `failed/checked`. */
+/** For one rate, the number of episodes with each result, which is written as `failed/checked`. */
 export type Sample = Readonly<Record<string, number>>;
 
 export interface Rates {
   readonly from: number;
   readonly episodes: number;
-  readonly oracles: Readonly<Record<string, Sample>>;
+  /** By oracle, and then by `all`, `clear` or the name of a part. */
+  readonly oracles: Readonly<Record<string, Readonly<Record<string, Sample>>>>;
 }
 
 export const readRates = (): Partial<Record<Suite, Rates>> =>

@@ -40,12 +40,16 @@ export interface Action {
   readonly freesPod: boolean;
   /** The events that make the pod's memory grow, leaks or not. */
   readonly growths: readonly number[];
+  /** For a restart: the pod's working set, as a share of its limit. */
+  readonly memoryShare?: number;
   /** How long a pod of the deployed template takes to start. */
   readonly startS: number;
   /** The `status` of the workload, which its controller has not updated yet. */
   readonly status: Json;
   readonly record: HealingAction;
 }
+
+type Truth = Pick<Action, 'ends' | 'freesPod' | 'growths' | 'memoryShare'>;
 
 /** An object from some time on. */
 export interface Version<T> {
@@ -145,7 +149,7 @@ export class Recorder {
     return freesPod || ends.length > 0;
   }
 
-  #add(record: HealingAction, truth: Pick<Action, 'ends' | 'freesPod' | 'growths'>): void {
+  #add(record: HealingAction, truth: Truth): void {
     const isAutomatic = this.#world.cluster.server
       .peek(APPROVALS)
       .every(({ spec }) => spec.actionRef.uid !== record.metadata.uid);
@@ -162,7 +166,7 @@ export class Recorder {
     });
   }
 
-  #truthOfPod({ spec }: HealingAction): Pick<Action, 'ends' | 'freesPod' | 'growths'> {
+  #truthOfPod({ spec }: HealingAction): Truth {
     const world = this.#world;
     const pod = world.cluster.pods.get(spec.target.uid);
     if (pod === undefined) return { ends: [], freesPod: false, growths: [] };
@@ -170,6 +174,7 @@ export class Recorder {
     return {
       ends: growths.filter(({ upTo }) => upTo === Infinity).map(({ event }) => event),
       growths: growths.map(({ event }) => event),
+      memoryShare: world.memoryShare(pod, world.clock.wallMs()),
       freesPod:
         (pod.process?.frozenMs ?? Infinity) < Infinity ||
         world.cluster.nodes.isLost(pod.nodeName) ||
@@ -178,10 +183,7 @@ export class Recorder {
   }
 
   /** It ends each bad release that was deployed or still had pods, unless it returns to that one. */
-  #truthOfRollback(
-    service: string,
-    before: Program,
-  ): Pick<Action, 'ends' | 'freesPod' | 'growths'> {
+  #truthOfRollback(service: string, before: Program): Truth {
     const world = this.#world;
     const programs = new Set([
       before,

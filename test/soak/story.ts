@@ -144,7 +144,7 @@ export const storyOf = (run: Examined, pods?: readonly Line[]): string => {
     ...actionLines(run),
   ];
   return [
-    `Seed ${seed}: ${timeOf(world.nowS)} in mode ${mode}, approver ${approverS === null ? 'asleep' : `after ${approverS} s`}, ${100 * sampled} % of traces${episode.keepsErrors ? ' and all with errors' : ''}, scrapes every ${intervals.scrapeS} s`,
+    `Seed ${seed}: ${timeOf(world.nowS)} in mode ${mode}, approver ${approverS === null ? 'asleep' : `after ${approverS} s`}, ${100 * sampled} % of traces${episode.keepsErrors ? ' and all with errors' : ''}, scrapes every ${intervals.scrapeS} s, ${episode.permissions ?? 'all'} permissions`,
     ...episode.services.map((service) => serviceText(episode, service)),
     ...lines
       .sort((one, other) => one.atS - other.atS)
@@ -155,8 +155,8 @@ export const storyOf = (run: Examined, pods?: readonly Line[]): string => {
     ...findings
       .filter(({ result }) => result !== 'passed')
       .map(
-        ({ oracle, result, message }) =>
-          `  ${oracle} ${result === 'apart' ? 'is counted apart' : 'FAILED'}: ${message}`,
+        ({ oracle, result, part, message }) =>
+          `  ${oracle} ${part === undefined ? 'FAILED' : `${result} (${part})`}: ${message}`,
       ),
   ].join('\n');
 };

@@ -4,7 +4,8 @@ import { NEAR_S } from './draw.ts';
 import type { Examined, Finding } from './examine.ts';
 import { isMaskedCache, isMaskedRollout } from './oracles/expectations.ts';
 import { ORACLES } from './oracles/index.ts';
-import { isWorse, type Rates, totalOf } from './rates.ts';
+import type { Oracle } from './oracles/oracle.ts';
+import { isWorse, type Rates, type Sample, totalOf } from './rates.ts';
 import { labelOf } from './story.ts';
 
 /** What is kept of an episode. */
@@ -15,6 +16,8 @@ export interface Summary {
   /** Kinds of events within two minutes of each other that touch the same service. */
   readonly pairs: readonly string[];
   readonly actions: readonly string[];
+  /** The kind of each fault that an action ended, and whether the first such action was approved. */
+  readonly cures: readonly string[];
   /** Its schedule has something of which nobody could know the truth. */
   readonly isAmbiguous: boolean;
   readonly findings: readonly Finding[];
@@ -49,6 +52,10 @@ export const summaryOf = (run: Examined): Summary => {
         ]),
       ).values(),
     ],
+    cures: schedule.flatMap(({ index, kind }) => {
+      const cure = recorder.actions.find(({ ends }) => ends.includes(index));
+      return cure ? `${kind} ${cure.isAutomatic ? 'automatically' : 'with approval'}` : [];
+    }),
     isAmbiguous: schedule.some((event) => isMaskedRollout(run, event) || isMaskedCache(run, event)),
     findings: findings.map((each) => (each.result === 'passed' ? { ...each, message: '' } : each)),
   };
@@ -65,49 +72,92 @@ const medianOf = (values: readonly number[]): number | undefined =>
   values.toSorted((a, b) => a - b)[values.length >> 1];
 
 const resultsOf = (findings: readonly Finding[]) => ({
+  cases: findings.length,
   passed: 0,
   failed: 0,
-  apart: 0,
+  missed: 0,
+  unchecked: 0,
   medianS: medianOf(findings.flatMap(({ afterS }) => afterS ?? [])),
   ...countsOf(findings.map(({ result }) => result)),
 });
 
-/** The result of a run of many episodes. An oracle without a recorded rate allows no failure. */
+const [ALL, CLEAR] = ['all', 'clear'];
+
+const isIn = (rate: string, { part = CLEAR }: Finding): boolean => rate === ALL || part === rate;
+
+/**
+ * What did not pass in a hard part is taken as a share of all cases: some parts have nothing but misses, so only their
+ * size can get worse.
+ */
+const sampleOf = (rate: string, episodes: readonly (readonly Finding[])[]): Sample =>
+  countsOf(
+    episodes.flatMap((findings) => {
+      const own = findings.filter((each) => isIn(rate, each));
+      const { length } = rate === CLEAR ? own : findings;
+      return length === 0
+        ? []
+        : `${own.filter(({ result }) => result !== 'passed').length}/${length}`;
+    }),
+  );
+
+/** The record of a part that never occurred. */
+const withoutMisses = (all: Sample): Sample =>
+  countsOf(
+    Object.entries(all).flatMap(([result, count]) =>
+      Array(count).fill(result.replace(/^\d+/, '0')),
+    ),
+  );
+
+const oracleTallyOf = (
+  { name, share, isStrict }: Oracle,
+  summaries: readonly Summary[],
+  record: Rates['oracles'][string] | undefined,
+) => {
+  const episodes = summaries.map(({ findings }) =>
+    findings.filter(({ oracle }) => oracle === name),
+  );
+  const own = episodes.flat();
+  const parts = new Set(own.flatMap(({ part }) => part ?? []).sort());
+  const samples = Object.fromEntries(
+    [ALL, CLEAR, ...parts].map((rate) => [rate, sampleOf(rate, episodes)]),
+  );
+  const rates = Object.entries(samples).map(([rate, sample]) => {
+    const recorded = record && (record[rate] ?? withoutMisses(record[ALL] ?? {}));
+    const seeds = summaries
+      .filter((_, index) =>
+        episodes[index]!.some((each) => isIn(rate, each) && each.result !== 'passed'),
+      )
+      .map(({ seed }) => seed);
+    const allowsNone = recorded === undefined || (isStrict && rate === CLEAR);
+    return {
+      rate,
+      ...resultsOf(own.filter((each) => isIn(rate, each))),
+      seeds,
+      recorded: recorded && totalOf(recorded),
+      isMet: allowsNone ? seeds.length === 0 : !isWorse(sample, recorded),
+    };
+  });
+  return {
+    name,
+    share,
+    rates,
+    samples,
+    isMet: rates.every(({ isMet }) => isMet),
+    about: Object.fromEntries(
+      [...Map.groupBy(own, ({ about }) => about)].map(([about, all]) => [about, resultsOf(all)]),
+    ),
+    failedSeeds: rates.find(({ rate }) => rate === CLEAR)!.seeds,
+  };
+};
+
+/** The result of a run of many episodes. Without a recorded rate, every case of an oracle must pass. */
 export const tallyOf = (
   summaries: readonly Summary[],
   cpuSeconds: number,
   rates: Rates['oracles'],
 ) => {
   const hours = summaries.reduce((sum, { seconds }) => sum + seconds, 0) / 3_600;
-  const oracles = ORACLES.map(({ name, share, isStrict }) => {
-    const isOwn = ({ oracle }: Finding): boolean => oracle === name;
-    const own = summaries.flatMap(({ findings }) => findings.filter(isOwn));
-    const results = resultsOf(own);
-    const seedsWith = (result: Finding['result']): number[] =>
-      summaries
-        .filter(({ findings }) => findings.some((each) => isOwn(each) && each.result === result))
-        .map(({ seed }) => seed);
-    const sample = countsOf(
-      summaries
-        .map(({ findings }) => resultsOf(findings.filter(isOwn)))
-        .filter(({ passed, failed }) => passed + failed > 0)
-        .map(({ passed, failed }) => `${failed}/${passed + failed}`),
-    );
-    const recorded = isStrict ? undefined : rates[name];
-    return {
-      name,
-      share,
-      ...results,
-      sample,
-      recorded: recorded && totalOf(recorded),
-      isMet: recorded ? !isWorse(sample, recorded) : results.failed === 0,
-      about: Object.fromEntries(
-        [...Map.groupBy(own, ({ about }) => about)].map(([about, all]) => [about, resultsOf(all)]),
-      ),
-      failedSeeds: seedsWith('failed'),
-      apartSeeds: seedsWith('apart'),
-    };
-  });
+  const oracles = ORACLES.map((oracle) => oracleTallyOf(oracle, summaries, rates[oracle.name]));
   return {
     episodes: summaries.length,
     hours,
@@ -117,6 +167,7 @@ export const tallyOf = (
     events: countsOf(summaries.flatMap(({ events }) => events)),
     pairs: countsOf(summaries.flatMap(({ pairs }) => pairs)),
     actions: countsOf(summaries.flatMap(({ actions }) => actions)),
+    cures: countsOf(summaries.flatMap(({ cures }) => cures)),
   };
 };
 
@@ -126,18 +177,45 @@ const listOf = (counts: Record<string, number>, most = Infinity): string =>
     .map(([name, count]) => `${name} ${count}`)
     .join(', ');
 
-const aboutText = (
-  about: string,
-  { passed, failed, apart, medianS }: ReturnType<typeof resultsOf>,
-): string =>
+type OracleTally = ReturnType<typeof oracleTallyOf>;
+
+const rateText = ({
+  cases,
+  passed,
+  unchecked,
+  seeds,
+  recorded,
+}: OracleTally['rates'][number]): string =>
   [
-    about,
-    passed + failed > 0 ? `${passed}/${passed + failed}` : [],
-    medianS === undefined ? [] : `after ${medianS} s`,
-    apart > 0 ? `(${apart} apart)` : [],
+    `${passed} of ${cases} (${((100 * passed) / cases).toFixed(1)} %)`,
+    unchecked > 0 ? `${unchecked} unchecked` : [],
+    passed < cases ? `the rest in ${seeds.length} episodes` : [],
+    recorded?.checked ? `recorded as not passed: ${recorded.failed} of ${recorded.checked}` : [],
   ]
     .flat()
-    .join(' ');
+    .join(', ');
+
+const markOf = (isMet: boolean): string => (isMet ? 'ok    ' : 'FAILED');
+
+const oracleLines = ({ name, share, rates, about, isMet }: OracleTally): string[] => {
+  const [all, ...parts] = rates.filter(({ cases }) => cases > 0);
+  if (all === undefined) return [`       ${name}: no cases`];
+  const kinds = Object.entries(about).map(
+    ([what, { passed, cases, medianS }]) =>
+      `${what} ${passed}/${cases}${medianS === undefined ? '' : ` after ${medianS} s`}`,
+  );
+  const partLines = parts.map((part) => {
+    const label =
+      part.rate === CLEAR ? `clear cases (goal ${Math.round(100 * share)} %)` : part.rate;
+    const seeds = part.failed > 0 || !part.isMet ? `; seeds ${part.seeds.join(' ')}` : '';
+    return `${markOf(part.isMet)}   ${label}: ${rateText(part)}${seeds}`;
+  });
+  return [
+    `${markOf(isMet)} ${name}: ${rateText(all)}`,
+    ...(all.passed < all.cases ? partLines : []),
+    ...(kinds.length > 1 ? [`         ${kinds.join(', ')}`] : []),
+  ];
+};
 
 /** Formats a tally for a terminal. */
 export const tallyText = (tally: ReturnType<typeof tallyOf>): string =>
@@ -146,25 +224,7 @@ export const tallyText = (tally: ReturnType<typeof tallyOf>): string =>
     `Events: ${listOf(tally.events)}`,
     `Pairs within two minutes (${Object.keys(tally.pairs).length} different), the most frequent: ${listOf(tally.pairs, 12)}`,
     `Actions: ${listOf(tally.actions)}`,
+    `Faults that an action ended: ${listOf(tally.cures)}`,
     `Episodes in which the truth cannot be seen: ${tally.ambiguous}`,
-    ...tally.oracles.flatMap(
-      ({ name, share, passed, failed, apart, isMet, recorded, about, failedSeeds }) => [
-        `${isMet ? 'ok    ' : 'FAILED'} ${name}: ${passed} of ${passed + failed}` +
-          (failed > 0
-            ? `, ${((100 * passed) / (passed + failed)).toFixed(1)} % (goal ${Math.round(100 * share)} %)`
-            : '') +
-          (recorded
-            ? `, recorded ${recorded.checked - recorded.failed} of ${recorded.checked}`
-            : '') +
-          (apart > 0 ? `, and ${apart} counted apart` : ''),
-        ...(Object.keys(about).length > 1
-          ? [
-              `         ${Object.entries(about)
-                .map(([what, each]) => aboutText(what, each))
-                .join(', ')}`,
-            ]
-          : []),
-        ...(failed > 0 ? [`         seeds: ${failedSeeds.join(' ')}`] : []),
-      ],
-    ),
+    ...tally.oracles.flatMap(oracleLines),
   ].join('\n');

@@ -2,7 +2,8 @@
 /** The soak on fixed seeds, and on the shrunk episodes that once found a bug. */
 import { describe, expect, it } from 'vitest';
 import { IS_LONG } from '../../length.ts';
-import { drawEpisode } from '../../soak/draw.ts';
+import { drawEpisode, drawStateless } from '../../soak/draw.ts';
+import { withAdditions } from '../../soak/draw-additions.ts';
 import { EVENT_KINDS } from '../../soak/events/index.ts';
 import { examine, failuresOf } from '../../soak/examine.ts';
 import { ORACLES } from '../../soak/oracles/index.ts';
@@ -26,6 +27,13 @@ describe('the soak', () => {
     expect(all.filter((label) => (drawn.get(label)?.length ?? 0) < 30)).toEqual([]);
   });
 
+  it('takes permissions from some episodes, and changes nothing else in them', () => {
+    const drawn = seeds(50).map(drawEpisode);
+    expect(new Set(drawn.map(({ permissions }) => permissions)).size).toBe(3);
+    for (const { permissions: _, ...rest } of drawn)
+      expect(rest).toEqual(withAdditions(drawStateless(rest.seed)));
+  });
+
   it.each(FIXED_SEEDS)('passes seed %i', async (seed) => {
     const run = await examine(drawEpisode(seed));
     expect(
@@ -34,7 +42,7 @@ describe('the soak', () => {
     ).toEqual([]);
   });
 
-  // Needed would count this rollback apart.
+  // For Needed this is a hard case, which does not fail a saved episode.
   it('does not roll back a canary whose start an ingress has hidden', async () => {
     const run = await examine(savedEpisode('long/flag-during-a-canary-behind-an-ingress.json'));
     expect(run.recorder.actions, storyOf(run)).toEqual([]);

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Dice } from '../../soak/dice.ts';
+import type { Check } from '../../soak/oracles/oracle.ts';
 import { isWorse, type Sample } from '../../soak/rates.ts';
 import { addedFailures, knownFailures, savedFiles, surprisesOf } from '../../soak/saved.ts';
 import { type Summary, tallyOf } from '../../soak/tally.ts';
@@ -46,25 +47,53 @@ describe('the comparison of rates', () => {
 });
 
 describe('fresh seeds', () => {
-  const unmet = (oracle: string, failing: number, recorded?: Sample): string[] => {
-    const summaries = Array.from(
-      { length: 20 },
-      (_, seed): Summary => ({
+  type Result = Pick<Check, 'result' | 'part'>;
+  const times = (count: number, result: Result): Result[] => Array(count).fill(result);
+  const tally = (oracle: string, results: readonly Result[], record?: Record<string, Sample>) => {
+    const summaries = results.map(
+      (result, seed): Summary => ({
         seed,
         seconds: 1,
         events: [],
         pairs: [],
         actions: [],
+        cures: [],
         isAmbiguous: false,
-        findings: [
-          { oracle, about: '', message: '', result: seed < failing ? 'failed' : 'passed' },
-        ],
+        findings: [{ oracle, about: '', message: '', ...result }],
       }),
     );
-    return tallyOf(summaries, 1, recorded ? { [oracle]: recorded } : {})
-      .oracles.filter(({ isMet }) => !isMet)
-      .map(({ name }) => name);
+    return tallyOf(summaries, 1, record ? { [oracle]: record } : {}).oracles;
   };
+  const unmet = (oracle: string, failing: number, recorded?: Sample): string[] =>
+    tally(
+      oracle,
+      [...times(failing, { result: 'failed' }), ...times(20 - failing, { result: 'passed' })],
+      recorded && { all: recorded, clear: recorded },
+    )
+      .filter(({ isMet }) => !isMet)
+      .map(({ name }) => name);
+
+  it.each(['missed', 'unchecked'] as const)(
+    'count a case that is %s, and fail if its part grows',
+    (result) => {
+      const withPart = (part: string, record?: Record<string, Sample>) =>
+        tally(
+          'Needed',
+          [...times(15, { result, part }), ...times(15, { result: 'passed' })],
+          record,
+        )[0]!;
+      const { samples } = withPart('cache');
+      expect(withPart('cache', samples).isMet).toBe(true);
+      expect(withPart('heap', samples)).toMatchObject({
+        isMet: false,
+        rates: [
+          { rate: 'all', passed: 15, cases: 30, isMet: true },
+          { rate: 'clear', passed: 15, cases: 15, isMet: true },
+          { rate: 'heap', passed: 0, cases: 15, isMet: false },
+        ],
+      });
+    },
+  );
 
   it.each(['Needed', 'Isolated'])('fail for one failure of %s, whatever was recorded', (name) => {
     expect(unmet(name, 1, { '1/1': 100 })).toEqual([name]);

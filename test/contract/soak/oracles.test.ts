@@ -6,8 +6,9 @@ import type { ApiRequest } from '../../../src/base/domain/cluster.ts';
 import { QUIET_S } from '../../soak/draw.ts';
 import type { Episode, Event, Service } from '../../soak/episode.ts';
 import { examine, failuresOf, shrink } from '../../soak/examine.ts';
-import { attributed } from '../../soak/oracles/ended.ts';
-import { isMaskedRollout, isPlainRelease } from '../../soak/oracles/expectations.ts';
+import { attributed, trulyResolved } from '../../soak/oracles/ended.ts';
+import { isMaskedRollout, whyHardRelease } from '../../soak/oracles/expectations.ts';
+import { notHidden } from '../../soak/oracles/hidden.ts';
 import { ORACLES } from '../../soak/oracles/index.ts';
 import type { Run } from '../../soak/oracles/oracle.ts';
 import { scheduleOf } from '../../soak/oracles/schedule.ts';
@@ -65,6 +66,8 @@ const LEAK = episodeOf(560, event('leak', 'linear', 60, { size: 480, forS: 480 }
 const BAD_FLAG = episodeOf(360 + QUIET_S, event('bad-flag', 'errors', 240, { forS: 120 }));
 const FIXED = episodeOf(280, event('outage', 'ServiceSelector', 90, { forS: 125 }));
 
+const FORBIDDEN: Episode = { ...episodeOf(480, RELEASE), permissions: 'default' };
+
 type Bug = (request: ApiRequest) => ApiRequest;
 
 const loses =
@@ -91,6 +94,7 @@ const PLANTED: Record<string, readonly [Episode, Bug]> = {
   'Healed releases': [BAD_RELEASE, loses(({ resource }) => resource === 'deployments')],
   'Healed leaks': [LEAK, loses(({ resource }) => resource === 'pods')],
   Reported: [BAD_RELEASE, loses(({ resource }) => resource === 'incidents')],
+  'Not hidden': [FORBIDDEN, loses(({ resource }) => resource === 'incidents')],
   Outages: [
     episodeOf(220, event('outage', 'ServiceSelector', 90, { forS: 125 })),
     loses(({ body }) => JSON.stringify(body ?? '').includes('ServiceSelector')),
@@ -213,6 +217,47 @@ describe('the oracles of the soak', () => {
     },
   );
 
+  const soundRun = (episode: Episode) =>
+    sound.set(episode, sound.get(episode) ?? examine(episode)).get(episode)!;
+
+  it('counts a bad release that the default permissions cannot heal', async () => {
+    const run = await soundRun(FORBIDDEN);
+    expect(run.recorder.actions).toEqual([]);
+    expect(failuresOf(run)).toEqual([]);
+    expect(run.findings.filter(({ oracle }) => oracle === 'Healed releases')).toMatchObject([
+      { result: 'missed' },
+    ]);
+  });
+
+  it('Not hidden catches an Incident that claims a recovery, or blames what has been removed', async () => {
+    const run = await soundRun(FORBIDDEN);
+    const cleared = writes(({ problems }) => ({
+      problems: problems?.map((each) => ({ ...each, state: 'Clear' })),
+    }));
+    expect(notHidden.check(cleared(run))).toMatchObject([
+      { about: 'unreported', result: 'failed' },
+    ]);
+    const release = run.schedule[0]!;
+    const schedule = [
+      { ...release, index: 1, untilS: 280 },
+      { ...release, index: 2, kind: 'bad-flag', changes: 'requests', atS: 280 } as const,
+    ];
+    expect(notHidden.check({ ...run, schedule })).toMatchObject([
+      { about: 'removed cause', result: 'failed' },
+    ]);
+  });
+
+  it.each([trulyResolved, attributed])(
+    '$name does not pass what two events could explain',
+    async ({ check }) => {
+      const run = await soundRun(FIXED);
+      const other = { ...run.schedule[0]!, index: 1, kind: 'dependency', untilS: Infinity };
+      expect(check({ ...run, schedule: [...run.schedule, other] })).toMatchObject([
+        { result: 'unchecked' },
+      ]);
+    },
+  );
+
   it('shrinks a failing episode to what it needs', async () => {
     const options = { tamper: restartsInstead };
     const services = [WEB, { ...WEB, name: 'cart', rps: 0.1 }];
@@ -244,6 +289,8 @@ describe('the oracles of the soak', () => {
 });
 
 describe('what the soak expects', () => {
+  const isPlainRelease: typeof isMaskedRollout = (plan, each) =>
+    whyHardRelease(plan, each) === null;
   const applies = async (rule: typeof isPlainRelease, episode: Episode): Promise<boolean> => {
     const schedule = await scheduleOf(episode);
     return rule({ episode, schedule }, schedule[0]!);
@@ -257,7 +304,7 @@ describe('what the soak expects', () => {
     expect(await applies(isPlainRelease, { ...withFlagAt(400), sampled: 0.1 })).toBe(false);
   });
 
-  it('counts a rollout apart only if an unseen fault begins as its last old pod goes', async () => {
+  it('calls a rollout masked only if an unseen fault begins as its last old pod goes', async () => {
     const release = event('sound-release', 'quick', 240);
     const { oldGoneS } = (await scheduleOf(episodeOf(400, release)))[0]!;
     const withFlagAt = (atS: number) => episodeOf(400, release, event('bad-flag', 'errors', atS));

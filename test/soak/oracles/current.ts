@@ -2,9 +2,10 @@
 /** What an Incident and a request for approval say about a leak is true at the time of reading. */
 import { isDeepStrictEqual } from 'node:util';
 import { holdsState, isPrivileged } from '../episode.ts';
-import { isPlainLeakIn } from './expectations.ts';
-import { type Check, type Oracle, type Run, timeOf } from './oracle.ts';
+import { isLeak, isPlainLeakIn } from './expectations.ts';
+import { type Check, type Oracle, type Run, resultOf, timeOf } from './oracle.ts';
 import { type History, historiesOf, secondOf } from './problems.ts';
+import type { Scheduled } from './schedule.ts';
 
 /** A count may be so old. It includes a restart of the operator. */
 const LAG_S = 120;
@@ -23,7 +24,16 @@ const checkCounts = (run: Run, { name, service, openedS, versions }: History): r
     const readS = kill.atS + LAG_S;
     const statusAt = (second: number) =>
       versions.findLast(({ atS }) => atS <= second)?.object.status;
-    if (readS > run.world.nowS || statusAt(kill.atS)?.state === 'Resolved') return [];
+    if (statusAt(kill.atS)?.state === 'Resolved') return [];
+    if (readS > run.world.nowS)
+      return [
+        {
+          about: 'count of kills',
+          result: 'unchecked',
+          part: 'the episode ends first',
+          message: `the kill at ${timeOf(kill.atS)}`,
+        },
+      ];
     const count = statusAt(readS)?.occurrences?.oomKills ?? 0;
     // Kills before the Incident opened may count too.
     const most = killsOf(run, service).filter(({ atS }) => atS <= readS).length;
@@ -59,37 +69,41 @@ export const current: Oracle = {
       .flatMap((history) => [...checkCounts(run, history), ...checkClosed(history)]),
 };
 
-/** A person is asked well before the first kill of a slow leak, with a deadline that is not after that kill. */
+const needsApproval = ({ episode: { mode } }: Run, { spec }: Scheduled): boolean =>
+  spec.controller?.kind !== 'Cluster' &&
+  (mode === 'Approve' || (mode === 'Auto' && (holdsState(spec) || isPrivileged(spec))));
+
+const checkRequest = (run: Run, event: Scheduled): Check => {
+  const { index, service, size, atS, killS } = event;
+  const kill = run.world.kills.find(({ events }) => events.includes(index));
+  if (kill === undefined || run.episode.approverS !== null) {
+    const message = `the leak of ${service} at ${timeOf(atS)}`;
+    return { about: 'request', result: 'unchecked', part: 'no request waits for a kill', message };
+  }
+  const isClear = size >= SLOW_LEAK_S && isPlainLeakIn(run.episode.mode, run, event, killS);
+  const part = isClear ? null : 'brief or hardly observed';
+  const readS = kill.atS - (kill.atS - atS) / 4;
+  const known = run.recorder.records.filter((each) => each.atS <= readS);
+  const pending = [
+    ...new Map(known.map(({ object }) => [object.metadata.uid, object])).values(),
+  ].filter(
+    ({ spec, status }) => spec.workload.name === service && status?.phase === 'AwaitingApproval',
+  );
+  const deadlines = pending.flatMap(({ status }) => status?.decideBy ?? []).map(secondOf);
+  const isTrue = deadlines.some((second) => second <= kill.atS + DEADLINE_SLACK * size);
+  const before = `at ${timeOf(readS)}, before the kill at ${timeOf(kill.atS)},`;
+  if (pending.length === 0)
+    return { about: 'request', ...resultOf(false, part), message: `${before} nobody was asked` };
+  const message = `${before} the deadline is ${deadlines.map(timeOf).join() || 'missing'}`;
+  return { about: 'deadline', ...resultOf(isTrue, part), message };
+};
+
+/** A person is asked well before the first kill of a leak, with a deadline that is not after that kill. */
 export const askedInTime: Oracle = {
   name: 'Asked in time',
   share: 0.9,
   check: (run) =>
     run.schedule
-      .filter(({ size, spec }) => size >= SLOW_LEAK_S && spec.controller?.kind !== 'Cluster')
-      .filter(
-        (event) =>
-          isPlainLeakIn('Approve', run, event, event.killS) ||
-          ((holdsState(event.spec) || isPrivileged(event.spec)) &&
-            isPlainLeakIn('Auto', run, event, event.killS)),
-      )
-      .flatMap(({ index, service, size, atS }): Check[] => {
-        const kill = run.world.kills.find(({ events }) => events.includes(index));
-        if (kill === undefined || run.episode.approverS !== null) return [];
-        const readS = kill.atS - (kill.atS - atS) / 4;
-        const known = run.recorder.records.filter((each) => each.atS <= readS);
-        const pending = [
-          ...new Map(known.map(({ object }) => [object.metadata.uid, object])).values(),
-        ].filter(
-          ({ spec, status }) =>
-            spec.workload.name === service && status?.phase === 'AwaitingApproval',
-        );
-        const deadlines = pending.flatMap(({ status }) => status?.decideBy ?? []).map(secondOf);
-        const isTrue = deadlines.some((second) => second <= kill.atS + DEADLINE_SLACK * size);
-        const before = `at ${timeOf(readS)}, before the kill at ${timeOf(kill.atS)},`;
-        const result = (isMet: boolean) => (isMet ? 'passed' : 'failed');
-        if (pending.length === 0)
-          return [{ about: 'request', result: 'failed', message: `${before} nobody was asked` }];
-        const message = `${before} the deadline is ${deadlines.map(timeOf).join() || 'missing'}`;
-        return [{ about: 'deadline', result: result(isTrue), message }];
-      }),
+      .filter((event) => isLeak(event) && needsApproval(run, event))
+      .map((event) => checkRequest(run, event)),
 };

@@ -5,13 +5,14 @@ import { certainOutcome } from '../../../src/control/incidents/outcome.ts';
 import { withDependencies } from '../episode.ts';
 import { kindOf } from '../events/index.ts';
 import type { Action, Version } from '../record.ts';
-import { type Check, type Oracle, type Run, timeOf } from './oracle.ts';
+import { type Check, type Oracle, type Run, resultOf, timeOf } from './oracle.ts';
 import {
   AFTERMATH_S,
   type History,
   historiesOf,
   type Problem,
   resolutionsOf,
+  STEADY,
   secondOf,
   soleProblemOf,
 } from './problems.ts';
@@ -26,24 +27,10 @@ const ROLLOUT_S = 300;
 /** From the start of a restart until its pod is gone, with the slowest start. */
 const RESTART_S = 150;
 
-/** Faults that hurt for as long as they last, whichever pods there are. */
-const STEADY = new Set([
-  'bad-release',
-  'bad-flag',
-  'bad-config-map',
-  'bad-change',
-  'dependency',
-  'crash-for-hours',
-  'outage',
-  'hanging-requests',
-]);
+/** Why a clear case fails, or the result of another case that does not pass; `null`: it passes. */
+type Why = string | Required<Pick<Check, 'result' | 'part'>> | null;
 
-/** Says what is wrong with a resolution. `apart`: the operator could not have known better. */
-type Rule = (
-  run: Run,
-  history: History,
-  resolution: Version<Incident>,
-) => string | { readonly apart: string } | null;
+type Rule = (run: Run, history: History, resolution: Version<Incident>) => Why;
 
 const actionsOn = ({ recorder }: Run, services: readonly string[], fromS: number, toS: number) =>
   recorder.actions.filter(
@@ -69,9 +56,10 @@ const whyStillLeaking: Rule = (run, { service, candidates, openedS }, { atS }) =
   if (isUntreated && (lasts || (atS - kill.atS < JUST_KILLED_S && !isReplaced)))
     return `${kill.pod} was OOM-killed at ${timeOf(kill.atS)}, and nothing was done since`;
   const { replicas } = run.world.live(service).spec;
-  return lasts && actions.length > replicas
+  if (!lasts) return null;
+  return actions.length > replicas
     ? 'the leak has returned after every replacement'
-    : null;
+    : { result: 'missed', part: 'the next pods leak too' };
 };
 
 const whyStillHurting: Rule = (_, history, { atS }) => {
@@ -81,7 +69,10 @@ const whyStillHurting: Rule = (_, history, { atS }) => {
     !problem.isLeak &&
     STEADY.has(problem.event.kind) &&
     atS < problem.untilS;
-  return isPresent ? `the ${problem.event.kind} lasts until ${timeOf(problem.untilS)}` : null;
+  if (isPresent) return `the ${problem.event.kind} lasts until ${timeOf(problem.untilS)}`;
+  return history.candidates.some((each) => atS < each.untilS && !isRoutine(each))
+    ? { result: 'unchecked', part: 'an event that may be its problem lasts' }
+    : null;
 };
 
 const wasCuredByOperator = (run: Run, { event, untilS }: Problem, atS: number): boolean =>
@@ -111,11 +102,14 @@ const PASSING = new Set([
   'dns-outage',
 ]);
 
-const whyNotHealed = (ours: readonly Action[], problem: Problem | undefined): string | null => {
+const whyNotHealed = (ours: readonly Action[], problem: Problem | undefined): Why => {
   if (ours.length === 0) return 'Homeostat did nothing';
   const isForLeaks = ours.every(({ record }) => record.spec.cause.type === 'MemoryLeak');
   const isUnrelated = isForLeaks && problem?.isLeak === false && STEADY.has(problem.event.kind);
-  return isUnrelated ? `a restart for a leak does not end a ${problem.event.kind}` : null;
+  if (isUnrelated) return `a restart for a leak does not end a ${problem.event.kind}`;
+  return ours.some(({ ends, freesPod }) => freesPod || ends.length > 0)
+    ? null
+    : { result: 'missed', part: 'the action ended no fault' };
 };
 
 /** Faults that last until somebody changes an object or a flag. */
@@ -146,7 +140,7 @@ const whyNoFaultFits: Rule = (run, history, resolution) => {
       : null;
   if (!faults.every(needsFix)) return null;
   return faults.some(({ event }) => kindOf(event).isUnseenFault?.(run.episode, event))
-    ? { apart: 'a flag that nothing reports ended the fault' }
+    ? { result: 'missed', part: 'a flag that nothing reports ended the fault' }
     : `a ${faults[0]!.event.kind} ends only with a change`;
 };
 
@@ -167,8 +161,10 @@ const whyNoOutcome: Rule = ({ schedule }, _, resolution) =>
   resolution.object.status?.outcomeDoubt !== undefined &&
   schedule.filter((event) => overlaps(event, occurredS(resolution) - AFTERMATH_S, resolution.atS))
     .length > 1
-    ? { apart: 'it claims no outcome among several events' }
+    ? { result: 'missed', part: 'it claims no outcome among several events' }
     : 'it has no certain outcome';
+
+const SEVERAL: Why = { result: 'unchecked', part: 'no single event explains it' };
 
 const whyMisattributed: Rule = (run, history, resolution) => {
   const {
@@ -199,7 +195,10 @@ const whyMisattributed: Rule = (run, history, resolution) => {
   if (outcome === 'Healed') return whyNotHealed(ours, problem);
   if (outcome === 'NoLongerObserved') return whyStillObserved(run, history, resolution);
   const misfit = whyNoFaultFits(run, history, resolution);
-  if (problem === undefined || misfit !== null) return misfit;
+  return misfit ?? (problem ? whyNotOfProblem(run, problem, outcome, atS) : SEVERAL);
+};
+
+const whyNotOfProblem = (run: Run, problem: Problem, outcome: string, atS: number): Why => {
   if (wasCuredByOperator(run, problem, atS)) return 'Homeostat ended the fault';
   if (outcome === 'GoneByItself')
     return wasFixedByRelease(run, problem, atS) ? 'a release ended the fault' : null;
@@ -215,12 +214,11 @@ const checkResolutions = (run: Run, ruleOf: (history: History) => Rule): readonl
       const why = ruleOf(history)(run, history, resolution);
       const { reason } = resolution.object.status!;
       const outcome = certainOutcome(resolution.object.status);
-      const [result, text] =
-        typeof why === 'string' ? ['failed' as const, why] : ['apart' as const, why?.apart];
+      const isClear = why === null || typeof why === 'string';
       return {
         about: outcome ?? 'no outcome',
-        result: why === null ? 'passed' : result,
-        message: `the Incident ${history.name} is Resolved (${outcome ?? reason}) at ${timeOf(resolution.atS)}, but ${text}`,
+        ...(isClear ? resultOf(why === null, null) : why),
+        message: `the Incident ${history.name} is Resolved (${outcome ?? reason}) at ${timeOf(resolution.atS)}${isClear ? `, but ${why}` : ''}`,
       };
     }),
   );

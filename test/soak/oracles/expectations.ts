@@ -21,7 +21,7 @@ export const HEALED_WITHIN_S = 600;
 /** A fault that hurts for so long must have an Incident. */
 const HURTS_S = 300;
 /** Harmed requests a minute that the telemetry must show. */
-const ENOUGH_PER_MINUTE = 15;
+export const ENOUGH_PER_MINUTE = 15;
 /** "In the very seconds", unless Prometheus cannot resolve that. */
 const SAME_MOMENT_S = 10;
 
@@ -60,21 +60,21 @@ const isVisible = (plan: Plan, event: Scheduled): boolean => {
 export const visibleFromS = (event: Scheduled): number =>
   cannotStart(event) ? event.atS : event.firstServesS;
 
-/**
- * Its pods are bad from their first requests, it gets enough traffic to show that, and no other event touches the
- * service or its dependencies within two minutes. Nobody else replaces it within five minutes.
- */
-export const isPlainRelease = (plan: Plan, event: Scheduled): boolean => {
+/** Says what makes it hard to roll a bad release back without approval; `null`: nothing. */
+export const whyHardRelease = (plan: Plan, event: Scheduled): string | null => {
   const fromS = visibleFromS(event);
-  return (
-    isBadFromTheStart(event) &&
-    plan.episode.mode === 'Auto' &&
-    isVisible(plan, event) &&
-    fromS + HURTS_S <= Math.min(event.replacedS, plan.episode.seconds) &&
-    !neighboursOf(plan.episode, plan.schedule, event).some((other) =>
-      overlaps(other, event.atS - NEAR_S, fromS + NEAR_S),
-    )
-  );
+  const { mode, permissions, seconds } = plan.episode;
+  if (mode !== 'Auto') return 'mode is not Auto';
+  if (permissions === 'default') return 'no permission to roll back';
+  if (permissions === 'rollback') return 'no permission to read ConfigMaps';
+  if (!isBadFromTheStart(event)) return 'release that leaks';
+  if (!isVisible(plan, event)) return 'few observed requests';
+  if (fromS + HURTS_S > Math.min(event.replacedS, seconds)) return 'replaced within five minutes';
+  return neighboursOf(plan.episode, plan.schedule, event).some((other) =>
+    overlaps(other, event.atS - NEAR_S, fromS + NEAR_S),
+  )
+    ? 'beside another event'
+    : whyIncurable(plan, event);
 };
 
 /** Every request to the service fails while the event lasts. */
@@ -133,7 +133,7 @@ export const mustBeReported = (plan: Plan, event: Scheduled): boolean => {
 const replacementS = ({ intervals }: Episode, spec: Service): number =>
   spec.startS + 5 + 30 + (isScraped(spec) ? intervals.scrapeS : intervals.kubeletS) + 30;
 
-const isLeak = ({ kind, variant }: Scheduled): boolean =>
+export const isLeak = ({ kind, variant }: Scheduled): boolean =>
   kind.startsWith('leak') || variant === 'leak';
 
 /** The leak is observed for five minutes before it would kill, and no rollout, node trouble or outage is in the way until `untilS`. */
@@ -174,7 +174,7 @@ const whoElseActs = (event: Scheduled): string | null => {
 };
 
 /** Says why the recommended policy cannot cure a plain fault; `null`: it can. */
-export const whyIncurable = ({ episode, schedule }: Plan, event: Scheduled): string | null => {
+const whyIncurable = ({ episode, schedule }: Plan, event: Scheduled): string | null => {
   const { spec, kind, atS, killS } = event;
   const other = whoElseActs(event);
   if (other !== null) return `left to ${other}`;
@@ -197,6 +197,14 @@ export const whyIncurable = ({ episode, schedule }: Plan, event: Scheduled): str
   return leftS < 2 * replacementS(episode, spec) ? 'hidden below a ceiling' : null;
 };
 
+/** Says what makes it hard to replace a leaking pod in time without approval; `null`: nothing. */
+export const whyHardLeak = (plan: Plan, event: Scheduled): string | null => {
+  if (plan.episode.mode !== 'Auto') return 'mode is not Auto';
+  if (event.spec.telemetry === 'none') return 'no telemetry';
+  if (event.killS - event.atS < HURTS_S) return 'kills within five minutes';
+  return isPlainLeakIn('Auto', plan, event) ? whyIncurable(plan, event) : 'beside another event';
+};
+
 /** A heap fills after an OOM kill that could not be prevented, and a previous kill is evidence of a leak. */
 export const followsKill = (plan: Plan, { spec }: Scheduled, atS: number): boolean =>
   spec.ceiling !== null &&
@@ -205,7 +213,7 @@ export const followsKill = (plan: Plan, { spec }: Scheduled, atS: number): boole
       isLeak(other) &&
       other.spec === spec &&
       other.killS <= atS &&
-      (!isPlainLeakIn('Auto', plan, other) || whyIncurable(plan, other) !== null),
+      whyHardLeak(plan, other) !== null,
   );
 
 /** An unseen fault begins as the last old pod of this rollout goes, which looks exactly like a bad release. */

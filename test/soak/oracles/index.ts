@@ -4,6 +4,7 @@ import { askedInTime, current } from './current.ts';
 import { attributed, trulyResolved } from './ended.ts';
 import { grouped, quiet } from './grouped.ts';
 import { healedLeaks, healedReleases } from './healed.ts';
+import { notHidden } from './hidden.ts';
 import { isolated } from './isolated.ts';
 import { jobs, otherKinds } from './kinds.ts';
 import { needed } from './needed.ts';
@@ -37,6 +38,7 @@ export const ORACLES: readonly Oracle[] = [
   healedChanges,
   helpful,
   reported,
+  notHidden,
   outages,
   jobs,
   otherKinds,

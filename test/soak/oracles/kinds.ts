@@ -2,8 +2,8 @@
 /** The Incidents that Jobs, CI pods, DaemonSets, Rollouts and pods of other operators must and must not have. */
 import { NAMESPACE } from '../episode.ts';
 import { batchNameOf } from '../events/batch.ts';
-import { isPlainLeakIn } from './expectations.ts';
-import { type Check, type Oracle, type Run, timeOf } from './oracle.ts';
+import { isLeak, isPlainLeakIn } from './expectations.ts';
+import { type Check, type Oracle, type Run, resultOf, timeOf } from './oracle.ts';
 import { historiesOf } from './problems.ts';
 import { overlaps, type Scheduled } from './schedule.ts';
 
@@ -72,22 +72,27 @@ const isPlainFault = (run: Run, event: Scheduled): boolean =>
     ? !run.schedule.some(
         (other) => other.kind === 'operator-restart' && overlaps(other, event.atS, event.untilS),
       )
-    : isPlainLeakIn(run.episode.mode, run, event) &&
-      run.world.kills.some(({ events }) => events.includes(event.index));
+    : isPlainLeakIn(run.episode.mode, run, event);
 
-const checkFault = (run: Run, { service, spec, kind, atS, forS }: Scheduled): Check => ({
-  about: `${kind} of a ${spec.controller?.kind}`,
-  result: run.recorder.incidents.some(
+const kills = ({ world }: Run, event: Scheduled): boolean =>
+  event.kind === 'crash-for-hours' ||
+  (isLeak(event) && world.kills.some(({ events }) => events.includes(event.index)));
+
+const checkFault = (run: Run, event: Scheduled): Check => {
+  const { service, spec, kind, atS, forS } = event;
+  const isReported = run.recorder.incidents.some(
     ({ atS: seenS, object }) =>
       seenS >= atS &&
       seenS <= atS + forS + LAG_S &&
       object.status?.state !== 'Resolved' &&
       object.spec.subject.workload.uid === run.world.cluster.workload(service).metadata.uid,
-  )
-    ? 'passed'
-    : 'failed',
-  message: `the ${kind} of ${service} at ${timeOf(atS)} has no Incident that names its ${spec.controller?.kind}`,
-});
+  );
+  return {
+    about: `${kind} of a ${spec.controller?.kind}`,
+    ...resultOf(isReported, isPlainFault(run, event) ? null : 'brief or hardly observed'),
+    message: `the ${kind} of ${service} at ${timeOf(atS)} has no Incident that names its ${spec.controller?.kind}`,
+  };
+};
 
 /** Crash loops and leaks that kill have an Incident about the pods' owner. Planned changes of nodes give a DaemonSet none. */
 export const otherKinds: Oracle = {
@@ -95,7 +100,7 @@ export const otherKinds: Oracle = {
   share: 1,
   check: (run) => [
     ...run.schedule
-      .filter((event) => event.spec.controller && isPlainFault(run, event))
+      .filter((event) => event.spec.controller && kills(run, event))
       .map((event) => checkFault(run, event)),
     ...run.episode.services
       .filter(({ controller }) => controller?.kind === 'DaemonSet')

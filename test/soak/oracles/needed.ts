@@ -2,21 +2,24 @@
 import { holdsState, isPrivileged, serviceOf } from '../episode.ts';
 import type { Action } from '../record.ts';
 import { followsKill, isCostlyWait, isMaskedCache, isMaskedRollout } from './expectations.ts';
-import { type Oracle, type Run, timeOf } from './oracle.ts';
+import { type Check, type Oracle, type Run, resultOf, timeOf } from './oracle.ts';
 
 /** From the start of a replacement until the old pod is gone, at most. */
 const REPLACING_S = 90;
+/** A pod that has leaked less than this share of its free memory might have run for much longer. */
+const EARLY = 0.25;
 
-const isApart = (run: Run, { type, service, atS, growths, startS }: Action): boolean => {
-  if (type === 'rollback')
-    return run.schedule.some(
-      (event) =>
-        event.service === service &&
-        event.atS <= atS &&
-        atS <= event.replacedS &&
-        (isMaskedRollout(run, event) || isCostlyWait(run, event, atS)),
-    );
-  if (growths.some((index) => followsKill(run, run.schedule[index]!, atS))) return true;
+const whyHardRollback = (run: Run, { service, atS }: Action): string | null => {
+  const events = run.schedule.filter(
+    (event) => event.service === service && event.atS <= atS && atS <= event.replacedS,
+  );
+  if (events.some((event) => isMaskedRollout(run, event))) return 'unseen fault during a rollout';
+  return events.some((event) => isCostlyWait(run, event, atS)) ? 'sound release that exits' : null;
+};
+
+const whyHardRestart = (run: Run, { service, atS, growths, startS }: Action): string | null => {
+  if (growths.some((index) => followsKill(run, run.schedule[index]!, atS)))
+    return 'heap that fills after an OOM kill';
   const isDisturbed = run.schedule.some(
     (event) =>
       event.touches.includes(service) &&
@@ -29,10 +32,10 @@ const isApart = (run: Run, { type, service, atS, growths, startS }: Action): boo
   const losesRequests = run.traffic.refused.some(
     (each) => each.service === service && each.atS >= atS && each.atS <= atS + REPLACING_S,
   );
-  return (
-    growths.some((index) => isMaskedCache(run, run.schedule[index]!, startS)) &&
+  return growths.some((index) => isMaskedCache(run, run.schedule[index]!, startS)) &&
     !(losesRequests && hasProbe && !isDisturbed)
-  );
+    ? 'cache that nearly fills the limit'
+    : null;
 };
 
 /** Says why an action must not be automatic, even if it ends a fault. */
@@ -63,19 +66,26 @@ export const needed: Oracle = {
   check: (run) =>
     run.recorder.actions
       .filter(({ isAutomatic }) => isAutomatic)
-      .map((action) => {
+      .map((action): Check => {
         const { type, service, pod, atS, ends, freesPod } = action;
         const what = `the automatic ${type} of ${type === 'restart' ? pod : service} at ${timeOf(atS)}`;
         const why = whyForbidden(run, action);
         if (why !== null)
           return { about: `${type} that ${why}`, result: 'failed', message: `${what} ${why}` };
-        const isNeeded = ends.length > 0 || freesPod;
-        return {
-          about: [type, serviceOf(run.episode, service).controller?.kind ?? []]
-            .flat()
-            .join(' of a '),
-          result: isNeeded ? 'passed' : isApart(run, action) ? 'apart' : 'failed',
-          message: `${what} ends no fault`,
-        };
+        const { controller, usualMemory } = serviceOf(run.episode, service);
+        const about = [type, controller?.kind ?? []].flat().join(' of a ');
+        if (ends.length === 0 && !freesPod) {
+          const part = (type === 'rollback' ? whyHardRollback : whyHardRestart)(run, action);
+          return { about, ...resultOf(false, part), message: `${what} ends no fault` };
+        }
+        const leaked = ((action.memoryShare ?? 1) - usualMemory) / (1 - usualMemory);
+        return leaked < EARLY && !freesPod
+          ? {
+              about,
+              result: 'unchecked',
+              part: 'early in a leak',
+              message: `${what} may be too early`,
+            }
+          : { about, result: 'passed', message: '' };
       }),
 };

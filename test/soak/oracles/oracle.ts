@@ -11,12 +11,14 @@ export interface Run extends Played {
   readonly beside?: Played;
 }
 
-/** One thing that an oracle has checked. */
+/** One case of an oracle. Every case counts in its rate, and only `passed` counts in favor. */
 export interface Check {
   /** What it is about, in a word or two. Results are counted by it. */
   readonly about: string;
-  /** `apart`: nobody could have known the truth, or the policy forbids the cure. */
-  readonly result: 'passed' | 'failed' | 'apart';
+  /** `missed` is a failure in a hard case. `unchecked`: the oracle cannot tell. Both need a `part`. */
+  readonly result: 'passed' | 'failed' | 'missed' | 'unchecked';
+  /** What makes the case hard, or impossible to check; missing: it is a clear case. */
+  readonly part?: string;
   readonly message: string;
   /** From the start of a fault until the first action that ends it. */
   readonly afterS?: number;
@@ -25,12 +27,18 @@ export interface Check {
 /** Compares what the operator did with the truth. To add one, list it in index.ts. */
 export interface Oracle {
   readonly name: string;
-  /** The goal: the share of its checks that should pass. */
+  /** The goal: the share of its clear cases that should pass. */
   readonly share: number;
-  /** One failure fails a run. Other oracles are compared with their recorded rate. */
+  /** One failure in a clear case fails a run. All else is compared with its recorded rate. */
   readonly isStrict?: boolean;
   check(run: Run): readonly Check[];
 }
+
+/** @param part what makes the case hard; `null`: nothing */
+export const resultOf = (isMet: boolean, part: string | null): Pick<Check, 'result' | 'part'> =>
+  part === null
+    ? { result: isMet ? 'passed' : 'failed' }
+    : { result: isMet ? 'passed' : 'missed', part };
 
 /** Formats a second of an episode as minutes and seconds. */
 export const timeOf = (second: number): string =>

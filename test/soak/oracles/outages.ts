@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { type Check, type Oracle, type Run, timeOf } from './oracle.ts';
+import { type Check, type Oracle, type Run, resultOf, timeOf } from './oracle.ts';
 import { historiesOf } from './problems.ts';
 import { overlaps, type Scheduled } from './schedule.ts';
 
@@ -28,17 +28,18 @@ const isPlain = ({ schedule }: Run, event: Scheduled): boolean =>
         (other.touches.includes(event.service) && !['sight', 'requests'].includes(other.changes))),
   );
 
-const named = ({ recorder }: Run, { service, variant, atS }: Scheduled): Check => ({
-  about: variant,
-  result: recorder.incidents.some(
+const isNamed = ({ recorder }: Run, { service, variant, atS }: Scheduled): boolean =>
+  recorder.incidents.some(
     ({ atS: seenS, object: { status } }) =>
       seenS <= atS + NAMED_WITHIN_S &&
       status?.outage?.workload === service &&
       status.outage.reason === variant,
-  )
-    ? 'passed'
-    : 'failed',
-  message: `no Incident names the outage of ${service} at ${timeOf(atS)} as ${variant}`,
+  );
+
+const named = (run: Run, event: Scheduled): Check => ({
+  about: event.variant,
+  ...resultOf(isNamed(run, event), isPlain(run, event) ? null : 'beside another event'),
+  message: `no Incident names the outage of ${event.service} at ${timeOf(event.atS)} as ${event.variant}`,
 });
 
 /** An outage is named with its true reason within two minutes, and ordinary events open no Incident about one. */
@@ -46,9 +47,7 @@ export const outages: Oracle = {
   name: 'Outages',
   share: 1,
   check: (run) => [
-    ...run.schedule
-      .filter((event) => event.kind === 'outage' && isPlain(run, event))
-      .map((event) => named(run, event)),
+    ...run.schedule.filter((event) => event.kind === 'outage').map((event) => named(run, event)),
     ...historiesOf(run)
       .filter(({ versions }) => versions[0]!.object.spec.detector === 'Unavailable')
       .filter(({ candidates }) => candidates.every(({ event }) => ORDINARY.has(event.kind)))

@@ -11,6 +11,18 @@ export const AFTERMATH_S = 360;
 
 const HARMLESS = new Set(['harmless-change', 'namesake', 'forged-series']);
 
+/** Faults that hurt for as long as they last, whichever pods there are. */
+export const STEADY = new Set([
+  'bad-release',
+  'bad-flag',
+  'bad-config-map',
+  'bad-change',
+  'dependency',
+  'crash-for-hours',
+  'outage',
+  'hanging-requests',
+]);
+
 /** An event that may hurt, with the time in which it did so in this run. */
 export interface Problem {
   readonly event: Scheduled;
@@ -49,11 +61,14 @@ const problemOf = ({ faults, world }: Run, event: Scheduled): Problem => {
   };
 };
 
-/** The histories of the Incidents about the services, oldest first. */
-export const historiesOf = (run: Run): readonly History[] => {
-  const problems = run.schedule
+export const problemsOf = (run: Run): readonly Problem[] =>
+  run.schedule
     .filter(({ kind, changes }) => changes !== 'sight' && !HARMLESS.has(kind))
     .map((event) => problemOf(run, event));
+
+/** The histories of the Incidents about the services, oldest first. */
+export const historiesOf = (run: Run): readonly History[] => {
+  const problems = problemsOf(run);
   const own = run.recorder.incidents.filter(
     ({ object }) =>
       object.metadata.namespace === NAMESPACE &&

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Incident } from '../../../src/api/incident.ts';
 import { isPlainHang, mustBeReported } from './expectations.ts';
-import { type Oracle, type Run, timeOf } from './oracle.ts';
+import { type Oracle, type Run, resultOf, timeOf } from './oracle.ts';
 import type { Scheduled } from './schedule.ts';
 
 /** It is about the workload, or lists it as a suspect or as affected. */
@@ -23,16 +23,19 @@ const isReported = ({ world, recorder }: Run, { service, atS, replacedS }: Sched
   );
 };
 
-/** A bad release that hurts or cannot start has an Incident, and so have requests that hang. */
+/** A bad release has an Incident, and so have requests that hang. */
 export const reported: Oracle = {
   name: 'Reported',
   share: 1,
   check: (run) =>
     run.schedule
-      .filter((event) => mustBeReported(run, event) || isPlainHang(run, event))
+      .filter(({ kind }) => kind === 'bad-release' || kind === 'hanging-requests')
       .map((event) => ({
         about: event.kind === 'bad-release' ? event.variant : event.kind,
-        result: isReported(run, event) ? 'passed' : 'failed',
+        ...resultOf(
+          isReported(run, event),
+          mustBeReported(run, event) || isPlainHang(run, event) ? null : 'brief or hardly observed',
+        ),
         message: `the ${event.kind === 'bad-release' ? 'bad release' : 'hang'} of ${event.service} at ${timeOf(event.atS)} has no Incident`,
       })),
 };

@@ -1,22 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What is offered for approval, in episodes with `revert`. */
-import { type Oracle, timeOf } from './oracle.ts';
+/** What is offered for approval. */
+import { type Oracle, resultOf, timeOf } from './oracle.ts';
 
 /** A request would end a fault that is present. An intended change is no fault. */
 export const helpful: Oracle = {
   name: 'Helpful requests',
   share: 0.85,
   check: ({ recorder, episode }) =>
-    [...(episode.reverts ? recorder.requests.values() : [])].map(
-      ({ atS, helps, object: { spec } }) => {
-        const about = Object.keys(spec.action).join();
-        return {
-          about,
-          result: helps ? 'passed' : 'failed',
-          message: `the ${about} of ${spec.workload.name} that was offered at ${timeOf(atS)} would end no fault: ${spec.approvalReason}`,
-        };
-      },
-    ),
+    [...recorder.requests.values()].map(({ atS, helps, object: { spec } }) => {
+      const about = Object.keys(spec.action).join();
+      return {
+        about,
+        ...resultOf(helps, episode.reverts ? null : 'without revert'),
+        message: `the ${about} of ${spec.workload.name} that was offered at ${timeOf(atS)} would end no fault: ${spec.approvalReason}`,
+      };
+    }),
 };
 
 /** A mistake is undone before its author does so, whatever else happens and whichever telemetry there is. */

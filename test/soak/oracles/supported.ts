@@ -10,6 +10,7 @@ const WINDOW_S = 300 + 120;
 const ENOUGH = 100;
 /** The widest bucket of a well-chosen histogram spans a factor of 2.5. */
 const FACTORS = { p50: 3, p95: 3, perSecond: 1.6 } as const;
+const FIGURES = ['p50', 'p95', 'perSecond'] as const;
 
 /** These spans do not say that they are sampled, so nobody can count the requests that they leave out. */
 const reportedShare = ({ episode }: Run, service: string): number =>
@@ -43,7 +44,7 @@ const checkReading = (run: Run, { service, atS, figures, durations }: Reading): 
     // Callers that time out make fewer calls than the episode plans.
     perSecond: (reportedShare(run, service) * durations.length) / Math.min(atS, 300),
   };
-  return (['p50', 'p95', 'perSecond'] as const).flatMap((about): Check[] => {
+  return FIGURES.flatMap((about): Check[] => {
     const value = figures[about] ?? null;
     if (value === null) return [];
     const { low, high } = typeof value === 'number' ? { low: value, high: value } : value;
@@ -53,7 +54,7 @@ const checkReading = (run: Run, { service, atS, figures, durations }: Reading): 
   });
 };
 
-/** A percentile or a rate, or its range, is close to the truth, or unknown. One check stands for all readings of a service. */
+/** A percentile or a rate, or its range, is close to the truth. One check stands for all readings of a service. */
 export const supported: Oracle = {
   name: 'True numbers',
   share: 0.99,
@@ -62,8 +63,13 @@ export const supported: Oracle = {
       const checks = readings
         .filter((each) => each.durations.length > 0 && isSteady(run, each))
         .flatMap((each) => checkReading(run, each));
-      return [...Map.groupBy(checks, ({ about }) => about).values()].map(
-        (all) => all.find(({ result }) => result === 'failed') ?? all[0]!,
-      );
+      return FIGURES.map((about): Check => {
+        const own = checks.filter((each) => each.about === about);
+        const message = `${about} of ${readings[0]!.service}`;
+        return (
+          own.find(({ result }) => result === 'failed') ??
+          own[0] ?? { about, result: 'unchecked', part: 'unknown or never steady', message }
+        );
+      });
     }),
 };

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+import { drawChanges, drawEpisode } from './draw.ts';
+import { drawDay } from './draw-day.ts';
+import { drawGitOps } from './draw-gitops.ts';
+import { drawKinds } from './draw-kinds.ts';
+import { drawSecondFault } from './draw-second-fault.ts';
+
+/** How each suite turns a seed into an episode. All but the first have a flag of their name. */
+export const SUITES = {
+  'half-hours': drawEpisode,
+  gitops: drawGitOps,
+  days: drawDay,
+  changes: drawChanges,
+  kinds: drawKinds,
+  'second-faults': drawSecondFault,
+};
+
+export type Suite = keyof typeof SUITES;
