@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import { type Document, type LineCounter, visit } from 'yaml';
-import type { YamlFault } from '../base/domain/yaml-fault.ts';
+import { type Document, LineCounter, parseDocument, visit } from 'yaml';
+import { type YamlFault, yamlFaultText } from '../base/domain/yaml-fault.ts';
+import { firstPasteFault } from './pasted-text.ts';
 
 /** Finds what keeps a document from being read: also an alias without its anchor or inside it, which the parser lets pass. */
 export const firstYamlFault = (document: Document, lines: LineCounter): YamlFault | undefined => {
@@ -15,4 +16,26 @@ export const firstYamlFault = (document: Document, lines: LineCounter): YamlFaul
     },
   });
   return fault;
+};
+
+/** CR alone ends a line in YAML and for kubectl, but not for our parser. */
+export const withLineFeeds = (text: string): string => text.replace(/\r(?!\n)/g, '\n');
+
+/**
+ * Parses a configuration file with one document. `pasted` names a character that a paste left in it: if the content is
+ * invalid, that is the likely cause.
+ * @throws an error that says where and why it is no YAML, without quoting it
+ */
+export const parseConfigFile = (
+  saved: string,
+): { readonly document: Document; readonly pasted: string | undefined } => {
+  const text = withLineFeeds(saved);
+  const lineCounter = new LineCounter();
+  const document = parseDocument(text, { lineCounter });
+  const found = firstPasteFault(document, text);
+  const pasted = found && `line ${lineCounter.linePos(found.offset).line} ${found.message}`;
+  const fault = firstYamlFault(document, lineCounter);
+  if (fault !== undefined)
+    throw new Error(pasted === undefined ? yamlFaultText(fault) : `is not valid YAML: ${pasted}`);
+  return { document, pasted };
 };

@@ -4,12 +4,12 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { type Document, LineCounter, parseAllDocuments, type Tags } from 'yaml';
-import { firstYamlFault } from '../../api/yaml-document.ts';
+import { firstPasteFault } from '../../api/pasted-text.ts';
+import { firstYamlFault, withLineFeeds } from '../../api/yaml-document.ts';
 import { decodeText } from '../../base/domain/decode-text.ts';
 import { yamlFaultText } from '../../base/domain/yaml-fault.ts';
 import { listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { EXIT, Failure } from '../exit.ts';
-import { firstPasteFault } from './pasted-text.ts';
 
 /** A place in a file, counted from 1. */
 export interface Place {
@@ -92,8 +92,7 @@ const CR_DOCUMENTS =
   'has lines that end with CR alone, so kubectl ignores all documents from here on: save the file with LF or CRLF line ends';
 
 export const parseManifest = (file: string, saved: string) => {
-  // CR alone ends a line in YAML and for kubectl, but not for our parser.
-  const text = saved.replace(/\r(?!\n)/g, '\n');
+  const text = withLineFeeds(saved);
   const lines = new LineCounter();
   const objects: Written[] = [];
   const faults: Fault[] = [];

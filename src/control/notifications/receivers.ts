@@ -4,14 +4,12 @@
  * error names the path of a field, never its value.
  */
 
-import { LineCounter, parseDocument } from 'yaml';
 import { z } from 'zod';
 import { ALERTS, SEVERITIES } from '../../api/incident.ts';
 import { durationFrom, nameSchema } from '../../api/scalars.ts';
-import { firstYamlFault } from '../../api/yaml-document.ts';
+import { parseConfigFile } from '../../api/yaml-document.ts';
 import { durationMs } from '../../base/domain/duration.ts';
 import { IMPACT_LEVELS } from '../../base/domain/impact-level.ts';
-import { yamlFaultText } from '../../base/domain/yaml-fault.ts';
 import { type FormatName, formats } from './formats/index.ts';
 import { PAGERDUTY_URLS } from './formats/pagerduty.ts';
 import type { ReceiverAddress } from './notification.ts';
@@ -145,16 +143,13 @@ export const NO_RECEIVERS: Receivers = { cluster: '', quietMs: 0, receivers: [] 
  * @throws an error that names the invalid field
  */
 export const parseReceivers = (text: string, knownKinds?: readonly string[]): Receivers => {
-  const lineCounter = new LineCounter();
-  const document = parseDocument(text, { lineCounter });
-  const fault = firstYamlFault(document, lineCounter);
-  if (fault !== undefined) throw new Error(yamlFaultText(fault));
+  const { document, pasted } = parseConfigFile(text);
   if (document.contents === null)
     throw new Error('the file is empty: list the receivers, or write `receivers: []` for none');
   const parsed = fileSchema.safeParse(document.toJS({ maxAliasCount: 16 }));
   if (!parsed.success) {
     const [issue] = parsed.error.issues as [z.core.$ZodIssue];
-    throw new Error(`${issue.path.join('.') || 'the file'} ${whyWrong(issue)}`);
+    throw new Error(pasted ?? `${issue.path.join('.') || 'the file'} ${whyWrong(issue)}`);
   }
   const { cluster, quiet, receivers } = parsed.data;
   return {

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Parses the administrator's list of repositories. It contains tokens, so an error names a field, never a value. */
 import { createPrivateKey, type KeyObject } from 'node:crypto';
-import { LineCounter, parseDocument } from 'yaml';
 import { z } from 'zod';
 import { nameSchema } from '../../../api/scalars.ts';
-import { firstYamlFault } from '../../../api/yaml-document.ts';
-import { yamlFaultText } from '../../../base/domain/yaml-fault.ts';
+import { parseConfigFile } from '../../../api/yaml-document.ts';
 import { isBranchTemplate, isMessageTemplate } from '../pull-request-names.ts';
 import { projectOf } from '../repository-url.ts';
 
@@ -77,14 +75,12 @@ const EXPECTED: Readonly<Record<string, string>> = {
  * @throws an error that names the invalid field
  */
 export const parseRepositories = (text: string): readonly RepositoryEntry[] => {
-  const lineCounter = new LineCounter();
-  const document = parseDocument(text, { lineCounter });
-  const fault = firstYamlFault(document, lineCounter);
-  if (fault !== undefined) throw new Error(yamlFaultText(fault));
+  const { document, pasted } = parseConfigFile(text);
   const parsed = z
     .strictObject({ repositories: z.array(entrySchema).max(256) })
     .safeParse(document.toJS({ maxAliasCount: 256 }));
   if (parsed.success) return parsed.data.repositories;
+  if (pasted !== undefined) throw new Error(pasted);
   const [, index, field] = parsed.error.issues[0]?.path.map(String) ?? [];
   if (index === undefined)
     throw new Error('the file must have only `repositories`, a list of at most 256');

@@ -6,6 +6,7 @@ import { problemKinds } from '../../../../src/control/registered.ts';
 const SECRET = 'https://hooks.slack.test/T0/B0/secret';
 const having = (receiver: object, file: object = {}) =>
   JSON.stringify({ ...file, receivers: [{ name: 'night', slack: { url: SECRET }, ...receiver }] });
+const BLOCK = `cluster: prod\nreceivers:\n  - name: night\n    slack:\n      url: ${SECRET}\n`;
 const KEY = 'secret'.padEnd(32, '0');
 const paging = (pagerduty: object) => having({ slack: undefined, pagerduty });
 
@@ -20,6 +21,14 @@ describe('parseReceivers', () => {
         { name: 'night', format: 'slack', namespaces: ['shop'], address: { url: SECRET } },
       ],
     });
+  });
+
+  it.each(['\r', '\r\n'])('reads lines that end in %j', (end) => {
+    expect(parseReceivers(BLOCK.replaceAll('\n', end))).toEqual(parseReceivers(BLOCK));
+  });
+
+  it('leaves a pasted character alone in a valid file', () => {
+    expect(parseReceivers(BLOCK.replace('prod', '“prod”')).cluster).toBe('“prod”');
   });
 
   it.each([
@@ -105,6 +114,12 @@ describe('parseReceivers', () => {
     ],
     ['no YAML', `receivers: [${SECRET}`, /is not valid YAML at line 1/],
     ['a star without quotes', 'cluster: *secret', /must be quoted$/],
+    ['a no-break space', BLOCK.replace(': prod', ':\u00a0prod'), /line 1 .*U\+00A0/],
+    ['one in valid YAML', BLOCK.replace('url: ', 'url:\u00a0'), /line 5 .*U\+00A0/],
+    ['typographic quotes', BLOCK.replace('night', '“night”'), /line 3 .*U\+201C/],
+    ['a fence', ['```yaml', BLOCK, '```'].join('\n'), /line 1 .*fence/],
+    ['a closing fence', BLOCK.concat('```\n'), /line 6 .*fence/],
+    ['a fence before ---', ['```yaml', '---', BLOCK, '```'].join('\n'), /line 1 .*fence/],
     ['nothing', '', /^the file is empty/],
   ])('says what is wrong with %s, and repeats no secret', (_, text, message) => {
     expect(() => parseReceivers(text, problemKinds)).toThrow(message);
