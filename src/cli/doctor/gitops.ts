@@ -6,14 +6,7 @@ import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Cluster } from '../cluster.ts';
 import { KINDS } from '../kinds.ts';
 import type { Check, Finding } from './check.ts';
-
-const CRDS = {
-  group: 'apiextensions.k8s.io',
-  version: 'v1',
-  resource: 'customresourcedefinitions',
-  kind: 'CustomResourceDefinition',
-  namespaced: false,
-};
+import { CRDS } from './kinds.ts';
 
 const FLUX = { tool: 'Flux', least: '2.7' };
 const UNRECOGNIZED = 'releases are not traced to Git, and `git: Suspend` is refused';
