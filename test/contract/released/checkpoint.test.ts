@@ -16,6 +16,7 @@ import { releasedCheckpoint } from '../../fixtures/released/read-released.ts';
 const CHECKPOINTS = [
   ['3cc8642', '3b2495a4-0480-40b3-ac92-ae03cf6a210c', 1_798_426_037_899, 8],
   ['d81a48d', 'feb6a2e2-c455-46c0-b021-fa9e88f7d13e', 1_798_595_527_479, 16],
+  ['81d9290', 'd37be7c7-ee84-4e82-bb78-dfc907dc4200', 1_798_717_585_824, 29],
 ] as const;
 
 /** What was saved of a workload, or of a container. */
@@ -69,6 +70,7 @@ it.each(CHECKPOINTS)(
     expect(parts).toMatchObject(Array(3).fill({ savedMs }));
     const pieces = (parts as Checkpoint[]).flatMap((part) => part.pieces);
     const stored = (await entriesIn(pieces)).filter(({ uid }) => uid !== '');
+    expect(await entriesIn(pieces)).toHaveLength(restored);
 
     const engine = createEngine({ detectors: DETECTORS });
     for (const entry of stored)

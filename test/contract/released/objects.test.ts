@@ -61,7 +61,9 @@ describe.each(RELEASES)('objects that %s stored', (release) => {
 
   it('are of every kind that there was', () => {
     const kinds = releasedCrds(release).map(({ spec }) => spec.names.kind);
-    expect(new Set(objects.map(({ kind }) => kind))).toEqual(new Set(kinds));
+    // That cluster had no database.
+    const absent = release === '81d9290' ? ['QuorumGroup'] : [];
+    expect(new Set([...objects.map(({ kind }) => kind), ...absent])).toEqual(new Set(kinds));
   });
 });
 

@@ -73,8 +73,9 @@ it.each(RELEASES)(
     for (const { metadata, status } of objects.filter(({ kind }) => kind === 'Incident')) {
       const { value } = (await view('incident', reader, metadata)).incident;
       expect(value?.postMortem.markdown, metadata.name).toContain('## Timeline');
-      // Releases before 3cc8642 stored no plot.
-      if (status['plot'] === undefined) expect(value?.plots.missing).toBeDefined();
+      // Releases before 3cc8642 stored no plot. From 81d9290 on, an outage has its replicas to draw instead.
+      if (status['plot'] === undefined && Object(status['outage']).replicas === undefined)
+        expect(value?.plots.missing).toBeDefined();
     }
   },
 );
