@@ -21,7 +21,9 @@ spec:
     - { name: slow, latency: {} }
     - { name: queries, slowQuery: {} }
     - { name: crashes, crashLoop: {} }
-    - { name: outage, unavailable: {} } # needs no telemetry
+    - name: outage # needs no telemetry
+      unavailable:
+        afterChange: 10s # reports a total outage that follows a change within 30 s
     - { name: release, rolloutRegression: {} }
     - { name: stuck, deadlock: {} }
     - { name: loops, livelock: {} }

@@ -354,6 +354,13 @@ export const incidentStatusSchema = z.object({
     .max(320)
     .optional()
     .describe('Namespace and name of the Incident of which this turned out to be a symptom.'),
+  supersededBy: z
+    .string()
+    .max(320)
+    .optional()
+    .describe(
+      'Namespace and name of the Incident of a later fault, which reached the workload before this one was resolved. It does not count against the actions of this one.',
+    ),
   /** Newest evidence: figures as decimal text, names carry the unit. */
   evidence: atomicList(
     z.object({

@@ -19,6 +19,11 @@ export const unavailable = {
         .describe(
           `How long a replica may be missing, in addition to the time that it needs to start. Defaults to ${UNAVAILABLE_DEFAULTS.after}.`,
         ),
+      afterChange: durationFrom('10s', '24h')
+        .optional()
+        .describe(
+          'Shortens `after` if no request can reach a workload that served until a change. A start that the manifest explains, as with the strategy Recreate or a startup probe, still gets its time. By default, `after` always applies.',
+        ),
       nodeWithin: durationFrom('10s', '24h')
         .optional()
         .describe(

@@ -36,7 +36,8 @@ triggers:
   - name: crashes
     crashLoop: {}
   - name: outage
-    unavailable: {}
+    unavailable:
+      afterChange: 10s
   - name: release
     rolloutRegression: {}
   - name: stuck

@@ -51,6 +51,13 @@ export const RECOMMENDED_CHANGES = `
     selector: {}
   comment: pods of other controllers; only reported
 - path:
+    - triggers
+    - outage
+    - unavailable
+    - afterChange
+  value: 10s
+  comment: reports a total outage that follows a change within 30 s
+- path:
     - actions
     - back
     - rollback

@@ -191,7 +191,7 @@ export type SettleResult =
 
 /** Data that a verification can request: a live read, or a query to the analysis. */
 export type VerifyRequest =
-  | { readonly kind: 'read'; readonly request: ApiRequest & { readonly verb: 'get' } }
+  | { readonly kind: 'read'; readonly request: ApiRequest & { readonly verb: 'get' | 'list' } }
   | { readonly kind: 'query'; readonly query: AnalysisQuery };
 
 /** The response to a {@link VerifyRequest}. */

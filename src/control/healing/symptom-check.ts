@@ -4,6 +4,8 @@ import { type Disturbance, isRootOf, visibleIn } from '../../base/domain/disturb
 import { type Evidence, hasCleared } from '../../base/domain/evidence.ts';
 import { relearned } from '../../base/domain/relearned.ts';
 import { isWarmingUp, WARM_UP } from '../../base/domain/warm-up.ts';
+import { RECORDS } from '../../kubernetes/objects/healing-action.ts';
+import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { VerifyInput, VerifyResult } from './action.ts';
 import { triggerOf } from './protocol/plan-of-record.ts';
 
@@ -93,5 +95,33 @@ export const checkSymptom = (check: VerifyInput): VerifyResult => {
   // The action created new pods, which get the same warm-up allowance as any others.
   const isCold = symptom?.kind === 'symptom' && symptom.evidence && isWarmingUp(symptom.evidence);
   const overtimeMs = OVERTIME_MS + (isCold ? WARM_UP.ms : 0);
-  return elapsedMs >= windowMs + overtimeMs ? result : { kind: 'continue' };
+  return elapsedMs >= windowMs + overtimeMs
+    ? unlessSuperseded(check, result)
+    : { kind: 'continue' };
+};
+
+/** Keeps a later fault from counting against an action. The Incident has recorded whether a recovery came first. */
+export const unlessSuperseded = (
+  { record, answers }: VerifyInput,
+  result: VerifyResult,
+): VerifyResult => {
+  if (result.kind !== 'end' || result.phase === 'Succeeded') return result;
+  const { name } = record.spec.incidentRef;
+  if (answers['incidents'] === undefined) {
+    // The operator's role allows listing Incidents, but not getting one.
+    const place = { namespace: record.metadata.namespace, fieldSelector: `metadata.name=${name}` };
+    const request = { ...RECORDS, ...place, resource: 'incidents', verb: 'list' } as const;
+    return { kind: 'ask', as: 'incidents', question: { kind: 'read', request } };
+  }
+  const incidents = listAt(answers, 'incidents', 'object', 'items');
+  const status = at(
+    incidents.find((each) => textAt(each, 'metadata', 'name') === name),
+    'status',
+  );
+  const next = textAt(status, 'supersededBy');
+  if (next === '') return result;
+  if (listAt(status, 'problems').some((each) => textAt(each, 'state') === 'Firing'))
+    return inconclusive(`another fault began before a recovery could be seen: Incident ${next}`);
+  const message = `the symptom had ended; what has failed since is Incident ${next}`;
+  return { kind: 'end', phase: 'Succeeded', reason: 'Effective', message };
 };

@@ -54,6 +54,12 @@ export const actionsByIncident = oncePer(
     Map.groupBy(actions, ({ spec }) => spec.incidentRef.name),
 );
 
+/** Returns the HealingActions of an Incident, oldest first. */
+export const actionsFor = (state: ClusterState, { metadata }: Incident): readonly HealingAction[] =>
+  (actionsByIncident(state.actions(metadata.namespace)).get(metadata.name) ?? []).toSorted((a, b) =>
+    a.metadata.creationTimestamp.localeCompare(b.metadata.creationTimestamp),
+  );
+
 /**
  * Returns the containers of an Incident's workload, with those of a counted pod that a restart has taken out of its
  * ReplicaSet. A copy of the Incident in another namespace has none.

@@ -100,6 +100,8 @@ describe.each(['Application', 'Kustomization'] as const)('with a %s', (kind) => 
       }
       world.commit({ stock: 'bad002' });
       await world.until(() => world.state.actions().length === 2 && world.tagOf() === GOOD);
+      // The second rollback does not wait for the next check of the first.
+      await world.pass(15);
       expect(world.state.actions().map(({ status }) => status?.reason)).toContain('Effective');
     },
   );

@@ -4,6 +4,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { statesFrom, withPodless } from '../../../src/console/views/workloads.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
+import { DEPLOYMENTS } from '../../soak/cluster/objects.ts';
 import {
   IMAGE,
   LOST,
@@ -16,7 +17,7 @@ import {
   secondWaits,
   served,
 } from './outage-scenes.ts';
-import { OutageStage } from './outage-stage.ts';
+import { HTTP, OutageStage, type PodState } from './outage-stage.ts';
 
 let stage: OutageStage;
 const begin = (...args: ConstructorParameters<typeof OutageStage>): OutageStage => {
@@ -179,4 +180,89 @@ describe('no Incident', () => {
     expect((await stage.run(175)).incidents).toEqual([]);
     expect((await stage.run(35)).incidents).toHaveLength(1);
   });
+});
+
+describe('a total outage', () => {
+  const SOON = { afterChange: '10s' };
+  const release = (spec: object): void =>
+    void stage.server.update(DEPLOYMENTS, { namespace: 'shop', name: 'web' }, (each) =>
+      Object.assign(each.spec, spec, {
+        template: { spec: { containers: [{ name: 'app', image: 'web:2' }] } },
+      }),
+    );
+  const replace = (state: PodState, spec?: object) => (): void => {
+    if (spec) release(spec);
+    stage.server.remove(PODS, { namespace: 'shop', name: 'web-1' });
+    stage.pod('web-2', { ageS: 0, labels: { 'pod-template-hash': 'b' }, ...state });
+  };
+  const select = (): void =>
+    void stage.server.update(
+      { group: '', resource: 'services' },
+      { namespace: 'shop', name: 'web' },
+      ({ spec }) => Object.assign(spec.selector, { app: 'wbe' }),
+    );
+  const RECREATE = { strategy: { type: 'Recreate' } };
+  const probed = (probe: string, port: number, more = {}) => ({
+    container: { ...HTTP, [probe]: { httpGet: { port }, ...more } },
+  });
+  const NO_SECRET = { waiting: ['CreateContainerConfigError', 'secret "db" not found'] } as const;
+  const reasonsAfter = async (unavailable: object, change: () => void, seconds: number) => {
+    begin([{ name: 'outage', unavailable }]);
+    await stage.workload('web', 1).pod('web-1').service('web', { app: 'web' }, 8080).run(20);
+    change();
+    return (await stage.run(seconds)).incidents.map(({ status }) => status?.outage?.reason);
+  };
+
+  it.each([
+    ['ServiceSelector', select],
+    ['ConfigMissing', replace(NO_SECRET)],
+    ['ImageUnavailable', replace(IMAGE, RECREATE)],
+    ['ProbePort', replace(probed('readinessProbe', 8081), RECREATE)],
+    ['NotReady', replace(probed('readinessProbe', 8080), {})],
+  ])(
+    'that follows a change is reported within 30 s, but only with afterChange: %s',
+    async (reason, change) => {
+      expect(await reasonsAfter(SOON, change, 30)).toEqual([reason]);
+      stage.stop();
+      expect(await reasonsAfter({}, change, 60)).toEqual([]);
+    },
+  );
+
+  it.each([
+    ['nothing has changed', replace(IMAGE)],
+    ['the strategy is Recreate', replace({}, RECREATE)],
+    [
+      'no pod need be available',
+      replace({}, { strategy: { rollingUpdate: { maxUnavailable: '100%' } } }),
+    ],
+    [
+      'a startup probe allows it',
+      replace(probed('startupProbe', 8080, { failureThreshold: 30 }), {}),
+    ],
+    [
+      'the workload is new',
+      () => void stage.workload('cart', 1).pod('cart-1', { ageS: 0, ...NO_SECRET }),
+    ],
+  ])('gets the usual time if %s', async (_, change) => {
+    expect(await reasonsAfter(SOON, change, 60)).toEqual([]);
+  });
+});
+
+it('an installation reports only the crashes that go on once its database is up', async () => {
+  const EXITS = { ageS: 0, waiting: ['CrashLoopBackOff'], lastTermination: 'Error' } as const;
+  begin([
+    { name: 'outage', unavailable: {} },
+    { name: 'crashes', crashLoop: {} },
+  ]);
+  stage.workload('db', 1).pod('db-1', { ageS: 0 });
+  for (const name of ['web', 'cart']) stage.workload(name, 1).pod(`${name}-1`, EXITS);
+  expect((await stage.run(120)).incidents).toEqual([]);
+  const lastTransitionTime = new Date(stage.clock.wallMs()).toISOString();
+  await stage
+    .pod('db-1', {
+      status: { conditions: [{ type: 'Ready', status: 'True', lastTransitionTime }] },
+    })
+    .run(50);
+  await stage.pod('cart-1').pod('web-1', EXITS).run(60);
+  expect(stage.incidents.map(({ spec }) => spec.subject.workload.name)).toEqual(['web']);
 });

@@ -489,6 +489,14 @@ spec:
                               - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('10s') && duration(self) <= duration('24h')
                                 message: must be a duration from 10s to 24h, such as 90s or 1h30m
                             description: How long a replica may be missing, in addition to the time that it needs to start. Defaults to 1m.
+                          afterChange:
+                            type: string
+                            maxLength: 32
+                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('10s') && duration(self) <= duration('24h')
+                                message: must be a duration from 10s to 24h, such as 90s or 1h30m
+                            description: Shortens `after` if no request can reach a workload that served until a change. A start that the manifest explains, as with the strategy Recreate or a startup probe, still gets its time. By default, `after` always applies.
                           nodeWithin:
                             type: string
                             maxLength: 32

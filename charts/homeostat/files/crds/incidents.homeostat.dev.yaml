@@ -1130,6 +1130,10 @@ spec:
                   type: string
                   maxLength: 320
                   description: Namespace and name of the Incident of which this turned out to be a symptom.
+                supersededBy:
+                  type: string
+                  maxLength: 320
+                  description: Namespace and name of the Incident of a later fault, which reached the workload before this one was resolved. It does not count against the actions of this one.
                 evidence:
                   type: array
                   items:

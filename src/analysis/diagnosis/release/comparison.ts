@@ -10,13 +10,15 @@ import { isUndoneByAbort } from '../../../base/domain/workload-kinds.ts';
 import { type Contrast, contrastOf, shareOf } from '../../../theory/inference/contrast.ts';
 import type { FaultSeries } from '../../requests/traffic/rollout-requests.ts';
 import type { PodShare } from '../../requests/traffic/slices.ts';
-import { firstServingRun } from '../../workloads/pod-history.ts';
+import { firstServingRun, type Run } from '../../workloads/pod-history.ts';
 import type { ReleaseFacts } from './facts.ts';
 
 /** Crashes that are further apart are unrelated. */
 const CRASHES_MS = 900_000;
 /** After a longer run, a crash is as likely to come from a change in traffic or data. */
 const FIRST_RUN_MS = 300_000;
+/** A container that has run this long has started. */
+const STEADY_MS = 60_000;
 /** Two runs are alike if one is at most twice as long as the other, plus this. */
 const RUN_SLACK_MS = 10_000;
 /** The first requests of a pod are reported within this time after it is Ready, or else within two of its exports. */
@@ -66,6 +68,12 @@ const hasStartedAfterAll = (facts: ReleaseFacts): boolean => {
   return exits?.firstReadyMs !== undefined && exits.lastEndMs < exits.firstReadyMs;
 };
 
+/** Pods that exited until a dependency was up, and then ran far longer, were healthy when the release came. */
+const wasOvercome = ({ history, rollout }: ReleaseFacts, run: Run): boolean => {
+  const startedMs = history.arrivals.get(run.template)?.lastStartedMs ?? 0;
+  return run.endedMs <= startedMs && rollout.sinceMs - startedMs > STEADY_MS + 2 * run.lengthMs;
+};
+
 /**
  * A defect of the template ends every run of every pod after about the same time. A fault from outside ends a long first
  * run, and then the following ones at once.
@@ -87,11 +95,13 @@ const ofCrashes = (facts: ReleaseFacts): Comparison | null => {
     toMs: first.endedMs,
   });
   // A release that replaces a canary runs beside pods that are older than its predecessor.
-  const hasCrashedBefore = history.runs.some(
-    ({ template, endedMs }) =>
-      template !== rollout.template &&
-      endedMs > rollout.sinceMs - (template === rollout.former ? CRASHES_MS : 0),
-  );
+  const hasCrashedBefore = history.runs
+    .filter((run) => !wasOvercome(facts, run))
+    .some(
+      ({ template, endedMs }) =>
+        template !== rollout.template &&
+        endedMs > rollout.sinceMs - (template === rollout.former ? CRASHES_MS : 0),
+    );
   if (hasCrashedBefore) return found('unclear', 'pods of the previous release crashed too');
   const repeats = runs.filter(
     (run, at) => runs.findIndex(({ podUid }) => podUid === run.podUid) < at,

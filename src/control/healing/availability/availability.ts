@@ -38,7 +38,10 @@ const triggersOf = oncePer(({ metadata, spec, cluster }: HealingPolicy) =>
       ...(cluster !== undefined && { ofCluster: true }),
       trigger: each.name,
     };
-    return [{ trigger, afterMs: durationMs(after), nodeWithinMs: durationMs(nodeWithin) }];
+    const afterChangeMs = parsed.afterChange ? durationMs(parsed.afterChange) : undefined;
+    return [
+      { trigger, afterChangeMs, afterMs: durationMs(after), nodeWithinMs: durationMs(nodeWithin) },
+    ];
   }),
 );
 
@@ -146,7 +149,7 @@ export class Availability {
         const evaluation = { ...limits, nowMs, eventsOf, nodes };
         const evidence = targets.workloads.map((workload) => {
           const { uid, namespace, name } = workload.ref;
-          const key = `${uid} ${limits.afterMs} ${limits.nodeWithinMs}`;
+          const key = `${uid} ${limits.afterMs} ${limits.afterChangeMs} ${limits.nodeWithinMs}`;
           const recalled = recalledIn(state.incidents()).get(
             `${namespace}/${isBatch(workload.ref) ? uid : name}`,
           );
@@ -158,6 +161,7 @@ export class Availability {
                 state,
                 workload,
                 recalled: recalled?.service,
+                changesSince: (fromMs) => state.changes.of(workload.ref, fromMs),
                 isOfRoute: recalled?.reason === 'RouteBackend',
               },
               evaluation,

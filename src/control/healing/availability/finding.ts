@@ -17,6 +17,8 @@ export interface Finding
   readonly container?: string;
   /** It is only expected to recur, so it must not hide what is wrong now. */
   readonly isLatent?: boolean;
+  /** It has lasted for `afterChange`, and perhaps not yet for `after`. */
+  readonly followsChange?: boolean;
 }
 
 /** An Event of Kubernetes. */
@@ -46,6 +48,8 @@ export interface Past {
 export interface Evaluation {
   readonly nowMs: UnixMs;
   readonly afterMs: number;
+  /** Missing: `afterMs` also applies to a total outage that follows a change. */
+  readonly afterChangeMs?: number | undefined;
   readonly nodeWithinMs: number;
   readonly eventsOf: EventsOf;
   readonly past?: Past;

@@ -22,6 +22,9 @@ export interface PodContext {
   readonly deadlineMs: number;
   /** How long the containers of its template have taken to become Ready. */
   readonly usualStartMs: number | undefined;
+  /** What a start may take if its template has had none yet, and the same if a probe uses an undeclared port. */
+  readonly firstStartMs?: number | undefined;
+  readonly doubtfulStartMs?: number | undefined;
   /** Ports on which probes of the workload have passed. */
   readonly provenPorts: readonly Port[];
 }
@@ -197,7 +200,8 @@ const ofRunning = (
   if (hasServed) return ofUnready(pod, events);
   const wrongPort = ofProbePort(pod, context, events);
   const { startupMs = 0 } = pod;
-  const unknownMs = wrongPort === null ? UNKNOWN_START_MS : DOUBTFUL_START_MS;
+  const { firstStartMs = UNKNOWN_START_MS, doubtfulStartMs = DOUBTFUL_START_MS } = context;
+  const unknownMs = wrongPort === null ? firstStartMs : doubtfulStartMs;
   const allowedMs = Math.max(startupMs, usualStartMs === undefined ? unknownMs : 2 * usualStartMs);
   return runMs < allowedMs ? null : (wrongPort ?? ofUnready(pod, events));
 };

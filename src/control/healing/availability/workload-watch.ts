@@ -2,6 +2,7 @@
 /** Decides whether one workload is unavailable. It reads no clock and does no I/O. */
 
 import { type IncidentOutage, OUTAGE_LIMITS } from '../../../api/unavailable.ts';
+import type { WorkloadChange } from '../../../base/domain/change.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { WorkloadFacts } from '../../../base/domain/healing.ts';
 import { getsTraffic } from '../../../base/domain/healing.ts';
@@ -12,10 +13,11 @@ import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
 import { withoutNumbers } from '../../../kubernetes/client/write-status.ts';
 import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
 import type { Port } from '../../../kubernetes/objects/pod-ports.ts';
+import { CHANGED_MS, mayBreak, updatesWithGap } from './after-change.ts';
 import { Evictions, hasEnded } from './evictions.ts';
 import type { Evaluation, Finding } from './finding.ts';
 import { missingPodsFinding } from './missing-pods.ts';
-import { podFinding, startedAtMs } from './pod-findings.ts';
+import { type PodContext, podFinding, startedAtMs } from './pod-findings.ts';
 import { RouteWatch } from './routes.ts';
 import { evaluateRuns, type RunsResult } from './runs.ts';
 import { type Served, ServiceWatch } from './services.ts';
@@ -42,6 +44,12 @@ export interface Verdict {
 export interface Recalled extends Pick<IncidentOutage, 'service' | 'reason'> {
   readonly sinceMs: UnixMs;
 }
+
+type Given = Omit<Served, 'pods'> & {
+  readonly state: Pick<ClusterState, 'podsOf' | 'runsOf'>;
+  readonly isOfRoute?: boolean;
+  readonly changesSince?: (fromMs: UnixMs) => readonly WorkloadChange[];
+};
 
 /** A pod that is not Ready, or has only just become so, as it was when that was first seen. */
 interface Unsettled {
@@ -85,6 +93,9 @@ export class WorkloadWatch {
   #provenPorts: readonly Port[] = [];
   #vacancy: { readonly pods: string; readonly sinceMs: UnixMs } | undefined;
   #overdueSinceMs: UnixMs | undefined;
+  #hasServed = false;
+  /** Since when no request may have reached it. */
+  #downSinceMs: UnixMs | undefined;
   /** From when it is found unavailable until it has recovered. */
   #outage: { readonly sinceMs: UnixMs; finding?: Finding; seenMs: UnixMs } | undefined;
 
@@ -92,13 +103,7 @@ export class WorkloadWatch {
     this.#outage = recalled && { sinceMs: recalled.sinceMs, seenMs: nowMs };
   }
 
-  look(
-    given: Omit<Served, 'pods'> & {
-      readonly state: Pick<ClusterState, 'podsOf' | 'runsOf'>;
-      readonly isOfRoute?: boolean;
-    },
-    evaluation: Evaluation,
-  ): Verdict {
+  look(given: Given, evaluation: Evaluation): Verdict {
     const { state, workload } = given;
     if (evaluation.past) this.#overdueSinceMs = Number.NEGATIVE_INFINITY;
     if (isBatch(workload.ref))
@@ -121,6 +126,7 @@ export class WorkloadWatch {
     const ready = serving.length;
     if (workload.desiredReplicas === 0) {
       [this.#outage, this.#vacancy, this.#overdueSinceMs] = [undefined, undefined, undefined];
+      [this.#hasServed, this.#downSinceMs] = [false, undefined];
       return { state: 'available', ready };
     }
     // A pod of a DaemonSet stays on a node that is tainted later, and makes up for no other.
@@ -130,11 +136,13 @@ export class WorkloadWatch {
     // The Service that an Incident blames for its route is not thereby suspect itself.
     const recalled = given.isOfRoute ? undefined : given.recalled;
     const service = this.#services.look({ ...given, recalled, pods: serving }, evaluation) ?? route;
+    const isDown = ready === 0 || service !== null;
     const findings = [
+      ...this.#afterChange({ ...given, recalled }, { pods, serving, isDown }, evaluation),
       service === 'pending' ? null : service,
       this.#evictions.loop(evaluation),
       this.#ofMissing(workload, pods, evaluation),
-      ...this.#ofPods(workload, pods, ready === 0, evaluation).filter(
+      ...this.#ofPods(workload, pods, { isDown: ready === 0 }, evaluation).filter(
         (each) => isShort || evaluation.past || blocksRollout(each, workload, evaluation.nowMs),
       ),
     ].filter((each) => each !== null);
@@ -143,6 +151,47 @@ export class WorkloadWatch {
     if (this.#outage && evaluation.nowMs - this.#outage.seenMs >= CALM_MS) this.#outage = undefined;
 
     return { ...this.#verdict(findings, isWell, evaluation.nowMs), ready };
+  }
+
+  /** Looks again with the shorter wait, if a total outage follows a change. */
+  #afterChange(
+    given: Given,
+    {
+      pods,
+      serving,
+      isDown,
+    }: Record<'pods' | 'serving', readonly ObservedPod[]> & { isDown: boolean },
+    evaluation: Evaluation,
+  ): readonly Finding[] {
+    const { workload, changesSince } = given;
+    const { nowMs, afterChangeMs: afterMs } = evaluation;
+    this.#hasServed ||= !isDown;
+    this.#downSinceMs = isDown ? (this.#downSinceMs ?? nowMs) : undefined;
+    if (afterMs === undefined || this.#downSinceMs === undefined) return [];
+    const isChanged = changesSince?.(this.#downSinceMs - CHANGED_MS).some((each) =>
+      mayBreak(each, this.#hasServed),
+    );
+    const sooner = { ...evaluation, afterMs };
+    // The new pods are measured against the previous ones, and the wait counts towards their start.
+    const startMs = this.#usualStart && Math.max(0, 2 * this.#usualStart.ms - afterMs);
+    const starts = {
+      doubtfulStartMs: startMs ?? 0,
+      firstStartMs: updatesWithGap(workload) ? undefined : startMs,
+    };
+    const found =
+      serving.length > 0
+        ? [this.#services.look({ ...given, pods: serving }, sooner)]
+        : [
+            this.#ofMissing(workload, pods, sooner),
+            ...this.#ofPods(workload, pods, { isDown, ...starts }, sooner),
+          ];
+    return found.flatMap((each) => {
+      if (each === null || each === 'pending' || each.doubt || each.reason === 'NodeLost')
+        return [];
+      // Secrets are not watched, but one that a workload had and now lacks was deleted.
+      const isDeleted = this.#hasServed && each.reason === 'ConfigMissing';
+      return isChanged || isDeleted ? { ...each, followsChange: true } : [];
+    });
   }
 
   #ofRuns({ finding, isWell, note }: RunsResult, { nowMs }: Evaluation): Verdict {
@@ -161,7 +210,8 @@ export class WorkloadWatch {
     const [first] = findings.toSorted((a, b) => rank(a) - rank(b));
     this.#overdueSinceMs = first && (this.#overdueSinceMs ?? nowMs);
     if (first === undefined) return { state: isWell && !this.#outage ? 'available' : 'waiting' };
-    if (!this.#outage && nowMs - (this.#overdueSinceMs ?? nowMs) < CONFIRMATION_MS)
+    const confirmationMs = first.followsChange ? CONFIRMATION_MS / 2 : CONFIRMATION_MS;
+    if (!this.#outage && nowMs - (this.#overdueSinceMs ?? nowMs) < confirmationMs)
       return { state: 'waiting' };
     const sinceMs = this.#outage?.sinceMs ?? first.sinceMs;
     const finding =
@@ -221,7 +271,7 @@ export class WorkloadWatch {
   #ofPods(
     { ref, progressDeadlineMs = PROGRESS_DEADLINE_MS }: WorkloadFacts,
     pods: readonly ObservedPod[],
-    isDown: boolean,
+    known: Pick<PodContext, 'isDown' | 'firstStartMs' | 'doubtfulStartMs'>,
     evaluation: Evaluation,
   ): readonly Finding[] {
     const troubled = pods
@@ -247,7 +297,7 @@ export class WorkloadWatch {
       const usual = this.#usualStart;
       const context = {
         ...oldest,
-        isDown,
+        ...known,
         deadlineMs: progressDeadlineMs,
         usualStartMs: usual?.template === pod.facts.templateHash ? usual.ms : undefined,
         provenPorts: this.#provenPorts,

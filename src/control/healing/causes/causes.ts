@@ -30,23 +30,17 @@ import { type Offer, type Policies, Proposals } from '../plan/proposals.ts';
 import type { HealingOptions, HealingPorts } from '../ports.ts';
 import { Submissions } from '../submissions.ts';
 import { hasTriggerFor } from '../triggers.ts';
-import { actionsByIncident, actionsOn, containersOf, historiesIn } from '../workload-history.ts';
+import { actionsFor, actionsOn, containersOf, historiesIn } from '../workload-history.ts';
 import { type Fault, type FaultCase, namespaceOf, symptomsIn, workloadUidOf } from './cases.ts';
 import { updateDiagnosis, updateGroupDiagnosis } from './diagnosis.ts';
 import { endingOf } from './ending.ts';
-import { isLeak } from './membership.ts';
 import { isNodeLoss, isOutage, withMissingPods, withSuccessor } from './outages.ts';
-import {
-  NO_MEMORY,
-  type Observations,
-  type Opening,
-  reconcile,
-  symptomKey,
-  type Update,
-} from './reconcile.ts';
+import { isLeak, symptomKey } from './problems.ts';
+import { NO_MEMORY, type Opening, reconcile } from './reconcile.ts';
 import { ofOccurrence, recurringOf, reopened, supersedesEscalation } from './recurrence.ts';
 import { SharedCauses } from './shared-causes.ts';
 import { caseReport, inhibitedBy } from './status.ts';
+import type { Observations, Update } from './update.ts';
 
 const INTERVAL_MS = 1_000;
 
@@ -198,6 +192,11 @@ export class RootCauseController {
       groups: state.violations(),
       evidenceIn: (namespace) => evidenceOf(byNamespace.get(namespace) ?? []),
       podsOf: (uid) => state.podsOf(uid),
+      workloadsIn: (namespace) => state.workloads(namespace),
+      actionsOf: oncePer((incident: Incident) =>
+        ofOccurrence(incident, actionsFor(state, incident)),
+      ),
+      changesOf: (workload, fromMs) => state.changes.of(workload, fromMs),
       replicasOf: (incident) => replicasOf(incident, policies.get(policyUidOf(incident))),
       hasRollbackStep: ({ trigger }) =>
         (policies.get(trigger.policyUid)?.policy.spec.actions ?? []).some(
@@ -236,7 +235,7 @@ export class RootCauseController {
   }
 
   /** Reopens the Incident of a recurring fault, or creates one. Its name is derived from the onset, so a retry cannot create a duplicate. */
-  async #open({ cause, ...found }: Opening, policies: Policies): Promise<void> {
+  async #open({ cause, follows = [], ...found }: Opening, policies: Policies): Promise<void> {
     const [first] = found.symptoms;
     const { state, clock } = this.#ports;
     const policy = policies.get(first.trigger.policyUid)?.policy;
@@ -251,7 +250,7 @@ export class RootCauseController {
     const name = hashName(about?.name ?? pod.name, [
       subjectKey(first),
       beganAtMs(first),
-      closed.length,
+      closed.length + follows.filter(({ spec }) => spec.subject.workload.uid === about?.uid).length,
       // A symptom of the same workload may have begun at the same time.
       ...(isConcurrencyDetector(first.detector) ? [first.detector] : []),
     ]);
@@ -303,9 +302,7 @@ export class RootCauseController {
     const own = found?.incident === incident ? found : undefined;
     if (own && incident.status?.occurrences && supersedesEscalation(incident, own))
       return this.#reopen(incident, own);
-    const all = (actionsByIncident(state.actions(namespace)).get(name) ?? []).toSorted((a, b) =>
-      a.metadata.creationTimestamp.localeCompare(b.metadata.creationTimestamp),
-    );
+    const all = actionsFor(state, incident);
     const actions = ofOccurrence(incident, all);
     const suspicion = suspicionOf(found?.disturbance, found?.symptoms ?? []);
     const verdict = await this.#releases.verdictOn(suspicion, policies.values());

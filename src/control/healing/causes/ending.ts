@@ -140,6 +140,34 @@ const unlogged = (
     : [];
 };
 
+/** Finds the revert of a change that an Incident suspects, which may have been requested for another one. */
+const revertOfSuspect = (
+  incident: Incident,
+  histories: readonly WorkloadHistory[],
+  clearedMs: UnixMs,
+): Ending | undefined => {
+  const reverts = histories
+    .flatMap(({ actions }) => actions)
+    .filter((each) => each.spec.revert && hasActed(each) && each.status?.reason !== 'Ineffective')
+    .filter(
+      (each) =>
+        actedMs(each) >= Math.max(occurredAtMs(incident) - RECOVERY_LAG_MS, clearedMs - DELAY_MS),
+    );
+  const fix = reverts.findLast(({ spec }) =>
+    incident.status?.changes?.some(
+      ({ suspect, kind, name }) =>
+        suspect &&
+        spec.revert?.objects.some(
+          (each) => each.resource === `${kind.toLowerCase()}s` && each.name === name,
+        ),
+    ),
+  );
+  if (fix !== undefined) return { outcome: 'Healed', cause: `the ${describeAction(fix)} helped` };
+  // A call that has no span hides that the workload depends on what was restored.
+  const other = reverts.findLast((each) => actedMs(each) >= occurredAtMs(incident));
+  return other && unknown(`it may be because of the ${describeAction(other)}`);
+};
+
 /** Picks what is known to have ended the fault. @param root the workload in which the fault was */
 const fixAmong = (
   all: readonly (Candidate & { readonly uid: string })[],
@@ -175,6 +203,20 @@ const unobserved = (why: string): Ending => ({
   outcome: 'GoneByItself',
   outcomeDoubt: 'ChangesNotObserved',
 });
+
+const withoutFix = (
+  incident: Incident,
+  reach: readonly WorkloadHistory[],
+  clearedMs: UnixMs,
+): Ending => {
+  const fromMs = Math.max(occurredAtMs(incident) + SLACK_MS, clearedMs - DELAY_MS);
+  const [gap] = reach.flatMap(({ unknownSince }) => unknownSince(fromMs));
+  if (gap !== undefined) return unobserved(`changes of ${CHANGE_KINDS[gap]} were not observed`);
+  // Sampled telemetry may not show that a flag was switched back.
+  return incident.status?.diagnosis?.cause?.kind === 'Configuration'
+    ? unobserved('the suspected change was not seen to be reverted')
+    : { outcome: 'GoneByItself', cause: '' };
+};
 
 /** The next run may be a day after the fix. What else a Job depends on is not observed. */
 const endingOfRuns = (incident: Incident, [own]: readonly WorkloadHistory[]): Ending => {
@@ -218,18 +260,14 @@ const endingOfPods = (
   );
   const fix = fixAmong(all, incident, root);
   if (fix !== undefined) return fix;
-  if (LASTING.includes(status?.outage?.reason ?? ''))
+  const revert = revertOfSuspect(incident, histories, clearedMs);
+  if (LASTING.includes(status?.outage?.reason ?? '') && !revert?.outcome)
     return { outcome: 'FixedBySomeone', cause: '' };
+  if (revert !== undefined) return revert;
   if (all.length > 0) return unknown(`it may be because ${all.at(-1)?.cause}`);
   if (root && reach.every(({ uid }) => uid !== root))
     return unknown(`changes of ${cause?.name} are not visible here`);
-  const fromMs = Math.max(occurredAtMs(incident) + SLACK_MS, clearedMs - DELAY_MS);
-  const [gap] = reach.flatMap(({ unknownSince }) => unknownSince(fromMs));
-  if (gap !== undefined) return unobserved(`changes of ${CHANGE_KINDS[gap]} were not observed`);
-  // Sampled telemetry may not show that a flag was switched back.
-  return cause?.kind === 'Configuration'
-    ? unobserved('the suspected change was not seen to be reverted')
-    : { outcome: 'GoneByItself', cause: '' };
+  return withoutFix(incident, reach, clearedMs);
 };
 
 export const endingOf: typeof endingOfPods = (incident, histories, clearedMs) =>

@@ -28,12 +28,14 @@ import {
   workloadUidOf,
 } from './cases.ts';
 import { isOfLeak } from './known-causes.ts';
+import { type History, isLaterFault } from './later-faults.ts';
 import { hasOwnReason, isNodeLoss, isOutage } from './outages.ts';
 import {
   firstKeyOf,
   hasEnded,
   isAffected,
   isConfirmed,
+  isLeak,
   problemKey,
   problemsOf,
 } from './problems.ts';
@@ -46,17 +48,15 @@ const AFTER_KILL_MS = 300_000;
 const OF_LOSS = ['Network', 'Silent', 'Unavailable'];
 const HURTS_CALLERS = ['CrashLoop', 'RolloutRegression', 'SlowQuery', UNAVAILABLE];
 
-export interface Context {
+export interface Context extends History {
   /** Those that are unresolved or have only just ended. */
   readonly incidents: readonly Incident[];
   /** By the uid of the workload. */
   readonly firing: ReadonlyMap<string, readonly Evidence[]>;
   readonly hasRollbackStep: (symptom: Evidence) => boolean;
-  readonly nowMs: UnixMs;
 }
 
 export const subjectOf = ({ spec }: Incident): string => spec.subject.workload.uid;
-export const isLeak = ({ spec }: Incident): boolean => spec.since === undefined;
 
 const beganAt = ({ spec, status }: Incident, atMs: UnixMs): boolean =>
   [spec.since, status?.diagnosis?.since].some(
@@ -200,6 +200,38 @@ const keeps = (incident: Incident, symptom: Evidence, found: Fault, context: Con
   return has(problemKey(symptom)) && (isSameCause || (!isKnown && has(firstKeyOf(incident))));
 };
 
+/** Changes that cut callers off, and that one fix undoes for all of them. */
+const CUTS_OFF = ['Service', 'NetworkPolicy', 'Replicas'];
+
+const soleSuspectOf = ({ status }: Incident) => {
+  const [first, second] = status?.changes?.filter(({ suspect }) => suspect) ?? [];
+  return first && !second && CUTS_OFF.includes(first.type) ? first : undefined;
+};
+
+/** Of the Incidents that suspect the same change, finds the one to keep, unless that is `own`. */
+const withSameSuspect = (
+  own: Incident,
+  found: Fault,
+  open: readonly Incident[],
+): Incident | undefined => {
+  const change = soleSuspectOf(own);
+  if (change === undefined || own.status?.actions || hasOwnReason(found)) return undefined;
+  // A fault in the workload itself may have a remedy there.
+  if (standsAlone(found) && found.symptoms.some(isOfRequests)) return undefined;
+  const rank = (each: Incident): number =>
+    4 * Number(each.status?.actions !== undefined) +
+    2 * Number(each.spec.subject.workload.name === change.workload) +
+    Number(isConfirmed(each) && isOfRequests(each.spec));
+  const [first] = open
+    .filter((each) => {
+      const { kind, name, time } = soleSuspectOf(each) ?? {};
+      const isSame = kind === change.kind && name === change.name && time === change.time;
+      return isSame && !each.status?.foldedInto;
+    })
+    .sort((a, b) => rank(b) - rank(a) || openedAtMs(a) - openedAtMs(b));
+  return first === own ? undefined : first;
+};
+
 /** The Incident of a finding is at a blocker, or else at a workload that waits. */
 const sidesOf = ({ symptoms }: Fault): readonly string[] => {
   const uids = symptoms.map(subjectKey);
@@ -214,9 +246,9 @@ export const incidentOf = (found: Fault, context: Context): Incident | undefined
   const isOfKind = ({ spec }: Incident): boolean =>
     isFinding(found) ? spec.detector === first.detector : !isConcurrencyDetector(spec.detector);
   // An Incident that was copied to another namespace keeps the uid of the original workload.
-  const local = incidents.filter(
-    (each) => each.metadata.namespace === namespaceOf(found) && isOfKind(each),
-  );
+  const local = incidents
+    .filter((each) => each.metadata.namespace === namespaceOf(found) && isOfKind(each))
+    .filter((each) => !isLaterFault(each, found, context));
   const open = local.filter((each) => isUnresolved(each) && !isLeak(each));
   const about = (uid: string | undefined) =>
     open.find(
@@ -226,7 +258,8 @@ export const incidentOf = (found: Fault, context: Context): Incident | undefined
   if (isFinding(found)) return sidesOf(found).map(about).find(Boolean);
   const own = open.find((each) => hasSharedCause(each, found)) ?? about(workloadUidOf(found));
   const leak = leakOf(found, own, context);
-  if (leak !== undefined) return leak;
+  const ofCause = leak ?? (own && withSameSuspect(own, found, open));
+  if (ofCause !== undefined) return ofCause;
   const coinciding = isUnexplained(found)
     ? local.filter((each) => coincides(each, found, nowMs))
     : [];
@@ -240,7 +273,9 @@ export const incidentOf = (found: Fault, context: Context): Incident | undefined
   if (own !== undefined) return [own, ...coinciding].find(isConfirmed) ?? own;
   const aftermath = hasOwnReason(found)
     ? undefined
-    : incidents.find((each) => isAftermath(each, found, context));
+    : incidents.find(
+        (each) => isAftermath(each, found, context) && !isLaterFault(each, found, context),
+      );
   if (standsAlone(found)) return aftermath;
   const cause = found.disturbance?.suspects.find(({ probability }) => probability >= SURE);
   return (

@@ -14,6 +14,9 @@ import { RECOVERY_LAG_MS } from './cases.ts';
 /** After this long a higher latency is the new baseline, even for an operator process that saw it begin. */
 const NEW_BASELINE_MS = 3 * 86_400_000;
 
+/** A leak is a problem of one container, in whichever pod and run it shows. All others are of a whole workload. */
+export const isLeak = ({ spec }: Incident): boolean => spec.since === undefined;
+
 export const problemKey = (each: Evidence | Problem): string =>
   `${'workloadUid' in each ? each.workloadUid : subjectKey(each)} ${each.detector}`;
 
@@ -103,3 +106,10 @@ export const nextProblems = (
     return each.state === 'Clear' ? each : { ...each, state };
   });
 };
+
+/** Names the evidence of one trigger about one workload. */
+export const symptomKey = (evidence: Evidence): string =>
+  `${evidence.trigger.policyUid} ${evidence.trigger.trigger} ${subjectKey(evidence)}`;
+
+export const isBeingConfirmed = ({ firing, measures }: Evidence): boolean =>
+  !firing && (measures['confirmations'] ?? 0) > 0;

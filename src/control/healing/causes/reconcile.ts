@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Decides which Incidents about workloads open, which problems they have, and when they end. Pure. */
 import type { Incident, Violation } from '../../../api/incident.ts';
-import type { Problem } from '../../../api/incident-problems.ts';
 import type { MonoMs, UnixMs } from '../../../base/domain/clock.ts';
-import { type Disturbance, isRootOf, SURE } from '../../../base/domain/disturbance.ts';
+import { SURE } from '../../../base/domain/disturbance.ts';
 import type { WorkloadRef } from '../../../base/domain/entity.ts';
 import {
   beganAtMs,
@@ -11,10 +10,7 @@ import {
   isReportedByCallers,
   subjectKey,
 } from '../../../base/domain/evidence.ts';
-import { oncePer } from '../../../base/domain/once-per.ts';
-import { UNAVAILABLE } from '../../../base/domain/outage.ts';
-import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
-import { symptomUidOf } from '../../incidents/new-incident.ts';
+import { isTotal } from '../../../base/domain/outage.ts';
 import { isUnresolved } from '../../incidents/status.ts';
 import {
   closedAtMs,
@@ -27,40 +23,20 @@ import {
   mayBeOfCaller,
   namespaceOf,
   RECOVERY_LAG_MS,
-  symptomsIn,
   workloadUidOf,
 } from './cases.ts';
+import { awaitsInstallation } from './installation.ts';
 import { isOfDeadlock, isOfGroup } from './known-causes.ts';
-import { beganWithLoss, type Context, incidentOf, isLeak, subjectOf } from './membership.ts';
-import { isNodeLoss, isOutage } from './outages.ts';
-import {
-  firstKeyOf,
-  hasEnded,
-  nextProblems,
-  problemKey,
-  problemsOf,
-  type Reading,
-  readingOf,
-} from './problems.ts';
+import { isLaterFault } from './later-faults.ts';
+import { incidentOf, subjectOf } from './membership.ts';
+import { hasOwnReason, isNodeLoss } from './outages.ts';
+import { isBeingConfirmed, isLeak, problemKey, symptomKey } from './problems.ts';
+import { type Observations, update } from './update.ts';
 
 /** A symptom often fires before its root cause. After this wait the Incident is opened for the affected workload. */
 const GRACE_MS = 20_000;
 /** Pods are scraped at different moments, so with a scrape each minute a cause may fire this long after its victim. */
 const CONFIRMATION_MS = 80_000;
-
-/** What is known in one pass. */
-export interface Observations extends Pick<Context, 'hasRollbackStep' | 'nowMs'> {
-  readonly incidents: readonly Incident[];
-  readonly groups: readonly Violation[];
-  readonly firing: readonly Evidence[];
-  readonly disturbances: readonly Disturbance[];
-  /** The newest evidence about the workloads of a namespace, firing or not. */
-  readonly evidenceIn: (namespace: string) => readonly Evidence[];
-  readonly podsOf: (workloadUid: string) => readonly ObservedPod[];
-  /** The desired replicas where an Incident's trigger fired; `undefined` if that is no longer watched. */
-  readonly replicasOf: (incident: Incident) => number | undefined;
-  readonly monoMs: MonoMs;
-}
 
 /** What one pass leaves for the next. A new leader starts without it. */
 export interface Memory {
@@ -76,22 +52,8 @@ export const NO_MEMORY: Memory = { waiting: new Map(), findings: [] };
 export interface Opening extends Fault {
   /** The workload that it is about instead, which has no symptom and no Ready pod. */
   readonly cause?: WorkloadRef | undefined;
-}
-
-/** How an unresolved Incident stands. */
-export interface Update {
-  readonly incident: Incident;
-  /** The fault that keeps it open, which may belong to another Incident. */
-  readonly found: FaultCase | null;
-  /** Unexplained faults of other workloads that it lists. */
-  readonly coinciding: readonly FaultCase[];
-  readonly problems: Problem[];
-  /** The newest evidence about its outages, firing or not. */
-  readonly availability?: readonly Evidence[];
-  /** When the problems of its workload ceased to fire. */
-  readonly clearedMs: UnixMs;
-  /** Counts while there is no fault. Only `Clear` and `Gone` end the Incident. */
-  readonly recovery: Reading | { readonly state: 'Gone'; readonly message: string };
+  /** The unresolved Incidents whose faults came before this one. */
+  readonly follows?: readonly Incident[];
 }
 
 const withFirst = (found: Fault, isFirst: (each: Evidence) => boolean): Fault => {
@@ -131,9 +93,6 @@ const join = (seen: Observations, memory: Memory) => {
   return { cases, findings };
 };
 
-const isBeingConfirmed = ({ firing, measures }: Evidence): boolean =>
-  !firing && (measures['confirmations'] ?? 0) > 0;
-
 /** The first scrape of a new pod shows no rate yet, so its callers fail visibly before it does. */
 const mayFire = (each: Evidence): boolean =>
   isBeingConfirmed(each) ||
@@ -158,6 +117,16 @@ const openingOf = (fault: Fault, seen: Observations): Opening & { readonly waitM
     seen.podsOf(cause.uid).every(({ facts }) => !facts.ready || facts.deleting);
   if (isDown) return { ...found, cause, waitMs: 0 };
   const isVague = isUnexplained(found) || mayBeOfCaller(found);
+  const { outage } = found.symptoms[0];
+  // No other workload can explain it.
+  if (
+    outage &&
+    isTotal(outage) &&
+    !outage.doubt &&
+    hasOwnReason(found) &&
+    !isNodeLoss(found.symptoms[0])
+  )
+    return { ...found, waitMs: 0 };
   if (isAtCause(found) && !isVague) return { ...found, waitMs: 0 };
   const suspects = seen.evidenceIn(namespace).filter(mayFire).map(subjectKey);
   const awaitsCause = suspects.some((each) => each !== uid && (isVague || each === cause?.uid));
@@ -186,7 +155,10 @@ const open = (faults: readonly Fault[], seen: Observations, before: Memory['wait
   for (const fault of faults.toSorted(
     (a, b) => rank(a) - rank(b) || earliest(a, 'seenMs') - earliest(b, 'seenMs'),
   )) {
-    const { waitMs, ...opening } = openingOf(fault, seen);
+    const follows = seen.incidents
+      .filter((each) => each.metadata.namespace === namespaceOf(fault) && isUnresolved(each))
+      .filter((each) => isLaterFault(each, fault, seen));
+    const { waitMs, ...opening } = { ...openingOf(fault, seen), follows };
     const seenMs = earliest(fault, 'seenMs');
     const dueMs = monoMs - seenMs >= waitMs ? earliest(fault, 'dueMs') : Infinity;
     for (const each of fault.symptoms) waiting.set(problemKey(each), { seenMs, dueMs });
@@ -199,127 +171,6 @@ const open = (faults: readonly Fault[], seen: Observations, before: Memory['wait
   return { openings, waiting };
 };
 
-/** Returns whether a fault is still that of its Incident, and not just a victim that is recovering. */
-const continues = (incident: Incident, found: Fault): boolean => {
-  const { disturbance, symptoms } = found;
-  if (namespaceOf(found) !== incident.metadata.namespace) return false;
-  if (symptoms.some((each) => subjectKey(each) === symptomUidOf(incident) || isNodeLoss(each)))
-    return true;
-  const cause = incident.status?.diagnosis?.cause?.name;
-  return (
-    disturbance !== null &&
-    (isRootOf(disturbance, subjectOf(incident)) || disturbance.suspects[0].party.name === cause)
-  );
-};
-
-/** Finds a node that was lost as an Incident began, while the trigger `unavailable` has yet to report it. */
-const lostNodeOf = (incident: Incident, seen: Observations): string | null | undefined =>
-  seen
-    .evidenceIn(incident.metadata.namespace)
-    .filter((each) => each.detector === UNAVAILABLE && isBeingConfirmed(each))
-    .map(subjectKey)
-    .flatMap((uid) =>
-      seen
-        .podsOf(uid)
-        .filter(
-          ({ facts, trouble }) =>
-            trouble?.state === 'NodeLost' &&
-            !facts.deleting &&
-            beganWithLoss(incident, uid, trouble.sinceMs),
-        ),
-    )[0]?.facts.nodeName;
-
-const recoveryOf = (
-  incident: Incident,
-  problems: readonly Problem[],
-  read: (key: string) => Reading,
-  seen: Observations,
-): Update['recovery'] => {
-  const replicas = seen.replicasOf(incident);
-  if (replicas === undefined)
-    return { state: 'Gone', message: 'the workload was deleted or is no longer watched' };
-  const lasting = problems.filter((each) => each.state !== 'Clear' && !hasEnded(each, seen.nowMs));
-  if (replicas === 0)
-    return lasting.length === 0
-      ? { state: 'Gone', message: 'the workload was scaled to zero' }
-      : {
-          state: 'Firing',
-          message: 'the workload was scaled to zero, but its callers may still fail',
-        };
-  const first = read(firstKeyOf(incident));
-  if (first.state !== 'Clear') return first;
-  const own = lasting.find(({ workloadUid }) => workloadUid === symptomUidOf(incident));
-  if (own !== undefined) return read(problemKey(own));
-  const node = lostNodeOf(incident, seen);
-  const message = `the symptoms have ended, but node ${node} is still not Ready`;
-  return node ? { state: 'Firing', message } : first;
-};
-
-const byProblem = oncePer((evidence: readonly Evidence[]) => Map.groupBy(evidence, problemKey));
-
-/** @param cases the case of each firing symptom */
-const update = (
-  incident: Incident,
-  members: readonly FaultCase[],
-  cases: ReadonlyMap<string, FaultCase>,
-  seen: Observations,
-): Update => {
-  const {
-    metadata: { namespace },
-    spec,
-  } = incident;
-  const evidenceOf = (key: string) =>
-    (byProblem(seen.evidenceIn(namespace)).get(key) ?? []).filter(
-      ({ trigger }) =>
-        key !== firstKeyOf(incident) ||
-        (trigger.trigger === spec.trigger && trigger.policyName === spec.policyRef.name),
-    );
-  const caseOf = (key: string) =>
-    evidenceOf(key).flatMap((each) => cases.get(symptomKey(each)) ?? [])[0];
-  const read = (key: string): Reading => readingOf(incident, evidenceOf(key), seen.nowMs);
-  const problems = nextProblems(
-    problemsOf(incident).filter(
-      (each) => (caseOf(problemKey(each)) ?? { incident }).incident === incident,
-    ),
-    members.flatMap((found) => symptomsIn(namespace, found)),
-    (each) => read(problemKey(each)).state,
-    seen.nowMs,
-  );
-  // A confirmed cause in the workload itself says most, and an outage says more than a doubtful cause.
-  const weight = (found: Fault): number => {
-    const isOwn = workloadUidOf(found) === subjectOf(incident);
-    return (
-      4 * Number(isOwn && isAtCause(found) && !found.symptoms.every(isOutage)) +
-      2 * Number(found.symptoms.some(isOutage)) +
-      Number(isOwn)
-    );
-  };
-  const [own] = members
-    .filter((each) => continues(incident, each))
-    .sort((a, b) => weight(b) - weight(a));
-  const times = problems
-    .filter(({ workloadUid }) => workloadUid === symptomUidOf(incident))
-    .map((each) => Date.parse(each.lastTransitionTime));
-  return {
-    incident,
-    found: own ?? caseOf(firstKeyOf(incident)) ?? null,
-    coinciding: members.filter(
-      (each) =>
-        !continues(incident, each) && namespaceOf(each) === namespace && isUnexplained(each),
-    ),
-    problems,
-    availability: problems.flatMap((each) =>
-      each.detector === UNAVAILABLE ? evidenceOf(problemKey(each)) : [],
-    ),
-    clearedMs: Math.max(0, ...times) || seen.nowMs,
-    recovery: recoveryOf(incident, problems, read, seen),
-  };
-};
-
-/** Names the evidence of one trigger about one workload. */
-export const symptomKey = (evidence: Evidence): string =>
-  `${evidence.trigger.policyUid} ${evidence.trigger.trigger} ${subjectKey(evidence)}`;
-
 /** Runs one pass. `cases` has the case of each firing symptom, by {@link symptomKey}. */
 export const reconcile = (seen: Observations, memory: Memory) => {
   const { cases: all, findings } = join(seen, memory);
@@ -327,11 +178,20 @@ export const reconcile = (seen: Observations, memory: Memory) => {
     all.flatMap((found) => found.symptoms.map((each) => [symptomKey(each), found] as const)),
   );
   const members = Map.groupBy(all, (found) => found.causedBy ?? found.incident);
-  const { openings, waiting } = open(members.get(null) ?? [], seen, memory.waiting);
+  const unreported = (members.get(null) ?? []).filter((each) => !awaitsInstallation(each, seen));
+  const { openings, waiting } = open(unreported, seen, memory.waiting);
+  const byWorkload = Map.groupBy(seen.firing, subjectKey);
+  const casesAt = (uid: string) =>
+    (byWorkload.get(uid) ?? []).flatMap((each) => cases.get(symptomKey(each)) ?? []);
   const updates = seen.incidents
     .filter((each) => isUnresolved(each) && !isLeak(each))
     .map((each) =>
-      update(each, members.get(each)?.filter(({ incident }) => incident) ?? [], cases, seen),
+      update(
+        each,
+        members.get(each)?.filter(({ incident }) => incident) ?? [],
+        { cases, casesAt },
+        seen,
+      ),
     );
   return { cases, members, openings, updates, memory: { waiting, findings } };
 };

@@ -44,6 +44,7 @@ export const recurringOf = (
       (each) =>
         each.spec.since !== undefined &&
         each.status?.state === 'Resolved' &&
+        each.status.supersededBy === undefined &&
         found.symptoms.some(
           ({ detector, trigger, subject }) =>
             detector === each.spec.detector &&

@@ -32,7 +32,6 @@ import {
   isOpen,
   isSuspending,
   phaseOf,
-  revertedAtMs,
 } from '../../../kubernetes/objects/healing-action.ts';
 import { updateConcurrency } from '../../incidents/concurrency.ts';
 import { evidenceRow } from '../../incidents/evidence.ts';
@@ -67,7 +66,7 @@ import { listingCoincidences } from './coincidence.ts';
 import { doubtAbout, type Stage, updateDiagnosis } from './diagnosis.ts';
 import { describeAction, type Ending } from './ending.ts';
 import { explainedByOutage, isOutage, outageStatus } from './outages.ts';
-import type { Update } from './reconcile.ts';
+import type { Update } from './update.ts';
 
 /** Everything that the status is computed from. */
 export interface FaultCaseInput extends Pick<AdviceFacts, 'podsOf'>, Update {
@@ -120,6 +119,14 @@ const withoutSymptom = (input: FaultCaseInput): Standing => {
   }
   const state = 'Resolved';
   if (recovery.state === 'Gone') return { state, reason: 'SubjectGone', message: recovery.message };
+  if (input.supersededBy !== undefined && recovery.state !== 'Clear')
+    return {
+      state,
+      reason: 'Merged',
+      outcome: 'Merged',
+      foldedInto: input.supersededBy,
+      message: recovery.message,
+    };
   if (recovery.state === 'Firing') return open('Detected', recovery.message);
   if (recovery.state === 'Unknown')
     return open('NoData', `cannot determine whether the problem is over: ${recovery.message}`);
@@ -229,18 +236,14 @@ const withSymptom = (
     : whyNoStep(found, shown);
 };
 
-/** A suspension keeps its Incident open, so the next release may fail before that is resolved. */
-const isOvertaken = (last: HealingAction | undefined, { symptoms }: FaultCase): boolean =>
-  last?.status?.phase === 'Succeeded' &&
-  last.status.suspension?.reason === 'FixedInGit' &&
-  !isSuspending(last) &&
-  symptoms.every((each) => beganAtMs(each) > (revertedAtMs(last) ?? 0));
-
 /** @param shown the diagnosis in the Incident, which the message must agree with */
 const standingOf = (input: FaultCaseInput, shown: IncidentDiagnosis | null): Standing => {
   const { incident, found, actions } = input;
   const record = actions.findLast(isOpen);
-  if (record !== undefined) {
+  if (
+    record !== undefined &&
+    (input.supersededBy === undefined || phaseOf(record) !== 'Verifying')
+  ) {
     const reason = phaseOf(record);
     const notice = noticeOf(record, incident.status?.gitBaseline);
     const progress = [`the ${describeAction(record)} is in progress`, notice];
@@ -253,14 +256,6 @@ const standingOf = (input: FaultCaseInput, shown: IncidentDiagnosis | null): Sta
       : { state: 'Mitigating', reason, message: progress.filter(Boolean).join('; ') };
   }
   if (found === null) return withoutSymptom(input);
-  if (isOvertaken(actions.at(-1), found))
-    return {
-      state: 'Resolved',
-      reason: 'Effective',
-      outcome: 'Healed',
-      message:
-        'the rollback helped, and Git has replaced the release. What fails now gets an Incident of its own',
-    };
   const cause = found.causedBy ?? found.incident;
   if (cause === null) return open('Detected', 'the root cause appears to be in another workload');
   const { uid, namespace, name } = cause.metadata;
@@ -384,6 +379,7 @@ const ownReport = (input: FaultCaseInput): IncidentReport => {
   const standing = withHistory(standingOf(input, diagnosis), before);
   return {
     problems: input.problems,
+    supersededBy: input.supersededBy,
     evidence: before.evidence ?? symptoms?.slice(0, 4).map(evidenceRow),
     concurrency: updateConcurrency(namespace, before.concurrency, findings, stage === 'settled'),
     outage: withReplicas(

@@ -102,6 +102,12 @@ describe('a release whose pods crash', () => {
     expect(verdictOn(single().run(60).crash('c', 3))).toBe('None');
   });
 
+  it('is blamed if the previous pods exited only at their start, and have run since', () => {
+    const web = settled('RolloutRegression').put('e').run(5).crash('e', 3).run(180);
+    web.put('c', V2).remove('a', 'b', 'e');
+    expect(verdictOn(web.run(5).crash('c', 3))).toBe('Contrast');
+  });
+
   it('is not blamed if the previous pods crashed too', () => {
     const web = settled('RolloutRegression').crash('a').put('c', V2).remove('a', 'b');
     expect(verdictOn(web.run(5).crash('c', 3))).toBe('None');

@@ -101,6 +101,16 @@ describe('a fault of web from minute 29 to 40', () => {
       },
     ],
   });
+  const revert = (name: string) => ({
+    actions: action('revert', 39).actions.map((each) => ({
+      ...each,
+      spec: {
+        ...each.spec,
+        incidentRef: { name: 'other' },
+        revert: { objects: [{ resource: 'services', name }] },
+      },
+    })),
+  });
   const [FIXED, GONE] = ['FixedBySomeone', 'GoneByItself'];
   const UNSEEN = 'GoneByItself ChangesNotObserved';
 
@@ -113,6 +123,8 @@ describe('a fault of web from minute 29 to 40', () => {
     ['Code', 'an unread edit', GONE, { changes: [change('ConfigMap', 39, { effectiveMs: null })] }],
     ['Code', 'a step of an autoscaler', undefined, edits('Replicas', 39)],
     ['Code', 'a deleted pod', FIXED, { pods: [pod('next', 39)] }],
+    ['Code', 'the revert of its suspect for another Incident', 'Healed', {}, revert('db')],
+    ['Code', 'another revert', undefined, {}, revert('mail')],
     ['Code', 'a release elsewhere', GONE, {}, edits('Template', 39)],
     ['Silent', 'a release elsewhere', undefined, {}, edits('Template', 39)],
     ['Network', 'a release that is replaced elsewhere', FIXED, {}, edits('Template', 29, 39)],
@@ -140,6 +152,7 @@ describe('a fault of web from minute 29 to 40', () => {
       status: {
         openedAt: at(30),
         diagnosis: { since: at(29), cause, ...(kind !== cause.kind && { doubt: 'weak' }) },
+        changes: [{ kind: 'Service', name: 'db', suspect: true }],
         problems: [{ workloadUid: 'web' }],
         current: { pod: { uid: 'first' } },
         occurrences: { template: 'old' },

@@ -9,7 +9,7 @@ import type { SeenWorkload } from '../../../gather/workloads.ts';
 import type { Action, ActionFacts, Intent } from '../../action.ts';
 import { nodeAtRisk } from '../../node-at-risk.ts';
 import { stateAtRisk } from '../../state-at-risk.ts';
-import { checkSymptom } from '../../symptom-check.ts';
+import { checkSymptom, unlessSuperseded } from '../../symptom-check.ts';
 import {
   evict,
   evictedBy,
@@ -129,7 +129,7 @@ export const restart: Action<'restart', RestartParams> = {
   verify: (input) => {
     const { type, since } = input.record.spec.cause;
     if (type === DEADLOCK) return checkDeadlock(input);
-    if (type === UNAVAILABLE) return checkReady(input);
+    if (type === UNAVAILABLE) return unlessSuperseded(input, checkReady(input));
     return since === undefined ? check(input) : checkSymptom(input);
   },
   undo: {

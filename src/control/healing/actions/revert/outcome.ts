@@ -10,6 +10,7 @@ import { phaseOf, RECORDS } from '../../../../kubernetes/objects/healing-action.
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import type { SettleInput, SettleResult, VerifyInput, VerifyResult } from '../../action.ts';
 import { serves, settleRollout } from '../../rollout/progress.ts';
+import { unlessSuperseded } from '../../symptom-check.ts';
 import { MIN_CRASHES } from './approval.ts';
 
 export const INCIDENTS = { ...RECORDS, resource: 'incidents' } as const;
@@ -64,5 +65,5 @@ export const verify = (check: VerifyInput): VerifyResult => {
     return { ...end, phase: 'Inconclusive', reason: 'TooFewSamples', message };
   }
   const message = `${firing.workload} still has the symptom ${firing.detector}; the restored values stay, so apply your manifest again if the change was right`;
-  return { ...end, phase: 'Failed', reason: 'Ineffective', message };
+  return unlessSuperseded(check, { ...end, phase: 'Failed', reason: 'Ineffective', message });
 };

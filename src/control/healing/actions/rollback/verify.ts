@@ -1,29 +1,8 @@
-// SPDX-License-Identifier: Apache-2.0
-/**
- * Verifies a rollback. Once a fix in Git has ended its suspension, the next release may come at any time, and what that
- * does says nothing about the rollback. So the rest of the window is not waited for.
- */
-import { isRootOf } from '../../../../base/domain/disturbance.ts';
 import { durationMs } from '../../../../base/domain/duration.ts';
-import { beganAtMs } from '../../../../base/domain/evidence.ts';
-import { RECORDS, revertedAtMs } from '../../../../kubernetes/objects/healing-action.ts';
+import { RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import type { VerifyInput, VerifyResult } from '../../action.ts';
-import { checkSymptom, verdictSoFar } from '../../symptom-check.ts';
-
-/** Returns whether all that fails now began after the rollback, and with a release. */
-const isOfNextRelease = ({ record, answers: { symptom, diagnosis } }: VerifyInput): boolean => {
-  if (symptom?.kind !== 'symptom' || diagnosis?.kind !== 'disturbances') return false;
-  const revertedMs = revertedAtMs(record) ?? Number.POSITIVE_INFINITY;
-  const own = diagnosis.disturbances.filter(
-    (each) => each.doubt === null && isRootOf(each, record.spec.workload.uid),
-  );
-  return (
-    own.some(({ suspects: [{ kind, release }] }) => kind === 'Rollout' || release !== undefined) &&
-    own.every(({ onsetMs }) => onsetMs > revertedMs) &&
-    (symptom.evidence?.firing !== true || beganAtMs(symptom.evidence) > revertedMs)
-  );
-};
+import { checkSymptom, unlessSuperseded, verdictSoFar } from '../../symptom-check.ts';
 
 /** Evaluates one check, or requests the data that is still missing. */
 export const verify = (check: VerifyInput): VerifyResult => {
@@ -40,9 +19,6 @@ export const verify = (check: VerifyInput): VerifyResult => {
   }
   if (at(stored, 'object', 'status', 'suspension', 'reason') !== 'FixedInGit')
     return checkSymptom(check);
-  const result = verdictSoFar(check);
-  if (result.kind !== 'end' || result.phase === 'Succeeded') return result;
-  if (!isOfNextRelease(check)) return checkSymptom(check);
-  const message = 'the symptom had ended; what fails now began with the next release from Git';
-  return { kind: 'end', phase: 'Succeeded', reason: 'Effective', message };
+  const result = unlessSuperseded(check, verdictSoFar(check));
+  return result.kind !== 'end' || result.phase === 'Succeeded' ? result : checkSymptom(check);
 };

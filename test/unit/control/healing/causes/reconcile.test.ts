@@ -9,11 +9,10 @@ import { updateDiagnosis } from '../../../../../src/control/healing/causes/diagn
 import { firstKeyOf, problemKey } from '../../../../../src/control/healing/causes/problems.ts';
 import {
   NO_MEMORY,
-  type Observations,
   type Opening,
   reconcile,
-  type Update,
 } from '../../../../../src/control/healing/causes/reconcile.ts';
+import type { Observations, Update } from '../../../../../src/control/healing/causes/update.ts';
 import { nextStatus } from '../../../../../src/control/incidents/status.ts';
 import { disturbanceAt, errorsIn } from '../../../../model/disturbances.ts';
 import { Dice } from '../../../../soak/dice.ts';
@@ -107,7 +106,7 @@ const written = (update: Update, nowMs: number): Incident => {
     diagnosis: updateDiagnosis(metadata.namespace, found, status?.diagnosis, { stage: 'open' }),
     foldedInto: found.incident === incident ? undefined : found.incident?.metadata.uid,
   };
-  const state = isEnding(update) ? 'Resolved' : 'Open';
+  const state = isEnding(update) || update.supersededBy ? 'Resolved' : 'Open';
   return { ...incident, status: nextStatus(incident, { state, problems, ...ofFault }, nowMs) };
 };
 
@@ -127,6 +126,9 @@ const play = (seed: number, namespaces = ['shop']) => {
       podsOf: () => [{ facts: { ready: true } }] as never,
       replicasOf: ({ spec }) =>
         Number(now.every(({ stopped }) => stopped !== spec.subject.workload.uid)),
+      workloadsIn: () => [],
+      actionsOf: () => [],
+      changesOf: () => [],
       hasRollbackStep: () => true,
       nowMs,
       monoMs: nowMs,
@@ -220,4 +222,88 @@ it('decides the same beside another namespace with the same names', () => {
       RUNS[seed - 1]!.at(-1)!.seen.incidents,
     );
   }
+});
+
+/** Plays the evidence that a script gives for each step, and returns the passes. */
+const playScript = (
+  steps: number,
+  script: (
+    step: number,
+  ) => readonly (readonly [
+    name: string,
+    detector: string,
+    sinceStep: number | null,
+    isSuspect?: boolean,
+  ])[],
+  amend = (incident: Incident): Incident => incident,
+) => {
+  let [incidents, memory] = [[] as Incident[], NO_MEMORY];
+  const { seen: calm } = RUNS[0]!.at(-1)!;
+  const { evidence: all } = historyOf('shop', 1)[0]!;
+  return Array.from({ length: steps }, (_, step) => {
+    const nowMs = step * STEP_MS;
+    const evidence = script(step).map(([name, detector, since, isSuspect]) => {
+      const { subject, trigger } = all.find(
+        (each) => problemKey(each) === `shop/${name} ${detector}`,
+      )!;
+      const found = errorsIn(subject, trigger, since && since * STEP_MS, nowMs);
+      return {
+        ...found,
+        detector,
+        ...(isSuspect && { firing: false, measures: { confirmations: 1 } }),
+      };
+    });
+    const firing = evidence.filter((each) => each.firing);
+    const result = reconcile(
+      {
+        ...calm,
+        incidents,
+        firing,
+        disturbances: [],
+        evidenceIn: () => evidence,
+        replicasOf: () => 1,
+        nowMs,
+        monoMs: nowMs,
+      },
+      memory,
+    );
+    const updated = new Map(
+      result.updates.map((each) => [each.incident, amend(written(each, nowMs))]),
+    );
+    incidents = [
+      ...incidents.map((each) => updated.get(each) ?? each),
+      ...result.openings.map((each) => created(each, nowMs)),
+    ];
+    memory = result.memory;
+    return result.updates;
+  });
+};
+
+it('does not take requests that fail at once for the end of a slowdown', () => {
+  const passes = playScript(20, (step) => [
+    ['web', 'Latency', step < 10 ? 0 : null],
+    ['web', 'ErrorRate', step < 9 ? null : 9, step >= 9 && step < 12],
+  ]);
+  expect(passes.flat().filter(isEnding)).toEqual([]);
+  expect(passes.slice(3).filter(({ length }) => length === 0)).toEqual([]);
+  expect(passes.at(-1)).toMatchObject([{ incident: { spec: { detector: 'ErrorRate' } } }]);
+});
+
+it.each([
+  [1, () => 'db'],
+  [3, ({ spec }: Incident) => spec.subject.workload.name],
+])('keeps %i Incidents for as many deleted Services', (count, nameOf) => {
+  const suspecting = (incident: Incident): Incident => {
+    const changes = [
+      { type: 'Service', kind: 'Service', name: nameOf(incident), fields: [], suspect: true },
+    ];
+    return { ...incident, status: { ...incident.status!, changes } };
+  };
+  const passes = playScript(
+    10,
+    () => NAMES.slice(1).map((name) => [name, 'CrashLoop', 0]),
+    suspecting,
+  );
+  for (const updates of passes.slice(-3))
+    expect(new Set(updates.map(({ found }) => found?.incident)).size).toBe(count);
 });
