@@ -53,6 +53,12 @@ const WORKERS = IS_BACKGROUND ? 2 : 3;
 /** In the background a test may get almost no CPU until the tests with real programs have ended. */
 const timeoutMs = (minutes: number): number => (IS_BACKGROUND ? 60 : minutes) * MINUTE;
 
+const LARGE_YOUNG_HEAP = [
+  '--min-semi-space-size=64',
+  '--max-semi-space-size=128',
+  '--single-threaded-gc',
+];
+
 const kinds: readonly Kind[] = [
   { name: 'unit', minutes: ofLength(6, 20), isolate: false },
   { name: 'contract', minutes: ofLength(6, 20), isolate: false },
@@ -90,6 +96,8 @@ export default defineConfig({
         hookTimeout: timeoutMs(minutes),
         maxWorkers: name in ALONE ? 1 : WORKERS,
         pool: 'forks',
+        // Fewer collections and threads. Not for all tests, since some measure or limit memory.
+        execArgv: IS_BACKGROUND ? LARGE_YOUNG_HEAP : [],
         isolate,
         server: { deps: { external: mocksModules ? [] : [LOADED_BY_NODE] } },
         // Those that draw values are among these.
