@@ -44,9 +44,12 @@ const pod = object('Pod', {
   ready: { kind: 'bool' },
 });
 
+/** With more, a rule that reads `pods` is Unknown. */
+export const MAX_PODS = 1_000;
+
 /** The variables that need no binding. */
 export const VARIABLES: Variables = {
-  pods: { kind: 'list', element: pod, maxItems: 1000 },
+  pods: { kind: 'list', element: pod, maxItems: MAX_PODS },
   replicas: { kind: 'int' },
   requests: REQUESTS,
   workload: object('workload', { kind: NAME, metadata: object('metadata', metadata) }),

@@ -2,9 +2,11 @@
 /** What acts on a workload, and is not in its model. */
 import { actionOf, detectorOf } from '../../api/healing-policy.ts';
 import { UNAVAILABLE } from '../../base/domain/outage.ts';
+import { MAX_PODS } from '../safety/cel-variables.ts';
+import { objectText } from './finding.ts';
 import type { Invariants } from './model/invariants.ts';
-import type { Model } from './model/model.ts';
 import type { World } from './model/world.ts';
+import type { Explored } from './properties/violation.ts';
 
 /** Any other action counts as left out, also one that is added later. */
 const MODELLED = ['restart', 'resize', 'rollback', 'autoscale'];
@@ -23,7 +25,13 @@ export const stepsLeftOut = ({ policies }: World): Invariants['notExplored'] =>
   });
 
 /** Says why a finished search still does not show that its properties hold; `null`: it does. */
-export const whyPartial = ({ world, invariants }: Model): string | null => {
+export const whyPartial = ({ model, graph }: Explored): string | null => {
+  const { world, invariants, limit } = model;
+  if (limit.mattersTo !== null && graph.states.some(({ replicas }) => replicas >= limit.replicas))
+    return `it may reach ${limit.reachable} replicas, and ${limit.mattersTo} was checked only up to ${limit.replicas}: lower the maximum`;
+  const costly = invariants.checked.find((each) => each.hasHitLimit());
+  if (costly !== undefined)
+    return `${objectText(costly.id)} exceeds the limits of a CEL rule (${MAX_PODS} pods, and its steps) at some sizes: simplify it, or use a built-in rule such as \`minReady\``;
   const reverts = world.policies.some(({ value }) =>
     value.spec.actions.some((step) => 'revert' in step),
   );

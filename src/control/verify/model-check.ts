@@ -51,7 +51,9 @@ const boundsOf = ({ model, graph }: Explored, { maxStates }: Limits): string => 
   const isSized = !model.world.inventory.isAssumed || sizes.length > 1;
   return [
     isSized ? `replicas ${sizes.join(', ')}` : 'only the rules of its policies',
-    ...(model.mostReplicas > MAX_REPLICAS ? [`not beyond ${MAX_REPLICAS} replicas`] : []),
+    ...(model.limit.reachable > model.limit.replicas
+      ? [`not beyond ${model.limit.replicas} replicas`]
+      : []),
     ...(model.faults.length > 0 ? [`loss of one ${model.faults.join(' or ')}`] : []),
   ].join('; ');
 };
@@ -86,7 +88,7 @@ export const modelCheck = (
   return {
     violations,
     notExplored: [...model.invariants.notExplored, ...stepsLeftOut(model.world)],
-    partial: whyPartial(model),
+    partial: whyPartial(explored),
     isComplete: cutBy === null,
     states: states.length,
     bounds: boundsOf(explored, limits),

@@ -21,7 +21,7 @@ import { type Autoscaler, scalingStep } from './horizontal.ts';
 import { isOutranked } from './problems.ts';
 import type { Snapshots } from './snapshots.ts';
 import { type Actor, cachedBy, type State } from './state.ts';
-import { MAX_REPLICAS, type World } from './world.ts';
+import type { World } from './world.ts';
 
 /** The step that scales a workload. */
 export interface ScalingRule {
@@ -121,7 +121,7 @@ const decide = (
 ): ScalingDecision => {
   const scaling = scalingFacts(snapshots, rule, state);
   const { value: from, bounds } = scaling.owner;
-  const wanted = Math.min(MAX_REPLICAS, rule.max, Math.max(rule.min, state.load));
+  const wanted = Math.min(snapshots.world.maxReplicas, rule.max, Math.max(rule.min, state.load));
   const isOwnersChoice = wanted === 1 && bounds?.min === 0 && !rule.step.params.minReplicas;
   const proposal: ScalingProposal = {
     from,

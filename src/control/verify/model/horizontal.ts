@@ -12,7 +12,7 @@ import { at, listAt, textAt } from '../../../kubernetes/objects/raw-json.ts';
 import { SCALERS, scalerAsOwner } from '../../../kubernetes/objects/replica-owner.ts';
 import type { Manifest } from '../manifest.ts';
 import type { Actor, State, Step } from './state.ts';
-import { MAX_REPLICAS, type World } from './world.ts';
+import type { World } from './world.ts';
 
 /** An HPA or a ScaledObject. */
 export interface Autoscaler extends Manifest {
@@ -117,7 +117,7 @@ const wishOf = (scaler: Autoscaler, state: State, isAmbiguous: boolean): Wish | 
 
 /** Builds the move in which somebody sets the replicas. */
 export const scalingStep = (world: World, state: State, actor: string, wish: Wish): Step[] => {
-  const replicas = Math.min(wish.replicas, MAX_REPLICAS);
+  const replicas = Math.min(wish.replicas, world.maxReplicas);
   if (replicas === state.replicas) return [];
   const event = () =>
     `scales from ${state.replicas} to ${counted(replicas, 'replica')}: ${wish.why}`;

@@ -2,6 +2,7 @@
 /** Decides which InvariantSpecs the model can evaluate, and evaluates them with the operator's own code. */
 import { type InvariantSpec, invariantOf } from '../../../api/invariant-spec.ts';
 import { textAt } from '../../../kubernetes/objects/raw-json.ts';
+import { MAX_PODS } from '../../safety/cel-variables.ts';
 import { boundBy, evaluateInvariant, isTemporal } from '../../safety/evaluate-invariants.ts';
 import type { InvariantResult } from '../../safety/invariant.ts';
 import type { ObjectId } from '../finding.ts';
@@ -12,6 +13,8 @@ import { cachedBy, podsKey, type State } from './state.ts';
 /** An InvariantSpec that is checked in every state. */
 export interface ModelledInvariant extends Parsed<InvariantSpec> {
   readonly resultIn: (state: State) => InvariantResult;
+  /** Whether an evaluation so far was cut short, and so may have hidden a violation. */
+  readonly hasHitLimit: () => boolean;
 }
 
 /** The InvariantSpecs of a workload, by what the model does with them. */
@@ -57,11 +60,16 @@ export const invariantsOf = (
   sizes: readonly number[],
 ): Invariants => {
   const all = snapshots.world.inventory.invariants.map((each) => {
+    const readsPods = /\bpods\b/.test(textAt(each.value.spec, 'cel', 'expression'));
+    let hasHitLimit = false;
     const resultIn = cachedBy(podsKey, (state) => {
       const present = { ...snapshots.podsIn(state), isPresent: true };
-      return evaluateInvariant(each.value, present, snapshots.invariantInputs(state, []));
+      const result = evaluateInvariant(each.value, present, snapshots.invariantInputs(state, []));
+      const hasTooMany = readsPods && present.pods.length > MAX_PODS;
+      hasHitLimit ||= result.verdict === 'Unknown' && (result.limit !== undefined || hasTooMany);
+      return result;
     });
-    const modelled = { ...each, resultIn };
+    const modelled = { ...each, resultIn, hasHitLimit: () => hasHitLimit };
     return { ...modelled, reason: whyNotExplored(modelled, initial, sizes) };
   });
   const checked = all.filter(({ reason }) => reason === null || reason === REASONS.data);

@@ -7,6 +7,7 @@ import { Healing } from './healing.ts';
 import { type Autoscaler, autoscalerOf, gitActor, horizontalActor } from './horizontal.ts';
 import { type Invariants, invariantsOf } from './invariants.ts';
 import { problemsOf } from './problems.ts';
+import { type ReplicaLimit, replicaLimitOf } from './replica-limit.ts';
 import { Snapshots } from './snapshots.ts';
 import { type Actor, type Label, type Problem, type State, stateKey } from './state.ts';
 import {
@@ -30,8 +31,7 @@ export interface Model extends System<State, Label> {
   readonly problems: readonly Problem[];
   readonly healing: Healing;
   readonly scaling: ReturnType<typeof scalingOf> | null;
-  /** The highest bound of whoever scales it, which may be beyond what is explored. */
-  readonly mostReplicas: number;
+  readonly limit: ReplicaLimit;
   /** The kinds of faults that are explored. */
   readonly faults: readonly string[];
 }
@@ -56,12 +56,16 @@ const initialOf = (
 };
 
 /** No load, the most that anybody scales to, and two levels between, one odd and one even for most bounds. */
-const loadsOf = ({ replicas }: State, ranges: readonly { min: number; max: number }[]) => {
+const loadsOf = (
+  { replicas }: State,
+  ranges: readonly { min: number; max: number }[],
+  limit: number,
+) => {
   if (ranges.length === 0) return [];
   const min = Math.min(...ranges.map((each) => each.min));
-  const max = Math.min(MAX_REPLICAS, Math.max(...ranges.map((each) => each.max)));
+  const max = Math.min(limit, Math.max(...ranges.map((each) => each.max)));
   const levels = [replicas, 0, max, Math.min(max, min + 1), Math.ceil((min + max) / 2)];
-  return [...new Set(levels.map((each) => Math.min(each, MAX_REPLICAS)))];
+  return [...new Set(levels.map((each) => Math.min(each, limit)))];
 };
 
 /** A conflict over the resources has been shown by then, and nothing new follows from it. */
@@ -91,13 +95,20 @@ const combined =
 const NO_INVARIANTS: Invariants = { checked: [], gates: [], notExplored: [] };
 
 /** Builds the model; `null` if the workload has more replicas than are explored. */
-export const modelOf = (world: World): Model | null => {
-  const { inventory } = world;
+export const modelOf = (given: World): Model | null => {
+  const { inventory } = given;
   const scalers = inventory.autoscalers.map(autoscalerOf);
-  const rule = scalingRuleOf(world, scalers);
-  const initial = initialOf(world, scalers, rule);
+  const rule = scalingRuleOf(given, scalers);
+  const initial = initialOf(given, scalers, rule);
   if (initial.replicas > MAX_REPLICAS) return null;
-  const loads = loadsOf(initial, rule === null ? scalers : [...scalers, rule]);
+  const ranges = rule === null ? scalers : [...scalers, rule];
+  const limit = replicaLimitOf(
+    given,
+    initial.replicas,
+    Math.max(0, ...ranges.map(({ max }) => max)),
+  );
+  const world = { ...given, maxReplicas: limit.replicas };
+  const loads = loadsOf(initial, ranges, limit.replicas);
   const snapshots = new Snapshots(world, initial.replicas);
   const isSized =
     !inventory.isAssumed || scalers.length > 0 || rule?.step.params.minReplicas !== undefined;
@@ -140,7 +151,7 @@ export const modelOf = (world: World): Model | null => {
     healing,
     scaling,
     initial,
-    mostReplicas: Math.max(rule?.max ?? 0, ...scalers.map(({ max }) => max)),
+    limit,
     key: stateKey,
     faults: [...new Set(faults.map(({ kind }) => kind))],
     moves,

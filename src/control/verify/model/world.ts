@@ -27,7 +27,7 @@ export const HOSTNAME = 'kubernetes.io/hostname';
 export const ZONES = ['a', 'b', 'c'] as const;
 /** The revision that the pods run. */
 export const CURRENT_HASH = 'current';
-/** The most replicas that are explored. */
+/** The most replicas that a workload may start with, and how far autoscalers are usually followed. */
 export const MAX_REPLICAS = 1_000;
 
 const DAY_MS = 86_400_000;
@@ -46,6 +46,8 @@ export interface World extends Circumstances {
   readonly hasZones: boolean;
   /** Whether anti-affinity or a spread constraint asks for different nodes, be it only as a preference. */
   readonly isSpread: boolean;
+  /** No move goes beyond this. */
+  readonly maxReplicas: number;
   pods(replicas: number): readonly PodFacts[];
   nodes(replicas: number): readonly NodeFacts[];
 }
@@ -169,6 +171,7 @@ export const worldOf = (inventory: Inventory, circumstances: Circumstances): Wor
     groupKind,
     hasZones: hasZoneRule || keys.includes(ZONE),
     isSpread: keys.length > 0,
+    maxReplicas: MAX_REPLICAS,
     pods: sequence((index) => {
       const name = `${pod.name}-${index}`;
       return { ...pod, name, uid: name, nodeName: `node-${index}` };
