@@ -27,6 +27,8 @@ export interface GroupAccess {
 
 export interface SqlLogin extends Login {
   readonly database: string;
+  /** With it, the server must offer TLS and a certificate that this authority has signed. */
+  readonly ca?: string;
 }
 
 interface Login {

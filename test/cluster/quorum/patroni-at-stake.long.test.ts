@@ -75,6 +75,26 @@ test('with a consumer and an archiver it asks, and after an approval says what b
   expect(await lostInHandover()).toEqual([]);
 });
 
+test('while consumers are away, it asks only for the slot that the replicas lack', async () => {
+  const { world, patroni, until, pass, decision, lostInHandover } = await start({
+    slots: { kept: { type: 'logical', database: 'postgres', plugin: 'pgoutput' } },
+  });
+  const slotsOn = (name: string) =>
+    patroni
+      .sql(name, "SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'logical'")
+      .catch(() => '');
+  await patroni.sql('db-0', "SELECT pg_create_logical_replication_slot('cdc', 'pgoutput')");
+  for (const name of ['db-1', 'db-2']) await until(() => slotsOn(name));
+  // Until the next login.
+  await pass(12);
+  world.leak();
+  const { asked, done } = await decision();
+  expect([asked?.match(/\b(cdc|kept)\b/g), done]).toEqual([['cdc'], []]);
+  await patroni.sql('db-0', "SELECT pg_drop_replication_slot('cdc')");
+  expect(await lostInHandover()).toEqual([]);
+  expect(await slotsOn(world.status.leader!)).toBe('kept');
+});
+
 test('an asynchronous switchover waits for approval, and then loses no write', async () => {
   const { world, decision, lostInHandover } = await start({ synchronous_mode: false });
   world.leak();

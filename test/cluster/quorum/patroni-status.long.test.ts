@@ -6,6 +6,7 @@ import pg from 'pg';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import type { SqlLogin } from '../../../src/base/domain/quorum.ts';
 import { createPatroniAdapter } from '../../../src/control/quorum/adapters/patroni/adapter.ts';
+import { catalogOf, loginQuery } from '../../../src/control/quorum/adapters/patroni/login-query.ts';
 import { queryOnce } from '../../../src/control/quorum/adapters/patroni/postgres.ts';
 import { PATIENCE_MS } from '../../patience.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
@@ -18,6 +19,8 @@ const LOGIN = { user: 'homeostat', password: 'pä ss,ﬁ=', database: 'postgres'
 const HBA = `host all postgres,app all trust
 host replication all all trust
 host all clear all password
+hostnossl all plain all md5
+hostssl all plain all reject
 hostssl all all all md5
 `;
 
@@ -34,7 +37,11 @@ beforeAll(async () => {
     ttl: 300,
     postgresql: { parameters: { max_connections: 25 } },
   });
-  const { certFile, keyFile } = await plane.pki.issue({ name: 'sql', commonName: 'sql' });
+  const { certFile, keyFile } = await plane.pki.issue({
+    name: 'sql',
+    commonName: 'sql',
+    addresses: ['sql.test'],
+  });
   for (const [name, text] of Object.entries({
     'server.crt': readFileSync(certFile),
     'server.key': readFileSync(keyFile),
@@ -43,7 +50,7 @@ beforeAll(async () => {
     writeFileSync(join(plane.dir, 'db-0', name), text, { mode: 0o600 });
   const role = (name: string) => `CREATE ROLE ${name} LOGIN PASSWORD '${LOGIN.password}'`;
   await admin(
-    ...['homeostat', 'app', 'clear'].map(role),
+    ...['homeostat', 'app', 'clear', 'plain'].map(role),
     `${role('limited')} CONNECTION LIMIT 0`,
     `SET password_encryption = md5; ${role('old')}`,
     'CREATE TABLE writes (); GRANT ALL ON writes TO app',
@@ -103,6 +110,7 @@ const watch = async (sqlLogin?: SqlLogin) => {
 test.for<[Partial<SqlLogin>, object]>([
   [{}, { value: 'homeostat' }],
   [{ user: 'old' }, { value: 'old' }],
+  [{ user: 'plain' }, { value: 'plain' }],
   [{ user: 'clear' }, { kind: 'unsupported' }],
   [{ user: 'limited' }, { sqlState: '53300', routine: 'InitializeSessionUserId' }],
   [{ password: 'wrong' }, { sqlState: '28P01' }],
@@ -112,6 +120,49 @@ test.for<[Partial<SqlLogin>, object]>([
   expect(
     await queryOnce(patroni.server, { ...LOGIN, ...change }, 'SELECT user', due),
   ).toMatchObject(result);
+});
+
+const ask = (change: Partial<SqlLogin>, sql = 'SELECT user') =>
+  queryOnce(patroni.server, { ...LOGIN, ...change }, sql, AbortSignal.timeout(PATIENCE_MS));
+
+test.for(['soft\u00adhyphen', '²😀', '²₹', '²א', 'a\u200bb', '\u00ad'])(
+  'a login with the password %j succeeds',
+  async (password) => {
+    await admin(`SET client_encoding = UTF8; ALTER ROLE plain PASSWORD '${password}'`);
+    onTestFinished(() => admin(`ALTER ROLE plain PASSWORD '${LOGIN.password}'`));
+    expect(await ask({ user: 'plain', password })).toMatchObject({ value: 'plain' });
+  },
+);
+
+test('a login with a CA accepts only its certificates, and never does without TLS', async () => {
+  const ca = readFileSync(plane.caFile, 'utf8');
+  expect(await ask({ ca })).toMatchObject({ value: 'homeostat' });
+  expect(await ask({ ca, user: 'plain' })).toMatchObject({ sqlState: '28000' });
+  for (const other of [readFileSync(plane.pki.frontProxy.certFile, 'utf8'), 'no certificate'])
+    expect(await ask({ ca: other })).toEqual({ kind: 'unverified', by: 'certificate' });
+});
+
+test('a login without privileges reads the catalog, and does without it', async () => {
+  const read = async () => catalogOf(await ask({}, loginQuery(true)));
+  expect(await read()).toEqual({ slots: [], readOnlyDatabases: [], logsDiskTest: false });
+  onTestFinished(() =>
+    admin(
+      'DROP DATABASE shop',
+      'ALTER ROLE homeostat RESET ALL',
+      'GRANT SELECT ON pg_replication_slots TO PUBLIC',
+    ),
+  );
+  await admin(
+    'CREATE DATABASE shop',
+    'ALTER DATABASE shop SET default_transaction_read_only = true',
+    'ALTER ROLE homeostat SET log_temp_files = 0',
+  );
+  expect(await read()).toEqual({ slots: [], readOnlyDatabases: ['shop'], logsDiskTest: true });
+  await admin('REVOKE SELECT ON pg_replication_slots FROM PUBLIC');
+  expect(await ask({}, loginQuery(true))).toEqual({ kind: 'value', value: 'off' });
+  await admin('ALTER ROLE homeostat SET temp_file_limit = 0');
+  expect(await ask({}, loginQuery(true))).toMatchObject({ sqlState: '53400' });
+  expect(await ask({}, loginQuery(false))).toMatchObject({ value: 'off' });
 });
 
 test('with a login, it sees that only reserved connections are left, and a read-only setting outside Patroni', async () => {

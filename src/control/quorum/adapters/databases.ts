@@ -38,6 +38,7 @@ const FILES = [
   'postgres-username',
   'postgres-password',
   'postgres-database',
+  'postgres-ca.crt',
 ] as const;
 
 type Files = Partial<Record<(typeof FILES)[number], string | undefined>>;
@@ -56,6 +57,7 @@ const problemOf = (files: Files, prefix: string, { serverName, system }: QuorumT
     ['sentinel-username', 'sentinel-password'],
     ['postgres-username', 'postgres-password'],
     ['postgres-database', 'postgres-password'],
+    ['postgres-ca.crt', 'postgres-password'],
     ...(hasDefaultUser ? [] : [['password', 'username'] as const]),
   ];
   const half = needs.find(([given, needed]) => files[given] && !files[needed]);
@@ -74,6 +76,7 @@ const accessOf = (files: Files): GroupAccess => {
         user: files['postgres-username'] || 'homeostat',
         password: files['postgres-password'],
         database: files['postgres-database'] || 'postgres',
+        ...(files['postgres-ca.crt'] && { ca: files['postgres-ca.crt'] }),
       },
     }),
   };

@@ -11,7 +11,7 @@ import { type Layout, layoutOf } from './layout.ts';
 import { type Lease, LeaseReader } from './lease.ts';
 import { postgresAnswers } from './postgres.ts';
 import { type Reply, RestApi, until } from './rest.ts';
-import { roleOf, type Status, type StoreView, statusOf, viewOf } from './status.ts';
+import { mayLead, roleOf, type Status, type StoreView, statusOf, viewOf } from './status.ts';
 import { type WriteCheck, WriteChecker } from './write-check.ts';
 
 /** How long the other requests of a probe wait for a member that is slow. */
@@ -126,8 +126,15 @@ class Client implements PatroniClient {
     const [primary, rival] = heard.filter(({ status }) => roleOf(status) === 'primary');
     const own = primary && members[primary.name];
     if (!(primary && own) || rival) return members;
-    const server = { host: primary.at.host, port: layout.postgresPort };
-    const writeCheck = this.#writes.poll(server, primary.status.xlog === undefined);
+    const serverOf = ({ at }: Heard) => ({ host: at.host, port: layout.postgresPort });
+    const successors = heard.filter(
+      (each) => each !== primary && each.status.xlog && mayLead(each.status),
+    );
+    const writeCheck = this.#writes.poll(
+      serverOf(primary),
+      primary.status.xlog === undefined,
+      successors.map(serverOf),
+    );
     return { ...members, [primary.name]: { ...own, writeCheck } };
   }
 

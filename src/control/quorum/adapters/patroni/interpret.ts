@@ -12,7 +12,7 @@ import { holderOf, type Member, termOf } from './authority.ts';
 import { type Layout, layoutOf } from './layout.ts';
 import { atStakeWith, clientsOf } from './replication-clients.ts';
 import { type Settings, settingsOf } from './settings.ts';
-import { roleOf, type Status, statusOf } from './status.ts';
+import { mayLead, roleOf, type Status, statusOf } from './status.ts';
 import { writeReportOf } from './write-refusals.ts';
 
 const DEFAULT_TTL_MS = 30_000;
@@ -36,10 +36,6 @@ interface Context {
   /** The status of the holder, if it runs as primary. */
   readonly primary: Status | undefined;
 }
-
-const mayLead = ({ tags, watchdog_failed }: Status): boolean =>
-  !(watchdog_failed || tags['nostream']) &&
-  !(tags['nofailover'] ?? Number(tags['failover_priority'] ?? 1) <= 0);
 
 const senderTo = (name: string, source: Status | undefined) =>
   source?.replication.find((each) => each.application_name === name && each.state !== 'backup');
@@ -234,12 +230,12 @@ export const interpret = (
   const holder = members.find(({ pod }) => pod.name === named);
   const primary = holder?.status && roleOf(holder.status) === 'primary' ? holder.status : undefined;
   const context = { answers, layout, settings, members, holder, primary };
+  const writeCheck = holder && answers.members[holder.pod.name]?.writeCheck;
   const reports = members.map((member) => ({
     ...reportOf(member, context),
     ...(member === holder && {
-      atStake: atStakeWith(clients),
-      ...(primary &&
-        writeReportOf(primary, settings, answers.members[member.pod.name]?.writeCheck)),
+      atStake: atStakeWith(clients, writeCheck?.slotsAtRisk, settings),
+      ...(primary && writeReportOf(primary, settings, writeCheck)),
     }),
   }));
   const nobody: Authority = typeof named === 'string' ? { kind: 'vacant' } : named;

@@ -7,6 +7,7 @@ import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { redact } from '../../../../base/domain/redact.ts';
 import { someOf } from '../../../../theory/replication/at-stake.ts';
 import type { ReplicatedGroup } from '../replication.ts';
+import type { Settings } from './settings.ts';
 import type { Status } from './status.ts';
 
 /** A client that is reconnecting still needs its slot. This is the kubelet's longest back-off. */
@@ -16,8 +17,8 @@ const MAX_CLIENTS = 64;
 /** By description: until when each counts. */
 export type ReplicationClients = ReadonlyMap<string, UnixMs>;
 
-/** The client chooses its own name. */
-const printable = (text: string): string =>
+/** For names that users of the database choose. */
+export const printable = (text: string): string =>
   redact(text)
     .replace(/[^\w .:@-]/g, '?')
     .slice(0, 40);
@@ -50,7 +51,27 @@ export const clientsOf = (
   return new Map([...clients].slice(-MAX_CLIENTS));
 };
 
-export const atStakeWith = (clients: ReplicationClients): string | undefined =>
+const ofClients = (clients: ReplicationClients): string | undefined =>
   clients.size === 0
     ? undefined
     : `a replication client that is no member can block the primary's shutdown, which stops all writes, and can lose its slot: ${someOf([...clients.keys()])}`;
+
+type Slots = readonly string[] | 'unknown';
+
+const ofSlots = (slots: Slots, settings: Settings | undefined): string | undefined => {
+  if (slots === 'unknown')
+    return settings?.allowsLogicalSlots
+      ? "the operator's login cannot read the logical replication slots, which a new primary may lack"
+      : undefined;
+  return slots.length === 0
+    ? undefined
+    : `a logical replication slot was not found on every replica, so it can be lost, and its consumer would miss changes: ${someOf(slots.map(printable))}`;
+};
+
+export const atStakeWith = (
+  clients: ReplicationClients,
+  slotsAtRisk: Slots | undefined,
+  settings: Settings | undefined,
+): string | undefined =>
+  [ofClients(clients), ofSlots(slotsAtRisk ?? [], settings)].filter(Boolean).join('; ') ||
+  undefined;

@@ -38,6 +38,7 @@ export interface Settings {
   readonly needsStandby: boolean;
   /** A role or session can override it. */
   readonly isReadOnlyByDefault: boolean;
+  readonly allowsLogicalSlots: boolean;
   readonly mode: 'async' | 'sync' | 'quorum';
   readonly isStandbyCluster: boolean;
   /** Members without which the primary takes no writes. */
@@ -96,6 +97,7 @@ export const settingsOf = (body: unknown, hasClients = false): Settings | undefi
   const commit = parameters.get('synchronous_commit');
   const isAsync = mode === 'async';
   const isStrict = !isAsync && isOn(data.synchronous_mode_strict);
+  const allowsLogicalSlots = parameters.get('wal_level') === 'logical';
   const applies: Record<keyof typeof RISKS, boolean> = {
     synchronous_mode: isAsync,
     check_timeline: isAsync && !isOn(data.check_timeline),
@@ -103,7 +105,7 @@ export const settingsOf = (body: unknown, hasClients = false): Settings | undefi
     synchronous_commit: isOff(commit) || commit === 'local',
     fsync: isOff(parameters.get('fsync')),
     full_page_writes: isOff(parameters.get('full_page_writes')),
-    ...clientRisksOf(data, isAsync, hasClients || parameters.get('wal_level') === 'logical'),
+    ...clientRisksOf(data, isAsync, hasClients || allowsLogicalSlots),
     pause: isOn(data.pause),
   };
   return {
@@ -111,6 +113,7 @@ export const settingsOf = (body: unknown, hasClients = false): Settings | undefi
     failoverMs: (data.ttl + 2 * data.loop_wait) * 1000,
     needsStandby: isStrict && !applies.synchronous_commit,
     isReadOnlyByDefault: isOn(parameters.get('default_transaction_read_only') ?? ''),
+    allowsLogicalSlots,
     mode,
     isStandbyCluster: Object.values(data.standby_cluster ?? {}).some(Boolean),
     minReady: isStrict ? 1 + data.synchronous_node_count : 1,

@@ -106,3 +106,7 @@ export const viewOf = (body: unknown, pods: number): StoreView | undefined => {
     }
   );
 };
+
+export const mayLead = ({ tags, watchdog_failed }: Status): boolean =>
+  !(watchdog_failed || tags['nostream']) &&
+  !(tags['nofailover'] ?? Number(tags['failover_priority'] ?? 1) <= 0);

@@ -38,13 +38,14 @@ it.each([
   [
     'a whole login for PostgreSQL',
     'db',
-    ['postgres-password', 'postgres-username', 'postgres-database'],
+    ['postgres-password', 'postgres-username', 'postgres-database', 'postgres-ca.crt'],
     {},
     {
       sqlLogin: {
         user: 'postgres-username',
         password: 'postgres-password',
         database: 'postgres-database',
+        ca: 'postgres-ca.crt',
       },
     },
   ],

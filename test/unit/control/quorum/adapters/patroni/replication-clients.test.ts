@@ -59,3 +59,22 @@ test.each([
   const { risks } = interpret({ ...withClients(sender('cdc')), config }, groupOf());
   expect(risks.map(({ setting }) => setting)).toEqual(expected);
 });
+
+test.each([
+  [['cdc'], 'logical', true],
+  [[], 'logical', false],
+  ['unknown', 'logical', true],
+  ['unknown', 'replica', false],
+] as const)(
+  'with the slots %j at risk and wal_level %s, a switchover asks: %s',
+  (slotsAtRisk, wal_level, asks) => {
+    const answers = answersOf();
+    const members = {
+      ...answers.members,
+      'pg-0': { ...answers.members['pg-0']!, writeCheck: { slotsAtRisk } },
+    };
+    const config = { postgresql: { parameters: { wal_level } } };
+    const [primary] = interpret({ ...answers, members, config }, groupOf()).members;
+    expect(primary?.atStake !== undefined).toBe(asks);
+  },
+);

@@ -3,10 +3,12 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
+import { loginQuery } from '../../../../../../src/control/quorum/adapters/patroni/login-query.ts';
 import {
   type QueryResult,
   queryOnce,
 } from '../../../../../../src/control/quorum/adapters/patroni/postgres.ts';
+import { formsOf } from '../../../../../../src/control/quorum/adapters/patroni/scram.ts';
 import { WriteChecker } from '../../../../../../src/control/quorum/adapters/patroni/write-check.ts';
 import { ofLength } from '../../../../../length.ts';
 
@@ -59,6 +61,42 @@ test.for([
   },
 );
 
+const auth = (code: number, data = '') =>
+  `R\0\0\0${String.fromCharCode(8 + data.length, 0, 0, 0, code)}${data}`;
+
+test.for([auth(12, 'v=AAAA'), ''])(
+  'a wrong or missing SCRAM signature ends the login: %#',
+  async (final) => {
+    const server = await listen('N', async (socket) => {
+      socket.write(auth(10, 'SCRAM-SHA-256\0\0'));
+      const nonce = `${await once(socket, 'data')}`.split(',r=')[1];
+      socket.write(auth(11, `r=${nonce}x,s=AAAA,i=1`));
+      await once(socket, 'data');
+      socket.end(`${final}${auth(0)}Z\0\0\0\x05I`);
+    });
+    expect(await queryOnce(server, LOGIN, '', NEVER)).toEqual({
+      kind: 'unverified',
+      by: 'signature',
+    });
+  },
+);
+
+test('with a CA, it does not log in without TLS', async () => {
+  const server = await listen('N', (socket) => socket.end());
+  expect(await queryOnce(server, { ...LOGIN, ca: 'any' }, '', NEVER)).toEqual({
+    kind: 'unverified',
+    by: 'certificate',
+  });
+});
+
+test.for([
+  ['plain', ['plain']],
+  ['I\u00adX', ['IX', 'I\u00adX']],
+  ['²😀', ['²😀', '2😀']],
+] as const)('the forms of the password %s', ([password, forms]) => {
+  expect(formsOf(password)).toEqual(forms);
+});
+
 const error = (sqlState: string, routine = ''): QueryResult => ({
   kind: 'error',
   sqlState,
@@ -88,5 +126,58 @@ test.for<[string, QueryResult[], string | undefined, number]>([
     await Promise.resolve();
   }
   expect(seen.filter(Boolean)).toEqual(new Array(seconds).fill(refusal));
-  expect(checker.poll({ host: 'b', port: 1 }, false)).toEqual({ doubt: expect.any(String) });
+  expect(checker.poll({ host: 'b', port: 1 }, false)).toEqual({
+    doubt: expect.any(String),
+    slotsAtRisk: 'unknown',
+  });
+});
+
+const showing = (catalog: object = {}): QueryResult => ({
+  kind: 'value',
+  value: 'off',
+  second: JSON.stringify({ slots: [], readOnlyDatabases: [], logsDiskTest: false, ...catalog }),
+});
+const CDC = showing({ slots: ['cdc'] });
+
+/** Polls for two minutes. The primary repeats its last result. */
+const polled = async (
+  ofPrimary: readonly QueryResult[],
+  ofReplicas: readonly QueryResult[] = [],
+) => {
+  let [nowMs, asked, diskTests] = [0, 0, 0];
+  const checker = new WriteChecker(
+    LOGIN,
+    () => nowMs,
+    async ({ host, port }, _, sql) => {
+      if (sql === loginQuery(true)) diskTests += 1;
+      return host === 'replica' ? ofReplicas[port]! : (ofPrimary[asked++] ?? ofPrimary.at(-1)!);
+    },
+  );
+  const replicas = ofReplicas.map((_, port) => ({ host: 'replica', port }));
+  const poll = () => checker.poll({ host: 'primary', port: 1 }, false, replicas);
+  for (; nowMs < 119_000; nowMs += 1_000) {
+    poll();
+    await new Promise(setImmediate);
+  }
+  return { ...poll(), diskTests };
+};
+
+test.for<[string, QueryResult[], QueryResult[], object]>([
+  ['no slot', [showing()], [FULL], { slotsAtRisk: [], diskTests: 12 }],
+  ['a slot that every replica has', [CDC], [CDC, CDC], { slotsAtRisk: [] }],
+  ['a slot that one replica lacks', [CDC], [CDC, showing()], { slotsAtRisk: ['cdc'] }],
+  ['a replica that cannot be read', [CDC], [FULL], { slotsAtRisk: ['cdc'] }],
+  ['a slot, then failed logins', [CDC, FULL], [], { slotsAtRisk: ['cdc'] }],
+  ['no slot, then failed logins', [showing(), FULL], [], { slotsAtRisk: 'unknown' }],
+  ['a dropped slot', [CDC, showing()], [], { slotsAtRisk: [] }],
+  ['a malformed catalog', [showing({ slots: 1 })], [], { slotsAtRisk: 'unknown' }],
+  [
+    'a read-only database',
+    [showing({ readOnlyDatabases: ['shop'] })],
+    [],
+    { doubt: expect.stringContaining('shop') },
+  ],
+  ['logged temporary files', [showing({ logsDiskTest: true })], [], { diskTests: 2 }],
+])('the check with %s', async ([, primary, replicas, expected]) => {
+  expect(await polled(primary, replicas)).toMatchObject(expected);
 });
