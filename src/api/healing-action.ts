@@ -93,7 +93,13 @@ export const intentSchema = z.object({
         .describe('Resource version of the target when the action was planned.'),
     })
     .describe('Preconditions on the target, checked by the API server.'),
-  body: z.string().max(8192).optional().describe('Request body, as JSON text.'),
+  body: z
+    .string()
+    .max(8192)
+    .optional()
+    .describe(
+      'Request body, as JSON text. A rollback masks the values of variables and arguments, and names the revision that has them in a last `test` operation.',
+    ),
 });
 
 const togetherSchema = z.object({

@@ -94,12 +94,23 @@ export const gitReleaseSchema = z.object({
       bad: z.string().max(256).optional().describe('Value in the release; unset if it has none.'),
     }),
     { max: MAX_LISTED },
-  ).describe('What the release changed in the pod template.'),
+  ).describe(
+    'What the release changed in the pod template. Values of variables and arguments are masked.',
+  ),
   patch: z
     .string()
     .max(MAX_SOURCE_PATCH)
     .optional()
-    .describe('JSON patch that restores the previous template; unset if it is too large.'),
+    .describe(
+      'JSON patch that restores the previous template; unset if it is too large, or would hold the value of a variable or an argument.',
+    ),
+  goodTemplateHash: z
+    .string()
+    .max(253)
+    .optional()
+    .describe(
+      'Set instead of a `patch` with such a value: hash of the previous template, from which `fix` builds it.',
+    ),
 });
 
 /** A bad release as Git has it. */

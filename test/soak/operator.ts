@@ -50,6 +50,8 @@ export interface Surroundings {
   readonly git?: GitHosts | undefined;
   /** Hears of errors that it logs, and of telemetry that it refuses. */
   readonly complain: (message: string) => void;
+  /** Hears of its Events, and of what it logs below errors. */
+  readonly onOutput?: (...output: unknown[]) => void;
   /** Whether its Incidents get plots, which only the console needs. */
   readonly storesPlots: boolean;
 }
@@ -82,6 +84,7 @@ export class Operator {
       cluster: { clock, server },
       scrapes,
       storesPlots,
+      onOutput = ignore,
     } = around;
     const { engine } = this;
     [this.#around, this.#baselines] = [around, baselines];
@@ -151,8 +154,8 @@ export class Operator {
         execution,
         remedies,
         tracer: noTracer,
-        events: { emit: ignore },
-        log: { debug: ignore, info: ignore, warn: ignore, error },
+        events: { emit: onOutput },
+        log: { debug: onOutput, info: onOutput, warn: onOutput, error },
         databases: createDatabases(''),
         notifier: around.notifier,
         ...(around.git && { git: around.git }),

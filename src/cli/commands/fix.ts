@@ -10,6 +10,7 @@ import {
   patchCommand,
   pullRequestText,
 } from '../../control/gitops/source-text.ts';
+import { at } from '../../kubernetes/objects/raw-json.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { completeIncident, readIncident } from '../explain/read-incident.ts';
 import type { Page } from '../page.ts';
@@ -36,7 +37,7 @@ const printFacts = (page: Page, source: IncidentSource): void => {
       page.beside(MARGIN, index === 0 ? [{ strong: title }] : [], text);
 };
 
-const printCommands = (page: Page, source: IncidentSource): void => {
+const printCommands = (page: Page, source: IncidentSource, patchMissing?: string): void => {
   const { revert, goodRevision, badRevision, path, files = [] } = source;
   // A command is never broken into lines, so that it can be copied.
   const step = (text: string, command: string | undefined): void => {
@@ -49,6 +50,7 @@ const printCommands = (page: Page, source: IncidentSource): void => {
     const patch = patchCommand(source);
     const also = patch ? ' For a plain manifest, this prints the result:' : '';
     step(`Make the changes above in Git.${also}`, patch);
+    if (patchMissing !== undefined) step(patchMissing, undefined);
     return;
   }
   step('In the root of an up-to-date clone, run this and push:', revert);
@@ -80,18 +82,21 @@ export const fix: Subcommand = {
   examples: [['Which commit do I revert?', 'fix incident/web-3f9a1c -n shop']],
   more: 'It only prints: nothing is changed in the cluster or in Git.',
   run: async (asked) => {
-    const { cluster, name, status } = await readIncident(asked, 'fix');
-    const { source } = status;
-    if (source === undefined)
+    const { cluster, name, incident, status } = await readIncident(asked, 'fix');
+    if (status.source === undefined)
       throw new Failure(
         EXIT.finding,
         `incident ${name} is not known to be about a release from Flux or Argo CD: see \`${asked.program} explain incident/${name} -n ${cluster.namespace}\``,
       );
+    const { rebuildPatch } = await import('../explain/rebuild-patch.ts');
+    const workload = at(incident, 'spec', 'subject', 'workload');
+    const source = { ...status.source, ...(await rebuildPatch(cluster, workload, status.source)) };
     return {
       data: source,
       print: (page) => {
         printFacts(page, source);
-        if (source.pullRequest?.state !== 'Merged') printCommands(page, source);
+        if (source.pullRequest?.state !== 'Merged')
+          printCommands(page, source, source.patchMissing);
       },
     };
   },

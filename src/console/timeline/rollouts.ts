@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** New versions of a workload, from the ReplicaSets that a Deployment or Rollout keeps of them. */
+
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
+import { maskedChangeCause } from '../../kubernetes/objects/masked-template.ts';
 import { listAt, textAt, textsAt, timeAt } from '../../kubernetes/objects/raw-json.ts';
 import { revisionKeyIn } from '../../kubernetes/objects/revision.ts';
 import type { Activity, WhyFacts } from './activity.ts';
@@ -110,7 +112,7 @@ export const rollouts = (facts: WhyFacts): readonly Activity[] => {
         atMs,
         who: manager || (isBack ? 'unknown' : 'somebody'),
         did: changeText(revision, revisions[index - 1]),
-        because: isBack ? '' : (notesOf(set)[CAUSE] ?? ''),
+        because: isBack ? '' : maskedChangeCause(notesOf(set)[CAUSE] ?? ''),
         mark: 'plain',
         see: `replicaset/${set.metadata.name}`,
       },

@@ -7,6 +7,7 @@ import type { UnixMs } from '../../base/domain/clock.ts';
 import { beforeAndAfter, releaseName } from '../../base/domain/release.ts';
 import { workloadKind } from '../../base/domain/workload-kinds.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
+import { messageOf } from '../../kubernetes/objects/message.ts';
 import { podFacts } from '../../kubernetes/objects/pod-facts.ts';
 import { countAt, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Lane } from '../model/workload.ts';
@@ -57,7 +58,7 @@ const joined = (
 };
 
 const conditionText = (condition: unknown): string =>
-  `${textAt(condition, 'type')} is ${textAt(condition, 'status')}: ${textAt(condition, 'message') || textAt(condition, 'reason')}`;
+  `${textAt(condition, 'type')} is ${textAt(condition, 'status')}: ${messageOf(condition) || textAt(condition, 'reason')}`;
 
 /** An autoscaler that cannot scale, or may not scale as far as it wants. */
 const autoscalerNow = (hpa: KubeObject): string => {

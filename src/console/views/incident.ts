@@ -157,7 +157,11 @@ export const sourceView = (source: IncidentSource): SourceView => {
     missing: source.missing ?? null,
     commits: (source.commits ?? []).map(commitText),
     changes: source.changes.map(changeText),
-    advice: adviceOf(source),
+    advice: adviceOf(source).concat(
+      revert === undefined && source.goodTemplateHash
+        ? 'Values of variables and arguments are masked. The subcommand `fix` prints the patch with them.'
+        : [],
+    ),
     command: pullRequest?.state === 'Merged' ? null : (revert ?? patchCommand(source) ?? null),
     pullRequest: pullRequest
       ? { text: pullRequestText(pullRequest), url: pullRequest.url ?? null }

@@ -4,6 +4,7 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { selectorText } from '../../base/domain/label-selector.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
+import { messageOf } from '../../kubernetes/objects/message.ts';
 import { at, countAt, listAt, textAt, textsAt, timeAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Badge, WorkloadId } from '../model/parts.ts';
 import type { EventRow, LogSource, PodRow } from '../model/pods.ts';
@@ -142,7 +143,7 @@ export const eventOf = (
     {
       reason: textAt(event, 'reason'),
       isWarning: textAt(event, 'type') === 'Warning',
-      message: textAt(event, 'message').slice(0, MAX_MESSAGE).toWellFormed(),
+      message: messageOf(event).slice(0, MAX_MESSAGE).toWellFormed(),
       object: `${kind} ${name}`,
       count: Math.max(countAt(event, 1, 'series', 'count'), countAt(event, 1, 'count')),
       lastMs:

@@ -102,7 +102,7 @@ export const adviceOf = (
   ].filter((each) => typeof each === 'string');
 };
 
-/** Builds the command that prints a manifest with the previous template; `undefined` if the patch is too large. */
+/** Builds the command that prints a manifest with the previous template; `undefined` without a patch. */
 export const patchCommand = ({ patch }: GitRelease): string | undefined =>
   patch && `kubectl patch --local -f MANIFEST -o yaml --type json -p ${shellQuoted(patch)}`;
 
@@ -131,6 +131,8 @@ const PUBLIC_FIELD = /\]\.image$|\]\.resources\./;
 /** Describes how to undo the change of one field. */
 export const changeText = ({ field, good, bad }: Change): string => {
   if (good === undefined) return `remove ${field}`;
+  // Both are masked, or cut before the difference.
+  if (good === bad) return `restore ${field}`;
   return bad === undefined ? `add ${field}: ${good}` : `set ${field} back from ${bad} to ${good}`;
 };
 

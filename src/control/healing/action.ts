@@ -229,6 +229,17 @@ export type VerifyResult =
       readonly measurements?: Partial<NonNullable<HealingActionStatus['verification']>>;
     };
 
+/** Keeps values out of the record that other objects of the cluster have. */
+export interface Masking {
+  /** Returns the intent as it is recorded. */
+  mask(intent: Intent, facts: ActionFacts): Intent;
+  isMasked(intent: Intent): boolean;
+  /** The list that has the values. */
+  source(workload: WorkloadFacts): Place;
+  /** If the list lacks the values, the API server must refuse the result. */
+  unmask(intent: Intent, list: readonly unknown[], workloadUid: string): Intent;
+}
+
 /** An action as registered. */
 export interface Action<Id extends string = string, Params = unknown>
   extends GuardedAction<GuardInput, Refusal>,
@@ -265,6 +276,7 @@ export interface Action<Id extends string = string, Params = unknown>
   predict(facts: ActionFacts<Params>): readonly PredictedState[];
   /** Every write in order; `seq` counts them from 0. */
   intents(facts: ActionFacts<Params>): readonly Intent[];
+  readonly masking?: Masking;
   /** Returns whether a later write must pass the dry run too, because it does not depend on the earlier ones. */
   isIndependent?(intent: Intent): boolean;
   /** The fields of the record that only this action has. */

@@ -229,8 +229,11 @@ export const dryRunAction = async (
   const { namespace, name } = facts.target;
   const target = { namespace, name, workload: facts.workload.ref };
   const { request } = (facts.revert && action.withValues?.(facts.revert)) ?? action;
-  const requestOf = (intent: Intent) =>
-    request(intent, target, { preconditions: intent.preconditions, dryRun: true });
+  const { masking } = action;
+  const requestOf = (intent: Intent) => ({
+    ...request(intent, target, { preconditions: intent.preconditions, dryRun: true }),
+    ...(masking?.isMasked(masking.mask(intent, facts)) && { isConfidential: true }),
+  });
   const { true: first = [], false: later = [] } = Object.groupBy(
     action.intents(facts),
     (intent, at) => String(at === 0 || action.isIndependent?.(intent) === true),

@@ -35,6 +35,7 @@ import { JobReader } from './gather/jobs.ts';
 import { decideByMs, isLeakOver } from './leak-request.ts';
 import { type Adoption, adoptOpenRecords } from './protocol/adopt.ts';
 import { type DriverPorts, driveRecord } from './protocol/driver.ts';
+import { hasMaskedValues, withMaskedValues } from './protocol/masked-values.ts';
 import { planOfRecord, triggerOf } from './protocol/plan-of-record.ts';
 import { recoverPod } from './recover.ts';
 import { needsValues, withStoredValues } from './revert/stored-values.ts';
@@ -141,8 +142,11 @@ export class Executor {
             };
       },
     };
-    const drive = needsValues(action, record)
-      ? withStoredValues(ports, this.#options, record, signal).then((loaded) =>
+    const loading = needsValues(action, record)
+      ? withStoredValues(ports, this.#options, record, signal)
+      : hasMaskedValues(action, record) && withMaskedValues(ports, record, signal);
+    const drive = loading
+      ? loading.then((loaded) =>
           loaded === null
             ? ({ kind: 'stopped', record } as const)
             : driveRecord(record, { ...ports, action: loaded }, signal),

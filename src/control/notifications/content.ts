@@ -37,6 +37,7 @@ const notified = ({
   patch: _,
   commits: __,
   files: ___,
+  goodTemplateHash: ____,
   ...source
 }: IncidentSource): NotifiedSource => ({
   ...source,

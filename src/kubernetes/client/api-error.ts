@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { isRecord } from '../../base/domain/json.ts';
+import { maskedMessage } from '../../base/domain/masking.ts';
 import { redactFields, secretsOfHeader } from '../../base/domain/redact.ts';
 
 /** One entry of `status.details.causes`: which field, and why. */
@@ -110,7 +111,7 @@ function causesOf(details: Record<string, unknown>): ApiErrorCause[] {
   if (!Array.isArray(causes)) return [];
   return causes.filter(isRecord).map((cause) => ({
     reason: text(cause['reason']),
-    message: text(cause['message']),
+    message: maskedMessage(text(cause['message'])),
     field: text(cause['field']),
   }));
 }
@@ -146,7 +147,7 @@ export function apiErrorFromStatus(
   return new ApiError({
     code,
     reason: text(body['reason']) || `Http${code}`,
-    message: text(body['message']) || `the API server returned ${code}`,
+    message: maskedMessage(text(body['message'])) || `the API server returned ${code}`,
     causes: causesOf(details),
     retryAfterMs: retryAfterMs ?? hinted,
     sent: 'yes',

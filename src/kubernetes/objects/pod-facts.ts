@@ -19,6 +19,7 @@ import { ARGO_HASH, argoFacts } from './argo-rollout.ts';
 import { configurationOf } from './configuration.ts';
 import { heapCeilingOf } from './heap-ceiling.ts';
 import { hostAccessOf } from './host-access.ts';
+import { messageOf } from './message.ts';
 import { placementOf } from './placement.ts';
 import { type PodPorts, PROBE_FIELDS, portsOf } from './pod-ports.ts';
 import {
@@ -285,7 +286,7 @@ export const isResizeObstacle = (each: unknown): boolean =>
 const resizeObstacleOf = (raw: unknown): Pick<ObservedPod, 'resizeObstacle'> => {
   const found = listAt(raw, 'status', 'conditions').find(isResizeObstacle);
   if (found === undefined) return {};
-  return { resizeObstacle: { reason: textAt(found, 'reason'), message: textAt(found, 'message') } };
+  return { resizeObstacle: { reason: textAt(found, 'reason'), message: messageOf(found) } };
 };
 
 const ownAddresses = (raw: unknown): readonly string[] => {
@@ -386,7 +387,7 @@ const progressFacts = (
   const failure = listAt(raw, 'status', 'conditions').find(
     (each) => textAt(each, 'status') === 'True' && textAt(each, 'reason') === 'FailedCreate',
   );
-  const createFailure = textAt(failure, 'message').slice(0, MAX_STATUS_MESSAGE);
+  const createFailure = messageOf(failure).slice(0, MAX_STATUS_MESSAGE);
   const progressDeadlineMs = 1_000 * countAt(raw, 0, 'spec', 'progressDeadlineSeconds');
   return {
     ...(failure !== undefined && { createFailure }),

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads from a raw Pod why it is not Ready, in the words of Kubernetes. */
+
 import type { PodTrouble } from '../../base/domain/entity.ts';
 import type { PodFacts } from '../../base/domain/healing.ts';
+import { messageOf } from './message.ts';
 import { at, countAt, listAt, textAt, timeAt } from './raw-json.ts';
 
 /** Characters that are kept of a message of a controller, the scheduler or the kubelet. */
@@ -27,7 +29,7 @@ const hasCrashed = (status: unknown): boolean =>
 const reasonOf = (source: unknown): string => {
   const reason = textAt(source, 'reason').slice(0, MAX_POD_MESSAGE);
   // The message of a back-off only repeats the names, with a delay that keeps changing.
-  const message = reason === 'CrashLoopBackOff' ? '' : textAt(source, 'message');
+  const message = reason === 'CrashLoopBackOff' ? '' : messageOf(source);
   const line = message.slice(0, MAX_POD_MESSAGE).replace(/\s+/g, ' ').trim().replace(/\.$/, '');
   return line === '' ? reason : `${reason} (${line})`;
 };
@@ -69,7 +71,7 @@ export interface PodObstacle {
 export const podObstacle = (raw: unknown): PodObstacle | null => {
   const wordsOf = (source: unknown): PodObstacle => ({
     reason: textAt(source, 'reason'),
-    message: textAt(source, 'message').slice(0, MAX_STATUS_MESSAGE),
+    message: messageOf(source).slice(0, MAX_STATUS_MESSAGE),
   });
   if (textAt(raw, 'status', 'phase') === 'Failed')
     return textAt(raw, 'status', 'reason') === '' ? null : wordsOf(at(raw, 'status'));

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads CronJobs and their runs, from whole objects or from what the watches keep of them. */
+
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { CronFacts, Run } from '../../base/domain/workloads/batch.ts';
+import { messageOf } from './message.ts';
 import { at, countAt, listAt, textAt, timeAt } from './raw-json.ts';
 
 /** Finds the condition with which a Job has finished. */
@@ -28,7 +30,7 @@ export const runOf = (raw: unknown): Run => {
     endMs: end ? (timeAt(end, 'lastTransitionTime') ?? startMs) : 0,
     hasDeadline: at(raw, 'spec', 'activeDeadlineSeconds') !== undefined,
     ...(hasFailed && {
-      failure: { reason: textAt(end, 'reason') || 'Failed', message: textAt(end, 'message') },
+      failure: { reason: textAt(end, 'reason') || 'Failed', message: messageOf(end) },
     }),
   };
 };

@@ -4,7 +4,9 @@
  * Sources: kubernetes pkg/controller (deployment, podautoscaler, tainteviction) and pkg/kubelet/events,
  * KEDA pkg/eventreason, autoscaler vertical-pod-autoscaler/pkg/updater.
  */
+
 import type { ToldEvent } from '../../base/domain/told-event.ts';
+import { messageOf } from './message.ts';
 import { at, countAt, textAt, timeAt } from './raw-json.ts';
 
 /** Nine of ten Events are these: the API server leaves them out. */
@@ -69,7 +71,7 @@ export const toldEvent = (raw: unknown): ToldEvent | null => {
   const about = at(raw, 'involvedObject');
   const lastMs =
     timeAt(raw, 'series', 'lastObservedTime') ?? timeAt(raw, 'lastTimestamp') ?? firstMs;
-  const said = textAt(raw, 'message');
+  const said = messageOf(raw);
   const isCombined = said.startsWith(COMBINED);
   const count = Math.max(countAt(raw, 1, 'series', 'count'), countAt(raw, 1, 'count'));
   return {

@@ -13,6 +13,7 @@ import { ADAPTERS } from './changes/adapters.ts';
 import { SNAPSHOT, snapshotOf } from './changes/snapshot.ts';
 import { configurationOf } from './configuration.ts';
 import { hostAccessOf } from './host-access.ts';
+import { messageOf } from './message.ts';
 import { nodeTermsOf, ownTolerations } from './placement.ts';
 import {
   ceilingIn,
@@ -76,7 +77,7 @@ const limitsOf = (container: unknown): Fields => {
 
 /** The reason of a condition or a container state, with the start of its message. */
 const reasonOf = (source: unknown): Fields => {
-  const message = textAt(source, 'message').slice(0, MAX_STATUS_MESSAGE);
+  const message = messageOf(source).slice(0, MAX_STATUS_MESSAGE);
   return { ...pick(source, 'reason'), ...(message !== '' && { message }) };
 };
 

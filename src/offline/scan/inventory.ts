@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Lists the objects into the operator's cache, and keeps beside it the times that the operator would have observed. */
+
 import type { ObjectName } from '../../base/domain/change.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { NodeFacts } from '../../base/domain/healing.ts';
@@ -9,6 +10,7 @@ import { eventOf } from '../../control/healing/availability/lookups.ts';
 import { ClusterIndex } from '../../kubernetes/cache/cluster-index.ts';
 import { LOGGED, WATCHED, type WatchedResource } from '../../kubernetes/cache/cluster-state.ts';
 import { BUILT_IN, type ResourceType } from '../../kubernetes/client/resource.ts';
+import { messageOf } from '../../kubernetes/objects/message.ts';
 import { nodeFacts } from '../../kubernetes/objects/placement.ts';
 import { podCondition } from '../../kubernetes/objects/pod-trouble.ts';
 import { at, listAt, textAt, timeAt } from '../../kubernetes/objects/raw-json.ts';
@@ -164,7 +166,7 @@ export class Inventory {
         // A container that could not be started has the year 1970.
         startedAtMs: timeAt(end, 'startedAt') || null,
         exitCode: at(end, 'exitCode'),
-        message: textAt(end, 'message'),
+        message: messageOf(end),
         isPrevious: present === undefined,
       });
     }

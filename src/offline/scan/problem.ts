@@ -5,7 +5,6 @@ import { counted, wholeMib } from '../../base/domain/format.ts';
 import { outageLevel } from '../../base/domain/impact-level.ts';
 import { maskedLines, tellingLines } from '../../base/domain/log-text.ts';
 import { isOfProgram, OUTAGE_TITLES } from '../../base/domain/outage.ts';
-import { redact } from '../../base/domain/redact.ts';
 import { isBatch, JOBS } from '../../base/domain/workloads/batch.ts';
 import { type Finding, quoted } from '../../control/healing/availability/finding.ts';
 import type { Evaluated } from './evaluate.ts';
@@ -68,7 +67,7 @@ const eventsOf = ({ events }: Inventory, { pods: [pod] = [], message, reason }: 
     )
     .filter((each) => !isQuotedIn(message, each.message) && !message.includes(`${each.reason} (`))
     .map(quoted);
-  return [...new Set([...ofClaims, ...own])].slice(0, MAX.events).map((text) => redact(text));
+  return [...new Set([...ofClaims, ...own])].slice(0, MAX.events);
 };
 
 const causeOf = (
@@ -124,7 +123,7 @@ export const problemOf = async (
     workload: nameIn(ref),
     reason,
     title: `${OUTAGE_TITLES[reason]} ${ref.kind} ${ref.namespace}/${ref.name}`,
-    cause: redact(causeOf(inventory, finding)),
+    cause: causeOf(inventory, finding),
     doubt: doubtOf(inventory, finding),
     impact: impactOf(broken),
     since: new Date(finding.sinceMs).toISOString(),

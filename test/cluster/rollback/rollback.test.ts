@@ -275,6 +275,32 @@ it.concurrent.each(DEPLOYED)('lets the next deploy of %s win', async (name, depl
   await deploy(deployer, bad(name));
   await incidentOf(name, 'Effective');
   expect(await field(object, '.spec.template')).toBe(before);
+  const recorded = await field(
+    'healingactions',
+    `.items[?(@.spec.workload.name=="${name}")].spec.intents[0].body`,
+  );
+  expect(recorded).not.toContain('--good');
+  // The last operation makes the API server refuse the masked patch.
+  const [, badFile] = written(bad(`${name}-copy`));
+  await kubectl('create', '-f', badFile);
+  const applies = async (body: string) =>
+    (
+      await cluster.kubectl([
+        'patch',
+        `${object}-copy`,
+        '-n',
+        SHOP,
+        '--dry-run=server',
+        '--type=json',
+        '-p',
+        body,
+      ])
+    ).code === 0;
+  expect([
+    await applies(recorded),
+    await applies(JSON.stringify(JSON.parse(recorded).slice(0, -1))),
+  ]).toEqual([false, true]);
+  await kubectl('delete', `${object}-copy`);
   const history = await kubectl('rollout', 'history', object);
   expect(history.trim().split('\n').at(-1)).toMatch(/^3 +good$/);
   await deploy(deployer, next(name));

@@ -36,14 +36,16 @@ const begin = (rollback: object = {}) => {
   return { world, sent };
 };
 
-const fix = ({ incident }: SourceWorld, ...more: readonly string[]) =>
-  say(new CannedTransport([{ in: 'incidents', object: { ...incident } }]), [
-    'fix',
-    `incident/${incident.metadata.name}`,
-    '-n',
-    'shop',
-    ...more,
-  ]);
+const fix = ({ incident, server }: SourceWorld, ...more: readonly string[]) =>
+  say(
+    new CannedTransport([
+      { in: 'incidents', object: { ...incident } },
+      ...server
+        .all({ group: 'apps', resource: 'replicasets' })
+        .map((each) => ({ in: 'replicasets', object: { ...each } })),
+    ]),
+    ['fix', `incident/${incident.metadata.name}`, '-n', 'shop', ...more],
+  );
 
 describe('the source of a bad release', () => {
   it('is in the Incident, the notification, the console and `fix`', async () => {
@@ -61,7 +63,11 @@ describe('the source of a bad release', () => {
     });
     expect(sourceView(world.source!).command).toBe(revert);
     expect((await fix(world)).out.split('\n')).toContain(`  ${revert}`);
-    expect(JSON.parse((await fix(world, '-o', 'json')).out)).toEqual(world.source);
+    expect(JSON.parse((await fix(world, '-o', 'json')).out)).toEqual({
+      ...world.source,
+      patch: expect.stringContaining(SECRET),
+    });
+    expect(JSON.stringify(world.incident)).not.toContain(SECRET);
     // Nothing is read again while nothing changes.
     const reads = () =>
       world.server.audit.filter(({ request }) => request.group.includes('fluxcd'));
@@ -77,8 +83,8 @@ describe('the source of a bad release', () => {
     await world.run(40);
     expect(Object.keys(world.source!).sort()).toEqual([
       'changes',
+      'goodTemplateHash',
       'missing',
-      'patch',
       'pullRequest',
       'templateHash',
     ]);
@@ -86,12 +92,13 @@ describe('the source of a bad release', () => {
       state: 'NotOpened',
       message: world.source?.missing,
     });
-    expect(JSON.parse(world.source!.patch!)).toContainEqual({
+    const { patch } = JSON.parse((await fix(world, '-o', 'json')).out);
+    expect(JSON.parse(patch)).toContainEqual({
       op: 'replace',
       path: '/spec/template/spec/containers/0/image',
       value: 'shop:5d9c7b',
     });
-    expect((await fix(world)).out).toContain(`--type json -p '${world.source?.patch}'`);
+    expect((await fix(world)).out).toContain(`--type json -p '${patch}'`);
     expect(JSON.stringify(sent)).toContain('from shop:77aa01 to shop:5d9c7b');
     expect(JSON.stringify(sent)).not.toContain(SECRET);
   });
@@ -129,6 +136,7 @@ describe('the source of a bad release', () => {
     await world.until(() => world.state.incidents()[0]?.status?.source?.pullRequest !== undefined);
     expect(world.state.incidents()[0]?.status?.source).toMatchObject({
       application: { kind: 'Application' },
+      patch: expect.stringContaining('shop:5d9c7b'),
       pullRequest: { state: 'Pending' },
     });
   });

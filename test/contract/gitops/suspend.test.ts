@@ -147,6 +147,41 @@ describe.each(KINDS)('with a %s', (kind) => {
     expect(suspensionOf(world)?.reason).toBe(exists ? 'Uninstalled' : undefined);
   });
 
+  it.each(['masked', 'as earlier releases wrote it', 'without its revision'])(
+    'carries out a pending rollback of a variable after a restart, or writes no template: %s',
+    async (form) => {
+      const world = await released(kind, {}, { mode: 'Approve' });
+      const env = [{ name: 'DSN', value: 'hunter2' }];
+      const sets = { group: 'apps', resource: 'replicasets' };
+      const setEnv = (value: object) =>
+        world.server.update(sets, { namespace: 'shop', name: `stock-${GOOD}` }, ({ spec }) => {
+          spec.template.spec.containers[0].env = value;
+        });
+      setEnv(env);
+      await world.until(() => incidentOf(world) === 'Open AwaitingApproval');
+      const [record] = world.server.all(ACTIONS);
+      expect(JSON.stringify(record)).not.toContain('hunter2');
+      const isLost = form === 'without its revision';
+      if (isLost) setEnv([]);
+      else if (form !== 'masked')
+        world.server.update(ACTIONS, record!.metadata, ({ spec }) => {
+          const intent = spec.intents[kind === 'Application' ? 1 : 0];
+          intent.body = JSON.stringify(
+            JSON.parse(intent.body.replace('REDACTED', 'hunter2')).slice(0, -1),
+          );
+        });
+      world.restart();
+      say(world.server, world.server.all(ACTIONS)[0]!);
+      await world.until(() => world.state.actions()[0]?.status?.finishedAt !== undefined);
+      expect(world.workload().spec.template.spec.containers[0].env).toEqual(
+        isLost ? undefined : env,
+      );
+      expect(world.state.actions()[0]?.status?.reason).toBe(isLost ? 'TargetChanged' : 'Effective');
+      if (!isLost) world.commit({ stock: GOOD });
+      await world.until(() => !world.isSuspended());
+    },
+  );
+
   it('survives a crash before and after each write', async () => {
     const resources = ofLength(
       /applications|deployments/,

@@ -9,7 +9,7 @@ import { installAdmission, installRevert, say } from '../../model/people.ts';
 import { Cluster } from '../../soak/cluster/cluster.ts';
 import { DEPLOYMENTS, type Json, noteWrite } from '../../soak/cluster/objects.ts';
 import { START_MS } from '../../soak/episode.ts';
-import { Operator } from '../../soak/operator.ts';
+import { Operator, type Surroundings } from '../../soak/operator.ts';
 
 export const WEB = { namespace: 'shop', name: 'web' };
 export const MAPS = { group: '', resource: 'configmaps' };
@@ -31,6 +31,8 @@ export class RevertStage {
   crashes = (): boolean => this.get(MAPS)?.data.URL !== GOOD;
   afterWrite = (_: ApiRequest): void => undefined;
   isDenied = (_: ApiRequest): boolean => false;
+  /** For the operators that start from now on. */
+  surroundings: Partial<Surroundings> = {};
   #operator: Operator | undefined;
   #epoch = 0;
 
@@ -191,6 +193,6 @@ export class RevertStage {
       throw new Error(message);
     };
     const around = { cluster: this.cluster, port: { send }, scrapes: null, storesPlots: false };
-    return new Operator({ ...around, notifier, complain }, ++this.#epoch);
+    return new Operator({ ...around, notifier, complain, ...this.surroundings }, ++this.#epoch);
   }
 }

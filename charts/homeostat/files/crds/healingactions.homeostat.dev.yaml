@@ -444,7 +444,7 @@ spec:
                       body:
                         type: string
                         maxLength: 8192
-                        description: Request body, as JSON text.
+                        description: Request body, as JSON text. A rollback masks the values of variables and arguments, and names the revision that has them in a last `test` operation.
                     required:
                       - seq
                       - verb
@@ -490,7 +490,7 @@ spec:
                       body:
                         type: string
                         maxLength: 8192
-                        description: Request body, as JSON text.
+                        description: Request body, as JSON text. A rollback masks the values of variables and arguments, and names the revision that has them in a last `test` operation.
                     required:
                       - seq
                       - verb
@@ -1218,7 +1218,7 @@ spec:
                     body:
                       type: string
                       maxLength: 8192
-                      description: Request body, as JSON text.
+                      description: Request body, as JSON text. A rollback masks the values of variables and arguments, and names the revision that has them in a last `test` operation.
                   required:
                     - seq
                     - verb

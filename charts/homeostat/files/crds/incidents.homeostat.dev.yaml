@@ -1554,11 +1554,15 @@ spec:
                           - field
                       maxItems: 20
                       x-kubernetes-list-type: atomic
-                      description: What the release changed in the pod template.
+                      description: What the release changed in the pod template. Values of variables and arguments are masked.
                     patch:
                       type: string
                       maxLength: 8192
-                      description: JSON patch that restores the previous template; unset if it is too large.
+                      description: JSON patch that restores the previous template; unset if it is too large, or would hold the value of a variable or an argument.
+                    goodTemplateHash:
+                      type: string
+                      maxLength: 253
+                      description: "Set instead of a `patch` with such a value: hash of the previous template, from which `fix` builds it."
                     revert:
                       type: string
                       maxLength: 4096

@@ -3,6 +3,7 @@
  * Extracts the constant part of log lines, as in Drain (He et al., ICWS 2017): words that look like values are masked,
  * lines whose words mostly agree share a template, and the words in which they differ are masked too.
  */
+import { maskedOptions } from '../../../base/domain/masking.ts';
 
 const ANY = '*';
 const MAX_WORDS = 16;
@@ -21,7 +22,7 @@ const SOURCE_LOCATION =
 /** The first words of a line, with values masked. */
 export const wordsOf = (line: string): string[] => {
   const message = (MESSAGE.exec(line)?.[1] ?? line).split('\n', 1)[0] ?? '';
-  return message
+  return maskedOptions(message, ANY)
     .replace(QUOTED, ANY)
     .replace(SECRET, `$1${ANY}`)
     .split(BETWEEN)

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { MonoMs } from '../../../base/domain/clock.ts';
 import type { NodeFacts } from '../../../base/domain/healing.ts';
 import type { ControllerPorts } from '../../../kubernetes/cache/ports.ts';
+import { messageOf } from '../../../kubernetes/objects/message.ts';
 import { nodeFacts } from '../../../kubernetes/objects/placement.ts';
 import { MAX_STATUS_MESSAGE } from '../../../kubernetes/objects/pod-trouble.ts';
 import { textAt, timeAt } from '../../../kubernetes/objects/raw-json.ts';
@@ -25,7 +27,7 @@ interface Entry<T = unknown> {
 
 export const eventOf = (raw: unknown): ObjectEvent => ({
   reason: textAt(raw, 'reason').slice(0, 63),
-  message: textAt(raw, 'message').slice(0, MAX_STATUS_MESSAGE),
+  message: messageOf(raw).slice(0, MAX_STATUS_MESSAGE),
   lastMs:
     timeAt(raw, 'series', 'lastObservedTime') ??
     timeAt(raw, 'lastTimestamp') ??

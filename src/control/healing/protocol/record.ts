@@ -274,7 +274,7 @@ const specOf = (parts: RecordParts): HealingActionSpec | null => {
       observedAt: iso(evidence.newestSampleMs),
       ...(evidence.symptom !== undefined && { since: iso(beganAtMs(evidence)) }),
     },
-    intents: [...action.intents(actFacts)],
+    intents: action.intents(actFacts).map((each) => action.masking?.mask(each, actFacts) ?? each),
     ...undoOf(action, actFacts),
     ...(suspension && { suspension }),
     ...action.ownSpec?.(actFacts),

@@ -1,25 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the release that an Incident is about, if Flux or Argo CD deployed it. */
-import {
-  type GitRelease,
-  type IncidentSource,
-  MAX_LISTED,
-  MAX_SOURCE_PATCH,
-} from '../../../api/incident-source.ts';
+import type { IncidentChange } from '../../../api/incident-changes.ts';
+import type { IncidentSource } from '../../../api/incident-source.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { WorkloadFacts } from '../../../base/domain/healing.ts';
-import { at, textAt } from '../../../kubernetes/objects/raw-json.ts';
-import { gitToolOf } from '../../../kubernetes/objects/replica-owner.ts';
+import { GIT_MANAGERS, gitToolOf } from '../../../kubernetes/objects/replica-owner.ts';
 import { type Place, type ReadPorts, readList, readObject } from '../../gather/reads.ts';
 import { readApplication } from '../../gitops/application.ts';
 import { type EarlierRelease, originAfter } from '../../gitops/next-release.ts';
-import { readOrigin } from '../../gitops/read-release.ts';
+import { type Origin, readOrigin } from '../../gitops/read-release.ts';
 import { revertCommand } from '../../gitops/source-text.ts';
-import { difference } from '../actions/rollback/difference.ts';
 import { planRollback, type RollbackPlan, reads } from '../actions/rollback/revisions.ts';
+import { templateChanges } from './template-changes.ts';
 
 /** An onset is the start of a bucket, and comes from a different clock than the API server's. */
 const ONSET_SLACK_MS = 60_000;
+/** Where no history says more, changes within this time belong to one deploy. */
+const ONE_DEPLOY_MS = 30_000;
 
 /** What is known about the failure. */
 export interface ReleaseQuery {
@@ -29,6 +26,8 @@ export interface ReleaseQuery {
   readonly isRolledBack: boolean;
   readonly argocdNamespace: string;
   readonly earlier?: EarlierRelease | undefined;
+  /** The suspect change, if it is not that of the pod template. */
+  readonly suspect?: IncidentChange | undefined;
 }
 
 /** Returns the suspension that a release follows, with no sound release in between. */
@@ -47,61 +46,29 @@ const templatesOf = ({ from, to, revisions }: RollbackPlan, query: ReleaseQuery)
   return { good, bad, firstMs: Math.min(...[bad, ...steps].map((each) => each.createdAtMs)) };
 };
 
-type Change = GitRelease['changes'][number];
-
-const MAX_TEXT = 256;
-
-const isTree = (value: unknown): value is object => typeof value === 'object' && value !== null;
-
-/** Containers, variables and volumes are matched by name, as their positions may differ. */
-const membersOf = (value: unknown): ReadonlyMap<string, unknown> | null => {
-  if (!isTree(value)) return null;
-  if (!Array.isArray(value))
-    return new Map(Object.entries(value).map(([key, each]) => [`.${key}`, each]));
-  const named = new Map(value.map((each) => [`[${textAt(each, 'name')}]`, each]));
-  return named.size === value.length && !named.has('[]') ? named : null;
-};
-
-const textOf = (value: unknown): string =>
-  (typeof value === 'string' ? value : JSON.stringify(value)).slice(0, MAX_TEXT);
-
-const changesOf = (good: unknown, bad: unknown, field: string): readonly Change[] => {
-  if (difference(good, bad).length === 0) return [];
-  const [before, after] = [membersOf(good), membersOf(bad)];
-  if (before !== null && after !== null)
-    return [...new Set([...before.keys(), ...after.keys()])].flatMap((key) =>
-      changesOf(before.get(key), after.get(key), `${field}${key}`),
-    );
-  return [
-    {
-      field: field.slice(1, MAX_TEXT),
-      ...(good !== undefined && { good: textOf(good) }),
-      ...(bad !== undefined && { bad: textOf(bad) }),
-    },
-  ];
+/** Returns whether a release also made another change, as when a ConfigMap comes with its checksum. */
+const hasMade = async (
+  release: Origin & { readonly atMs: UnixMs },
+  { manager, time = '' }: IncidentChange,
+  originAt: (atMs: UnixMs) => Promise<Origin>,
+): Promise<boolean> => {
+  if (manager !== undefined && !GIT_MANAGERS.has(manager)) return false;
+  const atMs = Date.parse(time);
+  const [own, other] = [release, await originAt(atMs)].map(
+    (each) => (each.hydrated ?? each).badRevision,
+  );
+  return own && other ? own === other : Math.abs(atMs - release.atMs) <= ONE_DEPLOY_MS;
 };
 
 /**
- * Lists the changed fields, those of the pod's spec first, and builds the patch that undoes them.
- * They are for a user who has to find the change in a manifest.
+ * Returns `none` if Git did not deploy a release before the failure, `unrelated` if the last one did not make the
+ * suspect change, and `unknown` if a read failed.
  */
-const templateChanges = (good: unknown, bad: unknown): Pick<GitRelease, 'changes' | 'patch'> => {
-  const patch = JSON.stringify(difference(bad, good, '/spec/template'));
-  const changes = ['spec', 'metadata'].flatMap((part) =>
-    changesOf(at(good, part), at(bad, part), `.${part}`),
-  );
-  return {
-    changes: changes.slice(0, MAX_LISTED),
-    ...(patch.length <= MAX_SOURCE_PATCH && { patch }),
-  };
-};
-
-/** Returns `none` if Git did not deploy a release before the failure, and `unknown` if a read failed. */
 export const findRelease = async (
   ports: ReadPorts,
   query: ReleaseQuery,
-): Promise<IncidentSource | 'none' | 'unknown'> => {
-  const { workload, argocdNamespace } = query;
+): Promise<IncidentSource | 'none' | 'unrelated' | 'unknown'> => {
+  const { workload, argocdNamespace, suspect } = query;
   const places = reads(workload) as Record<'workload' | 'revisions', Place> & { holder?: Place };
   const raw = await readObject(ports, places.holder ?? places.workload);
   if (raw.kind === 'unknown') return 'unknown';
@@ -119,15 +86,18 @@ export const findRelease = async (
   const templates = typeof plan === 'string' ? null : templatesOf(plan, query);
   if (templates === null) return 'none';
   const { good, bad, firstMs } = templates;
-  const origin =
+  const originAt = async (fromMs: UnixMs, lastMs = fromMs): Promise<Origin> =>
     typeof application === 'string'
       ? { missing: application }
-      : await readOrigin(
+      : readOrigin(
           ports,
           application,
-          { previousMs: good.createdAtMs, firstMs, lastMs: bad.createdAtMs },
+          { previousMs: good.createdAtMs, firstMs: fromMs, lastMs },
           argocdNamespace,
         );
+  const origin = await originAt(firstMs, bad.createdAtMs);
+  if (suspect && !(await hasMade({ ...origin, atMs: bad.createdAtMs }, suspect, originAt)))
+    return 'unrelated';
   const earlier = precededBy(query, { from: bad, to: good });
   const again = {
     workload: workload.ref,
@@ -136,7 +106,7 @@ export const findRelease = async (
   const release = {
     ...(earlier === undefined ? origin : await originAfter(ports, origin, earlier, again)),
     templateHash: bad.hash,
-    ...templateChanges(good.template, bad.template),
+    ...templateChanges(good, bad),
   };
   const revert = revertCommand(release);
   return { ...release, ...(revert !== undefined && { revert }) };

@@ -18,6 +18,7 @@ import { argoDoubt, probePromotion, promotion, promotionRequest } from './argo.t
 import { dependencies, unreadableDependencies } from './dependencies.ts';
 import { hasChange, type PatchOperation } from './difference.ts';
 import { guards } from './guards.ts';
+import { masking } from './masked-patch.ts';
 import { leftBehind, preconditions, type RollbackParams, rollbackParams } from './preconditions.ts';
 import { predict, settle } from './progress.ts';
 import { proposal } from './propose.ts';
@@ -133,6 +134,7 @@ export const rollback: Action<'rollback', RollbackParams> = {
   preconditions,
   predict,
   intents,
+  masking,
   suspension,
   request: (intent, target, sending) => {
     const { namespace } = target;

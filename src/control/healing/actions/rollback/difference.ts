@@ -4,7 +4,7 @@ import { at } from '../../../../kubernetes/objects/raw-json.ts';
 
 /** One operation of a JSON patch. */
 export interface PatchOperation {
-  readonly op: 'add' | 'replace' | 'remove';
+  readonly op: 'add' | 'replace' | 'remove' | 'test';
   readonly path: string;
   readonly value?: unknown;
 }
@@ -45,11 +45,16 @@ export const rebased = (written: unknown, from: unknown, to: unknown): unknown =
   return Array.isArray(to) ? entries.map(([, value]) => value) : Object.fromEntries(entries);
 };
 
+/** Reads the value at the path of an operation. */
+export const valueAt = (object: unknown, path: string): unknown =>
+  at(
+    object,
+    ...path
+      .split('/')
+      .slice(1)
+      .map((key) => key.replaceAll('~1', '/').replaceAll('~0', '~')),
+  );
+
 /** Returns whether an operation is already applied to an object. */
-export const hasChange = (object: unknown, { path, value }: PatchOperation): boolean => {
-  const keys = path
-    .split('/')
-    .slice(1)
-    .map((key) => key.replaceAll('~1', '/').replaceAll('~0', '~'));
-  return difference(at(object, ...keys), value).length === 0;
-};
+export const hasChange = (object: unknown, { path, value }: PatchOperation): boolean =>
+  difference(valueAt(object, path), value).length === 0;

@@ -11,6 +11,7 @@ import type { ActionFacts, Precondition } from '../../action.ts';
 import { criticalDaemonSets } from '../../node-at-risk.ts';
 import { holderBlocked } from './argo.ts';
 import { missingDependencies } from './dependencies.ts';
+import { maskedPatch } from './masked-patch.ts';
 import { couldBeCause } from './relevance.ts';
 import { isReleasedAgain } from './repeated.ts';
 import { planRollback, type RollbackPlan, undoCommand, wasRolledBack } from './revisions.ts';
@@ -122,7 +123,7 @@ const ineffective = (plan: RollbackPlan, facts: Facts): string | null => {
   if (!plan.isAbort && !couldBeCause(from.template, to.template)) {
     return 'had the same containers before, so a rollback would only restart them: check what they read at startup, such as a ConfigMap, a Secret or an image tag that has moved';
   }
-  return JSON.stringify([...changes, ...fluxChanges(facts)]).length > MAX_PATCH
+  return JSON.stringify(maskedPatch([...changes, ...fluxChanges(facts)], to)).length > MAX_PATCH
     ? 'has a template change that is too large to record in a HealingAction: use `kubectl rollout undo`'
     : null;
 };

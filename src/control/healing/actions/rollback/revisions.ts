@@ -68,7 +68,7 @@ export const reads = ({
   ref: { kind, namespace, name },
   podLabels,
   argo,
-}: WorkloadFacts): Record<string, Place> => ({
+}: WorkloadFacts): Record<string, Place> & { readonly revisions: Place } => ({
   workload: { ...collectionOf(kind), namespace, name },
   ...(argo?.workloadRef?.kind === DEPLOYMENTS.kind && {
     holder: { ...collectionOf(DEPLOYMENTS.kind), namespace, name: argo.workloadRef.name },
@@ -124,6 +124,14 @@ const revisionOf = (raw: unknown): Revision => {
     changeCause: annotations[CHANGE_CAUSE],
   };
 };
+
+/** Picks the revisions of a workload from a list of ReplicaSets or ControllerRevisions; newest first. */
+export const revisionsOf = (list: readonly unknown[], workloadUid: string): readonly Revision[] =>
+  list
+    .filter((each) => controllerOf(each)?.uid === workloadUid)
+    .map(revisionOf)
+    .filter(({ number, template }) => number > 0 && at(template, 'spec') !== undefined)
+    .toSorted((a, b) => b.number - a.number);
 
 /**
  * The revision before a promoted one may be a canary that was aborted, and a Rollout does not record which was stable.
@@ -219,11 +227,7 @@ export const planRollback = ({
   Partial<Pick<ActionFacts, 'peers'>> &
   Records & { readonly workload: Pick<WorkloadFacts, 'ref'> }): RollbackPlan | string => {
   const raw = at(read, 'workload');
-  const revisions = listAt(read, 'revisions')
-    .filter((each) => controllerOf(each)?.uid === ref.uid)
-    .map(revisionOf)
-    .filter(({ number, template }) => number > 0 && at(template, 'spec') !== undefined)
-    .toSorted((a, b) => b.number - a.number);
+  const revisions = revisionsOf(listAt(read, 'revisions'), ref.uid);
   if (isUndoneByAbort(ref.kind)) return planForArgo(raw, at(read, 'holder'), revisions);
   const [newest, ...previous] = revisions;
   const hasLasted = ({ createdAtMs }: Revision, index: number): boolean =>

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * A recorded patch has no values of variables and arguments; they are read from the revision when it is sent.
+ * It names that revision in a `test` that always fails. So the API server refuses the masked patch from whoever sends
+ * it as it is, such as an earlier release that takes over, and an outdated CRD cannot drop the name.
+ */
+import { MASK } from '../../../../base/domain/masking.ts';
+import {
+  maskedChangeCause,
+  maskedTemplate,
+} from '../../../../kubernetes/objects/masked-template.ts';
+import type { Intent, Masking } from '../../action.ts';
+import { CHANGE_CAUSE } from '../../rollout/hand-back.ts';
+import { hasChange, type PatchOperation, valueAt } from './difference.ts';
+import { planRollback, type Revision, reads, revisionsOf } from './revisions.ts';
+
+type Patch = readonly PatchOperation[];
+
+const VALUES_FROM = '/valuesFromRevision';
+
+const isReference = ({ path }: PatchOperation): boolean => path === VALUES_FROM;
+
+const asWorkload = (template: unknown, changeCause: string) => ({
+  metadata: { annotations: { [CHANGE_CAUSE]: changeCause } },
+  spec: { template },
+});
+
+const formsOf = ({ template, changeCause = '' }: Revision) => ({
+  plain: asWorkload(template, changeCause),
+  masked: asWorkload(maskedTemplate(template), maskedChangeCause(changeCause)),
+});
+
+/** Returns the same patch if it has nothing to mask. @param to the revision that it restores */
+export const maskedPatch = (patch: Patch, to: Revision): Patch => {
+  const { plain, masked } = formsOf(to);
+  const result = patch.map((each) => {
+    const hidden = { ...each, value: valueAt(masked, each.path) };
+    return hasChange(plain, hidden) ? each : hidden;
+  });
+  return result.every((each, index) => each === patch[index])
+    ? patch
+    : [...result, { op: 'test', path: VALUES_FROM, value: to.hash }];
+};
+
+/** Of a patch whose revision is gone or was edited, only the failing test is left. */
+const unmaskedPatch = (patch: Patch, revisions: readonly Revision[]): Patch => {
+  const references = patch.filter(isReference);
+  const to = revisions.find(({ hash }) => hash === references[0]?.value);
+  if (to === undefined) return references;
+  const { plain, masked } = formsOf(to);
+  const hidden = patch.filter(({ value = null }) => JSON.stringify(value).includes(MASK));
+  if (!hidden.every((each) => hasChange(masked, each))) return references;
+  return patch
+    .filter((each) => !isReference(each))
+    .map((each) => (hidden.includes(each) ? { ...each, value: valueAt(plain, each.path) } : each));
+};
+
+const patchOf = ({ body = '[]' }: Intent): Patch => JSON.parse(body);
+
+export const masking: Masking = {
+  mask: (intent, facts) => {
+    if (intent.verb !== 'revert') return intent;
+    const plan = planRollback(facts);
+    return typeof plan === 'string'
+      ? intent
+      : { ...intent, body: JSON.stringify(maskedPatch(patchOf(intent), plan.to)) };
+  },
+  isMasked: ({ verb, body = '' }) => verb === 'revert' && body.includes(`"path":"${VALUES_FROM}"`),
+  source: (workload) => reads(workload).revisions,
+  unmask: (intent, list, workloadUid) => ({
+    ...intent,
+    body: JSON.stringify(unmaskedPatch(patchOf(intent), revisionsOf(list, workloadUid))),
+  }),
+};

@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+// Plants a password in every input that is quoted, and searches every output.
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { wordsOf } from '../../../src/analysis/signals/logs/template.ts';
+import { sourceView } from '../../../src/console/views/incident.ts';
+import { eventOf } from '../../../src/console/views/pods.ts';
+import { parseReceivers } from '../../../src/control/notifications/receivers.ts';
+import { apiErrorFromStatus } from '../../../src/kubernetes/client/api-error.ts';
+import { SCANNED } from '../../../src/offline/scan/inventory.ts';
+import { PODS } from '../../../src/offline/simulate/api-server.ts';
+import { Loop } from '../../../src/operator/manager/loop.ts';
+import { DEPLOYMENTS, type Json, timestamp } from '../../soak/cluster/objects.ts';
+import { CannedTransport, type Refusal, say } from '../../unit/cli/canned-cluster.ts';
+import { deployByFlux } from '../gitops/flux-commits.ts';
+import { OutageStage } from './outage-stage.ts';
+import { ours, RevertStage } from './revert-stage.ts';
+
+/** Nothing but its place shows that it is a password. */
+const X = 'swordfish';
+const LOG = [`error: mysql -p${X}`, `error: masterauth ${X}`, `error: <password>${X}</password>`];
+const EVENTS = { group: '', resource: 'events' };
+const OURS = ['incidents', 'healingactions', 'healingpolicies'].map(ours);
+const RECEIVERS = parseReceivers(
+  JSON.stringify({
+    receivers: [
+      ...['webhook', 'slack', 'teams', 'alertmanager'].map((name) => ({
+        name,
+        [name]: { url: 'http://chat.test' },
+      })),
+      { name: 'pager', pagerduty: { routingKey: '0'.repeat(32), url: 'http://pager.test' } },
+    ],
+  }),
+);
+
+/** Runs a subcommand for its text and its JSON. */
+const printed = async (
+  { server, clock }: OutageStage | RevertStage,
+  argv: readonly string[],
+  refusals: readonly Refusal[] = [],
+) => {
+  const objects = [...SCANNED, { group: '', resource: 'namespaces' }, ...OURS].flatMap((type) =>
+    server.all(type).map((object: Json) => ({ in: type.resource, object })),
+  );
+  const logs = server
+    .all(PODS)
+    .map(({ metadata }) => [`/api/v1/namespaces/shop/pods/${metadata.name}/log`, LOG.join('\n')]);
+  const transport = new CannedTransport(objects, refusals, Object.fromEntries(logs));
+  const said = await Promise.all(
+    [[], ['-o', 'json']].map((more) =>
+      say(transport, [...argv, '-n', 'shop', ...more], { now: () => clock.wallMs() }),
+    ),
+  );
+  expect(said.filter(({ out }) => out === '')).toEqual([]);
+  return said;
+};
+
+const ofMessages = async () => {
+  const rounds = vi.spyOn(Loop.prototype, 'round');
+  onTestFinished(() => rounds.mockRestore());
+  const stage = new OutageStage();
+  onTestFinished(() => stage.stop());
+  stage.receivers = RECEIVERS;
+  const { server, clock } = stage;
+  const broken = (name: string, state = {}) =>
+    stage.workload(name, 1).pod(`${name}-1`, { ageS: 900, ...state });
+  broken('exec').event(
+    'exec-1',
+    'Unhealthy',
+    `Readiness probe failed: command "check ${X}" timed out`,
+  );
+  broken('http').event(
+    'http-1',
+    'Unhealthy',
+    `Readiness probe failed: Get "http://10.0.0.1/up?k=${X}": EOF`,
+  );
+  broken('start', {
+    waiting: ['RunContainerError', `exec: "/app ${X}": stat /app ${X}: no such file or directory`],
+  });
+  broken('mount', { waiting: ['ContainerCreating'] }).event(
+    'mount-1',
+    'FailedMount',
+    `mount -o user=a,pass=${X} failed: access denied`,
+  );
+  const message = `admission webhook "a" denied the request: {"name":"A","value":"${X}"}`;
+  const refusal = {
+    type: 'ReplicaFailure',
+    status: 'True',
+    reason: 'FailedCreate',
+    message,
+    lastTransitionTime: timestamp(clock.wallMs()),
+  };
+  await stage.workload('refused', 1, { status: { conditions: [refusal] } }).run(180);
+  expect(stage.incidents.map(({ status }) => status?.outage?.message)).toEqual(
+    Array(5).fill(expect.stringContaining('REDACTED')),
+  );
+  const pods = server.all(PODS).map(({ metadata }): Json => ({ ...metadata, claims: [] }));
+  return {
+    requests: stage.requests,
+    notifications: stage.notified,
+    decisions: (rounds.mock.contexts.at(-1) as Loop).decisions({}),
+    scan: await printed(stage, ['scan']),
+    why: await printed(stage, ['why', 'deployment/exec']),
+    explain: await printed(stage, ['explain', `incident/${stage.incidents[0]?.metadata.name}`]),
+    console: server.all(EVENTS).map((each: Json) => eventOf(each, Object({}), pods)),
+    refusal: apiErrorFromStatus({ message }, 400).message,
+  };
+};
+
+const release =
+  (tag: string) =>
+  ({ spec }: Json) =>
+    Object.assign(spec.containers[0], {
+      image: `web:${tag}`,
+      command: ['sh', '-c', `run ${X}${tag}`],
+      args: [...tag].map(() => X),
+      env: [
+        { name: 'DSN', value: X + tag },
+        { name: tag, value: X },
+      ],
+      livenessProbe: { exec: { command: ['check', X + tag] } },
+      readinessProbe: {
+        periodSeconds: 1,
+        httpGet: {
+          port: 80,
+          path: `/?token=${X}${tag}`,
+          httpHeaders: [{ name: 'X-Api-Key', value: X + tag }],
+        },
+      },
+    });
+
+/** The operator is replaced before the approval, and again as it writes the template. */
+const ofRollback = async () => {
+  const actions = [{ name: 'back', rollback: { git: 'Override' } }];
+  const stage = await RevertStage.healthy({ policy: { mode: 'Approve', actions } });
+  onTestFinished(() => stage.kill());
+  const eventsAndLog: unknown[] = [];
+  stage.surroundings = { onOutput: (...output) => eventsAndLog.push(output) };
+  const templateNow = () => stage.get(DEPLOYMENTS).spec.template;
+  const commit = deployByFlux(stage);
+  await stage.run(40);
+  stage.edit({ LOG: X });
+  commit(release('good'));
+  await stage.run(240);
+  const good = structuredClone(templateNow());
+  stage.crashes = () => templateNow().spec.containers[0].image === 'web:bad';
+  commit(release('bad'));
+  await (await stage.asked()).run(10);
+  const { source } = stage.incident;
+  const fix = ['fix', `incident/${stage.records[0].spec.incidentRef.name}`];
+  const scan = await printed(stage, ['scan']);
+  stage.kill();
+  stage.afterWrite = ({ resource, patchType }) => {
+    if (resource === 'deployments' && patchType === 'json') stage.kill();
+  };
+  await stage.decide();
+  expect([templateNow(), stage.action.phase]).toEqual([good, 'Succeeded']);
+  const isOfWorkload = ({ resource }: Json) => resource === 'deployments';
+  expect(
+    stage.writes.filter((each) => isOfWorkload(each) && each.patchType === 'json'),
+  ).toHaveLength(1);
+  return {
+    records: [
+      stage.writes.filter((each) => !isOfWorkload(each)),
+      stage.messages,
+      eventsAndLog,
+      scan,
+    ],
+    source: sourceView(source),
+    fix: await printed(stage, fix, [{ path: /replicasets/, code: 403, message: 'no' }]),
+  };
+};
+
+it('no output has a password', async () => {
+  const outputs = { ...(await ofMessages()), ...(await ofRollback()) };
+  for (const [name, output] of Object.entries(outputs)) {
+    const text = JSON.stringify(output);
+    expect.soft(text.match(new RegExp(`.{0,80}${X}`))?.[0], name).toBeUndefined();
+    expect.soft(text.includes('REDACTED'), `${name} quotes an input`).toBe(true);
+  }
+  expect(LOG.flatMap(wordsOf).join(), 'telemetry').not.toContain(X);
+});
