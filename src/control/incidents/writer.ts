@@ -210,11 +210,11 @@ export const recordGitBaseline = (
   return mergeStatus(cluster, metadata, { gitBaseline: { ...empty, ...baseline } });
 };
 
-/** Replaces the source. Returns false unless it was stored: a CRD that was not upgraded drops the field. */
+/** Replaces or removes the source. Returns false unless it was stored: a CRD that was not upgraded drops the field. */
 export const recordSource = async (
   cluster: ClusterPort,
   { name, namespace, uid }: Incident['metadata'],
-  source: IncidentSource,
+  source: IncidentSource | undefined,
 ): Promise<boolean> => {
   const reply = await cluster.send({
     ...INCIDENTS,
@@ -225,8 +225,8 @@ export const recordSource = async (
     subresource: 'status',
     body: [
       { op: 'test', path: '/metadata/uid', value: uid },
-      { op: 'add', path: '/status/source', value: source },
+      { op: source ? 'add' : 'remove', path: '/status/source', value: source },
     ],
   });
-  return reply.kind === 'ok' && at(reply.body, 'status', 'source') !== undefined;
+  return reply.kind === 'ok' && (!source || at(reply.body, 'status', 'source') !== undefined);
 };

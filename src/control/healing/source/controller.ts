@@ -40,13 +40,19 @@ import { readCommits } from './read-commits.ts';
 const POLL_MS = { least: 5_000, most: 300_000 } as const;
 
 interface Tracked {
-  /** What this process last stored, which the watch may not show yet. */
-  source?: IncidentSource;
-  /** The generation of the workload for which nothing more is to be found. */
-  settledFor?: number;
+  /** What this process last stored, which the watch may not show yet; `null`: it removed the source. */
+  source?: IncidentSource | null;
+  /** The generation of the workload and the suspect for which nothing more is to be found. */
+  settledFor?: string;
   recordAtMs: UnixMs;
   hostAtMs: UnixMs;
 }
+
+const suspectOf = (status: Incident['status']) => status?.changes?.find(({ suspect }) => suspect);
+
+/** A rollback that suspends reconciliation waits for its release to be recorded. */
+const isAwaited = (status: Incident['status'], refusedAction: string | undefined): boolean =>
+  status?.reason === 'FactMissing' && refusedAction === 'rollback';
 
 /** A rollback may also be proposed for another cause, such as an outage or a deadlock, and then waits for the release. */
 const isAboutRelease = (
@@ -57,8 +63,9 @@ const isAboutRelease = (
   spec.since !== undefined &&
   (status?.cause?.type === 'Rollout' ||
     (status?.diagnosis?.cause?.kind === 'Rollout' && status.diagnosis.release !== undefined) ||
-    status?.reason === 'OwnedByGit' ||
-    (status?.reason === 'FactMissing' && refusedAction === 'rollback') ||
+    (status?.reason === 'OwnedByGit' &&
+      (refusedAction !== 'revert' || suspectOf(status) !== undefined)) ||
+    isAwaited(status, refusedAction) ||
     actions.some(isLiveRollback));
 
 /** An application's history moves on, so what is complete stays, unless a second step of the release follows it. */
@@ -108,9 +115,7 @@ export class SourceController {
     const nowMs = this.#ports.clock.wallMs();
     return incidents
       .filter(({ status }) => status?.state !== 'Resolved')
-      .filter((each) =>
-        isAboutRelease(each, this.#actionsOf(each), this.#refusals?.actionOf(each.metadata.name)),
-      )
+      .filter((each) => this.#isAboutRelease(each) || this.#sourceOf(each) !== undefined)
       .filter((each) => this.#track(each).recordAtMs <= nowMs)
       .map((incident) => ({
         namespace: incident.metadata.namespace,
@@ -145,7 +150,29 @@ export class SourceController {
   }
 
   #sourceOf({ metadata, status }: Incident): IncidentSource | undefined {
-    return this.#tracked.get(metadata.uid)?.source ?? status?.source;
+    const { source = status?.source } = this.#tracked.get(metadata.uid) ?? {};
+    return source ?? undefined;
+  }
+
+  #isAboutRelease(incident: Incident): boolean {
+    return isAboutRelease(
+      incident,
+      this.#actionsOf(incident),
+      this.#refusals?.actionOf(incident.metadata.name),
+    );
+  }
+
+  /** The change that a release must have made to be named. A rollback or an opened pull request keeps its release. */
+  #otherSuspect(incident: Incident) {
+    const { metadata, spec, status } = incident;
+    const suspect = suspectOf(status);
+    const isRelease =
+      suspect?.type === 'Template' && suspect.workload === spec.subject.workload.name;
+    const isInUse =
+      this.#actionsOf(incident).some(isLiveRollback) ||
+      isAwaited(status, this.#refusals?.actionOf(metadata.name)) ||
+      this.#sourceOf(incident)?.pullRequest?.url !== undefined;
+    return isRelease || isInUse ? undefined : suspect;
   }
 
   #actionsOf({ metadata }: Incident): readonly HealingAction[] {
@@ -169,25 +196,34 @@ export class SourceController {
       .workloads(metadata.namespace)
       .find(({ ref }) => ref.uid === spec.subject.workload.uid);
     const isComplete = before !== undefined && before.missing === undefined;
-    if (workload === undefined || tracked.settledFor === workload.generation) return;
-    if (isComplete && (isRolledBack || before.pullRequest !== undefined)) return;
+    const isKept =
+      !this.#isAboutRelease(incident) ||
+      (isComplete && (isRolledBack || before.pullRequest !== undefined));
+    const suspect = this.#otherSuspect(incident);
+    const key = [workload?.generation, suspect?.name, suspect?.time, isKept].join();
+    if (workload === undefined || tracked.settledFor === key || (isKept && !suspect)) return;
     const sinceMs = Date.parse(spec.since ?? '');
     const found = await findRelease(this.#ports, {
       workload,
       sinceMs,
       isRolledBack,
       argocdNamespace,
+      suspect,
       earlier: earlierRelease(this.#ports, workload.ref, metadata.name),
     });
-    const isNew = typeof found !== 'string' && replaces(found, before, isRolledBack);
-    const isStored = !isNew || (await this.#store(incident, before, found));
+    const isNew = !isKept && typeof found !== 'string' && replaces(found, before, isRolledBack);
+    // The suspect may be found after the release was recorded.
+    const isStored =
+      found === 'unrelated'
+        ? await this.#store(incident, before, undefined)
+        : !isNew || (await this.#store(incident, before, found));
     const isFinal =
       typeof found === 'string'
-        ? found === 'none'
+        ? found !== 'unknown'
         : this.#sourceOf(incident)?.missing === undefined;
     // Until its controller has seen a change, the newest template has no ReplicaSet.
     if (isStored && isFinal && workload.observedGeneration >= workload.generation)
-      tracked.settledFor = workload.generation;
+      tracked.settledFor = key;
     else tracked.recordAtMs = this.#nextPollMs(incident);
   }
 
@@ -283,13 +319,17 @@ export class SourceController {
   }
 
   /** Returns whether the Incident now has this source. @param before what it was computed from */
-  async #store(incident: Incident, before: IncidentSource | undefined, source: IncidentSource) {
+  async #store(
+    incident: Incident,
+    before: IncidentSource | undefined,
+    source: IncidentSource | undefined,
+  ) {
     const { cluster, events } = this.#ports;
     if (!isSameStatus(this.#sourceOf(incident), before)) return false;
     if (isSameStatus(before, source)) return true;
     if (!(await recordSource(cluster, incident.metadata, source))) return false;
-    this.#track(incident).source = source;
-    const { pullRequest } = source;
+    this.#track(incident).source = source ?? null;
+    const { pullRequest } = source ?? {};
     if (
       pullRequest &&
       pullRequest.state !== 'Pending' &&
