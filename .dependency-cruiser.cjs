@@ -138,6 +138,8 @@ const MAY_IMPORT = {
   ],
   'operator/tenant-queries': [
     'base/domain',
+    'control/healing/actions/rollback/revisions.ts',
+    'control/healing/source/template-changes.ts',
     'control/healing/revert/difference.ts',
     'control/healing/revert/value-store.ts',
     'base/errors.ts',
@@ -197,6 +199,8 @@ const MAY_IMPORT = {
     'base/instrumentation',
     'control/safety',
     'control/change/approval/admission-policy.ts',
+    'control/healing/actions/rollback/revisions.ts',
+    'control/healing/source/template-changes.ts',
     'control/healing/revert/difference.ts',
     'control/healing/revert/value-store.ts',
     'control/healing/unfinished-action.ts',
