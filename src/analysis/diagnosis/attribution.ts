@@ -4,7 +4,6 @@
  * only a reaction. Each rule maps findings to findings, so that the benchmark can leave it out.
  */
 import type { Party } from '../../base/domain/disturbance.ts';
-import { GOOD_START, isBehind } from './blame.ts';
 import {
   type Family,
   type Finding,
@@ -14,6 +13,7 @@ import {
   natureOf,
   SIGNIFICANT_PART,
 } from './finding.ts';
+import { GOOD_START, isBehind } from './pod-contrast.ts';
 import type { Situation } from './situation.ts';
 
 export type Rule = (findings: readonly Finding[], situation: Situation) => readonly Finding[];
@@ -105,7 +105,7 @@ const changedCaller = toCaller((ofCall, { caller, callee }, { changes }) => {
   return (
     plausible.length > 0 &&
     !isBehind(plausible, changes.get(callee)) &&
-    isBehind(plausible.map(atCaller), changes.get(caller), GOOD_START / 2)
+    isBehind(plausible.map(atCaller), changes.get(caller), { goodStart: GOOD_START / 2 })
   );
 });
 

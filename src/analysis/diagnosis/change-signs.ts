@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Describes what changed before a fault: the changes that are blamed, and flags that only coincide with it. */
+
+import { AFTER_MS } from '../../base/domain/changes/timing.ts';
 import type { Party, Suspect } from '../../base/domain/disturbance.ts';
 import type { Change } from '../signals/changes.ts';
 import type { ServiceInGraph } from './affected-service.ts';
-import { precedes } from './blame.ts';
+import { mayHaveCaused } from './logged-changes.ts';
 
 /** A flag that is not blamed is mentioned only if it was seen this close to the onset. */
 const NEAR_MS = 60_000;
 
 /**
- * A flag server's spans seldom say who asked, so the nearest flag of the namespace is mentioned. It decides nothing.
+ * A flag server's spans seldom say who asked, so the nearest flag of the namespace is mentioned. It is not blamed.
  * A release is expected to bring new flags.
  */
 const coincidingFlag = (
@@ -20,7 +22,10 @@ const coincidingFlag = (
   [...(situation.flags ?? [])]
     .filter(([{ workload }]) => workload && workload.namespace === party.workload?.namespace)
     .flatMap(([at, all]) => all.map((change) => [at, change] as const))
-    .filter(([, change]) => precedes(change, onsetMs) && onsetMs - change.atMs <= NEAR_MS)
+    .filter(([, change]) => onsetMs - change.atMs <= NEAR_MS)
+    .filter(([, change]) =>
+      mayHaveCaused({ onsetMs, untilMs: onsetMs + AFTER_MS.clocks }, change, { role: 'other' }),
+    )
     .filter(([, { earliestMs }]) => !isReleased || earliestMs !== undefined)
     .sort(([, a], [, b]) => Math.abs(a.atMs - onsetMs) - Math.abs(b.atMs - onsetMs))[0];
 

@@ -2,10 +2,10 @@
 /** Safety rules that keep a suspect from being named as the root cause, whatever its rank. None is fitted. */
 
 import type { FaultKind, Party } from '../../base/domain/disturbance.ts';
-import { isBehind } from './blame.ts';
 import type { Candidate } from './candidates.ts';
 import { waitsOf } from './explained.ts';
 import { isCause, isEstablished, isTogether, natureOf, only } from './finding.ts';
+import { isBehind } from './pod-contrast.ts';
 import { reachedFrom } from './reachable.ts';
 
 export interface Doubt {

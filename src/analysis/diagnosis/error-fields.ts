@@ -14,7 +14,7 @@ const CLASSES: readonly (readonly [ErrorClass, RegExp])[] = [
   ['Timeout', /time(?:d[ _]?)?out|deadline[ _]?exceeded/i],
   [
     'ServerState',
-    /read[ _-]?only[ _]?(?:sql[ _]?)?(?:transaction|replica|slave|option|mode)|\bnot[ _]?(?:writable[ _]?)?(?:primary|master|leader)|stepped ?down|system is (?:shutting down|starting up|in recovery)|due to administrator command|\b(?:25006|57P0[13]|MASTERDOWN|CLUSTERDOWN)\b/i,
+    /read[ _-]?only[ _]?(?:sql[ _]?)?(?:transaction|replica|slave|option)|running in read-only|\bnot[ _]?(?:writable[ _]?)?(?:primary|master|leader)|stepped ?down|system is (?:shutting down|starting up|in recovery)|due to administrator command|\b(?:25006|57P0[13]|MASTERDOWN|CLUSTERDOWN)\b/i,
   ],
 ];
 

@@ -1,20 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Determines a candidate's kind of fault, which decides the actions that may be taken. */
-import { type FaultKind, FROM_OUTSIDE } from '../../base/domain/disturbance.ts';
+import { type FaultKind, FROM_OUTSIDE, OF_LOAD } from '../../base/domain/disturbance.ts';
 import type { Change } from '../signals/changes.ts';
 import type { ServiceInGraph } from './affected-service.ts';
-import { changesBehind, isBehind } from './blame.ts';
 import { FAMILIES, type Family, type Finding } from './finding.ts';
+import { changesBehind, isBehind } from './pod-contrast.ts';
 
-/** Kinds that more load or fewer pods can cause. */
-const OF_LOAD: readonly FaultKind[] = [
-  'Slow',
-  'Cpu',
-  'PoolExhausted',
-  'SlowQuery',
-  'Network',
-  'Silent',
-];
 /** Families that belong to the callee, unless attribution has moved them to the caller. */
 const OF_CALLEES: readonly Family[] = ['silence', 'refused', 'lookup', 'query', 'remote'];
 /** A rise in load must be large to be detected, so its onset appears this much later. */
@@ -71,11 +62,6 @@ const surgeOf = (
   );
 };
 
-const mayCause = ({ kind: change }: Change, kind: FaultKind): boolean =>
-  change === 'Scaling'
-    ? kind === 'Unavailable' || OF_LOAD.includes(kind)
-    : !FROM_OUTSIDE.includes(kind);
-
 /** Also returns the surge and the changes that explain the fault, newest first. */
 export const kindOf = (
   candidate: ServiceInGraph,
@@ -89,9 +75,7 @@ export const kindOf = (
   const own = ownKind(candidate);
   const surge = surgeOf(own, candidate);
   const shown = surge === undefined ? own : 'Surge';
-  const changes = changesBehind(leading, situation.changes.get(party)).filter((each) =>
-    mayCause(each, shown),
-  );
+  const changes = changesBehind(leading, situation.changes.get(party), { symptom: shown });
   const isCleared = situation.changes.get(party)?.some((each) => each.isCleared) === true;
   const isRegression =
     findings.some(({ family }) => family === 'regression') &&

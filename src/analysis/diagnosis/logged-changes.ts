@@ -1,6 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Translates between the change log, which the control loop keeps, and the changes that the diagnosis weighs. */
-import { MOUNT_DELAY_MS, type ObservedChange } from '../../base/domain/change.ts';
+
+import {
+  MOUNT_DELAY_MS,
+  type ObservedChange,
+  type WorkloadChange,
+} from '../../base/domain/change.ts';
+import type { Candidate, Fault } from '../../base/domain/changes/facts.ts';
+import { AFTER_MS } from '../../base/domain/changes/timing.ts';
+import { isNotCleared, verdictsOn } from '../../base/domain/changes/verdict.ts';
 import type { Change } from '../signals/changes.ts';
 
 export const fromLog = ({
@@ -21,6 +29,33 @@ export const fromLog = ({
     text: manager === '' ? `${what} was ${verb}` : `${manager} ${verb} ${what}`,
   };
 };
+
+const KINDS = { Rollout: 'Template', Configuration: 'Flag', Scaling: 'Replicas' } as const;
+
+/** Telemetry and pods show that something has changed, but neither its fields nor who did it. */
+export const asLogged = (change: Omit<Change, 'text'>): WorkloadChange => {
+  const { atMs, earliestMs, lagMs = 0, configMap, flag } = change;
+  const kind = configMap === undefined ? KINDS[change.kind] : 'ConfigMap';
+  return {
+    kind,
+    object: { kind, namespace: '', name: configMap ?? flag?.key ?? '' },
+    operation: 'Updated',
+    fields: [],
+    manager: '',
+    atMs,
+    effectiveMs: atMs,
+    // Pods are counted only periodically.
+    earliestMs: kind === 'Replicas' ? atMs - AFTER_MS.steps + AFTER_MS.clocks : earliestMs,
+    lagMs,
+  };
+};
+
+/** Returns whether the verdict leaves one change as a possible cause. */
+export const mayHaveCaused = (
+  fault: Fault,
+  change: Omit<Change, 'text'>,
+  place: Omit<Candidate, 'change'>,
+): boolean => verdictsOn([{ ...place, change: asLogged(change) }], fault).some(isNotCleared);
 
 export const flagsForLog = (
   namespace: string,

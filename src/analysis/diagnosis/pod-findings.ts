@@ -92,10 +92,10 @@ export const podFindings = (
 ): readonly Finding[] => {
   const present = containers.filter(({ podLeaving, podTrouble }) => !podLeaving || podTrouble);
   const pods = [...new Map(present.map((each) => [each.ref.pod.uid, each])).values()];
+  // An Incident keeps its evidence after a new pod has started.
+  const text = `${containers.length === 0 ? 'it had no pods' : 'its last pod was terminating'} when calls to it failed`;
   if (pods.length === 0)
-    return failingSinceMs === null
-      ? []
-      : [podFinding(at, 'unavailable', failingSinceMs, 'it has no pods')];
+    return failingSinceMs === null ? [] : [podFinding(at, 'unavailable', failingSinceMs, text)];
   const crashed = present.filter((each) => hasCrashed(each, nowMs));
   return [...crashFindings(at, crashed), ...troubleFindings(at, pods, crashed, nowMs)];
 };

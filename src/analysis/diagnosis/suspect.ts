@@ -2,7 +2,6 @@
 /** Describes a candidate: its kind of fault, its pod, and the evidence. */
 import type { Party, Sign, Suspect } from '../../base/domain/disturbance.ts';
 import type { ServiceInGraph } from './affected-service.ts';
-import { changesBehind, GOOD_START, isAccumulating } from './blame.ts';
 import type { Candidate } from './candidates.ts';
 import { describeChanges } from './change-signs.ts';
 import {
@@ -19,6 +18,7 @@ import {
   strengthOf,
 } from './finding.ts';
 import { kindOf } from './kind.ts';
+import { changesBehind, GOOD_START, isAccumulating } from './pod-contrast.ts';
 import { releaseEvidence } from './release/evidence.ts';
 import { isClear, type Rise } from './rises.ts';
 

@@ -34,15 +34,15 @@ export class FairMap<Value> {
 
   /** Sets an entry and makes it the newest. */
   set(namespace: string, key: string, value: Value): void {
-    this.#delete(key);
+    this.delete(key);
     this.#entries.set(key, { namespace, value });
     this.#keys.set(namespace, (this.#keys.get(namespace) ?? new Set<string>()).add(key));
     if (this.#entries.size <= this.#max) return;
     const [oldest = ''] = [...this.#keys.values()].reduce((a, b) => (b.size > a.size ? b : a));
-    this.#delete(oldest);
+    this.delete(oldest);
   }
 
-  #delete(key: string): void {
+  delete(key: string): void {
     const entry = this.#entries.get(key);
     if (entry === undefined) return;
     this.#entries.delete(key);

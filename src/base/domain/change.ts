@@ -66,6 +66,10 @@ export interface WorkloadChange extends ObservedChange {
 
 export const isOwnChange = ({ manager }: ObservedChange): boolean => manager === FIELD_MANAGER;
 
+/** It has changed something, or may have. */
+export const isEdit = ({ operation, fields }: ObservedChange): boolean =>
+  operation !== 'Created' && (operation !== 'Recreated' || fields.length > 0);
+
 /** What `kubectl rollout restart`, charts and Reloader write to have the pods replaced. */
 const RESTART_FIELD =
   /^spec\.template\.metadata\.annotations\..*(restart|checksum|hash|reload|rollme|redeploy)|\.env\.STAKATER_/i;
@@ -75,6 +79,12 @@ export const isRestartOnly = ({ kind, operation, fields }: ObservedChange): bool
   kind === 'Template' &&
   (operation === 'Recreated' || fields.length > 0) &&
   fields.every(({ path }) => RESTART_FIELD.test(path));
+
+/** After it, a workload has no pods, or a name leads to none. */
+export const isRemoval = ({ kind, operation, fields }: ObservedChange): boolean =>
+  kind === 'Replicas'
+    ? fields[0]?.to === '0'
+    : (kind === 'Template' || kind === 'Service') && operation === 'Deleted';
 
 export const fieldText = ({ path, how, from, to }: ChangedField): string => {
   const name = path.replace(/^spec\.template\.(spec\.)?/, '');

@@ -67,6 +67,16 @@ export const isShared = (kind: string | undefined): boolean => SHARED.some((each
 export const isOfChange = (kind: string | undefined): boolean =>
   kind === 'Rollout' || kind === 'Configuration';
 
+/** Kinds that more load or fewer pods can cause. */
+export const OF_LOAD: readonly FaultKind[] = [
+  'Slow',
+  'Cpu',
+  'PoolExhausted',
+  'SlowQuery',
+  'Network',
+  'Silent',
+];
+
 /** What no change is blamed for by its time alone. */
 export const FROM_OUTSIDE: readonly FaultKind[] = ['Network', 'Upstream', 'Surge', ...SHARED];
 

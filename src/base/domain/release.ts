@@ -54,6 +54,13 @@ export interface ReleaseResult {
 /** The answers to whether a release caused a fault. See docs/reference/rollback.md. */
 export const CAUSE_VERDICTS = ['Cause', 'Pending', 'Suspect', 'Contested', 'Cleared'] as const;
 
+/** One of them, the check that gave it, and the reason as a clause. */
+export interface CauseVerdict<Check extends string = string> {
+  readonly verdict: (typeof CAUSE_VERDICTS)[number];
+  readonly check: Check;
+  readonly text: string;
+}
+
 /** What the analysis has against a release, and the symptom that it may have caused. */
 export interface Suspicion extends Pick<Evidence, 'measures'> {
   readonly workload: WorkloadRef;

@@ -37,13 +37,15 @@ const ONSET_LAG_MS = 60_000;
 /**
  * Returns the fault of the first suspect, and attributes it to the pod of a workload with a single replica. An exhausted
  * pool is the exception: only other replicas that do get connections can show that the database is not the cause.
+ * So is a flag that has just changed, which a new pod would get too, unless the process no longer responds at all.
  */
 export const located = (
   { onsetMs, suspects: [{ kind, release, ...cause }] }: Disturbance,
   pods: readonly PodFacts[],
 ): Fault => {
   const [only] = pods.length === 1 ? pods : [];
-  const podUid = only && kind === 'PoolExhausted' ? null : (cause.podUid ?? only?.uid ?? null);
+  const needsContrast = kind === 'PoolExhausted' || (cause.flag !== undefined && kind !== 'Silent');
+  const podUid = only && needsContrast ? null : (cause.podUid ?? only?.uid ?? null);
   const pod = pods.find(({ uid }) => uid === podUid);
   const isProcessNew =
     pod !== undefined &&

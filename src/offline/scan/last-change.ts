@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the changes that the objects still show, and weighs them as the operator does. */
 import { isRestartOnly, type WorkloadChange } from '../../base/domain/change.ts';
+import type { Fault } from '../../base/domain/changes/facts.ts';
+import { suspectsAmong, verdictsOn } from '../../base/domain/changes/verdict.ts';
 import { isOfProgram } from '../../base/domain/outage.ts';
 import { isHealable } from '../../base/domain/workload-kinds.ts';
 import {
@@ -9,8 +11,6 @@ import {
   reads,
 } from '../../control/healing/actions/rollback/revisions.ts';
 import type { Finding } from '../../control/healing/availability/finding.ts';
-import { namesIn } from '../../control/healing/changes/fault.ts';
-import { FIT, suspectsOf } from '../../control/healing/changes/suspects.ts';
 import { ADAPTERS } from '../../kubernetes/objects/changes/adapters.ts';
 import { changedFields } from '../../kubernetes/objects/changes/fields.ts';
 import { configMapsOf } from '../../kubernetes/objects/configuration.ts';
@@ -88,28 +88,21 @@ export const readLastChange = async (
   const isOlderFailing = older.some(({ trouble }) => trouble !== undefined);
   const isStuckRelease =
     release !== undefined && !isOlderFailing && older.some(({ facts }) => facts.ready);
-  const detectedMs = finding.sinceMs + SLACK_MS;
-  const [suspect] = suspectsOf(
-    all
-      .filter(({ atMs, kind }) => atMs <= detectedMs && !(kind === 'Template' && isOlderFailing))
-      .map((change) => ({ change, workload: ref, role: 'cause' })),
-    {
-      onsetMs: finding.sinceMs,
-      detectedMs,
-      kind: isStuckRelease && isOfProgram(finding.reason) ? 'Rollout' : 'Unavailable',
-      isConfirmed: true,
-      release: undefined,
-      outage: finding,
-      detectors: [],
-      isLoginRefused: false,
-      isUnreachable: false,
-      quoted: namesIn(finding.message, namespace),
-    },
-  );
+  const fault: Fault = {
+    onsetMs: finding.sinceMs,
+    untilMs: finding.sinceMs + SLACK_MS,
+    kind: isStuckRelease && isOfProgram(finding.reason) ? 'Rollout' : 'Unavailable',
+    isConfirmed: true,
+    outage: finding,
+  };
+  const candidates = all
+    .filter(({ kind }) => !(kind === 'Template' && isOlderFailing))
+    .map((change) => ({ change, workload: ref, role: 'cause' as const }));
+  const [suspect] = suspectsAmong(verdictsOn(candidates, fault), fault);
   const change = suspect?.change ?? all[0];
   if (change === undefined) return undefined;
   const isRelease = change === release?.change && !isRestartOnly(change);
   const isSuspect =
-    (suspect?.fit ?? FIT.none) >= (isRelease && isStuckRelease ? FIT.possible : FIT.likely);
+    suspect !== undefined && (suspect.verdict !== 'Possible' || (isRelease && isStuckRelease));
   return { change, isSuspect, ...(isSuspect && isRelease && { plan: release.plan }) };
 };

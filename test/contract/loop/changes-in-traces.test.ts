@@ -11,29 +11,43 @@ import { bodyOf, span } from '../../bench/rca/stage.ts';
 import { ofLength } from '../../length.ts';
 import { calmWorld, ETCD } from '../../model/quorum-world.ts';
 import { ModelWorkload } from '../../model/workload.ts';
+import { noteWrite } from '../../soak/cluster/objects.ts';
 
 const { namespace } = ETCD;
 const SERVICES = { group: '', resource: 'services' };
 const SERVICE = { namespace, name: 'stock-api' };
+const MAPS = { group: '', resource: 'configmaps' };
+const SETTINGS = { namespace, name: 'web' };
+/** `web` fails, although its call succeeds. */
+const OWN_ERROR = 'own';
 const HTTP = { 'http.request.method': 'GET', 'server.address': SERVICE.name };
 const SQL = { 'db.system.name': 'postgresql', 'server.address': SERVICE.name };
 
-/** `web` calls `stock` twice a second, which as a database has no spans. */
+/** `web` calls `stock` twice a second, which as a database has no spans. Nobody calls `api`. */
 const shop = async (attributes: Record<string, string>) => {
   const world = await calmWorld(3, { triggers: [{ name: 'cut', networkPartition: {} }] });
   const { server, clock } = world;
-  const [web, stock] = ['web', 'stock'].map((name) => {
-    const workload = new ModelWorkload(server, clock, {
-      namespace,
-      name,
-      kind: 'Deployment',
-      replicas: 1,
-    });
-    const { metadata } = workload.pods()[0]!;
-    const envFrom = [{ secretRef: { name: `${name}-login` } }];
-    server.update(PODS, metadata, ({ spec }) => Object.assign(spec.containers[0], { envFrom }));
-    return { workload, service: name, pod: metadata.name };
-  });
+  const [web, stock, api] = ['web', 'stock', 'api'].map(
+    (name) =>
+      new ModelWorkload(server, clock, { namespace, name, kind: 'Deployment', replicas: 1 }),
+  ) as [ModelWorkload, ModelWorkload, ModelWorkload];
+  server.put(MAPS, { metadata: SETTINGS });
+  const configure = () => {
+    for (const { metadata } of [...web.pods(), ...stock.pods()])
+      server.update(PODS, metadata, ({ spec }) => {
+        const name = metadata.labels?.['app'];
+        spec.volumes = [{ name: 'settings', configMap: { name } }];
+        spec.containers[0].volumeMounts = [{ name: 'settings' }];
+        spec.containers[0].envFrom = [{ secretRef: { name: `${name}-login` } }];
+      });
+  };
+  configure();
+  const senderOf = (workload: ModelWorkload) => {
+    const { name, labels } = workload
+      .pods()
+      .findLast(({ status }) => status.conditions[0].status === 'True')!.metadata;
+    return { service: labels?.['app'] ?? '', pod: name };
+  };
   server.put(SERVICES, {
     metadata: SERVICE,
     spec: { selector: { app: 'stock' }, ports: [{ port: 80 }] },
@@ -54,14 +68,18 @@ const shop = async (attributes: Record<string, string>) => {
       traceId: `${endMs}`.padStart(32, '0'),
       spanId: `${depth + 1}`.repeat(16),
       parentSpanId: depth === 0 ? '' : `${depth}`.repeat(16),
-      name: 'GET',
+      name: 'GET /api/orders',
       kind: depth === 1 ? SPAN_KIND.client : SPAN_KIND.server,
       startMs: endMs - 5,
       endMs,
-      isFailed: error !== '',
+      isFailed: error === OWN_ERROR ? depth === 0 : error !== '',
     });
-    const own = [span(web!, at(0)), span(web!, { ...at(1), attributes, error })];
-    return error === '' && attributes === HTTP ? [...own, span(stock!, at(2))] : own;
+    const ofCall = error === OWN_ERROR ? '' : error;
+    const own = [
+      span(senderOf(web), at(0)),
+      span(senderOf(web), { ...at(1), attributes, error: ofCall }),
+    ];
+    return ofCall === '' && attributes === HTTP ? [...own, span(senderOf(stock), at(2))] : own;
   };
   const serve = async (seconds: number, error = '') => {
     for (let left = seconds; left > 0; left -= 1) {
@@ -84,7 +102,16 @@ const shop = async (attributes: Record<string, string>) => {
   // The model adds the templates after the creation, which looks like a release.
   await world.run(100);
   await serve(90);
-  return { server, serve, stock: stock!.workload };
+  const result = () => {
+    const [incident] = server.peek({ group: 'homeostat.dev', resource: 'incidents' });
+    const { changes = [], diagnosis } = incidentStatusSchema.parse(incident?.status);
+    return {
+      cause: `${diagnosis?.cause?.name} ${diagnosis?.cause?.kind}${diagnosis?.doubt ? '?' : ''}`,
+      suspects: changes.flatMap(({ suspect, kind, name }) => (suspect ? `${kind}/${name}` : [])),
+      actions: server.peek({ group: 'homeostat.dev', resource: 'healingactions' }).length,
+    };
+  };
+  return { server, clock, serve, configure, result, web, stock, api };
 };
 
 const CHANGES: Readonly<Record<string, (world: Awaited<ReturnType<typeof shop>>) => unknown>> = {
@@ -140,5 +167,56 @@ it.each(CASES.filter((_, index) => index % ofLength(4, 1) === ofLength(1, 0)))(
       { type },
     ]);
     expect(`${diagnosis?.cause?.name} ${diagnosis?.cause?.kind}`).toBe(cause);
+  },
+);
+
+it('does not blame a workload because a route has its name', async () => {
+  const world = await shop(HTTP);
+  world.api.scale(0);
+  await world.serve(30);
+  CHANGES['policy']!(world);
+  await world.serve(70, 'The operation was aborted due to timeout');
+  expect(world.result()).toMatchObject({
+    cause: 'stock Configuration',
+    suspects: ['NetworkPolicy/deny'],
+  });
+});
+
+it('suspects the release of a callee whose responses break its caller', async () => {
+  const { stock, serve, result } = await shop(HTTP);
+  stock.rollOut();
+  await serve(3);
+  await serve(70, OWN_ERROR);
+  expect(result()).toEqual({ cause: 'stock Rollout?', suspects: ['Deployment/stock'], actions: 0 });
+});
+
+it('suspects a bad release that another bad one has replaced', async () => {
+  const { web, serve, result } = await shop(HTTP);
+  web.rollOut('bad');
+  await serve(3);
+  await serve(15, OWN_ERROR);
+  web.rollOut('worse');
+  await serve(70, OWN_ERROR);
+  expect(result()).toEqual({ cause: 'web Rollout?', suspects: ['Deployment/web'], actions: 0 });
+});
+
+it.each([
+  ['cannot execute INSERT in a read-only transaction', false, 'stock Database', []],
+  ['connect ECONNREFUSED 10.96.0.7:5432', true, 'stock Database', []],
+  ['connect ECONNREFUSED 10.96.0.7:5432', false, 'web Configuration?', ['ConfigMap/web']],
+])(
+  'weighs an edit 20 s before "%s"; new pods served with it: %s',
+  async (error, isReplaced, cause, suspects) => {
+    const { server, clock, web, serve, configure, result } = await shop(SQL);
+    server.update(MAPS, SETTINGS, (map) => {
+      Object.assign(map, { data: { LOG: 'debug' } });
+      noteWrite(map, { manager: 'kubectl-edit', fieldsV1: { 'f:data': {} } }, clock.wallMs());
+    });
+    if (isReplaced) web.rollOut();
+    await serve(1);
+    configure();
+    await serve(20);
+    await serve(70, error);
+    expect(result()).toEqual({ cause, suspects, actions: 0 });
   },
 );

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // What an Incident says has changed, when the diagnosis from telemetry is right, vague or wrong.
+
 import { describe, expect, it } from 'vitest';
+import { errorFieldsOf } from '../../../src/analysis/diagnosis/error-fields.ts';
 import { incidentStatusSchema } from '../../../src/api/incident.ts';
 import type { FaultKind } from '../../../src/base/domain/disturbance.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { CauseWorld, CHAIN } from '../../model/cause-world.ts';
 import { ACTIONS } from '../../model/shop.ts';
+import { RevertStage } from './revert-stage.ts';
 
 const namespace = 'shop';
 const PASSWORD = 'hunter2-planted';
@@ -67,7 +70,11 @@ const shop = async () => {
     },
     fail: async (kind: FaultKind, root = 'stock', text = 'calls fail') => {
       world.fail(...(root === 'stock' ? CHAIN : ['cart', 'web']));
-      world.blame({ kind, signs: [{ text, namespace, traceIds: [] }] }, [root, 'cart', 'web']);
+      world.blame({ kind, signs: [{ text, namespace, traceIds: [], ...errorFieldsOf(text) }] }, [
+        root,
+        'cart',
+        'web',
+      ]);
       await world.pass(25);
       const { changes = [], diagnosis } = status();
       return {
@@ -256,3 +263,57 @@ it("names the client's Secret when a login is refused, and reads none", async ()
   expect(status().changes).toMatchObject([{ type: 'Secret', name: 'cart-login' }]);
   expect(server.audit.filter(({ request }) => request.resource === 'secrets')).toEqual([]);
 });
+
+it.each([
+  ['an unknown reason', [], 'Rollout'],
+  ['a Secret', [{ name: 'STAKATER_WEB_LOGIN_SECRET', value: '1' }], 'Configuration'],
+])(
+  'clears an edit that Ready pods have, when a pod crashes after a restart for %s',
+  async (_, env, kind) => {
+    const stage = await RevertStage.healthy();
+    const release = (fields: object) => {
+      const { template } = stage.get(DEPLOYMENTS).spec;
+      Object.assign(template.spec.containers[0], fields);
+      stage.cluster.edit('web', { template }, 'helm');
+    };
+    release({ envFrom: [{ configMapRef: { name: 'web' } }, { secretRef: { name: 'web-login' } }] });
+    await stage.run(200);
+    stage.edit({ LOG: 'b' });
+    stage.restartPods();
+    await stage.run(100);
+    stage.crashes = () => true;
+    if (env.length > 0) release({ env });
+    else stage.restartPods();
+    await stage.run(90);
+    const { changes = [], diagnosis } = incidentStatusSchema.parse(stage.incident);
+    expect(changes.filter(({ suspect, type }) => suspect || type === 'Secret')).toMatchObject([
+      { name: 'web-login' },
+    ]);
+    expect(diagnosis).toMatchObject({ cause: { kind }, doubt: expect.any(String) });
+    expect(stage.records).toEqual([]);
+  },
+);
+
+it.each([
+  ['nothing else', {}, 1, false],
+  ['a flag that has just changed', { flag: { key: 'sale' } }, 0, false],
+  ['requests that only take other steps', { isOnlyDifferent: true }, 0, true],
+] as const)(
+  'weighs the restart of a single failing pod against %s',
+  async (_, more, actions, isInDoubt) => {
+    const world = new CauseWorld();
+    world.workloads.get('stock')!.scale(1);
+    await world.clock.advance(900_000);
+    await world.pass(5);
+    world.fail(...CHAIN);
+    world.blame({ kind: 'Code', ...more });
+    await world.pass(25);
+    const { diagnosis, summary } = incidentStatusSchema.parse(
+      world.server.peek(INCIDENTS)[0]?.status,
+    );
+    expect(world.server.peek(ACTIONS)).toHaveLength(actions);
+    expect(diagnosis?.cause).toMatchObject({ kind: 'Code', percent: 97 });
+    expect(diagnosis?.doubt !== undefined).toBe(isInDoubt);
+    expect(summary?.cause).not.toMatch(/Code|97/);
+  },
+);

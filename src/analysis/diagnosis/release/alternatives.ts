@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds other changes that could explain a fault of a release's pods. */
+/** Finds what else could explain a fault of a release's pods: other faults, and changes that their verdict does not clear. */
 
-import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { Fault } from '../../../base/domain/changes/facts.ts';
+import { AFTER_MS, BEFORE_MS } from '../../../base/domain/changes/timing.ts';
 import { WARM_UP } from '../../../base/domain/warm-up.ts';
 import type { CountedStep } from '../../requests/read-ledger.ts';
-import type { Change } from '../../signals/changes.ts';
 import type { Loss } from '../../workloads/pod-history.ts';
 import {
   type Finding,
@@ -15,11 +15,10 @@ import {
   SIGNIFICANT_PART,
   TIMEOUT_MS,
 } from '../finding.ts';
+import { mayHaveCaused } from '../logged-changes.ts';
 import { type Comparison, servesWell } from './comparison.ts';
 import type { Neighbor, ReleaseFacts, WorkloadState } from './facts.ts';
 
-/** A change counts from `before` the fault to `after` it, or to `reported` if only probes or metrics show it. */
-const NEAR_MS = { before: 90_000, after: 15_000, reported: 60_000 } as const;
 /** Load has risen if it is `times` the earlier load and `deviations` above it. Callers try up to `attempts` times. */
 const JUMP = { times: 1.5, deviations: 3.5, attempts: 3 } as const;
 /** Steps of 5 s over which a load is measured. */
@@ -45,24 +44,24 @@ type Check = (suspected: SuspectedRelease) => readonly Alternative[];
 const otherChange = (text: string): Alternative => ({ kind: 'change', text });
 const otherFault = (text: string): Alternative => ({ kind: 'fault', text });
 
-const isNear = (
-  { fromMs, toMs }: Comparison,
-  atMs: UnixMs,
-  lateMs: number = NEAR_MS.after,
-): boolean => atMs >= fromMs - NEAR_MS.before && atMs <= toMs + lateMs;
+const faultOf = ({ fromMs, toMs }: Comparison): Fault => ({
+  onsetMs: fromMs,
+  untilMs: toMs + AFTER_MS.steps,
+  isOnsetExact: true,
+});
 
-const isChangedNear = (comparison: Comparison, { atMs, lagMs = 0 }: Change): boolean =>
-  isNear(comparison, atMs) || isNear(comparison, atMs + lagMs);
-
-const lossesNear = ({ history }: WorkloadState, comparison: Comparison): readonly Loss[] =>
-  history.losses.filter(({ atMs, how }) =>
-    isNear(comparison, atMs, how === 'Removed' ? NEAR_MS.after : NEAR_MS.reported),
+/** Probes show a failure later than the API server shows a deletion. */
+const lossesNear = ({ history }: WorkloadState, { fromMs, toMs }: Comparison): readonly Loss[] =>
+  history.losses.filter(
+    ({ atMs, how }) =>
+      atMs >= fromMs - BEFORE_MS.exact &&
+      atMs <= toMs + (how === 'Removed' ? AFTER_MS.steps : AFTER_MS.reported),
   );
 
 /** A dependency's failure can explain any fault. Its delay explains only a delay of similar size, or a timeout. */
 const canExplain = ({ fault, toMs, slowMs = 0 }: Comparison, finding: Finding): boolean => {
   const { family, excessMs, onsetMs } = finding;
-  if (onsetMs > toMs + NEAR_MS.reported) return false;
+  if (onsetMs > toMs + AFTER_MS.reported) return false;
   if (excessMs !== undefined)
     return excessMs >= (fault === 'latency' ? SIGNIFICANT_PART * slowMs : TIMEOUT_MS);
   const isSlow = family === 'slow' && fault === 'latency';
@@ -78,7 +77,8 @@ const ownSettings: Check = ({ facts: { settings, history, rollout }, comparison 
     .filter((each) => {
       const isUnread =
         each.lagMs !== undefined && each.atMs > startedMs && each.atMs <= comparison.toMs;
-      return isUnread || isChangedNear(comparison, each);
+      const pods = isUnread ? 'OnlyFailingHaveIt' : undefined;
+      return mayHaveCaused(faultOf(comparison), each, { role: 'cause', pods });
     })
     .map(({ text }) => otherChange(text));
 };
@@ -186,14 +186,15 @@ const wasReleased = (
     ({ templateHash, podReady }) => podReady && templateHash !== rollout.template,
   );
   const lastMs = isRolling ? Infinity : Math.max(firstMs, arrival.lastStartedMs);
-  return firstMs <= comparison.toMs + NEAR_MS.after && lastMs >= comparison.fromMs - NEAR_MS.before;
+  const release = { kind: 'Rollout', atMs: firstMs, lagMs: lastMs - firstMs } as const;
+  return mayHaveCaused(faultOf(comparison), release, { role: 'other' });
 };
 
 /** A workload that has long been down, or never ran, does not count. */
 const wasDown = ({ containers, history }: Neighbor, { fromMs, toMs }: Comparison): boolean =>
   (containers.every(({ podReady }) => !podReady) || history.recoveredMs > fromMs) &&
   history.losses.some(
-    ({ atMs }) => atMs > fromMs - LONG_STANDING_MS && atMs <= toMs + NEAR_MS.reported,
+    ({ atMs }) => atMs > fromMs - LONG_STANDING_MS && atMs <= toMs + AFTER_MS.reported,
   );
 
 /** A caller cannot fail because of pods that do not serve yet. An onset in metrics is the start of an export. */
@@ -201,7 +202,7 @@ const cameFirst = (
   { onsetMs }: Finding,
   { facts, comparison: { fromMs, toMs } }: SuspectedRelease,
 ): boolean =>
-  onsetMs >= fromMs - NEAR_MS.before &&
+  onsetMs >= fromMs - BEFORE_MS.exact &&
   onsetMs + (toMs - fromMs) <=
     (facts.history.arrivals.get(facts.rollout.template)?.firstReadyMs ?? 0);
 
@@ -234,7 +235,7 @@ const ofDependency = (other: Neighbor, suspected: SuspectedRelease): readonly Al
       .map((loss) => ofLoss(loss, name)),
     ...(isReleased ? [otherChange(`${name} was released at the same time`)] : []),
     ...settings
-      .filter((each) => isSuspect && isChangedNear(comparison, each))
+      .filter((each) => isSuspect && mayHaveCaused(faultOf(comparison), each, { role: 'callee' }))
       .map(({ text }) => otherChange(`at ${name}, ${text}`)),
     ...(faults.some((each) => isAnyFaultEnough || isCause(each) || cameFirst(each, suspected))
       ? [otherFault(`${name} has a fault too`)]
@@ -286,9 +287,9 @@ const failingPreviousPods: Check = ({ facts, comparison, findings }) => {
         at.workload?.uid === workload.uid && family === 'failing' && isFading !== true,
     )
     .map(({ onsetMs }) => onsetMs);
-  if (onsets.some((ms) => ms < rollout.sinceMs - NEAR_MS.after))
+  if (onsets.some((ms) => ms < rollout.sinceMs - AFTER_MS.steps))
     return [otherFault('requests to the previous pods were already failing before this release')];
-  return onsets.length > 0 && Math.min(...onsets) > comparison.toMs + NEAR_MS.before
+  return onsets.length > 0 && Math.min(...onsets) > comparison.toMs + BEFORE_MS.exact
     ? [otherChange('requests to the previous pods began to fail only well after this release')]
     : [];
 };

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a user should do about a diagnosis, given what the API server says of the suspect's pods. Pure. */
+import { DIAGNOSIS_LIMITS as MAX } from '../../../api/incident-diagnosis.ts';
 import type { FaultKind, Suspect } from '../../../base/domain/disturbance.ts';
 import type { WorkloadRef } from '../../../base/domain/entity.ts';
 import { type Evidence, isRefusedToCallers, subjectKey } from '../../../base/domain/evidence.ts';
@@ -11,6 +12,10 @@ export interface AdviceFacts {
   readonly podsOf: (workload: WorkloadRef) => readonly ObservedPod[] | null;
   /** The symptoms that the reader may see. */
   readonly symptoms: readonly Evidence[];
+  /** What to do about the reason that Kubernetes gives, if that comes first. */
+  readonly ofOutage?: string | undefined;
+  /** A sentence about what to check before. */
+  readonly firstCheck?: string | undefined;
 }
 
 interface Step {
@@ -194,12 +199,23 @@ export const adviceFor = (
   isConfirmed: boolean,
   facts: AdviceFacts,
 ): string => {
+  const written = (start: string, continued: string, rest: string): string => {
+    const both = `${facts.firstCheck}. Then ${continued}${rest}`;
+    // The rest stays whole, since it may end with a command.
+    return facts.firstCheck !== undefined && both.length <= MAX.text ? both : start + rest;
+  };
+  if (facts.ofOutage !== undefined)
+    return written(`${suspects[0]?.party.name}: `, '', facts.ofOutage);
   // A suspect without a Ready pod needs attention whether or not it is the root cause.
   const [first, second] = isConfirmed
     ? suspects
     : suspects.toSorted((a, b) => Number(isDown(b, facts)) - Number(isDown(a, facts)));
   if (first === undefined)
-    return 'No suspect is known. Start with the evidence, and with the last changes to the workload.';
+    return written(
+      'No suspect is known. Start',
+      'go on',
+      ' with the evidence, and with the last changes to the workload.',
+    );
   const { check, fix = check, command } = stepFor(first, facts);
   const { name, workload } = first.party;
   const order = second === undefined ? name : `${name} (then ${second.party.name})`;
@@ -208,8 +224,8 @@ export const adviceFor = (
     flag && kind !== 'Configuration'
       ? `check whether the flag ${flag.key} was changed; if not, `
       : '';
-  const text = isConfirmed ? `${name}: ${hint}${fix}` : `Start with ${order}: ${hint}${check}`;
-  return command === undefined
-    ? `${text}.`
-    : `${text}: kubectl ${command} -n ${workload?.namespace}`;
+  const end = command === undefined ? '.' : `: kubectl ${command} -n ${workload?.namespace}`;
+  return isConfirmed
+    ? written(`${name}: `, '', `${hint}${fix}${end}`)
+    : written('Start', 'start', ` with ${order}: ${hint}${check}${end}`);
 };

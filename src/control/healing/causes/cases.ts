@@ -2,6 +2,7 @@
 /** Groups the firing symptoms by their present cause. Pure. */
 
 import type { Incident, Violation } from '../../../api/incident.ts';
+import type { WeighedChange } from '../../../base/domain/changes/verdict.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import { blockingWorkloads, isConcurrencyDetector } from '../../../base/domain/deadlock.ts';
 import {
@@ -38,6 +39,8 @@ export interface FaultCase extends Fault {
   readonly incident: Incident | null;
   /** The Incident of the quorum group or the deadlock that causes the symptoms, which then have none of their own. */
   readonly causedBy?: Incident | Violation;
+  /** Set for the planner: the changes that the Incident marks as suspects, the likeliest first. */
+  readonly suspects?: readonly WeighedChange[];
   /** Set for the report, if an outage is the cause that the Incident shows. */
   readonly outage?: Outage;
 }

@@ -22,8 +22,11 @@ import { symptomUidOf } from '../../incidents/new-incident.ts';
 import { actionNames, isGivenUp, isUnresolved } from '../../incidents/status.ts';
 import { isOfTrigger } from '../../incidents/text/facts.ts';
 import { IncidentWriter } from '../../incidents/writer.ts';
+import { concluded } from '../changes/concluded.ts';
 import { IncidentChanges } from '../changes/incident-changes.ts';
+import { suspectsFor } from '../changes/stored.ts';
 import type { ChangeTracker } from '../changes/tracker.ts';
+import { changesBefore, type Weighing } from '../changes/weighing.ts';
 import type { HealingParts } from '../controller.ts';
 import { VerdictReader } from '../gather/release-verdict.ts';
 import { type Offer, type Policies, Proposals } from '../plan/proposals.ts';
@@ -52,6 +55,13 @@ const replicasOf = (incident: Incident, by: WatchedPolicy | undefined): number |
 
 const ladderOf = (offer: Offer | undefined) =>
   offer === undefined ? 'observed' : offer.plans.length === 0 ? 'none' : 'step';
+
+/** The case as the planner gets it. */
+const withSuspects = (found: FaultCase, weighing: Weighing | undefined): FaultCase => ({
+  ...found,
+  ...(weighing && { suspects: suspectsFor(weighing, found.incident?.status ?? {}) }),
+  ...(weighing?.conclusion.overrules && { disturbance: concluded(found.disturbance, weighing) }),
+});
 
 /**
  * Opens one Incident at the root cause of a set of symptoms, and proposes the next step there. It runs on the leader,
@@ -306,7 +316,8 @@ export class RootCauseController {
     const actions = ofOccurrence(incident, all);
     const suspicion = suspicionOf(found?.disturbance, found?.symptoms ?? []);
     const verdict = await this.#releases.verdictOn(suspicion, policies.values());
-    const offer = own && this.#proposals.offerFor(own, policies, actions);
+    const weighing = await this.#changes.weigh(incident, found, verdict);
+    const offer = own && this.#proposals.offerFor(withSuspects(own, weighing), policies, actions);
     const [plan, ...later] = offer?.plans ?? [];
     if (
       offer !== undefined &&
@@ -323,7 +334,6 @@ export class RootCauseController {
     if (isEnding) await this.#edits.catchUp(namespace, update.clearedMs);
     const report = caseReport({
       ...update,
-      incident: this.#changes.plain(incident),
       actions,
       podsOf: ({ uid }) => state.podsOf(uid),
       containers: containersOf(state, incident),
@@ -333,9 +343,10 @@ export class RootCauseController {
       refusal: refusals.of(name),
       nowMs: clock.wallMs(),
       verdict,
+      weighing,
       ladder: own === undefined ? 'none' : ladderOf(offer),
     });
-    const explained = await this.#changes.explain(incident, report);
+    const listed = report.diagnosis ? {} : changesBefore(state, incident);
     // A notification that was recorded meanwhile would make the write fail with a conflict.
     const newest = state
       .incidents(namespace)
@@ -344,6 +355,6 @@ export class RootCauseController {
           metadata.uid === incident.metadata.uid &&
           isSameStatus({ ...status, notices: {} }, { ...incident.status, notices: {} }),
       );
-    await this.#incidents.report(newest ?? incident, { ...explained, ...actionNames(all) });
+    await this.#incidents.report(newest ?? incident, { ...report, ...listed, ...actionNames(all) });
   }
 }

@@ -17,14 +17,19 @@ import {
   visibleIn,
 } from '../../../base/domain/disturbance.ts';
 import { beganAtMs, type Evidence } from '../../../base/domain/evidence.ts';
+import type { CauseVerdict } from '../../../base/domain/release.ts';
 import { withoutNumbers } from '../../../kubernetes/client/write-status.ts';
 import { withoutSubject } from '../../incidents/text/diagnosis.ts';
 import { isReplicated } from '../../incidents/text/replication.ts';
-import type { CauseVerdict } from '../actions/rollback/verdict.ts';
+import { adviceOnCause, firstCheck } from '../changes/advice.ts';
+import { concluded } from '../changes/concluded.ts';
+import { hasNews, isCauseUnseen, isOfEdit, type Stored } from '../changes/stored.ts';
+import type { Weighing } from '../changes/weighing.ts';
 import { worstImpact } from '../diagnosis/impact.ts';
 import { replacesVerdict, withVerdict } from '../diagnosis/release.ts';
 import { type AdviceFacts, adviceFor } from './advice.ts';
 import { type FaultCase, symptomsIn } from './cases.ts';
+import { outagesIn } from './outages.ts';
 
 /**
  * How far an Incident has come, which decides whether a newer diagnosis replaces the stored one.
@@ -60,15 +65,45 @@ export const doubtAbout = (disturbance: Disturbance | null): string | null => {
 /** Names a piece of evidence apart from its values, which change all the time. */
 const factOf = ({ text }: { readonly text: string }): string => withoutNumbers(clause(text));
 
+/** What is known of a case besides its symptoms. */
+interface Context {
+  readonly stage: Stage;
+  readonly podsOf?: AdviceFacts['podsOf'];
+  readonly verdict?: CauseVerdict | undefined;
+  readonly weighing?: Weighing | undefined;
+  /** The rows that the Incident has stored. */
+  readonly changes?: Stored['changes'];
+}
+
+const adviceOf = (
+  namespace: string,
+  found: FaultCase,
+  shown: { readonly suspects: readonly Suspect[]; readonly isConfirmed: boolean },
+  { podsOf = () => null, weighing }: Context,
+): string => {
+  const { conclusion = {}, suspects = [] } = weighing ?? {};
+  const isReasonFirst = suspects.some(({ check }) => check === 'ReleaseMetReason');
+  const outage = isReasonFirst ? outagesIn(namespace, found)[0]?.outage : found.outage;
+  return (
+    adviceOnCause(conclusion) ??
+    adviceFor(shown.suspects, shown.isConfirmed, {
+      symptoms: symptomsIn(namespace, found),
+      podsOf: (workload) => (workload.namespace === namespace ? podsOf(workload) : null),
+      ofOutage: outage?.advice,
+      firstCheck: firstCheck(conclusion),
+    })
+  );
+};
+
 const buildDiagnosis = (
   namespace: string,
   found: FaultCase,
-  podsOf: AdviceFacts['podsOf'],
-  verdict: CauseVerdict | undefined,
+  context: Context,
 ): IncidentDiagnosis => {
-  const { symptoms } = found;
+  const [{ symptoms }, { weighing, verdict }] = [found, context];
+  const seen = found.disturbance && visibleIn(namespace, found.disturbance);
   const { disturbance, release } = withVerdict(
-    found.disturbance && visibleIn(namespace, found.disturbance),
+    weighing ? concluded(seen, weighing) : seen,
     verdict,
   );
   const suspects = (disturbance?.suspects ?? []).filter(
@@ -101,13 +136,7 @@ const buildDiagnosis = (
       .toSorted((a, b) => isFirst(b) - isFirst(a))
       .map(({ summary, symptom }) => ({ text: summary, traceIds: symptom?.traceIds ?? [] })),
   ];
-  const ofOutage = found.outage && `${cause?.party.name}: ${found.outage.advice}`;
-  const advice =
-    ofOutage ??
-    adviceFor(suspects, doubt === null, {
-      symptoms: visible,
-      podsOf: (workload) => (workload.namespace === namespace ? podsOf(workload) : null),
-    });
+  const advice = adviceOf(namespace, found, { suspects, isConfirmed: doubt === null }, context);
   return {
     since: timeText(disturbance?.onsetMs ?? beganAtMs(symptoms[0])),
     ...(cause && { cause: suspectRow(cause) }),
@@ -192,6 +221,18 @@ const replaces = (
   return covers(now, before) || (byVerdict ?? isBetter(now, before, stage));
 };
 
+/** Returns whether the verdicts on changes replace a diagnosis; `undefined`: other rules decide. */
+const replacesByChanges = (
+  now: IncidentDiagnosis,
+  diagnosis: IncidentDiagnosis,
+  { weighing, changes, stage }: Context,
+): boolean | undefined => {
+  if (weighing === undefined) return undefined;
+  if (hasNews(weighing, { diagnosis, changes })) return true;
+  const isProven = stage === 'acting' || now.release?.verdict === 'Cause';
+  return !isProven && isCauseUnseen(weighing, { diagnosis, changes }) ? false : undefined;
+};
+
 /**
  * Updates the diagnosis of an Incident. Workloads that were affected by the same cause stay in it.
  * @param namespace of the Incident; text from other namespaces is omitted
@@ -200,17 +241,10 @@ export const updateDiagnosis = (
   namespace: string,
   found: FaultCase,
   before: IncidentDiagnosis | undefined,
-  {
-    stage,
-    podsOf = () => null,
-    verdict,
-  }: {
-    readonly stage: Stage;
-    readonly podsOf?: AdviceFacts['podsOf'];
-    readonly verdict?: CauseVerdict | undefined;
-  },
+  context: Context,
 ): IncidentDiagnosis => {
-  const latest = buildDiagnosis(namespace, found, podsOf, verdict);
+  const { stage, podsOf = () => null } = context;
+  const latest = buildDiagnosis(namespace, found, context);
   const workload = found.disturbance?.suspects[0].party.workload;
   const templates = (workload && podsOf(workload))?.map(({ facts }) => facts.templateHash) ?? [];
   const symptomsOf = (rows: IncidentDiagnosis['symptoms']) =>
@@ -224,7 +258,9 @@ export const updateDiagnosis = (
     !(isOfChange(stored) && stored.doubt === undefined) &&
     stored.evidence[0]?.text !== now.evidence[0]?.text;
   const [kept, other] =
-    before === undefined || isNewOutage(before) || replaces(now, before, stage, templates)
+    before === undefined ||
+    (replacesByChanges(now, before, context) ??
+      (isNewOutage(before) || replaces(now, before, stage, templates)))
       ? [now, before]
       : [before, now];
   const both =
@@ -233,7 +269,8 @@ export const updateDiagnosis = (
   const isSame =
     now.cause?.name === kept.cause?.name &&
     now.cause?.kind === kept.cause?.kind &&
-    hasSameDoubt(now, kept);
+    hasSameDoubt(now, kept) &&
+    (!isOfEdit(kept) || context.weighing?.conclusion.cause !== undefined);
   const chain = uniqueBy(
     both.flatMap((each) => each.chain),
     ({ name }) => name,

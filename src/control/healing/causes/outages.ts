@@ -183,7 +183,7 @@ export const withOutages = (
 };
 
 /** Lists the outages of a case that a namespace may see, the most telling first. */
-const outagesIn = (namespace: string, { symptoms }: Group): readonly OutageEvidence[] =>
+export const outagesIn = (namespace: string, { symptoms }: Group): readonly OutageEvidence[] =>
   symptoms
     .filter(isOutage)
     .filter((each) => namespaceOf(each) === namespace)

@@ -37,17 +37,12 @@ const failureAfterRelease = ({
   nowMs,
 }: Input): Evidence | undefined => {
   const { incident, disturbance } = found;
-  const { name } = incident?.spec.subject.workload ?? {};
-  // After another recent release, this one may be its fix.
-  const [only, ...others] = (incident?.status?.changes ?? []).filter(
-    (each) => each.suspect || (each.type === 'Template' && each.name === name),
-  );
+  const [only, ...others] = found.suspects ?? [];
   const isOnlySuspect =
     incident !== null &&
-    only?.suspect === true &&
-    only.type === 'Template' &&
-    only.operation === 'Updated' &&
-    only.name === name &&
+    only?.isOnlyRelease === true &&
+    only.check !== 'OneOfReleases' &&
+    only.workload.uid === incident.spec.subject.workload.uid &&
     others.length === 0 &&
     pods.every(({ templateHash }) => templateHash === pods[0]?.templateHash) &&
     (disturbance === null || !isSure(disturbance)) &&

@@ -24,6 +24,7 @@ import {
   subjectKey,
 } from '../../../base/domain/evidence.ts';
 import type { IncidentReason } from '../../../base/domain/reasons/status.ts';
+import type { CauseVerdict } from '../../../base/domain/release.ts';
 import { isOnlyWatched, whyOnlyWatched } from '../../../base/domain/workload-kinds.ts';
 import { withoutNumbers } from '../../../kubernetes/client/write-status.ts';
 import {
@@ -49,9 +50,10 @@ import {
   mergedInto,
   refused,
 } from '../../incidents/status.ts';
-import { faultText, withoutSubject } from '../../incidents/text/diagnosis.ts';
-import type { CauseVerdict } from '../actions/rollback/verdict.ts';
+import { faultText, placeText, withoutSubject } from '../../incidents/text/diagnosis.ts';
 import { withReplicas } from '../availability/replica-history.ts';
+import { changeFields, isOfEdit } from '../changes/stored.ts';
+import type { Weighing } from '../changes/weighing.ts';
 import { withRollbacks } from '../diagnosis/release.ts';
 import { noticeOf, suspensionOf } from '../suspension/notice.ts';
 import type { AdviceFacts } from './advice.ts';
@@ -81,6 +83,7 @@ export interface FaultCaseInput extends Pick<AdviceFacts, 'podsOf'>, Update {
   readonly ladder: 'step' | 'none' | 'observed';
   readonly refusal: Refusal | null;
   readonly verdict?: CauseVerdict | undefined;
+  readonly weighing?: Weighing | undefined;
   readonly nowMs: UnixMs;
 }
 
@@ -205,10 +208,27 @@ const whyNoStep = (found: FaultCase, shown: IncidentDiagnosis | null): Standing 
     : open('Inhibited', elsewhere);
 };
 
+/** Why nothing is done must agree with the cause that is shown, which the analysis alone may not have found. */
+const whyNoUndo = (
+  weighing: Weighing | undefined,
+  shown: IncidentDiagnosis | null,
+): Standing | undefined => {
+  if (shown === null || (!isOfEdit(shown) && !(weighing?.conclusion.doubt && shown.doubt)))
+    return undefined;
+  if (shown.doubt !== undefined)
+    return open(
+      'NotConfident',
+      `no action is taken, because the root cause is not confirmed: ${shown.doubt}`,
+    );
+  const isOfAnalysis =
+    weighing?.place === shown.cause?.name && weighing?.fault.kind === shown.cause?.kind;
+  return isOfAnalysis ? undefined : open('NoRemedy', 'no action of the policy undoes this change');
+};
+
 const UNSUCCESSFUL: ReadonlySet<string> = new Set(['Failed', 'Undone', 'Inconclusive']);
 
 const withSymptom = (
-  { incident, actions, ladder, refusal }: FaultCaseInput,
+  { incident, actions, ladder, refusal, weighing }: FaultCaseInput,
   found: FaultCase,
   shown: IncidentDiagnosis | null,
 ): Standing => {
@@ -221,7 +241,8 @@ const withSymptom = (
   const { workload } = incident.spec.subject;
   if (isOnlyWatched(workload) && workload.uid === workloadUidOf(found))
     return open('NoRemedy', whyOnlyWatched(workload));
-  if (last?.status === undefined) return whyNoStep(found, shown);
+  const idle = whyNoUndo(weighing, shown) ?? whyNoStep(found, shown);
+  if (last?.status === undefined) return idle;
   const { phase, reason = phase, message = '', suspension } = last.status;
   if (suspension?.reason === 'Redeployed')
     return { state: 'Escalated', reason: suspension.reason, message: suspension.message };
@@ -233,7 +254,7 @@ const withSymptom = (
     };
   return phase === 'Simulated' || phase === 'Rejected'
     ? open(reason, `${describeAction(last)}: ${message}`)
-    : whyNoStep(found, shown);
+    : idle;
 };
 
 /** @param shown the diagnosis in the Incident, which the message must agree with */
@@ -264,13 +285,18 @@ const standingOf = (input: FaultCaseInput, shown: IncidentDiagnosis | null): Sta
     : { state: 'Open', ...inhibitedBy(cause), foldedInto: `${namespace}/${name}` };
 };
 
-export const causeOf = ({ cause, doubt, evidence }: IncidentDiagnosis) => {
+const causeOf = (diagnosis: IncidentDiagnosis) => {
+  const { cause, doubt, evidence } = diagnosis;
   const seen = evidence[0]?.text ?? '';
-  if (cause === undefined) return { type: 'Unknown', summary: `The cause is not known: ${seen}` };
+  if (cause === undefined || (cause.percent === 0 && doubt !== undefined))
+    return { type: 'Unknown', summary: `The cause is not known: ${seen}` };
   const { name, kind } = cause;
   const fact = withoutSubject(name, seen);
   return doubt === undefined
-    ? { type: kind, summary: `The cause is ${faultText(cause)}: ${fact}` }
+    ? {
+        type: kind,
+        summary: placeText(diagnosis, fact) ?? `The cause is ${faultText(cause)}: ${fact}`,
+      }
     : {
         type: 'Unknown',
         summary: `The cause is not confirmed. The first suspect is ${name} (${kind}): ${fact}`,
@@ -363,14 +389,20 @@ const messageOf = (standing: Standing, { incident, found, actions }: FaultCaseIn
 };
 
 const ownReport = (input: FaultCaseInput): IncidentReport => {
-  const { incident, found, podsOf, verdict } = input;
+  const { incident, found, podsOf, verdict, weighing } = input;
   const before: Partial<IncidentStatus> = incident.status ?? {};
   const { namespace } = incident.metadata;
   const stage = stageOf(input);
   const finding = found !== null && isFinding(found) ? found.symptoms[0] : null;
   const diagnosis =
     found && !finding
-      ? updateDiagnosis(namespace, found, before.diagnosis, { stage, podsOf, verdict })
+      ? updateDiagnosis(namespace, found, before.diagnosis, {
+          stage,
+          podsOf,
+          verdict,
+          weighing,
+          changes: before.changes,
+        })
       : null;
   const last = diagnosis ?? before.diagnosis;
   const known = last && withRollbacks(last, input.actions);
@@ -399,6 +431,7 @@ const ownReport = (input: FaultCaseInput): IncidentReport => {
         known.cause?.name ?? incident.spec.subject.workload.name,
         input.coinciding,
       ),
+    ...changeFields(weighing, before, diagnosis),
     ...(finding && { cause: causeOfFinding(finding, before.cause) }),
     ...countsOf(input, before.reason !== standing.reason),
   };

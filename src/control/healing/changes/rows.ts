@@ -3,15 +3,18 @@
 
 import { type IncidentChange, CHANGE_LIMITS as MAX } from '../../../api/incident-changes.ts';
 import { fieldText } from '../../../base/domain/change.ts';
+import type { Candidate, Fault } from '../../../base/domain/changes/facts.ts';
+import { BEFORE_MS, isAfterOnset } from '../../../base/domain/changes/timing.ts';
 import { timeText } from '../../../base/domain/clock.ts';
-import type { Candidate } from './suspects.ts';
+import type { Involved } from './involved.ts';
+import type { SecretsToCheck } from './secrets.ts';
 import { undoCommandOf } from './undo-command.ts';
 
 /** Two replicas see the same change at about the same time. */
 const SAME_MS = 2_000;
 
 export const rowOf = (
-  { change, workload }: Omit<Candidate, 'role'>,
+  { change, workload }: Pick<Candidate & Involved, 'change' | 'workload'>,
   untilMs = Infinity,
 ): IncidentChange => {
   const { kind, object, operation, fields, manager, atMs, loadedMs = Infinity } = change;
@@ -34,6 +37,38 @@ export const suspectRowOf: typeof rowOf = (suspect, untilMs) => {
   const fits = undoCommand !== undefined && undoCommand.length <= MAX.command;
   return { ...rowOf(suspect, untilMs), ...(fits && { undoCommand }), suspect: true };
 };
+
+export const unloggedReleaseRow = ({ workload: { kind, name } }: Involved): IncidentChange => ({
+  type: 'Template',
+  kind,
+  name,
+  operation: 'Updated',
+  fields: [],
+  workload: name,
+  suspect: true,
+});
+
+export const secretRows = ({ workload, names }: SecretsToCheck): readonly IncidentChange[] =>
+  names.map((name) => ({
+    type: 'Secret',
+    kind: 'Secret',
+    name,
+    fields: [],
+    workload: workload.name,
+  }));
+
+/** The rows of the recent changes to the workloads that take part in a fault. */
+export const recentRows = (
+  candidates: readonly (Candidate & Involved)[],
+  fault: Fault,
+): readonly IncidentChange[] =>
+  candidates
+    .filter(({ role, change }) => role !== 'other' && !isAfterOnset(change, fault))
+    .map((each) => rowOf(each, fault.untilMs))
+    .filter(
+      ({ time = '', effectiveTime = time }) =>
+        Date.parse(effectiveTime) >= fault.onsetMs - BEFORE_MS.listed,
+    );
 
 const msOf = ({ time }: IncidentChange): number => Date.parse(time ?? '') || 0;
 

@@ -2,18 +2,15 @@
 /** Keeps the change log up to date for the workloads of a fault, and exchanges changes with the analysis. */
 
 import { FairMap } from '../../../base/domain/bounded-cache.ts';
-import { isRestartOnly } from '../../../base/domain/change.ts';
+import { isEdit } from '../../../base/domain/change.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { Disturbance, Party } from '../../../base/domain/disturbance.ts';
 import type { WorkloadRef } from '../../../base/domain/entity.ts';
 import type { HealingPorts } from '../ports.ts';
 import { ConfigMapPoll } from './config-map-poll.ts';
-import type { Involved } from './fault.ts';
-import { BEFORE_MS, isEdit } from './suspects.ts';
+import type { Involved } from './involved.ts';
 
 const EXCHANGE_MS = 5_000;
-/** Pods have their times in whole seconds, so they may seem older than their template. */
-const RESTART_MS = 2_000;
 const MAX_EDITS = 8;
 const MAX_WORKLOADS = { all: 1_024, ofNamespace: 32 } as const;
 
@@ -59,15 +56,22 @@ export class ChangeTracker {
   withDoubt(found: Disturbance): Disturbance {
     const isRead = this.#exchanged.get(found.suspects[0].party.workload?.uid ?? '')?.isRead;
     const doubt = found.doubt ?? 'the ConfigMaps of the suspected workload could not be read';
-    return isRead === false ? { ...found, doubt } : this.#withoutFalseRelease(found);
+    return isRead === false ? { ...found, doubt } : found;
   }
 
   /** Brings the log up to date for the workloads of an Incident. Of those that take no part, only once after its onset. */
-  async refresh(involved: readonly Involved[], onsetMs: UnixMs): Promise<void> {
+  async refresh(
+    involved: readonly Involved[],
+    onsetMs: UnixMs,
+    suspects: readonly Involved[] = [],
+  ): Promise<void> {
     const ageMs = this.#ports.clock.wallMs() - onsetMs;
+    // The fix is a change too, and decides the outcome.
+    const isSuspect = ({ uid }: WorkloadRef) =>
+      suspects.some(({ workload }) => workload.uid === uid);
     const due = involved.flatMap(({ workload, role }) =>
       'apiVersion' in workload
-        ? this.#exchange(workload, onsetMs, role === 'other' ? ageMs : 0)
+        ? this.#exchange(workload, onsetMs, role === 'other' && !isSuspect(workload) ? ageMs : 0)
         : [],
     );
     // An outage is reported without the analysis too.
@@ -76,26 +80,6 @@ export class ChangeTracker {
 
   calleesOf(workloadUid: string): readonly Party[] {
     return this.#exchanged.get(workloadUid)?.callees ?? [];
-  }
-
-  /** Once all pods were restarted with an edited ConfigMap, a rollback would only restart them with it again. */
-  #withoutFalseRelease(found: Disturbance): Disturbance {
-    const { state } = this.#ports;
-    const [{ release, ...first }, ...others] = found.suspects;
-    const { workload } = first.party;
-    if (release === undefined || workload === null) return found;
-    const changes = state.changes.of(workload, found.onsetMs - BEFORE_MS.connections);
-    const templates = changes.filter(({ kind }) => kind === 'Template');
-    const restartedMs = (templates[0]?.atMs ?? Infinity) - RESTART_MS;
-    const isOfEdit =
-      templates.every(isRestartOnly) &&
-      changes.some((each) => isEdit(each) && (each.loadedMs ?? 0) >= restartedMs) &&
-      state
-        .podsOf(workload.uid)
-        .every(({ facts }) => facts.deleting || facts.templateHash === release.template);
-    return isOfEdit
-      ? { ...found, suspects: [{ ...first, kind: 'Configuration' }, ...others] }
-      : found;
   }
 
   async #exchange(workload: WorkloadRef, onsetMs: UnixMs, validMs = 0): Promise<boolean> {

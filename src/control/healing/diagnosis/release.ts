@@ -4,8 +4,8 @@
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { IncidentDiagnosis } from '../../../api/incident-diagnosis.ts';
 import type { Disturbance } from '../../../base/domain/disturbance.ts';
+import type { CauseVerdict } from '../../../base/domain/release.ts';
 import { actionIdOf, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
-import type { CauseVerdict } from '../actions/rollback/verdict.ts';
 import { REVERT } from '../causes/advice.ts';
 
 /** Returns a fault as its Incident shows it: a release is the confirmed cause if, and only if, the verdict says so. */

@@ -4,7 +4,7 @@
 import { actionOf } from '../../../api/healing-policy.ts';
 import type { WorkloadFacts } from '../../../base/domain/healing.ts';
 import { ReadCache } from '../../../base/domain/read-cache.ts';
-import type { Suspicion } from '../../../base/domain/release.ts';
+import type { CauseVerdict, Suspicion } from '../../../base/domain/release.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
 import { type Place, readList, readObject } from '../../gather/reads.ts';
@@ -12,7 +12,7 @@ import type { VerdictFacts } from '../actions/rollback/facts.ts';
 import { rollbackParams } from '../actions/rollback/preconditions.ts';
 import { reads } from '../actions/rollback/revisions.ts';
 import { jobsOfRelease } from '../actions/rollback/slow-start.ts';
-import { type CauseVerdict, verdictOn } from '../actions/rollback/verdict.ts';
+import { verdictOn } from '../actions/rollback/verdict.ts';
 import type { HealingPorts } from '../ports.ts';
 import { changesAround } from './changes.ts';
 import { JobReader } from './jobs.ts';

@@ -10,7 +10,7 @@ import type { Task } from '../../../base/domain/tasks.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import { isUnresolved, mergedInto } from '../../incidents/status.ts';
 import { IncidentWriter } from '../../incidents/writer.ts';
-import { changesBefore } from '../changes/explanation.ts';
+import { changesBefore } from '../changes/weighing.ts';
 import type { EvidenceStore } from '../evidence-store.ts';
 import type { HealingPorts } from '../ports.ts';
 import { type Refusals, runKey } from '../refusals.ts';

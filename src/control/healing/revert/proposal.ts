@@ -5,6 +5,7 @@ import type { IncidentChange } from '../../../api/incident-changes.ts';
 import {
   changeClause,
   changeText,
+  isEdit,
   isOwnChange,
   isRestartOnly,
   type ObservedChange,
@@ -21,7 +22,6 @@ import { configMapsOf } from '../../../kubernetes/objects/configuration.ts';
 import { nameList } from '../../safety/object-names.ts';
 import { ADAPTERS } from '../actions/revert/adapters.ts';
 import { isSameChange, rowOf } from '../changes/rows.ts';
-import { isEdit } from '../changes/suspects.ts';
 import type { HealthyVersions } from './healthy-versions.ts';
 
 /** One `helm upgrade` or `kubectl apply` writes its objects within this time. */

@@ -1,24 +1,49 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Parts of a diagnosis as text, the same in the CLI and in notifications. */
+
 import type { IncidentDiagnosis } from '../../../api/incident-diagnosis.ts';
+import { isOfChange } from '../../../base/domain/disturbance.ts';
 
 type Suspect = Pick<IncidentDiagnosis['others'][number], 'name' | 'kind' | 'percent' | 'fact'>;
 
-/** Names a suspect in a list. What Kubernetes reports has no probability. */
-export const suspectText = ({ name, kind, percent, fact }: Suspect): string =>
-  `${name} (${kind})${fact ? '' : `, ${percent} %`}`;
+/** These kinds are what is left when nothing explains a fault. They say where it begins, and not why. */
+const isLeftOver = (kind: string): boolean => kind === 'Code' || kind === 'Slow';
+
+/** What Kubernetes reports has no probability. That of a place would be read as that of its unknown reason. */
+const hasProbability = ({ kind, percent, fact }: Suspect): boolean =>
+  !fact && percent > 0 && !isLeftOver(kind);
+
+const kindText = ({ kind }: Suspect): string => (isLeftOver(kind) ? 'reason not known' : kind);
+
+/** Names a suspect in a list. */
+export const suspectText = (suspect: Suspect): string =>
+  `${suspect.name} (${kindText(suspect)})${suspect.fact || suspect.percent === 0 ? '' : `, ${suspect.percent} %`}`;
 
 /** The same within a sentence. */
-export const faultText = ({ name, kind, percent, fact }: Suspect): string =>
-  `${name} (${kind}${fact ? '' : `, ${percent} %`})`;
+export const faultText = (suspect: Suspect): string =>
+  `${suspect.name} (${kindText(suspect)}${hasProbability(suspect) ? `, ${suspect.percent} %` : ''})`;
 
-/** The probability is that of the workload, so it is not shown beside a release that is in doubt. */
+/** Describes a confirmed cause of which only the place is known; `undefined`: it is another. @param fact what was seen */
+export const placeText = (
+  { cause, doubt, symptoms }: IncidentDiagnosis,
+  fact: string,
+): string | undefined => {
+  if (cause === undefined || doubt !== undefined || !isLeftOver(cause.kind)) return undefined;
+  const isSlow =
+    cause.kind === 'Slow' ||
+    symptoms.every(({ detector }) => detector === 'Latency' || detector === 'SlowQuery');
+  return `The ${isSlow ? 'delay begins' : 'errors begin'} in ${cause.name}; the reason is not known${fact && `: ${fact}`}`;
+};
+
+/** The probability is that of the workload, so it is not shown beside a change that is in doubt. */
 export const shownCause = ({
   cause,
   release,
   doubt,
 }: Pick<IncidentDiagnosis, 'cause' | 'release' | 'doubt'>): Suspect | undefined =>
-  cause && release && doubt !== undefined ? { ...cause, fact: true } : cause;
+  cause && (release || isOfChange(cause.kind)) && doubt !== undefined
+    ? { ...cause, fact: true }
+    : cause;
 
 /** Removes the name of a service from the start of a sentence about it. */
 export const withoutSubject = (name: string, sentence: string): string =>

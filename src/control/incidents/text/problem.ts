@@ -6,7 +6,7 @@ import { counted } from '../../../base/domain/format.ts';
 import { isBatch } from '../../../base/domain/workloads/batch.ts';
 import { actionIdOf, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
 import { isApplied } from './action.ts';
-import { faultText, shownCause, withoutSubject } from './diagnosis.ts';
+import { faultText, placeText, shownCause, withoutSubject } from './diagnosis.ts';
 import { type Exhaustion, exhaustionOf } from './exhaustion.ts';
 import {
   causingOutage,
@@ -44,13 +44,15 @@ const dated = (clause: string, atMs: number, facts: IncidentFacts, reading: Read
 
 const diagnosedCause = (diagnosis: IncidentDiagnosis, facts: IncidentFacts): string => {
   const [cause, { doubt, evidence }] = [shownCause(diagnosis), diagnosis];
-  if (cause === undefined) return sentence(`not known: ${doubt}`);
+  if (cause === undefined || (cause.percent === 0 && doubt !== undefined))
+    return sentence(`not known: ${doubt}`);
+  const isKilled = (facts.status.occurrences?.oomKills ?? 0) > 0;
   const fact = isCountedCrash(facts)
-    ? `container ${placeOf(facts)?.container} keeps terminating`
+    ? `container ${placeOf(facts)?.container} keeps terminating${isKilled ? ': OOMKilled' : ''}`
     : withoutSubject(cause.name, evidence[0]?.text ?? '');
   const suspect = [faultText(cause), fact].filter(Boolean).join(': ');
   return doubt === undefined
-    ? `${suspect}.`
+    ? `${placeText(diagnosis, fact) ?? suspect}.`
     : `The first suspect is ${suspect}. Not confirmed, because ${doubt}.`;
 };
 

@@ -2,7 +2,7 @@
 
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { GOOD_START } from '../../../../src/analysis/diagnosis/blame.ts';
+import { GOOD_START } from '../../../../src/analysis/diagnosis/pod-contrast.ts';
 import { probabilitiesOf } from '../../../../src/theory/inference/choice.ts';
 import { GoodStart } from '../../../../src/theory/inference/good-start.ts';
 import { ESTABLISHED, ShiftWatch } from '../../../../src/theory/inference/shift.ts';

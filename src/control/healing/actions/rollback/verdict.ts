@@ -4,11 +4,13 @@
  * documented in docs/reference/rollback.md. Pure.
  */
 
+import { changeText, isRemoval, type WorkloadChange } from '../../../../base/domain/change.ts';
+import { AFTER_MS } from '../../../../base/domain/changes/timing.ts';
+import { isNotCleared, verdictsOn } from '../../../../base/domain/changes/verdict.ts';
 import type { ReleaseEvidence } from '../../../../base/domain/disturbance.ts';
-import type { CAUSE_VERDICTS } from '../../../../base/domain/release.ts';
+import type { CauseVerdict } from '../../../../base/domain/release.ts';
 import type { VerdictFacts } from './facts.ts';
 import { type Decision, whyNotReady } from './not-ready.ts';
-import { otherChanges } from './other-changes.ts';
 import { couldBeCause } from './relevance.ts';
 import { planRollback, type RollbackPlan } from './revisions.ts';
 import { jobAfterLastAttempt, slowStart } from './slow-start.ts';
@@ -25,9 +27,42 @@ interface Input {
   readonly name: string;
 }
 
-type Verdict = (typeof CAUSE_VERDICTS)[number];
+type Verdict = CauseVerdict['verdict'];
 
 const NO_EVIDENCE: Input['release'] = { kind: 'None', text: '', alternatives: [] };
+
+const MAX_CHANGES = 3;
+
+/** The analysis has already asked about the releases and settings of workloads that have pods. */
+const isOnlyLogged = (change: WorkloadChange): boolean =>
+  isRemoval(change) || !['Template', 'ConfigMap', 'Flag'].includes(change.kind);
+
+/** Returns a clause for each logged change that its own verdict does not clear. */
+const otherChanges = (facts: VerdictFacts): readonly string[] => {
+  const { changes, release, evidence, sinceMs = Number.NaN } = facts;
+  const isDeadlock = evidence?.deadlock !== undefined;
+  const own = changes?.own.filter(
+    (each) => each.kind !== 'Template' && (isDeadlock || isOnlyLogged(each)),
+  );
+  const ofPods = (!release?.failsDuringStartup && release?.fault) || 'errors';
+  const weighed = verdictsOn(
+    [
+      ...(own ?? []).map((change) => ({ change, role: 'cause' as const })),
+      ...(changes?.ofDependencies ?? [])
+        .filter(isOnlyLogged)
+        .map((change) => ({ change, role: 'callee' as const })),
+    ],
+    {
+      onsetMs: sinceMs,
+      // The failing requests are then the reason to act, and they may have begun long after the first exit.
+      untilMs: release?.failsDuringStartup ? facts.nowMs : sinceMs + AFTER_MS.reported,
+      isOnsetExact: true,
+      symptom: isDeadlock ? 'deadlock' : ofPods,
+    },
+  );
+  const clauses = weighed.filter(isNotCleared).map(({ change }) => changeText(change));
+  return [...new Set(clauses)].slice(0, MAX_CHANGES);
+};
 
 const competing = ({ name, own }: Input, others: readonly string[]) =>
   others.length > 0 &&
@@ -106,12 +141,7 @@ const CHECKS = [
   (input: Input) => string | false | null,
 ])[];
 
-/** A verdict, the check that gave it, and the reason as a clause. */
-export interface CauseVerdict {
-  readonly verdict: Verdict;
-  readonly check: (typeof CHECKS)[number][0] | 'Contrast';
-  readonly text: string;
-}
+type Check = (typeof CHECKS)[number][0] | 'Contrast';
 
 const evidenceOf = (
   { release, evidence }: VerdictFacts,
@@ -130,7 +160,7 @@ const DECISIONS: Partial<Record<ReleaseEvidence['kind'], Decision['kind']>> = {
   Pending: 'wait',
 };
 
-export const verdictOn = (facts: VerdictFacts): CauseVerdict => {
+export const verdictOn = (facts: VerdictFacts): CauseVerdict<Check> => {
   const planned = planRollback(facts);
   const plan = typeof planned === 'string' ? null : planned;
   const release = evidenceOf(facts, plan);

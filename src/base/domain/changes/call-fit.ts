@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+/** How a change can keep calls from arriving. Pure. */
+import { isEdit, isRemoval } from '../change.ts';
+import type { ErrorClass, FaultKind } from '../disturbance.ts';
+import type { Fault, Question } from './facts.ts';
+import { touches } from './outage-fit.ts';
+import { BEFORE_MS } from './timing.ts';
+
+export const isKind = ({ kind }: Fault, ...kinds: readonly FaultKind[]): boolean =>
+  kind !== undefined && kinds.includes(kind);
+
+export const hasError = ({ errors = [] }: Fault, error: ErrorClass): boolean =>
+  errors.includes(error);
+
+/** The cause is known only by the calls to it. */
+export const isOfServer = (fault: Fault): boolean =>
+  isKind(fault, 'Database', 'Upstream', 'Silent');
+
+/** Calls do not arrive, though nothing says that the callee is down. */
+export const isOfConnections = (fault: Fault): boolean => {
+  const { outage, detectors = [] } = fault;
+  if (outage !== undefined) return false;
+  if (isKind(fault, 'Database')) return hasError(fault, 'Unreachable');
+  // These are also the kinds of calls that are only slow.
+  if (isKind(fault, 'Upstream', 'Network'))
+    return hasError(fault, 'Unreachable') || detectors.includes('ErrorRate');
+  return isKind(fault, 'Silent', 'Dns');
+};
+
+/** The program fails, and nothing shows why: it may be on a call that has no span. */
+export const isUnexplained = (fault: Fault): boolean =>
+  fault.outage?.reason !== 'OOMKilled' &&
+  (!fault.isConfirmed ||
+    fault.outage !== undefined ||
+    isKind(fault, 'Code', 'Crash', 'Slow', 'Unavailable'));
+
+/** Without traces, what a workload depends on is unknown. A program that cannot reach it may exit, or fail its probe. */
+const mayBeAnywhere = ({ isConfirmed, outage }: Fault): boolean =>
+  !isConfirmed || ['Crashing', 'KilledByProbe', 'NotReady'].includes(outage?.reason ?? '');
+
+/** A caller with a wrong address or password makes its callee look broken. */
+export const mayMisdial = ({ role, fault }: Question): boolean =>
+  role === 'caller' && (isOfConnections(fault) || hasError(fault, 'LoginRefused'));
+
+/** A workload may have several Services, and calls to it do not say which one they used. */
+const isCalled = ({
+  change: { object },
+  role,
+  workload,
+  fault: { called = [] },
+}: Question): boolean =>
+  role === 'cause'
+    ? object.name === workload?.name
+    : role !== 'caller' && role !== 'affected' && called.includes(object.name);
+
+/** The analysis blames a recent release for missing pods too. */
+const lacksPods = ({ change, role, fault }: Question): boolean =>
+  role === 'cause' &&
+  fault.outage === undefined &&
+  (isKind(fault, 'Unavailable', 'Scaling') ||
+    (isKind(fault, 'Rollout') && change.kind === 'Replicas'));
+
+const isUnanswered = (asked: Question): boolean => isOfConnections(asked.fault) || lacksPods(asked);
+
+const reroutes = ({ change }: Question): boolean =>
+  isRemoval(change) ||
+  (change.kind === 'Service' && touches(change, /selector|ports|type|externalName|TrafficPolicy/));
+
+export const removesCallee = (asked: Question): boolean =>
+  isRemoval(asked.change) && isUnanswered(asked) && isCalled(asked);
+
+export const cutsOffCalls = (asked: Question): boolean =>
+  reroutes(asked) &&
+  (asked.role === 'cause'
+    ? isUnanswered(asked)
+    : isCalled(asked) && (isUnanswered(asked) || isUnexplained(asked.fault)));
+
+export const mayCutOffCalls = (asked: Question): boolean => {
+  const { role, fault } = asked;
+  if (!reroutes(asked) || role === 'caller') return false;
+  if (role === 'cause') return !fault.isConfirmed;
+  return role === 'callee' ? isUnanswered(asked) || isUnexplained(fault) : mayBeAnywhere(fault);
+};
+
+export const blocksCalls = ({ change, role, fault }: Question): boolean =>
+  change.kind === 'NetworkPolicy' &&
+  (role === 'cause' || role === 'caller') &&
+  isOfConnections(fault) &&
+  change.atMs >= fault.onsetMs - BEFORE_MS.usual;
+
+export const mayBlockCalls = ({ change, role, fault }: Question): boolean => {
+  const isOfCalls =
+    isOfConnections(fault) ||
+    hasError(fault, 'Unreachable') ||
+    isKind(fault, 'Database', 'Slow', 'PoolExhausted');
+  const isNear = role !== 'other' && role !== 'affected';
+  return change.kind === 'NetworkPolicy' && (mayBeAnywhere(fault) || (isNear && isOfCalls));
+};
+
+export const mayMisroute = ({ change, role, fault }: Question): boolean => {
+  if (change.kind !== 'Route' || !isEdit(change) || fault.outage !== undefined) return false;
+  const hasLostRequests = fault.detectors?.includes('RequestRate') || isOfConnections(fault);
+  return !fault.isConfirmed || (role !== 'other' && hasLostRequests);
+};

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What the verdict on a change is made from. None of it is text. */
+import type { ObjectName, WorkloadChange } from '../change.ts';
+import type { UnixMs } from '../clock.ts';
+import type { ErrorClass, FaultKind, ReleaseEvidence } from '../disturbance.ts';
+import type { WorkloadRef } from '../entity.ts';
+import type { Outage } from '../outage.ts';
+import type { CAUSE_VERDICTS } from '../release.ts';
+
+/** What is known of a fault. A missing field rules nothing out. */
+export interface Fault {
+  readonly onsetMs: UnixMs;
+  /** The latest time at which a change counts as made before it. */
+  readonly untilMs: UnixMs;
+  /** A comparison of pods has dated the onset, so fewer changes are near it. */
+  readonly isOnsetExact?: boolean;
+  /** What was observed, before any change was blamed. `transit`: calls are only slow on their way. */
+  readonly symptom?: FaultKind | ReleaseEvidence['fault'] | 'deadlock' | 'transit';
+  /** What the diagnosis says. */
+  readonly kind?: FaultKind | undefined;
+  /** It is confirmed where the fault is. */
+  readonly isConfirmed?: boolean;
+  /** What comparing its pods says of the release of its cause, if that is a suspect. */
+  readonly release?: (typeof CAUSE_VERDICTS)[number] | undefined;
+  /** That release is a suspect, and no previous pod is left. */
+  readonly isRolledOut?: boolean;
+  /** It shows in one of several replicas. */
+  readonly isOfOnePod?: boolean;
+  /** Why Kubernetes says that its cause is unavailable. */
+  readonly outage?: Pick<Outage, 'reason' | 'service' | 'object'> | undefined;
+  readonly detectors?: readonly string[];
+  readonly errors?: readonly ErrorClass[];
+  /** The Services and workloads of the namespace that the affected calls go to. */
+  readonly called?: readonly string[];
+  /** The key of a flag that changed in the namespace as it began. */
+  readonly flag?: string | undefined;
+}
+
+/**
+ * Where a workload is in a fault. `caller` and `callee` are next to the cause, `affected` has a symptom further up, and
+ * nothing is known to connect `other` with it.
+ */
+export type Role = 'cause' | 'caller' | 'callee' | 'affected' | 'other';
+
+/** A change that reaches a workload. */
+export interface Candidate {
+  readonly change: WorkloadChange;
+  readonly role: Role;
+  /** What sets the failing pods apart from the healthy ones; missing: nothing that is known. */
+  readonly pods?:
+    | 'FailingLackIt'
+    | 'HealthyHaveIt'
+    | 'ServedWell'
+    | 'FailedAtOnce'
+    | 'OnlyFailingHaveIt'
+    | undefined;
+  /** Traces show who calls the workload, and no workload with the fault is among them. */
+  readonly isUnrelated?: boolean;
+  /** When the first pod that started with it became Ready. */
+  readonly servingMs?: UnixMs | undefined;
+  /** Only the name is left of a deleted one. */
+  readonly workload?: WorkloadRef | (ObjectName & { readonly uid?: undefined });
+}
+
+/** The input of one check. */
+export interface Question extends Candidate {
+  readonly fault: Fault;
+  /** Every candidate, this one among them. */
+  readonly all: readonly Candidate[];
+  /** Those that took effect just before the fault, and were neither replaced nor made by Homeostat. */
+  readonly recent: readonly Candidate[];
+}

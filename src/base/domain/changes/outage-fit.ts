@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Which changes lead to which of the reasons that Kubernetes gives for an outage. Pure. */
+import { isEdit, type WorkloadChange } from '../change.ts';
+import { isOfProgram, type OutageReason } from '../outage.ts';
+import type { Fault, Question } from './facts.ts';
+
+export const touches = ({ fields }: WorkloadChange, paths: RegExp): boolean =>
+  fields.some(({ path }) => paths.test(path));
+
+export const addedReplicas = ({ fields: [field] }: WorkloadChange): number =>
+  Number(field?.to) - Number(field?.from);
+
+type Explains = (change: WorkloadChange, fault: Fault) => boolean;
+
+const template =
+  (paths: RegExp): Explains =>
+  (change) =>
+    change.kind === 'Template' && touches(change, paths);
+const node =
+  (paths: RegExp): Explains =>
+  ({ kind, fields }) =>
+    kind === 'Node' && fields.some(({ path, how }) => how !== 'removed' && paths.test(path));
+const quota: Explains = ({ kind, operation, object }, { outage }) =>
+  kind === 'Quota' &&
+  operation !== 'Deleted' &&
+  (object.kind === 'LimitRange'
+    ? outage?.reason !== 'QuotaExceeded'
+    : outage?.reason === 'QuotaExceeded' && (outage.object ?? object).name === object.name);
+const scaledUp: Explains = (change) => change.kind === 'Replicas' && addedReplicas(change) > 0;
+const service: Explains = (change, { outage }) =>
+  change.kind === 'Service' && change.object.name === outage?.service && isEdit(change);
+/** For a missing key of a volume, the kubelet does not name the ConfigMap. */
+const missingConfigMap: Explains = (change, { outage }) =>
+  change.kind === 'ConfigMap' &&
+  isEdit(change) &&
+  (outage?.object === undefined
+    ? change.fields.length === 0 || change.fields.some(({ how }) => how === 'removed')
+    : outage.object.kind === 'ConfigMap' && outage.object.name === change.object.name);
+const placement = template(
+  /nodeSelector|nodeName|affinity|tolerations|topology|scheduler|resources|ports|volumes/,
+);
+
+/** What can lead to each reason that Kubernetes gives for an outage. */
+const OF_OUTAGES: Readonly<Record<string, readonly Explains[]>> = {
+  QuotaExceeded: [quota, template(/resources/), scaledUp],
+  ServiceAccountMissing: [template(/serviceAccount/)],
+  PodsNotCreated: [quota, template(/template\.spec|labels/)],
+  ClaimUnbound: [template(/volumes/)],
+  NoCapacity: [placement, scaledUp, node(/./)],
+  NodesCordoned: [node(/unschedulable/), placement],
+  AffinityUnmet: [placement, scaledUp, node(/./)],
+  TaintNotTolerated: [node(/taints/), placement],
+  Unschedulable: [placement, node(/./)],
+  NotScheduled: [template(/scheduler/)],
+  VolumeUnavailable: [template(/volume/)],
+  ServiceProtocol: [service, template(/ports/)],
+  RouteBackend: [service, (change) => change.kind === 'Route' && touches(change, /backends/)],
+  ImageUnavailable: [template(/image/)],
+  ConfigMissing: [missingConfigMap, template(/\.env|volume/)],
+  ContainerNotCreated: [missingConfigMap, template(/template\.spec/)],
+  ProbePort: [template(/Probe|ports/)],
+  Evicted: [node(/NoExecute/), template(/resources|volumes/)],
+  JobFailed: [template(/./)],
+  ServiceSelector: [service, template(/labels/)],
+  ServicePort: [service, template(/ports/)],
+} satisfies Partial<Record<OutageReason, readonly Explains[]>>;
+
+/** Kubernetes says more than that the program fails. */
+export const hasExactReason = ({ outage }: Fault): boolean =>
+  outage !== undefined && !isOfProgram(outage.reason);
+
+export const leadsToReason = ({ change, role, fault }: Question): boolean =>
+  role === 'cause' &&
+  (OF_OUTAGES[fault.outage?.reason ?? ''] ?? []).some((each) => each(change, fault));

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+/** How a release or a setting can make a program fail. Pure. */
+import { isEdit, isOwnChange, isRestartOnly } from '../change.ts';
+import {
+  hasError,
+  isKind,
+  isOfConnections,
+  isOfServer,
+  isUnexplained,
+  mayMisdial,
+} from './call-fit.ts';
+import type { Candidate, Question } from './facts.ts';
+import { touches } from './outage-fit.ts';
+import {
+  BEFORE_MS,
+  beganWithPods,
+  isAfterOnset,
+  isLoadedJustBefore,
+  POD_CLOCK_MS,
+} from './timing.ts';
+
+const isOwnTemplate = ({ change, role }: Candidate): boolean =>
+  role === 'cause' && change.kind === 'Template';
+
+const isRelease = ({ change }: Candidate): boolean =>
+  change.kind === 'Template' && change.operation !== 'Deleted' && !isRestartOnly(change);
+
+const isConfigMapEdit = ({ change }: Candidate): boolean =>
+  change.kind === 'ConfigMap' && isEdit(change);
+
+export const isClearedByPods = ({ pods }: Candidate): boolean =>
+  pods === 'FailingLackIt' || pods === 'HealthyHaveIt' || pods === 'ServedWell';
+
+export const isSuspectedRelease = (asked: Question): boolean =>
+  isOwnTemplate(asked) && (isKind(asked.fault, 'Rollout') || asked.fault.release !== undefined);
+
+const templatesWithin = (ms: number, { all, fault }: Question) =>
+  all
+    .filter(isOwnTemplate)
+    .map(({ change }) => change)
+    .filter(({ atMs }) => atMs >= fault.onsetMs - ms);
+
+/** After another recent release, this one may be its fix. */
+export const isOnlyRelease = (asked: Question): boolean =>
+  isOwnTemplate(asked) &&
+  asked.change.operation === 'Updated' &&
+  templatesWithin(BEFORE_MS.listed, asked).every(
+    (each) => each === asked.change || isAfterOnset(each, asked.fault),
+  );
+
+/** Once all pods were restarted with an edited ConfigMap, a rollback would only restart them with it again. */
+export const isRestartForEdit = (asked: Question): boolean => {
+  if (!asked.fault.isRolledOut || !isOwnTemplate(asked)) return false;
+  const templates = templatesWithin(BEFORE_MS.connections, asked);
+  const restartedMs = (templates[0]?.atMs ?? Infinity) - POD_CLOCK_MS;
+  return (
+    templates.every(isRestartOnly) &&
+    asked.all
+      .filter((each) => each.role === 'cause' && isConfigMapEdit(each) && !isClearedByPods(each))
+      .some(({ change: { loadedMs = 0 } }) => loadedMs >= restartedMs)
+  );
+};
+
+/** Only the last two templates are compared. If both are bad, the last is cleared, and nothing has cleared the first. */
+export const isOneOfReleases = (asked: Question): boolean => {
+  const { change, fault } = asked;
+  if (!isOwnTemplate(asked) || !isRelease(asked) || change.operation !== 'Updated') return false;
+  if (!isKind(fault, 'Code', 'Slow') || !fault.isConfirmed || fault.isOfOnePod) return false;
+  return templatesWithin(BEFORE_MS.usual, asked)
+    .filter((each) => each !== change && each.operation === 'Updated')
+    .filter((each) => !isOwnChange(each) && !isRestartOnly(each))
+    .some(({ atMs }) => atMs > change.atMs || beganWithPods(asked, fault));
+};
+
+/** A changed response can break its caller, and still have the status 200. It would not spare the other replicas. */
+export const mayChangeResponses = (asked: Question): boolean => {
+  const { role, fault, recent } = asked;
+  return (
+    role === 'callee' &&
+    (isRelease(asked) || isConfigMapEdit(asked)) &&
+    isKind(fault, 'Code') &&
+    !fault.isOfOnePod &&
+    beganWithPods(asked, fault) &&
+    !recent.some((each) => each.role === 'cause' && beganWithPods(each, fault))
+  );
+};
+
+export const isReleaseBeforeOutage = (asked: Question): boolean =>
+  isOwnTemplate(asked) && isRelease(asked) && asked.fault.outage !== undefined;
+
+/** No comparison of pods points to this release. But there is none in a new workload, or of a caller. */
+export const mayBeBadRelease = (asked: Question): boolean => {
+  const { change, role, fault } = asked;
+  if (!isRelease(asked)) return false;
+  if (role !== 'cause')
+    return mayMisdial(asked) && touches(change, /\.env|args|command|dns|host|labels/);
+  return (
+    (!fault.isConfirmed && (!isKind(fault, 'Slow') || touches(change, /resources|\.env/))) ||
+    change.operation === 'Recreated' ||
+    (isOfConnections(fault) && touches(change, /\.env|args|dns|host|ports/))
+  );
+};
+
+/** A setting that leads to the wrong server gets the same answer, but from its first request. */
+export const isExplainedByServer = ({ change, role, pods, fault }: Question): boolean =>
+  (change.kind === 'ConfigMap' || change.kind === 'Flag') &&
+  hasError(fault, 'ServerState') &&
+  (isOfServer(fault) ? role === 'caller' : role === 'cause') &&
+  pods !== 'FailedAtOnce' &&
+  !isKind(fault, 'Rollout', 'Configuration');
+
+export const isOwnSetting = (asked: Question): boolean => {
+  const { change, role, fault, recent } = asked;
+  if (role !== 'cause') return false;
+  if (isKind(fault, 'Configuration')) return change.kind === 'Flag' || isConfigMapEdit(asked);
+  const isReadByNewPods = isLoadedJustBefore(change, fault) && recent.some(isOwnTemplate);
+  // A container that crashes reads an old edit too, after the fault has begun.
+  const isRecent = change.atMs >= fault.onsetMs - BEFORE_MS.usual;
+  return isConfigMapEdit(asked) && (isReadByNewPods || (fault.outage !== undefined && isRecent));
+};
+
+/** A flag server has no fault itself, and nothing but a name says that a file has flags. */
+const isFlagFile = (asked: Question): boolean => {
+  const { change, workload, role } = asked;
+  if (role === 'cause' || !isConfigMapEdit(asked) || mayMisdial(asked)) return false;
+  const names = [change.object.name, workload?.name, ...change.fields.map(({ path }) => path)];
+  return /flag|feature|toggle/i.test(names.join());
+};
+
+export const holdsOwnFlag = (asked: Question): boolean =>
+  isKind(asked.fault, 'Configuration') &&
+  isFlagFile(asked) &&
+  asked.recent.some(({ change, role }) => change.kind === 'Flag' && role === 'cause');
+
+export const mayBeBadSetting = (asked: Question): boolean => {
+  const { role, fault, recent } = asked;
+  const isNamedFlag = ({ change }: Candidate): boolean =>
+    change.kind === 'Flag' && change.object.name === fault.flag;
+  if (!isConfigMapEdit(asked)) return isNamedFlag(asked);
+  if (role === 'cause') return isUnexplained(fault) || isKind(fault, 'Rollout');
+  return isFlagFile(asked)
+    ? role === 'callee' || isUnexplained(fault) || recent.some(isNamedFlag)
+    : mayMisdial(asked) || (role !== 'other' && !fault.isConfirmed);
+};
