@@ -10,7 +10,7 @@ import { namesOf, RESULT_REASONS } from '../base/domain/reasons/actions.ts';
 import { BLOCK_REASONS } from '../base/domain/verdict.ts';
 import { type Choosable, choiceFields, exactlyOne } from './choice.ts';
 import { policyRefSchema } from './policy-ref.ts';
-import { revertSchema } from './revert.ts';
+import { changeReturnedSchema, revertSchema } from './revert.ts';
 import { atomicList, immutable, mapOf, transitionRuled } from './rule.ts';
 import {
   conditionsSchema,
@@ -419,6 +419,7 @@ export const healingActionStatusSchema = transitionRuled(
       .optional()
       .describe('Verification that the action helped.'),
     suspension: suspensionStatusSchema.optional(),
+    changeReturned: changeReturnedSchema.optional(),
     finishedAt: timeSchema.optional().describe('When the action reached its final phase.'),
     observedGeneration: observedGenerationSchema,
     conditions: conditionsSchema.optional().describe('Conditions of the action.'),

@@ -152,6 +152,8 @@ export interface PodFacts {
   readonly ready: boolean;
   /** Missing: it is Ready, or does not say since when it is not. */
   readonly notReadySinceMs?: UnixMs;
+  /** While it is not Ready: until when its manifest lets it start. */
+  readonly startsUntilMs?: UnixMs;
   readonly phase: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;

@@ -25,8 +25,10 @@ export interface ChangedObject {
   readonly healthy: HealthyVersion;
   /** The version that the change log has seen last. */
   readonly snapshot: string | undefined;
-  /** Paths of other fields that were changed since, and that stay as they are. */
+  /** Paths of other fields that were changed before or since, and that stay as they are. */
   readonly keptPaths: readonly string[];
+  /** Of a workload of which only the checksums of its ConfigMaps are restored: their paths. */
+  readonly checksums?: readonly string[];
 }
 
 export interface RevertProposal {
@@ -35,6 +37,8 @@ export interface RevertProposal {
   readonly summary: string;
   /** What an approver has to weigh. With any, the revert is never automatic. */
   readonly doubts: readonly string[];
+  /** The part of the deploy that cannot be reverted, and who made it. With it there are no objects, and the revert is refused. */
+  readonly leftOut?: { readonly what: string; readonly manager: string };
 }
 
 /** What a revert changes in one object. */

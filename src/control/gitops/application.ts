@@ -55,7 +55,7 @@ export const isValidName = ({ namespace, name }: GitOpsName): boolean =>
 
 type Candidate = GitOpsName<ApplicationRef['kind']>;
 
-const candidatesOf = (object: unknown, argocdNamespace: string): readonly Candidate[] => {
+export const candidatesOf = (object: unknown, argocdNamespace: string): readonly Candidate[] => {
   const labels = textsAt(object, 'metadata', 'labels');
   const flux = (['HelmRelease', 'Kustomization'] as const).map((kind) => ({
     kind,

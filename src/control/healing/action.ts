@@ -18,6 +18,7 @@
 import type { z } from 'zod';
 import type { HealingAction, HealingActionStatus, intentSchema } from '../../api/healing-action.ts';
 import type { IncidentStatus } from '../../api/incident.ts';
+import type { ManualStep } from '../../api/replication.ts';
 import type { Suspension } from '../../api/suspension.ts';
 import type { AnalysisAnswer, AnalysisQuery } from '../../base/domain/analysis.ts';
 import type { WorkloadChange } from '../../base/domain/change.ts';
@@ -34,6 +35,7 @@ import type {
   WorkloadFacts,
 } from '../../base/domain/healing.ts';
 import type { BlockReason } from '../../base/domain/verdict.ts';
+import type { ClaimUse } from '../../kubernetes/objects/claims.ts';
 import type { JobFacts } from '../../kubernetes/objects/job-facts.ts';
 import type { Place } from '../gather/reads.ts';
 import type { SeenWorkload } from '../gather/workloads.ts';
@@ -41,6 +43,7 @@ import type { Objection } from '../safety/gathered-facts.ts';
 import type { GuardInput } from '../safety/guard.ts';
 import type { GuardedAction, Refusal } from '../safety/guard-table.ts';
 import type { Reversal, RevertFacts } from './actions/revert/edits.ts';
+import type { DeployFacts } from './deploy/halves.ts';
 import type { Remedy } from './plan/remedy.ts';
 
 /** One rule of a (Cluster)Role. */
@@ -55,6 +58,16 @@ export type Intent = z.output<typeof intentSchema>;
 
 /** The uid in the preconditions of an object that the action creates. */
 export const NEW_OBJECT = 'new';
+
+/** A Job or a single pod that mounts a volume claim. */
+interface ClaimUser extends Pick<JobFacts, 'endMs' | 'isStopped'> {
+  /** Its kind and name. */
+  readonly user: string;
+  readonly claim: string;
+  readonly writes: boolean;
+  /** It runs to completion. */
+  readonly isTask: boolean;
+}
 
 /** The live facts an action is computed from. */
 export interface ActionFacts<Params = unknown> {
@@ -89,6 +102,10 @@ export interface ActionFacts<Params = unknown> {
   readonly configMapReads?:
     | readonly { readonly name: string; readonly readMs: UnixMs | null }[]
     | undefined;
+  /** Who else mounts one of {@link Action.claims}, unless both only read. */
+  readonly claimUsers?: readonly ClaimUser[];
+  /** For a rollback or a revert: what else may belong to the deploy that it undoes. */
+  readonly deploy?: DeployFacts | undefined;
   /** When the failure began, if known. */
   readonly sinceMs?: UnixMs;
   /** The finding that the action responds to. */
@@ -108,8 +125,8 @@ export interface ActionFacts<Params = unknown> {
   readonly argocd?:
     | { readonly namespace: string; readonly suspendable: readonly string[] }
     | undefined;
-  /** What the Incident has recorded about the release in Git. */
-  readonly inGit?: Pick<IncidentStatus, 'source' | 'gitBaseline'> | undefined;
+  /** What the Incident has recorded about the release in Git, and the changes around it. */
+  readonly inGit?: Pick<IncidentStatus, 'source' | 'gitBaseline' | 'changes'> | undefined;
   /** For a revert: its values, and its objects as they are now. */
   readonly revert?: RevertFacts;
   /** The other pods of a call cycle. */
@@ -140,6 +157,8 @@ export interface Precondition<Params = unknown> {
   readonly reason: BlockReason;
   /** Returns why the check fails, in a sentence that names the object; `null` if it passes. */
   objection(facts: ActionFacts<Params>): string | null;
+  /** What a user can run instead, when it fails. */
+  manualStep?(facts: ActionFacts<Params>): ManualStep | undefined;
 }
 
 /** The pod that a record is about, and its workload. */
@@ -264,6 +283,8 @@ export interface Action<Id extends string = string, Params = unknown>
   dependencies?(facts: ActionFacts<Params>): Readonly<Record<string, Place>>;
   /** Selects Jobs of the namespace, once {@link Action.reads} is answered; `null`: none are read. */
   jobs?(facts: ActionFacts<Params>): ((job: JobFacts) => boolean) | null;
+  /** The volume claims on which it would start pods, once {@link Action.reads} is answered. */
+  claims?(facts: ActionFacts<Params>): readonly ClaimUse[];
   /** Says what a user has to check first; `null`: nothing. With a reason, mode Auto asks for approval too. */
   approvalReason?(facts: ActionFacts<Params>): string | null;
   readonly preconditions: readonly Precondition<Params>[];

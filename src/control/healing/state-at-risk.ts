@@ -2,17 +2,9 @@
 /** Which restarts may lose state. No list of programs is complete, so only the way in which a pod is deployed counts. */
 
 import { actionOf, type HealingPolicy } from '../../api/healing-policy.ts';
-import type { PodFacts } from '../../base/domain/healing.ts';
-import { hasOrdinals } from '../../base/domain/workload-kinds.ts';
 import { at } from '../../kubernetes/objects/raw-json.ts';
+import { whyStateful } from '../safety/pod-data.ts';
 import type { ActionFacts } from './action.ts';
-
-/** Says why a pod may hold state, as a clause; `null`: nothing suggests it. */
-export const whyStateful = ({ controller, writableVolume }: PodFacts): string | null => {
-  if (controller && hasOrdinals(controller.kind))
-    return `belongs to ${controller.kind} ${controller.name}`;
-  return writableVolume === undefined ? null : `can write to the claim of volume ${writableVolume}`;
-};
 
 /** Says why a restart needs approval; `null`: it does not. In a quorum group, the guard `quorum` makes it safe. */
 export const stateAtRisk = ({

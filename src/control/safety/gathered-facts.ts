@@ -20,7 +20,7 @@ import type {
 } from '../../base/domain/healing.ts';
 import type { Livelock } from '../../base/domain/livelock.ts';
 import type { RequestMinute } from '../../base/domain/measured.ts';
-import type { BlockReason } from '../../base/domain/verdict.ts';
+import type { BlockReason, ManualRemedy } from '../../base/domain/verdict.ts';
 import type { ChangeFacts } from './change-facts.ts';
 import type { Population } from './storm-state.ts';
 
@@ -28,6 +28,7 @@ import type { Population } from './storm-state.ts';
 export interface Objection {
   readonly reason: BlockReason;
   readonly message: string;
+  readonly remedy?: ManualRemedy;
 }
 
 /** What an invariant may be evaluated on besides the pods of the workload. */

@@ -71,8 +71,7 @@ const latest = (items: readonly unknown[], ...path: readonly string[]): UnixMs =
 const lastWriteMs = (raw: unknown): UnixMs =>
   latest(listAt(raw, 'metadata', 'managedFields'), 'time');
 
-export const jobFacts = (raw: unknown): JobFacts | null => {
-  if (controllerOf(raw)?.kind === 'CronJob') return null;
+export const endOfJob = (raw: unknown): Pick<JobFacts, 'endMs' | 'isStopped'> => {
   const conditions = (...types: readonly string[]) =>
     listAt(raw, 'status', 'conditions').filter(
       (each) => types.includes(textAt(each, 'type')) && textAt(each, 'status') === 'True',
@@ -92,12 +91,16 @@ export const jobFacts = (raw: unknown): JobFacts | null => {
   const endMs =
     timeAt(raw, 'status', 'completionTime') ??
     (latest([...failed, ...complete], 'lastTransitionTime') || lastWriteMs(raw));
+  return { endMs: isComplete || isStopped ? endMs : Infinity, isStopped };
+};
+
+export const jobFacts = (raw: unknown): JobFacts | null => {
+  if (controllerOf(raw)?.kind === 'CronJob') return null;
   return {
     ...identityOf(raw),
     ...releaseTraits(raw, at(raw, 'spec', 'template')),
     name: textAt(raw, 'metadata', 'name'),
-    endMs: isComplete || isStopped ? endMs : Infinity,
-    isStopped,
+    ...endOfJob(raw),
   };
 };
 

@@ -22,6 +22,7 @@ import { hostAccessOf } from './host-access.ts';
 import { messageOf } from './message.ts';
 import { placementOf } from './placement.ts';
 import { type PodPorts, PROBE_FIELDS, portsOf } from './pod-ports.ts';
+import { startupOf } from './pod-startup.ts';
 import {
   MAX_STATUS_MESSAGE,
   type PodObstacle,
@@ -224,6 +225,7 @@ export const podFacts = (raw: unknown): PodFacts | null => {
     deleting: at(raw, 'metadata', 'deletionTimestamp') !== undefined,
     ready,
     ...(notReadySinceMs !== null && { notReadySinceMs }),
+    ...startupOf(raw),
     phase: textAt(raw, 'status', 'phase'),
     labels,
     annotations,

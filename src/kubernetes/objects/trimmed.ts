@@ -26,6 +26,7 @@ import {
   runsToCompletion,
 } from './pod-facts.ts';
 import { isTcp, PROBE_FIELDS, PROBE_HANDLERS } from './pod-ports.ts';
+import { startupOf } from './pod-startup.ts';
 import { isStuck, MAX_STATUS_MESSAGE, PROBE_TIMING, podCondition } from './pod-trouble.ts';
 import { at, listAt, textAt } from './raw-json.ts';
 import { backendsOf } from './route-backends.ts';
@@ -188,6 +189,7 @@ const trimmedPod = (raw: object): Fields => {
   return {
     metadata: trimmedMeta(raw),
     ...configurationOf(raw),
+    ...startupOf(raw),
     spec: {
       ...pick(spec, 'nodeName', 'hostNetwork', 'terminationGracePeriodSeconds'),
       ...(runsToCompletion(raw) && pick(spec, 'restartPolicy')),

@@ -29,6 +29,7 @@ import { OrphanedPods } from '../../control/healing/orphaned-pods.ts';
 import { Refusals } from '../../control/healing/refusals.ts';
 import { ResourceMetricsPoll } from '../../control/healing/resource-metrics-poll.ts';
 import { HealthyVersions } from '../../control/healing/revert/healthy-versions.ts';
+import { returnedValueTasks } from '../../control/healing/revert/returned-values.ts';
 import { valuePruning } from '../../control/healing/revert/stored-values.ts';
 import { SourceController } from '../../control/healing/source/controller.ts';
 import { SuspensionController } from '../../control/healing/suspension/controller.ts';
@@ -323,6 +324,7 @@ export class Loop {
       () => orphanedPods.tasks(),
       () => suspensions.tasks(),
       valuePruning(ports, this.#options),
+      returnedValueTasks(ports, this.#options),
       () => historyCleaner.tasks(),
       () => groups.cleanupTasks(),
     ]);

@@ -7,7 +7,7 @@ import { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
 import { isWrite } from '../../model/fault-port.ts';
 import { installAdmission, installRevert, say } from '../../model/people.ts';
 import { Cluster } from '../../soak/cluster/cluster.ts';
-import { DEPLOYMENTS, type Json, noteWrite } from '../../soak/cluster/objects.ts';
+import { type Json, noteWrite } from '../../soak/cluster/objects.ts';
 import { START_MS } from '../../soak/episode.ts';
 import { Operator, type Surroundings } from '../../soak/operator.ts';
 
@@ -22,13 +22,14 @@ export class RevertStage {
   readonly cluster: Cluster = new Cluster(this.clock, {
     nodes: 3,
     provisionS: 60,
-    programOf: () => ({ startS: 3, ...(this.crashes() && { crashAfterS: 1 }) }),
+    programOf: (spec) => ({ startS: this.startS(spec), ...(this.crashes() && { crashAfterS: 1 }) }),
   });
   readonly server = this.cluster.server;
   /** The operator's accepted writes. */
   readonly writes: ApiRequest[] = [];
   readonly messages: unknown[] = [];
   crashes = (): boolean => this.get(MAPS)?.data.URL !== GOOD;
+  startS = (_podSpec: Json): number => 3;
   afterWrite = (_: ApiRequest): void => undefined;
   isDenied = (_: ApiRequest): boolean => false;
   /** For the operators that start from now on. */
@@ -36,8 +37,8 @@ export class RevertStage {
   #operator: Operator | undefined;
   #epoch = 0;
 
-  /** @param options `policy` goes over the spec of the policy, and `metadata` over that of the ConfigMap */
-  static async healthy({ revert = {}, policy, metadata: more, strategy }: Json = {}) {
+  /** @param options `policy` goes over the spec of the policy, and `metadata` over that of the ConfigMap; `adjust` edits the workload */
+  static async healthy({ revert = {}, policy, metadata: more, strategy, adjust }: Json = {}) {
     const stage = new RevertStage();
     const { server } = stage;
     const labels = { app: 'web' };
@@ -54,7 +55,7 @@ export class RevertStage {
       readinessProbe: { periodSeconds: 1 },
       resources: { limits: { memory: '256Mi' } },
     };
-    server.put(DEPLOYMENTS, {
+    const workload = {
       apiVersion: 'apps/v1',
       kind: 'Deployment',
       metadata,
@@ -68,10 +69,12 @@ export class RevertStage {
         },
         template: { metadata: { labels }, spec: { containers: [container] } },
       },
-    });
+    };
+    adjust?.(workload, server);
+    server.put({ group: 'apps', resource: `${workload.kind.toLowerCase()}s` }, workload);
     const spec = healingPolicySpecSchema.parse({
       mode: 'Auto',
-      targets: [{ name: 'all', kind: 'Deployment', selector: {} }],
+      targets: [{ name: 'all', kind: workload.kind, selector: {} }],
       triggers: [
         { name: 'outage', unavailable: { after: '10s' } },
         { name: 'crashes', crashLoop: {} },
@@ -125,7 +128,7 @@ export class RevertStage {
   }
 
   restartPods(): void {
-    const { template } = this.get(DEPLOYMENTS).spec;
+    const template = structuredClone(this.cluster.templateOf(WEB.name));
     const restartedAt = { 'kubectl.kubernetes.io/restartedAt': String(this.clock.wallMs()) };
     template.metadata.annotations = { ...template.metadata.annotations, ...restartedAt };
     this.cluster.edit('web', { template }, 'kubectl-rollout');

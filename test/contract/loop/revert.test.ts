@@ -56,17 +56,17 @@ describe('an edited ConfigMap', () => {
     expect(stage.changed).toEqual([]);
   });
 
-  it.each([
-    [BAD, 1],
-    ['another mistake', 2],
-  ])('that is then set to "%s" makes %d requests in all', async (value, requests) => {
-    const stage = await broken();
-    await stage.decide();
-    await (await stage.run(700)).misconfigure(value);
-    await stage.run(10);
-    expect(stage.records).toHaveLength(requests);
-    expect(stage.incident.reason).toBe(requests === 1 ? 'Recurrence' : 'AwaitingApproval');
-  });
+  it.each([BAD, 'another mistake'])(
+    'that is then set to "%s" is asked about again',
+    async (value) => {
+      const stage = await broken();
+      await stage.decide();
+      await (await stage.run(700)).misconfigure(value);
+      await stage.run(10);
+      expect(stage.records).toHaveLength(2);
+      expect(stage.incident.reason).toBe('AwaitingApproval');
+    },
+  );
 
   it.each([
     ['Protected', 'kubectl-edit', { labels: { 'homeostat.dev/protected': 'true' } }],

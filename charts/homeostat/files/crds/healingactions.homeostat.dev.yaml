@@ -620,6 +620,37 @@ spec:
                       maxItems: 4
                       x-kubernetes-list-type: atomic
                       description: Every object that is written. An approval must name them all.
+                    fields:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          kind:
+                            type: string
+                            maxLength: 63
+                            description: Kind of its object.
+                          name:
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            description: Name of its object.
+                          path:
+                            type: string
+                            maxLength: 512
+                            description: Its path; `*` for an object that is created again.
+                          digest:
+                            type: string
+                            maxLength: 64
+                            description: Keyed digest of the value that is replaced, by which its return is recognized.
+                        required:
+                          - kind
+                          - name
+                          - path
+                          - digest
+                      maxItems: 256
+                      x-kubernetes-list-type: atomic
+                      description: Every field that is restored.
                     digest:
                       type: string
                       maxLength: 64
@@ -1330,6 +1361,23 @@ spec:
                     - state
                     - message
                   description: The state of `spec.suspension`, which outlasts the final phase of the action.
+                changeReturned:
+                  type: object
+                  properties:
+                    time:
+                      type: string
+                      maxLength: 40
+                      pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                      format: date-time
+                      description: When it was noticed.
+                    message:
+                      type: string
+                      maxLength: 1024
+                      description: Which fields, and what to do.
+                  required:
+                    - time
+                    - message
+                  description: Set if a value that this revert replaced was written again.
                 finishedAt:
                   type: string
                   maxLength: 40

@@ -7,6 +7,8 @@ export const EVENT_REASONS = {
   Observed: 'On a pod: an action was due, but the mode is Observe.',
   Recurring:
     'On a workload, once: a problem came back after it was healed. Healing continues, but the root cause needs a fix.',
+  RevertedChangeReturned:
+    'On a workload, once for each revert: a value that it replaced was written again, as by the next deploy.',
   InvariantViolated:
     'On a workload: an InvariantSpec has been violated for as long as its `for` says.',
   ReleaseGood: 'On a workload: a release is no worse than the one before it.',

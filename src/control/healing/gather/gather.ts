@@ -41,7 +41,9 @@ import type { ActionFacts } from '../action.ts';
 import type { ExecutionOptions, ExecutionPorts } from '../executor-ports.ts';
 import { type GatherRequest, gatherActionFacts, withOwnReads } from './action-facts.ts';
 import { changesAround } from './changes.ts';
+import { withClaimUsers } from './claim-users.ts';
 import { gatherCorroboration } from './corroboration.ts';
+import { deployFacts } from './deploy.ts';
 import { type ActionPreview, previewAction, resolveAndPreview } from './preview.ts';
 import { withRevertFacts } from './revert.ts';
 import { gatherSurroundings } from './surroundings.ts';
@@ -340,10 +342,11 @@ const gatherOne = async (
         ? read.invariantInputs.value.group
         : ports.group?.(plan.target.workload.uid)) !== undefined,
     inGit: ports.inGit?.(plan.target.workload.namespace, plan.incident),
+    deploy: deployFacts(ports, plan),
     isTelemetryAuthenticated: options.isTelemetryAuthenticated === true,
     together: together.flatMap(({ input }) => (input.kind === 'known' ? [input.value.target] : [])),
   };
-  const input = await withOwnReads(
+  const own = await withOwnReads(
     ports,
     action,
     mapFact(
@@ -356,6 +359,7 @@ const gatherOne = async (
       }),
     ),
   );
+  const input = await withClaimUsers(ports, action, own);
   // An existing record fixes the variant, so it is not chosen again.
   const choose = request.params === undefined ? resolveAndPreview : previewAction;
   const preview = choose(action, input);

@@ -14,9 +14,11 @@ export interface ActionPreview extends Pick<GatheredFacts, 'predicted' | 'object
 }
 
 const objectionOf = ({ preconditions }: Action, facts: ActionFacts): Objection | null => {
-  for (const { reason, objection } of preconditions) {
+  for (const { reason, objection, manualStep } of preconditions) {
     const message = objection(facts);
-    if (message !== null) return { reason, message };
+    if (message === null) continue;
+    const step = manualStep?.(facts);
+    return { reason, message, ...(step && { remedy: { step, isRequired: false } }) };
   }
   return null;
 };

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns a suspect change of an Incident into the proposal to revert it. No I/O. */
+
 import type { Incident } from '../../../api/incident.ts';
 import type { IncidentChange } from '../../../api/incident-changes.ts';
 import {
   changeClause,
   changeText,
+  fieldText,
   isEdit,
   isOwnChange,
   isRestartOnly,
@@ -20,12 +22,13 @@ import { keyOf } from '../../../kubernetes/cache/changes/reach.ts';
 import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
 import { configMapsOf } from '../../../kubernetes/objects/configuration.ts';
 import { nameList } from '../../safety/object-names.ts';
-import { ADAPTERS } from '../actions/revert/adapters.ts';
+import { ADAPTERS, isRevertibleWorkload } from '../actions/revert/adapters.ts';
+import { checksumAt } from '../actions/revert/fields.ts';
 import { isSameChange, rowOf } from '../changes/rows.ts';
+import { DEPLOY_MS, isDeployTool, isSameDeploy } from '../deploy/halves.ts';
 import type { HealthyVersions } from './healthy-versions.ts';
 
-/** One `helm upgrade` or `kubectl apply` writes its objects within this time. */
-const TOGETHER_MS = 10_000;
+const CREDENTIAL = /passw|pass$|pwd|secret|token|credential|key$/i;
 const MAX_SUMMARY = 400;
 
 interface Sources {
@@ -80,6 +83,48 @@ const changedObject = (
   return { object, kinds, manager, atMs: earliestMs, healthy, snapshot, keptPaths };
 };
 
+/**
+ * A variable changes only when its container starts, so a sound edit may be missing from the healthy version. It stays
+ * if a Ready pod has started with it, or if it may have rotated a password. Any other may be the real cause.
+ */
+const earlierEdits = (
+  { state }: Sources,
+  changed: ChangedObject,
+  together: readonly ObservedChange[],
+  workload: WorkloadRef,
+) => {
+  const isOwn = ({ object }: ObservedChange): boolean => keyOf(object) === keyOf(changed.object);
+  const own = together.filter(isOwn);
+  const starts = state
+    .podsOf(workload.uid)
+    .flatMap(({ facts }) => (facts.ready ? facts.createdAtMs : []));
+  const edits = state.changes
+    .in(workload.namespace, changed.healthy.sinceMs)
+    .filter((each) => isOwn(each) && isOfSingleKeys(each) && !isOwnChange(each))
+    .filter(({ atMs }) => own.every(isOfSingleKeys) && atMs < changed.atMs);
+  const lastEdits = new Map(
+    edits.flatMap(({ fields, atMs }) => fields.map(({ path }) => [path, atMs] as const)),
+  );
+  const paths = [...lastEdits.keys()].filter(
+    (path) => ![...pathsOf(own), ...changed.keptPaths].includes(path),
+  );
+  const { kept = [], undone = [] } = Object.groupBy(paths, (path) =>
+    CREDENTIAL.test(path) ||
+    starts.some(
+      (ms) => ms > (lastEdits.get(path) ?? 0) - 1_000 && ms < changed.atMs - DEPLOY_MS.usual,
+    )
+      ? 'kept'
+      : 'undone',
+  );
+  return {
+    changed: { ...changed, keptPaths: [...changed.keptPaths, ...kept] },
+    doubts: [
+      undone.length > 0 && `an earlier edit of ${nameList(undone)} is undone too`,
+      kept.length > 0 && `an earlier edit of ${nameList(kept)} stays`,
+    ].filter((each) => each !== false),
+  };
+};
+
 const doubtsAbout = (
   { state }: Sources,
   { object, healthy }: ChangedObject,
@@ -98,27 +143,101 @@ const doubtsAbout = (
   ].filter((each) => each !== false);
 };
 
-/** An unknown manager links nothing, and these commands of kubectl change one object at a time. */
-const isOfSameDeploy = (change: ObservedChange, { manager }: ObservedChange): boolean =>
-  change.manager === manager && !['', 'kubectl-edit', 'kubectl-patch'].includes(manager);
-
-/** Returns the newest change of each object that was written with a suspect; none if one belongs to another workload. */
+/** Returns the newest change of each object that was written with a suspect: those that reach the workload, and others. */
 const madeWith = (
   { state }: Sources,
   suspect: ObservedChange,
   workload: WorkloadRef,
-): readonly ObservedChange[] => {
+  suspects: readonly IncidentChange[],
+) => {
   const reached = new Set(state.changes.of(workload, 0).map(sourceOf));
   // A poll finds the deletion of a ConfigMap late.
-  const fromMs = (suspect.earliestMs ?? suspect.atMs) - TOGETHER_MS;
+  const fromMs = suspect.earliestMs ?? suspect.atMs;
+  const isNear = ({ atMs, earliestMs = atMs }: ObservedChange): boolean =>
+    atMs >= fromMs - DEPLOY_MS.usual && earliestMs <= suspect.atMs + DEPLOY_MS.usual;
+  const isOtherSuspect = (change: ObservedChange): boolean =>
+    sourceOf(change) !== sourceOf(suspect) &&
+    isSameDeploy(change, suspect) &&
+    suspects.some((row) =>
+      isSameChange(rowOf({ change: { ...change, effectiveMs: null }, workload }), row),
+    );
   const near = state.changes
-    .in(workload.namespace, fromMs)
-    .filter(({ atMs, earliestMs = atMs }) => earliestMs <= suspect.atMs + TOGETHER_MS)
-    .filter((each) => reached.has(sourceOf(each)) || isOfSameDeploy(each, suspect))
+    .in(workload.namespace, fromMs - DEPLOY_MS.slow)
+    .filter((each) => isNear(each) || isOtherSuspect(each))
+    .filter((each) => reached.has(sourceOf(each)) || isSameDeploy(each, suspect, Infinity))
     .filter((each) => !isRelease(each) || matters(each));
   const newest = [...new Map([suspect, ...near].map((each) => [sourceOf(each), each])).values()];
-  const together = newest.filter(matters);
-  return together.every((each) => reached.has(sourceOf(each))) ? together : [];
+  const { together = [], foreign = [] } = Object.groupBy(newest.filter(matters), (each) =>
+    reached.has(sourceOf(each)) ? 'together' : 'foreign',
+  );
+  return { together, foreign };
+};
+
+/** The changes that the same deploy has made to the workload itself, and that do not matter on their own. */
+const besides = (
+  { state }: Sources,
+  together: readonly ObservedChange[],
+  workload: WorkloadRef,
+): readonly ObservedChange[] =>
+  state.changes
+    .of(workload, 0)
+    .filter(
+      (each) =>
+        keyOf(each.object) === keyOf(workload) &&
+        !matters(each) &&
+        together.some(
+          (one) =>
+            one.kind === 'ConfigMap' &&
+            isSameDeploy(each, one) &&
+            each.atMs >= one.atMs - DEPLOY_MS.usual,
+        ),
+    );
+
+/**
+ * If the checksum stayed, the next deploy would write the bad value again and start no pod, so that nothing fails until
+ * all pods are replaced.
+ */
+const checksumsOf = (
+  { state, versions }: Sources,
+  changes: readonly ObservedChange[],
+): readonly ChangedObject[] => {
+  const checksums = pathsOf(changes).filter((path) => checksumAt(path) === 'ConfigMap');
+  return changes.slice(0, 1).flatMap(({ object, manager, atMs }) => {
+    if (checksums.length === 0 || !isRevertibleWorkload(object.kind)) return [];
+    // Without a healthy version the annotation is removed, which the next deploy notices as well.
+    const healthy = versions.before(object, atMs) ?? { manifest: '{}', sinceMs: 0, isLoaded: true };
+    return {
+      object,
+      kinds: ['Template'],
+      manager,
+      atMs,
+      healthy,
+      snapshot: state.changes.snapshot(object),
+      keptPaths: [],
+      checksums,
+    };
+  });
+};
+
+const summaryOf = (changes: readonly ObservedChange[]): string =>
+  changes.map(changeText).join(' and ').slice(0, MAX_SUMMARY);
+
+/** A proposal that is refused with the command of the deploy's own tool. */
+const leftToOwner = (
+  suspect: ObservedChange,
+  left: readonly Pick<ObservedChange, 'object'>[],
+): RevertProposal | undefined => {
+  const names = left
+    .filter(({ object }) => keyOf(object) !== keyOf(suspect.object))
+    .map(({ object }) => `${object.kind} ${object.name}`);
+  return names.length > 0 && isDeployTool(suspect.manager) && !isRelease(suspect)
+    ? {
+        objects: [],
+        summary: summaryOf([suspect]),
+        doubts: [],
+        leftOut: { what: nameList([...new Set(names)]), manager: suspect.manager },
+      }
+    : undefined;
 };
 
 /** Changes that were made together are reverted together or not at all. A release alone is left to `rollback`. */
@@ -131,28 +250,44 @@ export const proposalFor = (
   const suspect = sources.state.changes
     .of(workload, 0)
     .findLast((change) => matters(change) && isSameChange(rowOf({ change, workload }), row));
-  const together = suspect === undefined ? [] : madeWith(sources, suspect, workload);
-  const byObject = Map.groupBy(together, ({ object }) => keyOf(object));
-  const objects = [...byObject.values()].flatMap((own) => changedObject(sources, own) ?? []);
+  if (suspect === undefined) return undefined;
+  const suspects = status?.changes?.filter((each) => each.suspect && each.type !== 'Flag') ?? [];
+  const { together, foreign } = madeWith(sources, suspect, workload, suspects);
   // No trigger of a rollback sees Ready pods that a Service no longer reaches.
-  const isForRollback = together.every(isRelease) && status?.outage?.service === undefined;
-  if (
-    objects.length === 0 ||
-    isForRollback ||
-    objects.length < byObject.size ||
-    objects.length > MAX_REVERTED
-  )
+  if (together.length === 0 || (together.every(isRelease) && status?.outage?.service === undefined))
     return undefined;
-  const rivals = (status?.changes ?? []).filter(
-    (each) => each.suspect && each.type !== 'Flag' && !byObject.has(keyOf(each)),
-  );
+  const byObject = Map.groupBy(together, ({ object }) => keyOf(object));
+  const found = [...byObject.values()]
+    .flatMap((own) => changedObject(sources, own) ?? [])
+    .map((each) => earlierEdits(sources, each, together, workload));
+  const minor = besides(sources, together, workload);
+  const objects = [
+    ...found.map(({ changed }) => changed),
+    ...(byObject.has(keyOf(workload)) ? [] : checksumsOf(sources, minor)),
+  ];
+  const left = [
+    ...foreign,
+    ...together.filter(
+      (each) => !objects.some(({ object }) => keyOf(object) === keyOf(each.object)),
+    ),
+    ...objects.slice(MAX_REVERTED),
+  ];
+  // Once the suspect was changed again, the owner's command would undo that fix.
+  if (left.length > 0) return changedObject(sources, [suspect]) && leftToOwner(suspect, left);
+  const staying = minor
+    .flatMap(({ fields }) => fields)
+    .filter(({ path }) => path === 'spec.replicas' || checksumAt(path) === 'Secret');
   // New pods must find their configuration.
   const rankOf = ({ object }: ChangedObject): number => Number(object.kind === workload.kind);
   return {
     objects: objects.sort((a, b) => rankOf(a) - rankOf(b)),
-    summary: together.map(changeText).join(' and ').slice(0, MAX_SUMMARY),
+    summary: summaryOf(together),
     doubts: [
-      ...rivals.map((each) => `it may also be because ${changeClause({ ...each, fields: [] })}`),
+      ...found.flatMap(({ doubts }) => doubts),
+      ...staying.map((each) => `the same deploy changed ${fieldText(each)}, which stays`),
+      ...suspects
+        .filter((each) => !objects.some(({ object }) => keyOf(object) === keyOf(each)))
+        .map((each) => `it may also be because ${changeClause({ ...each, fields: [] })}`),
       ...objects.flatMap((each) => doubtsAbout(sources, each, workload)),
     ],
   };

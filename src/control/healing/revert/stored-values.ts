@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The life of a revert's values: stored before its record, loaded to drive it, and deleted once it has ended. */
+
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { Task } from '../../../base/domain/tasks.ts';
 import { isOpen, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
 import type { ReadPorts } from '../../gather/reads.ts';
 import type { Refusal } from '../../safety/guard-table.ts';
 import type { Action, ActionFacts } from '../action.ts';
+import { editsOf } from '../actions/revert/pods.ts';
 import type { HealingPorts } from '../ports.ts';
 import type { DriverPorts } from '../protocol/driver.ts';
 import { iso, statusPatch } from '../protocol/state.ts';
@@ -21,13 +23,18 @@ const RETRY_MS = 5_000;
 export const storeValues = async (
   ports: ReadPorts,
   options: StoreOptions,
-  { revert, record, workload, nowMs }: ActionFacts,
+  facts: ActionFacts,
 ): Promise<Refusal | null> => {
+  const { revert, record, workload, nowMs } = facts;
   if (revert === undefined) return null;
   const store = await ValueStore.require(ports, options);
   return store.kind === 'unknown'
     ? { reason: 'FactMissing', message: store.missing }
-    : store.value.put({ namespace: workload.ref.namespace, name: record.name }, revert, nowMs);
+    : store.value.put(
+        { namespace: workload.ref.namespace, name: record.name },
+        { ...revert, edits: editsOf(facts) },
+        nowMs,
+      );
 };
 
 export const needsValues = ({ withValues }: Action, record: HealingAction): boolean =>

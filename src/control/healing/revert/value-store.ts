@@ -85,7 +85,9 @@ export class ValueStore {
   }
 
   digest({ edits }: Reversal): string {
-    const values = edits.map(({ object, fields }) => [object, fields]);
+    const values = edits
+      .filter(({ checksums }) => !checksums)
+      .map(({ object, fields }) => [object, fields]);
     return digestWith(this.key, values);
   }
 

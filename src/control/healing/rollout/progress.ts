@@ -6,6 +6,7 @@ import type { PodFacts, WorkloadFacts } from '../../../base/domain/healing.ts';
 import { hasOrdinals, isUndoneByAbort } from '../../../base/domain/workload-kinds.ts';
 import { revertedAtMs } from '../../../kubernetes/objects/healing-action.ts';
 import { at } from '../../../kubernetes/objects/raw-json.ts';
+import { startingWithData } from '../../safety/pod-data.ts';
 import type { Intent, SettleInput, SettleResult } from '../action.ts';
 import { evict } from '../writes.ts';
 
@@ -110,6 +111,12 @@ export const settleRollout = ({
   if (workload.observedGeneration < workload.generation)
     return { kind: 'waiting', what: "the workload's controller has not seen the change" };
   const pods = seen.map(({ facts }) => facts);
+  // A container may have started since the guards ran. A pod that this action has started must not delay the next eviction.
+  const starting = startingWithData(
+    pods.filter(({ uid }) => next === undefined || uid === next.preconditions.uid),
+    nowMs,
+  );
+  if (starting !== null) return { kind: 'waiting', what: starting, keepWaiting: true };
   const isPromoting = spec.intents.at(-1)?.verb === 'promote' && workload.argo?.isUpdating;
   // A pod that has become Ready blocks nothing, and its controller replaces it in turn.
   const isDue =

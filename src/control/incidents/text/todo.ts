@@ -158,7 +158,9 @@ const closedSteps = (facts: IncidentFacts, program: string) => {
   if (cure?.spec.revert !== undefined)
     return [
       {
-        text: `correct the manifest of ${cure.spec.revert.kind} ${cure.spec.revert.name}, or the next deploy may repeat the change`,
+        text:
+          cure.status?.changeReturned?.message ??
+          `correct the manifest of ${cure.spec.revert.kind} ${cure.spec.revert.name}, or the next deploy may repeat the change`,
       },
     ];
   const isCauseLeft = facts.status.concurrency || (cure && actionIdOf(cure) === 'rollback');

@@ -4,6 +4,7 @@ import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { DEADLOCK } from '../../../../base/domain/deadlock.ts';
 import type { PodFacts, PredictedState } from '../../../../base/domain/healing.ts';
 import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
+import { claimsOfPod } from '../../../../kubernetes/objects/claims.ts';
 import { isLiving } from '../../../gather/population.ts';
 import type { SeenWorkload } from '../../../gather/workloads.ts';
 import type { Action, ActionFacts, Intent } from '../../action.ts';
@@ -95,6 +96,7 @@ export const restart: Action<'restart', RestartParams> = {
   ],
   guards,
   preconditions,
+  claims: ({ rawTarget }) => claimsOfPod(rawTarget),
   approvalReason: (facts) =>
     [
       unconfirmedDeadlock,

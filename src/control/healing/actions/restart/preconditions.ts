@@ -2,6 +2,7 @@
 
 import { isHealable, typeOf } from '../../../../base/domain/workload-kinds.ts';
 import type { Precondition } from '../../action.ts';
+import { dataPreconditions } from '../../data-safety.ts';
 import { exceededBudget } from './deadlock.ts';
 import { withinMaxUnavailable } from './node-agent.ts';
 import { blockingBudget, type RestartParams, surgeBlocker } from './order.ts';
@@ -23,6 +24,7 @@ export const preconditions: readonly Precondition<RestartParams>[] = [
     },
   },
   stillUnready,
+  ...dataPreconditions(({ target }) => [target]),
   {
     // An eviction now would interfere with a change in progress.
     title: 'Is the workload free of a rollout in progress?',

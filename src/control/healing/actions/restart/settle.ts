@@ -8,6 +8,7 @@ import { getsTraffic } from '../../../../base/domain/healing.ts';
 import { hasOrdinals } from '../../../../base/domain/workload-kinds.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { SeenWorkload } from '../../../gather/workloads.ts';
+import { startingWithData } from '../../../safety/pod-data.ts';
 import type { SettleInput, SettleResult } from '../../action.ts';
 import { releaseAnnotationOf } from './release.ts';
 
@@ -81,6 +82,8 @@ export const settleRelease = (
   if (workload.desiredReplicas === 0) {
     return { kind: 'obsolete', what: `${workload.ref.kind} ${workload.ref.name} was scaled to 0` };
   }
+  const starting = startingWithData([released.facts], nowMs);
+  if (starting !== null) return { kind: 'waiting', what: starting, keepWaiting: true };
   const availableMs = (workload.rollout?.minReadySeconds ?? 0) * 1000;
   const serving = pods.filter(
     ({ facts, readySinceMs }) =>

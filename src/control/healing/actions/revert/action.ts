@@ -5,10 +5,11 @@ import { SCALERS } from '../../../../kubernetes/objects/replica-owner.ts';
 import type { Action } from '../../action.ts';
 import { placeOf } from './adapters.ts';
 import { approvalReason } from './approval.ts';
+import { writtenFields } from './fields.ts';
 import { guards } from './guards.ts';
 import { settle, verify } from './outcome.ts';
 import { type RevertParams, revertParams } from './params.ts';
-import { predict, restarts } from './pods.ts';
+import { claims, editsOf, predict, restarts } from './pods.ts';
 import { preconditions } from './preconditions.ts';
 import { proposal } from './propose.ts';
 import { intents, requestsWith, undoIntents, writtenObjects } from './requests.ts';
@@ -31,11 +32,12 @@ export const revert: Action<'revert', RevertParams> = {
     workload: placeOf(ref),
     autoscalers: { ...SCALERS[0].place, namespace: ref.namespace },
   }),
+  claims,
   approvalReason,
   guards,
   preconditions,
   resolve: (facts, denied) =>
-    denied !== null && restarts(facts)
+    denied !== null && (restarts(facts) || editsOf(facts).some(({ checksums }) => checksums))
       ? { params: { ...facts.params, restartPods: false }, fallbackReason: denied }
       : { params: facts.params, fallbackReason: null },
   predict,
@@ -45,7 +47,10 @@ export const revert: Action<'revert', RevertParams> = {
     const { kind = '', name = '' } = facts.revert?.edits[0]?.object ?? {};
     const readyReplicas = readyReplicasIn({ pods: facts.peers, desiredReplicas: 0 });
     const digest = facts.revert?.digest ?? '';
-    return { revert: { kind, name, objects: writtenObjects(facts), digest, readyReplicas } };
+    const fields = writtenFields(editsOf(facts), facts.revert?.key ?? '');
+    return {
+      revert: { kind, name, objects: writtenObjects(facts), fields, digest, readyReplicas },
+    };
   },
   ...requestsWith([]),
   withValues: ({ edits }) => requestsWith(edits),

@@ -11,12 +11,15 @@ import {
 import { at, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { ADAPTERS } from './adapters.ts';
 
+const POD_ANNOTATIONS = ['spec', 'template', 'metadata', 'annotations'];
+
 export type Side = 'healthy' | 'changed';
 
 /** A side is missing where the field is. */
 type Field = { readonly path: readonly string[] } & Readonly<Partial<Record<Side, unknown>>>;
 
-export interface Edit extends Pick<ChangedObject, 'object' | 'kinds' | 'manager' | 'atMs'> {
+export interface Edit
+  extends Pick<ChangedObject, 'object' | 'kinds' | 'manager' | 'atMs' | 'checksums'> {
   /** Empty if the object was deleted. */
   readonly uid: string;
   readonly fields: readonly Field[];
@@ -58,11 +61,20 @@ const ownersOf = (live: unknown, healthy: unknown): readonly PreviousManager[] =
 };
 
 export const editOf = (changed: ChangedObject, live: unknown): Edit => {
-  const { object, kinds, manager, atMs, keptPaths } = changed;
+  const { object, kinds, manager, atMs, keptPaths, checksums } = changed;
   const manifest: unknown = JSON.parse(changed.healthy.manifest);
   const uid = textAt(live, 'metadata', 'uid');
   const edit = { object, kinds, manager, atMs, uid, owners: ownersOf(live, manifest) };
   if (live === null) return { ...edit, fields: [], manifest };
+  if (checksums !== undefined) {
+    const [now, before] = [live, manifest].map((each) => at(each, ...POD_ANNOTATIONS) ?? {});
+    const all = differing(POD_ANNOTATIONS, now, before);
+    return {
+      ...edit,
+      checksums,
+      fields: all.filter(({ path }) => checksums.includes(path.join('.'))),
+    };
+  }
   const fields = kinds
     .flatMap((kind) => ADAPTERS[kind]?.parts ?? [])
     .flatMap((path) => {

@@ -3,11 +3,13 @@
  * Whether a revert has helped. The failure often shows in other workloads, so the problems of the Incident decide.
  * One that has merely not helped stays: a second fault may hide its effect, and taking it back would add the first again.
  */
+
 import { problemsSchema } from '../../../../api/incident-problems.ts';
 import { MOUNT_DELAY_MS } from '../../../../base/domain/change.ts';
 import { durationMs } from '../../../../base/domain/duration.ts';
 import { phaseOf, RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
+import { startingWithData } from '../../../safety/pod-data.ts';
 import type { SettleInput, SettleResult, VerifyInput, VerifyResult } from '../../action.ts';
 import { serves, settleRollout } from '../../rollout/progress.ts';
 import { unlessSuperseded } from '../../symptom-check.ts';
@@ -30,6 +32,8 @@ export const settle = (input: SettleInput): SettleResult => {
   const rollout = settleRollout(input);
   if (rollout.kind !== 'waiting') return rollout;
   const pods = input.pods.map(({ facts }) => facts);
+  // Taking the revert back would replace that pod.
+  if (startingWithData(pods, nowMs) !== null) return { ...rollout, keepWaiting: true };
   const failing = pods.filter(({ uid, ready }) => !ready && !spec.peersBefore.includes(uid));
   const crashes = failing.some(({ containers }) =>
     containers.some(({ restartCount }) => restartCount >= MIN_CRASHES),

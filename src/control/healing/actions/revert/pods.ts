@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a revert does to the pods of its workload. Pure. */
+
 import {
   MAX_PODS_TO_COME,
   type PodFacts,
   type PredictedState,
 } from '../../../../base/domain/healing.ts';
+import { claimsOfWorkload } from '../../../../kubernetes/objects/claims.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts } from '../../action.ts';
@@ -16,7 +18,18 @@ import type { RevertParams } from './params.ts';
 
 export type Facts = ActionFacts<RevertParams>;
 
-export const editsOf = ({ revert }: Facts): readonly Edit[] => revert?.edits ?? [];
+const mayRestart = (facts: ActionFacts): boolean =>
+  at(facts.params, 'restartPods') !== false &&
+  facts.isQuorumGroup !== true &&
+  isRevertibleWorkload(facts.workload.ref.kind) &&
+  facts.workload.update.mode === 'Rolling' &&
+  controllerOf(at(facts.read, 'workload')) === null;
+
+/** Restoring a checksum replaces pods, so it is left out where a restart is. It is the last edit. */
+export const editsOf = (facts: ActionFacts): readonly Edit[] =>
+  (facts.revert?.edits ?? []).filter(
+    ({ checksums, fields }) => checksums === undefined || (fields.length > 0 && mayRestart(facts)),
+  );
 
 export const restoresTemplate = (facts: Facts): boolean =>
   editsOf(facts).some(({ kinds }) => kinds.includes('Template'));
@@ -27,30 +40,48 @@ export const hasStartedSince = ({ containers }: PodFacts, ms: number): boolean =
 
 /** A program that has noticed an edit without a restart also notices its revert. */
 export const needsRestart = (facts: Facts): boolean =>
-  !restoresTemplate(facts) &&
-  editsOf(facts).some(
-    ({ object, atMs }) =>
-      object.kind === 'ConfigMap' &&
-      facts.peers.some((pod) => !pod.deleting && hasStartedSince(pod, atMs)),
-  );
+  editsOf(facts).some(({ object, atMs }) => {
+    const pods = facts.peers.filter(({ deleting }) => !deleting);
+    const started = new Set(
+      pods.filter((pod) => hasStartedSince(pod, atMs)).map((pod) => pod.templateHash),
+    );
+    if (object.kind !== 'ConfigMap' || started.size === 0) return false;
+    // A restored template keeps its own pods, also those that have read the edit.
+    return (
+      !restoresTemplate(facts) ||
+      started.size > 1 ||
+      pods.some((pod) => pod.createdAtMs <= atMs - 1_000 && started.has(pod.templateHash))
+    );
+  });
 
-export const restarts = (facts: Facts): boolean =>
-  needsRestart(facts) &&
-  facts.params.restartPods !== false &&
-  facts.isQuorumGroup !== true &&
-  isRevertibleWorkload(facts.workload.ref.kind) &&
-  facts.workload.update.mode === 'Rolling' &&
-  controllerOf(at(facts.read, 'workload')) === null;
+export const restarts = (facts: Facts): boolean => needsRestart(facts) && mayRestart(facts);
+
+export const replacesPods = (facts: Facts): boolean => restarts(facts) || restoresTemplate(facts);
+
+const fieldAt = (facts: Facts, wanted: string) =>
+  editsOf(facts)
+    .flatMap(({ fields }) => fields)
+    .find(({ path }) => path.join('.') === wanted);
+
+/** A restored ConfigMap also lets a container start that cannot at the moment. */
+export const claims = (facts: Facts) => {
+  const [raw, scaled] = [at(facts.read, 'workload'), fieldAt(facts, 'spec.replicas')];
+  if (scaled === undefined && !needsRestart(facts) && !restoresTemplate(facts)) return [];
+  const spec = Object.fromEntries(
+    ['volumes', 'containers', 'initContainers'].map((name) => {
+      const field = fieldAt(facts, `spec.template.spec.${name}`);
+      return [name, field ? field.healthy : at(raw, 'spec', 'template', 'spec', name)];
+    }),
+  );
+  return claimsOfWorkload(raw, { spec }, Number(scaled?.healthy ?? facts.workload.desiredReplicas));
+};
 
 /** Predicts the current state, the worst state that the update strategy allows, and the final state. */
 export const predict = (facts: Facts): readonly PredictedState[] => {
   const { peers, workload, target } = facts;
   const present = { pods: peers, desiredReplicas: workload.desiredReplicas };
-  const scaled = editsOf(facts)
-    .flatMap(({ fields }) => fields)
-    .find(({ path }) => path.join('.') === 'spec.replicas');
-  if (scaled === undefined && !restarts(facts) && !restoresTemplate(facts))
-    return [present, present];
+  const scaled = fieldAt(facts, 'spec.replicas');
+  if (scaled === undefined && !replacesPods(facts)) return [present, present];
   const desiredReplicas = Number(scaled?.healthy ?? workload.desiredReplicas);
   const serving = peers.filter(serves);
   const allowed = unavailable(workload, at(facts.read, 'workload'));

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { isDeepStrictEqual } from 'node:util';
+import { MAX_FIELDS } from '../../../../api/revert.ts';
+import { isOwnChange, isRestartOnly } from '../../../../base/domain/change.ts';
 import {
   DOWNSCALER_SAVED,
   isMarked,
@@ -11,9 +14,13 @@ import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { GIT_MANAGERS } from '../../../../kubernetes/objects/replica-owner.ts';
 import type { Intent, Precondition } from '../../action.ts';
+import { dataPreconditions } from '../../data-safety.ts';
+import { earlierReverts } from './approval.ts';
 import { type Edit, hasValues, isDeleted } from './edits.ts';
+import { pathsIn } from './fields.ts';
+import { otherHalf, stepOfOwner } from './other-half.ts';
 import type { RevertParams } from './params.ts';
-import { editsOf, type Facts, restoresTemplate } from './pods.ts';
+import { editsOf, type Facts, replacesPods, restoresTemplate } from './pods.ts';
 import { intents, writtenObjects } from './requests.ts';
 
 /** Field managers of programs that reconcile what they write. `manager` is the default of kubebuilder. */
@@ -34,11 +41,12 @@ const ofEach =
       return clause === null ? [] : `${kind} ${namespace}/${name} ${clause}`;
     })[0] ?? null;
 
-const protectedBy = ({ kinds }: Edit, raw: unknown): string | null => {
+const protectedBy = ({ kinds, checksums }: Edit, raw: unknown): string | null => {
   const isFinal = [raw, at(raw, 'spec', 'template')].some((each) =>
     isMarked(annotationsOf(each), NO_ROLLBACK),
   );
-  if (isFinal && kinds.includes('Template')) return `has the annotation \`${NO_ROLLBACK}\``;
+  if (isFinal && !checksums && kinds.includes('Template'))
+    return `has the annotation \`${NO_ROLLBACK}\``;
   const labels = textsAt(raw, 'metadata', 'labels');
   const mark = protectingMark({ labels, annotations: annotationsOf(raw) });
   return mark && `has ${mark}`;
@@ -85,7 +93,7 @@ const autoscaled = (facts: Facts): string | null => {
 
 const changedSince = (facts: Facts): string | null => {
   const { revert, record } = facts;
-  const stale = revert?.edits.find((edit, at) => !hasValues(edit, 'changed', revert.live[at]));
+  const stale = editsOf(facts).find((edit, at) => !hasValues(edit, 'changed', revert?.live[at]));
   if (stale !== undefined)
     return `${stale.object.kind} ${stale.object.name} was changed again, so it is left as it is`;
   if (record.spec === undefined) return null;
@@ -98,16 +106,44 @@ const changedSince = (facts: Facts): string | null => {
     : 'the revert now needs other requests than those that were planned, so it is planned again';
 };
 
-const repeated = ({ history, record, revert }: Facts): string | null => {
-  const earlier = history.find(
-    ({ name, digest, phase, actedAtMs }) =>
-      name !== record.name &&
-      digest === revert?.digest &&
-      (phase === 'Rejected' || (actedAtMs !== null && phase !== 'Blocked')),
+/** The new image may need the changed values. */
+const releasedSince = ({ deploy, history, record, workload }: Facts): string | null => {
+  const plannedMs = history.find(({ name }) => name === record.name)?.createdAtMs ?? Infinity;
+  return deploy?.changes.some(
+    (each) =>
+      each.kind === 'Template' &&
+      each.atMs > plannedMs + 1_000 &&
+      !isOwnChange(each) &&
+      !isRestartOnly(each),
+  )
+    ? `${workload.ref.name} has got a new pod template since the revert was planned`
+    : null;
+};
+
+/** A change that merely comes back is no decision: deploy tools write their stored values again. */
+const repeated = (facts: Facts): string | null => {
+  const earlier = earlierReverts(facts).find(
+    ({ phase }) => phase === 'Rejected' || phase === 'Undone',
   );
-  return earlier === undefined
+  if (earlier === undefined) return null;
+  return earlier.phase === 'Rejected'
+    ? `the same change was already kept by an approver, so it is taken as intended; see HealingAction ${earlier.name}`
+    : `a revert of the same change had to be taken back; see HealingAction ${earlier.name}`;
+};
+
+const halfRestored = (facts: Facts): string | null => {
+  const stoppedMs =
+    editsOf(facts).find(({ kinds }) => kinds.includes('Replicas'))?.atMs ?? Infinity;
+  const writers =
+    facts.claimUsers?.filter(({ writes, endMs }) => writes && endMs >= stoppedMs) ?? [];
+  const last = writers.find(
+    (job) =>
+      job.isStopped &&
+      !writers.some(({ claim, endMs }) => claim === job.claim && endMs > job.endMs),
+  );
+  return last === undefined
     ? null
-    : `the same change was already ${earlier.phase === 'Rejected' ? 'kept by an approver' : 'reverted once'}, so it is taken as intended; see HealingAction ${earlier.name}`;
+    : `${last.user} has failed or is suspended, and may have left PersistentVolumeClaim ${last.claim} half written: check the data, then scale ${facts.workload.ref.name} up yourself`;
 };
 
 const hasProblem = ({ revert }: Facts, state: string): boolean =>
@@ -119,7 +155,8 @@ export const preconditions: readonly Precondition<RevertParams>[] = [
     title: 'Does an object differ from a version with which the workload was healthy?',
     reason: 'NoWayBack',
     objection: (facts) =>
-      editsOf(facts).some((edit) => isDeleted(edit) || edit.fields.length > 0)
+      facts.revert?.leftOut ||
+      editsOf(facts).some((edit) => isDeleted(edit) || (!edit.checksums && edit.fields.length > 0))
         ? null
         : `no other version is known with which ${facts.workload.ref.name} was healthy: undo the change from your own manifests`,
   },
@@ -134,17 +171,27 @@ export const preconditions: readonly Precondition<RevertParams>[] = [
   {
     title: 'Are the fields, and the requests that restore them, as they were when it was planned?',
     reason: 'TargetChanged',
-    objection: changedSince,
+    objection: (facts) => changedSince(facts) ?? releasedSince(facts),
   },
   {
     title: 'Is every object free of a protecting label or annotation?',
     reason: 'Protected',
     objection: ofEach(protectedBy),
   },
+  // The owner's command for the whole deploy would stop pods too.
+  ...dataPreconditions((facts: Facts) =>
+    replacesPods(facts) || facts.revert?.leftOut ? facts.peers : [],
+  ),
+  {
+    title: 'After a scaling to zero: has the last Job that wrote to each volume claim succeeded?',
+    reason: 'NoWayBack',
+    objection: halfRestored,
+  },
   {
     title: 'Was the change made by someone other than Argo CD or Flux?',
     reason: 'OwnedByGit',
     objection: ofEach(fromGit),
+    manualStep: stepOfOwner,
   },
   {
     title: 'Is every object free of a controller that owns it or has made the change?',
@@ -152,7 +199,22 @@ export const preconditions: readonly Precondition<RevertParams>[] = [
     objection: (facts) => ofEach(controlled)(facts) ?? autoscaled(facts),
   },
   {
-    title: 'Is it the first time that this change is reverted, or that an approver decides on it?',
+    title: 'Does it undo every part of the deploy that may be the cause?',
+    reason: 'NoWayBack',
+    objection: otherHalf,
+    manualStep: stepOfOwner,
+  },
+  {
+    title: 'Can the HealingAction name every field that is written?',
+    reason: 'NoWayBack',
+    objection: (facts) =>
+      editsOf(facts).flatMap(pathsIn).length > MAX_FIELDS.count
+        ? `${facts.revert?.summary}, but more than ${MAX_FIELDS.count} fields differ: undo the change from your own manifests`
+        : null,
+    manualStep: stepOfOwner,
+  },
+  {
+    title: 'Has no revert of the same change been rejected or taken back?',
     reason: 'Recurrence',
     objection: repeated,
   },

@@ -39,8 +39,13 @@ export const proposal: Omit<Remedy, 'id'> = {
   propose: (problem, [step]) => {
     const { changes: input, incident } = problem;
     const evidence = input?.symptoms.find((each) => !isWarmingUp(each)) ?? input?.symptoms[0];
-    if (!input || !incident || !evidence || wasTried(problem, step)) return [];
+    if (!input || !incident || !evidence) return [];
     for (const row of incident.status?.changes?.filter(({ suspect }) => suspect) ?? []) {
+      // A change that came after a revert, such as a value that a deploy wrote again, has not been tried.
+      const records = (problem.records ?? []).filter(
+        ({ actedAtMs }) => !(Date.parse(row.time ?? '') > (actedAtMs ?? Infinity)),
+      );
+      if (wasTried({ ...problem, records }, step)) continue;
       const workload = healableIn(input.targets).find(({ ref }) => ref.name === row.workload)?.ref;
       const revert =
         workload &&

@@ -9,7 +9,7 @@ import { handBackRequest, probeHandBack } from '../../rollout/hand-back.ts';
 import { evictedBy, eviction, probeEviction } from '../../writes.ts';
 import { isRevertibleWorkload, placeOf } from './adapters.ts';
 import { type Edit, hasValues, isDeleted, patchOf } from './edits.ts';
-import { editsOf, type Facts, restarts } from './pods.ts';
+import { editsOf, type Facts, restarts, restoresTemplate } from './pods.ts';
 
 const targetOf = (object: ObjectName, raw: unknown): Pick<Intent, 'path' | 'preconditions'> => {
   const { group, version, resource, namespace, name } = placeOf(object);
@@ -54,7 +54,7 @@ export const writtenObjects = (facts: Facts): WrittenObject[] => {
   };
   return [
     ...editsOf(facts).map((edit) => row(edit.object, isDeleted(edit))),
-    ...(restarts(facts) ? [row(facts.workload.ref)] : []),
+    ...(restarts(facts) && !restoresTemplate(facts) ? [row(facts.workload.ref)] : []),
   ];
 };
 

@@ -20,7 +20,7 @@ import { hasChange, type PatchOperation } from './difference.ts';
 import { guards } from './guards.ts';
 import { masking } from './masked-patch.ts';
 import { leftBehind, preconditions, type RollbackParams, rollbackParams } from './preconditions.ts';
-import { predict, settle } from './progress.ts';
+import { claims, predict, settle } from './progress.ts';
 import { proposal } from './propose.ts';
 import { tooManyInARow } from './repeated.ts';
 import { planRollback, reads, undoCommand } from './revisions.ts';
@@ -118,6 +118,7 @@ export const rollback: Action<'rollback', RollbackParams> = {
   reads,
   dependencies: (facts) => ({ ...dependencies(facts), ...suspensionReads(facts) }),
   jobs: jobsOfRelease,
+  claims,
   approvalReason: (facts) =>
     [
       doubtAboutRelease(facts),

@@ -7,11 +7,14 @@ import { isSuspendable } from '../../../../base/domain/workload-kinds.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
+import { startingWithData } from '../../../safety/pod-data.ts';
 import type { ActionFacts, Precondition } from '../../action.ts';
+import { dataPreconditions } from '../../data-safety.ts';
 import { criticalDaemonSets } from '../../node-at-risk.ts';
 import { holderBlocked } from './argo.ts';
 import { missingDependencies } from './dependencies.ts';
 import { maskedPatch } from './masked-patch.ts';
+import { otherHalf, stepOfOwner } from './other-half.ts';
 import { couldBeCause } from './relevance.ts';
 import { isReleasedAgain } from './repeated.ts';
 import { planRollback, type RollbackPlan, undoCommand, wasRolledBack } from './revisions.ts';
@@ -198,7 +201,11 @@ const ownedByGit = ({ holder, from, to, isAbort }: RollbackPlan, facts: Facts): 
 const stillStarting = (plan: RollbackPlan, facts: Facts): string | null => {
   const { check, text: why } = verdictOn(facts);
   if (facts.needsApproval === true || check !== 'SlowStart') return null;
-  const obstacle = missingDependencies(facts) ?? optedOut(plan) ?? notRestored(plan, facts);
+  const obstacle =
+    missingDependencies(facts) ??
+    optedOut(plan) ??
+    otherHalf(plan, facts) ??
+    notRestored(plan, facts);
   const next = obstacle === null ? manualRollback(plan, facts) : `It ${obstacle}`;
   return `still serves, and is not rolled back yet: ${why}. ${next}`;
 };
@@ -218,6 +225,28 @@ const controlled = ({ read }: Facts): string | null => {
     : `is controlled by ${owner.kind} ${owner.name} (${owner.apiVersion}), which would overwrite a rollback: revert the release there`;
 };
 
+const replacedPods = (facts: Facts) => {
+  const plan = planRollback(facts);
+  return typeof plan === 'string'
+    ? []
+    : facts.peers.filter(({ templateHash }) => templateHash !== plan.to.hash);
+};
+
+/** The owner's command stops the same pods, and undoes the same release. */
+const stepIfHalf = (facts: Facts) => {
+  const plan = planRollback(facts);
+  if (
+    typeof plan === 'string' ||
+    optedOut(plan) ||
+    startingWithData(replacedPods(facts), facts.nowMs)
+  )
+    return undefined;
+  // The owner may have just rolled back, and a second rollback would bring the bad release again.
+  return !plan.from.isReused && (otherHalf(plan, facts) ?? missingDependencies(facts))
+    ? stepOfOwner(facts)
+    : undefined;
+};
+
 /** What must hold before a template is rolled back. */
 export const preconditions: readonly Precondition<RollbackParams>[] = [
   {
@@ -235,6 +264,7 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
       'Is there a previous, rolled-out template with different containers, and is the current template in use for the first time, or again after a fix in Git?',
     reason: 'NoWayBack',
     objection: withPlan((plan, facts) => ineffective(plan, facts) ?? neverRolledOut(plan, facts)),
+    manualStep: stepIfHalf,
   },
   {
     title: 'Is the current revision still the one that was to be rolled back?',
@@ -267,6 +297,7 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
     reason: 'NotCorroborated',
     objection: withPlan(whyMistimed),
   },
+  ...dataPreconditions(replacedPods),
   // Before the next check, whose refusal leads to a pull request.
   {
     title:
@@ -278,7 +309,11 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
     title:
       'Would Argo CD or Flux keep the rollback, or may they be suspended, and would a revert or a fix be recognized?',
     reason: 'OwnedByGit',
-    objection: withPlan(ownedByGit),
+    objection: withPlan(
+      (plan, facts) =>
+        ownedByGit(plan, facts) ?? (gitToolOf(plan.holder, 'template') && otherHalf(plan, facts)),
+    ),
+    manualStep: stepIfHalf,
   },
   {
     title: 'Is what would be suspended still as it was when the rollback was planned?',
@@ -289,6 +324,7 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
     title: 'Does everything that only the previous template refers to still exist?',
     reason: 'NoWayBack',
     objection: (facts) => sentence(facts, missingDependencies(facts)),
+    manualStep: stepIfHalf,
   },
   {
     title: `Is the release free of the annotation \`${NO_ROLLBACK}\`?`,
@@ -300,6 +336,12 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
       'Without approval: is the evidence complete, and has a new pod had the time that its manifest gives it?',
     reason: 'NotCorroborated',
     objection: (facts) => sentence(facts, evidenceToCome(facts)),
+  },
+  {
+    title: 'Is the template the only part of its deploy that may be the cause?',
+    reason: 'NoWayBack',
+    objection: withPlan(otherHalf),
+    manualStep: stepIfHalf,
   },
   {
     title: 'Before a suspension: has the Incident recorded what the release was made from?',

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The progress of a rollback: predicted beforehand, and observed while it settles. */
+
 import { MAX_PODS_TO_COME, type PredictedState } from '../../../../base/domain/healing.ts';
+import { claimsOfWorkload } from '../../../../kubernetes/objects/claims.ts';
 import type { ActionFacts, SettleInput, SettleResult } from '../../action.ts';
 import { serves, settleRollout, unavailable } from '../../rollout/progress.ts';
 import { replacementOf } from '../../writes.ts';
@@ -39,4 +41,14 @@ export const settle = (input: SettleInput): SettleResult => {
   return next?.verb === 'revert'
     ? settleSuspension(input.record, input.nowMs)
     : settleRollout(input);
+};
+
+/** No pod starts if the previous ones are all there. */
+export const claims = (facts: ActionFacts) => {
+  const [plan, { desiredReplicas }] = [planRollback(facts), facts.workload];
+  if (typeof plan === 'string') return [];
+  const staying = facts.peers.filter((pod) => pod.templateHash === plan.to.hash && serves(pod));
+  return staying.length >= desiredReplicas
+    ? []
+    : claimsOfWorkload(plan.raw, plan.to.template, desiredReplicas);
 };

@@ -11,6 +11,7 @@ import type { RepairSite } from '../../../../base/domain/repair-site.ts';
 import { quorumOf } from '../../../../theory/quorum/classify.ts';
 import type { InvariantInputs } from '../../../safety/gathered-facts.ts';
 import type { GuardedAction, GuardTable } from '../../../safety/guard-table.ts';
+import { startingWithData } from '../../../safety/pod-data.ts';
 import {
   dryRunRefusedAs,
   explicitBudgets,
@@ -19,6 +20,7 @@ import {
 } from '../../../safety/shared-rules.ts';
 import { GROUP_EXEMPTIONS } from '../exemptions.ts';
 import type { GroupChangeFacts, GroupFacts } from '../facts.ts';
+import { isIrreversible } from './request.ts';
 
 /** A container that has run for this long is not in a crash loop. */
 const RUNNING_MS = 30_000;
@@ -112,6 +114,23 @@ const stillRunning = (
       };
 };
 
+/** A member that replays a long log refuses connections like a lost one. */
+const stillStarting = ({ repair, group: { pods, nowMs } }: RepairFacts): Why | null => {
+  if (isIrreversible(repair) || repair.sentAt !== undefined) return null;
+  const deleted = pods.filter(
+    ({ name, containers }) =>
+      repair.steps.some(
+        ({ deed, member }) => member === name && ['DeletePod', 'Force'].includes(deed),
+      ) &&
+      containers.every(
+        ({ restartCount, startedAtMs }) =>
+          restartCount === 0 || nowMs - (startedAtMs ?? nowMs) >= RUNNING_MS,
+      ),
+  );
+  const message = startingWithData(deleted, nowMs);
+  return message === null ? null : { reason: 'TargetBusy', message };
+};
+
 /** Evaluated on the state in which every pod that the steps touch is out at once. */
 const brokenInvariant = (facts: RepairFacts): Why | null => {
   const { pods, workload } = facts.group;
@@ -160,8 +179,9 @@ const BOTH: Omit<GuardTable<RepairFacts, Why>, 'corroborated' | 'recurrence'> = 
   minHealthy: { exempt: 'because the members that it replaces do not serve' },
   breaker: { exempt: 'because a user approves each repair' },
   cooldown: {
-    applies: 'Waits for a HealingAction on the StatefulSet.',
-    check: runningHealingAction,
+    applies:
+      'Waits for a HealingAction on the StatefulSet and, before it begins, for a pod that its startup probe still lets start.',
+    check: (facts) => runningHealingAction(facts) ?? stillStarting(facts),
   },
   budget: {
     applies:

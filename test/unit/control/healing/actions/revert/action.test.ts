@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ObservedChange } from '../../../../../../src/base/domain/change.ts';
@@ -15,6 +16,10 @@ import {
   hasValues,
   patchOf,
 } from '../../../../../../src/control/healing/actions/revert/edits.ts';
+import {
+  hasReturned,
+  writtenFields,
+} from '../../../../../../src/control/healing/actions/revert/fields.ts';
 
 const isMap = (value: unknown): value is object =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
@@ -59,6 +64,15 @@ it('turns any template into the healthy one and back, also after it was stored',
         true,
       ]);
       expect(hasValues(edit, 'healthy', live)).toBe(edit.fields.length === 0);
+      const named = writtenFields([edit], 'key');
+      for (const { path } of edit.fields)
+        expect(named.some((each) => each.path.startsWith(path.join('.')))).toBe(true);
+      // Only here can a key with a dot stand beside the same nested keys.
+      for (const each of named.filter(({ path }) => !path.includes('a.b')))
+        expect([live, restored].map((object) => hasReturned(each, 'shop', object, 'key'))).toEqual([
+          true,
+          false,
+        ]);
     }),
     { seed: 1, numRuns: 500 },
   );

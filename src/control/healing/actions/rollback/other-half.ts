@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * A rollback restores only the template. If a setting of the same deploy is at fault, it starts the previous image with
+ * that setting, and the owner's own rollback then finds the template unchanged and restarts nothing. Pure.
+ */
+import { isOwnChange } from '../../../../base/domain/change.ts';
+import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
+import { configurationOf, usesOf } from '../../../../kubernetes/objects/configuration.ts';
+import { textAt, textsAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { managersOf } from '../../../../kubernetes/objects/replica-owner.ts';
+import type { ActionFacts } from '../../action.ts';
+import { checksumOf, DEPLOY_MS, isSameDeploy, type Write, writeOf } from '../../deploy/halves.ts';
+import { ownerStep, undoWhole } from '../../deploy/owner-command.ts';
+import { serves } from '../../rollout/progress.ts';
+import type { VerdictFacts } from './facts.ts';
+import { planRollback, type RollbackPlan } from './revisions.ts';
+import { verdictOn } from './verdict.ts';
+
+type Facts = VerdictFacts & Pick<ActionFacts, 'deploy'>;
+
+/** The writes of the template that the rollback undoes, the newest first. */
+const releasesOf = (
+  { holder, from, to, revisions }: RollbackPlan,
+  { deploy }: Facts,
+): readonly Write[] => {
+  const last = managersOf(holder, 'template').toSorted(
+    (a, b) => (timeAt(b, 'time') ?? 0) - (timeAt(a, 'time') ?? 0),
+  )[0];
+  return [
+    from,
+    ...revisions.filter(({ number }) => number > to.number && number < from.number),
+  ].map(
+    ({ createdAtMs }) =>
+      deploy?.changes.findLast(
+        ({ kind, atMs, manager }) =>
+          kind === 'Template' && manager !== '' && Math.abs(atMs - createdAtMs) <= DEPLOY_MS.usual,
+      ) ?? { manager: textAt(last, 'manager'), atMs: createdAtMs },
+  );
+};
+
+const changedChecksum = ({ from, to }: RollbackPlan, kind: string): string | undefined => {
+  const before = textsAt(to.template, 'metadata', 'annotations');
+  return Object.entries(textsAt(from.template, 'metadata', 'annotations')).find(
+    ([name, value]) => checksumOf(name) === kind && before[name] !== value,
+  )?.[0];
+};
+
+const usedBy = ({ template }: RollbackPlan['to']) => usesOf([configurationOf(template)]);
+
+/** The new pods have both changes, so nothing in them tells the two apart. */
+const editedConfigMap = (plan: RollbackPlan, facts: Facts): string | undefined => {
+  const { changes = [], suspects = [] } = facts.deploy ?? {};
+  const releases = releasesOf(plan, facts);
+  const hasChecksum = changedChecksum(plan, 'ConfigMap') !== undefined;
+  const isOfDeploy = (edit: Write, withinMs: number): boolean =>
+    releases.some((each) => isSameDeploy(each, edit, withinMs)) ||
+    (hasChecksum && edit.atMs > plan.to.createdAtMs + DEPLOY_MS.usual);
+  // A pipeline may apply the ConfigMap, and then run `kubectl set image`.
+  const isSimultaneous = ({ atMs }: Write): boolean =>
+    releases.some((each) => Math.abs(each.atMs - atMs) <= DEPLOY_MS.usual);
+  const found = usedBy(plan.to).find((use) => {
+    const own = changes.filter(({ object }) => keyOf(object) === keyOf(use));
+    const isRead = ({ path }: { readonly path: string }): boolean =>
+      use.keys.length === 0 || ['', ...use.keys].includes(path.replace(/^\w+\.?/, ''));
+    const logged = own.filter(({ fields }) => fields.some(isRead));
+    const suspected = suspects
+      .filter((row) => keyOf(row) === keyOf(use) && row.operation !== 'Deleted')
+      .map(writeOf);
+    return [
+      ...logged.filter((each) => isOfDeploy(each, DEPLOY_MS.usual)),
+      ...suspected.filter((each) => isSimultaneous(each) || isOfDeploy(each, DEPLOY_MS.slow)),
+    ].some(({ atMs }) => !own.some((each) => isOwnChange(each) && each.atMs >= atMs));
+  });
+  return found && `ConfigMap ${found.name}`;
+};
+
+/** A checksum also changes with a label, so alone it counts only if pods would start with what it covers. */
+const unreadConfiguration = (
+  plan: RollbackPlan,
+  { deploy, peers, workload }: Facts,
+): string | undefined => {
+  const previous = peers.filter((pod) => pod.templateHash === plan.to.hash && serves(pod));
+  if (previous.length >= workload.desiredReplicas) return undefined;
+  const present = usedBy(plan.from).map(keyOf);
+  const shared = usedBy(plan.to).filter((each) => present.includes(keyOf(each)));
+  const uses = (kind: string): boolean => shared.some((each) => each.kind === kind);
+  const isUnread = uses('ConfigMap') ? deploy?.knowsConfigMaps !== true : uses('Secret');
+  const name =
+    (uses('Secret') && changedChecksum(plan, 'Secret')) ||
+    (isUnread && changedChecksum(plan, 'ConfigMap'));
+  return name ? `its configuration (\`${name}\`)` : undefined;
+};
+
+const otherSuspect = (plan: RollbackPlan, facts: Facts): string | undefined => {
+  const { ref, argo } = facts.workload;
+  const row = facts.deploy?.suspects
+    .filter((each) =>
+      each.type === 'ConfigMap'
+        ? each.workload !== ref.name
+        : ![ref, argo?.workloadRef ?? ref].map(keyOf).includes(keyOf(each)),
+    )
+    .find((each) =>
+      releasesOf(plan, facts).some((release) => isSameDeploy(release, writeOf(each))),
+    );
+  return row && `${row.kind} ${row.name}`;
+};
+
+export const stepOfOwner = (facts: Facts) => {
+  const plan = planRollback(facts);
+  return typeof plan === 'string'
+    ? undefined
+    : ownerStep(plan.holder, releasesOf(plan, facts)[0]?.manager ?? '');
+};
+
+/** Names what the rollback would leave of its deploy, and may be the cause, as a clause about the workload. */
+export const otherHalf = (plan: RollbackPlan, facts: Facts): string | null => {
+  const { verdict, check } = verdictOn(facts);
+  // An abort leaves the template to its owner. And a container that cannot be created has read no setting.
+  if (plan.isAbort || check === 'CannotStart') return null;
+  const other =
+    editedConfigMap(plan, facts) ??
+    unreadConfiguration(plan, facts) ??
+    (verdict === 'Cause' ? undefined : otherSuspect(plan, facts));
+  return other === undefined
+    ? null
+    : `was deployed together with a change to ${other}, which may be the cause and which a rollback would leave, so ${undoWhole(stepOfOwner(facts))}`;
+};

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Which pods may hold data, and when stopping one may corrupt it. Pure. */
+import { timeText, type UnixMs } from '../../base/domain/clock.ts';
+import type { PodFacts } from '../../base/domain/healing.ts';
+import { hasOrdinals } from '../../base/domain/workload-kinds.ts';
+
+/** Says why a pod may hold state, as a clause; `null`: nothing suggests it. */
+export const whyStateful = ({ controller, writableVolume }: PodFacts): string | null => {
+  if (controller && hasOrdinals(controller.kind))
+    return `belongs to ${controller.kind} ${controller.name}`;
+  return writableVolume === undefined ? null : `can write to the claim of volume ${writableVolume}`;
+};
+
+/** Names a pod that may be converting or recovering its files; `null`: none is. */
+export const startingWithData = (pods: readonly PodFacts[], nowMs: UnixMs): string | null => {
+  const pod = pods.find(
+    (each) => !each.deleting && nowMs < (each.startsUntilMs ?? 0) && whyStateful(each),
+  );
+  return pod === undefined
+    ? null
+    : `pod ${pod.name} ${whyStateful(pod)} and may be converting or recovering data, so it is not stopped before it is Ready or its time to start ends at ${timeText(pod.startsUntilMs ?? 0)}: follow its log`;
+};

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+import { expect, it } from 'vitest';
+import { preconditions } from '../../../../../../src/control/healing/actions/rollback/preconditions.ts';
+import { ownerStep } from '../../../../../../src/control/healing/deploy/owner-command.ts';
+import { released } from './released.ts';
+
+const atMs = released().nowMs - 120_000;
+const edit = {
+  kind: 'ConfigMap',
+  object: { kind: 'ConfigMap', name: 'web' },
+  fields: [{ path: 'data.URL' }],
+  manager: 'helm',
+  atMs,
+};
+const row = {
+  type: 'ConfigMap',
+  ...edit.object,
+  manager: 'helm',
+  time: new Date(atMs - 30_000).toISOString(),
+};
+const sum = { 'checksum/config': 'b' };
+
+it.each<[string, object, object, string?]>([
+  ['an edit in the same deploy', { changes: [edit] }, {}, 'NoWayBack'],
+  ['a suspect that an earlier leader saw', { suspects: [row] }, {}, 'NoWayBack'],
+  ['an edit by an early hook', { changes: [{ ...edit, atMs: atMs - 300_000 }] }, sum, 'NoWayBack'],
+  ['the checksum of an unreadable ConfigMap', { knowsConfigMaps: false }, sum, 'NoWayBack'],
+  [
+    'a suspect that another tool wrote at the same time',
+    { suspects: [{ ...row, manager: 'kubectl', time: new Date(atMs).toISOString() }] },
+    {},
+    'NoWayBack',
+  ],
+  ['the checksum of a Secret', {}, { 'checksum/secret': 'b' }, 'NoWayBack'],
+  ['the checksum of an unchanged ConfigMap', {}, sum],
+  ['an earlier deploy', { changes: [{ ...edit, atMs: atMs - 300_000 }] }, {}],
+  [
+    'a key that the previous pods do not read',
+    { changes: [{ ...edit, fields: [{ path: 'data.NEW' }] }] },
+    {},
+  ],
+  ['a reverted edit', { changes: [edit, { ...edit, manager: 'homeostat', atMs: atMs + 1 }] }, {}],
+])('a rollback beside %s', (_, deploy, annotations, reason = undefined) => {
+  const facts = {
+    ...released({
+      manager: 'helm',
+      releases: [
+        ['one', 600],
+        ['two', 2, annotations],
+      ],
+    }),
+    deploy: { changes: [], suspects: [], knowsConfigMaps: true, ...deploy },
+  };
+  const env = ['configMapKeyRef', 'secretKeyRef'].map((name) => ({
+    name,
+    valueFrom: { [name]: { name: 'web', key: 'URL' } },
+  }));
+  for (const each of Object(facts.read).revisions) each.spec.template.spec.containers[0].env = env;
+  expect(preconditions.find(({ objection }) => objection(facts) !== null)?.reason).toBe(reason);
+});
+
+const named = (prefix: string, name = 'a') => ({
+  [`${prefix}name`]: name,
+  [`${prefix}namespace`]: 'b',
+});
+
+it.each([
+  ['helm', named('meta.helm.sh/release-'), 'helm rollback a -n b'],
+  ['helm', named('meta.helm.sh/release-', 'a; true'), undefined],
+  ['kubectl-set', named('meta.helm.sh/release-'), undefined],
+  [
+    'helm-controller',
+    named('helm.toolkit.fluxcd.io/'),
+    'flux reconcile helmrelease a -n b --with-source',
+  ],
+  [
+    'kustomize-controller',
+    named('kustomize.toolkit.fluxcd.io/'),
+    'flux reconcile kustomization a -n b --with-source',
+  ],
+  [
+    'argocd-controller',
+    { 'argocd.argoproj.io/tracking-id': 'b_a:apps/Deployment:shop/web' },
+    'argocd app sync b/a',
+  ],
+  ['kubectl-client-side-apply', {}, 'kubectl apply -n shop -f PREVIOUS_MANIFESTS'],
+])('the command for a deploy by %s with %j', (manager, marks, command) => {
+  expect(
+    ownerStep({ metadata: { namespace: 'shop', labels: marks, annotations: marks } }, manager)
+      ?.command,
+  ).toBe(command);
+});
