@@ -313,4 +313,10 @@ describe('webhook', () => {
   it.each(['NoLongerObserved', 'Merged'] as const)('does not call %s resolved', (outcome) => {
     expect(bodyOf('webhook', { news: 'Resolved', outcome }).title).not.toContain('Resolved');
   });
+
+  it('calls a problem resolved if only the reason for its end is in doubt', () => {
+    const ending = { outcome: 'NoLongerObserved', outcomeDoubt: 'FixUnknown' } as const;
+    const body = bodyOf('webhook', { news: 'Resolved', ...ending });
+    expect(body).toMatchObject({ ...ending, title: expect.stringContaining('Resolved') });
+  });
 });
