@@ -61,9 +61,12 @@ if (flags.family !== undefined && !known.includes(flags.family)) {
 }
 const total = counts.leaks + counts.healthy;
 
+let leftOut = 0;
 const drawn = (kind: keyof typeof FAMILIES): Generator<Trial, void> => {
   const wanted = families[kind].filter((name) => (flags.family ?? name) === name);
-  return drawTrials(wanted, { count: counts[kind], first });
+  return drawTrials(wanted, { count: counts[kind], first }, () => {
+    leftOut += 1;
+  });
 };
 
 /** Both kinds in turn, so that what is known halfway is true of the whole. */
@@ -178,7 +181,10 @@ const report = (title: string, row: Omit<Row, 'value'>, found: ReturnType<typeof
 };
 if (leaks.length > 0) {
   const row = { id: 'leak.inTime', unit: 'ratio', goal: 0.98, better: 'higher' } as const;
-  report('leaks replaced in time', row, rate(leaks, isInTime));
+  console.log(
+    `all leaks: ${leaks.filter(isInTime).length} of ${leaks.length + leftOut} replaced in time; ${leftOut} were too fast to be played`,
+  );
+  report('played leaks replaced in time', row, rate(leaks, isInTime));
 }
 if (healthy.length > 0) {
   const row = { id: 'leak.touched', unit: 'ratio', goal: 0.01, better: 'lower' } as const;

@@ -32,6 +32,7 @@ export const isDetectable = (course: Course): boolean =>
 export function* drawTrials(
   from: readonly Course['family'][],
   { count, first }: { readonly count: number; readonly first: number },
+  onLeftOut?: () => void,
 ): Generator<Trial, void> {
   let drawn = 0;
   if (from.length === 0) return;
@@ -39,7 +40,10 @@ export function* drawTrials(
     for (const family of from) {
       if (drawn === count) return;
       const course = drawCourse(family, seed);
-      if (course.leaks && !isDetectable(course)) continue;
+      if (course.leaks && !isDetectable(course)) {
+        onLeftOut?.();
+        continue;
+      }
       drawn += 1;
       yield { family, seed };
     }
