@@ -138,8 +138,6 @@ const MAY_IMPORT = {
   ],
   'operator/tenant-queries': [
     'base/domain',
-    'control/healing/actions/rollback/revisions.ts',
-    'control/healing/source/template-changes.ts',
     'control/healing/revert/difference.ts',
     'control/healing/revert/value-store.ts',
     'base/errors.ts',
