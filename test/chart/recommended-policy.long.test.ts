@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The policy of `recommendedPolicy.enabled` through the life of a release. Each case begins on a cluster without the CRDs.
+import { readFileSync } from 'node:fs';
 import { beforeEach, expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { connect } from '../../src/cli/cluster.ts';
+import { kinds } from '../../src/cli/doctor/kinds.ts';
+import { NEWEST_POLICY } from '../../tools/generate/newest-policy.ts';
 import type { ControlPlane } from '../rig/control-plane/control-plane.ts';
 import { startControlPlane } from '../rig/control-plane/start-control-plane.ts';
 import { CHART, mustHelm, NAMESPACE, releasedChart } from './helm.ts';
@@ -63,4 +68,21 @@ it('comes with an upgrade from a release that lacked its kind', async () => {
   await install('logLevel=info', releasedChart('4ff5a61'));
   await upgrade(ENABLED);
   expect(await policies()).toHaveLength(1);
+});
+
+const crdFindings = async () => {
+  const connected = await connect({ kubeconfig: cluster.kubeconfigPath }, {});
+  const patient = { cluster: connected, operator: NAMESPACE, program: 'homeostat' };
+  return kinds(patient).finally(() => connected.transport.close());
+};
+
+it('gets all fields of version 3 in the upgrade that also brings their CRDs', async () => {
+  const released = releasedChart('81d9290');
+  await install('offerFixes=true', released);
+  await helm('upgrade', released, '--reuse-values');
+  expect(await crdFindings()).toMatchObject([{ state: 'warning' }]);
+  await upgrade('recommendedPolicy.version=3');
+  expect(await crdFindings()).toMatchObject([{ state: 'fine' }]);
+  const { actions } = parse(readFileSync(NEWEST_POLICY.path, 'utf8')).spec;
+  expect(await policies()).toMatchObject([{ spec: { mode: 'Approve', actions } }]);
 });
