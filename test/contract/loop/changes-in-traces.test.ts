@@ -104,11 +104,11 @@ const shop = async (attributes: Record<string, string>) => {
   await serve(90);
   const result = () => {
     const [incident] = server.peek({ group: 'homeostat.dev', resource: 'incidents' });
-    const { changes = [], diagnosis } = incidentStatusSchema.parse(incident?.status);
+    const { changes = [], diagnosis, reason } = incidentStatusSchema.parse(incident?.status);
     return {
       cause: `${diagnosis?.cause?.name} ${diagnosis?.cause?.kind}${diagnosis?.doubt ? '?' : ''}`,
       suspects: changes.flatMap(({ suspect, kind, name }) => (suspect ? `${kind}/${name}` : [])),
-      actions: server.peek({ group: 'homeostat.dev', resource: 'healingactions' }).length,
+      reason,
     };
   };
   return { server, clock, serve, configure, result, web, stock, api };
@@ -187,7 +187,11 @@ it('suspects the release of a callee whose responses break its caller', async ()
   stock.rollOut();
   await serve(3);
   await serve(70, OWN_ERROR);
-  expect(result()).toEqual({ cause: 'stock Rollout?', suspects: ['Deployment/stock'], actions: 0 });
+  expect(result()).toEqual({
+    cause: 'stock Rollout?',
+    suspects: ['Deployment/stock'],
+    reason: 'NotConfident',
+  });
 });
 
 it('suspects a bad release that another bad one has replaced', async () => {
@@ -197,7 +201,11 @@ it('suspects a bad release that another bad one has replaced', async () => {
   await serve(15, OWN_ERROR);
   web.rollOut('worse');
   await serve(70, OWN_ERROR);
-  expect(result()).toEqual({ cause: 'web Rollout?', suspects: ['Deployment/web'], actions: 0 });
+  expect(result()).toEqual({
+    cause: 'web Rollout?',
+    suspects: ['Deployment/web'],
+    reason: 'NotConfident',
+  });
 });
 
 it.each([
@@ -217,6 +225,6 @@ it.each([
     configure();
     await serve(20);
     await serve(70, error);
-    expect(result()).toEqual({ cause, suspects, actions: 0 });
+    expect(result()).toMatchObject({ cause, suspects });
   },
 );

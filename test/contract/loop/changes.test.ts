@@ -317,3 +317,22 @@ it.each([
     expect(summary?.cause).not.toMatch(/Code|97/);
   },
 );
+
+it('does not show an edit that the analysis blames, if only one of the pods that have it fails', async () => {
+  const { world, edit, restart, wait, status } = await shop();
+  edit('stock');
+  await wait(70);
+  await restart('stock');
+  await wait(60);
+  world.fail(...CHAIN);
+  const signs = [{ text: 'edited', namespace, traceIds: [], configMap: 'stock' }];
+  world.blame({
+    kind: 'Configuration',
+    ownKind: 'Slow',
+    podUid: world.subject('stock').pod.uid,
+    signs,
+  });
+  await world.pass(25);
+  expect(status().diagnosis?.cause?.kind).toBe('Slow');
+  expect(status().changes?.filter(({ suspect }) => suspect)).toEqual([]);
+});

@@ -4,7 +4,7 @@ import { isEdit, isRemoval } from '../change.ts';
 import type { ErrorClass, FaultKind } from '../disturbance.ts';
 import type { Fault, Question } from './facts.ts';
 import { touches } from './outage-fit.ts';
-import { BEFORE_MS } from './timing.ts';
+import { AFTER_MS, AT_ONCE_MS, BEFORE_MS } from './timing.ts';
 
 export const isKind = ({ kind }: Fault, ...kinds: readonly FaultKind[]): boolean =>
   kind !== undefined && kinds.includes(kind);
@@ -60,7 +60,14 @@ const lacksPods = ({ change, role, fault }: Question): boolean =>
   (isKind(fault, 'Unavailable', 'Scaling') ||
     (isKind(fault, 'Rollout') && change.kind === 'Replicas'));
 
-const isUnanswered = (asked: Question): boolean => isOfConnections(asked.fault) || lacksPods(asked);
+/** The analysis blames a caller's recent setting for calls that do not arrive. */
+const isOfCallersSetting = (fault: Fault): boolean =>
+  isKind(fault, 'Configuration') && hasError(fault, 'Unreachable');
+
+const isUnanswered = (asked: Question): boolean =>
+  isOfConnections(asked.fault) ||
+  lacksPods(asked) ||
+  (asked.role !== 'cause' && isOfCallersSetting(asked.fault));
 
 const reroutes = ({ change }: Question): boolean =>
   isRemoval(change) ||
@@ -74,6 +81,24 @@ export const cutsOffCalls = (asked: Question): boolean =>
   (asked.role === 'cause'
     ? isUnanswered(asked)
     : isCalled(asked) && (isUnanswered(asked) || isUnexplained(asked.fault)));
+
+/** Calls went on after the setting had changed, and stopped once their callee was cut off. */
+export const precedesCutOff = (asked: Question): boolean => {
+  const { change, role, fault, recent } = asked;
+  if (
+    role !== 'cause' ||
+    !['ConfigMap', 'Flag'].includes(change.kind) ||
+    !isOfCallersSetting(fault)
+  )
+    return false;
+  return recent
+    .filter(
+      (each) =>
+        each.role !== 'cause' && Math.abs(fault.onsetMs - each.change.atMs) <= AFTER_MS.steps,
+    )
+    .filter((each) => each.change.atMs > (change.loadedMs ?? change.atMs) + AT_ONCE_MS)
+    .some((each) => cutsOffCalls({ ...asked, ...each }));
+};
 
 export const mayCutOffCalls = (asked: Question): boolean => {
   const { role, fault } = asked;

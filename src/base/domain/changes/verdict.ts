@@ -12,6 +12,7 @@ import {
   mayBlockCalls,
   mayCutOffCalls,
   mayMisroute,
+  precedesCutOff,
   removesCallee,
 } from './call-fit.ts';
 import type { Candidate, Fault, Question } from './facts.ts';
@@ -91,6 +92,7 @@ const CHECKS = [
   ['PartOfRollout', 'Cleared', isPartOfRollout],
   ['NotWhatPodsDifferIn', 'Cleared', (asked) => isClearedByPods(asked) && !leadsToReason(asked)],
   ['ServerState', 'Cleared', isExplainedByServer],
+  ['PrecedesCutOff', 'Cleared', precedesCutOff],
   ['Superseded', 'Unproven', (asked) => isSuperseded(asked, asked.all, asked.fault)],
   [
     'FromOutside',
@@ -172,7 +174,11 @@ export const isNotCleared = ({ verdict }: ChangeVerdict): boolean => verdict !==
 
 /** Evidence has cleared it, and not an estimate of the onset, which may move. */
 export const isRefuted = ({ check }: ChangeVerdict): boolean =>
-  check === 'NotWhatPodsDifferIn' || check === 'ServerState';
+  check === 'NotWhatPodsDifferIn' || check === 'ServerState' || check === 'PrecedesCutOff';
+
+/** It was replaced before the fault, or is Homeostat's own revert. */
+export const isUndone = ({ check }: ChangeVerdict): boolean =>
+  check === 'Superseded' || check === 'OwnChange';
 
 /** Returns the changes with the strongest verdict, one of each object, the last before the onset first. */
 export const suspectsAmong = <Own extends Candidate & ChangeVerdict>(

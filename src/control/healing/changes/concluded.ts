@@ -2,7 +2,7 @@
 /** Builds the cause that an Incident shows from a conclusion, with the sentences for its doubt and its change. Pure. */
 import { changeText } from '../../../base/domain/change.ts';
 import type { Fault } from '../../../base/domain/changes/facts.ts';
-import { isRefuted, type WeighedChange } from '../../../base/domain/changes/verdict.ts';
+import { isRefuted, isUndone, type WeighedChange } from '../../../base/domain/changes/verdict.ts';
 import type { Disturbance, Sign, Suspect } from '../../../base/domain/disturbance.ts';
 import type { Conclusion, Doubt } from './conclusion.ts';
 import type { Weighing } from './weighing.ts';
@@ -49,7 +49,7 @@ const signsOf = (
   { conclusion: { suspect }, weighed, fault }: Weighing,
   found: readonly Sign[] = [],
 ): readonly Sign[] => {
-  const replaced = weighed.filter((each) => each === suspect || isRefuted(each));
+  const replaced = weighed.filter((each) => each === suspect || isRefuted(each) || isUndone(each));
   const kept = found.filter(({ configMap }) =>
     replaced.every(({ change }) => change.kind !== 'ConfigMap' || change.object.name !== configMap),
   );

@@ -4,7 +4,7 @@
 import { hasError } from '../../../base/domain/changes/call-fit.ts';
 import type { Fault } from '../../../base/domain/changes/facts.ts';
 import { hasExactReason } from '../../../base/domain/changes/outage-fit.ts';
-import { isRefuted, type WeighedChange } from '../../../base/domain/changes/verdict.ts';
+import { isRefuted, isUndone, type WeighedChange } from '../../../base/domain/changes/verdict.ts';
 import type { FaultKind } from '../../../base/domain/disturbance.ts';
 import { isUndoneByAbort } from '../../../base/domain/workload-kinds.ts';
 import { callersIn, type Observed } from './fault.ts';
@@ -97,12 +97,12 @@ const ofSecrets = (secrets: SecretsToCheck): Conclusion => {
       };
 };
 
-/** The analysis does not know the state of every pod, so it may blame an edit that healthy pods have too. */
+/** The analysis knows neither every pod nor the fields of an edit, so it may blame one that is cleared or undone. */
 const ofRefutedEdit = ({ observed, fault, weighed, suspects }: Input): Conclusion | undefined => {
   const { ownKind, signs = [], flag } = observed.disturbance?.suspects[0] ?? {};
   if (fault.kind !== 'Configuration' || flag || suspects.length > 0) return undefined;
   const edit = weighed
-    .filter((each) => each.role === 'cause' && isRefuted(each))
+    .filter((each) => each.role === 'cause' && (isRefuted(each) || isUndone(each)))
     .find(({ change }) => signs.some(({ configMap }) => configMap === change.object.name));
   return edit && ownKind && { cause: { workload: edit.workload, kind: ownKind } };
 };

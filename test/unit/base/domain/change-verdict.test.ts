@@ -74,6 +74,18 @@ it.each<[string, Partial<Fault>, readonly Candidate[], readonly string[]]>([
     [changed('Service', 'cart', 'affected', { operation: 'Deleted' })],
     ['cart'],
   ],
+  [
+    'the Service whose edit ended the calls, and not an earlier setting of their caller',
+    { kind: 'Configuration', errors: ['Unreachable'], called: ['cart'] },
+    [
+      changed('ConfigMap', 'web', 'cause'),
+      changed('Service', 'cart', 'callee', {
+        atMs: 29_000,
+        fields: [{ path: 'spec.selector.app' }],
+      }),
+    ],
+    ['cart'],
+  ],
   ['no route when the program fails', {}, [changed('Route', 'web', 'cause')], []],
   [
     'the cordon, and not the release that met it',
