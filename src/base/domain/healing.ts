@@ -361,3 +361,18 @@ export interface RivalPolicy {
   readonly uid: string;
   readonly priority: number;
 }
+
+/** If others fail too, or a new process did, the cause is not in this process. */
+export const isOnlyUnready = (pod: PodFacts, peers: readonly PodFacts[]): boolean => {
+  const others = peers.filter(
+    ({ uid, deleting, phase }) =>
+      uid !== pod.uid && !deleting && phase !== 'Failed' && phase !== 'Succeeded',
+  );
+  return (
+    !pod.ready &&
+    !isNotReadyYet(pod) &&
+    pod.containers.every(({ startedAtMs }) => startedAtMs !== null) &&
+    others.length > 0 &&
+    others.every(({ ready, templateHash }) => ready && templateHash === pod.templateHash)
+  );
+};

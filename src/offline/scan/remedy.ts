@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The commands that fix a problem, where the objects show what to write, and what the operator would do. Pure. */
+
+import { isOnlyUnready } from '../../base/domain/healing.ts';
 import { isNeverHealed } from '../../base/domain/marks.ts';
 import type { OutageReason } from '../../base/domain/outage.ts';
 import { shellQuoted } from '../../base/domain/shell-quote.ts';
 import { hasOrdinals, isOnlyWatched } from '../../base/domain/workload-kinds.ts';
-import { isOnlyUnready } from '../../control/healing/actions/restart/unready.ts';
 import type { RollbackPlan } from '../../control/healing/actions/rollback/revisions.ts';
 import type { Finding } from '../../control/healing/availability/finding.ts';
 import { isSelectedNode } from '../../control/safety/spread.ts';

@@ -336,3 +336,12 @@ it('does not show an edit that the analysis blames, if only one of the pods that
   expect(status().diagnosis?.cause?.kind).toBe('Slow');
   expect(status().changes?.filter(({ suspect }) => suspect)).toEqual([]);
 });
+
+it('does not say that nothing can be done just before it asks for a revert', async () => {
+  const stage = await RevertStage.healthy();
+  const reasons = new Set<string>();
+  stage.afterWrite = () => void reasons.add(stage.incident?.reason);
+  stage.select('wbe');
+  await stage.asked();
+  expect([stage.action.phase, reasons.has('NoRemedy')]).toEqual(['AwaitingApproval', false]);
+});

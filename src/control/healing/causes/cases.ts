@@ -20,6 +20,7 @@ import {
   subjectKey,
 } from '../../../base/domain/evidence.ts';
 import type { Outage } from '../../../base/domain/outage.ts';
+import type { CauseVerdict } from '../../../base/domain/release.ts';
 import { isOutage, placeOf, withOutages } from './outages.ts';
 
 /** Affected workloads recover a little later than the root cause does. */
@@ -41,6 +42,8 @@ export interface FaultCase extends Fault {
   readonly causedBy?: Incident | Violation;
   /** Set for the planner: the changes that the Incident marks as suspects, the likeliest first. */
   readonly suspects?: readonly WeighedChange[];
+  /** Set for the planner, while the last release of the cause is a suspect. */
+  readonly releaseVerdict?: CauseVerdict['verdict'] | undefined;
   /** Set for the report, if an outage is the cause that the Incident shows. */
   readonly outage?: Outage;
 }

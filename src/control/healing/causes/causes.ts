@@ -57,11 +57,18 @@ const ladderOf = (offer: Offer | undefined) =>
   offer === undefined ? 'observed' : offer.plans.length === 0 ? 'none' : 'step';
 
 /** The case as the planner gets it. */
-const withSuspects = (found: FaultCase, weighing: Weighing | undefined): FaultCase => ({
-  ...found,
-  ...(weighing && { suspects: suspectsFor(weighing, found.incident?.status ?? {}) }),
-  ...(weighing?.conclusion.overrules && { disturbance: concluded(found.disturbance, weighing) }),
-});
+const withSuspects = (found: FaultCase, weighing: Weighing | undefined): FaultCase => {
+  if (weighing === undefined) return found;
+  const [{ conclusion, fault }, stored] = [weighing, found.incident?.status];
+  return {
+    ...found,
+    suspects: suspectsFor(weighing, stored ?? {}),
+    releaseVerdict: conclusion.cause
+      ? undefined
+      : (stored?.diagnosis?.release?.verdict ?? fault.release),
+    ...(conclusion.overrules && { disturbance: concluded(found.disturbance, weighing) }),
+  };
+};
 
 /**
  * Opens one Incident at the root cause of a set of symptoms, and proposes the next step there. It runs on the leader,

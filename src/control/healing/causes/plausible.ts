@@ -4,9 +4,13 @@
 import { actionOf, type HealingPolicy } from '../../../api/healing-policy.ts';
 import { isSure } from '../../../base/domain/disturbance.ts';
 import type { Evidence } from '../../../base/domain/evidence.ts';
-import { type Diagnosis, diagnosisOf, type PodFacts } from '../../../base/domain/healing.ts';
+import {
+  type Diagnosis,
+  diagnosisOf,
+  isOnlyUnready,
+  type PodFacts,
+} from '../../../base/domain/healing.ts';
 import { occurredAtMs } from '../../incidents/occurrences.ts';
-import { isOnlyUnready } from '../actions/restart/unready.ts';
 import type { FaultCase } from './cases.ts';
 
 /** Most doubts end by themselves within this time, and asking is not free. */

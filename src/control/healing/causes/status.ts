@@ -52,7 +52,7 @@ import {
 } from '../../incidents/status.ts';
 import { faultText, placeText, withoutSubject } from '../../incidents/text/diagnosis.ts';
 import { withReplicas } from '../availability/replica-history.ts';
-import { changeFields, isOfEdit } from '../changes/stored.ts';
+import { addsSuspect, changeFields, isOfEdit } from '../changes/stored.ts';
 import type { Weighing } from '../changes/weighing.ts';
 import { withRollbacks } from '../diagnosis/release.ts';
 import { noticeOf, suspensionOf } from '../suspension/notice.ts';
@@ -210,9 +210,11 @@ const whyNoStep = (found: FaultCase, shown: IncidentDiagnosis | null): Standing 
 
 /** Why nothing is done must agree with the cause that is shown, which the analysis alone may not have found. */
 const whyNoUndo = (
-  weighing: Weighing | undefined,
+  { weighing, incident }: FaultCaseInput,
   shown: IncidentDiagnosis | null,
 ): Standing | undefined => {
+  if (weighing && addsSuspect(weighing, incident.status ?? {}))
+    return open('Detected', 'it is checking whether the policy can undo the suspect change');
   if (shown === null || (!isOfEdit(shown) && !(weighing?.conclusion.doubt && shown.doubt)))
     return undefined;
   if (shown.doubt !== undefined)
@@ -228,10 +230,11 @@ const whyNoUndo = (
 const UNSUCCESSFUL: ReadonlySet<string> = new Set(['Failed', 'Undone', 'Inconclusive']);
 
 const withSymptom = (
-  { incident, actions, ladder, refusal, weighing }: FaultCaseInput,
+  input: FaultCaseInput,
   found: FaultCase,
   shown: IncidentDiagnosis | null,
 ): Standing => {
+  const { incident, actions, ladder, refusal } = input;
   if (ladder === 'observed') return open('Observed', 'mode Observe: nothing is done');
   if (ladder === 'step') {
     if (refusal === null) return open('Detected', 'a step is about to be taken');
@@ -241,7 +244,7 @@ const withSymptom = (
   const { workload } = incident.spec.subject;
   if (isOnlyWatched(workload) && workload.uid === workloadUidOf(found))
     return open('NoRemedy', whyOnlyWatched(workload));
-  const idle = whyNoUndo(weighing, shown) ?? whyNoStep(found, shown);
+  const idle = whyNoUndo(input, shown) ?? whyNoStep(found, shown);
   if (last?.status === undefined) return idle;
   const { phase, reason = phase, message = '', suspension } = last.status;
   if (suspension?.reason === 'Redeployed')

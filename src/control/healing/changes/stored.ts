@@ -7,6 +7,7 @@
 import type { IncidentStatus } from '../../../api/incident.ts';
 import type { IncidentChange } from '../../../api/incident-changes.ts';
 import type { IncidentDiagnosis } from '../../../api/incident-diagnosis.ts';
+import { isRestartOnly } from '../../../base/domain/change.ts';
 import { isOfServer } from '../../../base/domain/changes/call-fit.ts';
 import { AFTER_MS } from '../../../base/domain/changes/timing.ts';
 import { isRefuted, type WeighedChange } from '../../../base/domain/changes/verdict.ts';
@@ -25,8 +26,13 @@ const isIn = (rows: readonly IncidentChange[], row: IncidentChange): boolean =>
 /** A reopened Incident still has the rows of its last occurrence. */
 const rowsOf = ({ diagnosis, changes = [] }: Stored) => (diagnosis === undefined ? [] : changes);
 
-const verdictOf = ({ weighed }: Weighing, row: IncidentChange): WeighedChange | undefined =>
-  weighed.find((each) => each.workload.name === row.workload && isSameChange(rowOf(each), row));
+/** One row stands for all writes to an object within a moment. */
+const verdictOf = ({ weighed }: Weighing, row: IncidentChange): WeighedChange | undefined => {
+  const own = weighed.filter(
+    (each) => each.workload.name === row.workload && isSameChange(rowOf(each), row),
+  );
+  return own.findLast(({ change }) => !isRestartOnly(change)) ?? own[0];
+};
 
 export const isOfEdit = (diagnosis: IncidentDiagnosis | null | undefined): boolean =>
   diagnosis?.cause?.kind === 'Configuration' || diagnosis?.cause?.kind === 'Scaling';
@@ -96,9 +102,19 @@ const leadingRows = (
     : earlier;
 };
 
-/** Returns the logged changes that an Incident marks as suspects, or is about to. */
+const isStoredSuspect = (stored: Stored, row: IncidentChange): boolean =>
+  rowsOf(stored).some((each) => each.suspect && isSameChange(each, row));
+
+/** Returns the suspects that an Incident shows and keeps. No action is about a change that its approver cannot see there. */
 export const suspectsFor = (now: Weighing, stored: Stored): readonly WeighedChange[] =>
-  leadingRows(now, stored).flatMap((row) => verdictOf(now, row) ?? []);
+  leadingRows(now, stored)
+    .filter((row) => isStoredSuspect(stored, row))
+    .flatMap((row) => verdictOf(now, row) ?? []);
+
+/** Returns whether the next report adds a suspect, which the planner gets only after that. */
+export const addsSuspect = (now: Weighing, stored: Stored): boolean =>
+  (stored.diagnosis === undefined || stored.changes !== undefined) &&
+  leadingRows(now, stored).some((row) => row.suspect && !isStoredSuspect(stored, row));
 
 /** Builds the fields of the status. @param diagnosis the one that is written with them */
 export const changeFields = (

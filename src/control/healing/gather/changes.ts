@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { ActionFacts } from '../action.ts';
-import type { ExecutionPorts } from '../executor-ports.ts';
+
+import type { ChangeLog } from '../../../kubernetes/cache/changes/change-log.ts';
+import type { VerdictFacts } from '../actions/rollback/facts.ts';
 
 /** Reads the logged changes of a workload, and of the workloads that its release may call. */
 export const changesAround = (
-  log: ExecutionPorts['changes'],
-  { workload, release }: Pick<ActionFacts, 'workload' | 'release'>,
-): ActionFacts['changes'] =>
+  log: Pick<ChangeLog, 'of' | 'in'> | undefined,
+  { workload, release }: Pick<VerdictFacts, 'workload' | 'release'>,
+): VerdictFacts['changes'] =>
   log && {
     own: log.of(workload.ref, 0),
     ofDependencies: release?.hasUnknownCallees

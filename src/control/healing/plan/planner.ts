@@ -17,8 +17,6 @@ type Rule = (entries: readonly Entry[], problem: Problem) => readonly Entry[];
 const treating = (entries: readonly Entry[], cause: Remedy['treats']) =>
   entries.filter(({ treats }) => treats === cause);
 
-const releaseVerdict = ({ incident }: Problem) => incident?.status?.diagnosis?.release?.verdict;
-
 /** A stopgap runs beside the fix, wherever the policy lists it. */
 const inPolicyOrder: Rule = (entries) => {
   const rank = ({ plan: { step } }: Entry) => (isStopgap(step.action) ? -1 : step.index);
@@ -34,7 +32,7 @@ const confirmedOverPlausible: Rule = (entries, { unconfirmed = [] }) => {
 
 /** A rollback that the evidence allows, or soon may, needs no approval, so nobody is asked meanwhile. */
 const awaitReleaseVerdict: Rule = (entries, problem) => {
-  const verdict = releaseVerdict(problem);
+  const verdict = problem.releaseVerdict;
   const isRollbackDue =
     treating(entries, 'Release').length > 0 && ['Pending', 'Cause'].includes(verdict ?? 'Pending');
   return entries.filter(
@@ -57,10 +55,8 @@ const oneRequestAtATime: Rule = (entries, { pendingAction }) => {
 const suspectChangeFirst: Rule = (entries, problem) => {
   const [changes, releases] = [treating(entries, 'Change'), treating(entries, 'Release')];
   if (changes.length === 0) return entries;
-  if (releaseVerdict(problem) === 'Cause') return [...releases, ...changes];
-  const isReleaseSuspect = problem.incident?.status?.changes?.some(
-    ({ suspect, type }) => suspect && type === 'Template',
-  );
+  if (problem.releaseVerdict === 'Cause') return [...releases, ...changes];
+  const isReleaseSuspect = problem.suspects?.some(({ change }) => change.kind === 'Template');
   return isReleaseSuspect ? [...changes, ...releases] : changes;
 };
 
@@ -84,7 +80,7 @@ export const plansFor = (remedies: readonly Remedy[], problem: Problem): readonl
   for (const { id, treats, propose } of remedies) {
     const [first, ...later] = steps.filter(({ action }) => action === id);
     if (first === undefined) continue;
-    // The suspects, which may outrank all else, are known with the first report.
+    // The suspects, which may outrank all else, count from the first report.
     if (treats === 'Change' && problem.changes && !problem.incident?.status) return [];
     for (const { isLastResort = false, ...plan } of propose(problem, [first, ...later]))
       entries.push({ plan, treats, isLastResort });

@@ -111,6 +111,8 @@ export class Proposals {
       mode: modeOf(this.#ports, this.#options, policy),
       records: actions.map(summarise),
       incident: found.incident ?? undefined,
+      suspects: found.suspects,
+      releaseVerdict: found.releaseVerdict,
     };
     const symptoms = found.symptoms.filter((each) => subjectKey(each) === workloadUid);
     const isOwn = found.incident?.spec.subject.workload.uid === workloadUidOf(found);

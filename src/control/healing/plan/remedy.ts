@@ -3,10 +3,12 @@
 
 import type { HealingPolicy, Mode } from '../../../api/healing-policy.ts';
 import type { Incident } from '../../../api/incident.ts';
+import type { WeighedChange } from '../../../base/domain/changes/verdict.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { Evidence } from '../../../base/domain/evidence.ts';
 import type { ActionSummary, Diagnosis, Plan, PlanStep } from '../../../base/domain/healing.ts';
 import type { IncidentReason } from '../../../base/domain/reasons/status.ts';
+import type { CauseVerdict } from '../../../base/domain/release.ts';
 import type { ChangedObject } from '../../../base/domain/revert.ts';
 import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
@@ -38,6 +40,9 @@ export interface Problem {
   /** Diagnoses that are only plausible. What is proposed for them needs approval. */
   readonly unconfirmed?: readonly Diagnosis[];
   readonly incident?: Incident | undefined;
+  /** The suspect changes of the Incident, the likeliest first. */
+  readonly suspects?: readonly WeighedChange[] | undefined;
+  readonly releaseVerdict?: CauseVerdict['verdict'] | undefined;
   /** Absent if no healthy versions are kept, or the Incident is another namespace's. */
   readonly changes?: ChangeContext | undefined;
   /** Earlier HealingActions. They alone decide the next step, so a new leader continues where the previous one stopped. */

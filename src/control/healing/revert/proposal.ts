@@ -244,13 +244,10 @@ const leftToOwner = (
 export const proposalFor = (
   sources: Sources,
   { status }: Incident,
-  row: IncidentChange,
+  suspect: ObservedChange,
   workload: WorkloadRef,
 ): RevertProposal | undefined => {
-  const suspect = sources.state.changes
-    .of(workload, 0)
-    .findLast((change) => matters(change) && isSameChange(rowOf({ change, workload }), row));
-  if (suspect === undefined) return undefined;
+  if (!matters(suspect)) return undefined;
   const suspects = status?.changes?.filter((each) => each.suspect && each.type !== 'Flag') ?? [];
   const { together, foreign } = madeWith(sources, suspect, workload, suspects);
   // No trigger of a rollback sees Ready pods that a Service no longer reaches.

@@ -24,6 +24,7 @@ import { covers, sentence, sentences, timesText } from './words.ts';
 
 /** An older observation is shown with its time. */
 const CURRENT_MS = 10 * 60_000;
+const NEW_MS = 10_000;
 const MAX_AFFECTED = 4;
 
 /** An earlier release overwrote the evidence of a leak when it ended, but its actions kept theirs. */
@@ -172,6 +173,13 @@ const harmOf = (facts: IncidentFacts, cause: string, reading: Reading) => {
   );
 };
 
+/** With this reason a recovery is being confirmed, unless the Incident is so new that its first step is being chosen. */
+const isRecovering = (
+  { reason, occurrences, openedAt }: IncidentFacts['status'],
+  { nowMs }: Reading,
+): boolean =>
+  reason === 'Detected' && nowMs - Date.parse(occurrences?.lastOccurredAt ?? openedAt) >= NEW_MS;
+
 const outageText = ({ spec, status }: IncidentFacts, reading: Reading): string => {
   const outage = causingOutage(status);
   if (outage === undefined) return '';
@@ -179,8 +187,7 @@ const outageText = ({ spec, status }: IncidentFacts, reading: Reading): string =
   const since = clockText(Date.parse(status.diagnosis?.since ?? status.openedAt), reading);
   if (isBatch(spec.subject.workload))
     return `the work of ${spec.subject.workload.kind} ${workload} ${status.state === 'Resolved' ? 'was delayed (from' : 'is not done (since'} ${since})`;
-  // With this reason the outage has ended, and the recovery is being confirmed.
-  const isPast = status.state === 'Resolved' || status.reason === 'Detected';
+  const isPast = status.state === 'Resolved' || isRecovering(status, reading);
   const state =
     service === undefined
       ? `${ready} of ${desired} replicas of ${workload} ${isPast ? 'were' : 'are'} Ready`

@@ -1,24 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The restart of one pod that has stopped being Ready among Ready ones. The live pods are all its evidence. Pure. */
-import { isNotReadyYet, type PodFacts } from '../../../../base/domain/healing.ts';
+import { isOnlyUnready } from '../../../../base/domain/healing.ts';
 import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
 import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { ActionFacts, Precondition, VerifyInput, VerifyResult } from '../../action.ts';
-
-/** If others fail too, or a new process did, the cause is not in this process. */
-export const isOnlyUnready = (pod: PodFacts, peers: readonly PodFacts[]): boolean => {
-  const others = peers.filter(
-    ({ uid, deleting, phase }) =>
-      uid !== pod.uid && !deleting && phase !== 'Failed' && phase !== 'Succeeded',
-  );
-  return (
-    !pod.ready &&
-    !isNotReadyYet(pod) &&
-    pod.containers.every(({ startedAtMs }) => startedAtMs !== null) &&
-    others.length > 0 &&
-    others.every(({ ready, templateHash }) => ready && templateHash === pod.templateHash)
-  );
-};
 
 const isForOutage = ({ evidence }: ActionFacts): boolean => evidence?.detector === UNAVAILABLE;
 

@@ -40,17 +40,17 @@ export const proposal: Omit<Remedy, 'id'> = {
     const { changes: input, incident } = problem;
     const evidence = input?.symptoms.find((each) => !isWarmingUp(each)) ?? input?.symptoms[0];
     if (!input || !incident || !evidence) return [];
-    for (const row of incident.status?.changes?.filter(({ suspect }) => suspect) ?? []) {
+    for (const { change, workload: reached } of problem.suspects ?? []) {
       // A change that came after a revert, such as a value that a deploy wrote again, has not been tried.
       const records = (problem.records ?? []).filter(
-        ({ actedAtMs }) => !(Date.parse(row.time ?? '') > (actedAtMs ?? Infinity)),
+        ({ actedAtMs }) => !(change.atMs > (actedAtMs ?? Infinity)),
       );
       if (wasTried({ ...problem, records }, step)) continue;
-      const workload = healableIn(input.targets).find(({ ref }) => ref.name === row.workload)?.ref;
+      const workload = healableIn(input.targets).find(({ ref }) => ref.name === reached.name)?.ref;
       const revert =
         workload &&
         !isBeingReverted(input, workload) &&
-        proposalFor(input, incident, row, workload);
+        proposalFor(input, incident, change, workload);
       const pod = revert && podFor(input, workload.uid);
       if (!pod) continue;
       const diagnosis = diagnosisOf(incident.metadata.name, evidence);

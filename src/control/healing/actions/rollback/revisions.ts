@@ -23,9 +23,9 @@ import {
 import { managersOf } from '../../../../kubernetes/objects/replica-owner.ts';
 import type { Place } from '../../../gather/reads.ts';
 import { labelled } from '../../../gather/workloads.ts';
-import type { ActionFacts } from '../../action.ts';
 import { CHANGE_CAUSE } from '../../rollout/hand-back.ts';
 import { difference, type PatchOperation, rebased } from './difference.ts';
+import type { VerdictFacts } from './facts.ts';
 
 /** A template that was replaced sooner was one step of a release, such as `set image` before `set env`. */
 const MIN_REVISION_AGE_MS = 60_000;
@@ -204,7 +204,7 @@ const recreateFromTemplate = (raw: unknown, to: Revision): readonly PatchOperati
     : [];
 };
 
-type Records = Partial<Pick<ActionFacts, 'history' | 'record'>>;
+type Records = Partial<Pick<VerdictFacts, 'history' | 'record'>>;
 
 /** Returns whether an earlier rollback has left a revision. Nothing else shows that a StatefulSet is back at one. */
 export const wasRolledBack = (revision: Revision, { history = [], record }: Records): boolean =>
@@ -223,8 +223,8 @@ export const planRollback = ({
   workload: { ref },
   peers = [],
   ...records
-}: Pick<ActionFacts, 'read'> &
-  Partial<Pick<ActionFacts, 'peers'>> &
+}: Pick<VerdictFacts, 'read'> &
+  Partial<Pick<VerdictFacts, 'peers'>> &
   Records & { readonly workload: Pick<WorkloadFacts, 'ref'> }): RollbackPlan | string => {
   const raw = at(read, 'workload');
   const revisions = revisionsOf(listAt(read, 'revisions'), ref.uid);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import type { Incident } from '../../../../../src/api/incident.ts';
+import type { WeighedChange } from '../../../../../src/base/domain/changes/verdict.ts';
 import { planOn } from '../../../../../src/control/healing/plan/candidates.ts';
 import { plansFor } from '../../../../../src/control/healing/plan/planner.ts';
 import type {
@@ -27,20 +27,19 @@ const guess = { ...plan.diagnosis };
 const guessed = remedy('restart', 'Pod', { diagnosis: guess });
 const lastResort = remedy('restart', 'Pod', { isLastResort: true });
 
-const released = (verdict: string) => ({
-  incident: {
-    status: { diagnosis: { release: { verdict } }, changes: [{ suspect: true, type: 'Template' }] },
-  } as Incident,
+const released = (releaseVerdict: Problem['releaseVerdict']) => ({
+  releaseVerdict,
+  suspects: [{ change: { kind: 'Template' } } as WeighedChange],
 });
 
 it.each<[string, readonly Remedy[], Partial<Problem>, string]>([
   ['the order of the policy', [pod, release], {}, 'restart rollback'],
   ['a suspect change', all, {}, 'revert'],
-  ['a suspect release too', all, released('Suspected'), 'revert rollback'],
+  ['a suspect release too', all, released('Suspect'), 'revert rollback'],
   ['a proven release', all, released('Cause'), 'rollback revert'],
   ['a pending verdict', all, released('Pending'), 'restart rollback'],
   ['suspects that are not known yet', all, { changes: {} as ChangeContext }, ''],
-  ['a last resort', [lastResort, release], released('Suspected'), 'rollback restart'],
+  ['a last resort', [lastResort, release], released('Suspect'), 'rollback restart'],
   ['a last resort beside a proven release', [lastResort, release], released('Cause'), 'rollback'],
   ['a guess alone', [guessed], { unconfirmed: [guess] }, 'restart'],
   ['a guess beside a confirmed cause', [guessed, release], { unconfirmed: [guess] }, 'rollback'],
