@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** How a release or a setting can make a program fail. Pure. */
-import { isEdit, isOwnChange, isRestartOnly } from '../change.ts';
+import { isEdit, isOwnChange, isRestartOnly, type ObservedChange } from '../change.ts';
 import {
   hasError,
   isKind,
@@ -12,6 +12,7 @@ import {
 import type { Candidate, Question } from './facts.ts';
 import { touches } from './outage-fit.ts';
 import {
+  AFTER_MS,
   BEFORE_MS,
   beganWithPods,
   isAfterOnset,
@@ -61,6 +62,13 @@ export const isRestartForEdit = (asked: Question): boolean => {
   );
 };
 
+const isInverse = (one: ObservedChange, other: ObservedChange): boolean =>
+  one.fields.some(
+    ({ path, from, to }) =>
+      from !== undefined &&
+      other.fields.some((each) => each.path === path && each.to === from && each.from === to),
+  );
+
 /** Only the last two templates are compared. If both are bad, the last is cleared, and nothing has cleared the first. */
 export const isOneOfReleases = (asked: Question): boolean => {
   const { change, fault } = asked;
@@ -69,7 +77,12 @@ export const isOneOfReleases = (asked: Question): boolean => {
   return templatesWithin(BEFORE_MS.usual, asked)
     .filter((each) => each !== change && each.operation === 'Updated')
     .filter((each) => !isOwnChange(each) && !isRestartOnly(each))
-    .some(({ atMs }) => atMs > change.atMs || beganWithPods(asked, fault));
+    .filter((each) => !isInverse(each, change))
+    .some(
+      ({ atMs }) =>
+        atMs > Math.max(change.atMs, fault.onsetMs) ||
+        (Math.abs(atMs - change.atMs) <= AFTER_MS.reported && beganWithPods(asked, fault)),
+    );
 };
 
 /** A changed response can break its caller, and still have the status 200. It would not spare the other replicas. */
