@@ -8,13 +8,7 @@ import type { HealingAction } from '../../api/healing-action.ts';
 import { actionOf, type HealingPolicy } from '../../api/healing-policy.ts';
 import { policyUidOf } from '../../api/policy-ref.ts';
 import type { Evidence } from '../../base/domain/evidence.ts';
-import {
-  type Diagnosis,
-  diagnosisOf,
-  isStopgap,
-  type Plan,
-  type PodFacts,
-} from '../../base/domain/healing.ts';
+import { type Diagnosis, diagnosisOf, isStopgap, type Plan } from '../../base/domain/healing.ts';
 import { oncePer } from '../../base/domain/once-per.ts';
 import { stackOf } from '../../base/domain/tasks.ts';
 import { WorkerPool } from '../../base/domain/worker-pool.ts';
@@ -27,20 +21,14 @@ import {
   summarise,
 } from '../../kubernetes/objects/healing-action.ts';
 import { modeOf } from '../change/watched-facts.ts';
-import { isUnresolved } from '../incidents/status.ts';
-import { IncidentWriter } from '../incidents/writer.ts';
 import type { ActionRunner } from './action-runner.ts';
 import { unconfirmedLeak } from './actions/restart/single-source.ts';
+import { type LeakingRun, leakingRuns } from './causes/leak-runs.ts';
+import type { Opener } from './causes/opener.ts';
+import { problemKey } from './causes/problems.ts';
 import { fixesInProgress, fixKey } from './decisions.ts';
 import type { EvidenceStore } from './evidence-store.ts';
 import { policyParamsOf } from './gather/action-facts.ts';
-import {
-  leakIncidents,
-  leakKey,
-  nextName,
-  ongoingOf,
-  recurringOf,
-} from './leak-incident/identity.ts';
 import { mayRiskNode } from './node-at-risk.ts';
 import { plansFor } from './plan/planner.ts';
 import type { HealingOptions, HealingPorts } from './ports.ts';
@@ -48,7 +36,7 @@ import { type Refusals, refusalKey, runKey, stopgapKey } from './refusals.ts';
 import type { HealthyVersions } from './revert/healthy-versions.ts';
 import { stateAtRisk } from './state-at-risk.ts';
 import { Submissions } from './submissions.ts';
-import { hasTriggerFor } from './triggers.ts';
+import { ongoingFor } from './workload-history.ts';
 
 /** Refusals that do not apply to the other pods of the workload. */
 const ABOUT_ONE_TARGET: ReadonlySet<string> = new Set([
@@ -85,15 +73,9 @@ const DEADLINE_MS = 5_000;
 export interface HealingParts {
   readonly evidenceStore: EvidenceStore;
   readonly refusals: Refusals;
+  readonly opener: Opener;
   readonly runner: ActionRunner;
   readonly versions?: HealthyVersions | undefined;
-}
-
-/** One container run that leaks, identified by the restart count that the API server reports. */
-interface LeakingRun {
-  readonly evidence: Evidence;
-  readonly pod: PodFacts;
-  readonly restartCount: number;
 }
 
 const hasStopgap = oncePer(({ spec }: HealingPolicy): boolean =>
@@ -117,27 +99,20 @@ const atApprovalLimit = (records: Iterable<HealingAction>): readonly string[] =>
     .map(([uid]) => uid);
 };
 
-/** Turns evidence into Incidents and HealingActions. Runs only on the leader. */
+/** Heals leaking pods, the most urgent first. Runs only on the leader. */
 export class HealingController {
   readonly #ports: HealingPorts;
   readonly #options: HealingOptions;
   readonly #parts: HealingParts;
-  readonly #incidents: IncidentWriter;
   readonly #submissions: Submissions;
   readonly #workers: WorkerPool;
   /** Queued and running policies by `namespace/uid`, as of the newest round. */
   readonly #due = new Map<string, QueuedPolicy>();
-  /** Caches the leaking runs of each policy for one version of its evidence. */
-  readonly #leaking = new WeakMap<
-    WatchedPolicy,
-    { version: number; runs: readonly LeakingRun[] }
-  >();
 
   constructor(ports: HealingPorts, options: HealingOptions, parts: HealingParts) {
     this.#ports = ports;
     this.#options = options;
     this.#parts = parts;
-    this.#incidents = new IncidentWriter(ports);
     this.#submissions = new Submissions(ports, parts);
     this.#workers = new WorkerPool(ports.clock, { workers: WORKERS, deadlineMs: DEADLINE_MS });
   }
@@ -185,10 +160,8 @@ export class HealingController {
     if (hasStopgap(watched.policy)) return true;
     const { state } = this.#ports;
     const inProgress = fixesInProgress(state.actions(namespace));
-    const known = leakIncidents(state.incidents(namespace));
-    return this.#runs(watched).some(
-      ({ evidence }) =>
-        !inProgress.has(fixKey(evidence)) || !known.get(leakKey(evidence))?.some(isUnresolved),
+    return leakingRuns(this.#parts.evidenceStore, watched).some(
+      ({ evidence }) => !inProgress.has(fixKey(evidence)) || !ongoingFor(state, evidence),
     );
   }
 
@@ -227,43 +200,16 @@ export class HealingController {
     this.#ports.log.error('a healing pass failed', { entity, error: stackOf(error) });
   }
 
-  #runs(watched: WatchedPolicy): readonly LeakingRun[] {
-    const version = this.#parts.evidenceStore.versionOf(watched.policy.metadata.uid);
-    const before = this.#leaking.get(watched);
-    if (before?.version === version) return before.runs;
-    const runs = this.#findRuns(watched);
-    this.#leaking.set(watched, { version, runs });
-    return runs;
-  }
-
-  #findRuns({ policy, targets }: WatchedPolicy): readonly LeakingRun[] {
-    const firing = this.#parts.evidenceStore
-      .firing(policy.metadata.uid)
-      .filter((evidence) => evidence.symptom === undefined && hasTriggerFor(policy, evidence));
-    const uids = new Set(firing.map(({ subject }) => subject.pod.uid));
-    const subjects = targets.pods.filter(({ pod }) => uids.has(pod.facts.uid));
-    const pods = new Map(subjects.map(({ pod }) => [pod.facts.uid, pod.facts]));
-    return firing.flatMap((evidence) => {
-      const { pod, container, workload } = evidence.subject;
-      const facts = pods.get(pod.uid);
-      const restartCount = facts?.containers.find(({ name }) => name === container)?.restartCount;
-      if (facts === undefined || restartCount === undefined || workload === null) return [];
-      // Evidence counts only once the API server reports the same container run.
-      const isThisRun = (evidence.measures['restartCount'] ?? restartCount) === restartCount;
-      return isThisRun ? [{ evidence, pod: facts, restartCount }] : [];
-    });
-  }
-
   async #healPolicy(watched: WatchedPolicy, signal: AbortSignal): Promise<void> {
     const { policy } = watched;
     const inProgress = fixesInProgress(this.#ports.state.actions(policy.metadata.namespace));
     // A pod that is being replaced by Homeostat still makes the others wait.
-    const runs = this.#runs(watched).filter(
+    const runs = leakingRuns(this.#parts.evidenceStore, watched).filter(
       ({ pod, evidence }) => !pod.deleting || inProgress.has(fixKey(evidence)),
     );
     const diagnoses: Diagnosis[] = [];
-    for (const own of Map.groupBy(runs, ({ evidence }) => leakKey(evidence)).values()) {
-      const incident = await this.#ensureIncident(policy, own);
+    for (const own of Map.groupBy(runs, ({ evidence }) => problemKey(evidence)).values()) {
+      const incident = await this.#incidentOf(policy, own);
       const workload = own[0]?.evidence.subject.workload;
       if (incident !== null && workload && !isOnlyWatched(workload))
         diagnoses.push(...own.map(({ evidence }) => diagnosisOf(incident, evidence)));
@@ -380,26 +326,12 @@ export class HealingController {
     return !ABOUT_ONE_TARGET.has(refusal.reason) && refusal.remedy?.isRequired !== true;
   }
 
-  /** Returns the name of the Incident that the runs of one leak belong to; `null` if it could not be created. */
-  async #ensureIncident(
-    policy: HealingPolicy,
-    runs: readonly LeakingRun[],
-  ): Promise<string | null> {
-    const { state, clock } = this.#ports;
-    const { namespace } = policy.metadata;
-    const [{ evidence, restartCount }] = runs as [LeakingRun];
-    const earlier = leakIncidents(state.incidents(namespace)).get(leakKey(evidence)) ?? [];
-    const pods = runs.map(({ pod }) => pod);
-    const found =
-      ongoingOf(earlier, state.actions(namespace)) ?? recurringOf(earlier, pods, clock.wallMs());
-    if (found !== undefined) return found.metadata.name;
-    const diagnosis = diagnosisOf(nextName(evidence, earlier), evidence);
-    const isOpened = await this.#incidents.open({
-      kind: 'trigger',
-      policy,
-      diagnosis,
-      restartCount,
-    });
-    return isOpened ? diagnosis.incident : null;
+  /** Returns the name of a leak's Incident, without waiting for the pass that would open it; `null` if that fails. */
+  async #incidentOf(policy: HealingPolicy, runs: readonly LeakingRun[]): Promise<string | null> {
+    const symptoms = runs.map(({ evidence }) => evidence) as [Evidence, ...Evidence[]];
+    return (
+      ongoingFor(this.#ports.state, symptoms[0])?.metadata.name ??
+      this.#parts.opener.open({ disturbance: null, symptoms }, policy)
+    );
   }
 }

@@ -9,9 +9,10 @@ import type { Evidence } from '../../base/domain/evidence.ts';
 import { oncePer } from '../../base/domain/once-per.ts';
 import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
 import { isOpen, isStopgapRecord } from '../../kubernetes/objects/healing-action.ts';
+import { openedFor, problemKey } from './causes/problems.ts';
 import type { EvidenceStore } from './evidence-store.ts';
-import { leakIncidents, leakKey, ongoingOf } from './leak-incident/identity.ts';
 import { type Refusals, runKey } from './refusals.ts';
+import { ongoingFor } from './workload-history.ts';
 
 /** Provides the decisions about symptoms. */
 interface SymptomDecisions {
@@ -99,12 +100,12 @@ export class Decisions {
   /** Returns the Incident of a leak that fires in a container, or has shown there. */
   #incidentOf(evidence: Evidence): Incident | null {
     const { namespace, uid } = evidence.subject.pod;
-    const all = leakIncidents(this.#state.incidents(namespace)).get(leakKey(evidence)) ?? [];
+    const all = openedFor(this.#state.incidents(namespace), namespace, problemKey(evidence));
     const hasShown = ({ status }: Incident): boolean =>
       status?.occurrences?.containers?.some(
         ({ podUid, run }) => podUid === uid && run !== undefined,
       ) === true;
-    const ongoing = evidence.firing ? ongoingOf(all, this.#state.actions(namespace)) : undefined;
+    const ongoing = evidence.firing ? ongoingFor(this.#state, evidence) : undefined;
     return ongoing ?? all.findLast(hasShown) ?? null;
   }
 }

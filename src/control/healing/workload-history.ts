@@ -3,11 +3,13 @@
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { Incident } from '../../api/incident.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
 import { oncePer } from '../../base/domain/once-per.ts';
 import { isBatch } from '../../base/domain/workloads/batch.ts';
 import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
 import type { PodContainer } from '../incidents/occurrences.ts';
 import type { WorkloadHistory } from './causes/ending.ts';
+import { ongoingOf, openedFor, problemKey } from './causes/problems.ts';
 
 const byWorkload = oncePer(
   (actions: readonly HealingAction[]): ReadonlyMap<string, readonly HealingAction[]> =>
@@ -31,13 +33,13 @@ export const actionsOn = (
 /** A ConfigMap that was edited more recently has ended no symptom yet. */
 const UNREAD_MS = 30_000;
 
-/** Returns what has happened to each workload that can be healed in the namespace of an Incident, or to its CronJob. */
+/** Returns what has happened to each workload that can be healed in the namespace of an Incident, or only to its own for a Job or a leak. */
 export const historiesIn = (
   state: ClusterState,
-  { metadata: { namespace }, spec: { subject } }: Incident,
+  { metadata: { namespace }, spec: { subject, since } }: Incident,
   nowMs: UnixMs,
 ): readonly WorkloadHistory[] =>
-  (isBatch(subject.workload)
+  (isBatch(subject.workload) || since === undefined
     ? [{ ref: { ...subject.workload, namespace } }]
     : state.workloads(namespace)
   ).map(({ ref }) => ({
@@ -76,4 +78,11 @@ export const containersOf = (
   return [...new Map(pods.map(({ facts }) => [facts.uid, facts])).values()]
     .filter(({ namespace }) => namespace === metadata.namespace)
     .flatMap((pod) => pod.containers.map((container) => ({ pod, container })));
+};
+
+/** Returns the unresolved Incident that was opened for the problem of some evidence. */
+export const ongoingFor = (state: ClusterState, evidence: Evidence): Incident | undefined => {
+  const { namespace } = evidence.subject.pod;
+  const all = openedFor(state.incidents(namespace), namespace, problemKey(evidence));
+  return ongoingOf(all, (each) => actionsFor(state, each));
 };

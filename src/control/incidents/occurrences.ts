@@ -71,7 +71,7 @@ export const hasRolledBack = (record: HealingAction): boolean =>
   actionIdOf(record) === 'rollback' && hasActed(record);
 
 /** Returns whether a rollback may still be removing pods at a time. Its verification begins when the last one is terminating. */
-export const isRollingBack = (record: HealingAction, atMs: UnixMs): boolean => {
+const isRollingBack = (record: HealingAction, atMs: UnixMs): boolean => {
   const { verification, finishedAt = '' } = record.status ?? {};
   const endMs = verification
     ? Date.parse(verification.startedAt) + TERMINATION_MS
@@ -150,6 +150,8 @@ class Tally {
         template: first === undefined ? '' : (own?.templateHash ?? ''),
       }),
     };
+    // The only pod may have lost its hash before the first report.
+    if (this.#isLeak && this.totals.template === '') this.totals.template = own?.templateHash ?? '';
     const stored = incident.status?.occurrences
       ? (this.totals.containers ?? [])
       : firstEntries(input, first);
@@ -170,7 +172,12 @@ class Tally {
   }
 
   /** Counts the runs of a container from `first` to `last` as having the problem, unless they are counted already. */
-  #withRuns(entry: CountedContainer, { pod }: PodContainer, first: number, last: number) {
+  #withRuns(
+    entry: CountedContainer,
+    { pod }: { pod: { name: string } },
+    first: number,
+    last: number,
+  ) {
     const { totals } = this;
     const added = last - Math.max(first - 1, entry.run ?? -1);
     if (added <= 0 || (!this.#isLeak && entry.run !== undefined)) return entry;
@@ -214,6 +221,19 @@ class Tally {
     this.entries.set(keyOf(found), this.#withRuns(entry, found, restartCount, restartCount));
   }
 
+  /** Counts the run for which a pod is being replaced, which may have left before any report saw it leak. */
+  countTarget({ spec: { target, cause } }: HealingAction): void {
+    const key = containerKey(target.uid, target.container);
+    const run = Number(cause.measures['restartCount'] ?? 0);
+    const entry = this.entries.get(key) ?? {
+      podUid: target.uid,
+      name: target.container,
+      ends: run,
+    };
+    if (entry.run === undefined && this.entries.size < MAX.containers)
+      this.entries.set(key, this.#withRuns(entry, { pod: target }, run, run));
+  }
+
   /** Counts the replacement of a pod that has left, and drops its entry when no HealingAction is at work on it. */
   countDeparture(key: string, entry: CountedContainer): void {
     const { totals } = this;
@@ -242,6 +262,12 @@ const tallyOf = (input: CountInput): Tally => {
   const { incident, containers, showing, actions } = input;
   const tally = new Tally(input);
   const present = new Map(containers.map((each) => [keyOf(each), each]));
+  const replacing = actions.filter(
+    (each) =>
+      each.spec.incidentRef.name === incident.metadata.name && isOpen(each) && replacesPod(each),
+  );
+  for (const each of replacing)
+    if (!each.spec.cause.since && hasActed(each)) tally.countTarget(each);
   for (const [key, entry] of tally.entries) {
     const found = present.get(key);
     if (found !== undefined) tally.countEnds(found);
@@ -249,9 +275,8 @@ const tallyOf = (input: CountInput): Tally => {
       tally.countDeparture(key, tally.entries.get(key) ?? entry);
   }
   // The diagnosis may blame another pod than the one with the strongest symptom.
-  const blamed = actions
-    .filter(({ spec }) => spec.cause.since && spec.incidentRef.name === incident.metadata.name)
-    .filter((each) => isOpen(each) && replacesPod(each))
+  const blamed = replacing
+    .filter(({ spec }) => spec.cause.since)
     .flatMap(
       ({ spec: { target } }) => present.get(containerKey(target.uid, target.container)) ?? [],
     );

@@ -21,7 +21,3 @@ export const isRecent = ({ status }: Incident, nowMs: UnixMs, buildUpMs = 0): bo
   const quietMs = Math.max(QUIET.leastMs, QUIET.periods * Math.max(periodMs(status), buildUpMs));
   return nowMs - Date.parse(status.closedAt ?? '') < quietMs;
 };
-
-/** Returns whether a Resolved Incident opens again when its problem shows in a pod with this template. */
-export const isRecurrence = (incident: Incident, template: string, nowMs: UnixMs): boolean =>
-  incident.status?.occurrences?.template === template && isRecent(incident, nowMs);

@@ -20,11 +20,11 @@ import type { ActionFacts } from '../../control/healing/action.ts';
 import { ActionRunner } from '../../control/healing/action-runner.ts';
 import { Availability } from '../../control/healing/availability/availability.ts';
 import { RootCauseController } from '../../control/healing/causes/causes.ts';
+import { Opener } from '../../control/healing/causes/opener.ts';
 import { ChangeTracker } from '../../control/healing/changes/tracker.ts';
 import { HealingController } from '../../control/healing/controller.ts';
 import { Decisions } from '../../control/healing/decisions.ts';
 import { EvidenceStore } from '../../control/healing/evidence-store.ts';
-import { leakIncidentTasks } from '../../control/healing/leak-incident/tasks.ts';
 import { OrphanedPods } from '../../control/healing/orphaned-pods.ts';
 import { Refusals } from '../../control/healing/refusals.ts';
 import { ResourceMetricsPoll } from '../../control/healing/resource-metrics-poll.ts';
@@ -155,6 +155,7 @@ export class Loop {
       versions: this.#versions,
       evidenceStore: this.#evidenceStore,
       refusals: this.#refusals,
+      opener: new Opener(ports),
       runner: this.#runner,
     };
     this.#changes = new ChangeTracker(ports, this.#versions !== undefined);
@@ -304,12 +305,6 @@ export class Loop {
     const plots = this.#options.storesPlots === true ? new IncidentPlots(ports) : null;
     const sources = new SourceController(ports, this.#options, this.#refusals);
     return new BackgroundTasks(ports, [
-      (watched) =>
-        leakIncidentTasks(
-          ports,
-          { evidenceStore: this.#evidenceStore, refusals: this.#refusals },
-          watched,
-        ),
       (watched) => groups.incidentTasks(watched),
       () => holdIncidents.tasks(),
       () => unwatchedTasks(ports),

@@ -78,6 +78,21 @@ describe('a leak in the program', () => {
     expect(status()).toMatchObject({ needsCodeFixSince, occurrences: { oomKills: 0 } });
   });
 
+  it('is counted and shown although each pod is evicted before the next report', async () => {
+    const policy = { targets: [{ name: 'web', kind: 'StatefulSet', resourceName: 'web' }] };
+    world = new LoopWorld({ policy, kind: 'StatefulSet', sampleMs: 1_000, roundMs: 5_000 });
+    states = [];
+    for (const [at, pod] of pods().slice(0, 2).entries()) {
+      world.leak(pod);
+      await until(() => world.evicted().length > at && status()?.state === 'Resolved');
+    }
+    expect(await resolved()).toMatchObject({
+      outcome: 'Healed',
+      evidence: [{ classification: 'leak' }],
+      occurrences: { count: 2, pods: 2, replacements: 2 },
+    });
+  });
+
   it('says that the replacement came after a kill', async () => {
     open('Observe');
     await until(() => kills() === 1);

@@ -61,9 +61,13 @@ export const isOnlyReportedByCallers = (found: Fault): boolean =>
 export const isFinding = ({ symptoms: [first] }: Fault): boolean =>
   isConcurrencyDetector(first.detector);
 
+/** Returns whether a fault is a leak, whose symptoms are the container runs in which it shows. */
+export const isLeaking = ({ symptoms: [first] }: Fault): boolean => first.symptom === undefined;
+
 /** Returns whether the workload that a case is about is known to be where the fault is. */
 export const isAtCause = (found: Fault): boolean =>
   isFinding(found) ||
+  isLeaking(found) ||
   (found.disturbance !== null &&
     isSure(found.disturbance) &&
     isRootOf(found.disturbance, workloadUidOf(found)));
@@ -122,6 +126,8 @@ export const blockersOf = (evidence: Evidence): readonly string[] => {
 
 const causeOf = (each: Evidence, all: readonly Disturbance[]): Disturbance | string => {
   const [uid, sinceMs] = [subjectKey(each), beganAtMs(each)];
+  if (each.symptom === undefined)
+    return [each.detector, each.subject.workload?.uid, each.subject.container].join('/');
   if (isConcurrencyDetector(each.detector))
     return [each.subject.pod.namespace, each.detector, ...blockersOf(each)].join('/');
   // The failures of a workload that also leaks belong to the fault of its callee.

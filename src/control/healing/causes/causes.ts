@@ -8,9 +8,7 @@ import { policyUidOf } from '../../../api/policy-ref.ts';
 import type { MonoMs } from '../../../base/domain/clock.ts';
 import { isConcurrencyDetector } from '../../../base/domain/deadlock.ts';
 import { type Disturbance, isRootOf, isSure } from '../../../base/domain/disturbance.ts';
-import { beganAtMs, type Evidence, subjectKey } from '../../../base/domain/evidence.ts';
-import { hashName } from '../../../base/domain/hash-name.ts';
-import { diagnosisOf } from '../../../base/domain/healing.ts';
+import { type Evidence, subjectKey } from '../../../base/domain/evidence.ts';
 import type { NamespaceQueue } from '../../../base/domain/namespace-queue.ts';
 import { oncePer } from '../../../base/domain/once-per.ts';
 import { suspicionOf } from '../../../base/domain/release.ts';
@@ -19,7 +17,13 @@ import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import { isSameStatus } from '../../../kubernetes/client/write-status.ts';
 import { isOpen, isSuspending } from '../../../kubernetes/objects/healing-action.ts';
 import { symptomUidOf } from '../../incidents/new-incident.ts';
-import { actionNames, isGivenUp, isUnresolved } from '../../incidents/status.ts';
+import {
+  actionNames,
+  type IncidentReport,
+  isGivenUp,
+  isUnresolved,
+  mergedInto,
+} from '../../incidents/status.ts';
 import { isOfTrigger } from '../../incidents/text/facts.ts';
 import { IncidentWriter } from '../../incidents/writer.ts';
 import { concluded } from '../changes/concluded.ts';
@@ -31,16 +35,19 @@ import type { HealingParts } from '../controller.ts';
 import { VerdictReader } from '../gather/release-verdict.ts';
 import { type Offer, type Policies, Proposals } from '../plan/proposals.ts';
 import type { HealingOptions, HealingPorts } from '../ports.ts';
+import { runKey } from '../refusals.ts';
 import { Submissions } from '../submissions.ts';
 import { hasTriggerFor } from '../triggers.ts';
 import { actionsFor, actionsOn, containersOf, historiesIn } from '../workload-history.ts';
-import { type Fault, type FaultCase, namespaceOf, symptomsIn, workloadUidOf } from './cases.ts';
+import { type FaultCase, namespaceOf, workloadUidOf } from './cases.ts';
 import { updateDiagnosis, updateGroupDiagnosis } from './diagnosis.ts';
-import { endingOf } from './ending.ts';
+import { type Ending, endingOf } from './ending.ts';
+import { leakFactsOf, leakingRuns } from './leak-runs.ts';
+import { leakReport } from './leak-status.ts';
 import { isNodeLoss, isOutage, withMissingPods, withSuccessor } from './outages.ts';
 import { isLeak, symptomKey } from './problems.ts';
 import { NO_MEMORY, type Opening, reconcile } from './reconcile.ts';
-import { ofOccurrence, recurringOf, reopened, supersedesEscalation } from './recurrence.ts';
+import { ofOccurrence, supersedesEscalation } from './recurrence.ts';
 import { SharedCauses } from './shared-causes.ts';
 import { caseReport, inhibitedBy } from './status.ts';
 import type { Observations, Update } from './update.ts';
@@ -71,8 +78,8 @@ const withSuspects = (found: FaultCase, weighing: Weighing | undefined): FaultCa
 };
 
 /**
- * Opens one Incident at the root cause of a set of symptoms, and proposes the next step there. It runs on the leader,
- * concurrently with the control loop, and sends no queries while no symptom fires.
+ * Keeps the Incidents of all triggers, one for each fault, and proposes the next step at a root cause. It runs on the
+ * leader, concurrently with the control loop, and sends no queries while no symptom fires.
  */
 export class RootCauseController {
   readonly #ports: HealingPorts;
@@ -169,6 +176,9 @@ export class RootCauseController {
     const seen = await this.#observe(watched, policies);
     const { cases, members, openings, updates, memory } = reconcile(seen, this.#memory);
     [this.#cases, this.#memory] = [cases, memory];
+    const { refusals, evidenceStore } = this.#parts;
+    const runs = [...policies.keys()].flatMap((uid) => evidenceStore.firing(uid)).map(runKey);
+    refusals.retain(new Set([...seen.incidents.map(({ metadata }) => metadata.name), ...runs]));
     const tasks: readonly Task[] = [
       ...openings.map((each) => ({
         namespace: namespaceOf(each),
@@ -202,8 +212,19 @@ export class RootCauseController {
     await clock.sleep(0);
     const byNamespace = Map.groupBy(watched, ({ policy }) => policy.metadata.namespace);
     const evidenceOf = oncePer((own: readonly WatchedPolicy[]) => symptomsOf(own, 'of'));
+    const { evidenceStore } = this.#parts;
+    const leaking = watched
+      .flatMap((each) => leakingRuns(evidenceStore, each))
+      .flatMap(({ pod, evidence }) => (pod.deleting ? [] : evidence));
     return {
-      firing,
+      firing: [...firing, ...leaking],
+      leakFactsOf: (incident) =>
+        leakFactsOf(
+          state,
+          evidenceStore,
+          byNamespace.get(incident.metadata.namespace) ?? [],
+          incident,
+        ),
       disturbances,
       incidents: state.incidents(),
       groups: state.violations(),
@@ -240,50 +261,12 @@ export class RootCauseController {
     );
   }
 
-  #templateOf({ subject }: Evidence): string {
-    return this.#ports.state.pod(subject.pod.uid)?.facts.templateHash ?? '';
+  async #open(opening: Opening, policies: Policies): Promise<void> {
+    const policy = policies.get(opening.symptoms[0].trigger.policyUid)?.policy;
+    if (policy !== undefined) await this.#parts.opener.open(opening, policy);
   }
 
-  #reopen(incident: Incident, found: Fault): Promise<void> {
-    const symptoms = symptomsIn(incident.metadata.namespace, found);
-    const template = this.#templateOf(symptoms[0] ?? found.symptoms[0]);
-    const nowMs = this.#ports.clock.wallMs();
-    return this.#incidents.report(incident, reopened(incident, symptoms, template, nowMs));
-  }
-
-  /** Reopens the Incident of a recurring fault, or creates one. Its name is derived from the onset, so a retry cannot create a duplicate. */
-  async #open({ cause, follows = [], ...found }: Opening, policies: Policies): Promise<void> {
-    const [first] = found.symptoms;
-    const { state, clock } = this.#ports;
-    const policy = policies.get(first.trigger.policyUid)?.policy;
-    if (policy === undefined) return;
-    const { pod, workload, container } = first.subject;
-    const about = cause ?? workload;
-    const closed = state
-      .incidents(pod.namespace)
-      .filter((each) => each.spec.subject.workload.uid === about?.uid && !isUnresolved(each));
-    const recurring = recurringOf(closed, found, this.#templateOf(first), clock.wallMs());
-    if (recurring) return this.#reopen(recurring, found);
-    const name = hashName(about?.name ?? pod.name, [
-      subjectKey(first),
-      beganAtMs(first),
-      closed.length + follows.filter(({ spec }) => spec.subject.workload.uid === about?.uid).length,
-      // A symptom of the same workload may have begun at the same time.
-      ...(isConcurrencyDetector(first.detector) ? [first.detector] : []),
-    ]);
-    const restartCount =
-      state.pod(pod.uid)?.facts.containers.find((each) => each.name === container)?.restartCount ??
-      0;
-    await this.#incidents.open({
-      kind: 'trigger',
-      policy,
-      diagnosis: diagnosisOf(name, first),
-      restartCount,
-      cause,
-    });
-  }
-
-  /** A quorum group and a leak have controllers of their own. This only adds the affected workloads to their Incidents. */
+  /** A quorum group and a leak need no diagnosis. This adds the affected workloads to their Incidents. */
   async #addVictims(incident: Incident | Violation, cases: readonly FaultCase[]): Promise<void> {
     const { status, metadata } = incident;
     if (status === undefined || !isUnresolved(incident)) return;
@@ -313,12 +296,52 @@ export class RootCauseController {
 
   async #update(update: Update, policies: Policies, signal: AbortSignal): Promise<void> {
     const { state, clock } = this.#ports;
+    const { refusals, opener } = this.#parts;
+    const { incident, found, leak, recovery, clearedMs, duplicateOf } = update;
+    const { namespace } = incident.metadata;
+    if (duplicateOf) return this.#incidents.report(incident, mergedInto(duplicateOf.metadata));
+    if (
+      found?.incident === incident &&
+      incident.status?.occurrences &&
+      supersedesEscalation(incident, found)
+    )
+      return opener.reopen(incident, found);
+    const isEnding =
+      found === null &&
+      recovery.state === 'Clear' &&
+      !actionsFor(state, incident).some((each) => isOpen(each) || isSuspending(each));
+    if (isEnding) await this.#edits.catchUp(namespace, clearedMs);
+    const counted = leak ? { ...incident, status: leak.status } : incident;
+    const ending = () => endingOf(counted, historiesIn(state, incident, clock.wallMs()), clearedMs);
+    const refusalOf = (evidence: Evidence) => refusals.forDisplay(runKey(evidence));
+    const report = leak
+      ? leakReport({ incident, leak, recovery, ending, refusalOf })
+      : await this.#respond(update, ending, policies, signal);
+    if (report === null) return;
+    const listed = report.diagnosis ? {} : changesBefore(state, incident);
+    // A notification that was recorded meanwhile would make the write fail with a conflict.
+    const newest = state
+      .incidents(namespace)
+      .find(
+        ({ metadata, status }) =>
+          metadata.uid === incident.metadata.uid &&
+          isSameStatus({ ...status, notices: {} }, { ...incident.status, notices: {} }),
+      );
+    await this.#incidents.report(newest ?? incident, { ...report, ...listed });
+  }
+
+  /** Proposes the next step for a fault of a whole workload, and returns the report on it. */
+  async #respond(
+    update: Update,
+    ending: () => Ending,
+    policies: Policies,
+    signal: AbortSignal,
+  ): Promise<IncidentReport> {
+    const { state, clock } = this.#ports;
     const { refusals } = this.#parts;
     const { incident, found } = update;
     const { name, namespace } = incident.metadata;
     const own = found?.incident === incident ? found : undefined;
-    if (own && incident.status?.occurrences && supersedesEscalation(incident, own))
-      return this.#reopen(incident, own);
     const all = actionsFor(state, incident);
     const actions = ofOccurrence(incident, all);
     const suspicion = suspicionOf(found?.disturbance, found?.symptoms ?? []);
@@ -334,18 +357,12 @@ export class RootCauseController {
     ) {
       await this.#submissions.submit(offer.policy, plan, signal, later);
     }
-    const isEnding =
-      found === null &&
-      update.recovery.state === 'Clear' &&
-      !actions.some((each) => isOpen(each) || isSuspending(each));
-    if (isEnding) await this.#edits.catchUp(namespace, update.clearedMs);
     const report = caseReport({
       ...update,
       actions,
       podsOf: ({ uid }) => state.podsOf(uid),
       containers: containersOf(state, incident),
-      ending: () =>
-        endingOf(incident, historiesIn(state, incident, clock.wallMs()), update.clearedMs),
+      ending,
       workloadActions: actionsOn(state, namespace, incident.spec.subject.workload.uid),
       refusal: refusals.of(name),
       nowMs: clock.wallMs(),
@@ -353,15 +370,6 @@ export class RootCauseController {
       weighing,
       ladder: own === undefined ? 'none' : ladderOf(offer),
     });
-    const listed = report.diagnosis ? {} : changesBefore(state, incident);
-    // A notification that was recorded meanwhile would make the write fail with a conflict.
-    const newest = state
-      .incidents(namespace)
-      .find(
-        ({ metadata, status }) =>
-          metadata.uid === incident.metadata.uid &&
-          isSameStatus({ ...status, notices: {} }, { ...incident.status, notices: {} }),
-      );
-    await this.#incidents.report(newest ?? incident, { ...report, ...listed, ...actionNames(all) });
+    return { ...report, ...actionNames(all) };
   }
 }

@@ -13,11 +13,16 @@ import type { UnixMs } from '../../../base/domain/clock.ts';
 import { FROM_OUTSIDE, isOfChange } from '../../../base/domain/disturbance.ts';
 import type { PodFacts } from '../../../base/domain/healing.ts';
 import { isBatch } from '../../../base/domain/workloads/batch.ts';
-import { actedOn, actionIdOf, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
+import {
+  actedOn,
+  actionIdOf,
+  isStopgapRecord,
+  phaseOf,
+} from '../../../kubernetes/objects/healing-action.ts';
 import { symptomUidOf } from '../../incidents/new-incident.ts';
 import { hasActed, hasRolledBack, occurredAtMs } from '../../incidents/occurrences.ts';
 import { isOfRequests, RECOVERY_LAG_MS } from './cases.ts';
-import { isConfirmed, problemsOf } from './problems.ts';
+import { isConfirmed, isLeak, problemsOf, type Recovery } from './problems.ts';
 
 /** What has happened to one workload. */
 export interface WorkloadHistory {
@@ -35,6 +40,8 @@ export interface Ending {
   /** `undefined` is stored as NoLongerObserved, with the doubt FixUnknown. */
   readonly outcome: IncidentOutcome | undefined;
   readonly outcomeDoubt?: IncidentStatus['outcomeDoubt'];
+  /** Set if the problem was in single pods, and those are gone. */
+  readonly reason?: 'SubjectGone';
   /** What ended the fault, or why that is not known. */
   readonly cause: string;
 }
@@ -53,6 +60,8 @@ const POD_DELAY_MS = 900_000;
 const SLACK_MS = 15_000;
 /** What the kills and the full memory of a leak are diagnosed as. */
 const OF_LEAKS = ['Crash', 'Memory', 'Silent', 'Unavailable'];
+/** The changes that can end a leak. */
+const OF_PROGRAM: readonly ChangeKind[] = ['Template', 'ConfigMap', 'Flag'];
 /** These outages cannot pass, and their fix may be an object that is never read, such as a Secret. */
 const LASTING = ['ConfigMissing', 'ServiceAccountMissing', 'ServiceSelector', 'ServicePort'];
 
@@ -64,21 +73,51 @@ const actedMs = ({ status }: HealingAction): UnixMs => Date.parse(status?.actedA
 
 const finishedMs = ({ status }: HealingAction): UnixMs => Date.parse(status?.finishedAt ?? '');
 
-const ours = (incident: Incident, { actions }: WorkloadHistory, clearedMs: UnixMs): Candidate[] =>
-  actions.filter(hasActed).flatMap((each) => {
-    const { spec, status } = incident;
-    const isOwn = status?.actions?.includes(each.metadata.name) === true;
-    const isOfCrashes = spec.detector === 'CrashLoop';
-    const isOutlasted =
-      (isOwn || isOfCrashes ? finishedMs(each) : actedMs(each)) < clearedMs - DELAY_MS;
-    if (isOutlasted || finishedMs(each) < occurredAtMs(incident)) return [];
-    // A restart for a leak is no reason why an unrelated fault has ended.
-    const fits = isOwn || isOfCrashes || OF_LEAKS.includes(status?.diagnosis?.cause?.kind ?? '');
-    const helped = hasRolledBack(each)
-      ? each.status?.reason !== 'Ineffective'
-      : fits && phaseOf(each) !== 'Failed';
-    return { outcome: helped ? 'Healed' : undefined, cause: `the ${describeAction(each)} helped` };
-  });
+/** The program needed a fix, and none of its pods is left. Restarts only gained time until then. */
+const isProgramReplaced = ({ status }: Incident, { pods }: WorkloadHistory): boolean =>
+  status?.needsCodeFixSince !== undefined &&
+  pods.every(({ templateHash }) => templateHash !== status.occurrences?.template);
+
+/** Lists the pods that had a leak, and are still there. */
+const leakedIn = ({ status }: Incident, { pods }: WorkloadHistory) =>
+  (status?.occurrences?.containers ?? []).filter(
+    ({ podUid, run }) => run !== undefined && pods.some(({ uid }) => uid === podUid),
+  );
+
+/** A leak is in single pods, so a restart ends it only if it takes the last one that leaks. */
+const mayCure = (incident: Incident, history: WorkloadHistory, record: HealingAction): boolean => {
+  if (!hasActed(record) || isStopgapRecord(record)) return false;
+  if (!isLeak(incident) || hasRolledBack(record)) return true;
+  const { removedBy, lastKilledAt = '' } = incident.status?.occurrences ?? {};
+  return (
+    removedBy === 'Homeostat' &&
+    !isProgramReplaced(incident, history) &&
+    leakedIn(incident, history).every(
+      ({ run = 0, ends }) => ends > run && !(Date.parse(lastKilledAt) > actedMs(record)),
+    )
+  );
+};
+
+const ours = (incident: Incident, history: WorkloadHistory, clearedMs: UnixMs): Candidate[] =>
+  history.actions
+    .filter((each) => mayCure(incident, history, each))
+    .flatMap((each) => {
+      const { spec, status } = incident;
+      const isOwn = status?.actions?.includes(each.metadata.name) === true;
+      const isOfCrashes = spec.detector === 'CrashLoop';
+      const isOutlasted =
+        (isOwn || isOfCrashes ? finishedMs(each) : actedMs(each)) < clearedMs - DELAY_MS;
+      if (isOutlasted || finishedMs(each) < occurredAtMs(incident)) return [];
+      // A restart for a leak is no reason why an unrelated fault has ended.
+      const fits = isOwn || isOfCrashes || OF_LEAKS.includes(status?.diagnosis?.cause?.kind ?? '');
+      const helped = hasRolledBack(each)
+        ? each.status?.reason !== 'Ineffective'
+        : fits && phaseOf(each) !== 'Failed';
+      return {
+        outcome: helped ? 'Healed' : undefined,
+        cause: `the ${describeAction(each)} helped`,
+      };
+    });
 
 const logged = (
   incident: Incident,
@@ -92,6 +131,7 @@ const logged = (
   // A rollback may write under the field manager of the release. A quota reaches every workload.
   const isIrrelevant = (each: WorkloadChange): boolean =>
     isOwnChange(each) ||
+    (isLeak(incident) && !OF_PROGRAM.includes(each.kind)) ||
     (each.kind === 'Quota' && outage === undefined) ||
     (each.kind === 'Template' &&
       rollbacks.some((record) => Math.abs(actedMs(record) - each.atMs) <= SLACK_MS));
@@ -138,6 +178,15 @@ const unlogged = (
   return isReplaced
     ? [{ outcome: 'FixedBySomeone', cause: 'the affected pods were replaced' }]
     : [];
+};
+
+/** The proof that a leak is over may take longer than HealingActions are kept, so its Incident records who removed its pods. */
+const recorded = (incident: Incident, history: WorkloadHistory): Candidate[] => {
+  if (leakedIn(incident, history).length > 0) return [];
+  return incident.status?.occurrences?.removedBy === 'Homeostat' &&
+    !isProgramReplaced(incident, history)
+    ? [{ outcome: 'Healed', cause: 'Homeostat replaced the leaking pod' }]
+    : [{ outcome: 'FixedBySomeone', cause: 'the leaking pod was removed' }];
 };
 
 /** Finds the revert of a change that an Incident suspects, which may have been requested for another one. */
@@ -225,6 +274,19 @@ const endingOfRuns = (incident: Incident, [own]: readonly WorkloadHistory[]): En
   return { outcome: fix && 'FixedBySomeone', cause: fix ? changeText(fix) : '' };
 };
 
+/** Returns whether a fix must have been in the workload of an Incident or in that of its cause. */
+const isLocated = (incident: Incident): boolean => {
+  const { cause } = incident.status?.diagnosis ?? {};
+  // A service without telemetry may only have passed on the failures of one that it calls, or look like a slow network.
+  const hasOwnSymptom = [
+    undefined,
+    ...problemsOf(incident).map((each) => each.workloadUid),
+  ].includes(cause?.workloadUid);
+  return isConfirmed(incident)
+    ? hasOwnSymptom && !['Silent', 'Network'].includes(cause?.kind ?? '')
+    : !isOfRequests(incident.spec);
+};
+
 /**
  * @param histories those of all workloads in the Incident's namespace
  * @param clearedMs when the symptoms were last seen
@@ -237,14 +299,7 @@ const endingOfPods = (
   const { spec, status } = incident;
   const { cause } = status?.diagnosis ?? {};
   const own = spec.subject.workload.uid;
-  // A service without telemetry may only have passed on the failures of one that it calls, or look like a slow network.
-  const hasOwnSymptom = [
-    undefined,
-    ...problemsOf(incident).map((each) => each.workloadUid),
-  ].includes(cause?.workloadUid);
-  const isLocated = isConfirmed(incident)
-    ? hasOwnSymptom && !['Silent', 'Network'].includes(cause?.kind ?? '')
-    : !isOfRequests(spec);
+  const isOwnOnly = isLocated(incident);
   const reverted = histories.find(({ actions }) =>
     actions.some(
       (each) => each.spec.revert && each.spec.incidentRef.name === incident.metadata.name,
@@ -252,14 +307,16 @@ const endingOfPods = (
   );
   const root =
     isConfirmed(incident) && !status?.actions ? cause?.workloadUid : (reverted?.uid ?? own);
-  const reach = histories.filter(({ uid }) => !isLocated || uid === own || uid === root);
+  const reach = histories.filter(({ uid }) => !isOwnOnly || uid === own || uid === root);
   const all = reach.flatMap((history) =>
-    [unlogged, ours, logged]
+    [isLeak(incident) ? recorded : unlogged, ours, logged]
       .flatMap((find) => find(incident, history, clearedMs))
       .map((each) => ({ ...each, uid: history.uid })),
   );
   const fix = fixAmong(all, incident, root);
-  if (fix !== undefined) return fix;
+  const isPodGone =
+    isLeak(incident) && reach.every((each) => leakedIn(incident, each).length === 0);
+  if (fix !== undefined) return isPodGone ? { ...fix, reason: 'SubjectGone' } : fix;
   const revert = revertOfSuspect(incident, histories, clearedMs);
   if (LASTING.includes(status?.outage?.reason ?? '') && !revert?.outcome)
     return { outcome: 'FixedBySomeone', cause: '' };
@@ -271,6 +328,23 @@ const endingOfPods = (
 };
 
 export const endingOf: typeof endingOfPods = (incident, histories, clearedMs) =>
-  isBatch(incident.spec.subject.workload)
+  isBatch(incident.spec.subject.workload) && !isLeak(incident)
     ? endingOfRuns(incident, histories)
     : endingOfPods(incident, histories, clearedMs);
+
+/** Builds the state of an Incident that ends; `undefined` while its problem is not known to be over. */
+export const resolutionOf = (recovery: Recovery, ending: () => Ending) => {
+  const state = 'Resolved';
+  if (recovery.state === 'Gone')
+    return { state, reason: recovery.reason ?? 'SubjectGone', message: recovery.message } as const;
+  if (recovery.state !== 'Clear') return undefined;
+  const { outcome, outcomeDoubt, cause, reason = 'SignalCleared' } = ending();
+  const message = [cause, recovery.message].filter(Boolean).join(': ');
+  return {
+    state,
+    reason: outcome === 'Healed' ? 'Effective' : reason,
+    outcome,
+    outcomeDoubt,
+    message,
+  } as const;
+};

@@ -21,6 +21,7 @@ import {
   type Fault,
   isAtCause,
   isFinding,
+  isLeaking,
   isOfRequests,
   isUnexplained,
   namespaceOf,
@@ -36,6 +37,8 @@ import {
   isAffected,
   isConfirmed,
   isLeak,
+  ongoingOf,
+  openedFor,
   problemKey,
   problemsOf,
 } from './problems.ts';
@@ -243,6 +246,11 @@ const sidesOf = ({ symptoms }: Fault): readonly string[] => {
 export const incidentOf = (found: Fault, context: Context): Incident | undefined => {
   const { incidents, nowMs } = context;
   const [first] = found.symptoms;
+  if (isLeaking(found))
+    return ongoingOf(
+      openedFor(incidents, namespaceOf(found), problemKey(first)),
+      context.actionsOf,
+    );
   const isOfKind = ({ spec }: Incident): boolean =>
     isFinding(found) ? spec.detector === first.detector : !isConcurrencyDetector(spec.detector);
   // An Incident that was copied to another namespace keeps the uid of the original workload.

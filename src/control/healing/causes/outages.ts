@@ -50,6 +50,18 @@ const isAtRoot = ({ disturbance, symptoms }: Group, each: OutageEvidence): boole
   );
 };
 
+/** Telemetry cannot decide between a caller and a callee that does not answer, but a total outage of the callee does. */
+const settlesDoubt = ({ disturbance }: Group, each: OutageEvidence): boolean =>
+  disturbance !== null &&
+  !isSure(disturbance) &&
+  disturbance.suspects[0].party.workload?.namespace === namespaceOf(each) &&
+  isTotal(each.outage) &&
+  each.outage.doubt === undefined &&
+  !isOfProgram(each.outage.reason) &&
+  disturbance.suspects
+    .slice(1)
+    .some(({ party, kind }) => kind === 'Silent' && party.workload?.uid === subjectKey(each));
+
 const belongsTo = (group: Group, each: OutageEvidence): boolean => {
   const { disturbance, symptoms } = group;
   const { outage } = each;
@@ -62,6 +74,7 @@ const belongsTo = (group: Group, each: OutageEvidence): boolean => {
   const isTimely = Math.abs(laterMs) <= SAME_FAULT_MS;
   if (isOfProgram(outage.reason)) return isRoot || hasSymptom || (isVictim && isTimely);
   if (outage.reason === 'NodeLost' && isVictim && isTimely) return true;
+  if (isTimely && settlesDoubt(group, each)) return true;
   // No fault of a callee deletes an image or uses up a quota.
   const isUnconfirmed = disturbance === null || !isSure(disturbance);
   const mayBeRoot = isRoot || (isUnconfirmed && subjectKey(symptoms[0]) === subjectKey(each));
@@ -172,6 +185,17 @@ export const withOutages = (
       continue;
     }
     const { disturbance, symptoms } = host;
+    if (disturbance !== null && settlesDoubt(host, outages[0])) {
+      const caller = {
+        party: disturbance.suspects[0].party,
+        through: outages[0].subject.workload?.name ?? '',
+        text: 'its calls get no response',
+        namespace: namespaceOf(outages[0]),
+      };
+      const settled = disturbanceOfOutages(outages, [caller, ...disturbance.victims]);
+      all[at] = { disturbance: settled, symptoms: [...outages, ...symptoms] };
+      continue;
+    }
     const isAtCause =
       disturbance !== null && isSure(disturbance) && isRootOf(disturbance, subjectKey(symptoms[0]));
     all[at] = {

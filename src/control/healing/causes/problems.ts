@@ -1,14 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A problem is what one detector finds in one workload. An Incident stores its problems, and ends with them. Pure. */
+
+import type { HealingAction } from '../../../api/healing-action.ts';
 import type { Incident, Violation } from '../../../api/incident.ts';
 import { MAX_PROBLEMS, type Problem } from '../../../api/incident-problems.ts';
 import { timeText, type UnixMs } from '../../../base/domain/clock.ts';
 import { type Evidence, hasCleared, subjectKey } from '../../../base/domain/evidence.ts';
 import { outageLevel } from '../../../base/domain/impact-level.ts';
+import { oncePer } from '../../../base/domain/once-per.ts';
 import { relearned } from '../../../base/domain/relearned.ts';
+import { isOpen } from '../../../kubernetes/objects/healing-action.ts';
 import { workloadOfEvidence } from '../../../kubernetes/objects/released-text.ts';
 import { symptomUidOf } from '../../incidents/new-incident.ts';
-import { occurredAtMs } from '../../incidents/occurrences.ts';
+import { occurredAtMs, openedAtMs } from '../../incidents/occurrences.ts';
+import { isUnresolved } from '../../incidents/status.ts';
 import { RECOVERY_LAG_MS } from './cases.ts';
 
 /** After this long a higher latency is the new baseline, even for an operator process that saw it begin. */
@@ -17,12 +22,54 @@ const NEW_BASELINE_MS = 3 * 86_400_000;
 /** A leak is a problem of one container, in whichever pod and run it shows. All others are of a whole workload. */
 export const isLeak = ({ spec }: Incident): boolean => spec.since === undefined;
 
-export const problemKey = (each: Evidence | Problem): string =>
-  `${'workloadUid' in each ? each.workloadUid : subjectKey(each)} ${each.detector}`;
+const keyOf = (detector: string, workloadUid: string, container = ''): string =>
+  `${detector}/${workloadUid}/${container}`;
+
+export const problemKey = (each: Evidence | Problem): string => {
+  if ('workloadUid' in each) return keyOf(each.detector, each.workloadUid);
+  const { detector, subject, symptom } = each;
+  return symptom === undefined
+    ? keyOf(detector, subject.workload?.uid ?? '', subject.container)
+    : keyOf(detector, subjectKey(each));
+};
 
 /** Returns the key of the problem for which an Incident was opened. */
 export const firstKeyOf = (incident: Incident): string =>
-  `${symptomUidOf(incident)} ${incident.spec.detector}`;
+  keyOf(
+    incident.spec.detector,
+    symptomUidOf(incident),
+    isLeak(incident) ? incident.spec.subject.container : '',
+  );
+
+const byFirstProblem = oncePer((incidents: readonly Incident[]) =>
+  Map.groupBy(
+    incidents.toSorted(
+      (a, b) => openedAtMs(a) - openedAtMs(b) || a.metadata.name.localeCompare(b.metadata.name),
+    ),
+    (each) => `${each.metadata.namespace}/${firstKeyOf(each)}`,
+  ),
+);
+
+/** Lists the Incidents that were opened for a problem, oldest first. */
+export const openedFor = (
+  incidents: readonly Incident[],
+  namespace: string,
+  key: string,
+): readonly Incident[] => byFirstProblem(incidents).get(`${namespace}/${key}`) ?? [];
+
+/** Picks the unresolved one among the Incidents of a problem. Earlier releases opened one for each run of a leak. */
+export const ongoingOf = (
+  incidents: readonly Incident[],
+  actionsOf: (incident: Incident) => readonly HealingAction[],
+): Incident | undefined => {
+  const unresolved = incidents.filter(isUnresolved);
+  return (
+    unresolved.find(({ status }) => status?.occurrences !== undefined) ??
+    unresolved.find((each) => actionsOf(each).some(isOpen)) ??
+    unresolved.find(({ status }) => status?.state !== 'Escalated') ??
+    unresolved.at(-1)
+  );
+};
 
 /** Earlier releases and their CRDs store no problems, but name the detectors that have fired. */
 export const problemsOf = (incident: Incident): readonly Problem[] => {
@@ -56,6 +103,11 @@ export interface Reading {
   readonly state: Problem['state'];
   readonly message: string;
 }
+
+/** Only `Clear` and `Gone` end an Incident. `Gone`: nothing is left to observe. */
+export type Recovery =
+  | Reading
+  | { readonly state: 'Gone'; readonly reason?: 'NoData'; readonly message: string };
 
 /** Reads the newest evidence of each trigger that looks for a problem. The worst counts. */
 export const readingOf = (

@@ -19,6 +19,7 @@ import {
   faultsOf,
   isAtCause,
   isFinding,
+  isLeaking,
   isUnexplained,
   mayBeOfCaller,
   namespaceOf,
@@ -83,7 +84,7 @@ const join = (seen: Observations, memory: Memory) => {
     )
     .concat(present);
   const cases = placed.map((found): FaultCase => {
-    if (isFinding(found)) return found;
+    if (isFinding(found) || isLeaking(found)) return found;
     const beganMs = beganAtMs(found.symptoms[0]);
     const causedBy =
       groups.find((each) => isOfGroup(found, each)) ??
@@ -166,7 +167,7 @@ const open = (faults: readonly Fault[], seen: Observations, before: Memory['wait
     const isNext = rank(fault) === 0 || !busy.has(namespaceOf(fault));
     if (monoMs - dueMs >= 2 * GRACE_MS) openings.push(opening, ...elsewhere(opening, seen));
     else if (monoMs >= dueMs && isNext) openings.push(opening);
-    busy.add(namespaceOf(fault));
+    if (!isLeaking(fault)) busy.add(namespaceOf(fault));
   }
   return { openings, waiting };
 };
@@ -184,7 +185,7 @@ export const reconcile = (seen: Observations, memory: Memory) => {
   const casesAt = (uid: string) =>
     (byWorkload.get(uid) ?? []).flatMap((each) => cases.get(symptomKey(each)) ?? []);
   const updates = seen.incidents
-    .filter((each) => isUnresolved(each) && !isLeak(each))
+    .filter(isUnresolved)
     .map((each) =>
       update(
         each,

@@ -10,9 +10,11 @@ import { isOpen, isSuspending } from '../../../kubernetes/objects/healing-action
 import { evidenceRow } from '../../incidents/evidence.ts';
 import { symptomUidOf } from '../../incidents/new-incident.ts';
 import { occurredAtMs } from '../../incidents/occurrences.ts';
-import { isRecurrence } from '../../incidents/recurrence.ts';
+import { isRecent } from '../../incidents/recurrence.ts';
 import type { IncidentReport } from '../../incidents/status.ts';
 import { closedAtMs, type Fault } from './cases.ts';
+import { fillingMs } from './leak-growth.ts';
+import { firstKeyOf, isLeak, problemKey } from './problems.ts';
 
 const hasSameCause = ({ status }: Incident, { disturbance }: Fault): boolean => {
   const { cause, doubt } = status?.diagnosis ?? {};
@@ -32,27 +34,39 @@ const ownTemplate = (incident: Incident, template: string): string =>
     ? template
     : (incident.status?.occurrences?.template ?? '');
 
+/** Earlier releases stored no template, and resolved a leak whenever its evidence paused: that must be in the same pod. */
+const isBack = (incident: Incident, symptom: Evidence, template: string): boolean => {
+  const { spec, status } = incident;
+  const { trigger, subject } = symptom;
+  if (problemKey(symptom) !== firstKeyOf(incident)) return false;
+  if (status?.occurrences === undefined)
+    return isLeak(incident) && spec.subject.pod?.uid === subject.pod.uid;
+  // The end of a symptom is read from the trigger that opened its Incident, and that of a leak from any.
+  const isReadable =
+    isLeak(incident) ||
+    (trigger.policyName === spec.policyRef.name && trigger.trigger === spec.trigger);
+  return isReadable && status.occurrences.template === ownTemplate(incident, template);
+};
+
+/** Another Incident has taken the place of this one. */
+const isReplaced = (incident: Incident): boolean =>
+  incident.status?.supersededBy !== undefined ||
+  (isLeak(incident) && incident.status?.outcome === 'Merged');
+
 /** Returns the Resolved Incident of a workload that a case reopens. */
 export const recurringOf = (
   incidents: readonly Incident[],
   found: Fault,
-  template: string,
+  templateOf: (symptom: Evidence) => string,
   nowMs: UnixMs,
 ): Incident | undefined =>
   incidents
     .filter(
       (each) =>
-        each.spec.since !== undefined &&
         each.status?.state === 'Resolved' &&
-        each.status.supersededBy === undefined &&
-        found.symptoms.some(
-          ({ detector, trigger, subject }) =>
-            detector === each.spec.detector &&
-            trigger.policyName === each.spec.policyRef.name &&
-            trigger.trigger === each.spec.trigger &&
-            subject.workload?.uid === symptomUidOf(each),
-        ) &&
-        isRecurrence(each, ownTemplate(each, template), nowMs) &&
+        !isReplaced(each) &&
+        found.symptoms.some((symptom) => isBack(each, symptom, templateOf(symptom))) &&
+        isRecent(each, nowMs, isLeak(each) ? fillingMs(each.status.evidence?.[0]) : 0) &&
         hasSameCause(each, found),
     )
     .sort((a, b) => closedAtMs(b) - closedAtMs(a))[0];
@@ -77,10 +91,11 @@ export const reopened = (
   const now = timeText(nowMs);
   const { occurrences, outcome, needsCodeFixSince } = status ?? {};
   const isInCode = outcome === 'Healed' && isConcurrencyDetector(spec.detector);
+  const again = { state: 'Flapping', reason: 'Detected', message: symptoms[0]?.summary } as const;
+  // The occurrences of a leak are its container runs, which the next report counts.
+  if (isLeak(incident)) return { ...again, evidence: symptoms.slice(0, 1).map(evidenceRow) };
   return {
-    state: 'Flapping',
-    reason: 'Detected',
-    message: symptoms[0]?.summary,
+    ...again,
     diagnosis: undefined,
     problems: undefined,
     concurrency: undefined,

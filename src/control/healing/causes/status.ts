@@ -66,8 +66,9 @@ import {
 } from './cases.ts';
 import { listingCoincidences } from './coincidence.ts';
 import { doubtAbout, type Stage, updateDiagnosis } from './diagnosis.ts';
-import { describeAction, type Ending } from './ending.ts';
+import { describeAction, type Ending, resolutionOf } from './ending.ts';
 import { explainedByOutage, isOutage, outageStatus } from './outages.ts';
+import { isLeak } from './problems.ts';
 import type { Update } from './update.ts';
 
 /** Everything that the status is computed from. */
@@ -121,7 +122,6 @@ const withoutSymptom = (input: FaultCaseInput): Standing => {
     return { state: 'Mitigating', reason: 'AwaitingRevert', message: error ?? message };
   }
   const state = 'Resolved';
-  if (recovery.state === 'Gone') return { state, reason: 'SubjectGone', message: recovery.message };
   if (input.supersededBy !== undefined && recovery.state !== 'Clear')
     return {
       state,
@@ -130,16 +130,16 @@ const withoutSymptom = (input: FaultCaseInput): Standing => {
       foldedInto: input.supersededBy,
       message: recovery.message,
     };
-  if (recovery.state === 'Firing') return open('Detected', recovery.message);
-  if (recovery.state === 'Unknown')
-    return open('NoData', `cannot determine whether the problem is over: ${recovery.message}`);
-  const { outcome, outcomeDoubt, cause } = input.ending();
   // How the fault ended is told by the Incident of its root cause.
-  if (incident.status?.foldedInto !== undefined && !actions.some(hasActed))
-    return { state, reason: 'SignalCleared', outcome: 'Merged', message: recovery.message };
-  const message = [cause, recovery.message].filter(Boolean).join(': ');
-  const reason = outcome === 'Healed' ? 'Effective' : 'SignalCleared';
-  return { state, reason, outcome, outcomeDoubt, message };
+  const isMerged = incident.status?.foldedInto !== undefined && !actions.some(hasActed);
+  const resolution = resolutionOf(
+    recovery,
+    isMerged ? () => ({ outcome: 'Merged', cause: '' }) : input.ending,
+  );
+  if (resolution !== undefined) return resolution;
+  return recovery.state === 'Firing'
+    ? open('Detected', recovery.message)
+    : open('NoData', `cannot determine whether the problem is over: ${recovery.message}`);
 };
 
 /** The evidence of a fault fades as it ends. An Incident that keeps its diagnosis keeps its reason too. */
@@ -444,9 +444,7 @@ const ownReport = (input: FaultCaseInput): IncidentReport => {
 export const caseReport = (input: FaultCaseInput): IncidentReport => {
   const { incident, found, actions } = input;
   const covering = found?.incident;
-  const isOfLeak =
-    covering?.metadata.namespace === incident.metadata.namespace &&
-    covering.spec.since === undefined;
+  const isOfLeak = covering?.metadata.namespace === incident.metadata.namespace && isLeak(covering);
   return isOfLeak && !actions.some(isOpen)
     ? mergedInto(covering.metadata)
     : ownReport({

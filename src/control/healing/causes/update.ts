@@ -21,6 +21,7 @@ import {
 } from './cases.ts';
 import type { Workloads } from './installation.ts';
 import { fixOf, type History, isLaterFault, isOnlySlow, recoveredAtMs } from './later-faults.ts';
+import { type Leak, type LeakFacts, leakOf, recoveryOfLeak } from './leak-recovery.ts';
 import { beganWithLoss, type Context, subjectOf } from './membership.ts';
 import { isNodeLoss, isOutage } from './outages.ts';
 import {
@@ -28,10 +29,14 @@ import {
   hasEnded,
   isAffected,
   isBeingConfirmed,
+  isLeak,
   nextProblems,
+  ongoingOf,
+  openedFor,
   problemKey,
   problemsOf,
   type Reading,
+  type Recovery,
   readingOf,
   symptomKey,
 } from './problems.ts';
@@ -46,6 +51,7 @@ export interface Observations extends History, Workloads, Pick<Context, 'hasRoll
   readonly evidenceIn: (namespace: string) => readonly Evidence[];
   /** The desired replicas where an Incident's trigger fired; `undefined` if that is no longer watched. */
   readonly replicasOf: (incident: Incident) => number | undefined;
+  readonly leakFactsOf: (incident: Incident) => LeakFacts;
   readonly monoMs: MonoMs;
 }
 
@@ -63,8 +69,12 @@ export interface Update {
   readonly clearedMs: UnixMs;
   /** The Incident of a later fault, as `namespace/name`. Without a recovery before that, this one is merged into it. */
   readonly supersededBy?: string;
-  /** Counts while there is no fault. Only `Clear` and `Gone` end the Incident. */
-  readonly recovery: Reading | { readonly state: 'Gone'; readonly message: string };
+  /** Counts while there is no fault. */
+  readonly recovery: Recovery;
+  /** Of a leak, which has container runs in place of a fault and problems. */
+  readonly leak?: Leak;
+  /** The Incident that carries on the same problem. */
+  readonly duplicateOf?: Incident | undefined;
 }
 
 /** Returns whether a fault is still that of its Incident, and not just a victim that is recovering. */
@@ -114,7 +124,7 @@ const recoveryOf = (
   problems: readonly Problem[],
   read: (key: string) => Reading,
   seen: Observations,
-): Update['recovery'] => {
+): Recovery => {
   const replicas = seen.replicasOf(incident);
   if (replicas === undefined)
     return { state: 'Gone', message: 'the workload was deleted or is no longer watched' };
@@ -190,6 +200,23 @@ const weightIn = (incident: Incident, found: Fault): number => {
   );
 };
 
+/** A kill silences the detector too, so the end of a leak needs a proof of its own. */
+const ofLeak = (incident: Incident, seen: Observations): Update => {
+  const leak = leakOf(incident, seen.leakFactsOf(incident), seen.nowMs);
+  const same = openedFor(seen.incidents, incident.metadata.namespace, firstKeyOf(incident));
+  const ongoing = ongoingOf(same, seen.actionsOf);
+  return {
+    incident,
+    leak,
+    duplicateOf: ongoing === incident ? undefined : ongoing,
+    found: null,
+    coinciding: [],
+    problems: [],
+    clearedMs: Date.parse(leak.status.occurrences.lastSeenAt),
+    recovery: recoveryOfLeak(leak),
+  };
+};
+
 export const update = (
   incident: Incident,
   members: readonly FaultCase[],
@@ -201,6 +228,7 @@ export const update = (
     spec,
     status,
   } = incident;
+  if (isLeak(incident)) return ofLeak(incident, seen);
   if (status?.supersededBy !== undefined)
     return superseded(incident, status.supersededBy, problemsOf(incident), seen);
   const later = laterFaultsAt(incident, all, seen);

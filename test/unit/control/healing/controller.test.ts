@@ -3,6 +3,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import type { ApiRequest } from '../../../../src/base/domain/cluster.ts';
 import type { Evidence } from '../../../../src/base/domain/evidence.ts';
 import { ActionRunner } from '../../../../src/control/healing/action-runner.ts';
+import { Opener } from '../../../../src/control/healing/causes/opener.ts';
 import { HealingController } from '../../../../src/control/healing/controller.ts';
 import { EvidenceStore } from '../../../../src/control/healing/evidence-store.ts';
 import { Refusals } from '../../../../src/control/healing/refusals.ts';
@@ -30,7 +31,12 @@ const watched = {
     spec: { mode: 'Auto', actions: [], triggers: [{ name: 'leak', memoryLeak: {} }] },
   },
   targets: {
-    pods: [{ pod: { facts: { uid: 'pod-1', containers: [{ name: 'app', restartCount: 1 }] } } }],
+    pods: [
+      {
+        workload: { desiredReplicas: 1 },
+        pod: { facts: { uid: 'pod-1', containers: [{ name: 'app', restartCount: 1 }] } },
+      },
+    ],
   },
 } as unknown as WatchedPolicy;
 
@@ -42,7 +48,12 @@ describe('Healing', () => {
     made = [];
     const ports = {
       clock: new VirtualClock(),
-      state: { incidents: () => [], actions: () => [], namespaceAnnotations: () => ({}) },
+      state: {
+        pod: () => undefined,
+        incidents: () => [],
+        actions: () => [],
+        namespaceAnnotations: () => ({}),
+      },
       cluster: {
         send: async (request: ApiRequest) => {
           made.push(request);
@@ -59,7 +70,12 @@ describe('Healing', () => {
         operatorMaxMode: 'Auto',
         resourceMetricsIntervalMs: 10_000,
       },
-      { evidenceStore, refusals: new Refusals(), runner: new ActionRunner(ports) },
+      {
+        evidenceStore,
+        refusals: new Refusals(),
+        opener: new Opener(ports),
+        runner: new ActionRunner(ports),
+      },
     );
   });
   const incidents = async (...found: readonly Evidence[]): Promise<number> => {

@@ -5,12 +5,22 @@ import type { Incident } from '../../../../src/api/incident.ts';
 import { timeText } from '../../../../src/base/domain/clock.ts';
 import {
   endingOf as faultEndingOf,
+  resolutionOf,
   type WorkloadHistory,
 } from '../../../../src/control/healing/causes/ending.ts';
-import {
-  type EndingInput,
-  endingOf as leakEndingOf,
-} from '../../../../src/control/healing/leak-incident/ending.ts';
+import { type Leak, recoveryOfLeak } from '../../../../src/control/healing/causes/leak-recovery.ts';
+import { outcomeOf } from '../../../../src/control/incidents/outcome.ts';
+
+const leakEndingOf = (given: object, history: object = {}) => {
+  const leak = { firing: [], ...given } as unknown as Leak;
+  const spec = { detector: 'MemoryLeak', subject: { workload: { uid: 'web' } } };
+  const incident = { metadata: {}, spec, status: leak.status } as unknown as Incident;
+  const pods = leak.runs.map((each) => each.pod);
+  const own = { uid: 'web', pods, actions: [], changes: [], unknownSince: () => [], ...history };
+  const clearedMs = Date.parse(leak.status.occurrences.lastSeenAt);
+  const end = resolutionOf(recoveryOfLeak(leak), () => faultEndingOf(incident, [own], clearedMs));
+  return { state: end?.state ?? 'Open', outcome: end && outcomeOf(end).outcome };
+};
 
 const MINUTE = 60_000;
 const at = (minute: number): string => timeText(minute * MINUTE);
@@ -43,11 +53,10 @@ describe('a leak whose first replacement is verified', () => {
       },
       runs: [run('replacement', 31, 'unknown'), other],
       cure: { status: { replacement: { uid: 'replacement' } } },
-      workloadActions: [],
       desiredReplicas: 2,
       nowMs: 36 * MINUTE,
     };
-    expect(leakEndingOf(input as unknown as EndingInput).state).toBe(state);
+    expect(leakEndingOf(input).state).toBe(state);
   });
 });
 
@@ -71,13 +80,30 @@ it.each([
         occurrences: { count: 1, pods: 1, template: 'old', lastSeenAt: at(30), removedBy: 'Other' },
       },
       runs: [run],
-      workloadActions: [],
       desiredReplicas: 1,
       nowMs: 36 * MINUTE,
-    } as unknown as EndingInput);
+    });
     expect([ending.state, ending.outcome]).toEqual([state, outcome]);
   },
 );
+
+it.each([
+  ['Flag', 'FixedBySomeone'],
+  ['Service', 'GoneByItself'],
+])('ends a leak that stops in its running pod after a change of a %s as %s', (kind, outcome) => {
+  const containers = [{ podUid: 'first', run: 0, ends: 0 }];
+  const run = {
+    pod: pod('first', 0),
+    container: { name: 'app', restartCount: 0, startedAtMs: 0 },
+    evidence: { classification: 'noise', measures: {} },
+  };
+  const status = { openedAt: at(30), occurrences: { lastSeenAt: at(35), containers } };
+  const changes = [
+    { kind, object: { kind }, fields: [], atMs: 34 * MINUTE, effectiveMs: 34 * MINUTE },
+  ];
+  const leak = { status, runs: [run], desiredReplicas: 1, nowMs: 60 * MINUTE };
+  expect(leakEndingOf(leak, { changes }).outcome).toBe(outcome);
+});
 
 describe('a fault of web from minute 29 to 40', () => {
   const change = (kind: string, minute: number, more = {}) => ({
@@ -148,7 +174,7 @@ describe('a fault of web from minute 29 to 40', () => {
     const cause = { kind: kind.replace('?', ''), workloadUid: 'web' };
     const incident = {
       metadata: {},
-      spec: { detector: 'ErrorRate', subject: { workload: { uid: 'web' } } },
+      spec: { detector: 'ErrorRate', since: at(29), subject: { workload: { uid: 'web' } } },
       status: {
         openedAt: at(30),
         diagnosis: { since: at(29), cause, ...(kind !== cause.kind && { doubt: 'weak' }) },

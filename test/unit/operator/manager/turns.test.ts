@@ -6,6 +6,7 @@ import type { Plan } from '../../../../src/base/domain/healing.ts';
 import type { BlockReason } from '../../../../src/base/domain/verdict.ts';
 import { noTracer } from '../../../../src/base/instrumentation/trace.ts';
 import { ActionRunner } from '../../../../src/control/healing/action-runner.ts';
+import { Opener } from '../../../../src/control/healing/causes/opener.ts';
 import { HealingController } from '../../../../src/control/healing/controller.ts';
 import { EvidenceStore } from '../../../../src/control/healing/evidence-store.ts';
 import type { Submission } from '../../../../src/control/healing/executor-ports.ts';
@@ -54,6 +55,7 @@ const watchedOf = (leaks: readonly string[]): readonly WatchedPolicy[] =>
     },
     targets: {
       pods: own.map(({ pod }) => ({
+        workload: { desiredReplicas: 1 },
         pod: { facts: { uid: pod, containers: [{ name: 'app', restartCount: 0 }] } },
       })),
     },
@@ -75,7 +77,12 @@ const healing = (leaks: readonly string[]) => {
   const records: object[] = [];
   const ports = {
     clock,
-    state: { incidents: () => [], actions: () => [...records], namespaceAnnotations: () => ({}) },
+    state: {
+      pod: () => undefined,
+      incidents: () => [],
+      actions: () => [...records],
+      namespaceAnnotations: () => ({}),
+    },
     cluster: { send: async () => ({ kind: 'ok', status: 201, body: {} }) },
     remedies: [
       {
@@ -101,7 +108,12 @@ const healing = (leaks: readonly string[]) => {
   } as unknown as LoopPorts;
   const evidenceStore = new EvidenceStore();
   evidenceStore.add(leaks.map(evidenceOf));
-  const parts = { evidenceStore, refusals: new Refusals(), runner: new ActionRunner(ports) };
+  const parts = {
+    evidenceStore,
+    refusals: new Refusals(),
+    opener: new Opener(ports),
+    runner: new ActionRunner(ports),
+  };
   const options = {
     operatorNamespace: 'homeostat-system',
     operatorMaxMode: 'Auto',

@@ -5,6 +5,7 @@ import type { Incident } from '../../../../../src/api/incident.ts';
 import { timeText } from '../../../../../src/base/domain/clock.ts';
 import type { Disturbance } from '../../../../../src/base/domain/disturbance.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../../../../src/base/domain/evidence.ts';
+import { faultsOf } from '../../../../../src/control/healing/causes/cases.ts';
 import { updateDiagnosis } from '../../../../../src/control/healing/causes/diagnosis.ts';
 import { firstKeyOf, problemKey } from '../../../../../src/control/healing/causes/problems.ts';
 import {
@@ -126,6 +127,7 @@ const play = (seed: number, namespaces = ['shop']) => {
       podsOf: () => [{ facts: { ready: true } }] as never,
       replicasOf: ({ spec }) =>
         Number(now.every(({ stopped }) => stopped !== spec.subject.workload.uid)),
+      leakFactsOf: () => ({ runs: [], actions: [], desiredReplicas: 0 }),
       workloadsIn: () => [],
       actionsOf: () => [],
       changesOf: () => [],
@@ -244,7 +246,7 @@ const playScript = (
     const nowMs = step * STEP_MS;
     const evidence = script(step).map(([name, detector, since, isSuspect]) => {
       const { subject, trigger } = all.find(
-        (each) => problemKey(each) === `shop/${name} ${detector}`,
+        (each) => each.subject.workload?.name === name && each.detector === detector,
       )!;
       const found = errorsIn(subject, trigger, since && since * STEP_MS, nowMs);
       return {
@@ -306,4 +308,27 @@ it.each([
   );
   for (const updates of passes.slice(-3))
     expect(new Set(updates.map(({ found }) => found?.incident)).size).toBe(count);
+});
+
+it.each([
+  [0.49, 1],
+  [0.99, 2],
+])('makes of an outage, and a caller that is suspected at %f, %i faults', (probability, count) => {
+  const [stock, cart] = historyOf('shop', 1)[0]!.evidence.map(({ subject, trigger }) =>
+    errorsIn(subject, trigger, 0, 0),
+  ) as [Evidence, Evidence];
+  const [callee, caller] = [stock, cart].map(({ subject: { workload } }) =>
+    disturbanceAt([{ name: workload!.name, workload }], { kind: 'Silent', probability }),
+  ) as [Disturbance, Disturbance];
+  const outage = {
+    reason: 'ServiceSelector',
+    service: 'stock',
+    message: '',
+    advice: '',
+    ready: 1,
+    desired: 1,
+    nodes: [],
+  } as const;
+  const suspects = [caller.suspects[0], callee.suspects[0]] as const;
+  expect(faultsOf([cart, { ...stock, outage }], [{ ...caller, suspects }])).toHaveLength(count);
 });

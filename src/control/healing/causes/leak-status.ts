@@ -1,19 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * Computes the status of the Incident of a leak from the objects, the newest evidence and the last decisions. It is
- * pure and level-triggered: the same input gives the same status.
- *
- * ```
- *   Open <--> Mitigating --first verified cure--> Resolved --it leaks again--> Flapping (open again)
- *    |  `--a run proves that the leak is over------^  ^
- *    `--it recurs too soon, or a restart fails--> Escalated
- * ```
- */
+/** Reports on the Incident of a leak, whose pods are healed one by one: what is done about the most urgent. Pure. */
 
 import type { Refusal } from '../../../api/container-decision.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { Incident, IncidentStatus } from '../../../api/incident.ts';
-import { timeText, type UnixMs } from '../../../base/domain/clock.ts';
 import type { Evidence } from '../../../base/domain/evidence.ts';
 import { isOnlyWatched, whyOnlyWatched } from '../../../base/domain/workload-kinds.ts';
 import { withoutNumbers } from '../../../kubernetes/client/write-status.ts';
@@ -25,7 +15,7 @@ import {
   phaseOf,
 } from '../../../kubernetes/objects/healing-action.ts';
 import { evidenceRow } from '../../incidents/evidence.ts';
-import { areCountsDue, countOccurrences, openedAtMs } from '../../incidents/occurrences.ts';
+import { areCountsDue } from '../../incidents/occurrences.ts';
 import {
   actionNames,
   type IncidentReport,
@@ -33,52 +23,32 @@ import {
   MAX_MESSAGE,
   refused,
 } from '../../incidents/status.ts';
-import { type EndingInput, endingOf, type Run, type Standing } from './ending.ts';
-
-/** A run with the last refusal to heal it. */
-export interface DecidedRun extends Run {
-  readonly refusal: Refusal | null;
-}
+import { type Ending, resolutionOf } from './ending.ts';
+import { type FiringRun, isLiveFix, type Leak, lastTried } from './leak-recovery.ts';
+import type { Recovery } from './problems.ts';
 
 /** Everything that the status is computed from. */
 export interface LeakInput {
   readonly incident: Incident;
-  /** One for each pod of the workload. */
-  readonly runs: readonly DecidedRun[];
-  /** HealingActions on the workload, for whichever Incident, oldest first. */
-  readonly actions: readonly HealingAction[];
-  /** Replicas that the workload should have; 0 if it is deleted or no policy watches it for leaks. */
-  readonly desiredReplicas: number;
-  readonly nowMs: UnixMs;
+  readonly leak: Leak;
+  readonly recovery: Recovery;
+  readonly ending: () => Ending;
+  /** Returns the last refusal to heal a run. */
+  readonly refusalOf: (evidence: Evidence) => Refusal | null;
 }
 
-interface FiringRun extends DecidedRun {
-  readonly evidence: Evidence;
-}
+type Standing = Pick<
+  IncidentReport,
+  'state' | 'reason' | 'outcome' | 'leaderToMove' | 'manualStep' | 'blockedUntil'
+> & { readonly message: string };
 
-/** The input, sorted and counted. */
-interface Leak extends Omit<EndingInput, 'cure'> {
-  /** The most urgent first. */
-  readonly firing: readonly FiringRun[];
-  /** The HealingActions for this leak. */
-  readonly actions: readonly HealingAction[];
-}
-
-const UNSUCCESSFUL: ReadonlySet<string> = new Set(['Failed', 'Inconclusive', 'Undone']);
 /** How stale the details may be when the wording has changed, and when only the numbers in it have. */
 const MAX_AGE_MS = { wording: 30_000, numbers: 300_000 } as const;
 /** An estimate is renewed after this share of the time that it gave. */
 const ESTIMATE_SHARE = 0.1;
 
-const isFix = (record: HealingAction): boolean => !isStopgapRecord(record);
-const isLiveFix = (record: HealingAction): boolean =>
-  isFix(record) && record.spec.mode !== 'DryRun';
-
 const isAboutToAsk = (record: HealingAction): boolean =>
   record.spec.mode === 'Approve' && phaseOf(record) === 'Planned';
-
-const timeLeftMs = ({ evidence }: FiringRun): number =>
-  evidence.measures['lower80TimeToOomMs'] ?? Number.MAX_VALUE;
 
 const resultOf = (record: HealingAction): Omit<Standing, 'state'> => {
   const { phase = 'Planned', reason = phase, message = '' } = record.status ?? {};
@@ -109,13 +79,17 @@ const inProgress = ({ actions, firing }: Leak): Standing | null => {
 };
 
 /** Says why the most urgent run is not being healed. */
-const whileFiring = ({ pod, container, evidence, refusal }: FiringRun, leak: Leak): Standing => {
+const whileFiring = (
+  { pod, container, evidence }: FiringRun,
+  { leak, refusalOf }: LeakInput,
+): Standing => {
+  const refusal = refusalOf(evidence);
   const { workload } = evidence.subject;
   if (workload && isOnlyWatched(workload))
     return { state: 'Open', reason: 'UnsupportedOwner', message: whyOnlyWatched(workload) };
   const last = leak.actions.findLast(
     (record) =>
-      isFix(record) &&
+      !isStopgapRecord(record) &&
       !isOpen(record) &&
       record.spec.target.uid === pod.uid &&
       Date.parse(record.spec.cause.observedAt) >= (container.startedAtMs ?? 0),
@@ -127,21 +101,12 @@ const whileFiring = ({ pod, container, evidence, refusal }: FiringRun, leak: Lea
   return { state: 'Open', ...(result ?? { reason: 'Detected', message: evidence.summary }) };
 };
 
-/** Returns the last replacement that was tried, if it has ended since the leak last occurred. */
-const lastTried = ({ actions, status }: Leak): HealingAction | undefined =>
-  actions.findLast(
-    (record) =>
-      isLiveFix(record) &&
-      (phaseOf(record) === 'Succeeded' || UNSUCCESSFUL.has(phaseOf(record))) &&
-      // A rollout, or the next restart, took the replacement away: its successor will show how the leak goes on.
-      record.status?.reason !== 'ReplacementLost' &&
-      (record.status?.finishedAt ?? '') >= (status.occurrences.lastOccurredAt ?? ''),
-  );
-
 /** Returns why a user is needed. That lasts while the leak does, unless a later restart succeeds. */
-const escalation = (leak: Leak): Standing | null => {
+const escalation = ({ leak, refusalOf }: LeakInput): Standing | null => {
   const { status, firing, runs } = leak;
-  const tooSoon = firing.find(({ refusal }) => refusal?.reason === 'Recurrence')?.refusal;
+  const tooSoon = firing
+    .map(({ evidence }) => refusalOf(evidence))
+    .find((each) => each?.reason === 'Recurrence');
   if (tooSoon) return { state: 'Escalated', ...refused(tooSoon) };
   const last = lastTried(leak);
   const hasSucceeded = last !== undefined && phaseOf(last) === 'Succeeded';
@@ -174,30 +139,24 @@ const withStopgap = (standing: Standing, { actions, status, runs }: Leak): Stand
     : { ...standing, message: `${standing.message}; ${text}` };
 };
 
-const standingOf = (leak: Leak): Standing => {
+const standingOf = (input: LeakInput): Standing => {
+  const { leak, recovery, ending } = input;
   const [first] = leak.firing;
   const busy = inProgress(leak);
-  if (busy === null && leak.desiredReplicas === 0) {
-    const message = 'the workload was deleted, scaled to zero, or is no longer watched';
-    return { state: 'Resolved', reason: 'SubjectGone', message };
-  }
-  const last = lastTried(leak);
-  const isCured =
-    last && phaseOf(last) === 'Succeeded' && leak.status.occurrences.removedBy === 'Homeostat';
-  const standing =
-    busy ??
-    (first ? whileFiring(first, leak) : endingOf({ ...leak, cure: isCured ? last : undefined }));
-  return withStopgap(
-    standing.state === 'Resolved' ? standing : (escalation(leak) ?? standing),
-    leak,
-  );
+  const resolution = busy === null ? resolutionOf(recovery, ending) : undefined;
+  if (resolution !== undefined) return withStopgap(resolution, leak);
+  const reason = recovery.state === 'Unknown' ? 'NoData' : 'RecoveryUnconfirmed';
+  const idle: Standing = first
+    ? whileFiring(first, input)
+    : { state: 'Open', reason, message: recovery.message };
+  return withStopgap(escalation(input) ?? busy ?? idle, leak);
 };
 
 /** The quorum controller transfers leadership for whichever pod waits for that. */
-const leaderToMoveOf = ({ firing, actions }: Leak): string | undefined =>
+const leaderToMoveOf = ({ leak: { firing, actions }, refusalOf }: LeakInput): string | undefined =>
   [
     ...actions.filter(isAwaitingApproval).map(({ status }) => status?.approval),
-    ...firing.map(({ refusal }) => refusal),
+    ...firing.map(({ evidence }) => refusalOf(evidence)),
   ]
     .map((each) => each?.leaderToMove)
     .find(Boolean);
@@ -215,49 +174,19 @@ const isCurrent = (before: IncidentStatus, message: string, { firing, nowMs }: L
   return ageMs < Math.max(MAX_AGE_MS.wording, isSameWording && before.occurrences ? numbersMs : 0);
 };
 
-const leakOf = ({ incident, runs, actions, desiredReplicas, nowMs }: LeakInput): Leak => {
-  const { detector, subject } = incident.spec;
-  const before = incident.status;
-  const openedMs = openedAtMs(incident);
-  const staying = runs.filter(({ pod }) => !pod.deleting);
-  const firing = staying
-    .filter((run): run is FiringRun => run.evidence?.firing === true)
-    .sort((a, b) => timeLeftMs(a) - timeLeftMs(b));
-  const workloadActions = actions.filter(
-    ({ status }) => !(Date.parse(status?.finishedAt ?? '') < openedMs),
-  );
-  const counts = countOccurrences({
-    incident,
-    nowMs,
-    containers: runs,
-    showing: firing,
-    actions: workloadActions,
-  });
-  const { replacements, containers } = counts.occurrences;
-  const hasReturned =
-    replacements > 0 &&
-    staying.some(
-      ({ pod }) =>
-        pod.createdAtMs >= openedMs - 1_000 &&
-        containers?.some(({ podUid, run }) => podUid === pod.uid && run !== undefined),
-    );
-  return {
-    firing,
-    workloadActions,
-    desiredReplicas,
-    nowMs,
-    runs: staying,
-    status: {
-      state: 'Open',
-      openedAt: timeText(openedMs),
-      ...before,
-      ...counts,
-      ...(hasReturned && { needsCodeFixSince: before?.needsCodeFixSince ?? timeText(nowMs) }),
-    },
-    actions: workloadActions.filter(
-      ({ spec }) => spec.cause.type === detector && spec.target.container === subject.container,
-    ),
+/** A pod may be evicted before the first report, and then only its HealingAction has the evidence. */
+const recordedBy = (record: HealingAction | undefined): Partial<IncidentReport> => {
+  if (record === undefined) return {};
+  const { type, summary, quantity, observedAt, measures } = record.spec.cause;
+  const row = {
+    quantity,
+    workload: record.spec.workload.name,
+    classification: 'leak',
+    observedAt,
+    summary,
+    measures,
   };
+  return { cause: { type, summary }, evidence: [row] };
 };
 
 /**
@@ -265,10 +194,10 @@ const leakOf = ({ incident, runs, actions, desiredReplicas, nowMs }: LeakInput):
  * always those of a run that leaked, so they stay when the leak ends.
  */
 export const leakReport = (input: LeakInput): IncidentReport | null => {
-  const leak = leakOf(input);
+  const { leak } = input;
   const before = input.incident.status;
   const { openedAt, occurrences, current, needsCodeFixSince } = leak.status;
-  const standing = standingOf(leak);
+  const standing = standingOf(input);
   const hasReturned =
     before?.state === 'Resolved' || before?.state === 'Flapping' || needsCodeFixSince !== undefined;
   const evidence = leak.firing[0]?.evidence;
@@ -279,8 +208,9 @@ export const leakReport = (input: LeakInput): IncidentReport | null => {
     current,
     needsCodeFixSince,
     ...(standing.state === 'Open' && hasReturned && { state: 'Flapping' }),
-    leaderToMove: leaderToMoveOf(leak),
+    leaderToMove: leaderToMoveOf(input),
     ...actionNames(leak.actions),
+    ...(before?.evidence === undefined && recordedBy(leak.actions.at(-1))),
     ...(evidence && {
       cause: { type: evidence.detector, summary: evidence.summary.slice(0, 1024) },
       evidence: [evidenceRow(evidence)],
@@ -297,7 +227,7 @@ export const leakReport = (input: LeakInput): IncidentReport | null => {
     // The first counts of a leak that fires go with its next details.
     !(
       (before.occurrences ?? !evidence) &&
-      areCountsDue(before.occurrences, occurrences, input.nowMs)
+      areCountsDue(before.occurrences, occurrences, leak.nowMs)
     ) &&
     isCurrent(before, standing.message, leak);
   return isSame ? null : report;
