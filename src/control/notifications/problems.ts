@@ -94,6 +94,8 @@ export interface Episode {
   readonly endMs: UnixMs;
   readonly isBack: boolean;
   readonly incidents: readonly TrackedIncident[];
+  /** Those of them that have superseded another. */
+  readonly followers?: readonly TrackedIncident[];
   /** What the receiver was already sent about it, if anything. */
   readonly lastSent: Told | null;
   readonly decided: readonly DecidedRequest[];
@@ -198,7 +200,20 @@ export const episodeOf = (
   const { needsCodeFixSince: toldOfCodeFix } = before ?? {};
   // A QuorumGroup may have several problems, of which one carried the request.
   const own = lastSent?.asked === undefined ? [] : decided.filter(({ atMs }) => atMs >= sinceMs);
-  return { sinceMs, endMs, isBack, incidents: present, lastSent, decided: own, toldOfCodeFix };
+  const named = new Set(recent.map(({ status }) => status.supersededBy));
+  const followers = present.filter(({ metadata }) =>
+    named.has(`${metadata.namespace}/${metadata.name}`),
+  );
+  return {
+    sinceMs,
+    endMs,
+    isBack,
+    followers,
+    incidents: present,
+    lastSent,
+    decided: own,
+    toldOfCodeFix,
+  };
 };
 
 /** Counts the OOM kills and crashes of the leaking containers in an episode. */
@@ -269,13 +284,22 @@ const isWorthNoMessage = (each: TrackedIncident): boolean =>
 export const isUrgent = ({ severityAt }: Audience): boolean =>
   isMoreSevere(severityAt('Found'), 'warning');
 
+/** A second fault of the same trigger and workload continues the episode, but the last message is about the first. */
+const secondFaultOf = ({ followers = [], lastSent }: Episode, nowMs: UnixMs): 'Found' | null =>
+  followers.some(
+    (each) =>
+      openedMs(each) > Date.parse(lastSent?.time ?? '') && nowMs - openedMs(each) >= BATCH_MS,
+  )
+    ? 'Found'
+    : null;
+
 /** Returns what is due about a problem that goes on, apart from requests and escalations. */
 const progressOf = (episode: Episode, audience: Audience): 'Found' | Update | null => {
   const { nowMs, severityAt } = audience;
   const { news, severity = 'warning' } = episode.lastSent ?? {};
   if (isUrgent(audience) && isMoreSevere(severityAt('Found'), severity))
     return news === undefined ? 'Found' : 'Worsened';
-  if (news !== undefined) return updateOf(episode, nowMs);
+  if (news !== undefined) return updateOf(episode, nowMs) ?? secondFaultOf(episode, nowMs);
   if (episode.incidents.every(isWorthNoMessage) || nowMs - episode.sinceMs < BATCH_MS) return null;
   return updateOf(episode, nowMs) ?? 'Found';
 };

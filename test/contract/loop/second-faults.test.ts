@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A fault that begins while the fix of an earlier one is being verified.
 import { expect, it } from 'vitest';
+import { parseReceivers } from '../../../src/control/notifications/receivers.ts';
 import { CauseWorld, CHAIN } from '../../model/cause-world.ts';
 import { say } from '../../model/people.ts';
 import { ours, RevertStage } from './revert-stage.ts';
@@ -89,6 +90,37 @@ it.each([
   await world.pass(160 - pauseS);
   expect(incidents(world)).toEqual(['stock open']);
   expect(fix()?.reason).toBe('Ineffective');
+});
+
+it('a fault that outlasts a rollback shows its real cause before the verification ends', async () => {
+  const { world, fix } = await verifying('rollback');
+  const { onsetMs } = world.disturbances[0]!;
+  world.blame({ kind: 'Database' }, ['db', ...CHAIN]);
+  world.disturbances = [{ ...world.disturbances[0]!, onsetMs }];
+  await world.pass(65);
+  expect([...incidents(world), fix()?.phase]).toEqual(['db open', 'Verifying']);
+});
+
+it('a second fault of the same trigger and workload is announced, once', async () => {
+  const { world } = await verifying('rollback');
+  const sent: unknown[] = [];
+  world.notifier = {
+    receivers: async () =>
+      parseReceivers('receivers: [{ name: all, webhook: { url: "http://chat.test" } }]'),
+    post: async ({ body }) => {
+      sent.push(body);
+      return { kind: 'taken', body: '' };
+    },
+  };
+  world.restart();
+  world.recover();
+  await world.pass(40);
+  world.fail(...CHAIN);
+  world.blame({ kind: 'Database' }, ['db', ...CHAIN]);
+  await world.pass(100);
+  expect(sent).toMatchObject(
+    ['stock', 'db'].map((name) => ({ news: 'Found', diagnosis: { cause: { name } } })),
+  );
 });
 
 it('a selector that is broken again after its revert gets a second request', async () => {

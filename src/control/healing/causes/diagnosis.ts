@@ -37,7 +37,7 @@ import { outagesIn } from './outages.ts';
  * - `open`: if it is better.
  * - `acting`: always, because an action has just been recorded on it.
  * - `settled`: no, the Incident keeps the diagnosis that led to the action.
- * - `refuted`: a rollback did not help, so a diagnosis that blames the release is replaced by any other.
+ * - `refuted`: an undo did not help, so any diagnosis replaces that of a release, and another confirmed cause any other.
  */
 export type Stage = 'early' | 'open' | 'acting' | 'settled' | 'refuted';
 
@@ -211,6 +211,8 @@ const replaces = (
   templates: readonly string[],
 ): boolean => {
   if (stage === 'acting' || (stage === 'refuted' && before.cause?.kind === 'Rollout')) return true;
+  if (stage === 'refuted' && now.doubt === undefined && now.cause?.name !== before.cause?.name)
+    return true;
   // No action follows from a doubt: the write that went with the action was lost.
   if (stage === 'settled' && before.release === undefined)
     return before.doubt !== undefined && now.doubt === undefined;

@@ -27,6 +27,8 @@ import { firstKeyOf, isAffected, isLeak, problemKey, problemsOf } from './proble
 
 /** A symptom that is away for less has only paused. */
 const PAUSE_MS = 30_000;
+/** Telemetry from before a fix still arrives for this long. */
+const FADING_MS = 60_000;
 /** A rollback may write under the field manager of the release, and a change is logged a little after it is made. */
 const LOGGED_MS = 2_000;
 
@@ -83,9 +85,28 @@ const isOfDelay = ({ detector }: Evidence | Problem): boolean =>
 /** Requests that fail at once are not slow, so an outage looks like the end of such an Incident. */
 export const isOnlySlow = (incident: Incident): boolean => problemsOf(incident).every(isOfDelay);
 
+/** Its victims do not count: each looks like a cause itself while the real one fades. */
+const isConfirmedElsewhere = (incident: Incident, { disturbance }: Fault): boolean => {
+  if (disturbance === null || !isSure(disturbance)) return false;
+  const { name, workload } = disturbance.suspects[0].party;
+  return (
+    name !== incident.status?.diagnosis?.cause?.name && !isAffected(incident, workload?.uid ?? '')
+  );
+};
+
+/** Returns whether a fault has gone on without the cause that an Incident names, and has another one. */
+export const outlastsCause = (incident: Incident, found: Fault, history: History): boolean => {
+  const fix = fixOf(incident, history);
+  return (
+    fix?.removesCause === true &&
+    history.nowMs - fix.atMs >= FADING_MS &&
+    isConfirmedElsewhere(incident, found)
+  );
+};
+
 /** Returns whether a fault has a cause that came after the fix. Then it needs no recovery in between. */
 const hasNewCause = (incident: Incident, found: Fault, fix: Fix, history: History): boolean => {
-  const { outage: known, diagnosis } = incident.status ?? {};
+  const { outage: known } = incident.status ?? {};
   const { disturbance, symptoms } = found;
   const [{ outage, subject }] = symptoms;
   const isNewOutage =
@@ -95,15 +116,14 @@ const hasNewCause = (incident: Incident, found: Fault, fix: Fix, history: Histor
       ? beganAtMs(symptoms[0]) > fix.atMs
       : known.reason !== outage.reason || known.workload !== subject.workload?.name);
   if (isNewOutage || disturbance === null) return isNewOutage;
-  const [{ party, kind }] = disturbance.suspects;
+  const [{ party, kind, release }] = disturbance.suspects;
   const isLater = isSure(disturbance) && disturbance.onsetMs > fix.atMs;
-  // A victim looks like a cause itself while the real one fades.
-  const isKnown =
-    party.name === diagnosis?.cause?.name || isAffected(incident, party.workload?.uid ?? '');
-  if (isLater && !isKnown) return true;
+  if (isLater && isConfirmedElsewhere(incident, found)) return true;
   if (party.workload?.namespace !== incident.metadata.namespace) return false;
   return (
-    (isLater || (isOfChange(kind) && beganAtMs(symptoms[0]) > fix.atMs)) &&
+    (isLater ||
+      release?.kind === 'Contrast' ||
+      (isOfChange(kind) && beganAtMs(symptoms[0]) > fix.atMs)) &&
     history
       .changesOf(party.workload, fix.atMs)
       .some(

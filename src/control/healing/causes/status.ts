@@ -335,9 +335,10 @@ const withMistake = (message: string, rollback: HealingAction | undefined): stri
   return message.replace(admission, '').slice(0, MAX_MESSAGE - admission.length) + admission;
 };
 
-const stageOf = ({ incident, found, actions, ladder, refusal, nowMs }: FaultCaseInput): Stage => {
+const stageOf = (input: FaultCaseInput): Stage => {
+  const { incident, found, actions, ladder, refusal, isCauseOutdated, nowMs } = input;
   if (ladder === 'step' && refusal === null) return 'acting';
-  if (needlessRollback(actions, found) !== undefined) return 'refuted';
+  if (isCauseOutdated || needlessRollback(actions, found) !== undefined) return 'refuted';
   const { doubt, release } = incident.status?.diagnosis ?? {};
   // The approver of an unconfirmed fix should see a better diagnosis.
   const isUnconfirmed = doubt !== undefined && release === undefined;

@@ -20,7 +20,14 @@ import {
   workloadUidOf,
 } from './cases.ts';
 import type { Workloads } from './installation.ts';
-import { fixOf, type History, isLaterFault, isOnlySlow, recoveredAtMs } from './later-faults.ts';
+import {
+  fixOf,
+  type History,
+  isLaterFault,
+  isOnlySlow,
+  outlastsCause,
+  recoveredAtMs,
+} from './later-faults.ts';
 import { type Leak, type LeakFacts, leakOf, recoveryOfLeak } from './leak-recovery.ts';
 import { beganWithLoss, type Context, subjectOf } from './membership.ts';
 import { isNodeLoss, isOutage } from './outages.ts';
@@ -69,6 +76,8 @@ export interface Update {
   readonly clearedMs: UnixMs;
   /** The Incident of a later fault, as `namespace/name`. Without a recovery before that, this one is merged into it. */
   readonly supersededBy?: string;
+  /** The fault has outlasted the cause that the Incident names. */
+  readonly isCauseOutdated?: boolean;
   /** Counts while there is no fault. */
   readonly recovery: Recovery;
   /** Of a leak, which has container runs in place of a fault and problems. */
@@ -276,6 +285,7 @@ export const update = (
   return {
     incident,
     found: own ?? (isLater(firstKeyOf(incident)) ? null : caseOf(firstKeyOf(incident))) ?? null,
+    isCauseOutdated: own !== undefined && outlastsCause(incident, own, seen),
     coinciding: members.filter(
       (each) =>
         !continues(incident, each) && namespaceOf(each) === namespace && isUnexplained(each),
