@@ -155,7 +155,8 @@ describe('an action in mode Approve', () => {
       world = new LoopWorld({ isKilledAtLimit: false, policy: { mode: 'Approve', triggers } });
       installAdmission(world.server);
       world.leak(world.web.pods()[0] as ModelObject, speed);
-      expect(await world.clock.until(() => phase() === 'AwaitingApproval', 20 * MINUTE)).toBe(true);
+      const isReported = () => world.all('incidents')[0]?.status?.reason === 'AwaitingApproval';
+      expect(await world.clock.until(isReported, 20 * MINUTE)).toBe(true);
       await world.restart();
       const hasEnded = () =>
         phase() !== 'AwaitingApproval' || world.all('incidents')[0]?.status.state !== 'Open';
