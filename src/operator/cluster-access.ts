@@ -18,7 +18,7 @@ import type { Metrics } from '../base/instrumentation/metrics.ts';
 import type { DecisionTracer } from '../base/instrumentation/trace.ts';
 import { tracedPort } from '../base/instrumentation/traced-port.ts';
 import { VERSION } from '../base/version.ts';
-import { highestRecordEpoch } from '../control/healing/protocol/adopt.ts';
+import { highestRecordEpoch } from '../control/healing/execute/protocol/adopt.ts';
 import { Denials } from '../control/status/denials.ts';
 import { VERTICAL_AUTOSCALERS } from '../control/status/verification-input.ts';
 import { APPROVALS, CLUSTER_POLICIES } from '../kubernetes/cache/cluster-state.ts';

@@ -15,10 +15,10 @@ import { claimsName } from '../base/domain/shards.ts';
 import { isHealable, OPTIONAL_KINDS } from '../base/domain/workload-kinds.ts';
 import { admissionPlace, permissionPlace } from '../control/change/approval/admission-policy.ts';
 import { GITOPS_KINDS } from '../control/gitops/application.ts';
-import type { RbacRule } from '../control/healing/action.ts';
 import { actions } from '../control/healing/actions/index.ts';
 import { revert } from '../control/healing/actions/revert/action.ts';
 import { rollback } from '../control/healing/actions/rollback/action.ts';
+import type { RbacRule } from '../control/healing/execute/action.ts';
 import { VERTICAL_AUTOSCALERS } from '../control/status/verification-input.ts';
 import {
   APPROVALS,

@@ -7,7 +7,7 @@ import { RELEASED, SERVING, WITHDRAWN } from '../../src/base/domain/marks.ts';
 import { FORCE } from '../../src/base/domain/repair-site.ts';
 import { systemClock } from '../../src/base/instrumentation/system-clock.ts';
 import { actions } from '../../src/control/healing/actions/index.ts';
-import { recoverPod } from '../../src/control/healing/recover.ts';
+import { recoverPod } from '../../src/control/healing/execute/recover.ts';
 import { PEER_ANNOTATION } from '../../src/operator/manager/peer-view.ts';
 import type { ControlPlane } from '../rig/control-plane/control-plane.ts';
 import { startControlPlane } from '../rig/control-plane/start-control-plane.ts';

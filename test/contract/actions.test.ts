@@ -4,10 +4,15 @@ import { existsSync } from 'node:fs';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { ApiRequest } from '../../src/base/domain/cluster.ts';
 import { BudgetLedger } from '../../src/control/change/budget-ledger.ts';
-import type { Action, ActionFacts, Intent, RbacRule } from '../../src/control/healing/action.ts';
 import { actions } from '../../src/control/healing/actions/index.ts';
-import type { ExecutionPorts } from '../../src/control/healing/executor-ports.ts';
-import { gather } from '../../src/control/healing/gather/gather.ts';
+import type {
+  Action,
+  ActionFacts,
+  Intent,
+  RbacRule,
+} from '../../src/control/healing/execute/action.ts';
+import type { ExecutionPorts } from '../../src/control/healing/execute/executor-ports.ts';
+import { gather } from '../../src/control/healing/execute/gather/gather.ts';
 import type { ModelObject } from '../../src/offline/simulate/api-server.ts';
 import { rbac } from '../../src/operator/rbac.ts';
 import { isWrite } from '../model/fault-port.ts';

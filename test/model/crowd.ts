@@ -12,7 +12,7 @@ import type { Evidence } from '../../src/base/domain/evidence.ts';
 import { noTracer } from '../../src/base/instrumentation/trace.ts';
 import { BudgetLedger } from '../../src/control/change/budget-ledger.ts';
 import { actions as remedies } from '../../src/control/healing/actions/index.ts';
-import { Executor } from '../../src/control/healing/executor.ts';
+import { Executor } from '../../src/control/healing/execute/executor.ts';
 import { createDatabases } from '../../src/control/quorum/adapters/databases.ts';
 import { healingPolicySpecSchema } from '../../src/control/registered.ts';
 import { watchedState } from '../../src/offline/backtest/watched-state.ts';

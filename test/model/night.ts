@@ -11,7 +11,7 @@ import { ModelApiServer } from '../../src/offline/simulate/api-server.ts';
 import { VirtualClock } from '../../src/offline/simulate/virtual-clock.ts';
 import type { LoopPorts } from '../../src/operator/manager/ports.ts';
 import { silentLog } from '../rig/silent-log.ts';
-import { record } from '../unit/control/healing/protocol/records.ts';
+import { record } from '../unit/control/healing/execute/protocol/records.ts';
 
 export const SECOND = 1_000;
 export const MINUTE = 60 * SECOND;

@@ -2,9 +2,12 @@
 
 import type { ClusterPort, Leadership } from '../../src/base/domain/cluster.ts';
 import { BudgetLedger } from '../../src/control/change/budget-ledger.ts';
-import { Executor } from '../../src/control/healing/executor.ts';
-import type { ExecutionPorts, Submission } from '../../src/control/healing/executor-ports.ts';
-import { highestRecordEpoch } from '../../src/control/healing/protocol/adopt.ts';
+import { Executor } from '../../src/control/healing/execute/executor.ts';
+import type {
+  ExecutionPorts,
+  Submission,
+} from '../../src/control/healing/execute/executor-ports.ts';
+import { highestRecordEpoch } from '../../src/control/healing/execute/protocol/adopt.ts';
 import { isOpen } from '../../src/kubernetes/objects/healing-action.ts';
 import { type FaultPlan, FaultPort } from './fault-port.ts';
 import { ModelLeadership } from './lease.ts';

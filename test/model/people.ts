@@ -8,7 +8,7 @@ import {
   permissionPlace,
   permissionSpecs,
 } from '../../src/control/change/approval/admission-policy.ts';
-import type { ExecutionPorts } from '../../src/control/healing/executor-ports.ts';
+import type { ExecutionPorts } from '../../src/control/healing/execute/executor-ports.ts';
 import { requestOf } from '../../src/kubernetes/objects/approval-request.ts';
 import type { ModelApiServer, ModelObject } from '../../src/offline/simulate/api-server.ts';
 

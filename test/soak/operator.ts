@@ -10,7 +10,7 @@ import { noTracer } from '../../src/base/instrumentation/trace.ts';
 import { BudgetLedger } from '../../src/control/change/budget-ledger.ts';
 import type { GitHosts } from '../../src/control/gitops/git-host.ts';
 import { actions as remedies } from '../../src/control/healing/actions/index.ts';
-import { Executor } from '../../src/control/healing/executor.ts';
+import { Executor } from '../../src/control/healing/execute/executor.ts';
 import type { Notifier } from '../../src/control/notifications/mail-room.ts';
 import { createDatabases } from '../../src/control/quorum/adapters/databases.ts';
 import { Ingest } from '../../src/ingestion/otlp/ingest.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Action } from '../../src/control/healing/action.ts';
 import { actions } from '../../src/control/healing/actions/index.ts';
+import type { Action } from '../../src/control/healing/execute/action.ts';
 import { guardedActions } from '../../src/control/registered.ts';
 import type { Generator } from './generator.ts';
 import { code, kebab, page, table } from './markdown.ts';

@@ -6,7 +6,7 @@
 import { RELEASED, SERVING, WITHDRAWN } from '../../base/domain/marks.ts';
 import { FORCE } from '../../base/domain/repair-site.ts';
 import type { Unfinished } from '../../base/domain/unfinished.ts';
-import { unfinishedAction } from '../../control/healing/unfinished-action.ts';
+import { unfinishedAction } from '../../control/healing/execute/unfinished-action.ts';
 import {
   forcedPodReport,
   isStopReason,

@@ -21,22 +21,22 @@ import {
   summarise,
 } from '../../kubernetes/objects/healing-action.ts';
 import { modeOf } from '../change/watched-facts.ts';
-import type { ActionRunner } from './action-runner.ts';
 import { unconfirmedLeak } from './actions/restart/single-source.ts';
-import { type LeakingRun, leakingRuns } from './causes/leak-runs.ts';
-import type { Opener } from './causes/opener.ts';
-import { problemKey } from './causes/problems.ts';
-import { fixesInProgress, fixKey } from './decisions.ts';
-import type { EvidenceStore } from './evidence-store.ts';
-import { policyParamsOf } from './gather/action-facts.ts';
-import { mayRiskNode } from './node-at-risk.ts';
+import type { HealthyVersions } from './actions/revert/healthy-versions.ts';
+import type { EvidenceStore } from './detect/evidence-store.ts';
+import type { Opener } from './diagnose/causes/opener.ts';
+import { problemKey } from './diagnose/causes/problems.ts';
+import { type LeakingRun, leakingRuns } from './diagnose/leaks/runs.ts';
+import { ongoingFor } from './diagnose/workload-history.ts';
+import type { ActionRunner } from './execute/action-runner.ts';
+import { policyParamsOf } from './execute/gather/action-facts.ts';
+import { mayRiskNode } from './execute/shared/node-at-risk.ts';
+import { stateAtRisk } from './execute/shared/state-at-risk.ts';
+import { Submissions } from './execute/submissions.ts';
+import { fixesInProgress, fixKey } from './plan/decisions.ts';
 import { plansFor } from './plan/planner.ts';
+import { type Refusals, refusalKey, runKey, stopgapKey } from './plan/refusals.ts';
 import type { HealingOptions, HealingPorts } from './ports.ts';
-import { type Refusals, refusalKey, runKey, stopgapKey } from './refusals.ts';
-import type { HealthyVersions } from './revert/healthy-versions.ts';
-import { stateAtRisk } from './state-at-risk.ts';
-import { Submissions } from './submissions.ts';
-import { ongoingFor } from './workload-history.ts';
 
 /** Refusals that do not apply to the other pods of the workload. */
 const ABOUT_ONE_TARGET: ReadonlySet<string> = new Set([

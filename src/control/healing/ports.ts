@@ -13,10 +13,10 @@ import type { ChangeObserver } from '../change/reporter.ts';
 import type { OperatorSettings } from '../change/watched-facts.ts';
 import type { GitHosts } from '../gitops/git-host.ts';
 import type { IncidentObserver } from '../incidents/ports.ts';
-import type { DriveEnd, Submission } from './executor-ports.ts';
+import type { StoreOptions } from './actions/revert/value-store.ts';
+import type { DriveEnd, Submission } from './execute/executor-ports.ts';
+import type { Adoption } from './execute/protocol/adopt.ts';
 import type { Remedy } from './plan/remedy.ts';
-import type { Adoption } from './protocol/adopt.ts';
-import type { StoreOptions } from './revert/value-store.ts';
 
 /** The executor, as the controller uses it. */
 export interface Execution {

@@ -24,7 +24,7 @@ import type { FaultyPolicy } from '../../kubernetes/objects/parse-kinds.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { modeOf, type OperatorSettings } from '../change/watched-facts.ts';
 import { population } from '../gather/population.ts';
-import type { Decisions } from '../healing/decisions.ts';
+import type { Decisions } from '../healing/plan/decisions.ts';
 import { maySuspend } from '../healing/suspension/baselines.ts';
 import { UnlistedSources } from '../healing/suspension/unlisted-sources.ts';
 import type { QuorumController } from '../quorum/controller.ts';

@@ -28,7 +28,7 @@ import { type IgnoredCounters, ignoredCountersText } from '../../base/domain/ign
 import type { Charge } from '../../base/domain/scaling.ts';
 import { type ExceededShare, exceededShareTexts } from '../../base/domain/shares.ts';
 import { TOO_MANY_POLICIES } from '../../kubernetes/cache/policy-limits.ts';
-import { unknownStep } from '../healing/unknown-step.ts';
+import { unknownStep } from '../healing/execute/unknown-step.ts';
 import type { triggerRows } from '../quorum/triggers.ts';
 import { type BreakerState, breakerState } from '../safety/breaker-state.ts';
 import { countedHolds, highestBudgetUsage } from '../safety/budget-usage.ts';

@@ -8,8 +8,8 @@ import type { Clock, MonoMs } from '../../base/domain/clock.ts';
 import type { ClusterPort } from '../../base/domain/cluster.ts';
 import { type Fact, known, unknown } from '../../base/domain/fact.ts';
 import { listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
-import type { Action } from '../healing/action.ts';
 import { actions } from '../healing/actions/index.ts';
+import type { Action } from '../healing/execute/action.ts';
 
 /** A cluster is upgraded under a running operator. */
 const MAX_AGE_MS = 60_000;

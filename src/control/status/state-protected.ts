@@ -7,7 +7,7 @@ import { type Condition, MAX_CONDITIONS } from '../../api/scalars.ts';
 import type { GroupLookup } from '../../base/domain/group-standing.ts';
 import { protectingMark } from '../../base/domain/marks.ts';
 import type { OwnedPod } from '../../kubernetes/cache/targets.ts';
-import { stepWithoutStateRule } from '../healing/state-at-risk.ts';
+import { stepWithoutStateRule } from '../healing/execute/shared/state-at-risk.ts';
 import { nameList } from '../safety/object-names.ts';
 import { whyStateful } from '../safety/pod-data.ts';
 

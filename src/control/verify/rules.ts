@@ -14,7 +14,7 @@ import {
   parseInvariantSpec,
 } from '../../kubernetes/objects/parse-kinds.ts';
 import { at, textsAt } from '../../kubernetes/objects/raw-json.ts';
-import { unknownStep } from '../healing/unknown-step.ts';
+import { unknownStep } from '../healing/execute/unknown-step.ts';
 import { objectText } from './finding.ts';
 import type { Manifest } from './manifest.ts';
 

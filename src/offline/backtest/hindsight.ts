@@ -5,7 +5,7 @@
  */
 
 import { NOT_ASKED } from '../../control/gather/invariants.ts';
-import type { Action } from '../../control/healing/action.ts';
+import type { Action } from '../../control/healing/execute/action.ts';
 import type { GuardInput } from '../../control/safety/guard.ts';
 import {
   DRY_RUN_GUARD,

@@ -5,9 +5,9 @@ import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
 import type { Clock } from '../../base/domain/clock.ts';
 import { timeText } from '../../base/domain/clock.ts';
 import { isStopgap, type Plan } from '../../base/domain/healing.ts';
-import type { Submission } from '../../control/healing/executor-ports.ts';
-import { refusalKey } from '../../control/healing/refusals.ts';
-import { refusalOf } from '../../control/healing/submissions.ts';
+import type { Submission } from '../../control/healing/execute/executor-ports.ts';
+import { refusalOf } from '../../control/healing/execute/submissions.ts';
+import { refusalKey } from '../../control/healing/plan/refusals.ts';
 import type { Hindsight } from './hindsight.ts';
 
 /** An action that was planned. */

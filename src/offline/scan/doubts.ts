@@ -2,8 +2,8 @@
 /** Lists the signs of a fault that cannot be evaluated. With one, finding nothing is inconclusive. */
 import { redact } from '../../base/domain/redact.ts';
 import { isOnEachNode, WATCHED_KINDS } from '../../base/domain/workload-kinds.ts';
-import { quoted } from '../../control/healing/availability/finding.ts';
-import { eventOf } from '../../control/healing/availability/lookups.ts';
+import { quoted } from '../../control/healing/detect/availability/finding.ts';
+import { eventOf } from '../../control/healing/detect/availability/lookups.ts';
 import { at } from '../../kubernetes/objects/raw-json.ts';
 import type { Evaluated } from './evaluate.ts';
 import { type Inventory, keyOf, nameIn } from './inventory.ts';

@@ -10,7 +10,7 @@ import {
   type RollbackPlan,
   reads,
 } from '../../control/healing/actions/rollback/revisions.ts';
-import type { Finding } from '../../control/healing/availability/finding.ts';
+import type { Finding } from '../../control/healing/detect/availability/finding.ts';
 import { ADAPTERS } from '../../kubernetes/objects/changes/adapters.ts';
 import { changedFields } from '../../kubernetes/objects/changes/fields.ts';
 import { configMapsOf } from '../../kubernetes/objects/configuration.ts';

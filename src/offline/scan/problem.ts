@@ -6,7 +6,7 @@ import { outageLevel } from '../../base/domain/impact-level.ts';
 import { maskedLines, tellingLines } from '../../base/domain/log-text.ts';
 import { isOfProgram, OUTAGE_TITLES } from '../../base/domain/outage.ts';
 import { isBatch, JOBS } from '../../base/domain/workloads/batch.ts';
-import { type Finding, quoted } from '../../control/healing/availability/finding.ts';
+import { type Finding, quoted } from '../../control/healing/detect/availability/finding.ts';
 import type { Evaluated } from './evaluate.ts';
 import { type Inventory, keyOf, nameIn } from './inventory.ts';
 import { readLastChange } from './last-change.ts';

@@ -7,7 +7,7 @@ import type { OutageReason } from '../../base/domain/outage.ts';
 import { shellQuoted } from '../../base/domain/shell-quote.ts';
 import { hasOrdinals, isOnlyWatched } from '../../base/domain/workload-kinds.ts';
 import type { RollbackPlan } from '../../control/healing/actions/rollback/revisions.ts';
-import type { Finding } from '../../control/healing/availability/finding.ts';
+import type { Finding } from '../../control/healing/detect/availability/finding.ts';
 import { isSelectedNode } from '../../control/safety/spread.ts';
 import { isControlPlane } from '../../kubernetes/objects/placement.ts';
 import type { Inventory } from './inventory.ts';

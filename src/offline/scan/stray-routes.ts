@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reports the broken routes whose workload the operator knows only from their history. Pure. */
-import { routeFinding } from '../../control/healing/availability/routes.ts';
+import { routeFinding } from '../../control/healing/detect/availability/routes.ts';
 import type { Evaluated, Timing } from './evaluate.ts';
 import { type Inventory, keyOf } from './inventory.ts';
 import { kubectl } from './remedy.ts';

@@ -4,7 +4,7 @@ import type { WorkloadRef } from '../../base/domain/entity.ts';
 import type { PodFacts, WorkloadFacts } from '../../base/domain/healing.ts';
 import { typeOf } from '../../base/domain/workload-kinds.ts';
 import { isBatch } from '../../base/domain/workloads/batch.ts';
-import { hasEnded } from '../../control/healing/availability/evictions.ts';
+import { hasEnded } from '../../control/healing/detect/availability/evictions.ts';
 import {
   controllerOf,
   type ObservedPod,

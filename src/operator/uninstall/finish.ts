@@ -18,7 +18,7 @@ import { VERSION } from '../../base/version.ts';
 import { readList } from '../../control/gather/reads.ts';
 import { actions } from '../../control/healing/actions/index.ts';
 import { HASH } from '../../control/healing/actions/restart/order.ts';
-import { recoverPod } from '../../control/healing/recover.ts';
+import { recoverPod } from '../../control/healing/execute/recover.ts';
 import {
   releaseSuspensions,
   type SuspensionScope,

@@ -9,7 +9,7 @@ import type { ObjectMeta } from '../../api/scalars.ts';
 import { FORCE } from '../../base/domain/repair-site.ts';
 import { unfinishedText } from '../../base/domain/unfinished.ts';
 import { type Place, type ReadPorts, readList } from '../../control/gather/reads.ts';
-import { unfinishedAction } from '../../control/healing/unfinished-action.ts';
+import { unfinishedAction } from '../../control/healing/execute/unfinished-action.ts';
 import {
   forcedPodReport,
   isUnfinished,

@@ -8,7 +8,7 @@ import { parseAllDocuments } from 'yaml';
 import { connect } from '../../../src/cli/cluster.ts';
 import { Call } from '../../../src/cli/mcp/call.ts';
 import { TOOLS } from '../../../src/cli/mcp/tools.ts';
-import { undoCommandOf } from '../../../src/control/healing/changes/undo-command.ts';
+import { undoCommandOf } from '../../../src/control/healing/diagnose/changes/undo-command.ts';
 import { ADAPTERS } from '../../../src/kubernetes/objects/changes/adapters.ts';
 import { changesBetween, snapshotOf } from '../../../src/kubernetes/objects/changes/snapshot.ts';
 import { CHART, mustHelm } from '../../chart/helm.ts';

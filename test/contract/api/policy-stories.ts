@@ -8,12 +8,12 @@ import type { HealingAction } from '../../../src/api/healing-action.ts';
 import { detectorOf, type HealingPolicy } from '../../../src/api/healing-policy.ts';
 import { known } from '../../../src/base/domain/fact.ts';
 import { restart } from '../../../src/control/healing/actions/restart/action.ts';
-import { begin, step } from '../../../src/control/healing/protocol/protocol.ts';
-import { recordCreation } from '../../../src/control/healing/protocol/record.ts';
+import { begin, step } from '../../../src/control/healing/execute/protocol/protocol.ts';
+import { recordCreation } from '../../../src/control/healing/execute/protocol/record.ts';
 import type {
   ProtocolRequest,
   ProtocolTransition,
-} from '../../../src/control/healing/protocol/state.ts';
+} from '../../../src/control/healing/execute/protocol/state.ts';
 import { expire } from '../../../src/control/incidents/retention.ts';
 import type { GuardInput } from '../../../src/control/safety/guard.ts';
 import { firstRefusal } from '../../../src/control/safety/guard-table.ts';

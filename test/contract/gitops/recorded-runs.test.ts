@@ -6,12 +6,12 @@ import { GITOPS_KINDS, nameOf } from '../../../src/control/gitops/application.ts
 import { holdsBadTemplate } from '../../../src/control/gitops/bad-template.ts';
 import { whyRevertIsMissed } from '../../../src/control/gitops/plain-revert.ts';
 import { AUTOMATED, isInEffect, resumePatch } from '../../../src/control/gitops/suspension.ts';
-import type { ActionFacts } from '../../../src/control/healing/action.ts';
 import type { RollbackParams } from '../../../src/control/healing/actions/rollback/preconditions.ts';
 import {
   cannotSuspend,
   suspension,
 } from '../../../src/control/healing/actions/rollback/suspend.ts';
+import type { ActionFacts } from '../../../src/control/healing/execute/action.ts';
 import { withoutPurpose } from '../../../src/control/healing/suspension/decide.ts';
 import { holdOf } from '../../../src/control/healing/suspension/resume.ts';
 import { revertedAtMs } from '../../../src/kubernetes/objects/healing-action.ts';

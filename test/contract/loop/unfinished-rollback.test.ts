@@ -3,8 +3,8 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { HealingAction } from '../../../src/api/healing-action.ts';
 import { noTracer } from '../../../src/base/instrumentation/trace.ts';
-import { ActionRunner } from '../../../src/control/healing/action-runner.ts';
-import { unfinishedAction } from '../../../src/control/healing/unfinished-action.ts';
+import { ActionRunner } from '../../../src/control/healing/execute/action-runner.ts';
+import { unfinishedAction } from '../../../src/control/healing/execute/unfinished-action.ts';
 import { ModelApiServer } from '../../../src/offline/simulate/api-server.ts';
 import { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
 import type { LoopPorts } from '../../../src/operator/manager/ports.ts';

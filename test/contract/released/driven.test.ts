@@ -2,7 +2,7 @@
 // Records that a released version left open are taken up wherever they stand, and driven to their end.
 import { describe, expect, it } from 'vitest';
 import type { HealingActionSpec, HealingActionStatus } from '../../../src/api/healing-action.ts';
-import { recordName } from '../../../src/control/healing/protocol/record.ts';
+import { recordName } from '../../../src/control/healing/execute/protocol/record.ts';
 import { RECORDS } from '../../../src/kubernetes/objects/healing-action.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { releasedObjects } from '../../fixtures/released/read-released.ts';

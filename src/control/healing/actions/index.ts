@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Action } from '../action.ts';
+import type { Action } from '../execute/action.ts';
 import { resize } from './resize/action.ts';
 import { restart } from './restart/action.ts';
 import { revert } from './revert/action.ts';

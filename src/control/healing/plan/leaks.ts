@@ -5,7 +5,7 @@ import { durationMs } from '../../../base/domain/duration.ts';
 import type { ContainerRef, WorkloadRef } from '../../../base/domain/entity.ts';
 import type { Diagnosis, Plan, PlanStep } from '../../../base/domain/healing.ts';
 import { stopgapOn } from '../../safety/counted-records.ts';
-import { hasTriggerFor } from '../triggers.ts';
+import { hasTriggerFor } from '../detect/triggers.ts';
 import type { Problem } from './remedy.ts';
 
 /** A firing leak, with the plan that one step of the policy would make for it. */

@@ -12,11 +12,11 @@ import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import { isDoubtedRestart, isOpen, summarise } from '../../../kubernetes/objects/healing-action.ts';
 import { modeOf } from '../../change/watched-facts.ts';
 import { located } from '../../safety/cures.ts';
-import { type FaultCase, isAtCause, isFinding, workloadUidOf } from '../causes/cases.ts';
-import { isOutage } from '../causes/outages.ts';
-import { plausibleDiagnoses } from '../causes/plausible.ts';
+import { type FaultCase, isAtCause, isFinding, workloadUidOf } from '../diagnose/causes/cases.ts';
+import { isOutage } from '../diagnose/causes/outages.ts';
 import type { HealingOptions, HealingPorts } from '../ports.ts';
 import { plansFor } from './planner.ts';
+import { plausibleDiagnoses } from './plausible.ts';
 import type { ChangeContext, Problem } from './remedy.ts';
 
 /** The watched policies by uid. */

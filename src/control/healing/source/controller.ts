@@ -21,10 +21,10 @@ import { advancePullRequest, type Objection } from '../../gitops/pull-request.ts
 import { branchFor } from '../../gitops/pull-request-names.ts';
 import { pullRequestText } from '../../gitops/source-text.ts';
 import { recordSource } from '../../incidents/writer.ts';
+import { actionsByIncident } from '../diagnose/workload-history.ts';
+import type { Refusals } from '../plan/refusals.ts';
 import type { HealingOptions } from '../ports.ts';
-import type { Refusals } from '../refusals.ts';
 import { earlierRelease } from '../suspension/earlier.ts';
-import { actionsByIncident } from '../workload-history.ts';
 import { findRelease } from './find-release.ts';
 import {
   asksForPullRequest,

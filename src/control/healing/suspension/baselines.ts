@@ -12,7 +12,7 @@ import { at } from '../../../kubernetes/objects/raw-json.ts';
 import { readObject } from '../../gather/reads.ts';
 import { readBaseline } from '../../gitops/baseline.ts';
 import { recordGitBaseline } from '../../incidents/writer.ts';
-import { ofOccurrence } from '../causes/recurrence.ts';
+import { ofOccurrence } from '../diagnose/causes/recurrence.ts';
 import type { HealingPorts } from '../ports.ts';
 
 export const maySuspend = ({ spec }: HealingPolicy): boolean =>

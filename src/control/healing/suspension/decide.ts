@@ -14,7 +14,7 @@ import {
   templateHashOf,
   unlabelledHashOf,
 } from '../../gitops/suspension.ts';
-import { noticeOf } from './notice.ts';
+import { noticeOf } from '../diagnose/causes/suspension-text.ts';
 import { holdOf } from './resume.ts';
 
 /** What was read live about one suspension. */

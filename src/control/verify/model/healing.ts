@@ -8,9 +8,9 @@ import {
   type PredictedState,
   readyReplicasIn,
 } from '../../../base/domain/healing.ts';
-import type { ActionFacts } from '../../healing/action.ts';
-import { resolveAndPreview } from '../../healing/gather/preview.ts';
-import { stateAtRisk } from '../../healing/state-at-risk.ts';
+import type { ActionFacts } from '../../healing/execute/action.ts';
+import { resolveAndPreview } from '../../healing/execute/gather/preview.ts';
+import { stateAtRisk } from '../../healing/execute/shared/state-at-risk.ts';
 import type { DryRunResult } from '../../safety/change-facts.ts';
 import type { GuardInput } from '../../safety/guard.ts';
 import { type GuardRefusal, refusals } from '../../safety/guard-table.ts';

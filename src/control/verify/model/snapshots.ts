@@ -20,8 +20,8 @@ import {
   selectingNetworkPolicy,
   selectingService,
 } from '../../../kubernetes/objects/selecting-facts.ts';
-import type { Action, ActionFacts } from '../../healing/action.ts';
 import { actions } from '../../healing/actions/index.ts';
+import type { Action, ActionFacts } from '../../healing/execute/action.ts';
 import type { WorkloadSnapshot } from '../../safety/change-facts.ts';
 import type { InvariantInputs } from '../../safety/gathered-facts.ts';
 import { windowBlockOf } from '../../safety/window-state.ts';

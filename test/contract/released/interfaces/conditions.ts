@@ -10,7 +10,7 @@ import { holdConditions } from '../../../../src/api/replica-hold-conditions.ts';
 import type { Condition } from '../../../../src/api/scalars.ts';
 import { COVERAGE_SIGNALS, COVERAGE_STATES } from '../../../../src/base/domain/coverage.ts';
 import { QUORUM_VERDICTS } from '../../../../src/base/domain/reasons/controllers.ts';
-import { conditionsFor } from '../../../../src/control/healing/protocol/conditions.ts';
+import { conditionsFor } from '../../../../src/control/healing/execute/protocol/conditions.ts';
 import { fixCondition } from '../../../../src/control/healing/suspension/unlisted-sources.ts';
 import { quorumCondition } from '../../../../src/control/quorum/condition.ts';
 import { clusterPolicyStatus } from '../../../../src/control/status/cluster-policy-status.ts';
@@ -22,7 +22,7 @@ import { coverageStatus } from '../../../../src/control/status/telemetry-coverag
 import { Verifications } from '../../../../src/control/status/verifications.ts';
 import { conditionOf as verifiedOf } from '../../../../src/control/verify/condition.ts';
 import { withoutLeader } from '../../../../src/operator/manager/leader-events.ts';
-import { SPEC } from '../../../unit/control/healing/protocol/records.ts';
+import { SPEC } from '../../../unit/control/healing/execute/protocol/records.ts';
 import {
   MINUTE,
   NOW,

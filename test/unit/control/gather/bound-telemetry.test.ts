@@ -4,7 +4,7 @@ import { type Binding, bindingKey } from '../../../../src/api/binding.ts';
 import type { AnalysisQuery } from '../../../../src/base/domain/analysis.ts';
 import { known, unknown } from '../../../../src/base/domain/fact.ts';
 import { readTelemetry } from '../../../../src/control/gather/bound-telemetry.ts';
-import type { ExecutionPorts } from '../../../../src/control/healing/executor-ports.ts';
+import type { ExecutionPorts } from '../../../../src/control/healing/execute/executor-ports.ts';
 import { served } from '../safety/invariant-of.ts';
 import { NOW } from '../safety/valid-input.ts';
 

@@ -4,7 +4,7 @@ import type { ApiReply, ApiRequest } from '../../../../src/base/domain/cluster.t
 import { type Fact, known, unknown } from '../../../../src/base/domain/fact.ts';
 import type { WorkloadFacts } from '../../../../src/base/domain/healing.ts';
 import { gatherInvariantInputs } from '../../../../src/control/gather/invariants.ts';
-import type { ExecutionPorts } from '../../../../src/control/healing/executor-ports.ts';
+import type { ExecutionPorts } from '../../../../src/control/healing/execute/executor-ports.ts';
 import type { InvariantInputs } from '../../../../src/control/safety/gathered-facts.ts';
 import { invariantOf, served } from '../safety/invariant-of.ts';
 import { NOW, pod, type SpecPatch, workload } from '../safety/valid-input.ts';

@@ -2,11 +2,11 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { ApiRequest } from '../../../../src/base/domain/cluster.ts';
 import type { Evidence } from '../../../../src/base/domain/evidence.ts';
-import { ActionRunner } from '../../../../src/control/healing/action-runner.ts';
-import { Opener } from '../../../../src/control/healing/causes/opener.ts';
 import { HealingController } from '../../../../src/control/healing/controller.ts';
-import { EvidenceStore } from '../../../../src/control/healing/evidence-store.ts';
-import { Refusals } from '../../../../src/control/healing/refusals.ts';
+import { EvidenceStore } from '../../../../src/control/healing/detect/evidence-store.ts';
+import { Opener } from '../../../../src/control/healing/diagnose/causes/opener.ts';
+import { ActionRunner } from '../../../../src/control/healing/execute/action-runner.ts';
+import { Refusals } from '../../../../src/control/healing/plan/refusals.ts';
 import type { WatchedPolicy } from '../../../../src/kubernetes/cache/targets.ts';
 import { VirtualClock } from '../../../../src/offline/simulate/virtual-clock.ts';
 import type { LoopPorts } from '../../../../src/operator/manager/ports.ts';

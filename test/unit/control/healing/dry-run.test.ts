@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import type { ApiReply, ApiRequest } from '../../../../src/base/domain/cluster.ts';
-import type { Action } from '../../../../src/control/healing/action.ts';
 import { restart } from '../../../../src/control/healing/actions/restart/action.ts';
-import { dryRunAction } from '../../../../src/control/healing/admission.ts';
+import type { Action } from '../../../../src/control/healing/execute/action.ts';
+import { dryRunAction } from '../../../../src/control/healing/execute/admission.ts';
 import { actFacts as FACTS } from '../safety/valid-input.ts';
 
 const ask = async (reply: ApiReply, changes: Partial<Action> = {}, later = reply) => {

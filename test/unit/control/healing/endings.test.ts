@@ -7,8 +7,11 @@ import {
   endingOf as faultEndingOf,
   resolutionOf,
   type WorkloadHistory,
-} from '../../../../src/control/healing/causes/ending.ts';
-import { type Leak, recoveryOfLeak } from '../../../../src/control/healing/causes/leak-recovery.ts';
+} from '../../../../src/control/healing/diagnose/causes/ending.ts';
+import {
+  type Leak,
+  recoveryOfLeak,
+} from '../../../../src/control/healing/diagnose/leaks/recovery.ts';
 import { outcomeOf } from '../../../../src/control/incidents/outcome.ts';
 
 const leakEndingOf = (given: object, history: object = {}) => {

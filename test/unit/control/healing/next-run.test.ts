@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { nextRunMs } from '../../../../src/control/healing/availability/next-run.ts';
+import { nextRunMs } from '../../../../src/control/healing/detect/availability/next-run.ts';
 
 const next = (schedule: string, timeZone: string, lastMs: number) =>
   nextRunMs({ schedule, timeZone, scheduledMs: lastMs, editedMs: 0 }, lastMs);

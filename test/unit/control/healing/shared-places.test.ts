@@ -6,7 +6,7 @@ import {
   type Suspect,
   visibleIn,
 } from '../../../../src/base/domain/disturbance.ts';
-import { withSharedPlaces } from '../../../../src/control/healing/causes/shared-places.ts';
+import { withSharedPlaces } from '../../../../src/control/healing/diagnose/causes/shared-places.ts';
 import type { ObservedPod } from '../../../../src/kubernetes/objects/pod-facts.ts';
 import { disturbanceAt } from '../../../model/disturbances.ts';
 import { party } from '../../analysis/diagnosis/situations.ts';

@@ -7,7 +7,7 @@ import { HistoryCleaner } from '../../../../src/control/incidents/expiry.ts';
 import { expiredViolations, MAX_VIOLATIONS } from '../../../../src/control/incidents/retention.ts';
 import { VirtualClock } from '../../../../src/offline/simulate/virtual-clock.ts';
 import type { LoopPorts } from '../../../../src/operator/manager/ports.ts';
-import { record } from '../healing/protocol/records.ts';
+import { record } from '../healing/execute/protocol/records.ts';
 
 /** A record that ended years ago. */
 const old = (namespace: string, kind?: 'ClusterHealingPolicy'): HealingAction => {

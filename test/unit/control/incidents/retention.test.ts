@@ -6,7 +6,7 @@ import type { HealingPolicy } from '../../../../src/api/healing-policy.ts';
 import type { Incident } from '../../../../src/api/incident.ts';
 import { deletion, expire, longestWindowMs } from '../../../../src/control/incidents/retention.ts';
 import { healingPolicySpecSchema } from '../../../../src/control/registered.ts';
-import { record, SPEC } from '../healing/protocol/records.ts';
+import { record, SPEC } from '../healing/execute/protocol/records.ts';
 
 const HOUR = 3_600_000;
 const NOW = Date.parse('2026-03-10T12:00:00Z');

@@ -13,7 +13,7 @@ import { stateText } from '../../../../src/control/incidents/text/response.ts';
 import { withText } from '../../../../src/control/incidents/text/stored.ts';
 import { furtherEvidence, summaryOf } from '../../../../src/control/incidents/text/summary.ts';
 import { timelineOf } from '../../../../src/control/incidents/text/timeline.ts';
-import { SPEC } from '../healing/protocol/records.ts';
+import { SPEC } from '../healing/execute/protocol/records.ts';
 
 const OPENED_MS = Date.parse('2026-03-01T02:10:00Z');
 const at = (minute: number): string => timeText(OPENED_MS + minute * 60_000);

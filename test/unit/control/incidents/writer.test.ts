@@ -125,7 +125,7 @@ it('is the only code that addresses Incidents, besides what reads or deletes the
       // The watch.
       'kubernetes/cache/cluster-state.ts',
       // These two delete them when their retention ends.
-      'control/healing/symptom-check.ts',
+      'control/healing/execute/shared/symptom-check.ts',
       'control/incidents/expiry.ts',
       'control/incidents/retention.ts',
       'control/incidents/writer.ts',

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { resize } from '../../../../src/control/healing/actions/resize/action.ts';
 import { restart } from '../../../../src/control/healing/actions/restart/action.ts';
-import { modeInForce } from '../../../../src/control/healing/admission.ts';
+import { modeInForce } from '../../../../src/control/healing/execute/admission.ts';
 import type { GuardInput } from '../../../../src/control/safety/guard.ts';
 import { firstRefusal, refusalOf } from '../../../../src/control/safety/guard-table.ts';
 import { guards } from '../../../../src/control/safety/guards/index.ts';

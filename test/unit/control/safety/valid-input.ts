@@ -13,7 +13,7 @@ import type {
   PredictedState,
   WorkloadFacts,
 } from '../../../../src/base/domain/healing.ts';
-import type { ActionFacts } from '../../../../src/control/healing/action.ts';
+import type { ActionFacts } from '../../../../src/control/healing/execute/action.ts';
 import { healingPolicySpecSchema } from '../../../../src/control/registered.ts';
 import type { Objection } from '../../../../src/control/safety/gathered-facts.ts';
 import type { GuardInput } from '../../../../src/control/safety/guard.ts';

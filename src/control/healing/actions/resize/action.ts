@@ -3,7 +3,7 @@
 import type { PodFacts } from '../../../../base/domain/healing.ts';
 import { parseQuantity } from '../../../../base/domain/quantity-text.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
-import type { Action, ActionFacts } from '../../action.ts';
+import type { Action, ActionFacts } from '../../execute/action.ts';
 import { guards } from './guards.ts';
 import { settleResize, verifyResize } from './outcome.ts';
 import { preconditions } from './preconditions.ts';

@@ -7,7 +7,7 @@ import type { HealingAction } from '../../../../api/healing-action.ts';
 import { humanDuration } from '../../../../base/domain/duration.ts';
 import { parseQuantity } from '../../../../base/domain/quantity-text.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
-import type { SettleInput, SettleResult, VerifyInput, VerifyResult } from '../../action.ts';
+import type { SettleInput, SettleResult, VerifyInput, VerifyResult } from '../../execute/action.ts';
 import { changeIn } from './size.ts';
 
 const MAX_MESSAGE_LENGTH = 512;

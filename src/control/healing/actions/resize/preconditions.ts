@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { ActionFacts, Precondition } from '../../action.ts';
+import type { ActionFacts, Precondition } from '../../execute/action.ts';
 import { memoryOf, type ResizeParams, raisedBytes } from './size.ts';
 
 const named = ({ container, target }: ActionFacts): string =>

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { parseQuantity } from '../../../../base/domain/quantity-text.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
-import type { ActionFacts, Intent } from '../../action.ts';
+import type { ActionFacts, Intent } from '../../execute/action.ts';
 
 const MIB = 2 ** 20;
 /** With a steady leak, the container then runs at least 50% longer. */

@@ -7,10 +7,10 @@ import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
 import { claimsOfPod } from '../../../../kubernetes/objects/claims.ts';
 import { isLiving } from '../../../gather/population.ts';
 import type { SeenWorkload } from '../../../gather/workloads.ts';
-import type { Action, ActionFacts, Intent } from '../../action.ts';
-import { nodeAtRisk } from '../../node-at-risk.ts';
-import { stateAtRisk } from '../../state-at-risk.ts';
-import { checkSymptom, unlessSuperseded } from '../../symptom-check.ts';
+import type { Action, ActionFacts, Intent } from '../../execute/action.ts';
+import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
+import { stateAtRisk } from '../../execute/shared/state-at-risk.ts';
+import { checkSymptom, unlessSuperseded } from '../../execute/shared/symptom-check.ts';
 import {
   evict,
   evictedBy,
@@ -18,7 +18,7 @@ import {
   guardedPatch,
   probeEviction,
   replacementOf,
-} from '../../writes.ts';
+} from '../../execute/shared/writes.ts';
 import { check } from './check.ts';
 import { checkDeadlock } from './check-deadlock.ts';
 import { evictedPods, unconfirmedDeadlock } from './deadlock.ts';

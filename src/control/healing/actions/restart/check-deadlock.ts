@@ -8,8 +8,8 @@ import { blocksReplacement, isLasting } from '../../../../base/domain/deadlock.t
 import { type Evidence, hasCleared } from '../../../../base/domain/evidence.ts';
 import { otherPartsOf } from '../../../../kubernetes/objects/healing-action.ts';
 import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
-import type { VerifyInput, VerifyRequest, VerifyResult } from '../../action.ts';
-import { triggerOf } from '../../protocol/plan-of-record.ts';
+import type { VerifyInput, VerifyRequest, VerifyResult } from '../../execute/action.ts';
+import { triggerOf } from '../../execute/protocol/plan-of-record.ts';
 import { evaluatePod } from './verify.ts';
 
 type End = Extract<VerifyResult, { kind: 'end' }>;

@@ -4,7 +4,12 @@ import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { humanDuration } from '../../../../base/domain/duration.ts';
 import { type ObservedPod, observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
-import type { VerifyInput, VerifyRequest, VerifyResponse, VerifyResult } from '../../action.ts';
+import type {
+  VerifyInput,
+  VerifyRequest,
+  VerifyResponse,
+  VerifyResult,
+} from '../../execute/action.ts';
 import { evaluateReplacement, measure, type ReplacementFacts, type SampleFacts } from './verify.ts';
 
 const ask = (as: string, question: VerifyRequest): VerifyResult => ({ kind: 'ask', as, question });

@@ -5,7 +5,7 @@ import type { PodFacts } from '../../../../base/domain/healing.ts';
 import { selectorMatches } from '../../../../base/domain/label-selector.ts';
 import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
-import type { ActionFacts } from '../../action.ts';
+import type { ActionFacts } from '../../execute/action.ts';
 
 /** A pod that is starting, on a lost node, or not Ready because of a gate or a sidecar confirms nothing. */
 const failsProbe = ({ rawTarget, container }: ActionFacts): boolean =>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Action } from '../../action.ts';
+import type { Action } from '../../execute/action.ts';
 
 /** How `restart` answers each guard. */
 export const guards: Action['guards'] = {

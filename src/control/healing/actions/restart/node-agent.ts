@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A workload with one pod on each node has no other pod that takes over on that node. Pure. */
 import { isOnEachNode } from '../../../../base/domain/workload-kinds.ts';
-import type { Precondition } from '../../action.ts';
-import { serves, unavailable } from '../../rollout/progress.ts';
+import type { Precondition } from '../../execute/action.ts';
+import { serves, unavailable } from '../../execute/shared/rollout/progress.ts';
 
 export const withinMaxUnavailable: Precondition = {
   title: 'For a DaemonSet: do no more nodes lack a Ready pod than `maxUnavailable` allows?',

@@ -10,8 +10,8 @@ import type { Surroundings } from '../../../../base/domain/healing.ts';
 import { selectorMatches } from '../../../../base/domain/label-selector.ts';
 import { ARGO_HASH } from '../../../../kubernetes/objects/argo-rollout.ts';
 import type { Objection } from '../../../safety/gathered-facts.ts';
-import type { ActionFacts, ActionVariant } from '../../action.ts';
-import { criticalDaemonSets } from '../../node-at-risk.ts';
+import type { ActionFacts, ActionVariant } from '../../execute/action.ts';
+import { criticalDaemonSets } from '../../execute/shared/node-at-risk.ts';
 import { exceededBudget } from './deadlock.ts';
 
 /** Label that ties a pod to its ReplicaSet. */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { isHealable, typeOf } from '../../../../base/domain/workload-kinds.ts';
-import type { Precondition } from '../../action.ts';
-import { dataPreconditions } from '../../data-safety.ts';
+import type { Precondition } from '../../execute/action.ts';
+import { dataPreconditions } from '../../execute/shared/data-safety.ts';
 import { exceededBudget } from './deadlock.ts';
 import { withinMaxUnavailable } from './node-agent.ts';
 import { blockingBudget, type RestartParams, surgeBlocker } from './order.ts';

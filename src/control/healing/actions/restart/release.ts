@@ -14,7 +14,7 @@ import { parseJson } from '../../../../base/domain/json.ts';
 import { RELEASED } from '../../../../base/domain/marks.ts';
 import { ARGO_HASH } from '../../../../kubernetes/objects/argo-rollout.ts';
 import { at, textAt } from '../../../../kubernetes/objects/raw-json.ts';
-import type { ActionFacts, Intent, ProbeResult } from '../../action.ts';
+import type { ActionFacts, Intent, ProbeResult } from '../../execute/action.ts';
 import { HASH } from './order.ts';
 
 const LABEL = `/metadata/labels/${HASH}`;

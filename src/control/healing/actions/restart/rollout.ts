@@ -3,7 +3,7 @@
 import { REVISION_LABEL } from '../../../../base/domain/healing.ts';
 import { isOnEachNode } from '../../../../base/domain/workload-kinds.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
-import type { ActionFacts } from '../../action.ts';
+import type { ActionFacts } from '../../execute/action.ts';
 
 /**
  * Describes the rollout that an eviction would interfere with; `null` if there is none. A rollout that a user

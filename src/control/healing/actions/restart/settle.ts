@@ -9,7 +9,7 @@ import { hasOrdinals } from '../../../../base/domain/workload-kinds.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { SeenWorkload } from '../../../gather/workloads.ts';
 import { startingWithData } from '../../../safety/pod-data.ts';
-import type { SettleInput, SettleResult } from '../../action.ts';
+import type { SettleInput, SettleResult } from '../../execute/action.ts';
 import { releaseAnnotationOf } from './release.ts';
 
 /** How far our clock may be ahead of the API server's, in ms. */

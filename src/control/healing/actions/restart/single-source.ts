@@ -3,7 +3,7 @@
 import { isConcurrencyDetector } from '../../../../base/domain/deadlock.ts';
 import { RESOURCE_METRICS } from '../../../../base/domain/telemetry.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
-import type { ActionFacts } from '../../action.ts';
+import type { ActionFacts } from '../../execute/action.ts';
 
 /** While a release is a suspect, its rollback is tried first. */
 export const unconfirmedSymptom = (facts: ActionFacts): string | null => {

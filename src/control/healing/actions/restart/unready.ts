@@ -3,7 +3,7 @@
 import { isOnlyUnready } from '../../../../base/domain/healing.ts';
 import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
 import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
-import type { ActionFacts, Precondition, VerifyInput, VerifyResult } from '../../action.ts';
+import type { ActionFacts, Precondition, VerifyInput, VerifyResult } from '../../execute/action.ts';
 
 const isForOutage = ({ evidence }: ActionFacts): boolean => evidence?.detector === UNAVAILABLE;
 

@@ -2,7 +2,7 @@
 
 import { readyReplicasIn } from '../../../../base/domain/healing.ts';
 import { SCALERS } from '../../../../kubernetes/objects/replica-owner.ts';
-import type { Action } from '../../action.ts';
+import type { Action } from '../../execute/action.ts';
 import { placeOf } from './adapters.ts';
 import { approvalReason } from './approval.ts';
 import { writtenFields } from './fields.ts';

@@ -4,8 +4,8 @@
 import { AUTO_REVERT, RESTARTED_BY } from '../../../../base/domain/marks.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
-import { helmReleaseOf } from '../../deploy/owner-command.ts';
-import { serves } from '../../rollout/progress.ts';
+import { helmReleaseOf } from '../../execute/shared/deploy/owner-command.ts';
+import { serves } from '../../execute/shared/rollout/progress.ts';
 import { fieldsText, writtenFields } from './fields.ts';
 import {
   editsOf,

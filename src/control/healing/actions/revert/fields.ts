@@ -6,7 +6,7 @@ import type { ObjectName } from '../../../../base/domain/change.ts';
 import { digestWith } from '../../../../base/domain/hash-name.ts';
 import { isRecord } from '../../../../base/domain/json.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
-import { checksumOf } from '../../deploy/halves.ts';
+import { checksumOf } from '../../execute/shared/deploy/halves.ts';
 import { type Edit, isDeleted } from './edits.ts';
 
 const WHOLE = '*';

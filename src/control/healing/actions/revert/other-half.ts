@@ -2,8 +2,8 @@
 /** What a revert would leave of its deploy, although that may be the cause. Pure. */
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
-import { isSameDeploy, writeOf } from '../../deploy/halves.ts';
-import { ownerStep, undoWhole } from '../../deploy/owner-command.ts';
+import { isSameDeploy, writeOf } from '../../execute/shared/deploy/halves.ts';
+import { ownerStep, undoWhole } from '../../execute/shared/deploy/owner-command.ts';
 import { checksumAt, pathsIn } from './fields.ts';
 import { editsOf, type Facts } from './pods.ts';
 

@@ -10,9 +10,9 @@ import { durationMs } from '../../../../base/domain/duration.ts';
 import { phaseOf, RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import { startingWithData } from '../../../safety/pod-data.ts';
-import type { SettleInput, SettleResult, VerifyInput, VerifyResult } from '../../action.ts';
-import { serves, settleRollout } from '../../rollout/progress.ts';
-import { unlessSuperseded } from '../../symptom-check.ts';
+import type { SettleInput, SettleResult, VerifyInput, VerifyResult } from '../../execute/action.ts';
+import { serves, settleRollout } from '../../execute/shared/rollout/progress.ts';
+import { unlessSuperseded } from '../../execute/shared/symptom-check.ts';
 import { MIN_CRASHES } from './approval.ts';
 
 export const INCIDENTS = { ...RECORDS, resource: 'incidents' } as const;

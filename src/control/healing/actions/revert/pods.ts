@@ -9,9 +9,9 @@ import {
 import { claimsOfWorkload } from '../../../../kubernetes/objects/claims.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
-import type { ActionFacts } from '../../action.ts';
-import { serves, unavailable } from '../../rollout/progress.ts';
-import { replacementOf } from '../../writes.ts';
+import type { ActionFacts } from '../../execute/action.ts';
+import { serves, unavailable } from '../../execute/shared/rollout/progress.ts';
+import { replacementOf } from '../../execute/shared/writes.ts';
 import { isRevertibleWorkload } from './adapters.ts';
 import type { Edit } from './edits.ts';
 import type { RevertParams } from './params.ts';

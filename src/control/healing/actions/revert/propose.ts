@@ -7,7 +7,7 @@ import { healableIn } from '../../../../kubernetes/cache/targets.ts';
 import { isOpen, phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
 import { planOn, wasTried } from '../../plan/candidates.ts';
 import type { ChangeContext, Remedy } from '../../plan/remedy.ts';
-import { proposalFor } from '../../revert/proposal.ts';
+import { proposalFor } from './changed-objects.ts';
 
 /** A workload without pods is represented by a caller's. */
 const podFor = ({ state, symptoms, targets }: ChangeContext, workloadUid: string) => {

@@ -9,11 +9,21 @@ import {
 } from '../../../../base/domain/workload-kinds.ts';
 import { DEPLOYMENTS } from '../../../../base/domain/workloads/deployment.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
-import type { Action, ActionFacts, Intent, IntentTarget } from '../../action.ts';
-import { nodeAtRisk } from '../../node-at-risk.ts';
-import { handBack, handBackRequest, probeHandBack } from '../../rollout/hand-back.ts';
-import { stuckPods } from '../../rollout/progress.ts';
-import { evict, evictedBy, eviction, guardedPatch, probeEviction } from '../../writes.ts';
+import type { Action, ActionFacts, Intent, IntentTarget } from '../../execute/action.ts';
+import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
+import {
+  handBack,
+  handBackRequest,
+  probeHandBack,
+} from '../../execute/shared/rollout/hand-back.ts';
+import { stuckPods } from '../../execute/shared/rollout/progress.ts';
+import {
+  evict,
+  evictedBy,
+  eviction,
+  guardedPatch,
+  probeEviction,
+} from '../../execute/shared/writes.ts';
 import { argoDoubt, probePromotion, promotion, promotionRequest } from './argo.ts';
 import { dependencies, unreadableDependencies } from './dependencies.ts';
 import { hasChange, type PatchOperation } from './difference.ts';

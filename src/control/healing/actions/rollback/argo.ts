@@ -13,7 +13,7 @@ import type {
   ProbeResult,
   SettleInput,
   SettleResult,
-} from '../../action.ts';
+} from '../../execute/action.ts';
 import { planRollback, type RollbackPlan } from './revisions.ts';
 
 /** Says why it needs approval. Earlier versions only aborted, so `Auto` alone is no consent to more. */

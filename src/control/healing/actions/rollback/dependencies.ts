@@ -8,7 +8,7 @@ import {
   referencesOf,
 } from '../../../../kubernetes/objects/template-references.ts';
 import type { Place } from '../../../gather/reads.ts';
-import type { ActionFacts } from '../../action.ts';
+import type { ActionFacts } from '../../execute/action.ts';
 import { planRollback } from './revisions.ts';
 
 /** The kinds that the operator may be permitted to read. Secrets are not among them, whatever RBAC says. */

@@ -9,8 +9,8 @@ import {
   maskedChangeCause,
   maskedTemplate,
 } from '../../../../kubernetes/objects/masked-template.ts';
-import type { Intent, Masking } from '../../action.ts';
-import { CHANGE_CAUSE } from '../../rollout/hand-back.ts';
+import type { Intent, Masking } from '../../execute/action.ts';
+import { CHANGE_CAUSE } from '../../execute/shared/rollout/hand-back.ts';
 import { hasChange, type PatchOperation, valueAt } from './difference.ts';
 import { planRollback, type Revision, reads, revisionsOf } from './revisions.ts';
 

@@ -8,10 +8,16 @@ import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { configurationOf, usesOf } from '../../../../kubernetes/objects/configuration.ts';
 import { textAt, textsAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { managersOf } from '../../../../kubernetes/objects/replica-owner.ts';
-import type { ActionFacts } from '../../action.ts';
-import { checksumOf, DEPLOY_MS, isSameDeploy, type Write, writeOf } from '../../deploy/halves.ts';
-import { ownerStep, undoWhole } from '../../deploy/owner-command.ts';
-import { serves } from '../../rollout/progress.ts';
+import type { ActionFacts } from '../../execute/action.ts';
+import {
+  checksumOf,
+  DEPLOY_MS,
+  isSameDeploy,
+  type Write,
+  writeOf,
+} from '../../execute/shared/deploy/halves.ts';
+import { ownerStep, undoWhole } from '../../execute/shared/deploy/owner-command.ts';
+import { serves } from '../../execute/shared/rollout/progress.ts';
 import type { VerdictFacts } from './facts.ts';
 import { planRollback, type RollbackPlan } from './revisions.ts';
 import { verdictOn } from './verdict.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Bad releases that follow a suspension. The first of them is rolled back like any other; then a user decides. Pure. */
 import type { ActionSummary } from '../../../../base/domain/healing.ts';
-import type { ActionFacts } from '../../action.ts';
+import type { ActionFacts } from '../../execute/action.ts';
 import { planRollback, type RollbackPlan } from './revisions.ts';
 
 /** Bad releases in a row that are rolled back without approval. */

@@ -23,7 +23,7 @@ import {
 import { managersOf } from '../../../../kubernetes/objects/replica-owner.ts';
 import type { Place } from '../../../gather/reads.ts';
 import { labelled } from '../../../gather/workloads.ts';
-import { CHANGE_CAUSE } from '../../rollout/hand-back.ts';
+import { CHANGE_CAUSE } from '../../execute/shared/rollout/hand-back.ts';
 import { difference, type PatchOperation, rebased } from './difference.ts';
 import type { VerdictFacts } from './facts.ts';
 

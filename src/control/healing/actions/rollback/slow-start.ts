@@ -12,7 +12,7 @@ import { type JobFacts, releaseTraits } from '../../../../kubernetes/objects/job
 import { startupMsOf } from '../../../../kubernetes/objects/pod-trouble.ts';
 import { listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
-import { serves, unavailable } from '../../rollout/progress.ts';
+import { serves, unavailable } from '../../execute/shared/rollout/progress.ts';
 import type { VerdictFacts as Facts } from './facts.ts';
 import { planRollback, type RollbackPlan, undoCommand } from './revisions.ts';
 

@@ -38,7 +38,7 @@ import type {
   ProbeResult,
   SettleInput,
   SettleResult,
-} from '../../action.ts';
+} from '../../execute/action.ts';
 import { difference, type PatchOperation } from './difference.ts';
 import type { Revision } from './revisions.ts';
 

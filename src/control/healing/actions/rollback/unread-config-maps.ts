@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
-import type { ActionFacts } from '../../action.ts';
+import type { ActionFacts } from '../../execute/action.ts';
 
 /** During a fault, ConfigMaps are read every few seconds. The last read may still precede a fault that has just begun. */
 const POLL_LAG_MS = 15_000;

@@ -1,8 +1,12 @@
 import { durationMs } from '../../../../base/domain/duration.ts';
 import { RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
-import type { VerifyInput, VerifyResult } from '../../action.ts';
-import { checkSymptom, unlessSuperseded, verdictSoFar } from '../../symptom-check.ts';
+import type { VerifyInput, VerifyResult } from '../../execute/action.ts';
+import {
+  checkSymptom,
+  unlessSuperseded,
+  verdictSoFar,
+} from '../../execute/shared/symptom-check.ts';
 
 /** Evaluates one check, or requests the data that is still missing. */
 export const verify = (check: VerifyInput): VerifyResult => {

@@ -7,7 +7,7 @@ import { approvalTasks } from '../../../../../src/control/change/approval/status
 import { VirtualClock } from '../../../../../src/offline/simulate/virtual-clock.ts';
 import type { LoopPorts } from '../../../../../src/operator/manager/ports.ts';
 import { silentLog } from '../../../../rig/silent-log.ts';
-import { record } from '../../healing/protocol/records.ts';
+import { record } from '../../healing/execute/protocol/records.ts';
 
 const HOUR = 3_600_000;
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import type { ActionFacts } from '../../../../../../src/control/healing/action.ts';
 import { resize } from '../../../../../../src/control/healing/actions/resize/action.ts';
 import type { ResizeParams } from '../../../../../../src/control/healing/actions/resize/size.ts';
-import { dryRunAction } from '../../../../../../src/control/healing/admission.ts';
+import type { ActionFacts } from '../../../../../../src/control/healing/execute/action.ts';
+import { dryRunAction } from '../../../../../../src/control/healing/execute/admission.ts';
 import { refuse } from '../../../../../../src/offline/simulate/answers.ts';
 import { actFacts, NOW } from '../../../safety/valid-input.ts';
 

@@ -2,12 +2,12 @@
 import { describe, expect, it } from 'vitest';
 import { known, unknown } from '../../../../../../src/base/domain/fact.ts';
 import type { Surroundings } from '../../../../../../src/base/domain/healing.ts';
-import type { ActionFacts } from '../../../../../../src/control/healing/action.ts';
 import {
   blockingBudget,
   type RestartParams,
   resolveOrder,
 } from '../../../../../../src/control/healing/actions/restart/order.ts';
+import type { ActionFacts } from '../../../../../../src/control/healing/execute/action.ts';
 import { actFacts, MINUTE, NOW, recordAged } from '../../../safety/valid-input.ts';
 
 type Facts = ActionFacts<RestartParams>;

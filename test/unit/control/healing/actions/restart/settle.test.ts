@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { findReplacement } from '../../../../../../src/control/healing/actions/restart/settle.ts';
 import { pod } from '../../../safety/valid-input.ts';
-import { record } from '../../protocol/records.ts';
+import { record } from '../../execute/protocol/records.ts';
 
 const made = (name: string, time: string) => ({
   facts: { ...pod, name, uid: name, createdAtMs: Date.parse(`2026-03-01T${time}Z`) },

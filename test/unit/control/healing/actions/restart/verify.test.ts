@@ -7,7 +7,7 @@ import {
 } from '../../../../../../src/control/healing/actions/restart/verify.ts';
 import { observedPod } from '../../../../../../src/kubernetes/objects/pod-facts.ts';
 import { rawPod } from '../../../../kubernetes/objects/raw-objects.ts';
-import { SPEC } from '../../protocol/records.ts';
+import { SPEC } from '../../execute/protocol/records.ts';
 
 const ACTED = Date.parse('2026-03-01T12:00:00Z');
 const READY = '2026-03-01T12:00:03Z';

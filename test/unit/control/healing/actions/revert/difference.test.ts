@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
+import { differencesOf } from '../../../../../../src/control/healing/actions/revert/difference.ts';
 import type { Edit } from '../../../../../../src/control/healing/actions/revert/edits.ts';
-import { differencesOf } from '../../../../../../src/control/healing/revert/difference.ts';
 
 const editOf = (name: string, more: Partial<Edit>): Edit => ({
   object: { kind: 'ConfigMap', namespace: 'shop', name },

@@ -2,9 +2,9 @@
 // Whether a rollback can help: what the previous template needs, what differs, and how a StatefulSet gets there.
 import { describe, expect, it } from 'vitest';
 import { readyReplicasIn } from '../../../../../../src/base/domain/healing.ts';
-import type { ActionFacts } from '../../../../../../src/control/healing/action.ts';
 import { rollback } from '../../../../../../src/control/healing/actions/rollback/action.ts';
 import type { RollbackParams } from '../../../../../../src/control/healing/actions/rollback/preconditions.ts';
+import type { ActionFacts } from '../../../../../../src/control/healing/execute/action.ts';
 import { listAt } from '../../../../../../src/kubernetes/objects/raw-json.ts';
 import { released } from './released.ts';
 

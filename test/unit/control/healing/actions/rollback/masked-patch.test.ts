@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import type { Intent } from '../../../../../../src/control/healing/action.ts';
 import { rollback } from '../../../../../../src/control/healing/actions/rollback/action.ts';
 import { masking } from '../../../../../../src/control/healing/actions/rollback/masked-patch.ts';
+import type { Intent } from '../../../../../../src/control/healing/execute/action.ts';
 import { appliedPatch } from '../../../../../../src/offline/simulate/patches.ts';
 import type { Json } from '../../../../../soak/cluster/objects.ts';
 import { released } from './released.ts';

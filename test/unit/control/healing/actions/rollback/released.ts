@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { ActionFacts } from '../../../../../../src/control/healing/action.ts';
+
 import {
   preconditions,
   type RollbackParams,
 } from '../../../../../../src/control/healing/actions/rollback/preconditions.ts';
+import type { ActionFacts } from '../../../../../../src/control/healing/execute/action.ts';
 import { ARGO_HASH, argoFacts } from '../../../../../../src/kubernetes/objects/argo-rollout.ts';
 import { contrastAgainst } from '../../../../../model/disturbances.ts';
 import { actFacts } from '../../../safety/valid-input.ts';

@@ -1,0 +1,199 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Remembers the versions of a workload, its Services and its ConfigMaps with which it was healthy. The change log has no
+ * values, so each such version is read once. They are only in memory, on every replica.
+ */
+import { actionOf, type HealingPolicy } from '../../../../api/healing-policy.ts';
+import type { ObjectName } from '../../../../base/domain/change.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { durationMs } from '../../../../base/domain/duration.ts';
+import { subjectKey } from '../../../../base/domain/evidence.ts';
+import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
+import { selectorMatches } from '../../../../base/domain/label-selector.ts';
+import type { HealthyVersion } from '../../../../base/domain/revert.ts';
+import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
+import type { ControllerPorts } from '../../../../kubernetes/cache/ports.ts';
+import type { WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';
+import { healableIn } from '../../../../kubernetes/cache/targets.ts';
+import { snapshotOf } from '../../../../kubernetes/objects/changes/snapshot.ts';
+import { configMapsOf } from '../../../../kubernetes/objects/configuration.ts';
+import { isUnresolved } from '../../../incidents/status.ts';
+import { inTurn } from '../../detect/config-map-poll.ts';
+import type { EvidenceStore } from '../../detect/evidence-store.ts';
+import { isRevertibleWorkload, manifestOf, placeOf } from './adapters.ts';
+import { HEALTHY_FOR, revertParams } from './params.ts';
+
+const SWEEP = { everyMs: 5_000, reads: 50 } as const;
+const MAX_BYTES = { all: 32 * 2 ** 20, version: 2 ** 16 } as const;
+/** A fault may show long after its change, by when that version looks healthy too. */
+const MAX_VERSIONS = 3;
+const UNUSED_MS = 86_400_000;
+const RETRY_MS = { denied: 600_000, failed: 30_000 } as const;
+
+type Ports = Pick<ControllerPorts, 'state' | 'cluster' | 'clock' | 'log'>;
+
+interface Followed extends ObjectName {
+  versions: readonly HealthyVersion[];
+  /** The present version, since when it has been healthy, and when it is to be read. */
+  present?: { snapshot: string; isLoaded: boolean; sinceMs: UnixMs; dueMs: UnixMs } | undefined;
+  usedMs: UnixMs;
+}
+
+/** How one workload fares with an object. */
+interface Use {
+  readonly object: ObjectName;
+  readonly isHealthy: boolean;
+  readonly isLoaded: boolean;
+  readonly waitMs: number;
+}
+
+const revertStepOf = ({ spec }: HealingPolicy) =>
+  spec.actions.map(actionOf).find(({ type }) => type === 'revert');
+
+const isAvailable = (workload: WorkloadFacts): boolean => {
+  const { desiredReplicas, readyReplicas, updatedReplicas, presentReplicas } = workload;
+  return (
+    desiredReplicas > 0 &&
+    [readyReplicas, updatedReplicas, presentReplicas].every((each) => each === desiredReplicas)
+  );
+};
+
+export class HealthyVersions {
+  readonly #ports: Ports;
+  readonly #evidence: EvidenceStore;
+  /** By namespace, then by kind and name, so that they outlive the deletion of an object. */
+  readonly #followed = new Map<string, Map<string, Followed>>();
+  #sweepAtMs = -Infinity;
+
+  constructor(ports: Ports, store: EvidenceStore) {
+    this.#ports = ports;
+    this.#evidence = store;
+  }
+
+  /** Returns the last healthy version of an object from before a change. */
+  before(object: ObjectName, changedMs: UnixMs): HealthyVersion | undefined {
+    const { versions = [] } = this.#followed.get(object.namespace)?.get(keyOf(object)) ?? {};
+    return versions.findLast(({ sinceMs }) => sinceMs < changedMs);
+  }
+
+  /** Starts the reads that are due, without waiting for them. */
+  round(watched: readonly WatchedPolicy[]): void {
+    const { clock } = this.#ports;
+    const reverting = Map.groupBy(
+      watched.filter(({ policy }) => revertStepOf(policy)),
+      ({ policy }) => policy.metadata.namespace,
+    );
+    // The next namespace of that name may be another tenant's.
+    for (const name of this.#followed.keys()) if (!reverting.has(name)) this.#followed.delete(name);
+    if (clock.monoMs() < this.#sweepAtMs) return;
+    const due = [...reverting].flatMap(([namespace, own]) => this.#follow(namespace, own));
+    this.#sweepAtMs = Infinity;
+    void this.#readAll(inTurn(due).slice(0, SWEEP.reads)).finally(() => {
+      this.#sweepAtMs = clock.monoMs() + SWEEP.everyMs;
+    });
+  }
+
+  #usesOf({ policy, targets }: WatchedPolicy): readonly Use[] {
+    const { state } = this.#ports;
+    const { namespace, uid } = policy.metadata;
+    const { healthyFor = HEALTHY_FOR } = revertParams.parse(revertStepOf(policy)?.params);
+    const firing = new Set(this.#evidence.firing(uid).map(subjectKey));
+    const services = state.services().filter((each) => each.namespace === namespace);
+    return healableIn(targets).flatMap((workload) => {
+      const { ref } = workload;
+      const pods = state.podsOf(ref.uid);
+      const labels = pods[0]?.facts.labels ?? {};
+      const changes = state.changes.of(ref, 0).filter(({ kind }) => kind === 'ConfigMap');
+      return [
+        ...(isRevertibleWorkload(ref.kind) ? [ref] : []),
+        ...configMapsOf(pods).map((name) => ({ kind: 'ConfigMap', name })),
+        ...services
+          .filter(({ selector }) => selectorMatches({ matchLabels: selector }, labels))
+          .map(({ name }) => ({ kind: 'Service', name })),
+      ].map(({ kind, name }) => {
+        const last = changes.findLast(({ object }) => object.kind === kind && object.name === name);
+        return {
+          object: { kind, namespace, name },
+          isHealthy: isAvailable(workload) && !firing.has(ref.uid) && last?.effectiveMs !== null,
+          isLoaded: last === undefined || last.loadedMs !== undefined,
+          waitMs: durationMs(healthyFor),
+        };
+      });
+    });
+  }
+
+  /** Returns the objects that are due to be read. */
+  #follow(namespace: string, policies: readonly WatchedPolicy[]): readonly Followed[] {
+    const { state, clock } = this.#ports;
+    const nowMs = clock.wallMs();
+    const followed = this.#followed.get(namespace) ?? new Map<string, Followed>();
+    this.#followed.set(namespace, followed);
+    // A Service or a flag server shows no fault itself.
+    const suspects = state
+      .incidents(namespace)
+      .filter(isUnresolved)
+      .flatMap(({ status }) => status?.changes?.filter(({ suspect }) => suspect).map(keyOf) ?? []);
+    const uses = policies.flatMap((each) => this.#usesOf(each));
+    const byObject = Map.groupBy(uses, ({ object }) => keyOf(object));
+    for (const { object } of uses)
+      if (!followed.has(keyOf(object)))
+        followed.set(keyOf(object), { ...object, versions: [], usedMs: nowMs });
+    for (const [key, each] of followed) {
+      if (byObject.has(key)) each.usedMs = nowMs;
+      else if (each.versions.length === 0 || nowMs - each.usedMs > UNUSED_MS) followed.delete(key);
+      this.#observe(each, suspects.includes(key) ? [] : (byObject.get(key) ?? []), nowMs);
+    }
+    return [...followed.values()].filter(({ present }) => present && present.dueMs <= nowMs);
+  }
+
+  /** Other workloads may not have read a shared ConfigMap yet, so one that is healthy with it suffices. */
+  #observe(each: Followed, uses: readonly Use[], nowMs: UnixMs): void {
+    const snapshot = this.#ports.state.changes.snapshot(each);
+    const use = uses.find(({ isHealthy }) => isHealthy);
+    if (snapshot === undefined || use === undefined) each.present = undefined;
+    else if (each.present?.snapshot !== snapshot || each.present.isLoaded !== use.isLoaded)
+      each.present = {
+        snapshot,
+        isLoaded: use.isLoaded,
+        sinceMs: nowMs,
+        dueMs: nowMs + use.waitMs,
+      };
+  }
+
+  async #readAll(due: readonly Followed[]): Promise<void> {
+    const { cluster, clock } = this.#ports;
+    for (const each of due) {
+      const [{ present }, place] = [each, placeOf(each)];
+      if (present === undefined) continue;
+      const reply = await cluster.send({ ...place, verb: 'get' });
+      const isDenied = reply.kind === 'refused' && reply.status === 403;
+      present.dueMs = clock.wallMs() + (isDenied ? RETRY_MS.denied : RETRY_MS.failed);
+      // It may have been changed a moment ago.
+      if (
+        reply.kind !== 'ok' ||
+        snapshotOf(place.resource, Object(reply.body)) !== present.snapshot
+      )
+        continue;
+      present.dueMs = Infinity;
+      const manifest = JSON.stringify(manifestOf(each.kind, reply.body));
+      this.#keep(each, { manifest, sinceMs: present.sinceMs, isLoaded: present.isLoaded });
+    }
+  }
+
+  /** If the newest version does not fit, none is kept: an older one would also undo sound changes. */
+  #keep(each: Followed, version: HealthyVersion): void {
+    const last = each.versions.at(-1);
+    each.versions =
+      last?.manifest === version.manifest
+        ? [...each.versions.slice(0, -1), { ...version, sinceMs: last.sinceMs }]
+        : [...each.versions.slice(1 - MAX_VERSIONS), version];
+    const bytes = [...(this.#followed.get(each.namespace)?.values() ?? [])]
+      .flatMap(({ versions }) => versions)
+      .reduce((sum, { manifest }) => sum + manifest.length, 0);
+    if (version.manifest.length > MAX_BYTES.version || bytes > MAX_BYTES.all / this.#followed.size)
+      each.versions = [];
+    const [{ log }, entity] = [this.#ports, `${each.namespace}/${keyOf(each)}`];
+    if (each.versions.length > 0) log.debug('a healthy version was read', { entity });
+    else log.warn('an object is too large to be kept for a revert', { entity });
+  }
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Reports a reverted value that is written again, as the next deploy does. Until a container starts with it nothing
+ * fails, so no trigger would.
+ */
+import type { HealingAction } from '../../../../api/healing-action.ts';
+import type { WrittenField } from '../../../../api/revert.ts';
+import { timeText } from '../../../../base/domain/clock.ts';
+import type { Task } from '../../../../base/domain/tasks.ts';
+import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
+import { phaseOf, RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
+import { readObject } from '../../../gather/reads.ts';
+import type { HealingPorts } from '../../ports.ts';
+import { placeOf } from './adapters.ts';
+import { checksumAt, fieldsText, hasReturned } from './fields.ts';
+import { type StoreOptions, ValueStore } from './value-store.ts';
+
+const SWEEP_MS = 10_000;
+const MAX_FIELDS_TEXT = 400;
+
+type Ports = Pick<HealingPorts, 'state' | 'cluster' | 'clock' | 'events' | 'leadership'>;
+
+const fieldsOf = ({ spec }: HealingAction): readonly WrittenField[] =>
+  spec.revert?.fields?.filter(({ path }) => !checksumAt(path)) ?? [];
+
+const isInEffect = (record: HealingAction): boolean =>
+  record.spec.revert?.fields !== undefined &&
+  ['Succeeded', 'Inconclusive', 'Failed'].includes(phaseOf(record)) &&
+  record.status?.doneAt?.length === record.spec.intents.length &&
+  record.status.changeReturned === undefined;
+
+/** Returns false if it has to be tried again. */
+const check = async (
+  ports: Ports,
+  options: StoreOptions,
+  record: HealingAction,
+): Promise<boolean> => {
+  const { namespace, name, resourceVersion } = record.metadata;
+  const store = await ValueStore.require(ports, options);
+  if (store.kind === 'unknown') return false;
+  const returned: WrittenField[] = [];
+  for (const fields of Map.groupBy(fieldsOf(record), keyOf).values()) {
+    const live = await readObject(ports, placeOf({ ...(fields[0] as WrittenField), namespace }));
+    if (live.kind === 'unknown') return false;
+    returned.push(
+      ...fields.filter((each) => hasReturned(each, namespace, live.value, store.value.key)),
+    );
+  }
+  if (returned.length === 0) return true;
+  const { workload } = record.spec;
+  const message =
+    `the change to ${fieldsText(returned, MAX_FIELDS_TEXT)} came back after HealingAction ${name} had reverted it, so ${workload.name} may fail again, at the latest when its pods restart: unless that is intended, correct the manifest and deploy it`.slice(
+      0,
+      1024,
+    );
+  const changeReturned = { time: timeText(ports.clock.wallMs()), message };
+  const reply = await ports.cluster.send({
+    ...RECORDS,
+    namespace,
+    name,
+    verb: 'patch',
+    subresource: 'status',
+    patchType: 'merge',
+    body: { metadata: { resourceVersion }, status: { changeReturned } },
+  });
+  if (reply.kind !== 'ok') return false;
+  ports.events.emit({
+    type: 'Warning',
+    reason: 'RevertedChangeReturned',
+    action: 'revert',
+    note: message,
+    regarding: { ...workload, namespace },
+  });
+  return true;
+};
+
+/** Returns a source of tasks. An object is read only when the log of changes has seen a new version of it. */
+export const returnedValueTasks = (ports: Ports, options: StoreOptions) => {
+  const { state, clock, leadership } = ports;
+  const checks = new Map<string, { readonly versions?: string; readonly dueMs: number }>();
+  return (): readonly Task[] => {
+    if (!options.revertSecret) return [];
+    const records = new Map(
+      state
+        .actions()
+        .filter(isInEffect)
+        .map((each) => [each.metadata.uid, each]),
+    );
+    for (const uid of checks.keys()) if (!records.has(uid)) checks.delete(uid);
+    return [...records].flatMap(([uid, record]) => {
+      const [{ namespace }, last] = [record.metadata, checks.get(uid)];
+      if (clock.monoMs() < (last?.dueMs ?? -Infinity) || leadership.epoch(namespace) === null)
+        return [];
+      const run = async (): Promise<void> => {
+        const dueMs = clock.monoMs() + SWEEP_MS;
+        const versions = [
+          ...new Set(
+            fieldsOf(record).map((each) => state.changes.snapshot({ ...each, namespace })),
+          ),
+        ].join();
+        // Uninstalling a workload deletes its objects again.
+        const exists = state
+          .workloads(namespace)
+          .some(({ ref }) => ref.uid === record.spec.workload.uid);
+        const isDone =
+          versions === last?.versions || (exists && (await check(ports, options, record)));
+        checks.set(uid, { dueMs, ...(isDone && { versions }) });
+      };
+      return { namespace, run };
+    });
+  };
+};

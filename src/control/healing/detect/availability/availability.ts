@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Evaluates the trigger `unavailable`. Its evidence never reaches the analysis, so it makes no action more likely. */
+
+import { detectorOf, type HealingPolicy } from '../../../../api/healing-policy.ts';
+import type { Incident } from '../../../../api/incident.ts';
+import { OUTAGE_LIMITS, UNAVAILABLE_DEFAULTS, unavailable } from '../../../../api/unavailable.ts';
+import { type MonoMs, timeText, type UnixMs } from '../../../../base/domain/clock.ts';
+import { durationMs } from '../../../../base/domain/duration.ts';
+import type { Evidence, TriggerRef } from '../../../../base/domain/evidence.ts';
+import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
+import { oncePer } from '../../../../base/domain/once-per.ts';
+import { type Outage, UNAVAILABLE } from '../../../../base/domain/outage.ts';
+import { isBatch } from '../../../../base/domain/workloads/batch.ts';
+import type { ControllerPorts } from '../../../../kubernetes/cache/ports.ts';
+import type { WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';
+import { isUnresolved } from '../../../incidents/status.ts';
+import type { EvidenceStore } from '../evidence-store.ts';
+import type { Finding } from './finding.ts';
+import { Lookups } from './lookups.ts';
+import { withCount } from './replica-history.ts';
+import { type Recalled, type Verdict, WorkloadWatch } from './workload-watch.ts';
+
+const INTERVAL_MS = 5_000;
+/** Unchanged evidence is stored again after this time. */
+const RENEWAL_MS = 60_000;
+
+const triggersOf = oncePer(({ metadata, spec, cluster }: HealingPolicy) =>
+  spec.triggers.flatMap((each) => {
+    const { type, params } = detectorOf(each);
+    const parsed = type === UNAVAILABLE ? unavailable.params.safeParse(params).data : undefined;
+    if (parsed === undefined) return [];
+    const { after = UNAVAILABLE_DEFAULTS.after, nodeWithin = UNAVAILABLE_DEFAULTS.nodeWithin } =
+      parsed;
+    const trigger: TriggerRef = {
+      policyUid: metadata.uid,
+      policyNamespace: metadata.namespace,
+      policyName: metadata.name,
+      ...(cluster !== undefined && { ofCluster: true }),
+      trigger: each.name,
+    };
+    const afterChangeMs = parsed.afterChange ? durationMs(parsed.afterChange) : undefined;
+    return [
+      { trigger, afterChangeMs, afterMs: durationMs(after), nodeWithinMs: durationMs(nodeWithin) },
+    ];
+  }),
+);
+
+/** The outages that open Incidents record, by namespace and name of the workload. */
+const recalledIn = oncePer(
+  (incidents: readonly Incident[]): ReadonlyMap<string, Recalled> =>
+    new Map(
+      incidents.filter(isUnresolved).flatMap(({ metadata, spec, status }) => {
+        const { outage, diagnosis } = status ?? {};
+        if (outage === undefined || diagnosis === undefined) return [];
+        const recalled = {
+          reason: outage.reason,
+          service: outage.service,
+          sinceMs: Date.parse(diagnosis.since),
+        };
+        // A CronJob often has the name of a Deployment.
+        const { workload } = spec.subject;
+        return [
+          [
+            `${metadata.namespace}/${isBatch(workload) ? workload.uid : outage.workload}`,
+            recalled,
+          ] as const,
+        ];
+      }),
+    ),
+);
+
+const outageOf = (found: Finding, ready: number, workload: WorkloadFacts): Outage => {
+  const { reason, message, fix, command, service, object, doubt, pods = [] } = found;
+  const nodes = new Set(pods.flatMap(({ nodeName }) => nodeName ?? []));
+  return {
+    reason,
+    message,
+    advice: `${fix}: kubectl ${command} -n ${workload.ref.namespace}`,
+    ready,
+    desired: isBatch(workload.ref) ? 0 : workload.desiredReplicas,
+    nodes: [...nodes].slice(0, OUTAGE_LIMITS.nodes),
+    ...(service !== undefined && { service }),
+    ...(object && { object }),
+    ...(doubt !== undefined && { doubt }),
+  };
+};
+
+const evidenceOf = (
+  trigger: TriggerRef,
+  workload: WorkloadFacts,
+  { state, ready, finding, note }: Verdict,
+  nowMs: UnixMs,
+): Evidence => {
+  const { ref, desiredReplicas } = workload;
+  const pod = finding?.pods?.[0];
+  const count = `${ready} of ${desiredReplicas} replicas are Ready`;
+  const wait =
+    ready < desiredReplicas
+      ? 'the others may still be starting'
+      : 'checking that it stays available';
+  const detail = finding ? `: ${finding.message}` : state === 'waiting' ? `; ${wait}` : '';
+  return {
+    detector: UNAVAILABLE,
+    trigger,
+    subject: {
+      pod: { namespace: ref.namespace, name: pod?.name ?? '', uid: pod?.uid ?? '' },
+      workload: ref,
+      container: finding?.container ?? pod?.containers[0]?.name ?? '',
+    },
+    symptom: { sinceMs: finding?.sinceMs ?? null, traceIds: [] },
+    ...(finding && { outage: outageOf(finding, ready, workload) }),
+    classification: state === 'available' ? 'healthy' : state,
+    firing: finding !== undefined,
+    quantity: 'k8s.workload.ready',
+    window: { fromMs: finding?.sinceMs ?? nowMs, toMs: nowMs },
+    newestSampleMs: nowMs,
+    sampleIntervalMs: INTERVAL_MS,
+    samples: 1,
+    summary: `${ref.name}: ${note === undefined ? count + detail : (finding?.message ?? note)}`,
+    measures: { ready, desired: desiredReplicas, confirmations: Number(state !== 'available') },
+  };
+};
+
+/** Runs on every replica, so that a new leader knows which Services have led to a workload. */
+export class Availability {
+  readonly #ports: ControllerPorts;
+  readonly #store: EvidenceStore;
+  readonly #lookups: Lookups;
+  /** By workload and parameters. */
+  #watches = new Map<string, { readonly watch: WorkloadWatch; readonly verdict: Verdict }>();
+  #dueAtMs: MonoMs = Number.NEGATIVE_INFINITY;
+
+  constructor(ports: ControllerPorts, store: EvidenceStore) {
+    this.#ports = ports;
+    this.#store = store;
+    this.#lookups = new Lookups(ports);
+  }
+
+  /** Evaluates every selected workload, if that is due. Only the leader reads Events and Nodes. */
+  round(watched: readonly WatchedPolicy[], isLeading: boolean): void {
+    const { clock, state } = this.#ports;
+    if (clock.monoMs() < this.#dueAtMs) return;
+    this.#dueAtMs = clock.monoMs() + INTERVAL_MS;
+    const [nowMs, before] = [clock.wallMs(), this.#watches];
+    const { eventsOf, nodes } = this.#lookups;
+    this.#watches = new Map();
+    for (const { policy, targets } of watched) {
+      for (const { trigger, ...limits } of triggersOf(policy)) {
+        const evaluation = { ...limits, nowMs, eventsOf, nodes };
+        const evidence = targets.workloads.map((workload) => {
+          const { uid, namespace, name } = workload.ref;
+          const key = `${uid} ${limits.afterMs} ${limits.afterChangeMs} ${limits.nodeWithinMs}`;
+          const recalled = recalledIn(state.incidents()).get(
+            `${namespace}/${isBatch(workload.ref) ? uid : name}`,
+          );
+          const watch = before.get(key)?.watch ?? new WorkloadWatch(recalled, nowMs);
+          const verdict =
+            this.#watches.get(key)?.verdict ??
+            watch.look(
+              {
+                state,
+                workload,
+                recalled: recalled?.service,
+                changesSince: (fromMs) => state.changes.of(workload.ref, fromMs),
+                isOfRoute: recalled?.reason === 'RouteBackend',
+              },
+              evaluation,
+            );
+          this.#watches.set(key, { watch, verdict });
+          return evidenceOf(trigger, workload, verdict, nowMs);
+        });
+        this.#store.add(
+          evidence.filter((each) => this.#isNews(each)).map((each) => this.#withReplicas(each)),
+        );
+      }
+    }
+    this.#lookups.refresh(isLeading);
+  }
+
+  #withReplicas(evidence: Evidence): Evidence {
+    const { trigger, subject, newestSampleMs, measures } = evidence;
+    if (subject.workload && isBatch(subject.workload)) return evidence;
+    const { ready = 0, desired = 0 } = measures;
+    const stored = this.#store.get(trigger.policyUid, trigger.trigger, subject.workload?.uid ?? '');
+    const count = { time: timeText(newestSampleMs), ready, desired };
+    return { ...evidence, replicas: withCount(stored?.replicas ?? [], count) };
+  }
+
+  #isNews({ trigger, subject, summary, classification, newestSampleMs }: Evidence): boolean {
+    const stored = this.#store.get(trigger.policyUid, trigger.trigger, subject.workload?.uid ?? '');
+    return (
+      stored?.summary !== summary ||
+      stored.classification !== classification ||
+      Math.abs(newestSampleMs - stored.newestSampleMs) >= RENEWAL_MS
+    );
+  }
+}

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import type { NodeFacts, PodFacts } from '../../../../base/domain/healing.ts';
+import type { Outage } from '../../../../base/domain/outage.ts';
+import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+
+/** One reason for which a workload is unavailable, and has been for long enough. */
+export interface Finding
+  extends Pick<Outage, 'reason' | 'message' | 'service' | 'object' | 'doubt'> {
+  readonly sinceMs: UnixMs;
+  /** What to do. */
+  readonly fix: string;
+  /** Arguments of kubectl that show more, without the namespace. */
+  readonly command: string;
+  /** The pods that have this reason; the message is about the first. */
+  readonly pods?: readonly PodFacts[];
+  readonly container?: string;
+  /** It is only expected to recur, so it must not hide what is wrong now. */
+  readonly isLatent?: boolean;
+  /** It has lasted for `afterChange`, and perhaps not yet for `after`. */
+  readonly followsChange?: boolean;
+}
+
+/** An Event of Kubernetes. */
+export interface ObjectEvent {
+  readonly reason: string;
+  readonly message: string;
+  readonly lastMs: UnixMs;
+}
+
+/** Returns the Events of an object, newest first; `null`: they were not read yet, so ask again. */
+export type EventsOf = (object: {
+  readonly namespace: string;
+  readonly uid: string;
+}) => readonly ObjectEvent[] | null;
+
+/** What the timestamps of the objects say, for a scan, which has no earlier evaluation to remember. */
+export interface Past {
+  /** The pods of the workload, also those whose ReplicaSet was not read. */
+  readonly pods: readonly ObservedPod[];
+  /** When an object of the workload's namespace last changed. */
+  changedAtMs(kind: string, name: string): UnixMs;
+  /** By the uid of each pod that is in a crash loop. */
+  readonly crashingSinceMs: ReadonlyMap<string, UnixMs>;
+}
+
+/** What is the same for all pods of a workload in one evaluation. */
+export interface Evaluation {
+  readonly nowMs: UnixMs;
+  readonly afterMs: number;
+  /** Missing: `afterMs` also applies to a total outage that follows a change. */
+  readonly afterChangeMs?: number | undefined;
+  readonly nodeWithinMs: number;
+  readonly eventsOf: EventsOf;
+  readonly past?: Past;
+  /** `null`: they were not read yet. Empty if they cannot be read. */
+  readonly nodes: () => readonly NodeFacts[] | null;
+}
+
+/** Formats a reason and its message as `kubectl describe` has them, on one line. */
+export const quoted = ({ reason, message }: Pick<ObjectEvent, 'reason' | 'message'>): string => {
+  const line = message.replace(/\s+/g, ' ').trim().replace(/\.$/, '');
+  return line === '' ? reason : `${reason} (${line})`;
+};
+
+const OBSTACLES = [
+  ['ResourceQuota', /(?:exceeded|failed) quota: ([\w.-]+)/],
+  ['ConfigMap', /(?:configmap "|in ConfigMap [\w-]+\/)([\w.-]+)/],
+  ['Secret', /(?:secret "|in Secret [\w-]+\/)([\w.-]+)/],
+] as const;
+
+/** Finds the object that a message of the kubelet or the API server is about. They have no field for it. */
+export const obstacleIn = (message = ''): Pick<Finding, 'object'> => {
+  for (const [kind, pattern] of OBSTACLES) {
+    const name = pattern.exec(message)?.[1];
+    if (name !== undefined) return { object: { kind, name } };
+  }
+  return {};
+};

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { MonoMs } from '../../../../base/domain/clock.ts';
+import type { NodeFacts } from '../../../../base/domain/healing.ts';
+import type { ControllerPorts } from '../../../../kubernetes/cache/ports.ts';
+import { messageOf } from '../../../../kubernetes/objects/message.ts';
+import { nodeFacts } from '../../../../kubernetes/objects/placement.ts';
+import { MAX_STATUS_MESSAGE } from '../../../../kubernetes/objects/pod-trouble.ts';
+import { textAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { type Place, readList } from '../../../gather/reads.ts';
+import type { EventsOf, ObjectEvent } from './finding.ts';
+
+/** A list is read again after a quarter of the time for which it has been asked for, within these bounds. */
+const REREAD_MS = { least: 15_000, most: 300_000 } as const;
+/** The API server has no cache for Events, so each read goes to etcd. */
+const MAX_READS = 20;
+const MAX_EVENTS = 8;
+const CORE = { group: '', version: 'v1' } as const;
+
+interface Entry<T = unknown> {
+  readonly place: Place;
+  readonly parse: (items: readonly unknown[]) => readonly T[];
+  readonly firstMs: MonoMs;
+  dueMs: MonoMs;
+  items: readonly T[] | null;
+}
+
+export const eventOf = (raw: unknown): ObjectEvent => ({
+  reason: textAt(raw, 'reason').slice(0, 63),
+  message: messageOf(raw).slice(0, MAX_STATUS_MESSAGE),
+  lastMs:
+    timeAt(raw, 'series', 'lastObservedTime') ??
+    timeAt(raw, 'lastTimestamp') ??
+    timeAt(raw, 'eventTime') ??
+    0,
+});
+
+/**
+ * Reads Events and Nodes for the few objects whose status does not say what is wrong. Watching them would mean
+ * receiving every failed probe and every heartbeat of the cluster.
+ */
+export class Lookups {
+  readonly #ports: Pick<ControllerPorts, 'cluster' | 'clock'>;
+  #entries = new Map<string, Entry>();
+  #asked = new Map<string, Entry>();
+  #reading = 0;
+
+  constructor(ports: Pick<ControllerPorts, 'cluster' | 'clock'>) {
+    this.#ports = ports;
+  }
+
+  readonly eventsOf: EventsOf = ({ namespace, uid }) =>
+    this.#ask(
+      uid,
+      { ...CORE, resource: 'events', namespace, fieldSelector: `involvedObject.uid=${uid}` },
+      (items) =>
+        items
+          .filter((raw) => textAt(raw, 'involvedObject', 'uid') === uid)
+          .map(eventOf)
+          .sort((a, b) => b.lastMs - a.lastMs)
+          .slice(0, MAX_EVENTS),
+    );
+
+  readonly nodes = (): readonly NodeFacts[] | null =>
+    this.#ask('nodes', { ...CORE, resource: 'nodes' }, (items) => items.map(nodeFacts));
+
+  /** Forgets what was not asked for since the last call, and starts the reads that are due. */
+  refresh(mayRead: boolean): void {
+    [this.#entries, this.#asked] = [this.#asked, new Map()];
+    if (!mayRead) return;
+    const nowMs = this.#ports.clock.monoMs();
+    const due = [...this.#entries.values()]
+      .filter(({ dueMs }) => dueMs <= nowMs)
+      .sort((a, b) => a.dueMs - b.dueMs);
+    // Namespaces take turns, so that one with many broken workloads does not delay the others.
+    const inTurn = [...Map.groupBy(due, ({ place }) => place.namespace).values()]
+      .flatMap((own) => own.map((entry, turn) => ({ entry, turn })))
+      .sort((a, b) => a.turn - b.turn);
+    for (const { entry } of inTurn.slice(0, MAX_READS - this.#reading)) void this.#read(entry);
+  }
+
+  #ask<T>(key: string, place: Place, parse: Entry<T>['parse']): readonly T[] | null {
+    const nowMs = this.#ports.clock.monoMs();
+    const known = (this.#asked.get(key) ?? this.#entries.get(key)) as Entry<T> | undefined;
+    const entry = known ?? { place, parse, firstMs: nowMs, dueMs: nowMs, items: null };
+    this.#asked.set(key, entry);
+    return entry.items;
+  }
+
+  async #read(entry: Entry): Promise<void> {
+    entry.dueMs = Number.POSITIVE_INFINITY;
+    this.#reading += 1;
+    const read = await readList(this.#ports, entry.place).catch(() => null);
+    this.#reading -= 1;
+    const nowMs = this.#ports.clock.monoMs();
+    const pauseMs = Math.max(REREAD_MS.least, (nowMs - entry.firstMs) / 4);
+    entry.dueMs = nowMs + Math.min(REREAD_MS.most, pauseMs);
+    // Without them an outage is still reported, with fewer words.
+    entry.items = read?.kind === 'known' ? entry.parse(read.value) : (entry.items ?? []);
+  }
+}

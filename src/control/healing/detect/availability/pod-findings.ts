@@ -1,0 +1,249 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Says why one pod is not Ready, once that has lasted longer than its start may take. Pure. */
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+import type { Port } from '../../../../kubernetes/objects/pod-ports.ts';
+import { type Evaluation, type Finding, type ObjectEvent, obstacleIn, quoted } from './finding.ts';
+import { schedulingFinding } from './scheduling.ts';
+
+/** What a start may take if neither a startup probe nor an earlier pod of the template says. */
+const UNKNOWN_START_MS = 240_000;
+/** The same if a probe uses a port that the pod does not declare. */
+const DOUBTFUL_START_MS = 30_000;
+
+/** What the workload knows about one of its pods. */
+export interface PodContext {
+  /** Since when the pod has not served. */
+  readonly sinceMs: UnixMs;
+  readonly isCrashing: boolean;
+  /** No replica is Ready. */
+  readonly isDown: boolean;
+  /** The limit for init containers and image pulls, of which nothing says how long they take. */
+  readonly deadlineMs: number;
+  /** How long the containers of its template have taken to become Ready. */
+  readonly usualStartMs: number | undefined;
+  /** What a start may take if its template has had none yet, and the same if a probe uses an undeclared port. */
+  readonly firstStartMs?: number | undefined;
+  readonly doubtfulStartMs?: number | undefined;
+  /** Ports on which probes of the workload have passed. */
+  readonly provenPorts: readonly Port[];
+}
+
+type Reason = Omit<Finding, 'sinceMs' | 'command'> & Partial<Pick<Finding, 'command'>>;
+
+const IMAGE = /Image|Registry|Signature/;
+const MISSING_CONFIG =
+  /(?:configmap|secret) "[^"]+" not found|couldn't find key|non-existent \w+ key/i;
+const CONFIG_FIX =
+  'create the ConfigMap or Secret with that name and key, or correct the reference';
+export const CONTAINER_FIX = "correct the container's command, mounts or security context";
+const START_FAILURES = ['FailedMount', 'FailedAttachVolume', 'FailedCreatePodSandBox'];
+
+/** Unlike a volume that is still attached to another node, these do not pass. */
+const BROKEN_VOLUME =
+  /hostPath type check failed|no such file|does not exist|access denied|bad superblock/i;
+/** The kubelet's summary, which follows the Event with the cause. */
+const MOUNT_TIMEOUT = 'Unable to attach or mount volumes';
+/** Events are read less often than pods. */
+const KILL_SLACK_MS = 300_000;
+
+/** When the last of a pod's containers started; `null`: none runs. */
+export const startedAtMs = ({ facts }: ObservedPod): UnixMs | null => {
+  const times = facts.containers.flatMap((each) => each.startedAtMs ?? []);
+  return times.length === 0 ? null : Math.max(...times);
+};
+
+/** A container that the kubelet cannot create. */
+const ofStuck = ({ facts, obstacle }: ObservedPod): Reason | null => {
+  if (obstacle?.container === undefined || obstacle.reason === 'CrashLoopBackOff') return null;
+  const { container } = obstacle;
+  const message = `container ${container} of pod ${facts.name} is in ${quoted(obstacle)}`;
+  if (IMAGE.test(obstacle.reason)) {
+    const fix = "check the image's name and tag, the registry and the imagePullSecrets";
+    return { reason: 'ImageUnavailable', message, fix, container };
+  }
+  if (MISSING_CONFIG.test(obstacle.message))
+    return {
+      reason: 'ConfigMissing',
+      message,
+      fix: CONFIG_FIX,
+      container,
+      ...obstacleIn(obstacle.message),
+    };
+  return { reason: 'ContainerNotCreated', message, fix: CONTAINER_FIX, container };
+};
+
+/** Istio and Consul point the probes at these ports of their proxies. */
+const isOfMesh = (port: Port): boolean =>
+  port === 15_020 || port === 15_021 || (Number(port) >= 20_300 && Number(port) < 20_600);
+
+/** Finds a probe on a port that the pod does not declare, unless something has answered there. */
+const ofProbePort = (
+  { facts, ports }: ObservedPod,
+  { provenPorts, isCrashing }: PodContext,
+  events: readonly ObjectEvent[],
+): Reason | null => {
+  const { declared = [], probed = [] } = ports ?? {};
+  const undeclared = probed.filter(
+    ({ port }) =>
+      declared.length > 0 &&
+      !declared.includes(port) &&
+      !provenPorts.includes(port) &&
+      !isOfMesh(port),
+  );
+  for (const { container, probe, port } of undeclared) {
+    const kind = probe.replace('Probe', '');
+    const failure = events.find(
+      ({ reason, message }) => reason === 'Unhealthy' && message.toLowerCase().startsWith(kind),
+    );
+    const isKilledByIt = events.some(({ message }) => message.includes(`failed ${kind} probe`));
+    if (failure?.message.includes('statuscode')) continue;
+    if (isCrashing ? !isKilledByIt : probe === 'livenessProbe') continue;
+    const words = failure === undefined ? '' : `: ${quoted(failure)}`;
+    return {
+      reason: 'ProbePort',
+      message: `the ${probe} of container ${container} uses port ${port}, but pod ${facts.name} declares ${declared.slice(0, 8).join(', ')}${words}`,
+      fix: `point the ${probe} at the port on which the container listens`,
+      container,
+    };
+  }
+  return null;
+};
+
+/** The kubelet limits how often it repeats an Event, so the last one may be about an earlier kill. */
+const ofProbeKill = (
+  { facts, graceMs = 30_000 }: ObservedPod,
+  events: readonly ObjectEvent[],
+): Reason | null => {
+  for (const { name: container, lastTermination: end } of facts.containers) {
+    const kill = events.find(
+      ({ reason, message }) =>
+        reason === 'Killing' && message.startsWith(`Container ${container} failed `),
+    );
+    const kind = /failed (liveness|startup) probe/.exec(kill?.message ?? '')?.[1];
+    if (!kill || !kind || end === null || end.reason === 'OOMKilled') continue;
+    if (!end.isStopped && kill.lastMs < end.finishedAtMs - graceMs - KILL_SLACK_MS) continue;
+    const failure = events.find(
+      ({ reason, message }) => reason === 'Unhealthy' && message.toLowerCase().startsWith(kind),
+    );
+    return {
+      reason: 'KilledByProbe',
+      message: `the kubelet keeps killing container ${container} of pod ${facts.name}, because its ${kind} probe fails${failure ? `: ${quoted(failure)}` : ''}`,
+      fix: `check the path and timeout of its ${kind}Probe; if it only starts slowly, give it more time with a startupProbe`,
+      container,
+    };
+  }
+  return null;
+};
+
+const ofCrash = ({ facts }: ObservedPod): Reason => {
+  const [last] = facts.containers.toSorted(
+    (a, b) => (b.lastTermination?.finishedAtMs ?? 0) - (a.lastTermination?.finishedAtMs ?? 0),
+  );
+  const { name: container = '', lastTermination } = last ?? {};
+  const message = `container ${container} of pod ${facts.name} keeps terminating: ${lastTermination?.reason || 'Error'}`;
+  if (lastTermination?.reason === 'OOMKilled') {
+    const fix = 'raise its memory limit, or find out why it needs more than before';
+    return { reason: 'OOMKilled', message, fix, container };
+  }
+  const command = `logs --previous pod/${facts.name} -c ${container}`;
+  return { reason: 'Crashing', message, fix: 'find out why it terminates', command, container };
+};
+
+/** A pod of which no container runs. The status of one whose volume is missing says only `ContainerCreating`. */
+const ofUnstarted = (
+  { facts }: ObservedPod,
+  isOverdue: boolean,
+  events: readonly ObjectEvent[],
+): Reason | null => {
+  const steps = events.filter(
+    ({ reason }) => /^Pull|^Started/.test(reason) || START_FAILURES.includes(reason),
+  );
+  const newest = steps.find(({ message }) => !message.startsWith(MOUNT_TIMEOUT)) ?? steps[0];
+  const failure = newest && START_FAILURES.includes(newest.reason) ? newest : undefined;
+  const message = `pod ${facts.name} has not started${failure ? `: ${quoted(failure)}` : ''}`;
+  if (MISSING_CONFIG.test(failure?.message ?? ''))
+    return { reason: 'ConfigMissing', message, fix: CONFIG_FIX, ...obstacleIn(failure?.message) };
+  if (
+    failure &&
+    /Mount|Volume/.test(failure.reason) &&
+    (isOverdue || BROKEN_VOLUME.test(failure.message))
+  )
+    return {
+      reason: 'VolumeUnavailable',
+      message,
+      fix: 'check the volume, its driver, and whether another node still has it',
+    };
+  if (!isOverdue) return null;
+  return failure === undefined
+    ? { reason: 'NotReady', message, fix: 'check its init containers, its image pull and its node' }
+    : { reason: 'ContainerNotCreated', message, fix: 'check its node and the network plugin' };
+};
+
+const ofUnready = ({ facts, trouble }: ObservedPod, events: readonly ObjectEvent[]): Reason => {
+  const failure = events.find(({ reason }) => reason === 'Unhealthy');
+  const state = trouble?.state === 'NotReady' ? trouble.text : 'not Ready';
+  return {
+    reason: 'NotReady',
+    message: `pod ${facts.name} runs, but is ${state}${failure ? `: ${quoted(failure)}` : ''}`,
+    fix: 'check the path and port of its probes, and what they depend on',
+  };
+};
+
+const ofRunning = (
+  pod: ObservedPod,
+  context: PodContext,
+  { runMs, events }: { readonly runMs: number; readonly events: readonly ObjectEvent[] },
+): Reason | null => {
+  const { usualStartMs, sinceMs } = context;
+  const hasServed = (startedAtMs(pod) ?? 0) < sinceMs;
+  if (hasServed) return ofUnready(pod, events);
+  const wrongPort = ofProbePort(pod, context, events);
+  const { startupMs = 0 } = pod;
+  const { firstStartMs = UNKNOWN_START_MS, doubtfulStartMs = DOUBTFUL_START_MS } = context;
+  const unknownMs = wrongPort === null ? firstStartMs : doubtfulStartMs;
+  const allowedMs = Math.max(startupMs, usualStartMs === undefined ? unknownMs : 2 * usualStartMs);
+  return runMs < allowedMs ? null : (wrongPort ?? ofUnready(pod, events));
+};
+
+const reasonOf = (pod: ObservedPod, context: PodContext, evaluation: Evaluation): Reason | null => {
+  const { nowMs, afterMs, eventsOf } = evaluation;
+  const { facts, trouble } = pod;
+  if (trouble?.state === 'NodeLost')
+    return {
+      reason: 'NodeLost',
+      message: `pod ${facts.name} is ${trouble.text}`,
+      fix: 'repair the node, or delete it so that its pods are replaced',
+      command: `describe node/${facts.nodeName}`,
+    };
+  // A scheduler that has tried leaves a condition.
+  if (facts.nodeName === null && facts.phase === 'Pending')
+    return {
+      reason: 'NotScheduled',
+      message: `pod ${facts.name} is Pending, and no scheduler has tried to place it`,
+      fix: 'check its schedulerName, and that this scheduler runs',
+    };
+  const stuck = ofStuck(pod);
+  if (stuck !== null) return stuck;
+  const events = eventsOf(facts);
+  if (events === null) return null;
+  if (context.isCrashing)
+    return ofProbePort(pod, context, events) ?? ofProbeKill(pod, events) ?? ofCrash(pod);
+  const startedMs = facts.phase === 'Pending' ? null : startedAtMs(pod);
+  return startedMs === null
+    ? ofUnstarted(pod, nowMs - context.sinceMs >= context.deadlineMs, events)
+    : ofRunning(pod, context, { runMs: nowMs - startedMs - afterMs, events });
+};
+
+/** Returns why a pod is overdue; `null`: it is not, or its Events are being read. */
+export const podFinding = (
+  pod: ObservedPod,
+  context: PodContext,
+  evaluation: Evaluation,
+): Finding | null => {
+  const { sinceMs } = context;
+  if (pod.trouble?.state === 'Unschedulable') return schedulingFinding(pod, context, evaluation);
+  if (evaluation.nowMs - sinceMs < evaluation.afterMs) return null;
+  const reason = reasonOf(pod, context, evaluation);
+  return reason && { command: `describe pod/${pod.facts.name}`, ...reason, sinceMs };
+};

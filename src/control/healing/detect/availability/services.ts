@@ -1,0 +1,226 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Finds the Services that are meant for a workload, and no longer lead to its pods. */
+
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import type { ServiceFacts } from '../../../../base/domain/entity.ts';
+import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
+import { oncePer } from '../../../../base/domain/once-per.ts';
+import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
+import { ARGO_HASH } from '../../../../kubernetes/objects/argo-rollout.ts';
+import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+import type { Port } from '../../../../kubernetes/objects/pod-ports.ts';
+import { hasEnded } from './evictions.ts';
+import type { Evaluation, Finding } from './finding.ts';
+
+type Labels = Readonly<Record<string, string>>;
+type Mismatch = Pick<Finding, 'reason' | 'message' | 'fix' | 'doubt'>;
+
+/** Of one workload. */
+const MAX_SERVICES = 16;
+
+const pairsOf = (labels: Labels): readonly string[] =>
+  Object.entries(labels).map(([key, value]) => `${key}=${value}`);
+
+export const isPartOf = (part: Labels, whole: Labels): boolean =>
+  Object.entries(part).every(([key, value]) => whole[key] === value);
+
+export const stemOf = (name: string): string =>
+  name.replace(/-(?:svc|service|headless|deploy|deployment)$/, '');
+
+/** Lists the Services by namespace and each of name, stem of the name, and the rarest label of the selector. */
+const indexOf = oncePer((services: readonly ServiceFacts[]) => {
+  const uses = Map.groupBy(
+    services.flatMap(({ namespace, selector }) =>
+      pairsOf(selector).map((pair) => `${namespace}/${pair}`),
+    ),
+    (key) => key,
+  );
+  const rarest = ({ namespace, selector }: ServiceFacts): string | undefined => {
+    const countOf = (pair: string): number => uses.get(`${namespace}/${pair}`)?.length ?? 0;
+    return pairsOf(selector).toSorted((a, b) => countOf(a) - countOf(b))[0];
+  };
+  const by = (keyOf: (service: ServiceFacts) => string | undefined) => {
+    const groups = Map.groupBy(services, (each) => `${each.namespace}/${keyOf(each)}`);
+    return (namespace: string, key: string) => groups.get(`${namespace}/${key}`) ?? [];
+  };
+  return {
+    named: by(({ name }) => name),
+    alike: by(({ name }) => stemOf(name)),
+    selecting: by(rarest),
+  };
+});
+
+const listensOn = ({ ports }: ObservedPod, port: Port): boolean =>
+  ports !== undefined &&
+  (ports.declared.includes(port) || ports.probed.some((each) => each.port === port));
+
+/** A Service as it was when it last led to the workload. */
+interface Match {
+  readonly selector: string;
+  readonly template: string;
+  /** How many of its target ports the pods had, and lacked. */
+  readonly found: number;
+  readonly lacking: number;
+  readonly isTcp: boolean;
+}
+
+/** What a Service is compared with. */
+export interface Served {
+  readonly state: Pick<ClusterState, 'services' | 'pods' | 'workloads' | 'brokenBackends'>;
+  readonly workload: WorkloadFacts;
+  /** Its Ready pods. */
+  readonly pods: readonly ObservedPod[];
+  /** The Service that an open Incident blames. */
+  readonly recalled: string | undefined;
+}
+
+const selectedBy = ({ namespace, selector }: ServiceFacts, { state }: Served) =>
+  state.pods(namespace).filter(({ facts }) => !hasEnded(facts) && isPartOf(selector, facts.labels));
+
+/** It selects other pods, or those that another workload would have if it were not scaled to zero. */
+const leadsElsewhere = (service: ServiceFacts, served: Served): boolean =>
+  selectedBy(service, served).length > 0 ||
+  served.state
+    .workloads(service.namespace)
+    .some(
+      ({ podLabels, readyReplicas, ref }) =>
+        ref.uid !== served.workload.ref.uid &&
+        ref.name !== served.workload.argo?.workloadRef?.name &&
+        readyReplicas === 0 &&
+        Object.keys(podLabels).length > 0 &&
+        (isPartOf(service.selector, podLabels) || isPartOf(podLabels, service.selector)),
+    );
+
+const selectorMismatch = ({ name, selector }: ServiceFacts, { facts }: ObservedPod): Mismatch => {
+  const labels = Object.entries(selector)
+    .filter(([key, value]) => facts.labels[key] !== value)
+    .map(([key]) => (key in facts.labels ? `${key}=${facts.labels[key]}` : `no label ${key}`));
+  return {
+    reason: 'ServiceSelector',
+    message: `Service ${name} has no endpoints: it selects ${pairsOf(selector).join(',')}, but the pods have ${labels.join(', ')}`,
+    fix: "correct the Service's selector, or the labels of the pods",
+  };
+};
+
+const portMismatch = (name: string, port: Port, declared: readonly Port[]): Mismatch => ({
+  reason: 'ServicePort',
+  message: `Service ${name} has targetPort ${port}, but the pods declare ${declared.slice(0, 8).join(', ') || 'no port'}`,
+  fix: "correct the Service's targetPort, or the ports of the container",
+});
+
+/** Follows the Services of one workload. */
+export class ServiceWatch {
+  /** Both by the name of the Service. */
+  #matches = new Map<string, Match>();
+  #brokenSinceMs = new Map<string, UnixMs>();
+
+  /** Returns a mismatch that has lasted; `pending`: there is only a new one. */
+  look(served: Served, { nowMs, afterMs, past }: Evaluation): Finding | 'pending' | null {
+    const [newest] = served.pods.toSorted((a, b) => b.facts.createdAtMs - a.facts.createdAtMs);
+    if (newest === undefined) return null;
+    const services = this.#candidates(served, newest);
+    for (const name of this.#matches.keys())
+      if (!services.some((each) => each.name === name)) this.#matches.delete(name);
+    const broken = services.flatMap((service) => {
+      const { name } = service;
+      const mismatch = served.pods.some(({ facts }) => isPartOf(service.selector, facts.labels))
+        ? (this.#ofProtocol(service, served, newest) ?? this.#ofPorts(service, served, newest))
+        : this.#ofSelector(service, served, newest);
+      const sinceMs = this.#brokenSinceMs.get(name) ?? past?.changedAtMs('Service', name) ?? nowMs;
+      const command = `describe service/${name}`;
+      return mismatch === null ? [] : [{ ...mismatch, service: name, sinceMs, command }];
+    });
+    this.#brokenSinceMs = new Map(broken.map(({ service, sinceMs }) => [service, sinceMs]));
+    if (broken.length === 0) return null;
+    return broken.find(({ sinceMs }) => nowMs - sinceMs >= afterMs) ?? 'pending';
+  }
+
+  #candidates({ state, workload, recalled }: Served, { facts }: ObservedPod) {
+    const { named, alike, selecting } = indexOf(state.services());
+    const { namespace, name } = workload.ref;
+    const all = new Set([
+      ...[recalled ?? '', ...this.#matches.keys()].flatMap((each) => named(namespace, each)),
+      ...alike(namespace, stemOf(name)),
+      ...pairsOf(facts.labels)
+        .flatMap((pair) => selecting(namespace, pair))
+        .filter(({ selector }) => isPartOf(selector, facts.labels)),
+    ]);
+    return [...all].slice(0, MAX_SERVICES);
+  }
+
+  #ofSelector(service: ServiceFacts, served: Served, pod: ObservedPod): Mismatch | null {
+    const { name, selector } = service;
+    const before = this.#matches.get(name);
+    // A label such as `role=replica` comes and goes without a change of the Service or the template.
+    const hasChanged =
+      before !== undefined &&
+      (before.selector !== pairsOf(selector).join() || before.template !== pod.facts.templateHash);
+    const isMeant =
+      hasChanged || name === served.recalled || stemOf(name) === stemOf(served.workload.ref.name);
+    // The preview Service of an aborted Rollout has no pods on purpose.
+    const { [ARGO_HASH]: _, ...written } = selector;
+    const isParked = served.workload.argo !== undefined && isPartOf(written, pod.facts.labels);
+    if (isMeant && !isParked && !leadsElsewhere(service, served))
+      return selectorMismatch(service, pod);
+    this.#matches.delete(name);
+    return null;
+  }
+
+  /** Many containers leave out the protocol of a UDP port, so a change or a probe must show that it is for TCP. */
+  #ofProtocol(
+    { name, protocol, targetPorts = [] }: ServiceFacts,
+    served: Served,
+    pod: ObservedPod,
+  ): Mismatch | null {
+    const port = targetPorts.find((each) => listensOn(pod, each));
+    if (protocol === undefined || port === undefined || pod.ports?.hasOtherProtocol) return null;
+    const hasChanged = name === served.recalled || this.#matches.get(name)?.isTcp === true;
+    if (!hasChanged && !pod.ports?.probed.some((each) => each.port === port)) return null;
+    return {
+      reason: 'ServiceProtocol',
+      message: `Service ${name} forwards only ${protocol} to port ${port}, but the pods declare TCP`,
+      fix: "correct the protocol of the Service's port, or of the container's",
+      ...(!hasChanged && { doubt: 'a container may use a protocol that it does not declare' }),
+    };
+  }
+
+  #ofPorts(service: ServiceFacts, served: Served, pod: ObservedPod): Mismatch | null {
+    const { name, selector, targetPorts = [] } = service;
+    const { declared = [], probed = [] } = pod.ports ?? {};
+    // Declaring a port is optional, so a number says nothing where none is declared.
+    const lacking = targetPorts.filter(
+      (port) => !listensOn(pod, port) && (typeof port === 'string' || declared.length > 0),
+    );
+    const found = targetPorts.filter((port) => listensOn(pod, port)).length;
+    const before = this.#matches.get(name);
+    const isWorse =
+      name === served.recalled ||
+      (before !== undefined && found < before.found && lacking.length > before.lacking);
+    // Many manifests declare a port that nothing listens on. A probe that passes shows that this one does not.
+    const isSuspect =
+      lacking.length === targetPorts.length &&
+      (lacking.every((port) => typeof port === 'string') ||
+        probed.some(({ port }) => declared.includes(port)));
+    const selected =
+      lacking.length > 0 && (isWorse || isSuspect) ? selectedBy(service, served) : [];
+    const port = lacking.find((each) => !selected.some((other) => listensOn(other, each)));
+    if (selected.length > 0 && port !== undefined) {
+      const doubt = 'a container may listen on a port that it does not declare';
+      const isCertain = isWorse || typeof port === 'string';
+      return { ...portMismatch(name, port, declared), ...(!isCertain && { doubt }) };
+    }
+    const isSettled = served.pods.every(
+      ({ facts }) =>
+        facts.templateHash === pod.facts.templateHash && isPartOf(selector, facts.labels),
+    );
+    const match = { selector: pairsOf(selector).join(), template: pod.facts.templateHash };
+    if (isSettled)
+      this.#matches.set(name, {
+        ...match,
+        found,
+        lacking: lacking.length,
+        isTcp: !service.protocol,
+      });
+    return null;
+  }
+}

@@ -1,0 +1,335 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Decides whether one workload is unavailable. It reads no clock and does no I/O. */
+
+import { type IncidentOutage, OUTAGE_LIMITS } from '../../../../api/unavailable.ts';
+import type { WorkloadChange } from '../../../../base/domain/change.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
+import { getsTraffic } from '../../../../base/domain/healing.ts';
+import { isOfProgram } from '../../../../base/domain/outage.ts';
+import { isOnEachNode, PROGRESS_DEADLINE_MS } from '../../../../base/domain/workload-kinds.ts';
+import { isBatch } from '../../../../base/domain/workloads/batch.ts';
+import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
+import { withoutNumbers } from '../../../../kubernetes/client/write-status.ts';
+import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+import type { Port } from '../../../../kubernetes/objects/pod-ports.ts';
+import { CHANGED_MS, mayBreak, updatesWithGap } from './after-change.ts';
+import { Evictions, hasEnded } from './evictions.ts';
+import type { Evaluation, Finding } from './finding.ts';
+import { missingPodsFinding } from './missing-pods.ts';
+import { type PodContext, podFinding, startedAtMs } from './pod-findings.ts';
+import { RouteWatch } from './routes.ts';
+import { evaluateRuns, type RunsResult } from './runs.ts';
+import { type Served, ServiceWatch } from './services.ts';
+
+/** A pod that has been Ready for this long has started, and a workload that has been available has recovered. */
+const CALM_MS = 30_000;
+/** A pod that has long been starting may still meet a passing error, so a reason must last this long itself. */
+const CONFIRMATION_MS = 10_000;
+/** A pod that took longer has probably lost its readiness in between. */
+const LONGEST_START_MS = 1_800_000;
+
+/** The result of one evaluation. */
+export interface Verdict {
+  /** `waiting` neither begins nor ends an Incident. */
+  readonly state: 'available' | 'waiting' | 'unavailable';
+  readonly ready: number;
+  /** Present while it is unavailable. */
+  readonly finding?: Finding;
+  /** Stands for the number of Ready replicas, if the workload runs to completion. */
+  readonly note?: string;
+}
+
+/** What an open Incident records of the workload. */
+export interface Recalled extends Pick<IncidentOutage, 'service' | 'reason'> {
+  readonly sinceMs: UnixMs;
+}
+
+type Given = Omit<Served, 'pods'> & {
+  readonly state: Pick<ClusterState, 'podsOf' | 'runsOf'>;
+  readonly isOfRoute?: boolean;
+  readonly changesSince?: (fromMs: UnixMs) => readonly WorkloadChange[];
+};
+
+/** A pod that is not Ready, or has only just become so, as it was when that was first seen. */
+interface Unsettled {
+  readonly sinceMs: UnixMs;
+  readonly restarts: number;
+}
+
+const restartsOf = ({ facts }: ObservedPod): number =>
+  facts.containers.reduce((most, { restartCount }) => Math.max(most, restartCount), 0);
+
+/** The kubelet alternates between an error and a back-off that says less. */
+const isSameNews = (before: Finding, now: Finding): boolean =>
+  before.pods?.[0]?.uid === now.pods?.[0]?.uid &&
+  ((before.reason === now.reason &&
+    (now.message.includes('ImagePullBackOff') ||
+      (now.service === undefined &&
+        withoutNumbers(before.message) === withoutNumbers(now.message)))) ||
+    (before.reason === 'ContainerNotCreated' && now.message.endsWith('StartError')));
+
+/**
+ * Whether a pod counts although all replicas are Ready. What only its Events show does so at once. The triggers of a
+ * rollback see the rest, so that waits until the rollout has missed its deadline.
+ */
+const blocksRollout = (
+  { reason, sinceMs, container }: Finding,
+  { progressDeadlineMs = PROGRESS_DEADLINE_MS }: WorkloadFacts,
+  nowMs: UnixMs,
+): boolean => {
+  if (reason === 'VolumeUnavailable' || (reason === 'ConfigMissing' && container === undefined))
+    return true;
+  const isNamed = reason === 'KilledByProbe' || (reason !== 'NodeLost' && !isOfProgram(reason));
+  return isNamed && nowMs - sinceMs >= progressDeadlineMs;
+};
+
+export class WorkloadWatch {
+  readonly #services = new ServiceWatch();
+  readonly #routes = new RouteWatch();
+  readonly #evictions = new Evictions();
+  #unsettled = new Map<string, Unsettled>();
+  #usualStart: { readonly template: string; readonly ms: number } | undefined;
+  #provenPorts: readonly Port[] = [];
+  #vacancy: { readonly pods: string; readonly sinceMs: UnixMs } | undefined;
+  #overdueSinceMs: UnixMs | undefined;
+  #hasServed = false;
+  /** Since when no request may have reached it. */
+  #downSinceMs: UnixMs | undefined;
+  /** From when it is found unavailable until it has recovered. */
+  #outage: { readonly sinceMs: UnixMs; finding?: Finding; seenMs: UnixMs } | undefined;
+
+  constructor(recalled: Recalled | undefined, nowMs: UnixMs) {
+    this.#outage = recalled && { sinceMs: recalled.sinceMs, seenMs: nowMs };
+  }
+
+  look(given: Given, evaluation: Evaluation): Verdict {
+    const { state, workload } = given;
+    if (evaluation.past) this.#overdueSinceMs = Number.NEGATIVE_INFINITY;
+    if (isBatch(workload.ref))
+      return this.#ofRuns(
+        evaluateRuns(state, workload, evaluation, this.#outage?.sinceMs),
+        evaluation,
+      );
+    const all = evaluation.past?.pods ?? state.podsOf(workload.ref.uid);
+    const pods = all.filter(({ facts }) => !hasEnded(facts));
+    this.#evictions.follow(all);
+    this.#follow(pods, evaluation);
+    const serving = pods.filter(
+      (each) =>
+        each.facts.ready &&
+        !each.facts.deleting &&
+        getsTraffic(workload, each.facts) &&
+        !this.#isCrashing(each),
+    );
+    this.#learn(serving, evaluation.nowMs);
+    const ready = serving.length;
+    if (workload.desiredReplicas === 0) {
+      [this.#outage, this.#vacancy, this.#overdueSinceMs] = [undefined, undefined, undefined];
+      [this.#hasServed, this.#downSinceMs] = [false, undefined];
+      return { state: 'available', ready };
+    }
+    // A pod of a DaemonSet stays on a node that is tainted later, and makes up for no other.
+    const counted = isOnEachNode(workload.ref.kind) ? workload.readyReplicas : ready;
+    const isShort = Math.min(ready, counted) < workload.desiredReplicas;
+    const route = this.#routes.look({ ...given, pods }, evaluation);
+    // The Service that an Incident blames for its route is not thereby suspect itself.
+    const recalled = given.isOfRoute ? undefined : given.recalled;
+    const service = this.#services.look({ ...given, recalled, pods: serving }, evaluation) ?? route;
+    const isDown = ready === 0 || service !== null;
+    const findings = [
+      ...this.#afterChange({ ...given, recalled }, { pods, serving, isDown }, evaluation),
+      service === 'pending' ? null : service,
+      this.#evictions.loop(evaluation),
+      this.#ofMissing(workload, pods, evaluation),
+      ...this.#ofPods(workload, pods, { isDown: ready === 0 }, evaluation).filter(
+        (each) => isShort || evaluation.past || blocksRollout(each, workload, evaluation.nowMs),
+      ),
+    ].filter((each) => each !== null);
+    const isWell = !isShort && service === null && findings.length === 0;
+    if (this.#outage && !isWell) this.#outage.seenMs = evaluation.nowMs;
+    if (this.#outage && evaluation.nowMs - this.#outage.seenMs >= CALM_MS) this.#outage = undefined;
+
+    return { ...this.#verdict(findings, isWell, evaluation.nowMs), ready };
+  }
+
+  /** Looks again with the shorter wait, if a total outage follows a change. */
+  #afterChange(
+    given: Given,
+    {
+      pods,
+      serving,
+      isDown,
+    }: Record<'pods' | 'serving', readonly ObservedPod[]> & { isDown: boolean },
+    evaluation: Evaluation,
+  ): readonly Finding[] {
+    const { workload, changesSince } = given;
+    const { nowMs, afterChangeMs: afterMs } = evaluation;
+    this.#hasServed ||= !isDown;
+    this.#downSinceMs = isDown ? (this.#downSinceMs ?? nowMs) : undefined;
+    if (afterMs === undefined || this.#downSinceMs === undefined) return [];
+    const isChanged = changesSince?.(this.#downSinceMs - CHANGED_MS).some((each) =>
+      mayBreak(each, this.#hasServed),
+    );
+    const sooner = { ...evaluation, afterMs };
+    // The new pods are measured against the previous ones, and the wait counts towards their start.
+    const startMs = this.#usualStart && Math.max(0, 2 * this.#usualStart.ms - afterMs);
+    const starts = {
+      doubtfulStartMs: startMs ?? 0,
+      firstStartMs: updatesWithGap(workload) ? undefined : startMs,
+    };
+    const found =
+      serving.length > 0
+        ? [this.#services.look({ ...given, pods: serving }, sooner)]
+        : [
+            this.#ofMissing(workload, pods, sooner),
+            ...this.#ofPods(workload, pods, { isDown, ...starts }, sooner),
+          ];
+    return found.flatMap((each) => {
+      if (each === null || each === 'pending' || each.doubt || each.reason === 'NodeLost')
+        return [];
+      // Secrets are not watched, but one that a workload had and now lacks was deleted.
+      const isDeleted = this.#hasServed && each.reason === 'ConfigMissing';
+      return isChanged || isDeleted ? { ...each, followsChange: true } : [];
+    });
+  }
+
+  #ofRuns({ finding, isWell, note }: RunsResult, { nowMs }: Evaluation): Verdict {
+    // The Events behind a finding may not have been read yet.
+    if (!finding && isWell && nowMs - (this.#outage?.seenMs ?? 0) >= CONFIRMATION_MS)
+      this.#outage = undefined;
+    // The Job that the last finding names may have been deleted.
+    if (this.#outage && finding?.reason === 'JobFailed') delete this.#outage.finding;
+    return { ...this.#verdict(finding ? [finding] : [], isWell, nowMs), ready: 0, note };
+  }
+
+  #verdict(findings: readonly Finding[], isWell: boolean, nowMs: UnixMs): Omit<Verdict, 'ready'> {
+    const before = this.#outage?.finding;
+    const rank = ({ reason, isLatent = false }: Finding): number =>
+      4 * Number(isLatent) + 2 * Number(isOfProgram(reason)) + Number(reason !== before?.reason);
+    const [first] = findings.toSorted((a, b) => rank(a) - rank(b));
+    this.#overdueSinceMs = first && (this.#overdueSinceMs ?? nowMs);
+    if (first === undefined) return { state: isWell && !this.#outage ? 'available' : 'waiting' };
+    const confirmationMs = first.followsChange ? CONFIRMATION_MS / 2 : CONFIRMATION_MS;
+    if (!this.#outage && nowMs - (this.#overdueSinceMs ?? nowMs) < confirmationMs)
+      return { state: 'waiting' };
+    const sinceMs = this.#outage?.sinceMs ?? first.sinceMs;
+    const finding =
+      before && isSameNews(before, first)
+        ? { ...before, pods: first.pods ?? [] }
+        : {
+            ...first,
+            sinceMs,
+            message: first.message.slice(0, OUTAGE_LIMITS.message).toWellFormed(),
+          };
+    this.#outage = { sinceMs, finding, seenMs: nowMs };
+    return { state: 'unavailable', finding };
+  }
+
+  #follow(pods: readonly ObservedPod[], { nowMs, past }: Evaluation): void {
+    const unsettled = pods.filter(({ readySinceMs }) => nowMs - (readySinceMs ?? nowMs) < CALM_MS);
+    this.#unsettled = new Map(
+      unsettled.map((pod) => [
+        pod.facts.uid,
+        this.#unsettled.get(pod.facts.uid) ?? {
+          sinceMs: pod.trouble?.sinceMs ?? nowMs,
+          restarts: restartsOf(pod),
+        },
+      ]),
+    );
+    for (const [uid, sinceMs] of past?.crashingSinceMs ?? [])
+      this.#unsettled.set(uid, { sinceMs, restarts: Number.NEGATIVE_INFINITY });
+  }
+
+  /** Without a readiness probe, a pod in a crash loop is Ready for a moment after each start. */
+  #isCrashing(pod: ObservedPod): boolean {
+    const before = this.#unsettled.get(pod.facts.uid);
+    return (
+      before !== undefined &&
+      (pod.obstacle?.reason === 'CrashLoopBackOff' || restartsOf(pod) - before.restarts >= 2)
+    );
+  }
+
+  #learn(serving: readonly ObservedPod[], nowMs: UnixMs): void {
+    const [newest] = serving.toSorted((a, b) => b.facts.createdAtMs - a.facts.createdAtMs);
+    if (newest === undefined) return;
+    // A pod is Ready for a while even if its liveness probe never passes.
+    const hasSurvived = nowMs - (startedAtMs(newest) ?? nowMs) >= LONGEST_START_MS;
+    this.#provenPorts = (newest.ports?.probed ?? [])
+      .filter(({ probe }) => hasSurvived || probe !== 'livenessProbe')
+      .map(({ port }) => port);
+    const template = newest.facts.templateHash;
+    const times = serving
+      .filter(({ facts }) => facts.templateHash === template)
+      .map((pod) => (pod.readySinceMs ?? 0) - (startedAtMs(pod) ?? pod.facts.createdAtMs))
+      .filter((ms) => ms < LONGEST_START_MS);
+    if (times.length > 0)
+      this.#usualStart = { template, ms: times.reduce((most, ms) => Math.max(most, ms), 0) };
+  }
+
+  /** Evaluates the oldest pod of each template and state, which keeps the reads of Events few. */
+  #ofPods(
+    { ref, progressDeadlineMs = PROGRESS_DEADLINE_MS }: WorkloadFacts,
+    pods: readonly ObservedPod[],
+    known: Pick<PodContext, 'isDown' | 'firstStartMs' | 'doubtfulStartMs'>,
+    evaluation: Evaluation,
+  ): readonly Finding[] {
+    const troubled = pods
+      .flatMap((pod) => {
+        const isCrashing = !pod.facts.deleting && this.#isCrashing(pod);
+        const since = isCrashing ? this.#unsettled.get(pod.facts.uid) : pod.trouble;
+        return since === undefined ? [] : [{ pod, isCrashing, sinceMs: since.sinceMs }];
+      })
+      // A node that is being removed shuts down with the pods of its DaemonSets.
+      .filter(
+        ({ pod, sinceMs }) =>
+          !isOnEachNode(ref.kind) ||
+          pod.trouble?.state !== 'NodeLost' ||
+          evaluation.nowMs - sinceMs >= evaluation.nodeWithinMs,
+      )
+      .sort((a, b) => a.sinceMs - b.sinceMs || a.pod.facts.name.localeCompare(b.pod.facts.name));
+    const alike = Map.groupBy(
+      troubled,
+      ({ pod, isCrashing }) => `${pod.facts.templateHash} ${isCrashing || pod.trouble?.state}`,
+    );
+    return [...alike.values()].flatMap((same) => {
+      const { pod, ...oldest } = same[0] as (typeof same)[number];
+      const usual = this.#usualStart;
+      const context = {
+        ...oldest,
+        ...known,
+        deadlineMs: progressDeadlineMs,
+        usualStartMs: usual?.template === pod.facts.templateHash ? usual.ms : undefined,
+        provenPorts: this.#provenPorts,
+      };
+      const found = podFinding(pod, context, evaluation);
+      const affected = same.map((each) => each.pod.facts);
+      return found === null ? [] : this.#evictions.behind({ ...found, pods: affected }, evaluation);
+    });
+  }
+
+  /** A rollout whose pods are refused counts too: no pod exists that another trigger could evaluate. */
+  #ofMissing(
+    workload: WorkloadFacts,
+    pods: readonly ObservedPod[],
+    evaluation: Evaluation,
+  ): Finding | null {
+    const { desiredReplicas, readyReplicas, createFailure, observedGeneration } = workload;
+    const staying = pods.filter(({ facts }) => !facts.deleting);
+    // The status must agree, because the watch of pods may lag behind.
+    const isMissing =
+      createFailure !== undefined ||
+      (observedGeneration > 0 && Math.max(staying.length, readyReplicas) < desiredReplicas);
+    // The controller may be waiting for a pod that is not Ready, which then has the reason.
+    if (!isMissing || staying.some(({ facts }) => !facts.ready)) {
+      this.#vacancy = undefined;
+      return null;
+    }
+    const uids = pods.map(({ facts }) => facts.uid).join();
+    if (this.#vacancy?.pods !== uids) this.#vacancy = { pods: uids, sinceMs: evaluation.nowMs };
+    const deadlineMs = workload.progressDeadlineMs ?? PROGRESS_DEADLINE_MS;
+    const { kind, name } = workload.ref;
+    const sinceMs = evaluation.past?.changedAtMs(kind, name) ?? this.#vacancy.sinceMs;
+    return missingPodsFinding(workload, { sinceMs, deadlineMs, pods }, evaluation);
+  }
+}

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+import { type Evidence, subjectKey } from '../../../base/domain/evidence.ts';
+import { sharingParts } from '../../../base/domain/shared-parts.ts';
+
+/** What a policy watches. Evidence about anything else is outdated. */
+export interface WatchedSubjects {
+  /** Keys of containers and workloads (see `subjectKey`). */
+  readonly subjects: ReadonlySet<string>;
+  readonly triggers: ReadonlySet<string>;
+}
+
+/** The evidence of one policy, with one row for each trigger and container. */
+interface PolicyEvidence {
+  readonly rows: Map<string, Evidence>;
+  readonly firing: Map<string, Evidence>;
+  version: number;
+}
+
+/**
+ * The newest evidence of each trigger about each container. Every replica keeps it, so that a new leader need not wait
+ * for the next round. Its size is bounded by the number of watched containers.
+ */
+export class EvidenceStore {
+  readonly #byPolicy = new Map<string, PolicyEvidence>();
+  #watched: ReadonlyMap<string, WatchedSubjects> | null = null;
+
+  /** Stores the evidence of one analysis round. */
+  add(evidence: readonly Evidence[]): void {
+    let last: Evidence | undefined;
+    for (const incoming of evidence) {
+      if (!this.#isWatched(incoming)) continue;
+      const { policyUid, trigger } = incoming.trigger;
+      const stored = this.#byPolicy.get(policyUid) ?? {
+        rows: new Map(),
+        firing: new Map(),
+        version: 0,
+      };
+      const row = `${trigger}/${subjectKey(incoming)}`;
+      const each = sharingParts(stored.rows.get(row) ?? last, incoming);
+      last = each;
+      stored.rows.set(row, each);
+      if (each.firing) stored.firing.set(row, each);
+      else stored.firing.delete(row);
+      stored.version += 1;
+      this.#byPolicy.set(policyUid, stored);
+    }
+  }
+
+  /** Drops the policies, triggers and containers that are no longer watched, and ignores later evidence about them. */
+  retain(watched: ReadonlyMap<string, WatchedSubjects>): void {
+    const before = this.#watched;
+    this.#watched = watched;
+    for (const [policyUid, stored] of this.#byPolicy) {
+      if (!watched.has(policyUid)) {
+        this.#byPolicy.delete(policyUid);
+        continue;
+      }
+      if (before?.get(policyUid) === watched.get(policyUid)) continue;
+      for (const [row, evidence] of stored.rows) {
+        if (this.#isWatched(evidence)) continue;
+        stored.rows.delete(row);
+        stored.firing.delete(row);
+        stored.version += 1;
+      }
+    }
+  }
+
+  /** Newest evidence of a policy, or of all, one row per trigger and container. */
+  of(policyUid?: string): readonly Evidence[] {
+    const byPolicy =
+      policyUid === undefined ? this.#byPolicy.values() : [this.#byPolicy.get(policyUid)];
+    return [...byPolicy].flatMap((stored) => [...(stored?.rows.values() ?? [])]);
+  }
+
+  /** Returns the firing evidence of a policy. */
+  firing(policyUid: string): readonly Evidence[] {
+    return [...(this.#byPolicy.get(policyUid)?.firing.values() ?? [])];
+  }
+
+  /** Returns whether any trigger of a policy fires. */
+  isFiring(policyUid: string): boolean {
+    return (this.#byPolicy.get(policyUid)?.firing.size ?? 0) > 0;
+  }
+
+  /** A number that changes whenever the evidence of a policy does. */
+  versionOf(policyUid: string): number {
+    return this.#byPolicy.get(policyUid)?.version ?? 0;
+  }
+
+  /** Newest evidence of a trigger about one subject; `null`: none. */
+  get(policyUid: string, trigger: string, key: string): Evidence | null {
+    return this.#byPolicy.get(policyUid)?.rows.get(`${trigger}/${key}`) ?? null;
+  }
+
+  #isWatched(evidence: Evidence): boolean {
+    if (this.#watched === null) return true;
+    const { policyUid, trigger } = evidence.trigger;
+    const watched = this.#watched.get(policyUid);
+    return watched?.triggers.has(trigger) === true && watched.subjects.has(subjectKey(evidence));
+  }
+}

@@ -1,0 +1,350 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Decides from the changes before a recovery who ended a fault. In doubt it names nobody. Pure. */
+import type { HealingAction } from '../../../../api/healing-action.ts';
+import type { Incident, IncidentOutcome, IncidentStatus } from '../../../../api/incident.ts';
+import {
+  CHANGE_KINDS,
+  type ChangeKind,
+  changeText,
+  isOwnChange,
+  type WorkloadChange,
+} from '../../../../base/domain/change.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { FROM_OUTSIDE, isOfChange } from '../../../../base/domain/disturbance.ts';
+import type { PodFacts } from '../../../../base/domain/healing.ts';
+import { isBatch } from '../../../../base/domain/workloads/batch.ts';
+import {
+  actedOn,
+  actionIdOf,
+  isStopgapRecord,
+  phaseOf,
+} from '../../../../kubernetes/objects/healing-action.ts';
+import { symptomUidOf } from '../../../incidents/new-incident.ts';
+import { hasActed, hasRolledBack, occurredAtMs } from '../../../incidents/occurrences.ts';
+import { isOfRequests, RECOVERY_LAG_MS } from './cases.ts';
+import { isConfirmed, isLeak, problemsOf, type Recovery } from './problems.ts';
+
+/** What has happened to one workload. */
+export interface WorkloadHistory {
+  readonly uid: string;
+  /** Those that are not being deleted. */
+  readonly pods: readonly Pick<PodFacts, 'uid' | 'createdAtMs' | 'templateHash'>[];
+  /** For any Incident. Like the changes, oldest first. */
+  readonly actions: readonly HealingAction[];
+  readonly changes: readonly WorkloadChange[];
+  /** The kinds of which a change since that time may be missing. */
+  readonly unknownSince: (fromMs: UnixMs) => readonly ChangeKind[];
+}
+
+export interface Ending {
+  /** `undefined` is stored as NoLongerObserved, with the doubt FixUnknown. */
+  readonly outcome: IncidentOutcome | undefined;
+  readonly outcomeDoubt?: IncidentStatus['outcomeDoubt'];
+  /** Set if the problem was in single pods, and those are gone. */
+  readonly reason?: 'SubjectGone';
+  /** What ended the fault, or why that is not known. */
+  readonly cause: string;
+}
+
+/** Something that was done shortly before the recovery. Without an outcome, only its time speaks for it. */
+interface Candidate extends Ending {
+  /** It revises a change that came just before the fault. */
+  readonly isCorrection?: boolean;
+}
+
+/** A symptom shows for up to this long after its fix, and begins within this time of the change that causes it. */
+const DELAY_MS = 300_000;
+/** A crash loop is reported until a container has run for ten minutes, and a release may take as long to start. */
+const POD_DELAY_MS = 900_000;
+/** The onset is an estimate, and a change is logged a little after it is made. */
+const SLACK_MS = 15_000;
+/** What the kills and the full memory of a leak are diagnosed as. */
+const OF_LEAKS = ['Crash', 'Memory', 'Silent', 'Unavailable'];
+/** The changes that can end a leak. */
+const OF_PROGRAM: readonly ChangeKind[] = ['Template', 'ConfigMap', 'Flag'];
+/** These outages cannot pass, and their fix may be an object that is never read, such as a Secret. */
+const LASTING = ['ConfigMissing', 'ServiceAccountMissing', 'ServiceSelector', 'ServicePort'];
+
+/** Names an action and its object. */
+export const describeAction = (record: HealingAction): string =>
+  `${actionIdOf(record)} of ${actedOn(record).kind} ${actedOn(record).name}`;
+
+const actedMs = ({ status }: HealingAction): UnixMs => Date.parse(status?.actedAt ?? '');
+
+const finishedMs = ({ status }: HealingAction): UnixMs => Date.parse(status?.finishedAt ?? '');
+
+/** The program needed a fix, and none of its pods is left. Restarts only gained time until then. */
+const isProgramReplaced = ({ status }: Incident, { pods }: WorkloadHistory): boolean =>
+  status?.needsCodeFixSince !== undefined &&
+  pods.every(({ templateHash }) => templateHash !== status.occurrences?.template);
+
+/** Lists the pods that had a leak, and are still there. */
+const leakedIn = ({ status }: Incident, { pods }: WorkloadHistory) =>
+  (status?.occurrences?.containers ?? []).filter(
+    ({ podUid, run }) => run !== undefined && pods.some(({ uid }) => uid === podUid),
+  );
+
+/** A leak is in single pods, so a restart ends it only if it takes the last one that leaks. */
+const mayCure = (incident: Incident, history: WorkloadHistory, record: HealingAction): boolean => {
+  if (!hasActed(record) || isStopgapRecord(record)) return false;
+  if (!isLeak(incident) || hasRolledBack(record)) return true;
+  const { removedBy, lastKilledAt = '' } = incident.status?.occurrences ?? {};
+  return (
+    removedBy === 'Homeostat' &&
+    !isProgramReplaced(incident, history) &&
+    leakedIn(incident, history).every(
+      ({ run = 0, ends }) => ends > run && !(Date.parse(lastKilledAt) > actedMs(record)),
+    )
+  );
+};
+
+const ours = (incident: Incident, history: WorkloadHistory, clearedMs: UnixMs): Candidate[] =>
+  history.actions
+    .filter((each) => mayCure(incident, history, each))
+    .flatMap((each) => {
+      const { spec, status } = incident;
+      const isOwn = status?.actions?.includes(each.metadata.name) === true;
+      const isOfCrashes = spec.detector === 'CrashLoop';
+      const isOutlasted =
+        (isOwn || isOfCrashes ? finishedMs(each) : actedMs(each)) < clearedMs - DELAY_MS;
+      if (isOutlasted || finishedMs(each) < occurredAtMs(incident)) return [];
+      // A restart for a leak is no reason why an unrelated fault has ended.
+      const fits = isOwn || isOfCrashes || OF_LEAKS.includes(status?.diagnosis?.cause?.kind ?? '');
+      const helped = hasRolledBack(each)
+        ? each.status?.reason !== 'Ineffective'
+        : fits && phaseOf(each) !== 'Failed';
+      return {
+        outcome: helped ? 'Healed' : undefined,
+        cause: `the ${describeAction(each)} helped`,
+      };
+    });
+
+const logged = (
+  incident: Incident,
+  { actions, changes }: WorkloadHistory,
+  clearedMs: UnixMs,
+): Candidate[] => {
+  const { diagnosis, outage } = incident.status ?? {};
+  const occurredMs = occurredAtMs(incident);
+  const onsetMs = Math.min(Date.parse(diagnosis?.since ?? '') || Infinity, occurredMs);
+  const rollbacks = actions.filter(hasRolledBack);
+  // A rollback may write under the field manager of the release. A quota reaches every workload.
+  const isIrrelevant = (each: WorkloadChange): boolean =>
+    isOwnChange(each) ||
+    (isLeak(incident) && !OF_PROGRAM.includes(each.kind)) ||
+    (each.kind === 'Quota' && outage === undefined) ||
+    (each.kind === 'Template' &&
+      rollbacks.some((record) => Math.abs(actedMs(record) - each.atMs) <= SLACK_MS));
+  const isAmbiguous = ({ kind, fields, atMs }: WorkloadChange): boolean =>
+    (kind === 'Replicas' && fields[0]?.from !== '0' && diagnosis?.cause?.kind !== 'Scaling') ||
+    rollbacks.some((record) => actedMs(record) < atMs && atMs < finishedMs(record));
+  const suspects = changes.filter(
+    ({ atMs, loadedMs = atMs }) => atMs <= occurredMs && loadedMs >= onsetMs - DELAY_MS,
+  );
+  return changes
+    .filter((each) => !isIrrelevant(each))
+    .flatMap((each): Candidate | [] => {
+      const { kind, object, atMs, loadedMs = each.effectiveMs ?? 0 } = each;
+      const delayMs =
+        kind === 'Template' || incident.spec.detector === 'CrashLoop' ? POD_DELAY_MS : DELAY_MS;
+      const isCorrection = suspects.some(
+        (other) => other.atMs < atMs && other.kind === kind && other.object.name === object.name,
+      );
+      // A quick fix comes before the detection, but so does the change that caused the fault.
+      const isQuickFix =
+        isCorrection && atMs > Math.max(onsetMs + SLACK_MS, occurredMs - RECOVERY_LAG_MS);
+      if ((atMs < occurredMs && !isQuickFix) || loadedMs < clearedMs - delayMs) return [];
+      const outcome = isAmbiguous(each) ? undefined : 'FixedBySomeone';
+      return { outcome, cause: changeText(each), isCorrection: isCorrection && atMs >= occurredMs };
+    });
+};
+
+/** The log has no deleted pods, and nothing from while the operator was away. */
+const unlogged = (
+  incident: Incident,
+  { uid, actions, pods }: WorkloadHistory,
+  clearedMs: UnixMs,
+): Candidate[] => {
+  const { current, occurrences } = incident.status ?? {};
+  const occurredMs = occurredAtMs(incident);
+  const fromMs = Math.max(occurredMs - RECOVERY_LAG_MS, clearedMs - POD_DELAY_MS);
+  const isOurs = actions.some((each) => hasActed(each) && !(finishedMs(each) < fromMs));
+  if (isOurs || pods.every(({ createdAtMs }) => createdAtMs < fromMs)) return [];
+  const isOwn = uid === symptomUidOf(incident) && current !== undefined;
+  const template = isOwn && occurrences?.template;
+  const isReplaced =
+    pods.every((pod) => template && pod.templateHash !== template) ||
+    pods.every((pod) => (isOwn ? pod.uid !== current.pod.uid : pod.createdAtMs >= occurredMs));
+  return isReplaced
+    ? [{ outcome: 'FixedBySomeone', cause: 'the affected pods were replaced' }]
+    : [];
+};
+
+/** The proof that a leak is over may take longer than HealingActions are kept, so its Incident records who removed its pods. */
+const recorded = (incident: Incident, history: WorkloadHistory): Candidate[] => {
+  if (leakedIn(incident, history).length > 0) return [];
+  return incident.status?.occurrences?.removedBy === 'Homeostat' &&
+    !isProgramReplaced(incident, history)
+    ? [{ outcome: 'Healed', cause: 'Homeostat replaced the leaking pod' }]
+    : [{ outcome: 'FixedBySomeone', cause: 'the leaking pod was removed' }];
+};
+
+/** Finds the revert of a change that an Incident suspects, which may have been requested for another one. */
+const revertOfSuspect = (
+  incident: Incident,
+  histories: readonly WorkloadHistory[],
+  clearedMs: UnixMs,
+): Ending | undefined => {
+  const reverts = histories
+    .flatMap(({ actions }) => actions)
+    .filter((each) => each.spec.revert && hasActed(each) && each.status?.reason !== 'Ineffective')
+    .filter(
+      (each) =>
+        actedMs(each) >= Math.max(occurredAtMs(incident) - RECOVERY_LAG_MS, clearedMs - DELAY_MS),
+    );
+  const fix = reverts.findLast(({ spec }) =>
+    incident.status?.changes?.some(
+      ({ suspect, kind, name }) =>
+        suspect &&
+        spec.revert?.objects.some(
+          (each) => each.resource === `${kind.toLowerCase()}s` && each.name === name,
+        ),
+    ),
+  );
+  if (fix !== undefined) return { outcome: 'Healed', cause: `the ${describeAction(fix)} helped` };
+  // A call that has no span hides that the workload depends on what was restored.
+  const other = reverts.findLast((each) => actedMs(each) >= occurredAtMs(incident));
+  return other && unknown(`it may be because of the ${describeAction(other)}`);
+};
+
+/** Picks what is known to have ended the fault. @param root the workload in which the fault was */
+const fixAmong = (
+  all: readonly (Candidate & { readonly uid: string })[],
+  incident: Incident,
+  root: string | undefined,
+): Ending | undefined => {
+  const { spec, status } = incident;
+  const { kind, workloadUid } = status?.diagnosis?.cause ?? {};
+  const isOutside =
+    FROM_OUTSIDE.some((each) => each === kind) || status?.outage?.reason === 'NodeLost';
+  const isTrusted =
+    !isOutside && (isConfirmed(incident) || !isOfRequests(spec) || isOfChange(kind));
+  const isSuspect = (uid: string): boolean =>
+    uid === spec.subject.workload.uid ||
+    uid === workloadUid ||
+    ((kind === undefined || workloadUid !== undefined) && all.every((each) => each.uid === uid));
+  const atRoot = all.filter(({ outcome, uid }) => outcome && uid === root);
+  return (
+    atRoot.findLast(({ outcome }) => outcome === 'Healed' && (!isOutside || status?.actions)) ??
+    all.findLast(({ outcome, isCorrection, uid }) => outcome && isCorrection && isSuspect(uid)) ??
+    (isTrusted ? atRoot.at(-1) : undefined)
+  );
+};
+
+const unknown = (why: string): Ending => ({
+  outcome: undefined,
+  cause: `it is not known what ended the problem (${why})`,
+});
+
+/** No observed change explains the recovery, but one may have been missed. */
+const unobserved = (why: string): Ending => ({
+  ...unknown(why),
+  outcome: 'GoneByItself',
+  outcomeDoubt: 'ChangesNotObserved',
+});
+
+const withoutFix = (
+  incident: Incident,
+  reach: readonly WorkloadHistory[],
+  clearedMs: UnixMs,
+): Ending => {
+  const fromMs = Math.max(occurredAtMs(incident) + SLACK_MS, clearedMs - DELAY_MS);
+  const [gap] = reach.flatMap(({ unknownSince }) => unknownSince(fromMs));
+  if (gap !== undefined) return unobserved(`changes of ${CHANGE_KINDS[gap]} were not observed`);
+  // Sampled telemetry may not show that a flag was switched back.
+  return incident.status?.diagnosis?.cause?.kind === 'Configuration'
+    ? unobserved('the suspected change was not seen to be reverted')
+    : { outcome: 'GoneByItself', cause: '' };
+};
+
+/** The next run may be a day after the fix. What else a Job depends on is not observed. */
+const endingOfRuns = (incident: Incident, [own]: readonly WorkloadHistory[]): Ending => {
+  const failedMs = Date.parse(incident.status?.diagnosis?.since ?? '');
+  const fix = own?.changes.findLast(({ kind, atMs }) => kind === 'Template' && atMs > failedMs);
+  return { outcome: fix && 'FixedBySomeone', cause: fix ? changeText(fix) : '' };
+};
+
+/** Returns whether a fix must have been in the workload of an Incident or in that of its cause. */
+const isLocated = (incident: Incident): boolean => {
+  const { cause } = incident.status?.diagnosis ?? {};
+  // A service without telemetry may only have passed on the failures of one that it calls, or look like a slow network.
+  const hasOwnSymptom = [
+    undefined,
+    ...problemsOf(incident).map((each) => each.workloadUid),
+  ].includes(cause?.workloadUid);
+  return isConfirmed(incident)
+    ? hasOwnSymptom && !['Silent', 'Network'].includes(cause?.kind ?? '')
+    : !isOfRequests(incident.spec);
+};
+
+/**
+ * @param histories those of all workloads in the Incident's namespace
+ * @param clearedMs when the symptoms were last seen
+ */
+const endingOfPods = (
+  incident: Incident,
+  histories: readonly WorkloadHistory[],
+  clearedMs: UnixMs,
+): Ending => {
+  const { spec, status } = incident;
+  const { cause } = status?.diagnosis ?? {};
+  const own = spec.subject.workload.uid;
+  const isOwnOnly = isLocated(incident);
+  const reverted = histories.find(({ actions }) =>
+    actions.some(
+      (each) => each.spec.revert && each.spec.incidentRef.name === incident.metadata.name,
+    ),
+  );
+  const root =
+    isConfirmed(incident) && !status?.actions ? cause?.workloadUid : (reverted?.uid ?? own);
+  const reach = histories.filter(({ uid }) => !isOwnOnly || uid === own || uid === root);
+  const all = reach.flatMap((history) =>
+    [isLeak(incident) ? recorded : unlogged, ours, logged]
+      .flatMap((find) => find(incident, history, clearedMs))
+      .map((each) => ({ ...each, uid: history.uid })),
+  );
+  const fix = fixAmong(all, incident, root);
+  const isPodGone =
+    isLeak(incident) && reach.every((each) => leakedIn(incident, each).length === 0);
+  if (fix !== undefined) return isPodGone ? { ...fix, reason: 'SubjectGone' } : fix;
+  const revert = revertOfSuspect(incident, histories, clearedMs);
+  if (LASTING.includes(status?.outage?.reason ?? '') && !revert?.outcome)
+    return { outcome: 'FixedBySomeone', cause: '' };
+  if (revert !== undefined) return revert;
+  if (all.length > 0) return unknown(`it may be because ${all.at(-1)?.cause}`);
+  if (root && reach.every(({ uid }) => uid !== root))
+    return unknown(`changes of ${cause?.name} are not visible here`);
+  return withoutFix(incident, reach, clearedMs);
+};
+
+export const endingOf: typeof endingOfPods = (incident, histories, clearedMs) =>
+  isBatch(incident.spec.subject.workload) && !isLeak(incident)
+    ? endingOfRuns(incident, histories)
+    : endingOfPods(incident, histories, clearedMs);
+
+/** Builds the state of an Incident that ends; `undefined` while its problem is not known to be over. */
+export const resolutionOf = (recovery: Recovery, ending: () => Ending) => {
+  const state = 'Resolved';
+  if (recovery.state === 'Gone')
+    return { state, reason: recovery.reason ?? 'SubjectGone', message: recovery.message } as const;
+  if (recovery.state !== 'Clear') return undefined;
+  const { outcome, outcomeDoubt, cause, reason = 'SignalCleared' } = ending();
+  const message = [cause, recovery.message].filter(Boolean).join(': ');
+  return {
+    state,
+    reason: outcome === 'Healed' ? 'Effective' : reason,
+    outcome,
+    outcomeDoubt,
+    message,
+  } as const;
+};

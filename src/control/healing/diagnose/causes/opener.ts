@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { HealingPolicy } from '../../../../api/healing-policy.ts';
+import type { Incident } from '../../../../api/incident.ts';
+import { isConcurrencyDetector } from '../../../../base/domain/deadlock.ts';
+import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence.ts';
+import { hashName } from '../../../../base/domain/hash-name.ts';
+import { diagnosisOf } from '../../../../base/domain/healing.ts';
+import type { ControllerPorts } from '../../../../kubernetes/cache/ports.ts';
+import type { IncidentPorts } from '../../../incidents/ports.ts';
+import { isUnresolved } from '../../../incidents/status.ts';
+import { IncidentWriter } from '../../../incidents/writer.ts';
+import { type Fault, isLeaking, namespaceOf, symptomsIn } from './cases.ts';
+import { subjectOf } from './membership.ts';
+import { firstKeyOf, problemKey } from './problems.ts';
+import type { Opening } from './reconcile.ts';
+import { recurringOf, reopened } from './recurrence.ts';
+
+/** The name follows from what was found and from the earlier Incidents, so a retry or a new leader cannot open a second. */
+const nameOf = (opening: Opening, earlier: readonly Incident[]): string => {
+  const [first] = opening.symptoms;
+  const { detector, subject } = first;
+  // A leak has no onset.
+  if (isLeaking(opening)) {
+    const same = earlier.filter((each) => firstKeyOf(each) === problemKey(first));
+    return hashName(detector, [
+      problemKey(first),
+      ...same.map(({ metadata }) => metadata.uid).sort(),
+    ]);
+  }
+  return hashName((opening.cause ?? subject.workload ?? subject.pod).name, [
+    subjectKey(first),
+    beganAtMs(first),
+    earlier.length,
+    // A symptom of the same workload may have begun at the same time.
+    ...(isConcurrencyDetector(detector) ? [detector] : []),
+  ]);
+};
+
+/** Gives a fault its Incident: a new one, or that of its last occurrence. */
+export class Opener {
+  readonly #ports: ControllerPorts;
+  readonly #writer: IncidentWriter;
+  /** By problem. The restart for a leak cannot wait for the next pass, so two callers may ask at once. */
+  readonly #inFlight = new Map<string, Promise<string | null>>();
+
+  constructor(ports: ControllerPorts & IncidentPorts) {
+    this.#ports = ports;
+    this.#writer = new IncidentWriter(ports);
+  }
+
+  /** Returns the name of the Incident; `null` if it could not be created. */
+  open(opening: Opening, policy: HealingPolicy): Promise<string | null> {
+    const key = problemKey(opening.symptoms[0]);
+    const name =
+      this.#inFlight.get(key) ??
+      this.#open(opening, policy).finally(() => this.#inFlight.delete(key));
+    this.#inFlight.set(key, name);
+    return name;
+  }
+
+  reopen(incident: Incident, found: Fault): Promise<void> {
+    const symptoms = symptomsIn(incident.metadata.namespace, found);
+    const template = this.#templateOf(symptoms[0] ?? found.symptoms[0]);
+    return this.#writer.report(
+      incident,
+      reopened(incident, symptoms, template, this.#ports.clock.wallMs()),
+    );
+  }
+
+  readonly #templateOf = ({ subject }: Evidence): string =>
+    this.#ports.state.pod(subject.pod.uid)?.facts.templateHash ?? '';
+
+  async #open(opening: Opening, policy: HealingPolicy): Promise<string | null> {
+    const { state, clock } = this.#ports;
+    const {
+      cause,
+      follows = [],
+      symptoms: [first],
+    } = opening;
+    const { pod, workload, container } = first.subject;
+    const all = state
+      .incidents(namespaceOf(opening))
+      .filter((each) => subjectOf(each) === (cause ?? workload)?.uid);
+    // The other caller may have opened it since this one looked.
+    const opened =
+      isLeaking(opening) &&
+      all.find((each) => isUnresolved(each) && firstKeyOf(each) === problemKey(first));
+    if (opened) return opened.metadata.name;
+    const earlier = all.filter(
+      (each) =>
+        !isUnresolved(each) || follows.some(({ metadata }) => metadata.uid === each.metadata.uid),
+    );
+    const recurring = recurringOf(earlier, opening, this.#templateOf, clock.wallMs());
+    if (recurring !== undefined) {
+      await this.reopen(recurring, opening);
+      return recurring.metadata.name;
+    }
+    const diagnosis = diagnosisOf(nameOf(opening, earlier), first);
+    const { restartCount = 0 } =
+      state.pod(pod.uid)?.facts.containers.find(({ name }) => name === container) ?? {};
+    const isCreated = await this.#writer.open({
+      kind: 'trigger',
+      policy,
+      diagnosis,
+      restartCount,
+      cause,
+    });
+    return isCreated ? diagnosis.incident : null;
+  }
+}

@@ -1,0 +1,255 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Merges what the trigger `unavailable` finds with the other symptoms of the same fault. Pure. */
+import type { IncidentOutage } from '../../../../api/unavailable.ts';
+import {
+  type Disturbance,
+  type FaultKind,
+  isRootOf,
+  isSure,
+} from '../../../../base/domain/disturbance.ts';
+import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence.ts';
+import { isOfProgram, isTotal, type Outage } from '../../../../base/domain/outage.ts';
+import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
+
+/** Symptoms of one fault, the first of which is at the workload that its Incident is about. */
+interface Group {
+  readonly disturbance: Disturbance | null;
+  readonly symptoms: readonly [Evidence, ...Evidence[]];
+}
+
+type OutageEvidence = Evidence & { readonly outage: Outage };
+type Outages = readonly [OutageEvidence, ...OutageEvidence[]];
+
+/** Onsets that are further apart are those of two faults, unless more than the time links them. */
+const SAME_FAULT_MS = 600_000;
+
+const KINDS: Partial<Record<Outage['reason'], FaultKind>> = {
+  OOMKilled: 'Memory',
+  Crashing: 'Crash',
+  KilledByProbe: 'Crash',
+};
+
+/** Returns whether evidence is of the trigger `unavailable`, and fires. */
+export const isOutage = (evidence: Evidence): evidence is OutageEvidence =>
+  evidence.outage !== undefined;
+
+/** Returns whether Kubernetes gives a reason that no other Incident explains, even one that lists the workload. */
+export const hasOwnReason = ({ symptoms }: Group): boolean =>
+  symptoms.some((each) => isOutage(each) && !isOfProgram(each.outage.reason));
+
+const namespaceOf = ({ subject }: Evidence): string => subject.pod.namespace;
+
+/** Callers know a workload whose Service leads nowhere only by a host name. */
+const isAtRoot = ({ disturbance, symptoms }: Group, each: OutageEvidence): boolean => {
+  if (disturbance === null) return false;
+  const { name, workload } = disturbance.suspects[0].party;
+  if (workload !== null) return isRootOf(disturbance, subjectKey(each));
+  const [host, namespace = namespaceOf(symptoms[0])] = name.replace(/:\d+$/, '').split('.');
+  return (
+    namespace === namespaceOf(each) && host === (each.outage.service ?? each.subject.workload?.name)
+  );
+};
+
+/** Telemetry cannot decide between a caller and a callee that does not answer, but a total outage of the callee does. */
+const settlesDoubt = ({ disturbance }: Group, each: OutageEvidence): boolean =>
+  disturbance !== null &&
+  !isSure(disturbance) &&
+  disturbance.suspects[0].party.workload?.namespace === namespaceOf(each) &&
+  isTotal(each.outage) &&
+  each.outage.doubt === undefined &&
+  !isOfProgram(each.outage.reason) &&
+  disturbance.suspects
+    .slice(1)
+    .some(({ party, kind }) => kind === 'Silent' && party.workload?.uid === subjectKey(each));
+
+const belongsTo = (group: Group, each: OutageEvidence): boolean => {
+  const { disturbance, symptoms } = group;
+  const { outage } = each;
+  const hasSymptom = symptoms.some((other) => subjectKey(other) === subjectKey(each));
+  const isVictim =
+    hasSymptom ||
+    disturbance?.victims.some(({ party }) => party.workload?.uid === subjectKey(each)) === true;
+  const isRoot = isAtRoot(group, each);
+  const laterMs = Math.min(...symptoms.map(beganAtMs)) - beganAtMs(each);
+  const isTimely = Math.abs(laterMs) <= SAME_FAULT_MS;
+  if (isOfProgram(outage.reason)) return isRoot || hasSymptom || (isVictim && isTimely);
+  if (outage.reason === 'NodeLost' && isVictim && isTimely) return true;
+  if (isTimely && settlesDoubt(group, each)) return true;
+  // No fault of a callee deletes an image or uses up a quota.
+  const isUnconfirmed = disturbance === null || !isSure(disturbance);
+  const mayBeRoot = isRoot || (isUnconfirmed && subjectKey(symptoms[0]) === subjectKey(each));
+  return mayBeRoot && (isTimely || (laterMs > 0 && isTotal(outage)));
+};
+
+/** The objects leave no doubt about where the fault is, so no ranking is needed. */
+const disturbanceOfOutages = (
+  [first, ...others]: Outages,
+  victims: Disturbance['victims'] = [],
+): Disturbance => {
+  const partyOf = ({ subject: { workload } }: Evidence) => ({
+    name: workload?.name ?? '',
+    workload,
+  });
+  const [party, namespace] = [partyOf(first), namespaceOf(first)];
+  const signs = [{ text: first.summary, namespace, traceIds: [] }];
+  const kind = KINDS[first.outage.reason] ?? 'Unavailable';
+  const { doubt = null } = first.outage;
+  const all = [
+    ...victims,
+    ...others.map((each) => ({
+      party: partyOf(each),
+      through: party.name,
+      text: each.outage.message,
+      namespace: namespaceOf(each),
+    })),
+  ];
+  return {
+    onsetMs: beganAtMs(first),
+    suspects: [
+      { party, podUid: null, kind, probability: doubt === null ? 1 : 0.5, signs, isFact: true },
+    ],
+    doubt,
+    victims: all.filter((each) => each.party.workload?.uid !== subjectKey(first)),
+  };
+};
+
+/** The analysis counts pods, so it takes a workload whose pods cannot be created for one that was scaled to zero. */
+export const withMissingPods = (
+  found: Disturbance,
+  state: Pick<ClusterState, 'workloads' | 'podsOf'>,
+): Disturbance => {
+  const [first, ...others] = found.suspects;
+  const { workload } = first.party;
+  if (first.kind !== 'Scaling' || workload === null) return found;
+  const isMissing =
+    state.podsOf(workload.uid).every(({ facts }) => facts.deleting) &&
+    state
+      .workloads(workload.namespace)
+      .some(({ ref, desiredReplicas }) => ref.uid === workload.uid && desiredReplicas > 0);
+  return isMissing ? { ...found, suspects: [{ ...first, kind: 'Unavailable' }, ...others] } : found;
+};
+
+/** The analysis knows a callee by the pods that last answered, which belong to the predecessor of a recreated workload. */
+export const withSuccessor = (
+  found: Disturbance,
+  state: Pick<ClusterState, 'workloads'>,
+): Disturbance => {
+  const [first, ...others] = found.suspects;
+  const known = first.party.workload;
+  const workload =
+    known &&
+    state
+      .workloads(known.namespace)
+      .find(({ ref }) => ref.kind === known.kind && ref.name === known.name)?.ref;
+  return !workload || workload.uid === known?.uid
+    ? found
+    : { ...found, suspects: [{ ...first, party: { ...first.party, workload } }, ...others] };
+};
+
+const isOfPlace = ({ suspects: [{ kind }] }: Disturbance): boolean =>
+  kind === 'Node' || kind === 'Zone';
+
+/** Returns whether evidence is of an outage because of a lost node. */
+export const isNodeLoss = ({ outage }: Evidence): boolean => outage?.reason === 'NodeLost';
+
+/** Finds the node or zone that several workloads have lost, if it is the reason of an outage. */
+export const placeOf = (each: Evidence, all: readonly Disturbance[]): Disturbance | undefined =>
+  isNodeLoss(each)
+    ? all.find(
+        (found) =>
+          isOfPlace(found) &&
+          found.suspects[0].party.namespace === namespaceOf(each) &&
+          found.victims.some(({ party }) => party.workload?.uid === subjectKey(each)),
+      )
+    : undefined;
+
+/** Workloads of one namespace share an outage if they share its node or its Service. */
+const sharedKey = (each: OutageEvidence): string => {
+  const { reason, nodes, service } = each.outage;
+  const shared = reason === 'NodeLost' ? `node ${nodes[0]}` : service && `service ${service}`;
+  return `${namespaceOf(each)} ${shared ?? subjectKey(each)}`;
+};
+
+/** Adds each outage to the group of its fault, or makes it a group. */
+export const withOutages = (
+  groups: readonly Group[],
+  firing: readonly Evidence[],
+): readonly Group[] => {
+  const all = [...groups];
+  for (const same of Map.groupBy(firing.filter(isOutage), sharedKey).values()) {
+    const outages = same.toSorted((a, b) => a.outage.ready - b.outage.ready) as unknown as Outages;
+    const at = groups.findIndex((group) => outages.some((each) => belongsTo(group, each)));
+    const host = all[at];
+    if (host === undefined) {
+      all.push({ disturbance: disturbanceOfOutages(outages), symptoms: outages });
+      continue;
+    }
+    const { disturbance, symptoms } = host;
+    if (disturbance !== null && settlesDoubt(host, outages[0])) {
+      const caller = {
+        party: disturbance.suspects[0].party,
+        through: outages[0].subject.workload?.name ?? '',
+        text: 'its calls get no response',
+        namespace: namespaceOf(outages[0]),
+      };
+      const settled = disturbanceOfOutages(outages, [caller, ...disturbance.victims]);
+      all[at] = { disturbance: settled, symptoms: [...outages, ...symptoms] };
+      continue;
+    }
+    const isAtCause =
+      disturbance !== null && isSure(disturbance) && isRootOf(disturbance, subjectKey(symptoms[0]));
+    all[at] = {
+      disturbance,
+      symptoms: isAtCause ? [...symptoms, ...outages] : [...outages, ...symptoms],
+    };
+  }
+  return all;
+};
+
+/** Lists the outages of a case that a namespace may see, the most telling first. */
+export const outagesIn = (namespace: string, { symptoms }: Group): readonly OutageEvidence[] =>
+  symptoms
+    .filter(isOutage)
+    .filter((each) => namespaceOf(each) === namespace)
+    .sort((a, b) => Number(isOfProgram(a.outage.reason)) - Number(isOfProgram(b.outage.reason)));
+
+/** Builds `status.outage`, which keeps what was found last. */
+export const outageStatus = (
+  namespace: string,
+  group: Group | null,
+  before: IncidentOutage | undefined,
+): IncidentOutage | undefined => {
+  const [first] = group === null ? [] : outagesIn(namespace, group);
+  if (first === undefined) return before;
+  const { advice: _, doubt: __, object: ___, nodes, ...outage } = first.outage;
+  return { ...outage, nodes: [...nodes], workload: first.subject.workload?.name ?? '' };
+};
+
+/**
+ * Returns a case as its Incident shows it: with the outage as its cause, where that says more than the analysis.
+ * Actions are proposed from the case as it was.
+ */
+export const explainedByOutage = <Case extends Group>(
+  namespace: string,
+  found: Case,
+): Case & { readonly outage?: Outage } => {
+  const [first, ...others] = outagesIn(namespace, found);
+  if (first === undefined) return found;
+  const { disturbance, symptoms } = found;
+  const { outage } = first;
+  if (disturbance !== null && isOfPlace(disturbance) && isNodeLoss(first)) return found;
+  const isRoot = isAtRoot(found, first);
+  const isConfirmed = disturbance !== null && isSure(disturbance);
+  const kind = disturbance?.suspects[0].kind ?? '';
+  const saysMore =
+    (isOfProgram(outage.reason)
+      ? ['OOMKilled', 'KilledByProbe'].includes(outage.reason) && isRoot
+      : isRoot || !isConfirmed) && !(isConfirmed && ['Rollout', 'Configuration'].includes(kind));
+  const isAlone = symptoms.every(isOutage);
+  if (!saysMore && !isAlone) return found;
+  // Callers that fail are the proof that the objects lack.
+  const { doubt: _, ...proven } = outage;
+  const shown = isAlone || !isRoot ? first : { ...first, outage: proven };
+  const victims = isAlone ? [] : disturbance?.victims;
+  return { ...found, outage, disturbance: disturbanceOfOutages([shown, ...others], victims) };
+};

@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+/** A problem is what one detector finds in one workload. An Incident stores its problems, and ends with them. Pure. */
+
+import type { HealingAction } from '../../../../api/healing-action.ts';
+import type { Incident, Violation } from '../../../../api/incident.ts';
+import { MAX_PROBLEMS, type Problem } from '../../../../api/incident-problems.ts';
+import { timeText, type UnixMs } from '../../../../base/domain/clock.ts';
+import { type Evidence, hasCleared, subjectKey } from '../../../../base/domain/evidence.ts';
+import { outageLevel } from '../../../../base/domain/impact-level.ts';
+import { oncePer } from '../../../../base/domain/once-per.ts';
+import { relearned } from '../../../../base/domain/relearned.ts';
+import { isOpen } from '../../../../kubernetes/objects/healing-action.ts';
+import { workloadOfEvidence } from '../../../../kubernetes/objects/released-text.ts';
+import { symptomUidOf } from '../../../incidents/new-incident.ts';
+import { occurredAtMs, openedAtMs } from '../../../incidents/occurrences.ts';
+import { isUnresolved } from '../../../incidents/status.ts';
+import { RECOVERY_LAG_MS } from './cases.ts';
+
+/** After this long a higher latency is the new baseline, even for an operator process that saw it begin. */
+const NEW_BASELINE_MS = 3 * 86_400_000;
+
+/** A leak is a problem of one container, in whichever pod and run it shows. All others are of a whole workload. */
+export const isLeak = ({ spec }: Incident): boolean => spec.since === undefined;
+
+const keyOf = (detector: string, workloadUid: string, container = ''): string =>
+  `${detector}/${workloadUid}/${container}`;
+
+export const problemKey = (each: Evidence | Problem): string => {
+  if ('workloadUid' in each) return keyOf(each.detector, each.workloadUid);
+  const { detector, subject, symptom } = each;
+  return symptom === undefined
+    ? keyOf(detector, subject.workload?.uid ?? '', subject.container)
+    : keyOf(detector, subjectKey(each));
+};
+
+/** Returns the key of the problem for which an Incident was opened. */
+export const firstKeyOf = (incident: Incident): string =>
+  keyOf(
+    incident.spec.detector,
+    symptomUidOf(incident),
+    isLeak(incident) ? incident.spec.subject.container : '',
+  );
+
+const byFirstProblem = oncePer((incidents: readonly Incident[]) =>
+  Map.groupBy(
+    incidents.toSorted(
+      (a, b) => openedAtMs(a) - openedAtMs(b) || a.metadata.name.localeCompare(b.metadata.name),
+    ),
+    (each) => `${each.metadata.namespace}/${firstKeyOf(each)}`,
+  ),
+);
+
+/** Lists the Incidents that were opened for a problem, oldest first. */
+export const openedFor = (
+  incidents: readonly Incident[],
+  namespace: string,
+  key: string,
+): readonly Incident[] => byFirstProblem(incidents).get(`${namespace}/${key}`) ?? [];
+
+/** Picks the unresolved one among the Incidents of a problem. Earlier releases opened one for each run of a leak. */
+export const ongoingOf = (
+  incidents: readonly Incident[],
+  actionsOf: (incident: Incident) => readonly HealingAction[],
+): Incident | undefined => {
+  const unresolved = incidents.filter(isUnresolved);
+  return (
+    unresolved.find(({ status }) => status?.occurrences !== undefined) ??
+    unresolved.find((each) => actionsOf(each).some(isOpen)) ??
+    unresolved.find(({ status }) => status?.state !== 'Escalated') ??
+    unresolved.at(-1)
+  );
+};
+
+/** Earlier releases and their CRDs store no problems, but name the detectors that have fired. */
+export const problemsOf = (incident: Incident): readonly Problem[] => {
+  const { metadata, spec, status } = incident;
+  if (status?.problems !== undefined) return status.problems;
+  const { name: workload } = spec.subject.workload;
+  const own = status?.diagnosis?.symptoms.filter(
+    (each) => each.workload === `${metadata.namespace}/${workload}`,
+  );
+  const detectors = new Set([spec, ...(own ?? [])].map(({ detector }) => detector));
+  const lastTransitionTime = status?.occurrences?.lastSeenAt ?? timeText(occurredAtMs(incident));
+  const common = { workload, workloadUid: symptomUidOf(incident), lastTransitionTime };
+  return [...detectors].map((detector) => ({ ...common, detector, state: 'Unknown' }));
+};
+
+/** Returns whether a problem is over for good, or may only pause. */
+export const hasEnded = ({ state, lastTransitionTime }: Problem, nowMs: UnixMs): boolean =>
+  state !== 'Firing' && nowMs - Date.parse(lastTransitionTime) >= RECOVERY_LAG_MS;
+
+/** Returns whether a workload is a victim, which it can be before a trigger fires there, and in another namespace. */
+export const isAffected = ({ status }: Incident | Violation, uid: string): boolean =>
+  status?.diagnosis?.chain.some(({ workloadUid }) => workloadUid === uid) === true;
+
+/** Returns whether it is confirmed where the cause of an Incident is. */
+export const isConfirmed = ({ status }: Incident): boolean =>
+  status?.diagnosis !== undefined &&
+  (status.diagnosis.doubt === undefined || status.diagnosis.release !== undefined);
+
+/** The state of a problem, and what shows it. */
+export interface Reading {
+  readonly state: Problem['state'];
+  readonly message: string;
+}
+
+/** Only `Clear` and `Gone` end an Incident. `Gone`: nothing is left to observe. */
+export type Recovery =
+  | Reading
+  | { readonly state: 'Gone'; readonly reason?: 'NoData'; readonly message: string };
+
+/** Reads the newest evidence of each trigger that looks for a problem. The worst counts. */
+export const readingOf = (
+  { status }: Incident,
+  evidence: readonly Evidence[],
+  nowMs: UnixMs,
+): Reading => {
+  const known = evidence.filter(({ classification }) => classification !== 'unknown');
+  const now = known.find((each) => !hasCleared(each)) ?? known[0];
+  if (now === undefined)
+    return { state: 'Unknown', message: evidence[0]?.summary ?? 'no telemetry yet' };
+  if (!hasCleared(now)) return { state: 'Firing', message: now.summary };
+  const first = status?.evidence?.find(
+    (row) =>
+      row.quantity === now.quantity &&
+      workloadOfEvidence(row) === now.subject.workload?.name &&
+      nowMs - Date.parse(row.observedAt) <= NEW_BASELINE_MS,
+  );
+  const stillSlow = first && relearned(first.measures, now);
+  return { state: stillSlow ? 'Firing' : 'Clear', message: stillSlow || now.summary };
+};
+
+/** Adds problems to the stored ones, and brings their states up to date. */
+export const nextProblems = (
+  stored: readonly Problem[],
+  joining: readonly Evidence[],
+  stateOf: (problem: Problem) => Problem['state'],
+  nowMs: UnixMs,
+): Problem[] => {
+  const all = new Map(stored.map((each) => [problemKey(each), each]));
+  const lastTransitionTime = timeText(nowMs);
+  for (const each of joining) {
+    const before = all.get(problemKey(each)) ?? ({ state: 'Firing', lastTransitionTime } as const);
+    const isDown = each.outage !== undefined && outageLevel(each.outage) === 'Outage';
+    const place = { workload: each.subject.workload?.name ?? '', workloadUid: subjectKey(each) };
+    all.set(problemKey(each), {
+      state: before.state,
+      lastTransitionTime: before.lastTransitionTime,
+      ...place,
+      detector: each.detector,
+      ...(isDown && { down: true }),
+    });
+  }
+  return [...all.values()].slice(0, MAX_PROBLEMS).map((each) => {
+    const state = stateOf(each);
+    if ((state === 'Firing') !== (each.state === 'Firing'))
+      return { ...each, state, lastTransitionTime };
+    return each.state === 'Clear' ? each : { ...each, state };
+  });
+};
+
+/** Names the evidence of one trigger about one workload. */
+export const symptomKey = (evidence: Evidence): string =>
+  `${evidence.trigger.policyUid} ${evidence.trigger.trigger} ${subjectKey(evidence)}`;
+
+export const isBeingConfirmed = ({ firing, measures }: Evidence): boolean =>
+  !firing && (measures['confirmations'] ?? 0) > 0;

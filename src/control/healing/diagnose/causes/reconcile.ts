@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Decides which Incidents about workloads open, which problems they have, and when they end. Pure. */
+import type { Incident, Violation } from '../../../../api/incident.ts';
+import type { MonoMs, UnixMs } from '../../../../base/domain/clock.ts';
+import { SURE } from '../../../../base/domain/disturbance.ts';
+import type { WorkloadRef } from '../../../../base/domain/entity.ts';
+import {
+  beganAtMs,
+  type Evidence,
+  isReportedByCallers,
+  subjectKey,
+} from '../../../../base/domain/evidence.ts';
+import { isTotal } from '../../../../base/domain/outage.ts';
+import { isUnresolved } from '../../../incidents/status.ts';
+import {
+  closedAtMs,
+  type Fault,
+  type FaultCase,
+  faultsOf,
+  isAtCause,
+  isFinding,
+  isLeaking,
+  isUnexplained,
+  mayBeOfCaller,
+  namespaceOf,
+  RECOVERY_LAG_MS,
+  workloadUidOf,
+} from './cases.ts';
+import { awaitsInstallation } from './installation.ts';
+import { isOfDeadlock, isOfGroup } from './known-causes.ts';
+import { isLaterFault } from './later-faults.ts';
+import { incidentOf, subjectOf } from './membership.ts';
+import { hasOwnReason, isNodeLoss } from './outages.ts';
+import { isBeingConfirmed, isLeak, problemKey, symptomKey } from './problems.ts';
+import { type Observations, update } from './update.ts';
+
+/** A symptom often fires before its root cause. After this wait the Incident is opened for the affected workload. */
+const GRACE_MS = 20_000;
+/** Pods are scraped at different moments, so with a scrape each minute a cause may fire this long after its victim. */
+const CONFIRMATION_MS = 80_000;
+
+/** What one pass leaves for the next. A new leader starts without it. */
+export interface Memory {
+  /** When each problem without an Incident was first seen, and when one was first due. */
+  readonly waiting: ReadonlyMap<string, { readonly seenMs: MonoMs; readonly dueMs: MonoMs }>;
+  /** The concurrency findings of the last minutes, whose victims may still be recovering. */
+  readonly findings: readonly (Fault & { readonly incident: Incident; readonly seenMs: UnixMs })[];
+}
+
+export const NO_MEMORY: Memory = { waiting: new Map(), findings: [] };
+
+/** An Incident to open or reopen for the first symptom. */
+export interface Opening extends Fault {
+  /** The workload that it is about instead, which has no symptom and no Ready pod. */
+  readonly cause?: WorkloadRef | undefined;
+  /** The unresolved Incidents whose faults came before this one. */
+  readonly follows?: readonly Incident[];
+}
+
+const withFirst = (found: Fault, isFirst: (each: Evidence) => boolean): Fault => {
+  const first = found.symptoms.find(isFirst) ?? found.symptoms[0];
+  return { ...found, symptoms: [first, ...found.symptoms.filter((each) => each !== first)] };
+};
+
+const join = (seen: Observations, memory: Memory) => {
+  const { nowMs } = seen;
+  const isRecent = (each: Incident | Violation): boolean =>
+    nowMs - closedAtMs(each) < RECOVERY_LAG_MS;
+  const incidents = seen.incidents.filter((each) => isUnresolved(each) || isRecent(each));
+  const groups = seen.groups.filter(isRecent).sort((a, b) => closedAtMs(b) - closedAtMs(a));
+  const context = { ...seen, incidents, firing: Map.groupBy(seen.firing, subjectKey) };
+  const placed = faultsOf(seen.firing, seen.disturbances).map((found): FaultCase => {
+    const incident = incidentOf(found, context) ?? null;
+    const uid = incident && subjectOf(incident);
+    return { ...withFirst(found, (each) => subjectKey(each) === uid), incident };
+  });
+  const present = placed
+    .filter(isFinding)
+    .flatMap(({ incident, ...found }) => (incident ? { ...found, incident, seenMs: nowMs } : []));
+  const uids = new Set(present.map(({ incident }) => incident.metadata.uid));
+  const findings = memory.findings
+    .filter(
+      (each) => nowMs - each.seenMs < RECOVERY_LAG_MS && !uids.has(each.incident.metadata.uid),
+    )
+    .concat(present);
+  const cases = placed.map((found): FaultCase => {
+    if (isFinding(found) || isLeaking(found)) return found;
+    const beganMs = beganAtMs(found.symptoms[0]);
+    const causedBy =
+      groups.find((each) => isOfGroup(found, each)) ??
+      findings.find((each) => beganMs <= each.seenMs && isOfDeadlock(found, each))?.incident;
+    return causedBy === undefined ? found : { ...found, incident: null, causedBy };
+  });
+  return { cases, findings };
+};
+
+/** The first scrape of a new pod shows no rate yet, so its callers fail visibly before it does. */
+const mayFire = (each: Evidence): boolean =>
+  isBeingConfirmed(each) ||
+  (each.detector === 'RolloutRegression' && each.classification === 'unknown');
+
+/** Says where the Incident of a fault is opened, and how long to wait for a better place. */
+const openingOf = (fault: Fault, seen: Observations): Opening & { readonly waitMs: number } => {
+  const namespace = namespaceOf(fault);
+  // If a caller may be at fault, it is opened where requests are known to fail.
+  const found = mayBeOfCaller(fault)
+    ? withFirst(
+        fault,
+        (each) => !isReportedByCallers(each) && each.subject.pod.namespace === namespace,
+      )
+    : fault;
+  const { party, probability = 0 } = found.disturbance?.suspects[0] ?? {};
+  const [cause, uid] = [party?.workload, workloadUidOf(found)];
+  const isDown =
+    cause?.namespace === namespace &&
+    cause.uid !== uid &&
+    probability >= SURE &&
+    seen.podsOf(cause.uid).every(({ facts }) => !facts.ready || facts.deleting);
+  if (isDown) return { ...found, cause, waitMs: 0 };
+  const isVague = isUnexplained(found) || mayBeOfCaller(found);
+  const { outage } = found.symptoms[0];
+  // No other workload can explain it.
+  if (
+    outage &&
+    isTotal(outage) &&
+    !outage.doubt &&
+    hasOwnReason(found) &&
+    !isNodeLoss(found.symptoms[0])
+  )
+    return { ...found, waitMs: 0 };
+  if (isAtCause(found) && !isVague) return { ...found, waitMs: 0 };
+  const suspects = seen.evidenceIn(namespace).filter(mayFire).map(subjectKey);
+  const awaitsCause = suspects.some((each) => each !== uid && (isVague || each === cause?.uid));
+  return { ...found, waitMs: awaitsCause ? CONFIRMATION_MS : GRACE_MS };
+};
+
+/** If the namespace of the root cause refuses the Incident, as a quota may, each affected namespace gets its own. */
+const elsewhere = (
+  { disturbance, symptoms }: Fault,
+  { incidents }: Observations,
+): readonly Opening[] => {
+  const reported = incidents.filter((each) => isUnresolved(each) && !isLeak(each)).map(subjectOf);
+  return [...Map.groupBy(symptoms, ({ subject }) => subject.pod.namespace).values()]
+    .filter((own, at) => at > 0 && !own.some((each) => reported.includes(subjectKey(each))))
+    .map((own) => ({ disturbance, symptoms: own as [Evidence, ...Evidence[]] }));
+};
+
+const open = (faults: readonly Fault[], seen: Observations, before: Memory['waiting']) => {
+  const { monoMs } = seen;
+  const earliest = ({ symptoms }: Fault, time: 'seenMs' | 'dueMs'): MonoMs =>
+    Math.min(monoMs, ...symptoms.map((each) => before.get(problemKey(each))?.[time] ?? monoMs));
+  const rank = (found: Fault): number =>
+    isUnexplained(found) ? 1 + Number(found.symptoms.every(isReportedByCallers)) : 0;
+  const waiting = new Map<string, { seenMs: MonoMs; dueMs: MonoMs }>();
+  const [openings, busy] = [[] as Opening[], new Set<string>()];
+  for (const fault of faults.toSorted(
+    (a, b) => rank(a) - rank(b) || earliest(a, 'seenMs') - earliest(b, 'seenMs'),
+  )) {
+    const follows = seen.incidents
+      .filter((each) => each.metadata.namespace === namespaceOf(fault) && isUnresolved(each))
+      .filter((each) => isLaterFault(each, fault, seen));
+    const { waitMs, ...opening } = { ...openingOf(fault, seen), follows };
+    const seenMs = earliest(fault, 'seenMs');
+    const dueMs = monoMs - seenMs >= waitMs ? earliest(fault, 'dueMs') : Infinity;
+    for (const each of fault.symptoms) waiting.set(problemKey(each), { seenMs, dueMs });
+    // Unexplained faults open last, and one after the other, because each may join an earlier one.
+    const isNext = rank(fault) === 0 || !busy.has(namespaceOf(fault));
+    if (monoMs - dueMs >= 2 * GRACE_MS) openings.push(opening, ...elsewhere(opening, seen));
+    else if (monoMs >= dueMs && isNext) openings.push(opening);
+    if (!isLeaking(fault)) busy.add(namespaceOf(fault));
+  }
+  return { openings, waiting };
+};
+
+/** Runs one pass. `cases` has the case of each firing symptom, by {@link symptomKey}. */
+export const reconcile = (seen: Observations, memory: Memory) => {
+  const { cases: all, findings } = join(seen, memory);
+  const cases = new Map(
+    all.flatMap((found) => found.symptoms.map((each) => [symptomKey(each), found] as const)),
+  );
+  const members = Map.groupBy(all, (found) => found.causedBy ?? found.incident);
+  const unreported = (members.get(null) ?? []).filter((each) => !awaitsInstallation(each, seen));
+  const { openings, waiting } = open(unreported, seen, memory.waiting);
+  const byWorkload = Map.groupBy(seen.firing, subjectKey);
+  const casesAt = (uid: string) =>
+    (byWorkload.get(uid) ?? []).flatMap((each) => cases.get(symptomKey(each)) ?? []);
+  const updates = seen.incidents
+    .filter(isUnresolved)
+    .map((each) =>
+      update(
+        each,
+        members.get(each)?.filter(({ incident }) => incident) ?? [],
+        { cases, casesAt },
+        seen,
+      ),
+    );
+  return { cases, members, openings, updates, memory: { waiting, findings } };
+};

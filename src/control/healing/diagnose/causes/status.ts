@@ -1,0 +1,460 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Computes the status of an Incident about the symptoms of a workload.
+ *
+ * ```
+ *   Open --a step is taken--> Mitigating --the symptoms are over--> Resolved --they return--> Flapping (open again)
+ *    ^ |                        |   `--they go on, and no step is left--> Escalated --they are over--> Resolved
+ *    `-+-----the next step------'
+ *      `--the symptoms are over--> Resolved
+ * ```
+ */
+
+import type { Refusal } from '../../../../api/container-decision.ts';
+import type { HealingAction } from '../../../../api/healing-action.ts';
+import type {
+  Incident,
+  IncidentState,
+  IncidentStatus,
+  Violation,
+} from '../../../../api/incident.ts';
+import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { MAX_TOGETHER } from '../../../../base/domain/deadlock.ts';
+import { isRootOf, isSure } from '../../../../base/domain/disturbance.ts';
+import {
+  beganAtMs,
+  type Evidence,
+  isRefusedToCallers,
+  subjectKey,
+} from '../../../../base/domain/evidence.ts';
+import type { IncidentReason } from '../../../../base/domain/reasons/status.ts';
+import type { CauseVerdict } from '../../../../base/domain/release.ts';
+import { isOnlyWatched, whyOnlyWatched } from '../../../../base/domain/workload-kinds.ts';
+import { withoutNumbers } from '../../../../kubernetes/client/write-status.ts';
+import {
+  actionIdOf,
+  isAwaitingApproval,
+  isOpen,
+  isSuspending,
+  phaseOf,
+} from '../../../../kubernetes/objects/healing-action.ts';
+import { updateConcurrency } from '../../../incidents/concurrency.ts';
+import { evidenceRow } from '../../../incidents/evidence.ts';
+import {
+  areCountsDue,
+  countOccurrences,
+  hasActed,
+  occurredAtMs,
+  type PodContainer,
+} from '../../../incidents/occurrences.ts';
+import {
+  type IncidentReport,
+  isGivenUp,
+  MAX_MESSAGE,
+  mergedInto,
+  refused,
+} from '../../../incidents/status.ts';
+import { faultText, placeText, withoutSubject } from '../../../incidents/text/diagnosis.ts';
+import { withReplicas } from '../../detect/availability/replica-history.ts';
+import { addsSuspect, changeFields, isOfEdit } from '../changes/stored.ts';
+import type { Weighing } from '../changes/weighing.ts';
+import { withRollbacks } from '../release.ts';
+import type { AdviceFacts } from './advice.ts';
+import {
+  type FaultCase,
+  isFinding,
+  isOnlyReportedByCallers,
+  symptomsIn,
+  workloadUidOf,
+} from './cases.ts';
+import { listingCoincidences } from './coincidence.ts';
+import { doubtAbout, type Stage, updateDiagnosis } from './diagnosis.ts';
+import { describeAction, type Ending, resolutionOf } from './ending.ts';
+import { explainedByOutage, isOutage, outageStatus } from './outages.ts';
+import { isLeak } from './problems.ts';
+import { noticeOf, suspensionOf } from './suspension-text.ts';
+import type { Update } from './update.ts';
+
+/** Everything that the status is computed from. */
+export interface FaultCaseInput extends Pick<AdviceFacts, 'podsOf'>, Update {
+  readonly ending: () => Ending;
+  /** The HealingActions on its workload, for any Incident. */
+  readonly workloadActions: readonly HealingAction[];
+  /** The containers of its workload. */
+  readonly containers: readonly PodContainer[];
+  /** The HealingActions of its newest occurrence, oldest first. */
+  readonly actions: readonly HealingAction[];
+  /** Whether a step remains to be tried; `observed` if no policy may act. */
+  readonly ladder: 'step' | 'none' | 'observed';
+  readonly refusal: Refusal | null;
+  readonly verdict?: CauseVerdict | undefined;
+  readonly weighing?: Weighing | undefined;
+  readonly nowMs: UnixMs;
+}
+
+interface Standing extends Refusal {
+  readonly state: IncidentState;
+  readonly foldedInto?: string | undefined;
+  readonly blockedUntil?: string | undefined;
+  readonly outcome?: IncidentStatus['outcome'];
+  readonly outcomeDoubt?: IncidentStatus['outcomeDoubt'];
+  readonly manualStep?: IncidentStatus['manualStep'];
+}
+
+const open = (reason: IncidentReason, message: string): Standing => ({
+  state: 'Open',
+  reason,
+  message,
+});
+
+/** Builds the refusal for an affected workload, which points to the Incident of the root cause. */
+export const inhibitedBy = ({
+  metadata: { name, namespace },
+  spec,
+  status,
+}: Incident | Violation): Refusal => ({
+  reason: 'Inhibited',
+  message: `affected by ${status?.diagnosis?.cause?.name ?? (status?.concurrency ? spec.subject.workload.name : 'a fault elsewhere')}: kubectl homeostat explain incident/${name} -n ${namespace}`,
+});
+
+const withoutSymptom = (input: FaultCaseInput): Standing => {
+  const { incident, recovery, actions } = input;
+  const suspending = actions.find(isSuspending);
+  if (suspending !== undefined) {
+    const notice = noticeOf(suspending, input.incident.status?.gitBaseline);
+    const { error, message = notice } = suspending.status?.suspension ?? {};
+    return { state: 'Mitigating', reason: 'AwaitingRevert', message: error ?? message };
+  }
+  const state = 'Resolved';
+  if (input.supersededBy !== undefined && recovery.state !== 'Clear')
+    return {
+      state,
+      reason: 'Merged',
+      outcome: 'Merged',
+      foldedInto: input.supersededBy,
+      message: recovery.message,
+    };
+  // How the fault ended is told by the Incident of its root cause.
+  const isMerged = incident.status?.foldedInto !== undefined && !actions.some(hasActed);
+  const resolution = resolutionOf(
+    recovery,
+    isMerged ? () => ({ outcome: 'Merged', cause: '' }) : input.ending,
+  );
+  if (resolution !== undefined) return resolution;
+  return recovery.state === 'Firing'
+    ? open('Detected', recovery.message)
+    : open('NoData', `cannot determine whether the problem is over: ${recovery.message}`);
+};
+
+/** The evidence of a fault fades as it ends. An Incident that keeps its diagnosis keeps its reason too. */
+const inDoubt = (
+  { incident, disturbance }: FaultCase,
+  shown: IncidentDiagnosis | null,
+): Standing => {
+  const { reason, message = '', foldedInto } = incident?.status ?? {};
+  if (reason === 'NoRemedy' || (reason === 'Inhibited' && foldedInto === undefined))
+    return open(reason, message);
+  return open(
+    'NotConfident',
+    shown?.doubt === undefined
+      ? `no action is taken, because the newest telemetry no longer confirms the root cause: ${doubtAbout(disturbance)}`
+      : `no action is taken, because the root cause is not confirmed: ${shown.doubt}`,
+  );
+};
+
+/** Says why no step is proposed. */
+const whyNoRemedy = ({ deadlock, subject }: Evidence): string => {
+  if (deadlock === undefined) return 'no action fixes this, and a restart would not help';
+  const { kind, blockers } = deadlock;
+  if (kind === 'Database')
+    return 'the database has ended these deadlocks; only a `rollback` step helps, if a release brought them';
+  if (blockers.length === 0)
+    return 'the blocker is unknown, and restarting a pod that only waits would make it worse';
+  if (blockers.every(({ workload }) => workload?.uid !== subject.workload?.uid))
+    return 'this workload only waits; the blocker is in another one, where it needs its own `deadlock` trigger';
+  if (kind !== 'Cycle') return 'the policy has no `restart` step for the blocker';
+  return blockers.length > MAX_TOGETHER
+    ? `the call cycle has more than ${MAX_TOGETHER} stuck pods; delete all of them at once`
+    : 'a call cycle is replaced only as a whole: each of its workloads needs a `deadlock` trigger that fires and a `restart` step, in this namespace';
+};
+
+/** Builds `status.cause`. It keeps its text while only the numbers change, which are not worth a write. */
+const causeOfFinding = (
+  { concurrency, deadlock, detector, summary }: Evidence,
+  before: IncidentStatus['cause'],
+): NonNullable<IncidentStatus['cause']> => {
+  const type = deadlock?.kind === 'Cycle' ? 'CallCycle' : (concurrency?.[0]?.kind ?? detector);
+  const text = summary.slice(0, 1024);
+  const isSame = before?.type === type && withoutNumbers(before.summary) === withoutNumbers(text);
+  return isSame ? before : { type, summary: text };
+};
+
+const whyNoStep = (found: FaultCase, shown: IncidentDiagnosis | null): Standing => {
+  if (isFinding(found)) return open('NoRemedy', whyNoRemedy(found.symptoms[0]));
+  const { disturbance } = found;
+  if (found.outage !== undefined)
+    return open('NoRemedy', 'no action of the policy ends this outage, so it needs a manual fix');
+  if (disturbance === null || !isSure(disturbance)) return inDoubt(found, shown);
+  const { name, workload } = disturbance.suspects[0].party;
+  const isRefused = found.symptoms.some(
+    (each) => isRefusedToCallers(each) && subjectKey(each) === workload?.uid,
+  );
+  const unwatched =
+    workload === null ? '' : '; no trigger fires there, so nothing is done there either';
+  const elsewhere = isRefused
+    ? `no action is taken, because the calls to ${name} do not arrive, and it reports no fault itself`
+    : `no action on this workload would help, because the root cause is ${name}${unwatched}`;
+  const noRemedy = isOnlyReportedByCallers(found)
+    ? 'only its callers report the failures, which is not enough for an action: check its pods, and the network to them'
+    : 'no action of the policy fixes this kind of fault';
+  return isRootOf(disturbance, found.incident?.spec.subject.workload.uid ?? workloadUidOf(found))
+    ? open('NoRemedy', noRemedy)
+    : open('Inhibited', elsewhere);
+};
+
+/** Why nothing is done must agree with the cause that is shown, which the analysis alone may not have found. */
+const whyNoUndo = (
+  { weighing, incident }: FaultCaseInput,
+  shown: IncidentDiagnosis | null,
+): Standing | undefined => {
+  if (weighing && addsSuspect(weighing, incident.status ?? {}))
+    return open('Detected', 'it is checking whether the policy can undo the suspect change');
+  if (shown === null || (!isOfEdit(shown) && !(weighing?.conclusion.doubt && shown.doubt)))
+    return undefined;
+  if (shown.doubt !== undefined)
+    return open(
+      'NotConfident',
+      `no action is taken, because the root cause is not confirmed: ${shown.doubt}`,
+    );
+  const isOfAnalysis =
+    weighing?.place === shown.cause?.name && weighing?.fault.kind === shown.cause?.kind;
+  return isOfAnalysis ? undefined : open('NoRemedy', 'no action of the policy undoes this change');
+};
+
+const UNSUCCESSFUL: ReadonlySet<string> = new Set(['Failed', 'Undone', 'Inconclusive']);
+
+const withSymptom = (
+  input: FaultCaseInput,
+  found: FaultCase,
+  shown: IncidentDiagnosis | null,
+): Standing => {
+  const { incident, actions, ladder, refusal } = input;
+  if (ladder === 'observed') return open('Observed', 'mode Observe: nothing is done');
+  if (ladder === 'step') {
+    if (refusal === null) return open('Detected', 'a step is about to be taken');
+    return { state: refusal.reason === 'Recurrence' ? 'Escalated' : 'Open', ...refused(refusal) };
+  }
+  const last = actions.at(-1);
+  const { workload } = incident.spec.subject;
+  if (isOnlyWatched(workload) && workload.uid === workloadUidOf(found))
+    return open('NoRemedy', whyOnlyWatched(workload));
+  const idle = whyNoUndo(input, shown) ?? whyNoStep(found, shown);
+  if (last?.status === undefined) return idle;
+  const { phase, reason = phase, message = '', suspension } = last.status;
+  if (suspension?.reason === 'Redeployed')
+    return { state: 'Escalated', reason: suspension.reason, message: suspension.message };
+  if (UNSUCCESSFUL.has(phase))
+    return {
+      state: 'Escalated',
+      reason,
+      message: `no step is left after the ${describeAction(last)}: ${message}`,
+    };
+  return phase === 'Simulated' || phase === 'Rejected'
+    ? open(reason, `${describeAction(last)}: ${message}`)
+    : idle;
+};
+
+/** @param shown the diagnosis in the Incident, which the message must agree with */
+const standingOf = (input: FaultCaseInput, shown: IncidentDiagnosis | null): Standing => {
+  const { incident, found, actions } = input;
+  const record = actions.findLast(isOpen);
+  if (
+    record !== undefined &&
+    (input.supersededBy === undefined || phaseOf(record) !== 'Verifying')
+  ) {
+    const reason = phaseOf(record);
+    const notice = noticeOf(record, incident.status?.gitBaseline);
+    const progress = [`the ${describeAction(record)} is in progress`, notice];
+    return isAwaitingApproval(record)
+      ? {
+          ...open(reason, record.status?.message ?? ''),
+          blockedUntil: record.status?.approval?.blockedUntil,
+          leaderToMove: record.status?.approval?.leaderToMove,
+        }
+      : { state: 'Mitigating', reason, message: progress.filter(Boolean).join('; ') };
+  }
+  if (found === null) return withoutSymptom(input);
+  const cause = found.causedBy ?? found.incident;
+  if (cause === null) return open('Detected', 'the root cause appears to be in another workload');
+  const { uid, namespace, name } = cause.metadata;
+  return uid === incident.metadata.uid
+    ? withSymptom(input, found, shown)
+    : { state: 'Open', ...inhibitedBy(cause), foldedInto: `${namespace}/${name}` };
+};
+
+const causeOf = (diagnosis: IncidentDiagnosis) => {
+  const { cause, doubt, evidence } = diagnosis;
+  const seen = evidence[0]?.text ?? '';
+  if (cause === undefined || (cause.percent === 0 && doubt !== undefined))
+    return { type: 'Unknown', summary: `The cause is not known: ${seen}` };
+  const { name, kind } = cause;
+  const fact = withoutSubject(name, seen);
+  return doubt === undefined
+    ? {
+        type: kind,
+        summary: placeText(diagnosis, fact) ?? `The cause is ${faultText(cause)}: ${fact}`,
+      }
+    : {
+        type: 'Unknown',
+        summary: `The cause is not confirmed. The first suspect is ${name} (${kind}): ${fact}`,
+      };
+};
+
+/** For so long after an Incident is opened, evidence that arrives late is added to its diagnosis. */
+const EARLY_MS = 180_000;
+
+/** Finds a rollback that has finished and was verified, while a symptom from before it still fires. */
+const needlessRollback = (
+  actions: readonly HealingAction[],
+  found: FaultCase | null,
+): HealingAction | undefined =>
+  actions.findLast((record) => {
+    const { phase, reason, verification } = record.status ?? {};
+    const finishedMs = Date.parse(verification?.startedAt ?? '');
+    return (
+      actionIdOf(record) === 'rollback' &&
+      (reason === 'Ineffective' || phase === 'Inconclusive') &&
+      found?.symptoms.some(
+        (each) => subjectKey(each) === record.spec.workload.uid && beganAtMs(each) < finishedMs,
+      ) === true
+    );
+  });
+
+/** Ends the message of an Incident with the admission, and with how to bring the release back. */
+const withMistake = (message: string, rollback: HealingAction | undefined): string => {
+  if (rollback === undefined) return message.slice(0, MAX_MESSAGE);
+  const { undoCommand } = rollback.spec;
+  const advice = undoCommand === undefined ? 'deploy it again' : `run: ${undoCommand}`;
+  const admission = `; the rollback did not help, so the release was not the cause. To bring it back, ${advice}`;
+  return message.replace(admission, '').slice(0, MAX_MESSAGE - admission.length) + admission;
+};
+
+const stageOf = (input: FaultCaseInput): Stage => {
+  const { incident, found, actions, ladder, refusal, isCauseOutdated, nowMs } = input;
+  if (ladder === 'step' && refusal === null) return 'acting';
+  if (isCauseOutdated || needlessRollback(actions, found) !== undefined) return 'refuted';
+  const { doubt, release } = incident.status?.diagnosis ?? {};
+  // The approver of an unconfirmed fix should see a better diagnosis.
+  const isUnconfirmed = doubt !== undefined && release === undefined;
+  const hasLedToAction = actions
+    .filter((each) => !(isUnconfirmed && isAwaitingApproval(each)))
+    .some(
+      (each) => isOpen(each) || phaseOf(each) === 'Simulated' || each.status?.actedAt !== undefined,
+    );
+  if (hasLedToAction) return 'settled';
+  return incident.status && nowMs - occurredAtMs(incident) < EARLY_MS ? 'early' : 'open';
+};
+
+/** An escalation lasts until the fault is over. That of an overdue suspension is ended by the suspension controller. */
+const withHistory = (standing: Standing, before: Partial<IncidentStatus>): Standing => {
+  const { reason = standing.reason, message = '', occurrences } = before;
+  if (isGivenUp(before) && (standing.state !== 'Resolved' || reason === 'SuspensionOverdue'))
+    return { state: 'Escalated', reason, message };
+  const hasReturned = (occurrences?.count ?? 1) > 1;
+  return standing.state === 'Open' && hasReturned ? { ...standing, state: 'Flapping' } : standing;
+};
+
+/** `lastSeenAt` alone is worth a write this often. */
+const SEEN_MS = 300_000;
+
+const countsOf = (input: FaultCaseInput, isWrittenAnyway: boolean) => {
+  const { incident, found, containers, workloadActions: actions, nowMs } = input;
+  const showing = (found?.symptoms ?? []).flatMap(({ subject }) =>
+    containers.filter(
+      ({ pod, container }) => pod.uid === subject.pod.uid && container.name === subject.container,
+    ),
+  );
+  const isShowing = found?.symptoms.some(isOutage) === true;
+  const counts = countOccurrences({ incident, containers, showing, isShowing, actions, nowMs });
+  const before = incident.status?.occurrences;
+  const isDue =
+    isWrittenAnyway ||
+    areCountsDue(before, counts.occurrences, nowMs) ||
+    Date.parse(counts.occurrences.lastSeenAt) - Date.parse(before?.lastSeenAt ?? '') >= SEEN_MS;
+  return isDue ? counts : {};
+};
+
+/** A message in which only the numbers change is not worth a write. */
+const messageOf = (standing: Standing, { incident, found, actions }: FaultCaseInput): string => {
+  const { state, reason, message: stored = '' } = incident.status ?? {};
+  if (isGivenUp(incident.status) && standing.state === state) return stored;
+  const message = withMistake(standing.message, needlessRollback(actions, found));
+  const isUnchanged =
+    reason === standing.reason &&
+    !actions.some((each) => isOpen(each) || isSuspending(each)) &&
+    withoutNumbers(stored) === withoutNumbers(message);
+  return isUnchanged ? stored : message;
+};
+
+const ownReport = (input: FaultCaseInput): IncidentReport => {
+  const { incident, found, podsOf, verdict, weighing } = input;
+  const before: Partial<IncidentStatus> = incident.status ?? {};
+  const { namespace } = incident.metadata;
+  const stage = stageOf(input);
+  const finding = found !== null && isFinding(found) ? found.symptoms[0] : null;
+  const diagnosis =
+    found && !finding
+      ? updateDiagnosis(namespace, found, before.diagnosis, {
+          stage,
+          podsOf,
+          verdict,
+          weighing,
+          changes: before.changes,
+        })
+      : null;
+  const last = diagnosis ?? before.diagnosis;
+  const known = last && withRollbacks(last, input.actions);
+  const symptoms = found && symptomsIn(namespace, found);
+  const findings = symptoms?.flatMap(({ concurrency = [] }) => concurrency) ?? [];
+  const standing = withHistory(standingOf(input, diagnosis), before);
+  return {
+    problems: input.problems,
+    supersededBy: input.supersededBy,
+    evidence: before.evidence ?? symptoms?.slice(0, 4).map(evidenceRow),
+    concurrency: updateConcurrency(namespace, before.concurrency, findings, stage === 'settled'),
+    outage: withReplicas(
+      outageStatus(namespace, found, before.outage),
+      before.outage,
+      input.availability,
+    ),
+    suspension: suspensionOf(input.actions, before.gitBaseline),
+    foldedInto: found === null ? before.foldedInto : undefined,
+    ...standing,
+    message: messageOf(standing, input),
+    ...(known && known !== before.diagnosis && { cause: causeOf(known) }),
+    diagnosis:
+      known &&
+      listingCoincidences(
+        known,
+        known.cause?.name ?? incident.spec.subject.workload.name,
+        input.coinciding,
+      ),
+    ...changeFields(weighing, before, diagnosis),
+    ...(finding && { cause: causeOfFinding(finding, before.cause) }),
+    ...countsOf(input, before.reason !== standing.reason),
+  };
+};
+
+/** Computes the report on an Incident that is not Resolved. One whose symptoms follow from a leak joins its Incident. */
+export const caseReport = (input: FaultCaseInput): IncidentReport => {
+  const { incident, found, actions } = input;
+  const covering = found?.incident;
+  const isOfLeak = covering?.metadata.namespace === incident.metadata.namespace && isLeak(covering);
+  return isOfLeak && !actions.some(isOpen)
+    ? mergedInto(covering.metadata)
+    : ownReport({
+        ...input,
+        found: found && explainedByOutage(incident.metadata.namespace, found),
+      });
+};

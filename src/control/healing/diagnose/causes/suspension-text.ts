@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What an Incident says about a suspension, from its first write on. Pure. */
+import type { HealingAction } from '../../../../api/healing-action.ts';
+import type { IncidentStatus } from '../../../../api/incident.ts';
+import type { GitBaseline } from '../../../../api/suspension.ts';
+import { isSuspending } from '../../../../kubernetes/objects/healing-action.ts';
+import { heldText, resumeCommand } from '../../../gitops/suspension.ts';
+
+/** Builds `status.suspension` of an Incident. */
+export const suspensionOf = (
+  actions: readonly HealingAction[],
+  baseline: GitBaseline | undefined,
+): IncidentStatus['suspension'] => {
+  const { spec, status } = actions.findLast(isSuspending) ?? {};
+  const since = status?.steps?.[0]?.sentAt;
+  return spec?.suspension === undefined || since === undefined
+    ? undefined
+    : {
+        since,
+        held: heldText(spec.suspension, baseline?.refusal !== undefined),
+        resumeCommand: resumeCommand(spec.suspension),
+      };
+};
+
+/** Says what a HealingAction holds, and how to resume; empty if it holds nothing. */
+export const noticeOf = (record: HealingAction, baseline: GitBaseline | undefined): string => {
+  const found = suspensionOf([record], baseline);
+  return found === undefined
+    ? ''
+    : `${found.held}. To resume now, even with the bad release: \`${found.resumeCommand}\``;
+};

@@ -1,0 +1,300 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Decides which problems one unresolved Incident has now, and whether it ends. Pure. */
+import type { Incident, Violation } from '../../../../api/incident.ts';
+import type { Problem } from '../../../../api/incident-problems.ts';
+import type { MonoMs, UnixMs } from '../../../../base/domain/clock.ts';
+import { type Disturbance, isRootOf } from '../../../../base/domain/disturbance.ts';
+import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence.ts';
+import { oncePer } from '../../../../base/domain/once-per.ts';
+import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
+import { symptomUidOf } from '../../../incidents/new-incident.ts';
+import { isUnresolved } from '../../../incidents/status.ts';
+import { type Leak, type LeakFacts, leakOf, recoveryOfLeak } from '../leaks/recovery.ts';
+import {
+  type Fault,
+  type FaultCase,
+  isAtCause,
+  isUnexplained,
+  namespaceOf,
+  RECOVERY_LAG_MS,
+  symptomsIn,
+  workloadUidOf,
+} from './cases.ts';
+import type { Workloads } from './installation.ts';
+import {
+  fixOf,
+  type History,
+  isLaterFault,
+  isOnlySlow,
+  outlastsCause,
+  recoveredAtMs,
+} from './later-faults.ts';
+import { beganWithLoss, type Context, subjectOf } from './membership.ts';
+import { isNodeLoss, isOutage } from './outages.ts';
+import {
+  firstKeyOf,
+  hasEnded,
+  isAffected,
+  isBeingConfirmed,
+  isLeak,
+  nextProblems,
+  ongoingOf,
+  openedFor,
+  problemKey,
+  problemsOf,
+  type Reading,
+  type Recovery,
+  readingOf,
+  symptomKey,
+} from './problems.ts';
+
+/** What is known in one pass. */
+export interface Observations extends History, Workloads, Pick<Context, 'hasRollbackStep'> {
+  readonly incidents: readonly Incident[];
+  readonly groups: readonly Violation[];
+  readonly firing: readonly Evidence[];
+  readonly disturbances: readonly Disturbance[];
+  /** The newest evidence about the workloads of a namespace, firing or not. */
+  readonly evidenceIn: (namespace: string) => readonly Evidence[];
+  /** The desired replicas where an Incident's trigger fired; `undefined` if that is no longer watched. */
+  readonly replicasOf: (incident: Incident) => number | undefined;
+  readonly leakFactsOf: (incident: Incident) => LeakFacts;
+  readonly monoMs: MonoMs;
+}
+
+/** How an unresolved Incident stands. */
+export interface Update {
+  readonly incident: Incident;
+  /** The fault that keeps it open, which may belong to another Incident. */
+  readonly found: FaultCase | null;
+  /** Unexplained faults of other workloads that it lists. */
+  readonly coinciding: readonly FaultCase[];
+  readonly problems: Problem[];
+  /** The newest evidence about its outages, firing or not. */
+  readonly availability?: readonly Evidence[];
+  /** When the problems of its workload ceased to fire. */
+  readonly clearedMs: UnixMs;
+  /** The Incident of a later fault, as `namespace/name`. Without a recovery before that, this one is merged into it. */
+  readonly supersededBy?: string;
+  /** The fault has outlasted the cause that the Incident names. */
+  readonly isCauseOutdated?: boolean;
+  /** Counts while there is no fault. */
+  readonly recovery: Recovery;
+  /** Of a leak, which has container runs in place of a fault and problems. */
+  readonly leak?: Leak;
+  /** The Incident that carries on the same problem. */
+  readonly duplicateOf?: Incident | undefined;
+}
+
+/** Returns whether a fault is still that of its Incident, and not just a victim that is recovering. */
+const continues = (incident: Incident, found: Fault): boolean => {
+  const { disturbance, symptoms } = found;
+  if (namespaceOf(found) !== incident.metadata.namespace) return false;
+  if (symptoms.some((each) => subjectKey(each) === symptomUidOf(incident) || isNodeLoss(each)))
+    return true;
+  const cause = incident.status?.diagnosis?.cause?.name;
+  return (
+    disturbance !== null &&
+    (isRootOf(disturbance, subjectOf(incident)) || disturbance.suspects[0].party.name === cause)
+  );
+};
+
+/** Finds a node that was lost as an Incident began, while the trigger `unavailable` has yet to report it. */
+const lostNodeOf = (incident: Incident, seen: Observations): string | null | undefined =>
+  seen
+    .evidenceIn(incident.metadata.namespace)
+    .filter((each) => each.detector === UNAVAILABLE && isBeingConfirmed(each))
+    .map(subjectKey)
+    .flatMap((uid) =>
+      seen
+        .podsOf(uid)
+        .filter(
+          ({ facts, trouble }) =>
+            trouble?.state === 'NodeLost' &&
+            !facts.deleting &&
+            beganWithLoss(incident, uid, trouble.sinceMs),
+        ),
+    )[0]?.facts.nodeName;
+
+/** Finds failures that have begun where requests were slow, and are too new for an Incident. */
+const maskingFailureOf = (incident: Incident, seen: Observations): Evidence | undefined =>
+  isOnlySlow(incident) && seen.nowMs - recoveredAtMs(incident) < RECOVERY_LAG_MS
+    ? seen
+        .evidenceIn(incident.metadata.namespace)
+        .filter((each) => each.detector === 'ErrorRate' && (each.firing || isBeingConfirmed(each)))
+        .find(
+          (each) =>
+            subjectKey(each) === symptomUidOf(incident) || isAffected(incident, subjectKey(each)),
+        )
+    : undefined;
+
+const recoveryOf = (
+  incident: Incident,
+  problems: readonly Problem[],
+  read: (key: string) => Reading,
+  seen: Observations,
+): Recovery => {
+  const replicas = seen.replicasOf(incident);
+  if (replicas === undefined)
+    return { state: 'Gone', message: 'the workload was deleted or is no longer watched' };
+  const lasting = problems.filter((each) => each.state !== 'Clear' && !hasEnded(each, seen.nowMs));
+  if (replicas === 0)
+    return lasting.length === 0
+      ? { state: 'Gone', message: 'the workload was scaled to zero' }
+      : {
+          state: 'Firing',
+          message: 'the workload was scaled to zero, but its callers may still fail',
+        };
+  const first = read(firstKeyOf(incident));
+  if (first.state !== 'Clear') return first;
+  const own = lasting.find(({ workloadUid }) => workloadUid === symptomUidOf(incident));
+  if (own !== undefined) return read(problemKey(own));
+  const failure = maskingFailureOf(incident, seen);
+  if (failure !== undefined)
+    return {
+      state: 'Firing',
+      message: `requests may be faster only because they fail: ${failure.summary}`,
+    };
+  const node = lostNodeOf(incident, seen);
+  const message = `the symptoms have ended, but node ${node} is still not Ready`;
+  return node ? { state: 'Firing', message } : first;
+};
+
+const byProblem = oncePer((evidence: readonly Evidence[]) => Map.groupBy(evidence, problemKey));
+
+/** The case of each firing symptom, and the cases with a symptom in one workload. */
+interface Cases {
+  readonly cases: ReadonlyMap<string, FaultCase>;
+  readonly casesAt: (workloadUid: string) => readonly FaultCase[];
+}
+
+/** Lists the later faults that hide whether the problem of an Incident stays away. */
+const laterFaultsAt = (incident: Incident, { casesAt }: Cases, seen: Observations) => {
+  const isMaskable = isOnlySlow(incident) && fixOf(incident, seen) === undefined;
+  const victims = isMaskable ? (incident.status?.diagnosis?.chain ?? []) : [];
+  return [symptomUidOf(incident), ...victims.flatMap((each) => each.workloadUid ?? [])]
+    .flatMap(casesAt)
+    .filter((each) => symptomsIn(incident.metadata.namespace, each).length > 0)
+    .filter((each) => isLaterFault(incident, each, seen));
+};
+
+/** Ends an Incident with its problems as they were when the later fault took over. */
+const superseded = (
+  incident: Incident,
+  supersededBy: string,
+  problems: readonly Problem[],
+  seen: Observations,
+): Update => {
+  const clearedMs = recoveredAtMs(incident, problems);
+  const isFixed = clearedMs < Infinity && fixOf(incident, seen) !== undefined;
+  const message = `what has failed since is Incident ${supersededBy}`;
+  return {
+    incident,
+    supersededBy,
+    found: null,
+    coinciding: [],
+    problems: problems.filter(({ state }) => state !== 'Firing' || !isFixed),
+    clearedMs: Math.min(clearedMs, seen.nowMs),
+    recovery: { state: isFixed ? 'Clear' : 'Unknown', message },
+  };
+};
+
+/** A confirmed cause in the workload itself says most, and an outage says more than a doubtful cause. */
+const weightIn = (incident: Incident, found: Fault): number => {
+  const isOwn = workloadUidOf(found) === subjectOf(incident);
+  return (
+    4 * Number(isOwn && isAtCause(found) && !found.symptoms.every(isOutage)) +
+    2 * Number(found.symptoms.some(isOutage)) +
+    Number(isOwn)
+  );
+};
+
+/** A kill silences the detector too, so the end of a leak needs a proof of its own. */
+const ofLeak = (incident: Incident, seen: Observations): Update => {
+  const leak = leakOf(incident, seen.leakFactsOf(incident), seen.nowMs);
+  const same = openedFor(seen.incidents, incident.metadata.namespace, firstKeyOf(incident));
+  const ongoing = ongoingOf(same, seen.actionsOf);
+  return {
+    incident,
+    leak,
+    duplicateOf: ongoing === incident ? undefined : ongoing,
+    found: null,
+    coinciding: [],
+    problems: [],
+    clearedMs: Date.parse(leak.status.occurrences.lastSeenAt),
+    recovery: recoveryOfLeak(leak),
+  };
+};
+
+export const update = (
+  incident: Incident,
+  members: readonly FaultCase[],
+  all: Cases,
+  seen: Observations,
+): Update => {
+  const {
+    metadata: { namespace },
+    spec,
+    status,
+  } = incident;
+  if (isLeak(incident)) return ofLeak(incident, seen);
+  if (status?.supersededBy !== undefined)
+    return superseded(incident, status.supersededBy, problemsOf(incident), seen);
+  const later = laterFaultsAt(incident, all, seen);
+  const evidenceOf = (key: string) =>
+    (byProblem(seen.evidenceIn(namespace)).get(key) ?? []).filter(
+      ({ trigger }) =>
+        key !== firstKeyOf(incident) ||
+        (trigger.trigger === spec.trigger && trigger.policyName === spec.policyRef.name),
+    );
+  const caseOf = (key: string) =>
+    evidenceOf(key).flatMap((each) => all.cases.get(symptomKey(each)) ?? [])[0];
+  const read = (key: string): Reading => readingOf(incident, evidenceOf(key), seen.nowMs);
+  const isLater = (key: string): boolean => later.some((each) => each === caseOf(key));
+  const isOwn = ({ workloadUid }: Problem): boolean => workloadUid === symptomUidOf(incident);
+  const fixedMs = fixOf(incident, seen)?.atMs ?? Infinity;
+  const stateOf = (problem: Problem): Problem['state'] => {
+    const key = problemKey(problem);
+    // A symptom that has begun anew had ended, even if no pass saw that.
+    if (isLater(key))
+      return evidenceOf(key).some((each) => beganAtMs(each) > fixedMs) ? 'Clear' : problem.state;
+    // The first signs of the next fault must not erase the recovery from this one.
+    const staysClear = fixedMs < Infinity && problem.state === 'Clear' && !caseOf(key);
+    return staysClear ? 'Clear' : read(key).state;
+  };
+  const problems = nextProblems(
+    problemsOf(incident).filter(
+      (each) =>
+        (isOwn(each) && isLater(problemKey(each))) ||
+        (caseOf(problemKey(each)) ?? { incident }).incident === incident,
+    ),
+    members.flatMap((found) => symptomsIn(namespace, found)),
+    stateOf,
+    seen.nowMs,
+  );
+  const next = later.flatMap((each) => each.causedBy ?? each.incident ?? []).find(isUnresolved);
+  const lasts = problems.some(
+    (each) => isOwn(each) && each.state === 'Firing' && !isLater(problemKey(each)),
+  );
+  if (next !== undefined && !lasts)
+    return superseded(incident, `${next.metadata.namespace}/${next.metadata.name}`, problems, seen);
+  const [own] = members
+    .filter((each) => continues(incident, each))
+    .sort((a, b) => weightIn(incident, b) - weightIn(incident, a));
+  const times = problems.filter(isOwn).map((each) => Date.parse(each.lastTransitionTime));
+  return {
+    incident,
+    found: own ?? (isLater(firstKeyOf(incident)) ? null : caseOf(firstKeyOf(incident))) ?? null,
+    isCauseOutdated: own !== undefined && outlastsCause(incident, own, seen),
+    coinciding: members.filter(
+      (each) =>
+        !continues(incident, each) && namespaceOf(each) === namespace && isUnexplained(each),
+    ),
+    problems,
+    availability: problems.flatMap((each) =>
+      each.detector === UNAVAILABLE ? evidenceOf(problemKey(each)) : [],
+    ),
+    clearedMs: Math.max(0, ...times) || seen.nowMs,
+    recovery: recoveryOf(incident, problems, read, seen),
+  };
+};

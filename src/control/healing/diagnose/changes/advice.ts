@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What a user should do about a suspect change or a Secret. Pure. */
+
+import { DIAGNOSIS_LIMITS as MAX } from '../../../../api/incident-diagnosis.ts';
+import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
+import { shellQuoted } from '../../../../base/domain/shell-quote.ts';
+import { isUndoneByAbort } from '../../../../base/domain/workload-kinds.ts';
+import { objectsOf } from './concluded.ts';
+import type { Conclusion } from './conclusion.ts';
+
+/** Shortens the text, and never the command. */
+const withCommand = (text: string, command: string | undefined): string => {
+  const end = command === undefined ? '.' : `: kubectl ${command}`;
+  return text.slice(0, MAX.text - end.length) + end;
+};
+
+const remedyOf = ({
+  change,
+  workload,
+}: WeighedChange): readonly [text: string, command?: string] => {
+  const { kind, object, operation, fields, lagMs, loadedMs } = change;
+  const what = `${object.kind} ${object.name}`;
+  const target = `${object.kind.toLowerCase()}/${shellQuoted(object.name)}${object.namespace && ` -n ${object.namespace}`}`;
+  if (operation === 'Deleted')
+    return [`create ${what} again from its manifest, unless it was deleted on purpose`];
+  if (kind === 'Template')
+    return [
+      `return ${what} to its last revision from before the fault`,
+      `${isUndoneByAbort(object.kind) ? 'describe' : 'rollout history'} ${target}`,
+    ];
+  if (kind === 'Replicas')
+    return [
+      `scale ${what} back, unless it was scaled on purpose`,
+      `scale ${target} --replicas=${Number(fields[0]?.from)}`,
+    ];
+  if (kind === 'ConfigMap') {
+    const needsRestart = lagMs === undefined || loadedMs !== undefined;
+    return [
+      `revert the change to ${what}${needsRestart ? `, then restart ${workload.name}` : ''}`,
+      `edit ${target}`,
+    ];
+  }
+  // A quarantine looks exactly like a fault.
+  const isControl = ['NetworkPolicy', 'Quota', 'Node'].includes(kind);
+  return [
+    isControl
+      ? `review ${what} with its owner, because the change may be deliberate`
+      : `revert the change to ${what}`,
+    `describe ${target}`,
+  ];
+};
+
+/** Returns `undefined` unless a change or a Secret is the cause. */
+export const adviceOnCause = (conclusion: Conclusion): string | undefined => {
+  const { cause, suspect, secrets, doubt } = conclusion;
+  if (cause === undefined) return undefined;
+  const { name, namespace } = cause.workload;
+  if (suspect !== undefined) {
+    const [remedy, command] = remedyOf(suspect);
+    return withCommand(
+      `${name}: ${doubt === undefined ? '' : 'if the evidence fits, '}${remedy}`,
+      command,
+    );
+  }
+  if (secrets === undefined || secrets.reason === 'Restarted') return undefined;
+  const check =
+    secrets.reason === 'LoginRefused'
+      ? 'its login is refused; check that the server accepts the credentials'
+      : 'check the new values';
+  return withCommand(
+    `${name}: ${check} in ${objectsOf(conclusion)}, and restart the pods after correcting them`,
+    `describe secret/${shellQuoted(secrets.names[0] ?? '')} -n ${namespace}`,
+  );
+};
+
+/** Returns the sentence that precedes the advice on another cause. */
+export const firstCheck = (conclusion: Conclusion): string | undefined => {
+  if (conclusion.suspect)
+    return `First review the change to ${objectsOf(conclusion)}, which may be deliberate`;
+  return (
+    conclusion.secrets &&
+    `The pods were only restarted, so first check whether ${objectsOf(conclusion)} changed`
+  );
+};

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Reads the changes of some workloads from the log, each with what the pods that have it show. No I/O. */
+import type { WorkloadChange } from '../../../../base/domain/change.ts';
+import type { Candidate, Fault } from '../../../../base/domain/changes/facts.ts';
+import { AT_ONCE_MS, BEFORE_MS, POD_CLOCK_MS } from '../../../../base/domain/changes/timing.ts';
+import type { Suspect } from '../../../../base/domain/disturbance.ts';
+import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
+import { configMapsOf } from '../../../../kubernetes/objects/configuration.ts';
+import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+import type { Involved } from './involved.ts';
+import { reloadedSecrets } from './secrets.ts';
+
+/** How far back a change of the cause may be. */
+const DAY_MS = 86_400_000;
+/** What is created together with a workload is part of its installation. */
+const INSTALLED_MS = 10_000;
+/** Without a probe, a pod is Ready before its program has read anything. */
+const PROVEN_MS = 30_000;
+
+export type LoggedState = Pick<ClusterState, 'changes' | 'podsOf' | 'workloads'>;
+
+interface Context extends Involved {
+  readonly fault: Fault;
+  readonly cause: Suspect | undefined;
+  readonly pods: readonly ObservedPod[];
+  readonly changes: readonly WorkloadChange[];
+}
+
+const startedWith = (
+  { kind, atMs, object }: WorkloadChange,
+  { pods }: Context,
+): readonly ObservedPod[] =>
+  kind === 'Template'
+    ? pods.filter(({ facts }) => facts.createdAtMs >= atMs - POD_CLOCK_MS)
+    : pods.filter(
+        (pod) => pod.facts.createdAtMs > atMs - 1_000 && configMapsOf([pod]).includes(object.name),
+      );
+
+/** Ready pods are known to be healthy only if the fault is that others are not, or is in one other pod. */
+const isInHealthyPod = (change: WorkloadChange, context: Context): boolean => {
+  const { fault, cause } = context;
+  // Memory fills up in one pod after the other.
+  if (fault.outage?.reason === 'OOMKilled' || (cause?.ownKind ?? fault.kind) === 'Memory')
+    return false;
+  const ofRequests = fault.detectors?.some((each) => each === 'ErrorRate' || each === 'Latency');
+  if (!fault.isOfOnePod && (ofRequests || cause?.isFact !== true)) return false;
+  return startedWith(change, context).some(
+    ({ facts, readySinceMs }) =>
+      facts.uid !== cause?.podUid &&
+      (readySinceMs ?? Infinity) <= fault.onsetMs - PROVEN_MS &&
+      facts.containers.every(({ lastTermination }) => lastTermination === null),
+  );
+};
+
+/** The pods that ran with an edit may be gone, because the failing ones have replaced them. */
+const ranUntilReload = (
+  { loadedMs = Infinity }: WorkloadChange,
+  { changes, pods, fault }: Context,
+): boolean =>
+  changes
+    .filter(({ atMs }) => atMs >= loadedMs + 2 * PROVEN_MS && atMs <= fault.onsetMs + POD_CLOCK_MS)
+    .some((each) => reloadedSecrets(each, pods).length > 0);
+
+const podFactsOf = (
+  change: WorkloadChange,
+  context: Context,
+): Pick<Candidate, 'pods' | 'servingMs'> => {
+  if (change.kind !== 'Template' && change.kind !== 'ConfigMap') return {};
+  const { fault, cause, role, workload } = context;
+  const servingMs = Math.min(
+    ...startedWith(change, context).flatMap((pod) => pod.readySinceMs ?? []),
+  );
+  // The analysis compares the pods of a release.
+  if (change.kind === 'Template') return { servingMs };
+  if (role === 'cause' && isInHealthyPod(change, context))
+    return { servingMs, pods: 'HealthyHaveIt' };
+  const hasStartedWell =
+    fault.kind !== 'Configuration' &&
+    fault.onsetMs - servingMs > AT_ONCE_MS &&
+    cause?.startedWell?.includes(workload.uid ?? '');
+  return {
+    servingMs,
+    pods: hasStartedWell || ranUntilReload(change, context) ? 'ServedWell' : undefined,
+  };
+};
+
+export const candidatesOf = (
+  state: LoggedState,
+  involved: readonly Involved[],
+  fault: Fault,
+  cause?: Suspect,
+): readonly (Candidate & Involved)[] =>
+  involved.flatMap((each) => {
+    const { workload, role } = each;
+    const { createdAtMs = 0 } =
+      state.workloads(workload.namespace).find(({ ref }) => ref.uid === workload.uid) ?? {};
+    const changes = state.changes
+      .of(workload, fault.onsetMs - (role === 'cause' ? DAY_MS : BEFORE_MS.listed))
+      .filter(
+        ({ kind, operation, atMs }) =>
+          operation !== 'Created' ||
+          kind === 'Quota' ||
+          Math.abs(atMs - createdAtMs) > INSTALLED_MS,
+      );
+    const context = { ...each, fault, cause, changes, pods: state.podsOf(workload.uid ?? '') };
+    return changes.map((change) => ({ ...each, change, ...podFactsOf(change, context) }));
+  });

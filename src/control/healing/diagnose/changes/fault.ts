@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Collects the fields of a case that its changes are weighed against. Pure. */
+import type { Fault } from '../../../../base/domain/changes/facts.ts';
+import { latestMs } from '../../../../base/domain/changes/timing.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { type Disturbance, isSure, type Quote } from '../../../../base/domain/disturbance.ts';
+import { beganAtMs } from '../../../../base/domain/evidence.ts';
+import type { CauseVerdict } from '../../../../base/domain/release.ts';
+import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+import type { FaultCase } from '../causes/cases.ts';
+import { outagesIn } from '../causes/outages.ts';
+
+/** A case as the namespace of its Incident may see it. */
+export interface Observed extends Pick<FaultCase, 'disturbance' | 'symptoms'> {
+  readonly namespace: string;
+  readonly release: CauseVerdict['verdict'] | undefined;
+  readonly detectedMs: UnixMs;
+  /** Of its cause. */
+  readonly pods: readonly ObservedPod[];
+}
+
+/** The victims that call the cause themselves. */
+export const callersIn = (found: Disturbance | null): Disturbance['victims'] =>
+  found?.victims.filter(({ through }) => through === found.suspects[0].party.name) ?? [];
+
+const serviceIn = (namespace: string, host: string): string | [] => {
+  const [name = '', place = namespace] = host.replace(/:\d+$/, '').split('.');
+  return place === namespace ? name : [];
+};
+
+export const faultOf = (observed: Observed): Fault => {
+  const { namespace, disturbance, symptoms, release, detectedMs } = observed;
+  const cause = disturbance?.suspects[0];
+  const quotes: readonly Quote[] = [...(cause?.signs ?? []), ...callersIn(disturbance)];
+  const hosts = quotes.flatMap((each) => each.hosts ?? []);
+  if (cause?.party.workload === null) hosts.push(cause.party.name);
+  const onsetMs = disturbance?.onsetMs ?? beganAtMs(symptoms[0]);
+  const detectors = symptoms.map(({ detector }) => detector);
+  const pods = observed.pods.filter(({ facts }) => !facts.deleting);
+  const template = cause?.release?.template;
+  return {
+    onsetMs,
+    untilMs: latestMs(onsetMs, detectedMs, detectors),
+    kind: release === 'Cause' ? 'Rollout' : cause?.kind,
+    isConfirmed: disturbance !== null && isSure(disturbance),
+    release,
+    isRolledOut:
+      template !== undefined && pods.every(({ facts }) => facts.templateHash === template),
+    isOfOnePod: pods.length > 1 && pods.some(({ facts }) => facts.uid === cause?.podUid),
+    outage: outagesIn(namespace, observed).find(
+      ({ subject }) => cause === undefined || subject.workload?.name === cause.party.name,
+    )?.outage,
+    detectors,
+    errors: quotes.flatMap(({ errors = [] }) => errors),
+    called: hosts.flatMap((host) => serviceIn(namespace, host)),
+    flag: cause?.flag?.key,
+  };
+};

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Brings the change log up to date for the fault of an Incident, and weighs its changes. */
+import type { Incident } from '../../../../api/incident.ts';
+import { FairMap } from '../../../../base/domain/bounded-cache.ts';
+import { visibleIn } from '../../../../base/domain/disturbance.ts';
+import type { CauseVerdict } from '../../../../base/domain/release.ts';
+import type { ControllerPorts } from '../../../../kubernetes/cache/ports.ts';
+import { occurredAtMs } from '../../../incidents/occurrences.ts';
+import { type FaultCase, isFinding } from '../causes/cases.ts';
+import { explainedByOutage } from '../causes/outages.ts';
+import { faultOf, type Observed } from './fault.ts';
+import { involvedIn } from './involved.ts';
+import type { ChangeTracker } from './tracker.ts';
+import { type Weighing, weighingOf } from './weighing.ts';
+
+const MAX_INCIDENTS = 1_024;
+/** While a fault stays the same, its changes are weighed this often. */
+const KEPT_MS = 5_000;
+
+type Ports = Pick<ControllerPorts, 'state' | 'clock'>;
+
+interface Kept {
+  readonly key: string;
+  readonly atMs: number;
+  readonly weighing: Weighing;
+}
+
+export class IncidentChanges {
+  readonly #ports: Ports;
+  readonly #tracker: ChangeTracker;
+  readonly #kept = new FairMap<Kept>(MAX_INCIDENTS);
+
+  constructor(ports: Ports, tracker: ChangeTracker) {
+    this.#ports = ports;
+    this.#tracker = tracker;
+  }
+
+  /** Returns `undefined` if there is nothing to diagnose. */
+  async weigh(
+    incident: Incident,
+    found: FaultCase | null,
+    verdict: CauseVerdict | undefined,
+  ): Promise<Weighing | undefined> {
+    const { state, clock } = this.#ports;
+    const { namespace, uid } = incident.metadata;
+    if (found === null || isFinding(found)) {
+      this.#kept.delete(uid);
+      return undefined;
+    }
+    const observed = this.#observe(incident, found, verdict);
+    const [{ disturbance }, fault] = [observed, faultOf(observed)];
+    const key = JSON.stringify([
+      fault,
+      disturbance?.suspects[0].party,
+      disturbance?.victims.length,
+    ]);
+    const last = this.#kept.get(uid);
+    if (last?.key === key && clock.monoMs() - last.atMs < KEPT_MS) return last.weighing;
+    const { onsetMs } = fault;
+    const involved = () =>
+      involvedIn(incident, { disturbance, onsetMs }, state, (each) =>
+        this.#tracker.calleesOf(each),
+      );
+    await this.#tracker.refresh(involved(), onsetMs, last?.weighing.suspects);
+    const weighing = weighingOf(state, observed, involved(), fault);
+    this.#kept.set(namespace, uid, { key, atMs: clock.monoMs(), weighing });
+    return weighing;
+  }
+
+  #observe(incident: Incident, found: FaultCase, verdict: CauseVerdict | undefined): Observed {
+    const { state, clock } = this.#ports;
+    const { namespace } = incident.metadata;
+    const shown = explainedByOutage(namespace, found).disturbance;
+    const disturbance = shown && visibleIn(namespace, shown);
+    const cause = disturbance?.suspects[0];
+    return {
+      namespace,
+      disturbance,
+      symptoms: found.symptoms,
+      release: cause?.release && verdict?.verdict,
+      detectedMs: incident.status ? occurredAtMs(incident) : clock.wallMs(),
+      pods: state.podsOf(cause?.party.workload?.uid ?? ''),
+    };
+  }
+}

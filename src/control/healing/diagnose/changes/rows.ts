@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Builds `status.changes`. Pure. */
+
+import { type IncidentChange, CHANGE_LIMITS as MAX } from '../../../../api/incident-changes.ts';
+import { fieldText } from '../../../../base/domain/change.ts';
+import type { Candidate, Fault } from '../../../../base/domain/changes/facts.ts';
+import { BEFORE_MS, isAfterOnset } from '../../../../base/domain/changes/timing.ts';
+import { timeText } from '../../../../base/domain/clock.ts';
+import type { Involved } from './involved.ts';
+import type { SecretsToCheck } from './secrets.ts';
+import { undoCommandOf } from './undo-command.ts';
+
+/** Two replicas see the same change at about the same time. */
+const SAME_MS = 2_000;
+
+export const rowOf = (
+  { change, workload }: Pick<Candidate & Involved, 'change' | 'workload'>,
+  untilMs = Infinity,
+): IncidentChange => {
+  const { kind, object, operation, fields, manager, atMs, loadedMs = Infinity } = change;
+  const effectiveMs = [loadedMs, change.effectiveMs ?? Infinity].find((ms) => ms < untilMs);
+  return {
+    type: kind,
+    kind: object.kind,
+    name: object.name.slice(0, MAX.name),
+    operation,
+    fields: fields.slice(0, MAX.fields).map((each) => fieldText(each).slice(0, MAX.field)),
+    ...(manager !== '' && { manager: manager.slice(0, MAX.manager) }),
+    time: timeText(atMs),
+    ...(effectiveMs !== undefined && { effectiveTime: timeText(effectiveMs) }),
+    workload: workload.name,
+  };
+};
+
+export const suspectRowOf: typeof rowOf = (suspect, untilMs) => {
+  const undoCommand = undoCommandOf(suspect.change);
+  const fits = undoCommand !== undefined && undoCommand.length <= MAX.command;
+  return { ...rowOf(suspect, untilMs), ...(fits && { undoCommand }), suspect: true };
+};
+
+export const unloggedReleaseRow = ({ workload: { kind, name } }: Involved): IncidentChange => ({
+  type: 'Template',
+  kind,
+  name,
+  operation: 'Updated',
+  fields: [],
+  workload: name,
+  suspect: true,
+});
+
+export const secretRows = ({ workload, names }: SecretsToCheck): readonly IncidentChange[] =>
+  names.map((name) => ({
+    type: 'Secret',
+    kind: 'Secret',
+    name,
+    fields: [],
+    workload: workload.name,
+  }));
+
+/** The rows of the recent changes to the workloads that take part in a fault. */
+export const recentRows = (
+  candidates: readonly (Candidate & Involved)[],
+  fault: Fault,
+): readonly IncidentChange[] =>
+  candidates
+    .filter(({ role, change }) => role !== 'other' && !isAfterOnset(change, fault))
+    .map((each) => rowOf(each, fault.untilMs))
+    .filter(
+      ({ time = '', effectiveTime = time }) =>
+        Date.parse(effectiveTime) >= fault.onsetMs - BEFORE_MS.listed,
+    );
+
+const msOf = ({ time }: IncidentChange): number => Date.parse(time ?? '') || 0;
+
+export const isSameChange = (a: IncidentChange, b: IncidentChange): boolean =>
+  a.type === b.type &&
+  a.kind === b.kind &&
+  a.name === b.name &&
+  a.operation === b.operation &&
+  Math.abs(msOf(a) - msOf(b)) <= SAME_MS;
+
+/** Lists each change once: the leading ones, then the newest of the others. */
+export const listed = (
+  leading: readonly IncidentChange[],
+  others: readonly IncidentChange[],
+): IncidentChange[] => {
+  const rows: IncidentChange[] = [];
+  for (const row of [...leading, ...others.toSorted((a, b) => msOf(b) - msOf(a))])
+    if (rows.length < MAX.rows && !rows.some((each) => isSameChange(each, row))) rows.push(row);
+  return rows;
+};

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Answers "what changed before this?" for one fault, from the change log. No I/O. */
+import type { Incident, IncidentStatus } from '../../../../api/incident.ts';
+import type { IncidentChange } from '../../../../api/incident-changes.ts';
+import type { Fault } from '../../../../base/domain/changes/facts.ts';
+import { BEFORE_MS, isAfterOnset } from '../../../../base/domain/changes/timing.ts';
+import {
+  suspectsAmong,
+  verdictsOn,
+  type WeighedChange,
+} from '../../../../base/domain/changes/verdict.ts';
+import { candidatesOf, type LoggedState } from './candidates.ts';
+import { type Conclusion, conclusionOf } from './conclusion.ts';
+import type { Observed } from './fault.ts';
+import type { Involved } from './involved.ts';
+import { listed, recentRows, secretRows, suspectRowOf, unloggedReleaseRow } from './rows.ts';
+import { secretsToCheck } from './secrets.ts';
+
+export interface Weighing {
+  readonly fault: Fault;
+  /** The name of what the analysis has found as the cause. */
+  readonly place: string | undefined;
+  readonly weighed: readonly WeighedChange[];
+  readonly suspects: readonly WeighedChange[];
+  readonly conclusion: Conclusion;
+  readonly rows: readonly IncidentChange[];
+  /** The kinds of changes that may be missing. */
+  readonly unknown: readonly string[];
+}
+
+export const weighingOf = (
+  state: LoggedState,
+  observed: Observed,
+  involved: readonly Involved[],
+  fault: Fault,
+): Weighing => {
+  const cause = observed.disturbance?.suspects[0];
+  const place = cause?.party.name;
+  const weighed = verdictsOn(candidatesOf(state, involved, fault, cause), fault);
+  const suspects = suspectsAmong(weighed, fault);
+  const template = weighed.findLast(
+    ({ role, change }) =>
+      role === 'cause' && change.kind === 'Template' && !isAfterOnset(change, fault),
+  );
+  // The analysis sees a release in the pods, also one from before this process started.
+  const unlogged =
+    fault.kind === 'Rollout' && template === undefined
+      ? involved.find(({ role }) => role === 'cause')
+      : undefined;
+  const secrets = secretsToCheck(state, involved, fault, {
+    server: place,
+    template: suspects.length === 0 ? template : undefined,
+  });
+  const leading = [
+    ...(unlogged ? [unloggedReleaseRow(unlogged)] : []),
+    ...suspects.map((each) => suspectRowOf(each, fault.untilMs)),
+    ...(secrets ? secretRows(secrets) : []),
+  ];
+  const unknown = involved
+    .filter(({ role }) => role === 'cause' || role === 'caller')
+    .flatMap(({ workload }) =>
+      state.changes.unknown(workload, fault.onsetMs - BEFORE_MS.usual, fault.onsetMs),
+    );
+  return {
+    fault,
+    place,
+    weighed,
+    suspects,
+    conclusion: unlogged ? {} : conclusionOf({ observed, fault, weighed, suspects, secrets }),
+    rows: listed(leading, recentRows(weighed, fault)),
+    unknown: [...new Set(unknown)].sort(),
+  };
+};
+
+/** For the first report on a leak or a deadlock, which needs no diagnosis. Either builds up, so no change is a suspect. */
+export const changesBefore = (
+  state: LoggedState,
+  { metadata, spec, status }: Incident,
+): Pick<IncidentStatus, 'changes'> => {
+  if (status !== undefined) return {};
+  const onsetMs = Date.parse(spec.since ?? metadata.creationTimestamp);
+  const times = { onsetMs, untilMs: onsetMs };
+  const workload = { ...spec.subject.workload, namespace: metadata.namespace };
+  const changes = listed(
+    [],
+    recentRows(candidatesOf(state, [{ workload, role: 'cause' }], times), times),
+  );
+  return changes.length === 0 ? {} : { changes };
+};

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Reads the container runs of a leak from the watches and the newest evidence. */
+import { detectorOf, MODES } from '../../../../api/healing-policy.ts';
+import type { Incident } from '../../../../api/incident.ts';
+import { policyUidOf } from '../../../../api/policy-ref.ts';
+import { containerKey } from '../../../../base/domain/entity.ts';
+import type { Evidence } from '../../../../base/domain/evidence.ts';
+import type { PodFacts } from '../../../../base/domain/healing.ts';
+import { oncePer } from '../../../../base/domain/once-per.ts';
+import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
+import type { WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';
+import type { EvidenceStore } from '../../detect/evidence-store.ts';
+import { hasTriggerFor } from '../../detect/triggers.ts';
+import { actionsOn, containersOf } from '../workload-history.ts';
+import type { LeakFacts } from './recovery.ts';
+
+export interface LeakingRun {
+  readonly evidence: Evidence;
+  readonly pod: PodFacts;
+}
+
+/** Evidence counts only once the API server reports the same container run. */
+const isOfRun = ({ measures }: Evidence, restartCount: number): boolean =>
+  (measures['restartCount'] ?? restartCount) === restartCount;
+
+const findRuns = (store: EvidenceStore, { policy, targets }: WatchedPolicy): LeakingRun[] => {
+  const firing = store
+    .firing(policy.metadata.uid)
+    .filter((evidence) => evidence.symptom === undefined && hasTriggerFor(policy, evidence));
+  if (firing.length === 0) return [];
+  const uids = new Set(firing.map(({ subject }) => subject.pod.uid));
+  const subjects = targets.pods.filter(
+    ({ pod, workload }) => uids.has(pod.facts.uid) && workload.desiredReplicas > 0,
+  );
+  const pods = new Map(subjects.map(({ pod }) => [pod.facts.uid, pod.facts]));
+  return firing.flatMap((evidence) => {
+    const { subject } = evidence;
+    const pod = pods.get(subject.pod.uid);
+    const container = pod?.containers.find(({ name }) => name === subject.container);
+    return pod && container && subject.workload && isOfRun(evidence, container.restartCount)
+      ? { evidence, pod }
+      : [];
+  });
+};
+
+const lastFound = new WeakMap<
+  WatchedPolicy,
+  { store: EvidenceStore; version: number; runs: readonly LeakingRun[] }
+>();
+
+/** Lists the runs in which a policy finds a leak, once for each version of its evidence. */
+export const leakingRuns = (
+  store: EvidenceStore,
+  watched: WatchedPolicy,
+): readonly LeakingRun[] => {
+  const [version, before] = [store.versionOf(watched.policy.metadata.uid), lastFound.get(watched)];
+  if (before?.store === store && before.version === version) return before.runs;
+  const runs = findRuns(store, watched);
+  lastFound.set(watched, { store, version, runs });
+  return runs;
+};
+
+const containerKeys = oncePer((keys: readonly string[]) => new Set(keys));
+
+/** Those that may act come first: their decisions are the ones to show. */
+const byMode = ({ policy: { spec: a } }: WatchedPolicy, { policy: { spec: b } }: WatchedPolicy) =>
+  MODES.indexOf(b.mode) - MODES.indexOf(a.mode) || b.priority - a.priority;
+
+/** @param policies those of the Incident's namespace, any of which may look for the leak */
+export const leakFactsOf = (
+  state: ClusterState,
+  store: EvidenceStore,
+  policies: readonly WatchedPolicy[],
+  incident: Incident,
+): LeakFacts => {
+  const { metadata, spec } = incident;
+  const { uid } = spec.subject.workload;
+  const triggers = policies
+    .toSorted(byMode)
+    .flatMap((watched) =>
+      watched.policy.spec.triggers
+        .filter((trigger) => detectorOf(trigger).type === spec.detector)
+        .map(({ name }) => ({ ...watched, name })),
+    );
+  const runs = containersOf(state, incident)
+    .filter(({ container }) => container.name === spec.subject.container)
+    .map(({ pod, container }) => {
+      const key = containerKey(pod.uid, container.name);
+      const found = triggers
+        .flatMap(({ policy, name }) => store.get(policy.metadata.uid, name, key) ?? [])
+        .filter((each) => isOfRun(each, container.restartCount));
+      return {
+        pod,
+        container,
+        key,
+        evidence: found.find((each) => each.firing) ?? found[0] ?? null,
+      };
+    });
+  const selects = ({ targets }: WatchedPolicy): boolean =>
+    targets.pods.some((each) => each.workload.ref.uid === uid)
+      ? runs.some(({ key }) => containerKeys(targets.containers).has(key))
+      : targets.workloads.some(({ ref }) => ref.uid === uid);
+  // An invalid policy may be mended, and the Incidents of a deleted one are resolved after a live read.
+  const isWatched =
+    policies.every(({ policy }) => policy.metadata.uid !== policyUidOf(incident)) ||
+    triggers.some(selects);
+  const workload = state.allWorkloads(metadata.namespace).find(({ ref }) => ref.uid === uid);
+  return {
+    runs,
+    actions: actionsOn(state, metadata.namespace, uid),
+    desiredReplicas: isWatched ? (workload?.desiredReplicas ?? 0) : 0,
+  };
+};

@@ -1,0 +1,352 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The action contract: everything that is specific to one action. The protocol, the executor and the record use
+ * only this contract and know no action by name.
+ *
+ * - All functions are pure: no I/O, no clock. The executor sends, reads and waits.
+ * - `intents` lists all writes in order, and is stored in the record (the HealingAction) before the first is sent.
+ *   The guards run before the first write. After it, neither a guard nor a refusal ends the record: it completes
+ *   or is undone, and each write is retried until it succeeds.
+ * - A write whose target is not known in advance is requested while the effect settles (`unblock`), and recorded
+ *   in the status before it is sent.
+ * - Only the first write has to pass a dry run, because the later ones depend on its result.
+ * - After a lost response, a write is repeated only once `probe` has checked whether it took effect.
+ *
+ * To add an action, see docs/howto/add-an-action.md.
+ */
+
+import type { z } from 'zod';
+import type {
+  HealingAction,
+  HealingActionStatus,
+  intentSchema,
+} from '../../../api/healing-action.ts';
+import type { IncidentStatus } from '../../../api/incident.ts';
+import type { ManualStep } from '../../../api/replication.ts';
+import type { Suspension } from '../../../api/suspension.ts';
+import type { AnalysisAnswer, AnalysisQuery } from '../../../base/domain/analysis.ts';
+import type { WorkloadChange } from '../../../base/domain/change.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { ApiRequest } from '../../../base/domain/cluster.ts';
+import type { ReleaseEvidence } from '../../../base/domain/disturbance.ts';
+import type { Evidence } from '../../../base/domain/evidence.ts';
+import type { Fact } from '../../../base/domain/fact.ts';
+import type {
+  ActionSummary,
+  PodFacts,
+  PredictedState,
+  Surroundings,
+  WorkloadFacts,
+} from '../../../base/domain/healing.ts';
+import type { BlockReason } from '../../../base/domain/verdict.ts';
+import type { ClaimUse } from '../../../kubernetes/objects/claims.ts';
+import type { JobFacts } from '../../../kubernetes/objects/job-facts.ts';
+import type { Place } from '../../gather/reads.ts';
+import type { SeenWorkload } from '../../gather/workloads.ts';
+import type { Objection } from '../../safety/gathered-facts.ts';
+import type { GuardInput } from '../../safety/guard.ts';
+import type { GuardedAction, Refusal } from '../../safety/guard-table.ts';
+import type { Reversal, RevertFacts } from '../actions/revert/edits.ts';
+import type { Remedy } from '../plan/remedy.ts';
+import type { DeployFacts } from './shared/deploy/halves.ts';
+
+/** One rule of a (Cluster)Role. */
+export interface RbacRule {
+  readonly apiGroups: readonly string[];
+  readonly resources: readonly string[];
+  readonly verbs: readonly string[];
+}
+
+/** A request that may be sent, with its preconditions; the record stores it before it is sent. */
+export type Intent = z.output<typeof intentSchema>;
+
+/** The uid in the preconditions of an object that the action creates. */
+export const NEW_OBJECT = 'new';
+
+/** A Job or a single pod that mounts a volume claim. */
+interface ClaimUser extends Pick<JobFacts, 'endMs' | 'isStopped'> {
+  /** Its kind and name. */
+  readonly user: string;
+  readonly claim: string;
+  readonly writes: boolean;
+  /** It runs to completion. */
+  readonly isTask: boolean;
+}
+
+/** The live facts an action is computed from. */
+export interface ActionFacts<Params = unknown> {
+  readonly nowMs: UnixMs;
+  readonly target: PodFacts;
+  /** The same pod as the API server returned it, for fields that only one action reads. */
+  readonly rawTarget: unknown;
+  /** Name of the affected container. */
+  readonly container: string;
+  readonly workload: WorkloadFacts;
+  /** All pods of the workload, the target among them. */
+  readonly peers: readonly PodFacts[];
+  /** Related objects in the namespace: what selects pods, and the target's volume claims. */
+  readonly surroundings: Fact<Surroundings>;
+  /** Earlier records about the workload. */
+  readonly history: readonly ActionSummary[];
+  /** The action's parameters from the policy, or, for an existing record, the result of {@link Action.resolve}. */
+  readonly params: Params;
+  /** The parameters that the policy's step has now, which may have been edited since the record was written. */
+  readonly policyParams?: unknown;
+  /** True if the policy has the workload as a `resourceName`. */
+  readonly isNamedTarget?: boolean;
+  /** True if a policy names the workload as a `quorum` target. */
+  readonly isQuorumGroup?: boolean;
+  /** Results of {@link Action.reads} by name: an object, `null` if it does not exist, or the items of a list. */
+  readonly read?: Readonly<Record<string, unknown>>;
+  /** Results of {@link Action.dependencies} by name: an object, `null` if it does not exist, absent if forbidden. */
+  readonly dependencies?: Readonly<Record<string, unknown>>;
+  /** The Jobs that {@link Action.jobs} selects. */
+  readonly jobs?: readonly JobFacts[];
+  /** The last successful read of each ConfigMap of the workload's pods. */
+  readonly configMapReads?:
+    | readonly { readonly name: string; readonly readMs: UnixMs | null }[]
+    | undefined;
+  /** Who else mounts one of {@link Action.claims}, unless both only read. */
+  readonly claimUsers?: readonly ClaimUser[];
+  /** For a rollback or a revert: what else may belong to the deploy that it undoes. */
+  readonly deploy?: DeployFacts | undefined;
+  /** When the failure began, if known. */
+  readonly sinceMs?: UnixMs;
+  /** The finding that the action responds to. */
+  readonly evidence?: Pick<Evidence, 'deadlock' | 'measures'> &
+    Partial<Pick<Evidence, 'quantity' | 'symptom' | 'detector'>>;
+  /** What the diagnosis has for and against the workload's last release; missing: that is no suspect. */
+  readonly release?: ReleaseEvidence | undefined;
+  /** True while the diagnosis confirms no root cause. */
+  readonly isUnconfirmed?: boolean;
+  /** From the log of changes. */
+  readonly changes?:
+    | Readonly<Record<'own' | 'ofDependencies', readonly WorkloadChange[]>>
+    | undefined;
+  /** True if the receiver accepts telemetry only from authenticated senders. */
+  readonly isTelemetryAuthenticated?: boolean;
+  /** Where Argo CD runs, and the Applications that may be suspended, as `NAMESPACE/NAME`. */
+  readonly argocd?:
+    | { readonly namespace: string; readonly suspendable: readonly string[] }
+    | undefined;
+  /** What the Incident has recorded about the release in Git, and the changes around it. */
+  readonly inGit?: Pick<IncidentStatus, 'source' | 'gitBaseline' | 'changes'> | undefined;
+  /** For a revert: its values, and its objects as they are now. */
+  readonly revert?: RevertFacts;
+  /** The other pods of a call cycle. */
+  readonly together?: readonly PodFacts[];
+  /** Whether the action waits for approval. */
+  readonly needsApproval?: boolean;
+  /** The name of the action's record, its deadline for settling, and its spec if it exists already. */
+  readonly record: {
+    readonly name: string;
+    readonly untilMs: UnixMs;
+    readonly spec?: HealingAction['spec'] | undefined;
+  };
+}
+
+/** One of the alternatives for carrying out an action, such as the order of a restart. */
+export interface ActionVariant<Params = unknown> {
+  /** The complete parameters. They are stored in the record, so the choice is made only once. */
+  readonly params: Params;
+  /** Why the preferred variant is not used, as a clause of a message; `null` if it is used. */
+  readonly fallbackReason: string | null;
+}
+
+/** A check that only this action needs. The guard `ownership` reports it. */
+export interface Precondition<Params = unknown> {
+  /** The question that it checks, for the reference pages. */
+  readonly title: string;
+  /** The reason of the refusal. */
+  readonly reason: BlockReason;
+  /** Returns why the check fails, in a sentence that names the object; `null` if it passes. */
+  objection(facts: ActionFacts<Params>): string | null;
+  /** What a user can run instead, when it fails. */
+  manualStep?(facts: ActionFacts<Params>): ManualStep | undefined;
+}
+
+/** The pod that a record is about, and its workload. */
+export interface IntentTarget {
+  readonly namespace: string;
+  readonly name: string;
+  readonly workload: { readonly kind: string; readonly name: string };
+  /** As recorded; absent in a dry run. */
+  readonly suspension?: Suspension | undefined;
+}
+
+/** Identity and version of the object that a request changes, as last read. */
+export interface ObjectPreconditions {
+  readonly uid: string;
+  readonly resourceVersion: string;
+}
+
+/** Whether an intent took effect, after its response was lost. `conflict`: it did not, and must not any more. */
+export type ProbeResult = 'done' | 'notDone' | 'conflict' | 'unknown';
+
+/** The state of the workload while an effect settles. */
+export interface SettleInput extends SeenWorkload {
+  readonly nowMs: UnixMs;
+  readonly record: HealingAction;
+  /** How many of the intents are done. */
+  readonly done: number;
+}
+
+/** Whether the effect has settled, so that the next write or the verification can start. */
+export type SettleResult =
+  | { readonly kind: 'settled'; readonly replacement?: HealingActionStatus['replacement'] }
+  /**
+   * `what` becomes the message on a timeout, such as `no replacement`. `keepWaiting` suspends the timeouts,
+   * because giving up now would be harmful or premature. `unblock` is an additional write that the effect needs to
+   * settle; its `seq` is the number of intents.
+   */
+  | {
+      readonly kind: 'waiting';
+      readonly what: string;
+      readonly keepWaiting?: boolean;
+      readonly unblock?: Intent;
+    }
+  /** The change is no longer wanted or cannot work: it is undone at once. `reason` defaults to TargetChanged. */
+  | {
+      readonly kind: 'obsolete';
+      readonly what: string;
+      readonly reason?: 'Refused' | 'OOMKilled' | 'Ineffective';
+    };
+
+/** Data that a verification can request: a live read, or a query to the analysis. */
+export type VerifyRequest =
+  | { readonly kind: 'read'; readonly request: ApiRequest & { readonly verb: 'get' | 'list' } }
+  | { readonly kind: 'query'; readonly query: AnalysisQuery };
+
+/** The response to a {@link VerifyRequest}. */
+export type VerifyResponse =
+  /** The object that was read; `null` if it does not exist. */
+  | { readonly kind: 'object'; readonly object: unknown }
+  | AnalysisAnswer
+  /** The analysis was unavailable. */
+  | { readonly kind: 'none' };
+
+/** Input of one verification check. The check runs again after each response. */
+export interface VerifyInput {
+  readonly record: HealingAction;
+  /** The responses so far, by the name (`as`) of their request. */
+  readonly answers: Readonly<Record<string, VerifyResponse>>;
+  /** Time since the verification began in ms, by the monotonic clock. */
+  readonly elapsedMs: number;
+  /** Time in ms since this process began to watch it; less than `elapsedMs` after a restart. */
+  readonly watchedMs: number;
+  /** The policy's verification period in ms; a check after that should end the verification. */
+  readonly windowMs: number;
+  readonly nowMs: UnixMs;
+}
+
+/** The result of a check, or a request for more data. */
+export type VerifyResult =
+  | { readonly kind: 'ask'; readonly as: string; readonly question: VerifyRequest }
+  | { readonly kind: 'continue' }
+  | {
+      readonly kind: 'end';
+      readonly phase: 'Succeeded' | 'Failed' | 'Inconclusive';
+      readonly reason: NonNullable<HealingActionStatus['reason']>;
+      readonly message: string;
+      /** Stored in `status.verification`. */
+      readonly measurements?: Partial<NonNullable<HealingActionStatus['verification']>>;
+    };
+
+/** Keeps values out of the record that other objects of the cluster have. */
+export interface Masking {
+  /** Returns the intent as it is recorded. */
+  mask(intent: Intent, facts: ActionFacts): Intent;
+  isMasked(intent: Intent): boolean;
+  /** The list that has the values. */
+  source(workload: WorkloadFacts): Place;
+  /** If the list lacks the values, the API server must refuse the result. */
+  unmask(intent: Intent, list: readonly unknown[], workloadUid: string): Intent;
+}
+
+/** An action as registered. */
+export interface Action<Id extends string = string, Params = unknown>
+  extends GuardedAction<GuardInput, Refusal>,
+    Remedy {
+  readonly id: Id;
+  /** Schema of its field in a policy's step, with a description; without defaults. */
+  readonly params: z.ZodType<Params>;
+  /** Exactly the permissions that the action needs; the chart's roles are generated from them. */
+  readonly rbac: readonly RbacRule[];
+  /** Sensitive permissions, which the chart grants only if `rbac.<id>` is set. */
+  readonly rbacOnRequest?: readonly RbacRule[];
+  /** The chart values that grant these, if they are others. */
+  readonly grantedBy?: string;
+  /**
+   * A resource of the core API group that older clusters lack, and the first version that serves it by default.
+   * The policy's condition `ActionsSupported` reports it; a guard of the action must refuse there.
+   */
+  readonly requires?: { readonly resource: string; readonly kubernetes: string };
+  /** Objects to read in addition to the common facts; a place without a name is listed. */
+  reads?(workload: WorkloadFacts): Readonly<Record<string, Place>>;
+  /** Objects to look up once {@link Action.reads} is answered. The permission to read them is optional. */
+  dependencies?(facts: ActionFacts<Params>): Readonly<Record<string, Place>>;
+  /** Selects Jobs of the namespace, once {@link Action.reads} is answered; `null`: none are read. */
+  jobs?(facts: ActionFacts<Params>): ((job: JobFacts) => boolean) | null;
+  /** The volume claims on which it would start pods, once {@link Action.reads} is answered. */
+  claims?(facts: ActionFacts<Params>): readonly ClaimUse[];
+  /** Says what a user has to check first; `null`: nothing. With a reason, mode Auto asks for approval too. */
+  approvalReason?(facts: ActionFacts<Params>): string | null;
+  readonly preconditions: readonly Precondition<Params>[];
+  /**
+   * Chooses a variant, or refuses all of them. An action with only one variant omits it.
+   * @param denied why the API server denied the dry run of the previous variant; `null` on the first call
+   */
+  resolve?(facts: ActionFacts<Params>, denied: string | null): ActionVariant<Params> | Objection;
+  /** Every state that the workload passes through, in order; the first is the present one. */
+  predict(facts: ActionFacts<Params>): readonly PredictedState[];
+  /** Every write in order; `seq` counts them from 0. */
+  intents(facts: ActionFacts<Params>): readonly Intent[];
+  readonly masking?: Masking;
+  /** Returns whether a later write must pass the dry run too, because it does not depend on the earlier ones. */
+  isIndependent?(intent: Intent): boolean;
+  /** The fields of the record that only this action has. */
+  ownSpec?(facts: ActionFacts<Params>): Pick<HealingAction['spec'], 'revert'>;
+  /** For an action whose values are kept in the operator's Secret, not in its intents: the functions that know them. */
+  withValues?(values: Reversal): Pick<Action, 'request' | 'probe'>;
+  /** The reconciliation that its writes suspend, which stays so after the record has ended; `null`: none. */
+  suspension?(facts: ActionFacts<Params>): Suspension | null;
+  /**
+   * Builds the request of an intent or an undo intent. The preconditions come from the latest read, not from the
+   * intent: the uid never changes, but the resourceVersion may. `object` is that read, and is passed only when a
+   * write after the first is really sent.
+   */
+  request(
+    intent: Intent,
+    target: IntentTarget,
+    options: {
+      readonly preconditions: ObjectPreconditions;
+      readonly dryRun: boolean;
+      readonly object?: unknown;
+    },
+  ): ApiRequest;
+  /**
+   * Determines whether an intent took effect.
+   * @param object the current state of the object that its request changes; `null` on a 404
+   */
+  probe(intent: Intent, object: unknown): ProbeResult;
+  settle(observation: SettleInput): SettleResult;
+  /**
+   * Returns the write that cleans up a pod that this action marked and that has no record, because the record was
+   * deleted or the operator is being uninstalled. `null` means wait. An action that marks no pods omits it.
+   * @param options `isLast`: there is no later attempt, so undo now instead of waiting
+   */
+  recover?(
+    pod: PodFacts,
+    seen: SeenWorkload,
+    options: { readonly nowMs: UnixMs; readonly isLast: boolean },
+  ): Intent | null;
+  verify(check: VerifyInput): VerifyResult;
+  readonly undo: {
+    /** Why the effect, or its last part, cannot be undone. */
+    readonly reason: string;
+    /** A command with which a user can undo it. */
+    command?(facts: ActionFacts<Params>): string | undefined;
+    /** The undo writes, computed before anything is sent. Each has the `seq` of the write that it reverses; one with the next `seq` is sent last. */
+    intents?(facts: ActionFacts<Params>): readonly Intent[];
+  };
+}

@@ -1,0 +1,321 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Takes a plan through the pipeline, up to its HealingAction. */
+
+import type { HealingAction } from '../../../api/healing-action.ts';
+import { isActingMode, MODES, type Mode } from '../../../api/healing-policy.ts';
+import type { ApiRequest, ClusterPort } from '../../../base/domain/cluster.ts';
+import { type Fact, unknown } from '../../../base/domain/fact.ts';
+import type { Plan } from '../../../base/domain/healing.ts';
+import { refusalCause } from '../../../base/domain/refusal-cause.ts';
+import { RECORDS } from '../../../kubernetes/objects/healing-action.ts';
+import { parseHealingAction } from '../../../kubernetes/objects/parse-kinds.ts';
+import { textAt } from '../../../kubernetes/objects/raw-json.ts';
+import { dryRun, isForbidden } from '../../change/dry-run.ts';
+import { admit, type Change, type Recording } from '../../change/pipeline.ts';
+import { mapFact, type ReadPorts } from '../../gather/reads.ts';
+import { countTheSame } from '../../gather/records.ts';
+import type { DryRunResult } from '../../safety/change-facts.ts';
+import { effectiveMode, modeForAction } from '../../safety/effective-mode.ts';
+import { evaluateInvariants } from '../../safety/evaluate-invariants.ts';
+import type { GatheredFacts } from '../../safety/gathered-facts.ts';
+import type { GuardInput } from '../../safety/guard.ts';
+import { firstRefusal, type Refusal, verdictOf } from '../../safety/guard-table.ts';
+import type { GuardId } from '../../safety/guards/index.ts';
+import { planGeneration } from '../../safety/lineage.ts';
+import { storeValues } from '../actions/revert/stored-values.ts';
+import type { Action, ActionFacts, Intent } from './action.ts';
+import type { ExecutionOptions, ExecutionPorts, Submission } from './executor-ports.ts';
+import { type GatheredPlan, gather } from './gather/gather.ts';
+import { type ActionPreview, resolveAndPreview } from './gather/preview.ts';
+import { attemptFor, recordCreation, recordKeyOf } from './protocol/record.ts';
+
+/** What admitting one plan needs. */
+export interface AdmissionContext {
+  readonly ports: ExecutionPorts;
+  readonly options: ExecutionOptions;
+  readonly action: Action;
+  /** Fenced for `epoch`. */
+  readonly cluster: ClusterPort;
+  /** `null`: this replica is not the leader. */
+  readonly epoch: number | null;
+}
+
+/** `isOutdated`: other HealingActions were recorded while it was evaluated, so new facts may give another result. */
+type Attempt = Submission & { readonly isOutdated?: boolean };
+
+/** `missingPermission`: it is simulated without a server-side dry run, which was denied with this message. */
+type Variant = GatheredPlan & { readonly missingPermission?: string };
+
+/** Computes the mode in force; `null` while the policy or its namespace is unknown. */
+export const modeInForce = (facts: GatheredFacts): Mode | null => {
+  const { policy, namespace, operatorMaxMode } = facts;
+  if (policy.kind === 'unknown' || namespace.kind === 'unknown') return null;
+  const caps = { operatorMaxMode, namespaceAnnotations: namespace.value.annotations };
+  return modeForAction(effectiveMode({ specMode: policy.value.spec.mode, ...caps }), facts);
+};
+
+/** The lowest mode among the policies of a plan; `null` while any is unknown. */
+const lowestMode = (facts: GatheredFacts): Mode | null => {
+  const modes = [facts, ...(facts.together ?? [])].map(modeInForce);
+  return modes.includes(null) ? null : (MODES.find((mode) => modes.includes(mode)) ?? null);
+};
+
+/** A plan as the pipeline sees it. The other pods of a call cycle pass the guards with it, against the same records. */
+export const changeOf = (
+  ports: ExecutionPorts,
+  action: Action,
+  facts: GatheredFacts,
+): Change<GuardInput, Refusal> & { evaluate(facts: GuardInput): Refusal | null } => ({
+  action,
+  facts: { ...facts, dryRun: null },
+  charge: 'HealingAction',
+  reporter: null,
+  evaluate: (input: GuardInput, ids?: readonly GuardId[]) => {
+    const { together = [], nowMs, records, charges, dryRun } = input;
+    const others = together.map((own) => ({ ...own, nowMs, records, charges, dryRun }));
+    for (const each of [input, ...others]) {
+      const refusal =
+        ports.evaluate === undefined
+          ? firstRefusal(action, each, ids)
+          : ports.evaluate(action, each);
+      if (refusal !== null) return refusal;
+    }
+    return null;
+  },
+});
+
+/** Returns whether the HealingActions about the plan's workload differ from those that it was gathered with. */
+export const isOutdated = (
+  { facts, records }: GatheredPlan,
+  now: readonly HealingAction[] | null,
+): boolean => {
+  const isOwn = ({ spec }: HealingAction) => spec.workload.uid === facts.plan.target.workload.uid;
+  return (
+    records.kind === 'unknown' ||
+    now === null ||
+    !countTheSame(records.value.filter(isOwn), now.filter(isOwn))
+  );
+};
+
+const missing = (message: string): Refusal => ({ reason: 'FactMissing', message });
+
+const refused = (
+  { facts, preview: { fallbackReason } }: GatheredPlan,
+  refusal: Refusal,
+  retryAfterMs: number | null = null,
+): Submission => {
+  const isExplained = fallbackReason !== null && refusal.reason !== 'FactMissing';
+  const message = isExplained ? `${refusal.message}; ${fallbackReason}` : refusal.message;
+  return { kind: 'refused', verdict: verdictOf({ ...refusal, message }), facts, retryAfterMs };
+};
+
+/** Switches to the action's next variant after a forbidden dry run; `null` if there is no such variant or denial. */
+const withFallback = (
+  gathered: GatheredPlan,
+  action: Action,
+  result?: DryRunResult,
+): GatheredPlan | null => {
+  if (result === undefined || !isForbidden(result)) return null;
+  const variantOf = ({ actFacts }: ActionPreview): string =>
+    JSON.stringify(actFacts.kind === 'known' ? actFacts.value.params : null);
+  const preview = resolveAndPreview(
+    action,
+    gathered.input,
+    `the API server denied the request: ${result.message}`,
+  );
+  if (variantOf(preview) === variantOf(gathered.preview)) return null;
+  const { predicted, objection } = preview;
+  return { ...gathered, preview, facts: { ...gathered.facts, predicted, objection } };
+};
+
+/** Builds the request that creates the HealingAction, or names what is missing for it. */
+const creationOf = (
+  { ports: { leadership }, action, epoch }: AdmissionContext,
+  { facts, records, preview: { actFacts, fallbackReason }, missingPermission }: Variant,
+): ApiRequest | string => {
+  const { policy, predicted, target, invariantInputs, records: summaries } = facts;
+  if (epoch === null) return 'leadership: this replica is not the leader';
+  if (actFacts.kind === 'unknown') return actFacts.missing;
+  if (policy.kind === 'unknown') return policy.missing;
+  if (predicted.kind === 'unknown') return predicted.missing;
+  if (records.kind === 'unknown') return records.missing;
+  if (summaries.kind === 'unknown' || target.kind === 'unknown' || target.value === null)
+    return 'the previous restarts of the target';
+  const evaluated =
+    invariantInputs.kind === 'unknown'
+      ? []
+      : evaluateInvariants(invariantInputs.value, predicted.value);
+  const lineage = { policy: policy.value, target: target.value, records: summaries.value };
+  const creation = recordCreation({
+    facts,
+    action,
+    fallbackReason,
+    missingPermission,
+    actFacts: actFacts.value,
+    policy: policy.value,
+    predicted: predicted.value,
+    invariants: evaluated.map(({ spec, states }) => ({
+      name: spec.metadata.name,
+      states: states.map(({ verdict, values }) => ({ verdict, values })),
+    })),
+    attempt: attemptFor(records.value, recordKeyOf(facts.plan)).attempt,
+    lineageGeneration: planGeneration(facts, lineage),
+    fencing: { leaseName: leadership.leaseName, epoch, holder: leadership.identity },
+  });
+  return creation ?? 'the step or trigger of the policy: it was removed';
+};
+
+/** Creates the HealingAction. A name that exists already is the same plan, so that object is adopted. */
+const create = async (context: AdmissionContext, gathered: Variant): Promise<Submission> => {
+  const { cluster, ports } = context;
+  const { facts } = gathered;
+  const creation = creationOf(context, gathered);
+  if (typeof creation === 'string') return refused(gathered, missing(creation));
+  const { actFacts } = gathered.preview;
+  if (facts.plan.revert && facts.plan.live && actFacts.kind === 'known') {
+    const unstored = await storeValues({ ...ports, cluster }, context.options, actFacts.value);
+    if (unstored !== null) return refused(gathered, unstored);
+  }
+  return sendCreation(context, gathered, creation);
+};
+
+const sendCreation = async (
+  { cluster, ports }: AdmissionContext,
+  gathered: Variant,
+  creation: ApiRequest,
+): Promise<Submission> => {
+  const { facts } = gathered;
+  const reply = await cluster.send(creation);
+  const record = reply.kind === 'ok' ? parseHealingAction(reply.body) : null;
+  if (record !== null) {
+    ports.observer?.phaseChanged?.(record, null);
+    return { kind: 'recorded', record, adopted: false, facts };
+  }
+  if (reply.kind === 'notSent') return refused(gathered, missing(reply.message));
+  if (reply.kind === 'refused' && reply.status !== 409 && reply.status < 500) {
+    const { status, message, retryAfterMs } = reply;
+    const refusal: Refusal =
+      refusalCause(status, message) === 'rights'
+        ? { reason: 'RBACDenied', message }
+        : missing(`the HealingAction could not be created: ${status} ${message}`);
+    return refused(gathered, refusal, retryAfterMs);
+  }
+  const name = textAt(creation.body, 'metadata', 'name');
+  const namespace = textAt(creation.body, 'metadata', 'namespace');
+  const read = await cluster.send({ verb: 'get', ...RECORDS, namespace, name });
+  const found = read.kind === 'ok' ? parseHealingAction(read.body) : null;
+  if (found !== null) return { kind: 'recorded', record: found, adopted: true, facts };
+  const message = reply.kind === 'ok' ? 'the response cannot be read' : reply.message;
+  return { kind: 'inDoubt', message, facts };
+};
+
+const withRemedy = (
+  result: DryRunResult,
+  { id, rbacOnRequest, grantedBy = `\`--reuse-values --set rbac.${id}=true\`` }: Action,
+): DryRunResult =>
+  result.kind === 'denied' && rbacOnRequest !== undefined
+    ? {
+        ...result,
+        message: `${result.message}; the chart grants that with ${grantedBy}`,
+      }
+    : result;
+
+/** Sends the writes of an action as a server-side dry run. */
+export const dryRunAction = async (
+  action: Action,
+  facts: ActionFacts,
+  ports: ReadPorts,
+): Promise<Fact<DryRunResult>> => {
+  const { namespace, name } = facts.target;
+  const target = { namespace, name, workload: facts.workload.ref };
+  const { request } = (facts.revert && action.withValues?.(facts.revert)) ?? action;
+  const { masking } = action;
+  const requestOf = (intent: Intent) => ({
+    ...request(intent, target, { preconditions: intent.preconditions, dryRun: true }),
+    ...(masking?.isMasked(masking.mask(intent, facts)) && { isConfidential: true }),
+  });
+  const { true: first = [], false: later = [] } = Object.groupBy(
+    action.intents(facts),
+    (intent, at) => String(at === 0 || action.isIndependent?.(intent) === true),
+  );
+  if (first.length === 0) return unknown('a request for the dry run: the action has none');
+  const result = await dryRun(ports, first.map(requestOf), later.map(requestOf));
+  return mapFact(result, (each) => withRemedy(each, action));
+};
+
+/** Sends the dry run for each pod, and returns the first result that is not an acceptance. */
+const dryRunAll = async (
+  action: Action,
+  { preview: { actFacts }, together }: GatheredPlan,
+  ports: ExecutionPorts,
+): Promise<Fact<DryRunResult>> => {
+  for (const other of together) {
+    const result = await dryRunAll(action, other, ports);
+    if (result.kind === 'unknown' || result.value.kind !== 'accepted') return result;
+  }
+  return actFacts.kind === 'unknown' ? actFacts : dryRunAction(action, actFacts.value, ports);
+};
+
+/** Admits the plan with the chosen variant, and tries the next one if the API server denies it. */
+const admitVariant = async (context: AdmissionContext, gathered: Variant): Promise<Attempt> => {
+  const { action, cluster } = context;
+  const ports = { ...context.ports, cluster };
+  const outcome = await admit(ports, changeOf(ports, action, gathered.facts), {
+    dryRun:
+      gathered.missingPermission === undefined
+        ? () => dryRunAll(action, gathered, ports)
+        : { skipped: 'because a simulation needs no permission to act' },
+    approve: 'afterRecord',
+    record: async (records): Promise<Recording<Attempt>> => {
+      if (isOutdated(gathered, records)) {
+        const changed = missing('the HealingActions of the workload: they have just changed');
+        return { result: { ...refused(gathered, changed), isOutdated: true }, isRecorded: false };
+      }
+      const result = await create(context, gathered);
+      if (result.kind !== 'recorded') return { result, isRecorded: false };
+      return { result, isRecorded: true, ...(!result.adopted && { created: result.record }) };
+    },
+  });
+  if (outcome.kind === 'passed') return outcome.result;
+  const { step, refusal, dryRun } = outcome;
+  const other = withFallback(gathered, action, dryRun);
+  if (other !== null) return admitVariant(context, other);
+  if (dryRun?.kind === 'denied' && !gathered.facts.plan.live)
+    return admitVariant(context, { ...gathered, missingPermission: dryRun.message });
+  const retryAfterMs = dryRun?.kind === 'pdbBlocked' ? dryRun.retryAfterMs : null;
+  return { ...refused(gathered, refusal, retryAfterMs), isOutdated: step === 'reserve' };
+};
+
+const attempt = async (
+  context: AdmissionContext,
+  submitted: Plan,
+  isPreliminary: boolean,
+): Promise<Attempt> => {
+  const { ports, options, action } = context;
+  const request = { plan: submitted, recordName: null, action, isPreliminary };
+  const gathered = await gather(request, ports, options);
+  const mode = lowestMode(gathered.facts);
+  if (mode === 'Observe') return { kind: 'observed', facts: gathered.facts };
+  // A plan that was made early, for an approver, is not carried out because the mode has just become Auto.
+  const needsApproval = mode === 'Approve' || (mode === 'Auto' && submitted.needsApproval === true);
+  const inMode = { live: submitted.live && isActingMode(mode), needsApproval };
+  const plan = { ...submitted, ...inMode };
+  const together = gathered.facts.together?.map((own) => ({
+    ...own,
+    plan: { ...own.plan, ...inMode },
+  }));
+  const facts = { ...gathered.facts, plan, ...(together && { together }) };
+  const { records } = gathered;
+  const open = records.kind === 'known' ? attemptFor(records.value, recordKeyOf(plan)).open : null;
+  if (open !== null) return { kind: 'recorded', record: open, adopted: true, facts };
+  return admitVariant(context, { ...gathered, facts });
+};
+
+/** Gathers, evaluates and records a plan. If another was recorded meanwhile, it starts over once: that may be its own. */
+export const admitPlan = async (context: AdmissionContext, plan: Plan): Promise<Submission> => {
+  const first = await attempt(context, plan, true);
+  const { isOutdated: _, ...result } = first.isOutdated
+    ? await attempt(context, plan, false)
+    : first;
+  return result;
+};

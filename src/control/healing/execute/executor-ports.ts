@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The executor's dependencies, injected so that the operator and tests on a virtual clock run the same code. */
+
+import type { ResourceMetrics } from '../../../analysis/windows/resource-metrics.ts';
+import type { HealingAction } from '../../../api/healing-action.ts';
+import type { Mode } from '../../../api/healing-policy.ts';
+import type { Analysis } from '../../../base/domain/analysis.ts';
+import type { Clock, UnixMs } from '../../../base/domain/clock.ts';
+import type { ApiReply, ClusterPort, Leadership } from '../../../base/domain/cluster.ts';
+import type { GroupLookup } from '../../../base/domain/group-standing.ts';
+import type { Verdict } from '../../../base/domain/verdict.ts';
+import type { ClusterState, Neighbours } from '../../../kubernetes/cache/cluster-state.ts';
+import type { BudgetLedger } from '../../change/budget-ledger.ts';
+import type { LongLists } from '../../gather/long-lists.ts';
+import type { GatheredFacts } from '../../safety/gathered-facts.ts';
+import type { GuardInput } from '../../safety/guard.ts';
+import type { Refusal } from '../../safety/guard-table.ts';
+import type { StoreOptions } from '../actions/revert/value-store.ts';
+import type { Action, ActionFacts, ObjectPreconditions } from './action.ts';
+import type { JobReader } from './gather/jobs.ts';
+
+/** Callbacks for the progress of execution; they must not block or throw. */
+export interface ExecutionObserver {
+  /** A record was created, or its phase changed. */
+  phaseChanged?(record: HealingAction, previous: string | null): void;
+  /** A write to a record was refused for a reason that needs manual intervention (RBAC, schema). */
+  writeRefused?(record: HealingAction, status: number, message: string): void;
+  /** A record has a higher epoch: this process is no longer the leader and must stop. */
+  fenced?(record: HealingAction): void;
+}
+
+/** Everything that execution uses to reach the outside. */
+export interface ExecutionPorts {
+  /** Unfenced: execution wraps it itself. */
+  readonly cluster: ClusterPort;
+  readonly analysis: Pick<Analysis, 'query'>;
+  readonly clock: Clock;
+  readonly leadership: Leadership;
+  readonly metrics: ResourceMetrics;
+  readonly ledger: BudgetLedger;
+  /** Replaces the evaluation of the guards; see `Change.evaluate`. */
+  readonly evaluate?: (action: Action, facts: GuardInput) => Refusal | null;
+  readonly observer?: ExecutionObserver;
+  /** Resolves at the next change of a pod of the workload, or when the signal aborts; never rejects. */
+  readonly podsChanged?: (workloadUid: string, signal: AbortSignal) => Promise<void>;
+  /** The same for the approvals of a namespace. */
+  readonly approvalsChanged?: (namespace: string, signal: AbortSignal) => Promise<void>;
+  /** Cached pods of the other workloads of a namespace; without it they are read from the API server. */
+  readonly neighbours?: (namespace: string) => Promise<Neighbours | null>;
+  /** Shares the results of long lists; without it every list is read again. */
+  readonly longLists?: LongLists;
+  /** Without it, only the changes that the analysis knows compete with a release. */
+  readonly changes?: Pick<ClusterState['changes'], 'of' | 'in' | 'configMapReads' | 'unknown'>;
+  /** Without it, a Job that was deleted is forgotten. */
+  readonly jobs?: JobReader;
+  /** Whether the InvariantSpec CRD is installed. Called when reading InvariantSpecs is forbidden. */
+  readonly hasInvariants?: () => Promise<boolean>;
+  /** Without it, no workload is treated as a quorum group. */
+  readonly group?: GroupLookup;
+  /** What an Incident has recorded about its release in Git. Without it, reconciliation is never suspended. */
+  readonly inGit?: (namespace: string, incident: string) => ActionFacts['inGit'];
+  /** Whether a deadlock explains the symptoms of a workload. */
+  readonly isDeadlockVictim?: (workloadUid: string) => boolean;
+}
+
+/** Settings of execution. */
+export interface ExecutionOptions extends StoreOptions {
+  readonly operatorMaxMode: Mode;
+  /** True if the receiver accepts telemetry only from authenticated senders. */
+  readonly isTelemetryAuthenticated?: boolean;
+  /** Absent: no Application is suspended. */
+  readonly argocd?: ActionFacts['argocd'];
+  /** Deadline of every write in ms: 1/5 of the lease duration. */
+  readonly writeDeadlineMs: number;
+}
+
+/** The result of submitting a plan. */
+export type Submission =
+  /** The mode is Observe: nothing was written. */
+  | { readonly kind: 'observed'; readonly facts: GatheredFacts }
+  /** No record exists, and nothing was sent except a dry run. */
+  | {
+      readonly kind: 'refused';
+      readonly verdict: Exclude<Verdict, { readonly kind: 'Pass' }>;
+      readonly facts: GatheredFacts;
+      /** Retry-After of the dry run, if the server sent one. */
+      readonly retryAfterMs: number | null;
+    }
+  /** The record exists now; hand it to `drive`. `adopted`: it existed before. */
+  | {
+      readonly kind: 'recorded';
+      readonly record: HealingAction;
+      readonly adopted: boolean;
+      readonly facts: GatheredFacts;
+    }
+  /** It is not known whether the record exists; submitting again finds out. */
+  | { readonly kind: 'inDoubt'; readonly message: string; readonly facts: GatheredFacts };
+
+/** How the drive of one record ended. */
+export type DriveEnd =
+  /** The record is terminal. */
+  | { readonly kind: 'terminal'; readonly record: HealingAction }
+  /** A newer leader owns the record: this process must never write it again. */
+  | { readonly kind: 'fenced'; readonly record: HealingAction }
+  /** Another version wrote the record for an action that this one does not have. */
+  | { readonly kind: 'foreign'; readonly record: HealingAction }
+  /** The record was deleted, or recreated by another client. */
+  | { readonly kind: 'gone'; readonly record: HealingAction }
+  /** Leadership was lost or the signal aborted; the next leader continues from the record. */
+  | { readonly kind: 'stopped'; readonly record: HealingAction };
+
+/** The result of evaluating the guards for an existing record. */
+export interface GuardDecision {
+  readonly verdict: Verdict;
+  /** The version of the first request's object that was evaluated; `null` if it was not read. */
+  readonly target: ObjectPreconditions | null;
+  /** The last moment at which an approval prevents the failure; missing or `null`: there is no estimate. */
+  readonly decideByMs?: UnixMs | null;
+  /** Response to the status write that admits the record, if one was sent. */
+  readonly admission?: ApiReply;
+}

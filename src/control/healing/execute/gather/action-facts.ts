@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { HealingAction } from '../../../../api/healing-action.ts';
+import { actionOf, type HealingPolicy } from '../../../../api/healing-policy.ts';
+import { isSure } from '../../../../base/domain/disturbance.ts';
+import { durationMs } from '../../../../base/domain/duration.ts';
+import { beganAtMs } from '../../../../base/domain/evidence.ts';
+import { type Fact, known, unknown } from '../../../../base/domain/fact.ts';
+import type { Plan, Surroundings } from '../../../../base/domain/healing.ts';
+import { changesWorkload } from '../../../../base/domain/healing.ts';
+import { summarise } from '../../../../kubernetes/objects/healing-action.ts';
+import {
+  bothFacts,
+  type ReadPorts,
+  readIfPermitted,
+  readList,
+  readObject,
+} from '../../../gather/reads.ts';
+import type { GatheredFacts } from '../../../safety/gathered-facts.ts';
+import type { Action, ActionFacts } from '../action.ts';
+import type { ExecutionPorts } from '../executor-ports.ts';
+import { attemptFor, recordKeyOf, recordName } from '../protocol/record.ts';
+import { JobReader } from './jobs.ts';
+
+/** The plan and action to gather facts for. */
+export interface GatherRequest {
+  readonly plan: Plan;
+  /** The plan's own record when it exists. */
+  readonly recordName: string | null;
+  /** The action of the plan's step; `undefined` if this version does not have it. */
+  readonly action: Action | undefined;
+  /** The parameters stored in the record; without a record they come from the policy's step. */
+  readonly params?: unknown;
+  /** The guards run again on a live list of HealingActions before anything is recorded, so a recent one will do. */
+  readonly isPreliminary?: boolean;
+}
+
+/** Returns the parameters of a plan's step; `undefined` if the policy no longer has it. */
+export const policyParamsOf = (plan: Plan, policy: HealingPolicy): unknown => {
+  const step = policy.spec.actions.find(({ name }) => name === plan.step.name);
+  return step && actionOf(step).params;
+};
+
+/** Parses the action's parameters; those of the record take precedence over the policy's. */
+const paramsOf = (
+  { plan, action, params }: GatherRequest,
+  policy: HealingPolicy,
+): Fact<unknown> => {
+  const parsed = action?.params.safeParse(params ?? policyParamsOf(plan, policy) ?? {});
+  return parsed?.success === true
+    ? known(parsed.data, 0, 'the policy')
+    : unknown(`parameters of ${plan.step.action} that this version understands`);
+};
+
+interface CommonReads
+  extends Pick<GatheredFacts, 'policy' | 'target' | 'workload' | 'peers' | 'disturbance'> {
+  readonly records: Fact<readonly HealingAction[]>;
+  readonly surroundings: Fact<Surroundings>;
+  readonly rawTarget: unknown;
+  readonly nowMs: number;
+}
+
+/** Names the plan's record: the existing one, or the one that would be created now. */
+const recordOf = (
+  { plan, recordName: own }: GatherRequest,
+  { spec, metadata }: HealingPolicy,
+  { records, nowMs }: { readonly records: readonly HealingAction[]; readonly nowMs: number },
+): ActionFacts['record'] => {
+  const key = recordKeyOf(plan);
+  const step = spec.actions.find(({ name }) => name === plan.step.name);
+  return {
+    name: own ?? recordName(metadata.name, key, attemptFor(records, key).attempt),
+    untilMs: nowMs + durationMs(step?.timeout ?? '0s'),
+    spec: records.find((each) => each.metadata.name === own)?.spec,
+  };
+};
+
+const withDependencies = async (
+  ports: ReadPorts,
+  action: Action,
+  input: Fact<ActionFacts>,
+): Promise<Fact<ActionFacts>> => {
+  if (input.kind === 'unknown' || action.dependencies === undefined) return input;
+  let all: Fact<ActionFacts> = input;
+  for (const [name, place] of Object.entries(action.dependencies(input.value))) {
+    all = bothFacts(all, await readIfPermitted(ports, place), (facts, value) => ({
+      ...facts,
+      dependencies: { ...facts.dependencies, [name]: value },
+    }));
+  }
+  return all;
+};
+
+const withJobs = async (
+  ports: ExecutionPorts,
+  action: Action,
+  input: Fact<ActionFacts>,
+): Promise<Fact<ActionFacts>> => {
+  if (input.kind === 'unknown') return input;
+  const matters = action.jobs?.(input.value);
+  if (!matters) return input;
+  const read = await (ports.jobs ?? new JobReader()).read(ports, input.value.workload.ref, matters);
+  return bothFacts(input, read, (facts, jobs) => ({ ...facts, jobs }));
+};
+
+/** Adds the objects that only this action needs. */
+export const withOwnReads = async (
+  ports: ExecutionPorts,
+  action: Action | undefined,
+  input: Fact<ActionFacts>,
+): Promise<Fact<ActionFacts>> => {
+  if (input.kind === 'unknown' || action?.reads === undefined) return input;
+  let all: Fact<ActionFacts> = input;
+  for (const [name, place] of Object.entries(action.reads(input.value.workload))) {
+    const answer: Fact<unknown> = await (place.name === undefined ? readList : readObject)(
+      ports,
+      place,
+    );
+    all = bothFacts(all, answer, (facts, value) => ({
+      ...facts,
+      read: { ...facts.read, [name]: value },
+    }));
+  }
+  return withJobs(ports, action, await withDependencies(ports, action, all));
+};
+
+const releaseOf = (
+  { target }: Plan,
+  found: GatheredFacts['disturbance'],
+): ActionFacts['release'] => {
+  const cause = found.kind === 'known' ? found.value?.suspects[0] : undefined;
+  return cause?.party.workload?.uid === target.workload.uid ? cause.release : undefined;
+};
+
+/** Combines the reads into the action's input, which is unknown if a required read is. */
+export const gatherActionFacts = (request: GatherRequest, read: CommonReads): Fact<ActionFacts> => {
+  const { policy, target, workload, peers, records, surroundings, disturbance, nowMs } = read;
+  const about = `what ${request.plan.step.action} would do`;
+  if (request.action === undefined) return unknown(`${about}: there is no such action`);
+  // Without the diagnosis a rollback would ask for approval, though its evidence may be conclusive.
+  const ofRollback = [read.disturbance].filter(() => changesWorkload(request.plan.step.action));
+  for (const fact of [target, workload, peers, policy, records, ...ofRollback]) {
+    if (fact.kind === 'unknown') return fact;
+  }
+  if (target.kind === 'unknown' || workload.kind === 'unknown') return unknown(about);
+  if (peers.kind === 'unknown' || policy.kind === 'unknown') return unknown(about);
+  if (records.kind === 'unknown') return unknown(about);
+  if (target.value === null || workload.value === null) {
+    return unknown(`${about}: the target or its workload is gone`);
+  }
+  const params = paramsOf(request, policy.value);
+  if (params.kind === 'unknown') return params;
+  const { ref } = workload.value;
+  return {
+    ...workload,
+    value: {
+      nowMs,
+      surroundings,
+      params: params.value,
+      policyParams: policyParamsOf(request.plan, policy.value),
+      isNamedTarget: policy.value.spec.targets.some(
+        ({ kind, resourceName }) => kind === ref.kind && resourceName === ref.name,
+      ),
+      target: target.value,
+      workload: workload.value,
+      peers: peers.value,
+      rawTarget: read.rawTarget,
+      container: request.plan.target.container,
+      sinceMs: beganAtMs(request.plan.diagnosis.evidence),
+      evidence: request.plan.diagnosis.evidence,
+      release: releaseOf(request.plan, read.disturbance),
+      isUnconfirmed:
+        disturbance.kind === 'known' && (disturbance.value === null || !isSure(disturbance.value)),
+      needsApproval: request.plan.needsApproval === true,
+      history: records.value.filter(({ spec }) => spec.workload.uid === ref.uid).map(summarise),
+      record: recordOf(request, policy.value, { records: records.value, nowMs }),
+    },
+  };
+};

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Reads who else uses the volume claims on which an action would start pods. */
+import type { Fact } from '../../../../base/domain/fact.ts';
+import { claimsOfPod, includesClaim } from '../../../../kubernetes/objects/claims.ts';
+import { endOfJob } from '../../../../kubernetes/objects/job-facts.ts';
+import { controllerOf, runsToCompletion } from '../../../../kubernetes/objects/pod-facts.ts';
+import { at, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { bothFacts, type ReadPorts, readList } from '../../../gather/reads.ts';
+import type { Action, ActionFacts } from '../action.ts';
+
+const ofJob = (job: unknown) => ({
+  ...endOfJob(job),
+  user: `Job ${textAt(job, 'metadata', 'name')}`,
+  isTask: true,
+  claims: claimsOfPod(at(job, 'spec', 'template')),
+});
+
+const ofPod = (pod: unknown) => {
+  const owner = controllerOf(pod);
+  const isTask = owner?.kind === 'Job' || runsToCompletion(pod);
+  if (['Succeeded', 'Failed'].includes(textAt(pod, 'status', 'phase')) || (owner && !isTask))
+    return [];
+  const user = owner ? `${owner.kind} ${owner.name}` : `pod ${textAt(pod, 'metadata', 'name')}`;
+  return { user, isTask, endMs: Infinity, isStopped: false, claims: claimsOfPod(pod) };
+};
+
+/** A Job has no pod between two attempts, and a pod may outlive its Job, so both are read. Jobs only with the permission. */
+export const withClaimUsers = async (
+  ports: ReadPorts,
+  action: Action | undefined,
+  input: Fact<ActionFacts>,
+): Promise<Fact<ActionFacts>> => {
+  if (input.kind === 'unknown') return input;
+  const wanted = action?.claims?.(input.value) ?? [];
+  if (wanted.length === 0) return input;
+  const place = { version: 'v1', namespace: input.value.workload.ref.namespace };
+  const lists = await Promise.all([
+    readList(ports, { ...place, group: 'batch', resource: 'jobs', isWhole: true }, true),
+    readList(ports, { ...place, group: '', resource: 'pods' }),
+  ]);
+  const users = bothFacts(...lists, (jobs, pods) =>
+    [...jobs.map(ofJob), ...pods.flatMap(ofPod)].flatMap(({ claims, ...user }) =>
+      claims
+        .filter(({ name, writes }) =>
+          wanted.some((own) => includesClaim(own, name) && (writes || own.writes)),
+        )
+        .map(({ name, writes }) => ({ ...user, claim: name, writes })),
+    ),
+  );
+  return bothFacts(input, users, (facts, claimUsers) => ({ ...facts, claimUsers }));
+};

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { type Fact, known, unknown } from '../../../../base/domain/fact.ts';
+import type { CorroborationSeries, Plan, PodFacts } from '../../../../base/domain/healing.ts';
+import type { GaugeQuantity } from '../../../../base/domain/telemetry.ts';
+import { MIN_POINTS, requiredSpanMs } from '../../../safety/memory-agreement.ts';
+import type { ExecutionPorts } from '../executor-ports.ts';
+
+/** The most points in one query to the analysis. */
+const MAX_POINTS = 720;
+
+/**
+ * Finds the last OOM kill of this container within the window. An older kill, or one in another pod, does not
+ * confirm the current telemetry.
+ */
+const lastOomKill = (
+  pod: PodFacts | undefined,
+  container: string,
+  range: { readonly fromMs: UnixMs; readonly toMs: UnixMs },
+): UnixMs | null => {
+  const end = pod?.containers.find(({ name }) => name === container)?.lastTermination;
+  if (end?.reason !== 'OOMKilled') return null;
+  return end.finishedAtMs >= range.fromMs && end.finishedAtMs <= range.toMs
+    ? end.finishedAtMs
+    : null;
+};
+
+/**
+ * Pairs the target's metrics.k8s.io samples with telemetry at the same times. A series that is too short is
+ * unknown rather than contradicting, because it fills again after a restart of the operator.
+ */
+export const gatherCorroboration = async (
+  plan: Plan,
+  peers: Fact<readonly PodFacts[]>,
+  ports: Pick<ExecutionPorts, 'analysis' | 'metrics' | 'clock'>,
+): Promise<Fact<CorroborationSeries>> => {
+  if (peers.kind === 'unknown') return peers;
+  const { evidence } = plan.diagnosis;
+  if (evidence.symptom !== undefined)
+    return unknown('metrics.k8s.io can confirm only memory usage');
+  const { uid } = plan.target.pod;
+  const { container } = plan.target;
+  const nowMs = ports.clock.wallMs();
+  const range = { fromMs: evidence.window.fromMs, toMs: nowMs };
+  const samples = ports.metrics.series(uid, container, range).slice(-MAX_POINTS);
+  const oomKilledAtMs = lastOomKill(
+    peers.value.find((peer) => peer.uid === uid),
+    container,
+    range,
+  );
+  const newest = samples.at(-1)?.timeMs ?? 0;
+  const spanMs = newest - (samples[0]?.timeMs ?? newest);
+  const windowMs = evidence.window.toMs - evidence.window.fromMs;
+  const isTooShort = samples.length < MIN_POINTS || spanMs < requiredSpanMs(evidence);
+  if (isTooShort && oomKilledAtMs === null) {
+    const hint = samples.length === 0 ? '; if that lasts, check that metrics-server runs' : '';
+    return unknown(
+      `metrics.k8s.io has ${samples.length} samples over ${Math.round(spanMs / 1000)} s of a window of ${Math.round(windowMs / 1000)} s${hint}`,
+    );
+  }
+  const timesMs = samples.map(({ timeMs }) => timeMs);
+  try {
+    const quantity = evidence.quantity as GaugeQuantity;
+    const query = { kind: 'interpolate', podUid: uid, container, quantity, timesMs } as const;
+    const { values } = await ports.analysis.query(query);
+    const points = samples.map(({ timeMs, bytes }, index) => ({
+      timeMs,
+      independentBytes: bytes,
+      telemetryBytes: values[index] ?? null,
+    }));
+    return known({ quantity, points, oomKilledAtMs }, nowMs, 'metrics.k8s.io and telemetry');
+  } catch (error) {
+    return unknown(
+      `telemetry at the times of the metrics.k8s.io samples: ${error instanceof Error ? error.message : 'lost'}`,
+    );
+  }
+};

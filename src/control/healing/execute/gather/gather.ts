@@ -1,0 +1,409 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Reads everything that a decision needs into one snapshot of facts. Nothing is evaluated here: a failed read
+ * becomes an unknown fact, on which the guards refuse.
+ */
+
+import type { HealingAction } from '../../../../api/healing-action.ts';
+import type { HealingPolicy } from '../../../../api/healing-policy.ts';
+import { rivalPolicies } from '../../../../api/policy-target.ts';
+import { blockingWorkloads, isLasting } from '../../../../base/domain/deadlock.ts';
+import { type Disturbance, disturbanceOf, visibleIn } from '../../../../base/domain/disturbance.ts';
+import type { WorkloadRef } from '../../../../base/domain/entity.ts';
+import { beganAtMs } from '../../../../base/domain/evidence.ts';
+import { type Fact, known, unknown } from '../../../../base/domain/fact.ts';
+import {
+  changesWorkload,
+  type Plan,
+  type RivalPolicy,
+  type WorkloadFacts,
+} from '../../../../base/domain/healing.ts';
+import type { Livelock } from '../../../../base/domain/livelock.ts';
+import { summarise } from '../../../../kubernetes/objects/healing-action.ts';
+import { parseHealingPolicy } from '../../../../kubernetes/objects/parse-kinds.ts';
+import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+import {
+  clusterPolicyAmong,
+  POLICIES,
+  readNamespace,
+  readOperatorAnnotations,
+  readPolicy,
+} from '../../../change/controls.ts';
+import { gatherClusterPolicies } from '../../../gather/cluster-policies.ts';
+import { gatherInvariantInputs } from '../../../gather/invariants.ts';
+import { listParser } from '../../../gather/list-parser.ts';
+import { type OwnedFacts, population } from '../../../gather/population.ts';
+import { bothFacts, mapFact, readAround, readObject, sharingReads } from '../../../gather/reads.ts';
+import { gatherRecords } from '../../../gather/records.ts';
+import { readPods, readSelected, readWorkload, walkOwners } from '../../../gather/workloads.ts';
+import type { GatheredFacts } from '../../../safety/gathered-facts.ts';
+import type { ActionFacts } from '../action.ts';
+import type { ExecutionOptions, ExecutionPorts } from '../executor-ports.ts';
+import { type GatherRequest, gatherActionFacts, withOwnReads } from './action-facts.ts';
+import { changesAround } from './changes.ts';
+import { withClaimUsers } from './claim-users.ts';
+import { gatherCorroboration } from './corroboration.ts';
+import { deployFacts } from './deploy.ts';
+import { type ActionPreview, previewAction, resolveAndPreview } from './preview.ts';
+import { withRevertFacts } from './revert.ts';
+import { gatherSurroundings } from './surroundings.ts';
+
+/** The snapshot, and the records in full. */
+export interface GatheredPlan {
+  readonly facts: GatheredFacts;
+  readonly records: Fact<readonly HealingAction[]>;
+  /** The action's input before it chose a variant: the reads and the policy's parameters. */
+  readonly input: Fact<ActionFacts>;
+  readonly preview: ActionPreview;
+  /** The same for each plan of `plan.together`. */
+  readonly together: readonly GatheredPlan[];
+}
+
+/** Reads the target and walks up to its workload; without a pod, the plan's workload is read. */
+const gatherTarget = async (
+  ports: ExecutionPorts,
+  plan: Plan,
+): Promise<Pick<GatheredFacts, 'target' | 'workload'> & { readonly rawTarget?: unknown }> => {
+  const { namespace, name } = plan.target.pod;
+  const place = { group: '', version: 'v1', resource: 'pods', namespace, name };
+  const raw = await readObject(ports, place);
+  if (raw.kind === 'unknown') {
+    return { target: raw, workload: unknown(`the owner of ${namespace}/${name}: ${raw.missing}`) };
+  }
+  if (raw.value === null) {
+    const workload = await readWorkload(ports, plan.target.workload);
+    if (plan.step.action !== 'revert') return { target: { ...raw, value: null }, workload };
+    // It is about no pod in particular, and its request must outlast a rollout.
+    const owned = await gatherOwned(ports, plan, workload);
+    return { target: mapFact(owned, ([first]) => first?.facts ?? null), workload };
+  }
+  const pod = observedPod(raw.value);
+  if (pod === null) {
+    const target = unknown(`${raw.source}: the object has no identity`);
+    return { target, workload: target };
+  }
+  // The pod of a revert is a caller's if its workload has none.
+  const workload = await (plan.step.action === 'revert'
+    ? readWorkload(ports, plan.target.workload)
+    : walkOwners(ports, pod));
+  return { target: { ...raw, value: pod.facts }, workload, rawTarget: raw.value };
+};
+
+/** Reads the pods of the target's workload, the target's owner among them. */
+const gatherOwned = async (
+  ports: ExecutionPorts,
+  plan: Plan,
+  workload: Fact<WorkloadFacts | null>,
+): Promise<Fact<readonly OwnedFacts[]>> => {
+  if (workload.kind === 'unknown') return workload;
+  const { namespace, uid } = plan.target.workload;
+  const pods = await readPods(ports, namespace, workload.value?.podLabels);
+  return mapFact(pods, ({ pods: all }) => all.filter(({ workloadUid }) => workloadUid === uid));
+};
+
+/**
+ * Reads the pods of all workloads that the policy selects. Those of other workloads may come from a cache that is
+ * known to be only seconds old, because listing a namespace of ten thousand pods takes longer than that.
+ */
+const gatherSelected = async (
+  ports: ExecutionPorts,
+  { namespace, uid }: Pick<WorkloadRef, 'namespace' | 'uid'>,
+  reads: {
+    readonly selected: readonly WorkloadFacts[];
+    readonly owned: Fact<readonly OwnedFacts[]>;
+  },
+): Promise<Fact<readonly OwnedFacts[]>> => {
+  const { selected, owned } = reads;
+  const others = selected.map(({ ref }) => ref.uid).filter((each) => each !== uid);
+  if (others.length === 0 || owned.kind === 'unknown') return owned;
+  const neighbours = (await ports.neighbours?.(namespace)) ?? null;
+  if (neighbours === null) return mapFact(await readPods(ports, namespace), ({ pods }) => pods);
+  const around = others.flatMap((workloadUid) =>
+    neighbours.podsOf(workloadUid).map((pod) => ({ ...pod, workloadUid })),
+  );
+  const seen = known(around, neighbours.observedAtMs, `watch pods in ${namespace}`);
+  return bothFacts(owned, seen, (own, all) => [...own, ...all]);
+};
+
+/** A bad release or a deadlock takes down its own pods and those of its callers. That is no storm to wait out. */
+const isFixedByPlan = (
+  { step, target, diagnosis }: Plan,
+  disturbance: GatheredFacts['disturbance'],
+  { ref }: WorkloadFacts,
+): boolean => {
+  const { deadlock } = diagnosis.evidence;
+  if (isLasting(deadlock))
+    return [...blockingWorkloads(deadlock), ...deadlock.witnesses].includes(ref.uid);
+  if (!changesWorkload(step.action) || disturbance.kind === 'unknown') return false;
+  const victims = disturbance.value?.victims ?? [];
+  return (
+    ref.uid === target.workload.uid || victims.some(({ party }) => party.workload?.uid === ref.uid)
+  );
+};
+
+/** Counts the replicas of all workloads that the policy selects, usually just one. */
+const gatherPopulation = async (
+  ports: ExecutionPorts,
+  plan: Plan,
+  reads: {
+    readonly selected: Fact<readonly WorkloadFacts[]>;
+    readonly disturbance: GatheredFacts['disturbance'];
+    readonly records: Fact<readonly HealingAction[]>;
+    readonly owned: Fact<readonly OwnedFacts[]>;
+  },
+): Promise<GatheredFacts['population']> => {
+  const { selected, records, owned } = reads;
+  if (selected.kind === 'unknown') return selected;
+  const reading = { selected: selected.value, owned };
+  const pods = await gatherSelected(ports, plan.target.workload, reading);
+  const disturbed = bothFacts(selected, records, (all, known) => ({ all, known }));
+  return bothFacts(pods, disturbed, (each, { all, known: recorded }) =>
+    population(
+      all.filter((one) => !isFixedByPlan(plan, reads.disturbance, one)),
+      each,
+      recorded,
+      ports.clock.wallMs(),
+    ),
+  );
+};
+
+const parsePolicies = listParser(parseHealingPolicy);
+
+/** Lists the policies of the namespace, except invalid ones, which never act. */
+const gatherPolicies = async (
+  ports: ExecutionPorts,
+  namespace: string,
+): Promise<Fact<readonly HealingPolicy[]>> =>
+  mapFact(await readAround(ports, { ...POLICIES, namespace }), (items) =>
+    parsePolicies(ports, items).filter((policy) => policy !== null),
+  );
+
+/** Lists other policies that target the workload and may act on it. */
+const gatherRivals = async (
+  policiesRead: Promise<Fact<readonly HealingPolicy[]>>,
+  plan: Plan,
+  workload: Fact<WorkloadFacts | null>,
+): Promise<Fact<readonly RivalPolicy[]>> =>
+  bothFacts(await policiesRead, workload, (policies, facts) => {
+    const rivals = rivalPolicies(policies, plan.policyUid, facts === null ? [] : [facts]);
+    return rivals.map(({ metadata: { name, uid }, spec: { priority } }) => ({
+      name,
+      uid,
+      priority,
+    }));
+  });
+
+/**
+ * The walk from the pod nearly always ends at the plan's workload. Reading that and its pods meanwhile halves the round
+ * trips; the walk still decides which replies are used.
+ */
+const startOwnerReads = (ports: ExecutionPorts, plan: Plan): ExecutionPorts => {
+  const shared = sharingReads(ports);
+  const read = async (): Promise<void> => {
+    const workload = await readWorkload(shared, plan.target.workload);
+    if (workload.kind === 'known' && workload.value !== null)
+      await gatherOwned(shared, plan, workload);
+  };
+  read().catch(() => undefined);
+  return shared;
+};
+
+/** Finds the disturbance in the latest diagnosis that the plan's failure belongs to. */
+const gatherDisturbance = async (
+  { analysis, clock }: Pick<ExecutionPorts, 'analysis' | 'clock'>,
+  { target, diagnosis }: Plan,
+): Promise<Fact<Disturbance | null>> => {
+  const nowMs = clock.wallMs();
+  try {
+    const { disturbances } = await analysis.query({ kind: 'disturbances', nowMs });
+    const found = disturbanceOf(disturbances, target.workload.uid, beganAtMs(diagnosis.evidence));
+    return known(found && visibleIn(target.workload.namespace, found), nowMs, 'the diagnosis');
+  } catch (error) {
+    return unknown(`the diagnosis: ${error instanceof Error ? error.message : 'lost'}`);
+  }
+};
+
+/** Finds the livelocks of the plan's workload, whichever policy's trigger sees them. */
+const gatherLivelocks = async (
+  { analysis, clock }: Pick<ExecutionPorts, 'analysis' | 'clock'>,
+  { target: { workload } }: Plan,
+): Promise<Fact<readonly Livelock[]>> => {
+  try {
+    const { livelocks } = await analysis.query({
+      kind: 'livelocks',
+      namespace: workload.namespace,
+    });
+    const own = livelocks.filter(({ workloadUid }) => workloadUid === workload.uid);
+    return known(own, clock.wallMs(), 'the analysis');
+  } catch (error) {
+    return unknown(`the livelocks: ${error instanceof Error ? error.message : 'lost'}`);
+  }
+};
+
+/** Runs independent reads concurrently. */
+const readAll = async (
+  { plan, isPreliminary }: GatherRequest,
+  ports: ExecutionPorts,
+  options: ExecutionOptions,
+) => {
+  const disturbanceRead = gatherDisturbance(ports, plan);
+  const shared = startOwnerReads(ports, plan);
+  const { namespace } = plan.target.pod;
+  const namespaceRead = readNamespace(ports, namespace);
+  // Namespaced and cluster policies never compete: the namespaced ones take precedence.
+  const { ofCluster = false, policyName } = plan.diagnosis.evidence.trigger;
+  const identity = { namespace, name: policyName, uid: plan.policyUid };
+  const policiesRead = ofCluster
+    ? gatherClusterPolicies(ports, namespaceRead, options.operatorNamespace)
+    : gatherPolicies(ports, namespace);
+  const policyRead = ofCluster
+    ? policiesRead.then((policies) => clusterPolicyAmong(policies, identity))
+    : readPolicy(ports, identity);
+  const selectedRead = policyRead.then((fact) =>
+    fact.kind === 'unknown' ? fact : readSelected(shared, fact.value),
+  );
+  const targetRead = gatherTarget(shared, plan);
+  const recordsRead = gatherRecords(ports, namespace, isPreliminary ? 'readRecent' : 'readLive');
+  const ownedRead = targetRead.then(({ workload }) => gatherOwned(shared, plan, workload));
+  const [
+    policy,
+    namespaceFacts,
+    { target, workload, rawTarget },
+    owned,
+    counted,
+    records,
+    rivals,
+    surroundings,
+    invariantInputs,
+    operatorAnnotations,
+  ] = await Promise.all([
+    policyRead,
+    namespaceRead,
+    targetRead,
+    ownedRead,
+    Promise.all([selectedRead, recordsRead, ownedRead, disturbanceRead]).then(
+      ([selected, recordsFact, ownedFact, disturbance]) =>
+        gatherPopulation(ports, plan, {
+          disturbance,
+          selected,
+          records: recordsFact,
+          owned: ownedFact,
+        }),
+    ),
+    recordsRead,
+    targetRead.then((read) => gatherRivals(policiesRead, plan, read.workload)),
+    targetRead.then((read) =>
+      read.target.kind === 'known' && read.target.value !== null
+        ? gatherSurroundings(ports, read.target.value)
+        : unknown('the objects that select the pod: the pod was not found'),
+    ),
+    gatherInvariantInputs(ports, namespace, {
+      podUid: plan.target.pod.uid,
+      workload: targetRead.then((read) => read.workload),
+      owned: ownedRead,
+    }),
+    readOperatorAnnotations(ports, options.operatorNamespace),
+  ]);
+  const peers = mapFact(owned, (all) => all.map(({ facts }) => facts));
+  return {
+    policy,
+    target,
+    rawTarget,
+    workload,
+    peers,
+    records,
+    surroundings,
+    namespace: namespaceFacts,
+    population: counted,
+    rivals,
+    invariantInputs,
+    operatorAnnotations,
+    corroboration: await gatherCorroboration(plan, peers, ports),
+    disturbance: await disturbanceRead,
+    livelocks: await gatherLivelocks(ports, plan),
+  };
+};
+
+const gatherOne = async (
+  request: GatherRequest,
+  together: readonly GatheredPlan[],
+  ports: ExecutionPorts,
+  options: ExecutionOptions,
+): Promise<GatheredPlan> => {
+  const { plan, recordName, action } = request;
+  const { rawTarget, surroundings, records, ...read } = await readAll(request, ports, options);
+  const nowMs = ports.clock.wallMs();
+  const common = gatherActionFacts(request, { ...read, rawTarget, surroundings, records, nowMs });
+  const more = {
+    argocd: options.argocd,
+    // The group that the guard `quorum` sees. Without that fact, the guard does not pass.
+    isQuorumGroup:
+      (read.invariantInputs.kind === 'known'
+        ? read.invariantInputs.value.group
+        : ports.group?.(plan.target.workload.uid)) !== undefined,
+    inGit: ports.inGit?.(plan.target.workload.namespace, plan.incident),
+    deploy: deployFacts(ports, plan),
+    isTelemetryAuthenticated: options.isTelemetryAuthenticated === true,
+    together: together.flatMap(({ input }) => (input.kind === 'known' ? [input.value.target] : [])),
+  };
+  const own = await withOwnReads(
+    ports,
+    action,
+    mapFact(
+      action?.withValues ? await withRevertFacts(ports, options, request, common) : common,
+      (facts) => ({
+        ...facts,
+        configMapReads: ports.changes?.configMapReads(facts.workload.ref),
+        ...more,
+        changes: changesAround(ports.changes, facts),
+      }),
+    ),
+  );
+  const input = await withClaimUsers(ports, action, own);
+  // An existing record fixes the variant, so it is not chosen again.
+  const choose = request.params === undefined ? resolveAndPreview : previewAction;
+  const preview = choose(action, input);
+  const facts: GatheredFacts = {
+    nowMs,
+    plan,
+    recordName,
+    ...read,
+    operatorNamespace: options.operatorNamespace,
+    operatorMaxMode: options.operatorMaxMode,
+    leadership: known(
+      { mayWrite: ports.leadership.mayWrite(plan.target.pod.namespace) },
+      nowMs,
+      'lease',
+    ),
+    records: mapFact(records, (all) => all.map(summarise)),
+    charges: ports.ledger.charges(plan.target.pod.namespace),
+    ...(ports.isDeadlockVictim?.(plan.target.workload.uid) && { isDeadlockVictim: true }),
+    predicted: preview.predicted,
+    objection: preview.objection,
+    ...(action?.approvalReason !== undefined && {
+      approvalReason: mapFact(input, (value) => action.approvalReason?.(value) ?? null),
+    }),
+    ...(plan.together !== undefined && { together: together.map((each) => each.facts) }),
+  };
+  return { facts, records, input, preview, together };
+};
+
+/**
+ * Reads everything that the guards may look at. Never rejects; `nowMs` is taken after the reads,
+ * so that no fact looks younger than it is.
+ */
+export const gather = async (
+  request: GatherRequest,
+  ports: ExecutionPorts,
+  options: ExecutionOptions,
+): Promise<GatheredPlan> => {
+  const { plan, recordName, action } = request;
+  const { together: others = [], ...first } = plan;
+  const together = await Promise.all(
+    others.map((other) => {
+      const own = { ...other, together: [first, ...others.filter((each) => each !== other)] };
+      return gatherOne({ plan: own, recordName, action }, [], ports, options);
+    }),
+  );
+  return gatherOne(request, together, ports, options);
+};

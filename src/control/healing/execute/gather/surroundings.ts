@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+import { type Fact, known } from '../../../../base/domain/fact.ts';
+import type { PodFacts, Surroundings } from '../../../../base/domain/healing.ts';
+import { listAt } from '../../../../kubernetes/objects/raw-json.ts';
+import {
+  selectingBudget,
+  selectingNetworkPolicy,
+  selectingService,
+} from '../../../../kubernetes/objects/selecting-facts.ts';
+import { type Place, type ReadPorts, readAround, readObject } from '../../../gather/reads.ts';
+
+const COLLECTIONS = [
+  { place: { group: '', version: 'v1', resource: 'services' }, read: selectingService },
+  {
+    place: { group: 'networking.k8s.io', version: 'v1', resource: 'networkpolicies' },
+    read: selectingNetworkPolicy,
+  },
+  {
+    place: { group: 'policy', version: 'v1', resource: 'poddisruptionbudgets' },
+    read: selectingBudget,
+  },
+] as const;
+
+/** Reads what selects pods in the namespace of a pod, and the pod's volume claims. */
+export const gatherSurroundings = async (
+  ports: ReadPorts,
+  { namespace, claims }: PodFacts,
+): Promise<Fact<Surroundings>> => {
+  const claimPlace = (name: string): Place => ({
+    group: '',
+    version: 'v1',
+    resource: 'persistentvolumeclaims',
+    namespace,
+    name,
+  });
+  const [lists, volumes] = await Promise.all([
+    Promise.all(COLLECTIONS.map(({ place }) => readAround(ports, { ...place, namespace }))),
+    Promise.all(claims.map((name) => readObject(ports, claimPlace(name)))),
+  ]);
+  for (const fact of [...lists, ...volumes]) if (fact.kind === 'unknown') return fact;
+  const selecting = COLLECTIONS.flatMap(({ read }, index) => {
+    const list = lists[index];
+    return list?.kind === 'known' ? list.value.map(read).filter((each) => each !== null) : [];
+  });
+  const modes = claims.map((name, index) => {
+    const volume = volumes[index];
+    const object = volume?.kind === 'known' ? volume.value : null;
+    return [name, listAt(object, 'spec', 'accessModes').map(String)] as const;
+  });
+  return known(
+    { selecting, claims: Object.fromEntries(modes) },
+    ports.clock.wallMs(),
+    `the objects that select pods in ${namespace}`,
+  );
+};

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { MonoMs } from '../../../base/domain/clock.ts';
+import type { Task } from '../../../base/domain/tasks.ts';
+import { isOpen } from '../../../kubernetes/objects/healing-action.ts';
+import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
+import type { HealingPorts } from '../ports.ts';
+
+/** Time for the watches to show a new HealingAction, and between two recovery attempts. */
+const GRACE_MS = 30_000;
+
+/**
+ * Recovers pods that were detached from their ReplicaSet but belong to no open HealingAction. That happens when the
+ * HealingAction is deleted, or the operator is uninstalled, in the middle of a restart.
+ */
+export class OrphanedPods {
+  readonly #ports: HealingPorts;
+  /** When each pod is checked next, by uid. */
+  readonly #dueAtMs = new Map<string, MonoMs>();
+
+  constructor(ports: HealingPorts) {
+    this.#ports = ports;
+  }
+
+  /** Lists one task for each orphaned pod. */
+  tasks(): readonly Task[] {
+    const { state } = this.#ports;
+    const known = new Set(
+      state
+        .actions()
+        .filter(isOpen)
+        .map(({ spec }) => spec.target.uid),
+    );
+    const orphans = state.releasedPods().filter(({ facts }) => !known.has(facts.uid));
+    this.#retain(orphans);
+    return orphans.map((pod) => ({
+      namespace: pod.facts.namespace,
+      run: () => this.#recover(pod),
+    }));
+  }
+
+  async #recover(pod: ObservedPod): Promise<void> {
+    const { clock, execution, log } = this.#ports;
+    const { uid, namespace, name } = pod.facts;
+    const nowMs = clock.monoMs();
+    const dueAtMs = this.#dueAtMs.get(uid) ?? nowMs + GRACE_MS;
+    this.#dueAtMs.set(uid, nowMs < dueAtMs ? dueAtMs : nowMs + GRACE_MS);
+    if (nowMs < dueAtMs) return;
+    const done = await execution.recover(pod);
+    log.warn('a pod is detached from its ReplicaSet and has no open HealingAction', {
+      entity: `${namespace}/${name}`,
+      reason: done ?? 'waiting',
+    });
+  }
+
+  #retain(orphans: readonly ObservedPod[]): void {
+    const uids = new Set(orphans.map(({ facts }) => facts.uid));
+    for (const uid of this.#dueAtMs.keys()) if (!uids.has(uid)) this.#dueAtMs.delete(uid);
+  }
+}

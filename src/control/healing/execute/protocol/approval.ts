@@ -1,0 +1,255 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The part of the protocol that waits for approval. Nothing is changed or reserved meanwhile, so an approved
+ * record is evaluated again as if it were new. An approval stays valid until the deadline while refusals are
+ * transient, such as a cooldown; any other refusal ends the record.
+ */
+
+import type { HealingAction } from '../../../../api/healing-action.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { durationMs } from '../../../../base/domain/duration.ts';
+import type { BlockReason, Verdict } from '../../../../base/domain/verdict.ts';
+import { pluginCommand, requestOf } from '../../../../kubernetes/objects/approval-request.ts';
+import {
+  actedOn,
+  actionIdOf,
+  isDoubtedRestart,
+} from '../../../../kubernetes/objects/healing-action.ts';
+import type { ApprovalDecision } from '../../../change/approval/decision.ts';
+import { type ApprovalState, approvalState } from '../../../change/approval/state.ts';
+import type { GuardDecision } from '../executor-ports.ts';
+import { block } from './effect.ts';
+import {
+  type ClockReading,
+  finish,
+  iso,
+  type ProtocolState,
+  type ProtocolTransition,
+  since,
+  waitFor,
+  writeStatus,
+} from './state.ts';
+
+/** Time between two evaluations in ms; a new approval triggers one earlier. */
+const POLL_EVERY_MS = 60_000;
+/** The same once it is approved, or while something must be installed before approval is possible. */
+const RETRY_EVERY_MS = 10_000;
+/** Minimum time between two reads of the approvals, in ms. */
+const MIN_POLL_INTERVAL_MS = 1_000;
+
+/** Refusals that go away by themselves; every other one ends the wait. */
+const TRANSIENT_REASONS: ReadonlySet<BlockReason> = new Set<BlockReason>([
+  'NotLeader',
+  'OutsideWindow',
+  'StaleData',
+  'NotCorroborated',
+  'StormActive',
+  'MinHealthy',
+  'BreakerOpen',
+  'Cooldown',
+  'BudgetExhausted',
+  'TargetBusy',
+  'PDBBlocked',
+  'FactMissing',
+]);
+
+/** A leak outlasts these too, and ending its request would only make another. */
+const TRANSIENT_FOR_LEAKS: ReadonlySet<BlockReason> = new Set<BlockReason>([
+  'WarmingUp',
+  'Inhibited',
+  'InvariantViolated',
+  'InvariantUnknown',
+]);
+
+/** A stored time is corrected when it is off by this share of the time left, and not more often than this. */
+const CORRECTION = { share: 0.1, leastMs: 15_000, everyMs: 30_000 } as const;
+
+const isTransient = ({ spec }: HealingAction, reason: BlockReason): boolean =>
+  TRANSIENT_REASONS.has(reason) ||
+  (spec.cause.type === 'MemoryLeak' && TRANSIENT_FOR_LEAKS.has(reason));
+
+/** By when to decide, or until when the approved action is blocked. */
+type WaitTimes = Readonly<Record<'decideByMs' | 'blockedUntilMs', UnixMs | null>>;
+
+type WaitInput = GuardDecision & { readonly answer: ApprovalDecision };
+
+const timeoutMs = ({ spec }: HealingAction): number => durationMs(spec.limits.approval ?? '0s');
+
+const deadlineOf = (record: HealingAction): string =>
+  iso(Date.parse(record.metadata.creationTimestamp) + timeoutMs(record));
+
+const approvalPrompt = (record: HealingAction): string =>
+  `${record.spec.approvalReason?.concat('; ') ?? ''}to approve ${actionIdOf(record)} of ${actedOn(record).name}: ${pluginCommand(requestOf('healingaction', record))}`;
+
+const leftMs = (state: ProtocolState, now: ClockReading): number =>
+  timeoutMs(state.record) - since(state, state.record.metadata.creationTimestamp, now);
+
+/** Evidence that removes a doubt usually comes within this time, such as the telemetry that a new leader lacked. */
+const EARLY_MS = 300_000;
+
+const mayBecomeAutomatic = (state: ProtocolState, now: ClockReading): boolean => {
+  const { spec, metadata } = state.record;
+  const isEarly = since(state, metadata.creationTimestamp, now) < EARLY_MS;
+  return isDoubtedRestart(state.record) || (spec.approvalReason !== undefined && isEarly);
+};
+
+const stateOf = (
+  state: ProtocolState,
+  answer: ApprovalDecision | null,
+  now: ClockReading,
+): ApprovalState => approvalState({ lifetime: 'once', isOverdue: leftMs(state, now) <= 0 }, answer);
+
+const expire = (state: ProtocolState, now: ClockReading): ProtocolTransition => {
+  const message = `expired at ${deadlineOf(state.record)}: ${state.missing ?? 'no approval was given'}`;
+  return finish(state, { phase: 'Expired', reason: 'NotApproved', message }, now);
+};
+
+/** Reads the approvals, unless the deadline has passed. For a new record it only checks that it can be approved. */
+export const awaitApproval = (state: ProtocolState, now: ClockReading): ProtocolTransition => {
+  if (stateOf(state, null, now).kind === 'overdue') return expire(state, now);
+  const restMs =
+    state.approvalsReadAtMs === null
+      ? 0
+      : state.approvalsReadAtMs + MIN_POLL_INTERVAL_MS - now.monoMs;
+  if (restMs > 0) return waitFor(state, restMs, 'time');
+  return {
+    state: { ...state, approvalsReadAtMs: now.monoMs, awaiting: { for: 'approvals' } },
+    request: { kind: 'readApprovalDecision' },
+  };
+};
+
+/**
+ * Handles the approvals that were read. Unless the record is rejected or expired, the guards run again. If it is
+ * approved and they pass, it is admitted in the same turn, so that two records approved at once cannot use the
+ * same budget.
+ */
+export const onApprovalsRead = (
+  state: ProtocolState,
+  answer: ApprovalDecision,
+  now: ClockReading,
+): ProtocolTransition => {
+  const { record } = state;
+  const deadline = deadlineOf(record);
+  const deciding = { ...state, awaiting: { for: 'approvalDecision', answer } } as const;
+  const next = stateOf(state, answer, now);
+  if (next.kind === 'overdue') return expire(state, now);
+  if (next.kind === 'pending') return { state: deciding, request: { kind: 'decide' } };
+  const { name, approver, reason } = next;
+  const approval = { deadline, name, approver };
+  if (next.kind === 'rejected') {
+    const message = `rejected by ${approver}${reason === '' ? '' : `: ${reason}`}`;
+    return finish(state, { phase: 'Rejected', reason: 'Rejected', message }, now, { approval });
+  }
+  const write = writeStatus(state, now, {
+    phase: 'Admitted',
+    admittedAt: iso(now.wallMs),
+    approval,
+  });
+  const admission = write.request.kind === 'kube' ? { admission: write.request.request } : {};
+  return {
+    state: { ...write.state, awaiting: deciding.awaiting },
+    request: { kind: 'decide', ...admission },
+  };
+};
+
+const missingIn = (verdict: Verdict): string => {
+  if (verdict.kind === 'Pass') return 'the HealingAction could not be updated';
+  return verdict.kind === 'Refuse' ? verdict.message : verdict.missing;
+};
+
+const messageFor = (record: HealingAction, answer: ApprovalDecision, verdict: Verdict): string => {
+  if (answer.kind === 'approved') {
+    return `approved by ${answer.approver}, waiting: ${missingIn(verdict)}`;
+  }
+  if (answer.kind === 'rejected' || answer.problem === '') return approvalPrompt(record);
+  return answer.canBeApproved ? `${answer.problem}; ${approvalPrompt(record)}` : answer.problem;
+};
+
+/** A message in which only numbers changed is not written again, to spare etcd. */
+const isAlreadyReported = (record: HealingAction, message: string): boolean =>
+  record.status?.message?.replaceAll(/\d+/g, '') === message.replaceAll(/\d+/g, '');
+
+const isOff = (stored: string | undefined, ms: UnixMs | null, now: ClockReading): boolean => {
+  if (stored === undefined || ms === null) return (stored === undefined) !== (ms === null);
+  const toleranceMs = Math.max(CORRECTION.leastMs, CORRECTION.share * (ms - now.wallMs));
+  return Math.abs(Date.parse(stored) - ms) > toleranceMs;
+};
+
+const timesOf = (
+  { record }: ProtocolState,
+  { answer, verdict, decideByMs = null }: WaitInput,
+  now: ClockReading,
+): WaitTimes => {
+  if (answer.kind === 'approved') {
+    const againInMs = verdict.kind === 'Refuse' ? verdict.againInMs : undefined;
+    return {
+      decideByMs: null,
+      blockedUntilMs: againInMs === undefined ? null : now.wallMs + againInMs,
+    };
+  }
+  const isBeforeExpiry = decideByMs !== null && decideByMs < Date.parse(deadlineOf(record));
+  return { decideByMs: isBeforeExpiry ? decideByMs : null, blockedUntilMs: null };
+};
+
+const needsCorrection = (
+  { record: { status }, waitReportedAtMs }: ProtocolState,
+  { decideByMs, blockedUntilMs }: WaitTimes,
+  now: ClockReading,
+): boolean =>
+  (waitReportedAtMs === null || now.monoMs - waitReportedAtMs >= CORRECTION.everyMs) &&
+  (isOff(status?.decideBy, decideByMs, now) ||
+    isOff(status?.approval?.blockedUntil, blockedUntilMs, now));
+
+const reportWait = (
+  state: ProtocolState,
+  report: WaitTimes & {
+    readonly message: string;
+    readonly problem: string;
+    readonly leaderToMove: string | undefined;
+    readonly approvedBy: string | undefined;
+  },
+  now: ClockReading,
+): ProtocolTransition => {
+  const { message, problem, leaderToMove, approvedBy, decideByMs, blockedUntilMs } = report;
+  const approval = {
+    deadline: deadlineOf(state.record),
+    ...(problem !== '' && { problem: problem.slice(0, 2048) }),
+    ...(leaderToMove && { leaderToMove }),
+    ...(approvedBy && { approvedBy }),
+    ...(blockedUntilMs !== null && { blockedUntil: iso(blockedUntilMs) }),
+  };
+  return writeStatus({ ...state, waitReportedAtMs: now.monoMs }, now, {
+    phase: 'AwaitingApproval',
+    approval,
+    message,
+    ...(decideByMs !== null && { decideBy: iso(decideByMs) }),
+  });
+};
+
+/** Keeps waiting and reports why, or ends the record if the refusal is permanent. */
+export const keepAwaiting = (
+  state: ProtocolState,
+  input: WaitInput,
+  now: ClockReading,
+): ProtocolTransition => {
+  const { record } = state;
+  const { answer, verdict } = input;
+  if (verdict.kind === 'Refuse' && !isTransient(record, verdict.reason))
+    return block(state, verdict, now);
+  const message = messageFor(record, answer, verdict);
+  const next = { ...state, missing: answer.kind === 'approved' ? message : null };
+  const isApproved = answer.kind === 'approved';
+  const leaderToMove = isApproved && verdict.kind === 'Refuse' ? verdict.leaderToMove : undefined;
+  // Once for each message: a CRD that was not upgraded drops the field.
+  const isLeaderNew =
+    leaderToMove !== record.status?.approval?.leaderToMove && state.missing !== message;
+  const times = timesOf(state, input, now);
+  if (!isAlreadyReported(record, message) || isLeaderNew || needsCorrection(state, times, now)) {
+    const problem = answer.kind === 'nothing' ? answer.problem : message;
+    const approvedBy = isApproved ? answer.approver : undefined;
+    return reportWait(next, { ...times, message, problem, leaderToMove, approvedBy }, now);
+  }
+  const isAsking = answer.kind === 'nothing' && answer.canBeApproved;
+  const everyMs = isAsking && !mayBecomeAutomatic(state, now) ? POLL_EVERY_MS : RETRY_EVERY_MS;
+  return waitFor(next, Math.min(everyMs, leftMs(state, now)), 'approvals');
+};

@@ -1,0 +1,246 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Performs the protocol's requests and feeds the replies back. It has no state that must survive a crash: that is
+ * all in the record.
+ */
+import type { HealingAction } from '../../../../api/healing-action.ts';
+import type { Analysis, AnalysisAnswer, AnalysisQuery } from '../../../../base/domain/analysis.ts';
+import type { Clock, MonoMs } from '../../../../base/domain/clock.ts';
+import type {
+  ApiReply,
+  ApiRequest,
+  ClusterPort,
+  Leadership,
+} from '../../../../base/domain/cluster.ts';
+import type { Fact } from '../../../../base/domain/fact.ts';
+import { phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
+import type { ApprovalDecision } from '../../../change/approval/decision.ts';
+import type { SeenWorkload } from '../../../gather/workloads.ts';
+import { observeWorkload, readWorkload } from '../../../gather/workloads.ts';
+import type { Action } from '../action.ts';
+import type {
+  DriveEnd,
+  ExecutionObserver,
+  ExecutionPorts,
+  GuardDecision,
+} from '../executor-ports.ts';
+import { begin, step } from './protocol.ts';
+import type {
+  ClockReading,
+  ProtocolReply,
+  ProtocolRequest,
+  ProtocolState,
+  ProtocolTransition,
+  WakeOn,
+} from './state.ts';
+
+/** What one drive needs. */
+export interface DriverPorts {
+  /** Fenced for {@link DriverPorts.epoch}. */
+  readonly cluster: ClusterPort;
+  readonly analysis: Pick<Analysis, 'query'>;
+  readonly clock: Clock;
+  readonly leadership: Leadership;
+  readonly epoch: number;
+  /** The record's action. */
+  readonly action: Action;
+  /** Gathers the facts and evaluates the guards again; never rejects. */
+  readonly decide: (record: HealingAction, admission?: ApiRequest) => Promise<GuardDecision>;
+  /** Reads the approvals of the record; never rejects. */
+  readonly readApprovalDecision: (record: HealingAction) => Promise<ApprovalDecision>;
+  readonly podsChanged?: ExecutionPorts['podsChanged'] | undefined;
+  readonly approvalsChanged?: ExecutionPorts['approvalsChanged'] | undefined;
+  readonly observer?: ExecutionObserver | undefined;
+}
+
+/** Minimum time between two observations in ms, however often pods change. */
+const MIN_OBSERVE_INTERVAL_MS = 250;
+/** Pods are listed again after this many ms even without a watch event, in case the watch has stalled. */
+const RELIST_MS = 30_000;
+
+interface CachedObservation {
+  readonly atMs: MonoMs;
+  /** True if a change was reported since, or if there is no watch. */
+  isStale: boolean;
+  seen?: Fact<SeenWorkload>;
+}
+
+const workloadOf = ({ spec, metadata }: HealingAction) => ({
+  ...spec.workload,
+  namespace: metadata.namespace,
+});
+
+/** Subscribes to changes before each read, so that a change during the read still ends the next wait. */
+class ChangeListener {
+  readonly #ports: DriverPorts;
+  readonly #signal: AbortSignal;
+  #over = new AbortController();
+  #changed: Promise<void> | null = null;
+  #observation: CachedObservation = { atMs: 0, isStale: true };
+
+  constructor(ports: DriverPorts, signal: AbortSignal) {
+    this.#ports = ports;
+    this.#signal = signal;
+  }
+
+  /** Renews the subscription; call it before a read. */
+  listen({ metadata, spec }: HealingAction, resource: 'pods' | 'approvals'): void {
+    this.close();
+    this.#over = new AbortController();
+    const { podsChanged, approvalsChanged } = this.#ports;
+    const changed = resource === 'pods' ? podsChanged : approvalsChanged;
+    const signal = AbortSignal.any([this.#signal, this.#over.signal]);
+    const scope = resource === 'pods' ? spec.workload.uid : metadata.namespace;
+    this.#changed = changed?.(scope, signal) ?? null;
+  }
+
+  /** Reads the workload and its pods. */
+  async observe(record: HealingAction): Promise<ProtocolReply> {
+    this.listen(record, 'pods');
+    const observation: CachedObservation = {
+      atMs: this.#ports.clock.monoMs(),
+      isStale: this.#changed === null,
+    };
+    this.#observation = observation;
+    void this.#changed?.then(() => {
+      observation.isStale = true;
+    });
+    observation.seen = await observeWorkload(this.#ports, workloadOf(record));
+    return { kind: 'observation', seen: observation.seen };
+  }
+
+  /** Returns the last observation; `null` if the workload or its pods may have changed since. */
+  async cached(record: HealingAction): Promise<ProtocolReply | null> {
+    const { seen, atMs, isStale } = this.#observation;
+    if (isStale || seen?.kind !== 'known' || this.#ports.clock.monoMs() - atMs >= RELIST_MS)
+      return null;
+    const now = await readWorkload(this.#ports, workloadOf(record));
+    const isSame =
+      now.kind === 'known' && now.value?.resourceVersion === seen.value.workload?.resourceVersion;
+    return isSame ? { kind: 'observation', seen } : null;
+  }
+
+  /** Sleeps for a time, or until what was last read changes. */
+  async sleep(ms: number, wake: WakeOn): Promise<void> {
+    const { clock } = this.#ports;
+    if (wake === 'time' || this.#changed === null) return clock.sleep(ms, this.#signal);
+    await clock.sleep(Math.min(ms, MIN_OBSERVE_INTERVAL_MS), this.#signal);
+    const over = new AbortController();
+    const rest = clock.sleep(
+      ms - MIN_OBSERVE_INTERVAL_MS,
+      AbortSignal.any([this.#signal, over.signal]),
+    );
+    await Promise.race([rest, this.#changed]);
+    over.abort('over');
+  }
+
+  close(): void {
+    this.#over.abort('over');
+  }
+}
+
+const query = async (
+  ports: DriverPorts,
+  request: AnalysisQuery,
+): Promise<AnalysisAnswer | null> => {
+  try {
+    return await ports.analysis.query(request);
+  } catch {
+    // The worker is gone: the fact is unknown, which the protocol handles.
+    return null;
+  }
+};
+
+const perform = async (
+  ports: DriverPorts,
+  state: ProtocolState,
+  request: Exclude<ProtocolRequest, { kind: 'done' }>,
+  { listener, signal }: { readonly listener: ChangeListener; readonly signal: AbortSignal },
+): Promise<ProtocolReply> => {
+  const { record } = state;
+  switch (request.kind) {
+    case 'kube':
+      return { kind: 'kube', reply: await ports.cluster.send(request.request, signal) };
+    case 'decide':
+      return { kind: 'decision', decision: await ports.decide(record, request.admission) };
+    case 'readApprovalDecision':
+      listener.listen(record, 'approvals');
+      return { kind: 'approvals', answer: await ports.readApprovalDecision(record) };
+    case 'observe':
+      return listener.observe(record);
+    case 'query':
+      return { kind: 'answer', answer: await query(ports, request.query) };
+    case 'wait':
+      await listener.sleep(request.ms, request.wake);
+      return { kind: 'woken' };
+  }
+};
+
+const isRecordWrite = (
+  request: ProtocolRequest,
+): request is { kind: 'kube'; request: ApiRequest } =>
+  request.kind === 'kube' && request.request.subresource === 'status';
+
+/** These need manual intervention; other failures are retried silently. */
+const needsIntervention = (reply: ApiReply): reply is Extract<ApiReply, { kind: 'refused' }> =>
+  reply.kind === 'refused' && [400, 401, 403, 422].includes(reply.status);
+
+const report = (
+  { observer }: DriverPorts,
+  before: ProtocolState,
+  after: ProtocolState,
+  exchange: { readonly request: ProtocolRequest; readonly reply: ProtocolReply },
+): void => {
+  const { request, reply } = exchange;
+  if (isRecordWrite(request) && reply.kind === 'kube' && needsIntervention(reply.reply)) {
+    observer?.writeRefused?.(before.record, reply.reply.status, reply.reply.message);
+  }
+  const previous = phaseOf(before.record);
+  if (phaseOf(after.record) !== previous) observer?.phaseChanged?.(after.record, previous);
+};
+
+/**
+ * To list the pods of a workload, the API server scans the whole namespace. So while nothing has changed, the last
+ * observation is reused, but only to keep waiting: every write is based on a fresh one.
+ */
+const waitWithCache = async (
+  woken: ProtocolTransition,
+  listener: ChangeListener,
+  now: () => ClockReading,
+): Promise<ProtocolTransition> => {
+  const cached =
+    woken.request.kind === 'observe' ? await listener.cached(woken.state.record) : null;
+  const next = cached && step(woken.state, cached, now());
+  return next?.request.kind === 'wait' ? next : woken;
+};
+
+/**
+ * Drives one record until it is terminal, owned by a newer leader or deleted, or until this process's term as
+ * leader ends. Never rejects.
+ */
+export const driveRecord = async (
+  record: HealingAction,
+  ports: DriverPorts,
+  signal: AbortSignal,
+): Promise<DriveEnd> => {
+  const now = (): ClockReading => ({ wallMs: ports.clock.wallMs(), monoMs: ports.clock.monoMs() });
+  const self = { epoch: ports.epoch, holder: ports.leadership.identity, action: ports.action };
+  const listener = new ChangeListener(ports, signal);
+  let { state, request } = begin(record, self, now());
+  try {
+    while (request.kind !== 'done') {
+      if (signal.aborted || ports.leadership.epoch(record.metadata.namespace) !== ports.epoch) {
+        return { kind: 'stopped', record: state.record };
+      }
+      const reply = await perform(ports, state, request, { listener, signal });
+      const next = step(state, reply, now());
+      report(ports, state, next.state, { request, reply });
+      const hasWaited = request.kind === 'wait' && !signal.aborted;
+      ({ state, request } = hasWaited ? await waitWithCache(next, listener, now) : next);
+    }
+  } finally {
+    listener.close();
+  }
+  if (request.end === 'fenced') ports.observer?.fenced?.(state.record);
+  return { kind: request.end, record: state.record };
+};

@@ -1,0 +1,212 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The part of the protocol after a write: wait until its effect has settled, continue with the next write, and
+ * after the last one verify the result. The action defines what settled and verified mean.
+ */
+import type { HealingAction } from '../../../../api/healing-action.ts';
+import type { AnalysisAnswer } from '../../../../base/domain/analysis.ts';
+import type { ApiReply } from '../../../../base/domain/cluster.ts';
+import { durationMs } from '../../../../base/domain/duration.ts';
+import type { Fact } from '../../../../base/domain/fact.ts';
+import { phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
+import type { SeenWorkload } from '../../../gather/workloads.ts';
+import type { SettleResult, VerifyResponse, VerifyResult } from '../action.ts';
+import {
+  announceExtra,
+  finishOrUndo,
+  isTimedOut,
+  readPreconditions,
+  timeLeftMs,
+} from './effect.ts';
+import { doneTimes } from './record.ts';
+import {
+  type ClockReading,
+  callApi,
+  finish,
+  iso,
+  type ProtocolState,
+  type ProtocolTransition,
+  retryLater,
+  since,
+  waitFor,
+  writeStatus,
+} from './state.ts';
+
+/** Time between two observations of the pods in ms; a pod change triggers one earlier. */
+const OBSERVE_EVERY_MS = 2_000;
+/** The same once settling takes longer than it should. */
+const OBSERVE_LATE_MS = 15_000;
+
+type Answers = Readonly<Record<string, VerifyResponse>>;
+
+/** Requests an observation, to check whether the effect has settled. */
+export const observe = (state: ProtocolState): ProtocolTransition => ({
+  state: { ...state, awaiting: { for: 'observation' } },
+  request: { kind: 'observe' },
+});
+
+/** Waits until a refused write may be sent again, but no longer than `atMostMs`; `null`: it may be now. */
+const waitForAttempt = (
+  state: ProtocolState,
+  now: ClockReading,
+  atMostMs: number = Number.POSITIVE_INFINITY,
+): ProtocolTransition | null => {
+  const waitMs = -since(state, state.record.status?.nextAttemptAt, now);
+  return waitMs > 0 ? waitFor(state, Math.min(waitMs, atMostMs), 'time') : null;
+};
+
+/** Waits until the first write may be sent again; `null`: it may be now. */
+export const waitForFirst = (state: ProtocolState, now: ClockReading): ProtocolTransition | null =>
+  waitForAttempt(state, now, timeLeftMs(state, now));
+
+/** Sends the next write after the first, or the next undo. */
+const sendNext = (state: ProtocolState, now: ClockReading): ProtocolTransition =>
+  waitForAttempt(state, now) ?? readPreconditions(state);
+
+type Waiting = Extract<SettleResult, { kind: 'waiting' }>;
+
+const notSettled = (
+  state: ProtocolState,
+  { what, keepWaiting = false, unblock }: Waiting,
+  now: ClockReading,
+): ProtocolTransition => {
+  const { record } = state;
+  const { settle, timeout } = record.spec.limits;
+  const done = doneTimes(record);
+  const settlingMs = since(state, done.at(-1), now);
+  // A later write gets its whole `settle` time, even if the previous one was slow.
+  const isOver = done.length === 1 && isTimedOut(state, now);
+  const isLate = settlingMs >= durationMs(settle) || isOver;
+  const isDue = since(state, record.status?.nextAttemptAt, now) >= 0;
+  if (unblock !== undefined && isDue && (keepWaiting || !isLate))
+    return announceExtra(state, unblock, now);
+  // Back off, so that many slow starts do not crowd out the requests of the next decision.
+  const everyMs = Math.min(OBSERVE_LATE_MS, Math.max(OBSERVE_EVERY_MS, settlingMs));
+  if (keepWaiting) return waitFor(state, isLate ? OBSERVE_LATE_MS : everyMs, 'pods');
+  if (settlingMs >= durationMs(settle)) {
+    const message = `${what} after ${settle}`;
+    return finishOrUndo(state, { phase: 'Failed', reason: 'SettleTimeout', message }, now);
+  }
+  if (isOver) {
+    const message = `${what} when \`timeout\` (${timeout}) expired`;
+    return finishOrUndo(state, { phase: 'Failed', reason: 'Timeout', message }, now);
+  }
+  return waitFor(state, Math.min(everyMs, durationMs(settle) - settlingMs), 'pods');
+};
+
+/** Continues the undo, unless the effect has settled after all or undoing would be harmful now. */
+const continueUndo = (
+  state: ProtocolState,
+  settled: SettleResult,
+  now: ClockReading,
+): ProtocolTransition => {
+  if (settled.kind === 'settled') return writeStatus(state, now, { phase: 'Settling' });
+  const keepWaiting = settled.kind === 'waiting' && settled.keepWaiting === true;
+  return keepWaiting ? waitFor(state, OBSERVE_LATE_MS, 'pods') : sendNext(state, now);
+};
+
+/** Handles an observation of the workload while an effect settles, or before it is undone. */
+export const onObservation = (
+  state: ProtocolState,
+  seen: Fact<SeenWorkload>,
+  now: ClockReading,
+): ProtocolTransition => {
+  if (seen.kind === 'unknown') return retryLater(state);
+  const recovered = { ...state, failures: 0 };
+  const { record, action } = recovered;
+  const done = doneTimes(record).length;
+  const settled = action.settle({ nowMs: now.wallMs, record, done, ...seen.value });
+  if (phaseOf(record) === 'Undoing') return continueUndo(recovered, settled, now);
+  if (settled.kind === 'waiting') return notSettled(recovered, settled, now);
+  if (settled.kind === 'obsolete') {
+    const { reason = 'TargetChanged', what: message } = settled;
+    return finishOrUndo(recovered, { phase: 'Failed', reason, message }, now);
+  }
+  if (done < record.spec.intents.length) return sendNext(recovered, now);
+  const { replacement } = settled;
+  return writeStatus(recovered, now, {
+    phase: 'Verifying',
+    ...(replacement === undefined ? {} : { replacement }),
+    verification: { startedAt: iso(now.wallMs), samples: 0 },
+  });
+};
+
+/** Begins a check of the verification. */
+export const startCheck = (state: ProtocolState, now: ClockReading): ProtocolTransition =>
+  check(state, {}, now);
+
+/** Handles the object that a check requested. A failed read is retried, and decides nothing. */
+export const onRead = (
+  state: ProtocolState,
+  reply: ApiReply,
+  context: { readonly as: string; readonly answers: Answers; readonly now: ClockReading },
+): ProtocolTransition => {
+  const isGone = reply.kind === 'refused' && reply.status === 404;
+  if (reply.kind !== 'ok' && !isGone) return retryLater(state);
+  const object = reply.kind === 'ok' ? reply.body : null;
+  const answers = { ...context.answers, [context.as]: { kind: 'object', object } as const };
+  return check({ ...state, failures: 0 }, answers, context.now);
+};
+
+/** Handles the analysis's response to a check. */
+export const onAnalysis = (
+  state: ProtocolState,
+  answer: AnalysisAnswer | null,
+  context: { readonly as: string; readonly answers: Answers; readonly now: ClockReading },
+): ProtocolTransition => {
+  const answers = { ...context.answers, [context.as]: answer ?? ({ kind: 'none' } as const) };
+  return check(state, answers, context.now);
+};
+
+const VERDICTS = {
+  Succeeded: 'Effective',
+  Failed: 'Ineffective',
+  Inconclusive: 'Inconclusive',
+} as const;
+
+const startedAt = ({ status }: HealingAction, now: ClockReading): string =>
+  status?.verification?.startedAt ?? iso(now.wallMs);
+
+const endVerification = (
+  state: ProtocolState,
+  result: Extract<VerifyResult, { kind: 'end' }>,
+  now: ClockReading,
+): ProtocolTransition => {
+  const { phase, reason, message, measurements } = result;
+  const verification = {
+    samples: 0,
+    ...measurements,
+    startedAt: startedAt(state.record, now),
+    verdict: VERDICTS[phase],
+  };
+  return finish(state, { phase, reason, message }, now, { verification });
+};
+
+/** Runs the action's verification on the data so far, and requests more, waits or ends accordingly. */
+const check = (state: ProtocolState, answers: Answers, now: ClockReading): ProtocolTransition => {
+  const { record, action } = state;
+  const { verify } = record.spec.limits;
+  const elapsedMs = since(state, record.status?.verification?.startedAt, now);
+  const watchedMs = now.monoMs - state.begunAtMs;
+  const delayMs = durationMs(verify.initialDelay);
+  const windowMs = delayMs + durationMs(verify.window);
+  const times = { elapsedMs, watchedMs, windowMs, nowMs: now.wallMs };
+  const result = action.verify({ record, answers, ...times });
+  switch (result.kind) {
+    case 'ask': {
+      const awaiting = { for: 'check', as: result.as, answers } as const;
+      const { question } = result;
+      return question.kind === 'read'
+        ? callApi(state, awaiting, question.request)
+        : { state: { ...state, awaiting }, request: question };
+    }
+    case 'end':
+      return endVerification(state, result, now);
+    case 'continue': {
+      if (elapsedMs < delayMs) return waitFor(state, delayMs - elapsedMs, 'time');
+      const leftMs = windowMs - Math.min(elapsedMs, watchedMs);
+      const intervalMs = durationMs(verify.interval);
+      return waitFor(state, leftMs > 0 ? Math.min(intervalMs, leftMs) : intervalMs, 'time');
+    }
+  }
+};

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The second write of a rollback returns field ownership to the deployer, whose next server-side apply would
+ * otherwise conflict.
+ */
+import type { ApiRequest } from '../../../../../base/domain/cluster.ts';
+import {
+  handBackPatch,
+  type PreviousManager,
+  previousManagers,
+} from '../../../../../kubernetes/objects/field-managers.ts';
+import { listAt } from '../../../../../kubernetes/objects/raw-json.ts';
+import type { Place } from '../../../../gather/reads.ts';
+import type { Intent, ObjectPreconditions, ProbeResult } from '../../action.ts';
+
+/** What `kubectl rollout history` shows of a revision. */
+export const CHANGE_CAUSE = 'kubernetes.io/change-cause';
+const TEMPLATE = ['spec', 'template'];
+/** Fields other than the template that a rollback may write. */
+const OTHER_PATHS = [
+  ['spec', 'updateStrategy'],
+  ['metadata', 'annotations', CHANGE_CAUSE],
+];
+/** The longest request body that a record stores. */
+const MAX_BODY = 8192;
+
+/** An entry of the intent's body: a path in the object, and the managers that get our fields below it. */
+interface Part {
+  readonly path: readonly string[];
+  readonly managers: readonly PreviousManager[];
+}
+
+const first = (managers: readonly PreviousManager[]): readonly PreviousManager[] =>
+  managers.slice(0, 1).map(({ fields: _, ...manager }) => manager);
+
+/**
+ * Records the field managers before the first write; `null` if the object has no managed fields. Fields without a
+ * manager go to the manager of the template, whose next apply then removes them.
+ */
+export const handBack = (revert: Intent, workload: unknown): Intent | null => {
+  if (listAt(workload, 'metadata', 'managedFields').length === 0) return null;
+  const ofTemplate = previousManagers(workload, TEMPLATE);
+  const others = OTHER_PATHS.map((path) => ({
+    path,
+    managers: first([...previousManagers(workload, path), ...ofTemplate]),
+  }));
+  const bodyWith = (managers: Part['managers']): string =>
+    JSON.stringify([{ path: TEMPLATE, managers }, ...others] satisfies Part[]);
+  const exact = bodyWith(ofTemplate);
+  // If the list is too long to store, the fields are left unmanaged, which conflicts with no applier.
+  return {
+    ...revert,
+    seq: 1,
+    verb: 'handBack',
+    body: exact.length > MAX_BODY ? bodyWith([]) : exact,
+  };
+};
+
+/** `null`: nothing is left to hand back. */
+const patchFor = ({ body = '[]' }: Intent, workload: unknown): ReturnType<typeof handBackPatch> =>
+  (JSON.parse(body) as readonly Part[]).reduce<ReturnType<typeof handBackPatch>>(
+    (patch, { path, managers }) => handBackPatch(patch ?? workload, path, managers) ?? patch,
+    null,
+  );
+
+/** Builds the patch from the workload as it is now; without one, as in a dry run, the patch changes nothing. */
+export const handBackRequest = (
+  place: Place,
+  intent: Intent,
+  sending: {
+    readonly preconditions: ObjectPreconditions;
+    readonly dryRun: boolean;
+    readonly object?: unknown;
+  },
+): ApiRequest => ({
+  ...place,
+  verb: 'patch',
+  patchType: 'merge',
+  dryRun: sending.dryRun,
+  body: { metadata: { ...patchFor(intent, sending.object)?.metadata, ...sending.preconditions } },
+});
+
+/** It is done too when a forced apply has taken the fields, or the workload is gone. */
+export const probeHandBack = (intent: Intent, workload: unknown): ProbeResult =>
+  patchFor(intent, workload) === null ? 'done' : 'notDone';

@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The progress of the rollout that follows a write to a pod template. */
+
+import { durationMs } from '../../../../../base/domain/duration.ts';
+import type { PodFacts, WorkloadFacts } from '../../../../../base/domain/healing.ts';
+import { hasOrdinals, isUndoneByAbort } from '../../../../../base/domain/workload-kinds.ts';
+import { revertedAtMs } from '../../../../../kubernetes/objects/healing-action.ts';
+import { at } from '../../../../../kubernetes/objects/raw-json.ts';
+import { startingWithData } from '../../../../safety/pod-data.ts';
+import type { Intent, SettleInput, SettleResult } from '../../action.ts';
+import { evict } from '../writes.ts';
+
+export const serves = ({ ready, deleting }: PodFacts): boolean => ready && !deleting;
+
+const podsIn = (text: string, whole: number): number =>
+  text.endsWith('%') ? (whole * Number.parseFloat(text)) / 100 : Number(text);
+
+/** How many replicas the update strategy allows to be unavailable. */
+export const unavailable = (
+  { ref, rollout, update, desiredReplicas }: WorkloadFacts,
+  raw: unknown,
+): number => {
+  if (update.maxUnavailable !== undefined)
+    return Math.ceil(podsIn(update.maxUnavailable, desiredReplicas));
+  if (hasOrdinals(ref.kind)) {
+    if (at(raw, 'spec', 'updateStrategy', 'type') === 'Recreate') return desiredReplicas;
+    return Math.ceil(
+      podsIn(
+        String(at(raw, 'spec', 'updateStrategy', 'rollingUpdate', 'maxUnavailable') ?? 1),
+        desiredReplicas,
+      ),
+    );
+  }
+  if (rollout === null || rollout.strategy === 'BlueGreen') return 0;
+  if (rollout.strategy === 'Recreate') return desiredReplicas;
+  const least = podsIn(rollout.maxSurge, desiredReplicas) === 0 ? 1 : 0;
+  return Math.max(least, Math.floor(podsIn(rollout.maxUnavailable, desiredReplicas)));
+};
+
+const isComplete = (workload: WorkloadFacts, pods: readonly PodFacts[]): boolean => {
+  const { ref, update, desiredReplicas, updatedReplicas, presentReplicas } = workload;
+  const serving = pods.filter(serves);
+  if (isUndoneByAbort(ref.kind))
+    return (
+      serving.filter(({ templateHash }) => templateHash === update.revision).length >=
+      desiredReplicas
+    );
+  return (
+    serving.length >= desiredReplicas &&
+    presentReplicas <= desiredReplicas &&
+    updatedReplicas >= desiredReplicas - update.partition
+  );
+};
+
+const ordinalOf = ({ name }: PodFacts): number => Number(name.slice(name.lastIndexOf('-') + 1));
+
+/**
+ * The unready pods of other revisions, which a StatefulSet would wait for indefinitely (kubernetes#67250). They
+ * are sorted by ordinal, the order in which it recreates them. Pods below the partition would come back unchanged.
+ */
+export const stuckPods = (
+  { update }: WorkloadFacts,
+  pods: readonly PodFacts[],
+  revision: string,
+): readonly PodFacts[] => {
+  const start = pods.reduce((least, pod) => Math.min(least, ordinalOf(pod)), Infinity);
+  return pods
+    .filter(({ ready, deleting, templateHash }) => !ready && !deleting && templateHash !== revision)
+    .filter((pod) => update.partition === 0 || ordinalOf(pod) >= start + update.partition)
+    .toSorted((a, b) => ordinalOf(a) - ordinalOf(b));
+};
+
+/** A pod's timestamp is in whole seconds, and comes from a different clock than ours. */
+const CLOCK_SLACK_MS = 5_000;
+
+/**
+ * Evicts a pod of the bad release that got stuck after the rollback was planned. It waits while another pod is
+ * being replaced, since group members may be unready just because of that, and skips pods created after the
+ * rollback.
+ */
+const unblocking = (
+  record: SettleInput['record'],
+  workload: WorkloadFacts,
+  pods: readonly PodFacts[],
+): { readonly unblock?: Intent } => {
+  const { mode, revision } = workload.update;
+  if (!hasOrdinals(workload.ref.kind) || mode !== 'Rolling' || revision === '') return {};
+  if (pods.some((pod) => pod.deleting || (!pod.ready && pod.templateHash === revision))) return {};
+  const { spec, status } = record;
+  const revertedMs = revertedAtMs(record) ?? Date.parse(status?.actedAt ?? '');
+  const target = stuckPods(workload, pods, revision).find(
+    ({ createdAtMs }) => createdAtMs <= revertedMs + CLOCK_SLACK_MS,
+  );
+  return target === undefined ? {} : { unblock: evict({ target }, spec.intents.length) };
+};
+
+/** A rollout has settled when all replicas are updated and Ready. `limits.settle` applies to each pod. */
+export const settleRollout = ({
+  record,
+  workload,
+  pods: seen,
+  done,
+  nowMs,
+}: SettleInput): SettleResult => {
+  const { spec } = record;
+  const next = spec.intents[done];
+  if (workload === null)
+    return { kind: 'obsolete', what: `${spec.workload.kind} ${spec.workload.name} was deleted` };
+  // A deploy fails until the fields are handed back, so that write is not delayed.
+  if (next?.verb === 'handBack') return { kind: 'settled' };
+  if (workload.observedGeneration < workload.generation)
+    return { kind: 'waiting', what: "the workload's controller has not seen the change" };
+  const pods = seen.map(({ facts }) => facts);
+  // A container may have started since the guards ran. A pod that this action has started must not delay the next eviction.
+  const starting = startingWithData(
+    pods.filter(({ uid }) => next === undefined || uid === next.preconditions.uid),
+    nowMs,
+  );
+  if (starting !== null) return { kind: 'waiting', what: starting, keepWaiting: true };
+  const isPromoting = spec.intents.at(-1)?.verb === 'promote' && workload.argo?.isUpdating;
+  // A pod that has become Ready blocks nothing, and its controller replaces it in turn.
+  const isDue =
+    next === undefined
+      ? isComplete(workload, pods) && !isPromoting
+      : !pods.some((pod) => pod.uid === next.preconditions.uid && serves(pod));
+  if (isDue) return { kind: 'settled' };
+  const { desiredReplicas, readyReplicas, updatedReplicas } = workload;
+  const isMoving = pods.some(
+    (pod) =>
+      serves(pod) &&
+      !spec.peersBefore.includes(pod.uid) &&
+      nowMs - pod.createdAtMs < 2 * durationMs(spec.limits.settle),
+  );
+  return {
+    kind: 'waiting',
+    what: `${updatedReplicas} of ${desiredReplicas} replicas are up to date and ${readyReplicas} are Ready`,
+    keepWaiting: isMoving,
+    ...unblocking(record, workload, pods),
+  };
+};

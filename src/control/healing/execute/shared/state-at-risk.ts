@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Which restarts may lose state. No list of programs is complete, so only the way in which a pod is deployed counts. */
+
+import { actionOf, type HealingPolicy } from '../../../../api/healing-policy.ts';
+import { at } from '../../../../kubernetes/objects/raw-json.ts';
+import { whyStateful } from '../../../safety/pod-data.ts';
+import type { ActionFacts } from '../action.ts';
+
+/** Says why a restart needs approval; `null`: it does not. In a quorum group, the guard `quorum` makes it safe. */
+export const stateAtRisk = ({
+  target,
+  policyParams,
+  isQuorumGroup,
+}: Pick<ActionFacts, 'target' | 'policyParams' | 'isQuorumGroup'>): string | null => {
+  if (at(policyParams, 'stateful') !== 'RequireApproval' || isQuorumGroup === true) return null;
+  const why = whyStateful(target);
+  return why && `pod ${target.name} ${why}, so a restart may lose data or interrupt writes`;
+};
+
+/** Finds a restart step whose author has not said what to do with pods that may hold state. */
+export const stepWithoutStateRule = ({ spec }: Pick<HealingPolicy, 'spec'>): string | undefined =>
+  spec.actions.find((step) => {
+    const { type, params } = actionOf(step);
+    return type === 'restart' && at(params, 'stateful') === undefined;
+  })?.name;

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Verifies an action against a symptom: telemetry from after the action must show that the symptom has ended. */
+import { type Disturbance, isRootOf, visibleIn } from '../../../../base/domain/disturbance.ts';
+import { type Evidence, hasCleared } from '../../../../base/domain/evidence.ts';
+import { relearned } from '../../../../base/domain/relearned.ts';
+import { isWarmingUp, WARM_UP } from '../../../../base/domain/warm-up.ts';
+import { RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
+import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import type { VerifyInput, VerifyResult } from '../action.ts';
+import { triggerOf } from '../protocol/plan-of-record.ts';
+
+const inconclusive = (message: string): VerifyResult => ({
+  kind: 'end',
+  phase: 'Inconclusive',
+  reason: 'TooFewSamples',
+  message,
+});
+
+const conclude = (
+  { record: { metadata, spec, status } }: VerifyInput,
+  evidence: Evidence,
+  disturbances: readonly Disturbance[],
+): VerifyResult => {
+  const { summary, newestSampleMs } = evidence;
+  if (evidence.classification === 'unknown') return inconclusive(summary);
+  if (!(newestSampleMs > Date.parse(status?.verification?.startedAt ?? '')))
+    return inconclusive(`no telemetry from ${spec.workload.name} since verification began`);
+  const samples = Math.min(2 ** 31 - 1, Math.round(evidence.samples));
+  const end = {
+    kind: 'end',
+    measurements: { samples, newestSampleAt: new Date(newestSampleMs).toISOString() },
+  } as const;
+  // A regression signal ends with the template that caused it, even if the errors continue.
+  const lasting = disturbances.find(
+    (each) => each.doubt === null && isRootOf(each, spec.workload.uid),
+  );
+  if (evidence.firing || lasting !== undefined) {
+    const sign = lasting && visibleIn(metadata.namespace, lasting).suspects[0].signs[0];
+    const what = evidence.firing ? summary : (sign?.text ?? summary);
+    return {
+      ...end,
+      phase: 'Failed',
+      reason: 'Ineffective',
+      message: `the symptom persists: ${what}`,
+    };
+  }
+  const asSlow = relearned(spec.cause.measures, evidence);
+  if (asSlow !== null) return { ...end, phase: 'Failed', reason: 'Ineffective', message: asSlow };
+  const { minSamples } = spec.limits.verify;
+  if (samples < minSamples)
+    return inconclusive(`${samples} samples, \`verify.minSamples\` is ${minSamples}`);
+  return hasCleared(evidence)
+    ? { ...end, phase: 'Succeeded', reason: 'Effective', message: summary }
+    : inconclusive(`the symptom has not clearly ended: ${summary}`);
+};
+
+/** Detectors need time to clear a signal, and the window may be shorter than that. */
+const OVERTIME_MS = 60_000;
+
+/** Returns the verdict on the telemetry so far, or requests the data that is still missing. */
+export const verdictSoFar = (check: VerifyInput): VerifyResult => {
+  const { record, answers, nowMs } = check;
+  const { symptom, diagnosis } = answers;
+  if (symptom === undefined) {
+    const query = {
+      kind: 'symptom',
+      trigger: triggerOf(record),
+      workloadUid: record.spec.workload.uid,
+    } as const;
+    return { kind: 'ask', as: 'symptom', question: { kind: 'query', query } };
+  }
+  if (diagnosis === undefined) {
+    return {
+      kind: 'ask',
+      as: 'diagnosis',
+      question: { kind: 'query', query: { kind: 'disturbances', nowMs } },
+    };
+  }
+  return symptom.kind === 'symptom' &&
+    symptom.evidence !== null &&
+    diagnosis.kind === 'disturbances'
+    ? conclude(check, symptom.evidence, diagnosis.disturbances)
+    : inconclusive(
+        `trigger ${record.spec.cause.trigger} has no data about ${record.spec.workload.name}`,
+      );
+};
+
+/** Evaluates one check. A new leader watches a whole window itself. */
+export const checkSymptom = (check: VerifyInput): VerifyResult => {
+  const { answers, elapsedMs, watchedMs, windowMs } = check;
+  if (Math.min(elapsedMs, watchedMs) < windowMs) return { kind: 'continue' };
+  const result = verdictSoFar(check);
+  if (result.kind !== 'end' || result.phase === 'Succeeded') return result;
+  const { symptom } = answers;
+  // The action created new pods, which get the same warm-up allowance as any others.
+  const isCold = symptom?.kind === 'symptom' && symptom.evidence && isWarmingUp(symptom.evidence);
+  const overtimeMs = OVERTIME_MS + (isCold ? WARM_UP.ms : 0);
+  return elapsedMs >= windowMs + overtimeMs
+    ? unlessSuperseded(check, result)
+    : { kind: 'continue' };
+};
+
+/** Keeps a later fault from counting against an action. The Incident has recorded whether a recovery came first. */
+export const unlessSuperseded = (
+  { record, answers }: VerifyInput,
+  result: VerifyResult,
+): VerifyResult => {
+  if (result.kind !== 'end' || result.phase === 'Succeeded') return result;
+  const { name } = record.spec.incidentRef;
+  if (answers['incidents'] === undefined) {
+    // The operator's role allows listing Incidents, but not getting one.
+    const place = { namespace: record.metadata.namespace, fieldSelector: `metadata.name=${name}` };
+    const request = { ...RECORDS, ...place, resource: 'incidents', verb: 'list' } as const;
+    return { kind: 'ask', as: 'incidents', question: { kind: 'read', request } };
+  }
+  const incidents = listAt(answers, 'incidents', 'object', 'items');
+  const status = at(
+    incidents.find((each) => textAt(each, 'metadata', 'name') === name),
+    'status',
+  );
+  const next = textAt(status, 'supersededBy');
+  if (next === '') return result;
+  if (listAt(status, 'problems').some((each) => textAt(each, 'state') === 'Firing'))
+    return inconclusive(`another fault began before a recovery could be seen: Incident ${next}`);
+  const message = `the symptom had ended; what has failed since is Incident ${next}`;
+  return { kind: 'end', phase: 'Succeeded', reason: 'Effective', message };
+};

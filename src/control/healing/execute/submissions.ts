@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { Refusal } from '../../../api/container-decision.ts';
+import type { HealingAction } from '../../../api/healing-action.ts';
+import type { HealingPolicy } from '../../../api/healing-policy.ts';
+import { endText } from '../../../base/domain/clock.ts';
+import { changesWorkload, type Plan } from '../../../base/domain/healing.ts';
+import type { BlockReason } from '../../../base/domain/verdict.ts';
+import { type Refusals, refusalKey } from '../plan/refusals.ts';
+import type { HealingPorts } from '../ports.ts';
+import type { ActionRunner } from './action-runner.ts';
+import type { Submission } from './executor-ports.ts';
+
+/** Reasons that are emitted as Warning Events, because they need attention even when nothing else is wrong. */
+const WARNINGS: ReadonlySet<string> = new Set([
+  'Recurrence',
+  'StormActive',
+  'BreakerOpen',
+  'BudgetExhausted',
+  'RBACDenied',
+  'DryRunRefused',
+  'NotResizable',
+  'NoWayBack',
+  'OwnedByGit',
+  'OwnedByController',
+  'NotCorroborated',
+  'InvariantViolated',
+  'InvariantUnknown',
+]);
+
+/** Refusals that concern one step, so the next step may pass. Pauses and limits are waited out instead. */
+const ABOUT_ONE_STEP: ReadonlySet<string> = new Set([
+  'NotCorroborated',
+  'MinHealthy',
+  'PDBBlocked',
+  'StormActive',
+  'TargetBusy',
+  'TargetChanged',
+  'UnsupportedOwner',
+  'Recurrence',
+]);
+
+type NotRecorded =
+  | Exclude<Submission, { kind: 'recorded' }>
+  | { readonly kind: 'inDoubt'; readonly message: string };
+
+interface SubmissionParts {
+  readonly refusals: Refusals;
+  readonly runner: ActionRunner;
+}
+
+/** Submits plans to the executor. It starts the resulting HealingAction, or records the refusal and reports it once. */
+export class Submissions {
+  readonly #ports: HealingPorts;
+  readonly #parts: SubmissionParts;
+
+  constructor(ports: HealingPorts, parts: SubmissionParts) {
+    this.#ports = ports;
+    this.#parts = parts;
+  }
+
+  /**
+   * Returns true if a HealingAction was created.
+   * @param later the following steps of the policy, which are tried if this one is not possible
+   */
+  async submit(
+    policy: HealingPolicy,
+    plan: Plan,
+    signal: AbortSignal,
+    later: readonly Plan[] = [],
+  ): Promise<boolean> {
+    const { execution, tracer, clock, log } = this.#ports;
+    const { namespace, name } = plan.target.pod;
+    const { evidence } = plan.diagnosis;
+    const span = tracer.start(`heal ${plan.diagnosis.cause}`, {
+      'homeostat.incident': plan.incident,
+      'homeostat.policy': `${policy.metadata.namespace}/${policy.metadata.name}`,
+      'homeostat.step': plan.step.name,
+      'k8s.namespace.name': namespace,
+      'k8s.pod.name': name,
+    });
+    span.event('trigger', {
+      'homeostat.detector': evidence.detector,
+      'homeostat.summary': evidence.summary,
+      'homeostat.samples': evidence.samples,
+    });
+    span.event('diagnosis', {
+      'homeostat.cause': plan.diagnosis.cause,
+      'homeostat.container': plan.diagnosis.subject.container,
+    });
+    const startedAtMs = clock.monoMs();
+    const held = this.#parts.runner.heldFor(namespace);
+    const submission =
+      held === undefined
+        ? await span.run(() => execution.submit(plan))
+        : ({ kind: 'inDoubt', message: held } as const);
+    const keys = { incident: plan.incident, entity: `${namespace}/${name}`, traceId: span.traceId };
+    log.info('the guards evaluated a plan', {
+      ...keys,
+      reason: submission.kind,
+      durationMs: Math.round(clock.monoMs() - startedAtMs),
+    });
+    if (submission.kind === 'recorded') {
+      this.#ports.observer?.decided?.('recorded', '');
+      this.#parts.refusals.clear(refusalKey(plan));
+      this.#parts.runner.start(submission.record, signal, span);
+      this.#warnOfRecurrence(plan, submission.record);
+      return true;
+    }
+    const { reason } = refusalOf(submission);
+    span.end({ ok: submission.kind === 'observed', message: `${submission.kind} ${reason}` });
+    const [next, ...rest] = later;
+    // A revert and a rollback are two ways back, and either may exist without the other.
+    const hasYielded = next !== undefined && next.step.index < plan.step.index;
+    const hasOtherWay =
+      plan.revert !== undefined ||
+      ((next?.revert !== undefined || hasYielded) && reason === 'NoWayBack');
+    if (next !== undefined && (hasOtherWay || ABOUT_ONE_STEP.has(reason)))
+      return this.submit(policy, next, signal, rest);
+    this.#notActed(policy, plan, submission);
+    return false;
+  }
+
+  /** Warns early, once for each chain of replacements, that restarts only gain time and do not fix the cause. */
+  #warnOfRecurrence({ target, step }: Plan, { spec }: HealingAction): void {
+    if (spec.lineageGeneration !== 2 || changesWorkload(step.action)) return;
+    const { namespace, ...workload } = target.workload;
+    this.#ports.events.emit({
+      type: 'Warning',
+      reason: 'Recurring',
+      action: step.action,
+      note: `container ${target.container} has ${spec.cause.type} again after its ${step.action}: the cause is in the program, and each ${step.action} only gains time`,
+      regarding: { namespace, ...workload },
+    });
+  }
+
+  #notActed(policy: HealingPolicy, plan: Plan, submission: NotRecorded): void {
+    const { clock, observer, log } = this.#ports;
+    const { wait, ...refusal } = refusalOf(submission);
+    observer?.decided?.(submission.kind, refusal.reason);
+    const isNew = this.#parts.refusals.note(
+      refusalKey(plan),
+      { ...refusal, action: plan.step.action, policyGeneration: policy.metadata.generation },
+      wait,
+      clock.monoMs(),
+    );
+    if (!isNew) return;
+    const { pod } = plan.target;
+    log.info('a plan was not carried out', {
+      incident: plan.incident,
+      entity: `${pod.namespace}/${pod.name}`,
+      reason: refusal.reason,
+      detail: refusal.message,
+    });
+    this.#ports.events.emit({
+      type: WARNINGS.has(refusal.reason) ? 'Warning' : 'Normal',
+      reason: refusal.reason,
+      action: plan.step.action,
+      note: refusal.message.slice(0, 1024),
+      regarding: { apiVersion: 'v1', kind: 'Pod', ...pod },
+    });
+  }
+}
+
+/** Returns why a submission created no HealingAction, and how long to wait. */
+export const refusalOf = (
+  submission: NotRecorded,
+): Refusal & {
+  readonly reason: BlockReason | 'Observed';
+  readonly wait: Readonly<Record<'retryAfterMs' | 'againInMs', number | null>>;
+} => {
+  const wait = { retryAfterMs: null, againInMs: null };
+  switch (submission.kind) {
+    case 'observed':
+      return { reason: 'Observed', message: 'mode Observe: nothing is done', wait };
+    case 'inDoubt':
+      return { reason: 'FactMissing', message: submission.message, wait };
+    case 'refused': {
+      const { verdict, retryAfterMs, facts } = submission;
+      if (verdict.kind === 'Unknown') {
+        return { reason: 'FactMissing', message: verdict.missing, wait: { ...wait, retryAfterMs } };
+      }
+      const { reason, message, leaderToMove, remedy, againInMs = null } = verdict;
+      return {
+        reason,
+        message,
+        ...(leaderToMove && { leaderToMove }),
+        ...(remedy && { remedy }),
+        ...(againInMs !== null && { until: endText(facts.nowMs + againInMs) }),
+        wait: { retryAfterMs, againInMs },
+      };
+    }
+  }
+};

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * A new leader adopts the open HealingActions, and heals nothing in a namespace before that is done there. A namespace
+ * that refuses the writes or the list is retried on its own, while all others continue.
+ */
+import type { MonoMs } from '../../../base/domain/clock.ts';
+import type { NamespaceQueue } from '../../../base/domain/namespace-queue.ts';
+import { namespaceQueue } from '../../../base/domain/tasks.ts';
+import type { HealingPorts } from '../ports.ts';
+import type { ActionRunner } from './action-runner.ts';
+import type { PartialAdoption } from './protocol/adopt.ts';
+
+/** Time between two attempts for a namespace whose adoption failed. */
+const RETRY_MS = 5_000;
+
+/** The takeover for one leadership term. */
+export class Takeover {
+  readonly #ports: HealingPorts;
+  readonly #runner: ActionRunner;
+  readonly #signal: AbortSignal;
+  /** What is listed: the watched namespaces, or `undefined` for all at once. */
+  readonly #scopes: readonly (string | undefined)[];
+  readonly #queue: NamespaceQueue;
+  /** When each failed namespace is retried. */
+  readonly #retryAtMs = new Map<string, MonoMs>();
+  /** The namespaces of a shard whose adoption has begun, each with the epoch that it was adopted in. */
+  readonly #entered = new Map<string, number | null>();
+  #isFenced = false;
+  #hasBegun = false;
+
+  /** @param term its `namespaces` are the watched ones, or empty for all */
+  constructor(
+    ports: HealingPorts,
+    runner: ActionRunner,
+    term: { readonly signal: AbortSignal; readonly namespaces: readonly string[] },
+  ) {
+    this.#ports = ports;
+    this.#runner = runner;
+    this.#signal = term.signal;
+    this.#scopes = term.namespaces.length === 0 ? [undefined] : term.namespaces;
+    this.#queue = namespaceQueue(ports, 'taking over open HealingActions failed');
+    runner.release();
+  }
+
+  /** True when the leader may act, except in the namespaces that the {@link ActionRunner} has on hold. */
+  get isDone(): boolean {
+    return this.#hasBegun && !this.#isFenced;
+  }
+
+  /** Adopts the remaining HealingActions. It waits only for the first success; retries run in the background. */
+  async round(): Promise<void> {
+    const { shard } = this.#ports;
+    if (shard !== undefined) this.#follow(shard.namespaces());
+    else if (!this.isDone) {
+      this.#isFenced = false;
+      const answered = await Promise.all(this.#scopes.map((scope) => this.#adopt(scope)));
+      this.#hasBegun = answered.includes(true);
+      return;
+    }
+    const nowMs = this.#ports.clock.monoMs();
+    void this.#queue.serve({
+      items: [...this.#retryAtMs].flatMap(([namespace, atMs]) => (nowMs < atMs ? [] : namespace)),
+      namespaceOf: (namespace) => namespace,
+      work: (namespace) => this.#adopt(namespace),
+      signal: this.#signal,
+    });
+  }
+
+  /** Resolves when no attempt is in progress. */
+  idle(): Promise<void> {
+    return this.#queue.idle();
+  }
+
+  /** Puts each namespace that has come to the shard on hold until it is adopted, also one that left and came back. */
+  #follow(namespaces: ReadonlySet<string>): void {
+    const { leadership, clock } = this.#ports;
+    this.#hasBegun = true;
+    for (const namespace of [...this.#entered.keys(), ...this.#retryAtMs.keys()]) {
+      if (namespaces.has(namespace)) continue;
+      this.#entered.delete(namespace);
+      this.#retryAtMs.delete(namespace);
+      this.#runner.release(namespace);
+    }
+    for (const namespace of namespaces) {
+      const epoch = leadership.epoch(namespace);
+      const isAdopted = epoch !== null && this.#entered.get(namespace) === epoch;
+      if (isAdopted || this.#retryAtMs.has(namespace)) continue;
+      this.#entered.set(namespace, null);
+      this.#retryAtMs.set(namespace, clock.monoMs());
+      this.#runner.hold(namespace, `this shard is taking over namespace ${namespace}`);
+    }
+  }
+
+  /** Returns false if the scope could not be listed. */
+  async #adopt(scope: string | undefined): Promise<boolean> {
+    const { execution, log, observer } = this.#ports;
+    const adoption = await execution.adopt(scope);
+    if (this.#signal.aborted) return false;
+    if (adoption.kind === 'fenced') {
+      this.#isFenced = true;
+      log.error('a HealingAction carries a higher epoch, so this replica is no longer the leader', {
+        epoch: adoption.epoch,
+      });
+      observer?.fenced?.(adoption.epoch);
+      return false;
+    }
+    if (adoption.kind === 'failed') {
+      log.warn('open HealingActions could not be taken over yet', { error: adoption.message });
+      if (adoption.partly !== undefined) return this.#resume(scope, adoption.partly);
+      if (scope !== undefined) this.#hold(scope, adoption.message);
+      return false;
+    }
+    log.info('open HealingActions were taken over', { count: adoption.records.length });
+    return this.#resume(scope, { ...adoption, failures: new Map() });
+  }
+
+  #resume(scope: string | undefined, { records, unreadable, failures }: PartialAdoption): true {
+    for (const namespace of scope === undefined ? [...this.#retryAtMs.keys()] : [scope]) {
+      this.#retryAtMs.delete(namespace);
+      this.#runner.release(namespace);
+      if (this.#entered.has(namespace))
+        this.#entered.set(namespace, this.#ports.leadership.epoch(namespace));
+    }
+    for (const [namespace, message] of failures) this.#hold(namespace, message);
+    for (const name of unreadable)
+      this.#ports.log.warn('a HealingAction cannot be read', { action: name });
+    for (const record of records) this.#runner.start(record, this.#signal);
+    return true;
+  }
+
+  #hold(namespace: string, message: string): void {
+    this.#retryAtMs.set(namespace, this.#ports.clock.monoMs() + RETRY_MS);
+    this.#runner.hold(
+      namespace,
+      `the leader could not take over the open HealingActions of namespace ${namespace} and keeps trying: ${message}`,
+    );
+  }
+}

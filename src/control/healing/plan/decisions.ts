@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { ContainerDecision, DecisionFilter } from '../../../api/container-decision.ts';
+import type { HealingAction } from '../../../api/healing-action.ts';
+import type { Incident } from '../../../api/incident.ts';
+import { policyUidOf } from '../../../api/policy-ref.ts';
+import { containerKey } from '../../../base/domain/entity.ts';
+import type { Evidence } from '../../../base/domain/evidence.ts';
+import { oncePer } from '../../../base/domain/once-per.ts';
+import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
+import { isOpen, isStopgapRecord } from '../../../kubernetes/objects/healing-action.ts';
+import type { EvidenceStore } from '../detect/evidence-store.ts';
+import { openedFor, problemKey } from '../diagnose/causes/problems.ts';
+import { ongoingFor } from '../diagnose/workload-history.ts';
+import { type Refusals, runKey } from './refusals.ts';
+
+/** Provides the decisions about symptoms. */
+interface SymptomDecisions {
+  decisionOn(evidence: Evidence, inProgress: ReadonlyMap<string, HealingAction>): ContainerDecision;
+}
+
+const targetKey = (policyUid: string, podUid: string, container: string): string =>
+  `${policyUid}/${containerKey(podUid, container)}`;
+
+/** Returns the key of a leaking container in {@link fixesInProgress}. A request outlasts the container's restarts. */
+export const fixKey = ({ trigger, subject }: Evidence): string =>
+  targetKey(trigger.policyUid, subject.pod.uid, subject.container);
+
+const keyOf = (record: HealingAction): string => {
+  const { cause, incidentRef, target } = record.spec;
+  return cause.since === undefined
+    ? targetKey(policyUidOf(record), target.uid, target.container)
+    : incidentRef.name;
+};
+
+const isOpenFix = (record: HealingAction): boolean => isOpen(record) && !isStopgapRecord(record);
+
+/** Indexes the open HealingActions, except stopgaps, by {@link fixKey} for a leak, else by the name of their Incident. */
+export const fixesInProgress = oncePer(
+  (records: readonly HealingAction[]): ReadonlyMap<string, HealingAction> =>
+    new Map(records.filter(isOpenFix).map((record) => [keyOf(record), record])),
+);
+
+/**
+ * Answers "what was observed, and why was it acted on or not?". Policy statuses and the decisions endpoint both
+ * read from here, so they cannot contradict each other.
+ */
+export class Decisions {
+  readonly #state: ClusterState;
+  readonly #evidenceStore: EvidenceStore;
+  readonly #refusals: Refusals;
+  readonly #causes: SymptomDecisions;
+
+  constructor(
+    state: ClusterState,
+    known: {
+      readonly evidenceStore: EvidenceStore;
+      readonly refusals: Refusals;
+      readonly causes: SymptomDecisions;
+    },
+  ) {
+    this.#state = state;
+    this.#evidenceStore = known.evidenceStore;
+    this.#causes = known.causes;
+    this.#refusals = known.refusals;
+  }
+
+  /** A number that changes whenever the evidence of a policy does. */
+  versionOf(policyUid: string): number {
+    return this.#evidenceStore.versionOf(policyUid);
+  }
+
+  /** True while a trigger of the policy fires. The reason for a refusal may then change at any time. */
+  isFiring(policyUid: string): boolean {
+    return this.#evidenceStore.isFiring(policyUid);
+  }
+
+  /** Returns one row for each trigger and watched container that has evidence. */
+  query({ namespace, policyUid, workload }: DecisionFilter = {}): readonly ContainerDecision[] {
+    const found = this.#evidenceStore
+      .of(policyUid)
+      .filter(
+        ({ subject }) =>
+          (namespace === undefined || subject.pod.namespace === namespace) &&
+          (workload === undefined || subject.workload?.name === workload),
+      );
+    if (found.length === 0) return [];
+    const inProgress = fixesInProgress(this.#state.actions(namespace));
+    return found.map((evidence) => {
+      if (evidence.symptom !== undefined) return this.#causes.decisionOn(evidence, inProgress);
+      return {
+        evidence,
+        incident: this.#incidentOf(evidence),
+        refusal: evidence.firing ? this.#refusals.forDisplay(runKey(evidence)) : null,
+        action: inProgress.get(fixKey(evidence)) ?? null,
+      };
+    });
+  }
+
+  /** Returns the Incident of a leak that fires in a container, or has shown there. */
+  #incidentOf(evidence: Evidence): Incident | null {
+    const { namespace, uid } = evidence.subject.pod;
+    const all = openedFor(this.#state.incidents(namespace), namespace, problemKey(evidence));
+    const hasShown = ({ status }: Incident): boolean =>
+      status?.occurrences?.containers?.some(
+        ({ podUid, run }) => podUid === uid && run !== undefined,
+      ) === true;
+    const ongoing = evidence.firing ? ongoingFor(this.#state, evidence) : undefined;
+    return ongoing ?? all.findLast(hasShown) ?? null;
+  }
+}

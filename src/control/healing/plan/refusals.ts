@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { Refusal } from '../../../api/container-decision.ts';
+import { nextBackoffMs } from '../../../base/domain/backoff.ts';
+import type { MonoMs } from '../../../base/domain/clock.ts';
+import type { Evidence } from '../../../base/domain/evidence.ts';
+import { isStopgap, type Plan } from '../../../base/domain/healing.ts';
+import type { Blocker } from './remedy.ts';
+
+interface RefusalEntry extends Refusal {
+  readonly policyGeneration: number;
+  readonly action?: string;
+  readonly delayMs: number;
+  readonly untilMs: MonoMs;
+  /** When the guard's verdict will change; Infinity if that is unknown. */
+  readonly endsAtMs: MonoMs;
+}
+
+const BACKOFF = { firstMs: 1_000, maxMs: 15_000 };
+
+const OF_STOPGAP = '/stopgap';
+
+/** Names the container run that evidence of one policy is about. The pods of a leak share an Incident, but not a refusal. */
+export const runKey = ({ trigger, subject, measures }: Evidence): string =>
+  [trigger.policyUid, subject.pod.uid, subject.container, measures['restartCount']].join('/');
+
+/** Returns the key for the refusal of a stopgap, which is stored separately from that of the fix. */
+export const stopgapKey = (key: string): string => `${key}${OF_STOPGAP}`;
+
+/** Returns the key under which the refusal of a plan is stored: its container run for a leak, else its Incident. */
+export const refusalKey = ({ incident, step, diagnosis: { evidence } }: Plan): string => {
+  const key = evidence.symptom === undefined ? runKey(evidence) : incident;
+  return isStopgap(step.action) ? stopgapKey(key) : key;
+};
+
+/**
+ * Remembers the last refusal under each {@link refusalKey}, so that a refused plan is retried with backoff and is reported only
+ * once. It is kept in memory: losing it only costs one more evaluation of the guards.
+ */
+export class Refusals {
+  readonly #byKey = new Map<string, RefusalEntry>();
+
+  /** Returns the last refusal; `null` if there is none, or a HealingAction was created since. */
+  of(key: string): Refusal | null {
+    const refusal = this.#byKey.get(key);
+    if (refusal === undefined) return null;
+    const { reason, message, leaderToMove, remedy, until } = refusal;
+    return {
+      reason,
+      message,
+      ...(leaderToMove && { leaderToMove }),
+      ...(remedy && { remedy }),
+      ...(until && { until }),
+    };
+  }
+
+  /** Returns the action that was refused last. */
+  actionOf(key: string): string | undefined {
+    return this.#byKey.get(key)?.action;
+  }
+
+  /** Returns the last refusal for display, including that of the stopgap if it differs. */
+  forDisplay(key: string): Refusal | null {
+    const [fix, stopgap] = [this.of(key), this.of(stopgapKey(key))];
+    if (stopgap === null || stopgap.message === fix?.message) return fix;
+    const message = `no resize: ${stopgap.message}`;
+    return fix === null
+      ? { ...stopgap, message }
+      : { ...fix, message: `${fix.message}; ${message}` };
+  }
+
+  /** Returns the last refusal for the planner, with its remaining duration. */
+  blocker(key: string, nowMs: MonoMs): Blocker | null {
+    const refusal = this.#byKey.get(key);
+    if (refusal === undefined) return null;
+    return { reason: refusal.reason, leftMs: Math.max(0, refusal.endsAtMs - nowMs) };
+  }
+
+  /** True while the plan is in backoff. Editing the policy ends the backoff. */
+  isBackingOff(key: string, policyGeneration: number, nowMs: MonoMs): boolean {
+    const refusal = this.#byKey.get(key);
+    return refusal?.policyGeneration === policyGeneration && nowMs < refusal.untilMs;
+  }
+
+  /**
+   * Records a refusal. The backoff doubles while the reason stays the same, but ends when the guard's verdict is due to
+   * change.
+   * @param wait the API server's Retry-After, which is always honored, and the guard's estimate; each may be `null`
+   * @returns true if the reason is new for this key
+   */
+  note(
+    key: string,
+    refusal: Refusal & Pick<RefusalEntry, 'policyGeneration' | 'action'>,
+    wait: { readonly retryAfterMs: number | null; readonly againInMs: number | null },
+    nowMs: MonoMs,
+  ): boolean {
+    const before = this.#byKey.get(key);
+    const isNew = before?.reason !== refusal.reason;
+    const delayMs = nextBackoffMs(BACKOFF, isNew ? 0 : before.delayMs);
+    const waitMs = Math.min(delayMs, wait.againInMs ?? delayMs);
+    const untilMs = nowMs + Math.max(waitMs, wait.retryAfterMs ?? 0);
+    const endsAtMs = nowMs + (wait.againInMs ?? Number.POSITIVE_INFINITY);
+    this.#byKey.set(key, { ...refusal, delayMs, untilMs, endsAtMs });
+    return isNew;
+  }
+
+  /** Forgets a refusal. */
+  clear(key: string): void {
+    this.#byKey.delete(key);
+  }
+
+  /** Forgets every refusal whose key is not among `keys`. */
+  retain(keys: ReadonlySet<string>): void {
+    for (const name of this.#byKey.keys())
+      if (!keys.has(name.replace(OF_STOPGAP, ''))) this.#byKey.delete(name);
+  }
+}

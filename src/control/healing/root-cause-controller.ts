@@ -1,0 +1,375 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { ContainerDecision } from '../../api/container-decision.ts';
+import type { HealingAction } from '../../api/healing-action.ts';
+import { actionOf } from '../../api/healing-policy.ts';
+import type { Incident, Violation } from '../../api/incident.ts';
+import { policyUidOf } from '../../api/policy-ref.ts';
+import type { MonoMs } from '../../base/domain/clock.ts';
+import { isConcurrencyDetector } from '../../base/domain/deadlock.ts';
+import { type Disturbance, isRootOf, isSure } from '../../base/domain/disturbance.ts';
+import { type Evidence, subjectKey } from '../../base/domain/evidence.ts';
+import type { NamespaceQueue } from '../../base/domain/namespace-queue.ts';
+import { oncePer } from '../../base/domain/once-per.ts';
+import { suspicionOf } from '../../base/domain/release.ts';
+import { namespaceQueue, serveTasks, type Task } from '../../base/domain/tasks.ts';
+import type { WatchedPolicy } from '../../kubernetes/cache/targets.ts';
+import { isSameStatus } from '../../kubernetes/client/write-status.ts';
+import { isOpen, isSuspending } from '../../kubernetes/objects/healing-action.ts';
+import { symptomUidOf } from '../incidents/new-incident.ts';
+import {
+  actionNames,
+  type IncidentReport,
+  isGivenUp,
+  isUnresolved,
+  mergedInto,
+} from '../incidents/status.ts';
+import { isOfTrigger } from '../incidents/text/facts.ts';
+import { IncidentWriter } from '../incidents/writer.ts';
+import type { HealingParts } from './controller.ts';
+import { hasTriggerFor } from './detect/triggers.ts';
+import { type FaultCase, namespaceOf, workloadUidOf } from './diagnose/causes/cases.ts';
+import { updateDiagnosis, updateGroupDiagnosis } from './diagnose/causes/diagnosis.ts';
+import { type Ending, endingOf } from './diagnose/causes/ending.ts';
+import { isNodeLoss, isOutage, withMissingPods, withSuccessor } from './diagnose/causes/outages.ts';
+import { isLeak, symptomKey } from './diagnose/causes/problems.ts';
+import { NO_MEMORY, type Opening, reconcile } from './diagnose/causes/reconcile.ts';
+import { ofOccurrence, supersedesEscalation } from './diagnose/causes/recurrence.ts';
+import { SharedCauses } from './diagnose/causes/shared-causes.ts';
+import { caseReport, inhibitedBy } from './diagnose/causes/status.ts';
+import type { Observations, Update } from './diagnose/causes/update.ts';
+import { concluded } from './diagnose/changes/concluded.ts';
+import { IncidentChanges } from './diagnose/changes/incident-changes.ts';
+import { suspectsFor } from './diagnose/changes/stored.ts';
+import type { ChangeTracker } from './diagnose/changes/tracker.ts';
+import { changesBefore, type Weighing } from './diagnose/changes/weighing.ts';
+import { leakFactsOf, leakingRuns } from './diagnose/leaks/runs.ts';
+import { leakReport } from './diagnose/leaks/status.ts';
+import { actionsFor, actionsOn, containersOf, historiesIn } from './diagnose/workload-history.ts';
+import { VerdictReader } from './execute/gather/release-verdict.ts';
+import { Submissions } from './execute/submissions.ts';
+import { type Offer, type Policies, Proposals } from './plan/proposals.ts';
+import { runKey } from './plan/refusals.ts';
+import type { HealingOptions, HealingPorts } from './ports.ts';
+
+const INTERVAL_MS = 1_000;
+
+const replicasOf = (incident: Incident, by: WatchedPolicy | undefined): number | undefined =>
+  by?.policy.metadata.namespace === incident.metadata.namespace &&
+  by.policy.spec.triggers.some(({ name }) => name === incident.spec.trigger)
+    ? by.targets.workloads.find(({ ref }) => ref.uid === symptomUidOf(incident))?.desiredReplicas
+    : undefined;
+
+const ladderOf = (offer: Offer | undefined) =>
+  offer === undefined ? 'observed' : offer.plans.length === 0 ? 'none' : 'step';
+
+/** The case as the planner gets it. */
+const withSuspects = (found: FaultCase, weighing: Weighing | undefined): FaultCase => {
+  if (weighing === undefined) return found;
+  const [{ conclusion, fault }, stored] = [weighing, found.incident?.status];
+  return {
+    ...found,
+    suspects: suspectsFor(weighing, stored ?? {}),
+    releaseVerdict: conclusion.cause
+      ? undefined
+      : (stored?.diagnosis?.release?.verdict ?? fault.release),
+    ...(conclusion.overrules && { disturbance: concluded(found.disturbance, weighing) }),
+  };
+};
+
+/**
+ * Keeps the Incidents of all triggers, one for each fault, and proposes the next step at a root cause. It runs on the
+ * leader, concurrently with the control loop, and sends no queries while no symptom fires.
+ */
+export class RootCauseController {
+  readonly #ports: HealingPorts;
+  readonly #proposals: Proposals;
+  readonly #parts: HealingParts;
+  readonly #incidents: IncidentWriter;
+  readonly #submissions: Submissions;
+  readonly #edits: ChangeTracker;
+  readonly #changes: IncidentChanges;
+  readonly #shared: SharedCauses;
+  readonly #releases: VerdictReader;
+  readonly #queue: NamespaceQueue;
+  #memory = NO_MEMORY;
+  /** The case of each firing symptom. */
+  #cases = new Map<string, FaultCase>();
+  #dueAtMs: MonoMs = Number.NEGATIVE_INFINITY;
+  #busy: Promise<void> | null = null;
+
+  constructor(
+    ports: HealingPorts,
+    options: HealingOptions,
+    parts: HealingParts,
+    changes: ChangeTracker,
+  ) {
+    this.#ports = ports;
+    this.#proposals = new Proposals(ports, options, parts.versions);
+    this.#parts = parts;
+    this.#incidents = new IncidentWriter(ports);
+    this.#submissions = new Submissions(ports, parts);
+    this.#edits = changes;
+    this.#changes = new IncidentChanges(ports, changes);
+    this.#shared = new SharedCauses(ports);
+    this.#releases = new VerdictReader(ports);
+    this.#queue = namespaceQueue(ports, 'the root cause analysis failed');
+  }
+
+  /** Starts an analysis pass if one is due, without waiting for it. */
+  round(watched: readonly WatchedPolicy[], signal: AbortSignal): void {
+    const { clock, log } = this.#ports;
+    if (this.#busy !== null || clock.monoMs() < this.#dueAtMs) return;
+    this.#busy = this.#analyze(watched, signal)
+      .catch((error) =>
+        log.error('the root cause analysis failed', {
+          error: error instanceof Error ? (error.stack ?? '') : String(error),
+        }),
+      )
+      .finally(() => {
+        this.#dueAtMs = clock.monoMs() + INTERVAL_MS;
+        this.#busy = null;
+      });
+  }
+
+  /** Resolves when no analysis pass is in progress. */
+  async idle(): Promise<void> {
+    await this.#busy;
+    await this.#queue.idle();
+  }
+
+  /**
+   * Returns what is being done about a symptom, or why nothing is. @param inProgress open HealingActions by Incident
+   */
+  decisionOn(
+    evidence: Evidence,
+    inProgress: ReadonlyMap<string, HealingAction>,
+  ): ContainerDecision {
+    const found = evidence.firing ? this.#cases.get(symptomKey(evidence)) : undefined;
+    const incident = found?.incident ?? null;
+    const cause = found?.causedBy;
+    if (cause !== undefined)
+      return { evidence, incident, refusal: inhibitedBy(cause), action: null };
+    if (incident?.status === undefined) return { evidence, incident, refusal: null, action: null };
+    if (incident.spec.subject.workload.uid !== subjectKey(evidence))
+      return { evidence, incident, refusal: inhibitedBy(incident), action: null };
+    const action = inProgress.get(incident.metadata.name) ?? null;
+    const { reason = 'Detected', message = '' } = incident.status;
+    return {
+      evidence,
+      incident,
+      action,
+      refusal: action === null && reason !== 'Detected' ? { reason, message } : null,
+    };
+  }
+
+  /** Returns whether a deadlock explains the symptoms of a workload. */
+  isDeadlockVictim(workloadUid: string): boolean {
+    return [...this.#cases.values()].some(
+      (found) =>
+        found.causedBy && isOfTrigger(found.causedBy) && workloadUidOf(found) === workloadUid,
+    );
+  }
+
+  async #analyze(watched: readonly WatchedPolicy[], signal: AbortSignal): Promise<void> {
+    const policies = new Map(watched.map((each) => [each.policy.metadata.uid, each]));
+    const seen = await this.#observe(watched, policies);
+    const { cases, members, openings, updates, memory } = reconcile(seen, this.#memory);
+    [this.#cases, this.#memory] = [cases, memory];
+    const { refusals, evidenceStore } = this.#parts;
+    const runs = [...policies.keys()].flatMap((uid) => evidenceStore.firing(uid)).map(runKey);
+    refusals.retain(new Set([...seen.incidents.map(({ metadata }) => metadata.name), ...runs]));
+    const tasks: readonly Task[] = [
+      ...openings.map((each) => ({
+        namespace: namespaceOf(each),
+        run: () => this.#open(each, policies),
+      })),
+      ...updates.map((each) => ({
+        namespace: each.incident.metadata.namespace,
+        run: () => this.#update(each, policies, signal),
+      })),
+      ...[...members].flatMap(([to, own]) =>
+        to ? { namespace: to.metadata.namespace, run: () => this.#addVictims(to, own) } : [],
+      ),
+    ];
+    // Not awaited: a slow namespace skips the next pass and does not delay the others.
+    if (tasks.length > 0) void serveTasks(this.#queue, tasks, signal);
+  }
+
+  async #observe(watched: readonly WatchedPolicy[], policies: Policies): Promise<Observations> {
+    const { state, clock } = this.#ports;
+    const symptomsOf = (own: readonly WatchedPolicy[], read: 'of' | 'firing') =>
+      own.flatMap(({ policy }) =>
+        this.#parts.evidenceStore[read](policy.metadata.uid).filter(
+          (each) => each.symptom !== undefined && hasTriggerFor(policy, each),
+        ),
+      );
+    const firing = symptomsOf(watched, 'firing');
+    const disturbances = await this.#diagnose(
+      firing.filter(({ detector }) => !isConcurrencyDetector(detector)),
+    );
+    // Otherwise the symptoms of other namespaces decide whether this pass reads before or after its round's writes.
+    await clock.sleep(0);
+    const byNamespace = Map.groupBy(watched, ({ policy }) => policy.metadata.namespace);
+    const evidenceOf = oncePer((own: readonly WatchedPolicy[]) => symptomsOf(own, 'of'));
+    const { evidenceStore } = this.#parts;
+    const leaking = watched
+      .flatMap((each) => leakingRuns(evidenceStore, each))
+      .flatMap(({ pod, evidence }) => (pod.deleting ? [] : evidence));
+    return {
+      firing: [...firing, ...leaking],
+      leakFactsOf: (incident) =>
+        leakFactsOf(
+          state,
+          evidenceStore,
+          byNamespace.get(incident.metadata.namespace) ?? [],
+          incident,
+        ),
+      disturbances,
+      incidents: state.incidents(),
+      groups: state.violations(),
+      evidenceIn: (namespace) => evidenceOf(byNamespace.get(namespace) ?? []),
+      podsOf: (uid) => state.podsOf(uid),
+      workloadsIn: (namespace) => state.workloads(namespace),
+      actionsOf: oncePer((incident: Incident) =>
+        ofOccurrence(incident, actionsFor(state, incident)),
+      ),
+      changesOf: (workload, fromMs) => state.changes.of(workload, fromMs),
+      replicasOf: (incident) => replicasOf(incident, policies.get(policyUidOf(incident))),
+      hasRollbackStep: ({ trigger }) =>
+        (policies.get(trigger.policyUid)?.policy.spec.actions ?? []).some(
+          (step) => actionOf(step).type === 'rollback',
+        ),
+      nowMs: clock.wallMs(),
+      monoMs: clock.monoMs(),
+    };
+  }
+
+  async #diagnose(symptoms: readonly Evidence[]): Promise<readonly Disturbance[]> {
+    const { state, analysis, clock } = this.#ports;
+    const nowMs = clock.wallMs();
+    if (symptoms.length === 0) return [];
+    const diagnose = async () =>
+      (await analysis.query({ kind: 'disturbances', nowMs })).disturbances;
+    const first = symptoms.every(isOutage) ? [] : await diagnose();
+    const newest = (await this.#edits.sendToAnalysis(first)) ? await diagnose() : first;
+    return this.#shared.join(
+      newest.map((each) =>
+        withMissingPods(withSuccessor(this.#edits.withDoubt(each), state), state),
+      ),
+      new Set(symptoms.filter(isNodeLoss).map(({ subject }) => subject.pod.namespace)),
+    );
+  }
+
+  async #open(opening: Opening, policies: Policies): Promise<void> {
+    const policy = policies.get(opening.symptoms[0].trigger.policyUid)?.policy;
+    if (policy !== undefined) await this.#parts.opener.open(opening, policy);
+  }
+
+  /** A quorum group and a leak need no diagnosis. This adds the affected workloads to their Incidents. */
+  async #addVictims(incident: Incident | Violation, cases: readonly FaultCase[]): Promise<void> {
+    const { status, metadata } = incident;
+    if (status === undefined || !isUnresolved(incident)) return;
+    if (!isOfTrigger(incident))
+      return this.#incidents.amend(incident, { diagnosis: updateGroupDiagnosis(incident, cases) });
+    if (!isLeak(incident)) return;
+    const { uid } = incident.spec.subject.workload;
+    const found = cases.find(
+      ({ disturbance }) =>
+        disturbance !== null &&
+        isRootOf(disturbance, uid) &&
+        (isSure(disturbance) || disturbance.suspects[0].kind === 'Memory'),
+    );
+    if (!found?.disturbance) return;
+    // The kills look like crashes, but the leak causes them.
+    const cause = { ...found.disturbance.suspects[0], kind: 'Memory' } as const;
+    const ofLeak: FaultCase = {
+      ...found,
+      disturbance: { ...found.disturbance, suspects: [cause] },
+    };
+    await this.#incidents.amend(incident, {
+      diagnosis: updateDiagnosis(metadata.namespace, ofLeak, status.diagnosis, {
+        stage: 'settled',
+      }),
+    });
+  }
+
+  async #update(update: Update, policies: Policies, signal: AbortSignal): Promise<void> {
+    const { state, clock } = this.#ports;
+    const { refusals, opener } = this.#parts;
+    const { incident, found, leak, recovery, clearedMs, duplicateOf } = update;
+    const { namespace } = incident.metadata;
+    if (duplicateOf) return this.#incidents.report(incident, mergedInto(duplicateOf.metadata));
+    if (
+      found?.incident === incident &&
+      incident.status?.occurrences &&
+      supersedesEscalation(incident, found)
+    )
+      return opener.reopen(incident, found);
+    const isEnding =
+      found === null &&
+      recovery.state === 'Clear' &&
+      !actionsFor(state, incident).some((each) => isOpen(each) || isSuspending(each));
+    if (isEnding) await this.#edits.catchUp(namespace, clearedMs);
+    const counted = leak ? { ...incident, status: leak.status } : incident;
+    const ending = () => endingOf(counted, historiesIn(state, incident, clock.wallMs()), clearedMs);
+    const refusalOf = (evidence: Evidence) => refusals.forDisplay(runKey(evidence));
+    const report = leak
+      ? leakReport({ incident, leak, recovery, ending, refusalOf })
+      : await this.#respond(update, ending, policies, signal);
+    if (report === null) return;
+    const listed = report.diagnosis ? {} : changesBefore(state, incident);
+    // A notification that was recorded meanwhile would make the write fail with a conflict.
+    const newest = state
+      .incidents(namespace)
+      .find(
+        ({ metadata, status }) =>
+          metadata.uid === incident.metadata.uid &&
+          isSameStatus({ ...status, notices: {} }, { ...incident.status, notices: {} }),
+      );
+    await this.#incidents.report(newest ?? incident, { ...report, ...listed });
+  }
+
+  /** Proposes the next step for a fault of a whole workload, and returns the report on it. */
+  async #respond(
+    update: Update,
+    ending: () => Ending,
+    policies: Policies,
+    signal: AbortSignal,
+  ): Promise<IncidentReport> {
+    const { state, clock } = this.#ports;
+    const { refusals } = this.#parts;
+    const { incident, found } = update;
+    const { name, namespace } = incident.metadata;
+    const own = found?.incident === incident ? found : undefined;
+    const all = actionsFor(state, incident);
+    const actions = ofOccurrence(incident, all);
+    const suspicion = suspicionOf(found?.disturbance, found?.symptoms ?? []);
+    const verdict = await this.#releases.verdictOn(suspicion, policies.values());
+    const weighing = await this.#changes.weigh(incident, found, verdict);
+    const offer = own && this.#proposals.offerFor(withSuspects(own, weighing), policies, actions);
+    const [plan, ...later] = offer?.plans ?? [];
+    if (
+      offer !== undefined &&
+      !isGivenUp(incident.status) &&
+      plan !== undefined &&
+      !refusals.isBackingOff(name, offer.policy.metadata.generation, clock.monoMs())
+    ) {
+      await this.#submissions.submit(offer.policy, plan, signal, later);
+    }
+    const report = caseReport({
+      ...update,
+      actions,
+      podsOf: ({ uid }) => state.podsOf(uid),
+      containers: containersOf(state, incident),
+      ending,
+      workloadActions: actionsOn(state, namespace, incident.spec.subject.workload.uid),
+      refusal: refusals.of(name),
+      nowMs: clock.wallMs(),
+      verdict,
+      weighing,
+      ladder: own === undefined ? 'none' : ladderOf(offer),
+    });
+    return { ...report, ...actionNames(all) };
+  }
+}
