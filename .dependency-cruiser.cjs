@@ -234,6 +234,9 @@ const ANALYSIS = [
     .map((name) => name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)),
 ];
 
+/** The stages of healing before `execute`. Each imports only those before it, and the ports. */
+const STAGES = ['detect', 'diagnose', 'plan'];
+
 const escaped = (path) => path.replaceAll('.', '\\.');
 
 module.exports = {
@@ -330,6 +333,16 @@ module.exports = {
       to: {
         path: '^src/analysis/',
         pathNot: `^src/analysis/(${ANALYSIS.slice(0, index + 1).join('|')})/`,
+      },
+    })),
+    ...STAGES.map((stage, index) => ({
+      name: `stage:${stage}`,
+      comment: 'values pass one way: detect, diagnose, plan, execute',
+      severity: 'error',
+      from: { path: `^src/control/healing/${stage}/` },
+      to: {
+        path: '^src/control/healing/',
+        pathNot: `^src/control/healing/((${STAGES.slice(0, index + 1).join('|')})/|ports\\.ts$)`,
       },
     })),
     ...PLUGIN_FOLDERS.map((folder) => ({

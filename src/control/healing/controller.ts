@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Turns firing evidence into HealingActions: makes sure that the Incident exists, collects the plans of
+ * Turns leaks into HealingActions: makes sure that the Incident exists, collects the plans of
  * the planner and submits them. A refused plan is reported once and proposed again later.
  */
 
