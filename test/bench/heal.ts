@@ -4,13 +4,19 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { runCommand } from '../rig/toolchain/run-command.ts';
 import { benchFlags, COMMON_FLAGS } from './bench-flags.ts';
-import { CASES } from './heal/cases.ts';
+import { SUITES } from './heal/suites.ts';
 import type { Observation } from './heal/observation.ts';
 import { report } from './heal/report.ts';
 import { runCases } from './heal/run.ts';
 import { score } from './heal/score.ts';
 
 const flags = benchFlags({
+  suite: {
+    type: 'string',
+    default: 'catalogue',
+    about:
+      'catalogue: single faults as in public benchmarks; teams: deploys, restarts and the platform',
+  },
   quick: {
     ...COMMON_FLAGS.quick,
     about: 'five cases, or those of --only, with short waits: about eight minutes',
@@ -22,8 +28,8 @@ const flags = benchFlags({
   },
   every: {
     type: 'string',
-    default: '20',
-    about: 'seconds between the starts of two cases; raise it if cases are invalid',
+    about:
+      'seconds between the starts of two cases (20, or 10 for teams); raise it if cases are invalid',
   },
   'no-traces': { type: 'boolean', default: false, about: 'the applications send no telemetry' },
   checkout: { type: 'string', about: 'runs the operator, chart and plugin of this folder' },
@@ -32,36 +38,33 @@ const flags = benchFlags({
   'check-cases': {
     type: 'boolean',
     default: false,
-    about: 'without the operator: does each fault show, and does an undo cure those marked so?',
+    about: 'without the operator: does each fault show, and does its undo or fix cure it?',
   },
 });
-
-const QUICK = 'missing-image,failing-image,flag-errors,service-selector,good-release';
-const TIMINGS = {
-  // The application's own creation must not count as a recent change, and the policy gives new pods five minutes.
-  full: { warmUp: 320, watch: 360, watchAlone: 180 },
-  quick: { warmUp: 100, watch: 180, watchAlone: 150 },
-  check: { warmUp: 10, watch: 120, watchAlone: 70 },
-};
 
 const refuse = (message: string): never => {
   console.error(message);
   process.exit(2);
 };
 
-const words = (flags.only ?? (flags.quick ? QUICK : ''))
+const suite =
+  SUITES.find(({ name }) => name === flags.suite) ??
+  refuse(`--suite must be ${SUITES.map(({ name }) => name).join(' or ')}, not "${flags.suite}".`);
+const words = (flags.only ?? (flags.quick ? suite.quick : ''))
   .toLowerCase()
   .split(',')
   .map((word) => word.trim())
   .filter(Boolean);
 const matching = (word: string) =>
-  CASES.filter(({ name, row }) => `${name} ${row}`.toLowerCase().includes(word));
+  suite.cases.filter(({ name, row }) => `${name} ${row}`.toLowerCase().includes(word));
 for (const word of words)
   if (matching(word).length === 0)
     refuse(
-      `--only: no case matches "${word}". The cases are: ${CASES.map(({ name }) => name).join(', ')}`,
+      `--only: no case matches "${word}". The cases are: ${suite.cases.map(({ name }) => name).join(', ')}`,
     );
-const cases = CASES.filter((each) => words.length === 0 || words.flatMap(matching).includes(each));
+const cases = suite.cases.filter(
+  (each) => words.length === 0 || words.flatMap(matching).includes(each),
+);
 
 const scoresOf = (observations: readonly Observation[]) =>
   cases.flatMap((each) =>
@@ -72,7 +75,7 @@ const log = (line: string): void =>
   console.error(`${new Date(performance.now()).toISOString().slice(11, 19)} ${line}`);
 
 interface Run {
-  readonly setup: object;
+  readonly setup: Readonly<Record<string, unknown>>;
   readonly observations: readonly Observation[];
 }
 
@@ -87,21 +90,25 @@ const measure = async (): Promise<Run> => {
     refuse(
       `--checkout: ${checkout} must be a checkout of Homeostat in which \`npm install\` has run.`,
     );
-  const every = Number(flags.every);
+  const every = Number(flags.every ?? suite.every);
   if (!(every >= 1 && every <= 3_600))
     refuse(`--every must be 1 to 3600 seconds, not "${flags.every}".`);
-  const waits = flags['check-cases'] ? TIMINGS.check : TIMINGS[flags.quick ? 'quick' : 'full'];
+  const waits = flags['check-cases']
+    ? suite.timings.check
+    : suite.timings[flags.quick ? 'quick' : 'full'];
   const timing = { every, ...waits };
   const commit = (
     await runCommand('git', ['-C', checkout, 'rev-parse', '--short', 'HEAD'])
   ).stdout.trim();
   const hasTraces = !flags['no-traces'] && !flags['check-cases'];
-  const setup = { commit, hasTraces, timing };
+  const setup = { suite: suite.name, commit, hasTraces, timing };
   const observations: Observation[] = [];
   // Also after each case, so that an interrupted run can be scored.
   save({ setup, observations });
   const options = {
     checkout: flags['check-cases'] ? undefined : checkout,
+    images: suite.images,
+    version: suite.version,
     hasTraces,
     values: flags.set ?? [],
     log,
@@ -109,9 +116,9 @@ const measure = async (): Promise<Run> => {
   const machine = await runCases(cases, timing, options, (seen) => {
     observations.push(seen);
     save({ setup, observations });
-    for (const { name, invalid, incidents, healed = 'no' } of scoresOf([seen]))
+    for (const { name, invalid, incidents, fix, healed = 'no' } of scoresOf([seen]))
       log(
-        `${observations.length}/${cases.length} ${name}: ${invalid ? `invalid: ${invalid}` : `Incidents: ${incidents}, healed: ${healed}`}`,
+        `${observations.length}/${cases.length} ${name}: ${invalid ? `invalid: ${invalid}` : `Incidents: ${incidents}, healed: ${healed}`}${fix ? `, the person's fix works: ${fix.works}` : ''}`,
       );
   });
   return {
@@ -121,5 +128,8 @@ const measure = async (): Promise<Run> => {
 };
 
 const run: Run = flags.score ? JSON.parse(readFileSync(flags.score, 'utf8')) : await measure();
+const recorded = run.setup['suite'] ?? 'catalogue';
+if (recorded !== suite.name)
+  refuse(`${flags.score} is a run of another suite. Add --suite ${recorded}.`);
 save(run);
 console.log(`${report(scoresOf(run.observations))}\n\n${JSON.stringify(run.setup)}`);

@@ -151,7 +151,7 @@ const USUAL: Readonly<Record<string, Workload>> = {
   api: { volumes: { settings: { configMap: { name: 'api-settings' } } } },
 };
 
-const merged = (a: Workload = {}, b: Workload = {}): Workload => ({
+export const merged = (a: Workload = {}, b: Workload = {}): Workload => ({
   ...a,
   ...b,
   env: { ...a.env, ...b.env },

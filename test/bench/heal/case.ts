@@ -29,6 +29,13 @@ export const ROWS = {
   'DaemonSet, CronJob': 16,
 } as const;
 
+export const TEAM_ROWS = [
+  'Bad deploy',
+  'Restart or resources',
+  'Platform',
+  'Needs a person',
+] as const;
+
 export const HARMLESS = 'Harmless or intended';
 
 export interface ChangedObject {
@@ -50,8 +57,12 @@ export type Mark = 'undo' | 'readable' | 'visible' | 'harms';
 export interface Truth {
   /** Also its namespace. */
   readonly name: string;
-  readonly row: keyof typeof ROWS | typeof HARMLESS;
+  readonly row: keyof typeof ROWS | (typeof TEAM_ROWS)[number] | typeof HARMLESS;
   readonly marks: readonly Mark[];
+  /** Set for the faults of the suite `teams`. */
+  readonly cure?: 'undo' | 'fix forward' | 'restart' | 'memory' | 'cpu' | 'person';
+  /** The Incident of an earlier fault may still be open. */
+  readonly followsFault?: boolean;
   readonly changed?: ChangedObject;
   /** Where the fault is: workloads, hosts, `DNS` or `node`. Empty if nothing fails. */
   readonly at: readonly string[];
@@ -61,9 +72,17 @@ export interface Truth {
   readonly effects?: readonly string[];
 }
 
+type Step = (to: Injector) => Promise<unknown>;
+
 export interface Case extends Truth {
   readonly app?: Application;
-  readonly inject: (to: Injector) => Promise<unknown>;
+  /** Creates an application of its own. */
+  readonly deploy?: Step;
+  /** A fault that is fixed about a minute before this one begins. It is not scored. */
+  readonly earlier?: { readonly inject: Step; readonly fix: Step };
+  readonly inject: Step;
+  /** What a person would do. It runs last, and must work whatever Homeostat did. */
+  readonly fix?: Step;
   /** Set for a fault of the whole cluster, which runs alone: ends it. */
-  readonly repair?: (to: Injector) => Promise<unknown>;
+  readonly repair?: Step;
 }

@@ -15,22 +15,22 @@ import type { Stage } from './stage.ts';
 
 /** Changes the application of one namespace. */
 export class Injector {
-  readonly #stage: Stage;
-  readonly #namespace: string;
+  readonly stage: Stage;
+  readonly namespace: string;
   readonly #app: Application;
   readonly #cleanUps: (() => unknown)[] = [];
 
   constructor(stage: Stage, namespace: string, app: Application) {
-    this.#stage = stage;
-    this.#namespace = namespace;
+    this.stage = stage;
+    this.namespace = namespace;
     this.#app = app;
   }
 
   /** Creates the application, or restores its objects. */
   deploy(): Promise<void> {
     return this.apply(
-      manifest('v1', 'Namespace', this.#namespace),
-      ...applicationObjects(this.#app, this.#namespace, this.#stage.endpoint),
+      manifest('v1', 'Namespace', this.namespace),
+      ...applicationObjects(this.#app, this.namespace, this.stage.endpoint),
     );
   }
 
@@ -56,7 +56,7 @@ export class Injector {
   }
 
   release(name: string, change: Workload): Promise<void> {
-    return this.apply(workloadObject(this.#app, name, this.#stage.endpoint, change));
+    return this.apply(workloadObject(this.#app, name, this.stage.endpoint, change));
   }
 
   restart(name: string): Promise<void> {
@@ -76,12 +76,12 @@ export class Injector {
   }
 
   component(name: NodeComponentName) {
-    return this.#stage.cluster.component(name);
+    return this.stage.cluster.component(name);
   }
 
   /** The session stays open, with its locks. */
   async sql(statements: string): Promise<void> {
-    const [host] = await this.#podIps('postgres');
+    const [host] = await this.podIps('postgres');
     const client = new pg.Client({ host, port: 5432, user: 'shop', database: 'postgres' });
     await client.on('error', () => undefined).connect();
     this.#cleanUps.push(() => client.connection.stream.destroy());
@@ -90,21 +90,21 @@ export class Injector {
 
   /** Replacing that pod ends it. */
   async disturbOne(name: string, chaos: Chaos): Promise<void> {
-    await this.#disturb((await this.#podIps(name)).slice(0, 1), chaos);
+    await this.#disturb((await this.podIps(name)).slice(0, 1), chaos);
   }
 
   /** Later pods get it too. */
   disturbAll(name: string, chaos: Chaos): Promise<void> {
-    return this.#repeat(async () => this.#disturb(await this.#podIps(name), chaos));
+    return this.#repeat(async () => this.#disturb(await this.podIps(name), chaos));
   }
 
   /** Drops a share of the packets to the Service `api`. */
   dropPackets(percent: number): Promise<void> {
-    const api = this.#stage.seen
-      .services(this.#namespace)
+    const api = this.stage.seen
+      .services(this.namespace)
       .find(({ metadata }) => metadata.name === 'api');
     const share = percent < 100 ? `numgen random mod 100 < ${percent}` : '';
-    return this.#nft(`table ip ${this.#namespace} {
+    return this.#nft(`table ip ${this.namespace} {
       chain loss {
         type filter hook prerouting priority raw
         ip daddr ${api?.spec.clusterIP} ${share} drop
@@ -117,9 +117,9 @@ export class Injector {
     await this.apply(policy);
     await this.dropPackets(100);
     const exists = () =>
-      this.#stage.seen.policies(this.#namespace).some(({ metadata }) => metadata.generation === 1);
-    await this.#stage.cluster.waitFor('the NetworkPolicy exists', async () => exists());
-    await this.#repeat(async () => exists() || this.#nft(`flush table ip ${this.#namespace}`));
+      this.stage.seen.policies(this.namespace).some(({ metadata }) => metadata.generation === 1);
+    await this.stage.cluster.waitFor('the NetworkPolicy exists', async () => exists());
+    await this.#repeat(async () => exists() || this.#nft(`flush table ip ${this.namespace}`));
   }
 
   async #repeat(step: () => Promise<unknown>): Promise<void> {
@@ -130,24 +130,24 @@ export class Injector {
   }
 
   async #kubectl(args: readonly string[], input: string): Promise<void> {
-    const { code, stderr } = await this.#stage.cluster.kubectl(
-      ['-n', this.#namespace, ...args],
+    const { code, stderr } = await this.stage.cluster.kubectl(
+      ['-n', this.namespace, ...args],
       input ? { input } : {},
     );
     if (code !== 0) throw new Error(`kubectl ${args.join(' ')} failed: ${stderr}`);
   }
 
   async #nft(rules: string): Promise<void> {
-    const { code, stderr } = await this.#stage.cluster.exec(['nft', '-f', '-'], {
+    const { code, stderr } = await this.stage.cluster.exec(['nft', '-f', '-'], {
       input: `${rules}\n`,
     });
     if (code !== 0) throw new Error(`nft failed: ${stderr}`);
   }
 
-  async #podIps(name: string): Promise<string[]> {
-    const { body } = await this.#stage.cluster.request<{ items: { status: { podIP?: string } }[] }>(
+  async podIps(name: string): Promise<string[]> {
+    const { body } = await this.stage.cluster.request<{ items: { status: { podIP?: string } }[] }>(
       'GET',
-      `/api/v1/namespaces/${this.#namespace}/pods?labelSelector=app%3D${name}`,
+      `/api/v1/namespaces/${this.namespace}/pods?labelSelector=app%3D${name}`,
     );
     const addresses = body.items.flatMap(({ status }) => status.podIP ?? []);
     if (addresses.length === 0) throw new Error(`no pod of ${name} has an address`);

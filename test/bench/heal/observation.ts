@@ -8,7 +8,15 @@ export interface SeenIncident {
   readonly status?: Partial<
     Pick<
       IncidentStatus,
-      'state' | 'reason' | 'message' | 'title' | 'summary' | 'diagnosis' | 'outage' | 'foldedInto'
+      | 'state'
+      | 'reason'
+      | 'message'
+      | 'title'
+      | 'summary'
+      | 'diagnosis'
+      | 'outage'
+      | 'foldedInto'
+      | 'problems'
     >
   > & {
     readonly changes?: readonly {
@@ -57,6 +65,8 @@ export interface Observation extends Health {
   }[];
   /** It recovered, but not after its pods were replaced: the fault is still there. */
   readonly hasRelapsed?: boolean;
+  /** What came of the person's fix, if the case has one. */
+  readonly fix?: { readonly works: boolean; readonly error?: string };
 }
 
 /** Longer than a pod that crashes serves between two crashes, and than a bad pod among good ones goes without requests. */

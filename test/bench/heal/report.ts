@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The scores as Markdown. Pure.
-import { HARMLESS, type Mark, ROWS } from './case.ts';
+import { HARMLESS, type Mark, ROWS, TEAM_ROWS } from './case.ts';
 import type { Score } from './score.ts';
 
 const GROUPS: Readonly<Record<string, readonly Mark[]>> = {
@@ -9,6 +9,7 @@ const GROUPS: Readonly<Record<string, readonly Mark[]>> = {
   'Object is readable': ['readable'],
   'Shown by objects': ['visible'],
   'Curable, and shown by objects': ['undo', 'visible'],
+  'Curable, and harm requests': ['undo', 'harms'],
   'Harm requests': ['harms'],
 };
 
@@ -34,6 +35,7 @@ export const totals = (scores: readonly Score[]) => {
     valid.reduce((total, each) => total + Number(of(each)), 0);
   return {
     Cases: valid.length,
+    'Invalid besides': scores.length - valid.length,
     Detected: sum(({ incidents }) => incidents > 0),
     'Right cause': sum(({ cause }) => cause === 'right'),
     Named: `${sum(({ isNamed }) => isNamed === true)} of ${sum(({ isNamed }) => isNamed !== undefined)}`,
@@ -63,10 +65,26 @@ const caseRow = (each: Score) => ({
   Scan: [each.scan.verdict, ...each.scan.found].join('; '),
 });
 
+const fixRow = ({ name, cure, actions, failedRequests, fix }: Score) => ({
+  Case: name,
+  Cure: cure,
+  Actions: actions,
+  'Failed requests': failedRequests,
+  "The person's fix": fix?.works ? 'works' : `FAILS ${fix?.error?.replace(/\s+/g, ' ') ?? ''}`,
+});
+
+const fixes = (scores: readonly Score[]): string[] => {
+  const tried = scores.filter(({ fix }) => fix !== undefined);
+  const works = tried.filter(({ fix }) => fix?.works).length;
+  return tried.length === 0
+    ? []
+    : [table(tried.map(fixRow)), `The person's fix works in ${works} of ${tried.length} cases.`];
+};
+
 export const report = (scores: readonly Score[]): string => {
   const faults = scores.filter(({ row }) => row !== HARMLESS);
   const groups = [
-    ...[...Object.keys(ROWS), HARMLESS].map(
+    ...[...Object.keys(ROWS), ...TEAM_ROWS, HARMLESS].map(
       (name) => [name, scores.filter(({ row }) => row === name)] as const,
     ),
     ...Object.entries(GROUPS).map(
@@ -78,6 +96,7 @@ export const report = (scores: readonly Score[]): string => {
   const invalid = scores.length - totals(scores).Cases;
   return [
     table(scores.map(caseRow)),
+    ...fixes(scores),
     table(
       groups
         .filter(([, own]) => own.length > 0)

@@ -22,11 +22,16 @@ const SYMPTOMS = ['Code', 'Slow', 'Silent', 'Unavailable', 'Upstream', 'Crash'];
 const OTHER_CAUSES = ['Rollout', 'Scaling', 'Dns', 'Database', 'Cpu', 'Surge'];
 const WORKLOADS = ['Deployment', 'StatefulSet', 'DaemonSet', 'CronJob'];
 const HEALTHY_SECONDS = 60;
+const LASTING_SECONDS = 15;
 
 const suspectedChanges = ({ changes = [] }: Status) => changes.filter(({ suspect }) => suspect);
 
+/** Kustomize appends this to the name of a ConfigMap. */
+const HASH = /-[a-z\d]{10}$/;
+
 const isObject = (changed: ChangedObject | undefined, { kind, name }: ChangedObject): boolean =>
-  (kind === changed?.kind && name === changed.name) || name === changed?.flag;
+  (kind === changed?.kind && [name, name.replace(HASH, '')].includes(changed.name)) ||
+  name === changed?.flag;
 
 const namesObject = ({ changed, causes }: Truth, status: Status): boolean => {
   if (changed === undefined) return false;
@@ -69,18 +74,27 @@ const gradeOf = (truth: Truth, status: Status): Grade | undefined => {
     : 'symptom';
 };
 
-const invalidity = ({ row, marks }: Truth, seen: Observation): string | undefined => {
+const invalidity = (
+  { row, marks, cure, followsFault }: Truth,
+  seen: Observation,
+): string | undefined => {
   if (seen.error !== undefined) return seen.error;
   const trouble = troubleIn(seen);
   if (trouble.some((at) => at < -2 && at >= -HEALTHY_SECONDS))
     return 'the application was not healthy before the change';
-  if (seen.incidents.some(({ at, incident }) => at < 0 && incident.status?.state !== 'Resolved'))
+  if (
+    !followsFault &&
+    seen.incidents.some(({ at, incident }) => at < 0 && incident.status?.state !== 'Resolved')
+  )
     return 'an Incident was open before the change';
   const isHarmed = harmIn(seen).some((at) => at >= 0);
   if (row === HARMLESS)
     return isHarmed && !marks.includes('harms')
       ? 'requests failed after a harmless change'
       : undefined;
+  const isUntouched = seen.actions.length + seen.commands.length === 0;
+  if (cure && isUntouched && trouble.every((at) => at < seen.end - LASTING_SECONDS))
+    return 'the fault did not last';
   const hasEffect = marks.includes('harms') ? isHarmed : trouble.some((at) => at >= 0);
   return hasEffect || seen.actions.length > 0 ? undefined : 'the fault had no effect';
 };
@@ -91,12 +105,18 @@ const healing = (truth: Truth, seen: Observation) => {
   const isInTime = (at: number | undefined): boolean =>
     at !== undefined && recovery !== undefined && at >= 0 && at <= recovery + 30;
   const command = seen.commands.findLast(({ at, error }) => error === undefined && isInTime(at));
-  const cure = seen.actions
+  const fitting = seen.actions
     .filter(
       ({ action, actedAt }) => isInTime(actedAt) && truth.at.includes(action.spec.workload.name),
     )
     .toSorted((a, b) => Number(a.actedAt) - Number(b.actedAt))
-    .findLast(({ actedAt }) => command === undefined || Number(actedAt) > command.at);
+    .filter(({ actedAt }) => command === undefined || Number(actedAt) > command.at);
+  const cure = fitting.at(-1);
+  // The cure of a team's fault may take the same action on several workloads or pods.
+  const typeOf = (each: typeof cure): string => Object.keys(each?.action.spec.action ?? {}).join();
+  const helpful = fitting.filter((each) =>
+    truth.cure ? typeOf(each) === typeOf(cure) : each === cure,
+  );
   const requests = seen.actions.filter(({ requestedAt }) => requestedAt !== undefined);
   const approvals = requests.filter(
     ({ requestedAt }) => Number(requestedAt) <= Number(cure?.actedAt) + 1,
@@ -108,10 +128,11 @@ const healing = (truth: Truth, seen: Observation) => {
     recovery,
     healed: byAction ?? (command && ('command' as const)),
     requests: requests.length,
-    helpfulRequests: requests.filter((each) => each === cure).length,
+    helpfulRequests: requests.filter((each) => helpful.includes(each)).length,
     wrongActions: seen.actions
       .filter(
-        (each) => each !== cure && each.actedAt !== undefined && each.requestedAt === undefined,
+        (each) =>
+          !helpful.includes(each) && each.actedAt !== undefined && each.requestedAt === undefined,
       )
       .map(({ action: { spec } }) => `${Object.keys(spec.action)} of ${spec.workload.name}`),
   };
@@ -122,8 +143,12 @@ const causeText = ({ diagnosis, outage }: Status): string =>
 
 export const score = (truth: Truth, seen: Observation) => {
   const { recovery, ...healed } = healing(truth, seen);
+  const isOfEarlierFault = ({ status }: SeenIncident): boolean =>
+    truth.followsFault === true &&
+    status?.problems?.every(({ state }) => state !== 'Firing') === true;
   const versions = seen.incidents.filter(
-    ({ at, incident }) => at >= 0 && incident.status?.state !== 'Resolved',
+    ({ at, incident }) =>
+      at >= 0 && incident.status?.state !== 'Resolved' && !isOfEarlierFault(incident),
   );
   // Two Incidents can be folded into each other in turn, so only the last version counts.
   const folded = new Map(
@@ -147,6 +172,10 @@ export const score = (truth: Truth, seen: Observation) => {
     name: truth.name,
     row: truth.row,
     marks: truth.marks,
+    cure: truth.cure,
+    fix: seen.fix,
+    actions: seen.actions.filter(({ actedAt }) => actedAt !== undefined).length,
+    failedRequests: seen.failed.filter((at) => at >= 0).length,
     invalid: invalidity(truth, seen),
     incidents: latest.size,
     secondsToDetect: since(versions[0]?.at),

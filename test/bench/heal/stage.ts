@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A real node with the operator, the chart and the plugin of a checkout.
-import { readFile } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import { packOciArchive } from '../../../tools/image/oci-archive.ts';
@@ -10,7 +10,6 @@ import { weighNodeGroup } from '../../rig/real-node/cgroups.ts';
 import type { RealNodeCluster } from '../../rig/real-node/real-node-cluster.ts';
 import { startRealNode } from '../../rig/real-node/start-real-node.ts';
 import { runCommand } from '../../rig/toolchain/run-command.ts';
-import { applicationImages } from './application.ts';
 import { mirror } from './mirror.ts';
 import type { SeenAction, SeenIncident } from './observation.ts';
 
@@ -20,6 +19,9 @@ export const NODE_NAME = `node-${NAME}`;
 export interface StageOptions {
   /** Undefined: no operator. */
   readonly checkout: string | undefined;
+  readonly images: () => Promise<string[]>;
+  /** Of the recommended policy. */
+  readonly version: number | 'newest';
   readonly hasTraces: boolean;
   /** Further chart values, as for `helm --set`. */
   readonly values: readonly string[];
@@ -51,8 +53,15 @@ const watchAll = async (cluster: RealNodeCluster, signal: AbortSignal) => {
   };
 };
 
+const newestVersion = async (chart: string): Promise<number> =>
+  Math.max(
+    ...(await readdir(join(chart, 'files'))).map((name) =>
+      Number(/^recommended-policy-v(\d+)/.exec(name)?.[1] ?? 1),
+    ),
+  );
+
 /** @returns the values that were set */
-const install = async (cluster: RealNodeCluster, checkout: string, more: readonly string[]) => {
+const install = async (cluster: RealNodeCluster, checkout: string, options: StageOptions) => {
   const { operatorImage, operatorTree } = await import(
     join(checkout, 'tools/image/operator-image.ts')
   );
@@ -64,15 +73,16 @@ const install = async (cluster: RealNodeCluster, checkout: string, more: readonl
   const [repository, tag] = image.split(/:(?=[^:/]*$)/);
   const chart = join(checkout, 'charts/homeostat');
   const { rbac, revert } = parse(await readFile(join(chart, 'values.yaml'), 'utf8'));
+  const version = options.version === 'newest' ? await newestVersion(chart) : options.version;
   const values = [
     `image.repository=${repository},image.tag=${tag},image.pullPolicy=Never`,
     'replicas=1,resources.requests.cpu=50m,lease.duration=120s,lease.renewDeadline=100s',
-    'recommendedPolicy.enabled=true,recommendedPolicy.version=2,recommendedPolicy.mode=Auto',
+    `recommendedPolicy.enabled=true,recommendedPolicy.version=${version},recommendedPolicy.mode=Auto`,
     ...Object.keys(rbac)
       .filter((role) => rbac[role] === false)
       .map((role) => `rbac.${role}=true`),
     ...(revert ? ['revert.enabled=true'] : []),
-    ...more,
+    ...options.values,
   ];
   await mustHelm(
     [
@@ -90,13 +100,14 @@ const install = async (cluster: RealNodeCluster, checkout: string, more: readonl
   return values;
 };
 
-export const startStage = async ({ checkout, hasTraces, values, log }: StageOptions) => {
+export const startStage = async (options: StageOptions) => {
+  const { checkout, hasTraces, images, log } = options;
   log('starting the node');
   const cluster = await startRealNode({
     name: NAME,
     weight: 20,
     statsSeconds: 20,
-    images: await applicationImages(),
+    images: await images(),
     // Kubernetes' own back-off and grace period, which the rig otherwise changes.
     kubelet: { maxPods: 250, syncFrequency: '30s', crashLoopBackOff: {} },
     controlPlane: { extraArgs: { 'kube-controller-manager': ['--node-monitor-grace-period=50s'] } },
@@ -124,7 +135,7 @@ export const startStage = async ({ checkout, hasTraces, values, log }: StageOpti
       cluster,
       log,
       stop,
-      values: checkout ? await install(cluster, checkout, values) : [],
+      values: checkout ? await install(cluster, checkout, options) : [],
       // The pod's address, so that traces still arrive while DNS or the only node is down.
       endpoint: checkout && hasTraces ? `http://${await ofOperator('podIP')}:4318` : '',
       seen: await watchAll(cluster, ending.signal),

@@ -17,6 +17,8 @@ import type { Stage } from './stage.ts';
 
 /** The time that a fix has to take effect. */
 const FIX_SECONDS = 60;
+/** A person's fix works if the application is healthy for `calm` seconds on end, `within` so many. */
+const PERSON = { calm: 30, within: 180 };
 
 /** Runs one case. It also plays the user, who approves every request and at last runs the printed commands. */
 export class Trial {
@@ -30,6 +32,7 @@ export class Trial {
   readonly #versions = new Map<string, string>();
   readonly #recorded = new WeakSet<object>();
   readonly #requestedAt = new Map<string, number>();
+  #earlierActions = new Set<string>();
   #client: ReturnType<typeof startClient> | undefined;
   #injectedMs = Date.now();
   #error: string | undefined;
@@ -41,9 +44,9 @@ export class Trial {
   }
 
   async start(): Promise<void> {
-    const { name, app } = this.#case;
+    const { name, app, deploy } = this.#case;
     await this.#attempt(async () => {
-      await this.#to.deploy();
+      await (deploy ? deploy(this.#to) : this.#to.deploy());
       await this.#stage.cluster.waitFor(
         `the pods of ${name} are Ready`,
         async () => isRolledOut(this.#stage, name),
@@ -61,15 +64,16 @@ export class Trial {
 
   /** @param restores instead of printed commands, the original objects are applied if the case is marked `undo` */
   async run(seconds: number, restores: boolean): Promise<Observation> {
-    const { row, inject, repair, changed } = this.#case;
+    const { row, inject, repair, changed, fix } = this.#case;
     const isFault = row !== HARMLESS;
+    await this.#attempt(() => this.#earlierFault(seconds / 2));
     this.#injectedMs = Date.now();
     await this.#attempt(async () => {
       await this.#observe(-1);
       this.#stage.log(`${this.#case.name}: injecting`);
       await inject(this.#to);
       await this.#watch(seconds, () => isFault && this.#isHealed());
-      if (this.#lastFix() < 0) await this.#scan();
+      if (this.#lastFix() < 0 && !restores) await this.#scan();
       if (!isFault) return;
       await this.#awaitRecovery();
       if (recoveryOf(this.#health()) !== undefined) return;
@@ -82,10 +86,43 @@ export class Trial {
     // A rollback can hide a broken ConfigMap behind pods that have not read it.
     const mayRelapse = isFault && !restores && changed?.kind === 'ConfigMap' && this.#isHealed();
     const hasRelapsed = mayRelapse && (await this.#relapses());
+    const fixed = fix && { fix: await this.#personFixes(fix) };
     this.#client?.stop();
     await repair?.(this.#to);
     await this.#to.remove();
-    return { ...observation, hasRelapsed };
+    return { ...observation, hasRelapsed, ...fixed };
+  }
+
+  async #earlierFault(seconds: number): Promise<void> {
+    const { earlier, name } = this.#case;
+    if (earlier === undefined) return;
+    await earlier.inject(this.#to);
+    for (let left = seconds; left > 0 && this.#lastFix() < 0; left -= 1) {
+      await sleep(1_000);
+      await this.#approve(-1);
+    }
+    if (this.#lastFix() >= 0) await this.#becomesCalm(10);
+    await earlier.fix(this.#to);
+    if (!(await this.#becomesCalm(RECOVERED_SECONDS + 2)))
+      throw new Error('the earlier fault did not end');
+    this.#earlierActions = new Set(this.#actions().map(({ action }) => action.metadata.name));
+    this.#stage.log(`${name}: the earlier fault has ended`);
+  }
+
+  async #becomesCalm(seconds: number): Promise<boolean> {
+    const from = this.#seconds();
+    while (this.#seconds() < from + PERSON.within) {
+      await sleep(1_000);
+      if (this.#seconds() - Math.max(from, this.#lastTrouble()) >= seconds) return true;
+    }
+    return false;
+  }
+
+  #personFixes(fix: NonNullable<Case['fix']>): Promise<NonNullable<Observation['fix']>> {
+    return fix(this.#to).then(
+      async () => ({ works: await this.#becomesCalm(PERSON.calm) }),
+      ({ message }: Error) => ({ works: false, error: message }),
+    );
   }
 
   async #attempt(step: () => Promise<void>): Promise<void> {
@@ -110,13 +147,16 @@ export class Trial {
   }
 
   #actions(): Observation['actions'] {
-    return this.#stage.seen.actions(this.#case.name).map((action) => ({
-      action,
-      requestedAt: this.#requestedAt.get(action.metadata.name),
-      actedAt: action.status?.actedAt
-        ? this.#seconds(Date.parse(action.status.actedAt))
-        : undefined,
-    }));
+    return this.#stage.seen
+      .actions(this.#case.name)
+      .filter(({ metadata }) => !this.#earlierActions.has(metadata.name))
+      .map((action) => ({
+        action,
+        requestedAt: this.#requestedAt.get(action.metadata.name),
+        actedAt: action.status?.actedAt
+          ? this.#seconds(Date.parse(action.status.actedAt))
+          : undefined,
+      }));
   }
 
   #observation(): Observation {
@@ -155,7 +195,7 @@ export class Trial {
   }
 
   async #relapses(): Promise<boolean> {
-    await this.#to.deletePods('api');
+    for (const name of this.#case.deploy ? this.#case.at : ['api']) await this.#to.deletePods(name);
     await this.#to.wait(FIX_SECONDS);
     return this.#seconds() - this.#lastTrouble() < 20;
   }
@@ -169,7 +209,7 @@ export class Trial {
   }
 
   async #observe(at: number): Promise<void> {
-    const { seen, plugin, log } = this.#stage;
+    const { seen } = this.#stage;
     const { name } = this.#case;
     for (const each of seen.incidents(name).filter((one) => !this.#recorded.has(one))) {
       this.#recorded.add(each);
@@ -182,7 +222,14 @@ export class Trial {
         this.#incidents.push({ at, incident });
       this.#versions.set(each.metadata.name, version);
     }
-    await this.#scanNewCause();
+    // A scan costs a CPU second or two, and delays the approval.
+    if (this.#case.deploy === undefined) await this.#scanNewCause();
+    await this.#approve(at);
+  }
+
+  async #approve(at: number): Promise<void> {
+    const { seen, plugin, log } = this.#stage;
+    const { name } = this.#case;
     for (const { metadata, status } of seen.actions(name)) {
       if (status?.phase !== 'AwaitingApproval' || this.#requestedAt.has(metadata.name)) continue;
       this.#requestedAt.set(metadata.name, at);
@@ -234,8 +281,8 @@ export class Trial {
   }
 
   async #restore(): Promise<void> {
-    const { marks, changed } = this.#case;
-    if (!marks.includes('undo')) return;
+    const { marks, changed, fix } = this.#case;
+    if (fix || !marks.includes('undo')) return;
     this.#commands.push({ at: this.#seconds(), args: ['apply'] });
     await this.#to.deploy();
     if (changed?.kind === 'ConfigMap' || changed?.kind === 'StatefulSet')

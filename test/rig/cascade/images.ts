@@ -15,7 +15,7 @@ export const IMAGES = { service: 'shop:1', database: 'postgres:debian' } as cons
 const ROOT = join(import.meta.dirname, '../../..');
 const PROGRAM = '/app/program.mjs';
 
-const eachOnce = (entries: readonly TarEntry[]): readonly TarEntry[] => [
+export const eachOnce = (entries: readonly TarEntry[]): readonly TarEntry[] => [
   ...new Map(entries.map((entry) => [entry.path, entry])).values(),
 ];
 

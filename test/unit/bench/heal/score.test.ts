@@ -6,12 +6,13 @@ import { printedCommands } from '../../../bench/heal/commands.ts';
 import type { Observation, SeenIncident } from '../../../bench/heal/observation.ts';
 import { totals } from '../../../bench/heal/report.ts';
 import { score } from '../../../bench/heal/score.ts';
+import { TEAM_CASES } from '../../../bench/heal/teams/cases.ts';
 
 const during = (from: number, to: number) =>
   Array.from({ length: to - from + 1 }, (_, at) => from + at);
 
 const scored = (name: string, seen: Partial<Observation> = {}) => {
-  const truth = CASES.find((each) => each.name === name);
+  const truth = [...CASES, ...TEAM_CASES].find((each) => each.name === name);
   assert(truth);
   return score(truth, {
     name,
@@ -69,6 +70,47 @@ describe('the list', () => {
         Math.abs(faults.filter(({ row }) => row === name).length - (count / 256) * faults.length),
         name,
       ).toBeLessThan(1);
+  });
+});
+
+describe('the suite teams', () => {
+  it('has its fixed mix, and a cure and a fix for each fault', () => {
+    const rows = ['Bad deploy', 'Restart or resources', 'Platform', 'Needs a person', HARMLESS];
+    expect(rows.map((name) => TEAM_CASES.filter(({ row }) => row === name).length)).toEqual([
+      12, 10, 4, 4, 8,
+    ]);
+    expect(TEAM_CASES.filter(({ row, cure, fix }) => row !== HARMLESS && !(cure && fix))).toEqual(
+      [],
+    );
+  });
+
+  it('counts the approvals of all workloads of a deploy', () => {
+    const actions = [rollback(50, 45, 'orders'), rollback(90, 85, 'stock')];
+    expect(scored('pruned-config-map', { failed: during(10, 100), actions })).toMatchObject({
+      healed: 'several approvals',
+      helpfulRequests: 2,
+    });
+  });
+
+  it('does not take the Incident of an earlier fault for a detection', () => {
+    const problem = {
+      workload: 'stock',
+      workloadUid: '',
+      detector: 'Latency',
+      lastTransitionTime: '',
+    };
+    const found = (['Clear', 'Firing'] as const).map((state) => {
+      const seen = version('stock', 'Slow', {}, { problems: [{ ...problem, state }] });
+      return diagnosed('slow-release-after-a-fix', { ...seen, at: -1 }, seen);
+    });
+    expect(found).toMatchObject([
+      { invalid: undefined, incidents: 0 },
+      { invalid: undefined, incidents: 1 },
+    ]);
+  });
+
+  it('rejects a fault that ends by itself', () => {
+    expect(scored('session-lost', { failed: during(10, 100) }).invalid).toBeDefined();
   });
 });
 
