@@ -55,7 +55,9 @@ const storedAs = (incident: Incident, key: string): Problem | undefined =>
 export const fixOf = (incident: Incident, { actionsOf }: History): Fix | undefined => {
   const last = actionsOf(incident).findLast(hasActed);
   if (last !== undefined) {
-    const { verification, finishedAt = '' } = last.status ?? {};
+    const { verification, suspension, finishedAt = '' } = last.status ?? {};
+    // The cause itself is back.
+    if (suspension?.reason === 'Redeployed') return undefined;
     const holds =
       ['Verifying', 'Succeeded'].includes(phaseOf(last)) || (isSuspending(last) && !isOpen(last));
     const atMs = Date.parse(verification?.startedAt ?? finishedAt);
@@ -133,7 +135,18 @@ const hasNewCause = (incident: Incident, found: Fault, fix: Fix, history: Histor
   );
 };
 
+/** The telemetry may show that a suspended release was deployed again before its HealingAction does. */
+const isRedeployed = (incident: Incident, { disturbance }: Fault, history: History): boolean => {
+  const template = disturbance?.suspects[0].release?.template;
+  return (
+    template !== undefined &&
+    template === incident.status?.diagnosis?.release?.template &&
+    history.actionsOf(incident).some(isSuspending)
+  );
+};
+
 const followsFix = (incident: Incident, found: Fault, fix: Fix, history: History): boolean => {
+  if (isRedeployed(incident, found, history)) return false;
   if (hasNewCause(incident, found, fix, history)) return true;
   if (!fix.removesCause && workloadUidOf(found) === symptomUidOf(incident)) return false;
   const recoveredMs = Math.max(fix.atMs, recoveredAtMs(incident));
