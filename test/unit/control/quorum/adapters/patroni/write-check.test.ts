@@ -15,7 +15,7 @@ import { ofLength } from '../../../../../length.ts';
 const LOGIN = { user: 'homeostat', password: 'secret', database: 'postgres' };
 const NEVER = new AbortController().signal;
 
-const listen = async (letter: string, afterStartup: (socket: Socket) => void) => {
+const listen = async (letter: string, afterStartup: (socket: Socket) => unknown) => {
   const server = createServer((socket) =>
     socket
       .on('error', () => undefined)
