@@ -79,6 +79,28 @@ const openReport = (
   };
 };
 
+/** A verdict follows a recovery within this time. */
+const VERDICT_LAG_MS = 30_000;
+
+/** A fence, a withdrawal or a move of the leader only limits the harm, so only a repair counts. */
+const isRepaired = (
+  incident: Violation,
+  { repair, memberChanges = [] }: QuorumGroupStatus,
+  nowMs: number,
+): boolean => {
+  const hasJustEnded = (endedAt = ''): boolean => Date.parse(endedAt) >= nowMs - VERDICT_LAG_MS;
+  if (causeOf(incident) === 'ReplicationFailure')
+    return memberChanges.some(
+      ({ action, outcome, endedAt }) =>
+        action !== 'Fence' && outcome === 'Done' && hasJustEnded(endedAt),
+    );
+  if (repair === undefined || causeOf(incident) === APPROVAL_CAUSE) return false;
+  // The group is well again before the last steps.
+  return repair.state === 'Running'
+    ? repair.steps.slice(0, repair.done).some(({ deed }) => deed === 'DeletePod')
+    : repair.state === 'Done' && hasJustEnded(repair.endedAt);
+};
+
 /** Keeps the Incidents of all groups up to date. */
 export class GroupIncidents {
   readonly #ports: QuorumPorts;
@@ -197,6 +219,8 @@ export class GroupIncidents {
       quorum: status?.quorum && { ...status.quorum, question: undefined, manualSteps: undefined },
       state: 'Resolved',
       reason: group === null ? 'SubjectGone' : 'SignalCleared',
+      ...(group &&
+        isRepaired(incident, group, this.#ports.clock.wallMs()) && { outcome: 'Healed' }),
       message:
         group === null
           ? 'the group is gone, or no trigger watches it for this cause'

@@ -140,11 +140,18 @@ describe.each([
 });
 
 it('recovers five from the survivor with the newest log', async () => {
-  const world = await afterLoss([0, 2, 4], undefined, 5);
+  const world = await afterLoss(
+    [0, 2, 4],
+    (each) => each.edit({ triggers: [{ name: 'loss', quorumLoss: {} }] }),
+    5,
+  );
   expect(world.status.repair?.evidence).toContain('103 on etcd-3, 101 on etcd-1');
   await world.approved();
   expect(world.status.repair).toMatchObject({ state: 'Done', member: 'etcd-3' });
   expect(world.listed.map(({ id }) => id)).toEqual(['a3', 'b1', 'b3', 'b5', 'b7']);
+  expect(world.server.peek({ ...POLICIES, resource: 'incidents' })).toMatchObject([
+    { status: { outcome: 'Healed' } },
+  ]);
 });
 
 it('prepares no recovery for a majority that is only cut apart', async () => {

@@ -53,6 +53,9 @@ describe('reload', () => {
     world.database.member(1).needs = needs;
     await world.run(needs === 'copy' ? 130 : 60);
     expect([world.changes, world.database.calls.length]).toEqual([changes, changes.length]);
+    expect(world.incidents.some(({ status }) => status.outcome === 'Healed')).toBe(
+      changes.some((each) => each.endsWith(' Done')),
+    );
   });
 
   it('restarts nothing behind an idle primary, where a partition looks the same', async () => {
