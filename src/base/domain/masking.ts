@@ -73,7 +73,7 @@ const command = (start: string, end: string): RegExp =>
   new RegExp(String.raw`(${start}(?![\w./-]*(?:${end}|$))(?:[\w./-]+ )?).+?(?=${end}|$)`, 'gs');
 
 /** In Kubernetes' own words a colon also follows an image, a host, a taint and each part of an error. */
-const AFTER_COLON = pattern`(${NAME}(?<!taint \{[\w./-]{1,320})(?:(?<!/[\w.-]{1,63})\\?["']\s*:\s*|: +))(?! |[a-z]+(?:[ :,]|'t )|\d{3} [a-z]|(?:EOF|unknown|unauthorized|forbidden|denied|timeout)\b)${VALUE}`;
+const AFTER_COLON = pattern`(${NAME}(?<!taint \{[\w./-]{1,320}|non-existent secret key)(?:(?<!/[\w.-]{1,63})\\?["']\s*:\s*|: +))(?! |[a-z]+(?:[ :,]|'t )|\d{3} [a-z]|(?:EOF|unknown|unauthorized|forbidden|denied|timeout)\b)${VALUE}`;
 
 const IN_MESSAGES: readonly RegExp[] = [
   // As the kubelet, runc and crun quote the command of a probe, a hook or a container.

@@ -48,6 +48,7 @@ it.each([
   'failed to fetch anonymous token: Get "https://auth.test/token": i/o timeout',
   'failed to fetch oauth token: unexpected status: 429 Too Many Requests',
   'repository does not exist or may require authorization: server message: insufficient_scope',
+  'references non-existent secret key: tls.crt',
   "couldn't find key password in Secret shop/db",
   'MountVolume.SetUp failed for volume "token" : secret "db" not found',
   'MountVolume.SetUp failed for volume "db-password" : secret "db" not found',
