@@ -330,7 +330,7 @@ export const incidentStatusSchema = z.object({
   manualStep: manualStepSchema
     .optional()
     .describe(
-      'What you can do while a primary or its synchronous standby blocks the action, or when only its own tool can undo a whole deploy. The Incident is Escalated for as long as only you can move the primary.',
+      'What you can do while a primary or its synchronous standby blocks the action, while data is at risk, or when only its own tool can undo a whole deploy. The Incident is Escalated for as long as only you can move the primary.',
     ),
   openedAt: timeSchema.describe('When the problem was detected.'),
   closedAt: timeSchema

@@ -95,12 +95,23 @@ const scanFiles = async (asked: Asked, paths: readonly string[]): Promise<ScanRe
   };
 };
 
+/** Helm has another name for the context, and argocd talks to its own server. */
+const flagsFor = (line: string, flags: readonly string[]): readonly string[] => {
+  if (line.startsWith('argocd ')) return [];
+  return line.startsWith('helm ')
+    ? flags.map((each) => each.replace(/^--context/, '--kube-context'))
+    : flags;
+};
+
 /** Pasted without these flags, a command would change another cluster than the one that was scanned. */
 const withFlags = (report: ScanReport, flags: readonly string[] = []): ScanReport => ({
   ...report,
   problems: report.problems.map((each) => ({
     ...each,
-    fix: { ...each.fix, commands: each.fix.commands.map((line) => [line, ...flags].join(' ')) },
+    fix: {
+      ...each.fix,
+      commands: each.fix.commands.map((line) => [line, ...flagsFor(line, flags)].join(' ')),
+    },
     inspect: { command: [each.inspect.command, ...flags].join(' ') },
   })),
 });

@@ -59,6 +59,7 @@ export const nameIn = (reference: unknown, kind = textAt(reference, 'kind')): Ob
 
 export class Inventory {
   readonly source: Source;
+  readonly nowMs: UnixMs;
   readonly state: ClusterIndex;
   readonly namespaces = new Set<string>();
   readonly nodes: (NodeFacts & { readonly isLost: boolean })[] = [];
@@ -77,6 +78,7 @@ export class Inventory {
 
   constructor(source: Source, nowMs: UnixMs) {
     this.source = source;
+    this.nowMs = nowMs;
     this.state = new ClusterIndex('', {
       nowMs: () => nowMs,
       watchedSince: (resource) => (this.unseen.has(resource) ? null : 0),

@@ -6,11 +6,17 @@ import { suspectsAmong, verdictsOn } from '../../base/domain/changes/verdict.ts'
 import { isOfProgram } from '../../base/domain/outage.ts';
 import { isHealable } from '../../base/domain/workload-kinds.ts';
 import {
+  changedChecksum,
+  lastManagerOf,
+  usedBy,
+} from '../../control/healing/actions/rollback/other-half.ts';
+import {
   planRollback,
   type RollbackPlan,
   reads,
 } from '../../control/healing/actions/rollback/revisions.ts';
 import type { Finding } from '../../control/healing/detect/availability/finding.ts';
+import { DEPLOY_MS, isSameDeploy } from '../../control/healing/execute/shared/deploy/halves.ts';
 import { ADAPTERS } from '../../kubernetes/objects/changes/adapters.ts';
 import { changedFields } from '../../kubernetes/objects/changes/fields.ts';
 import { configMapsOf } from '../../kubernetes/objects/configuration.ts';
@@ -22,6 +28,8 @@ export interface LastChange {
   readonly isSuspect: boolean;
   /** Present if the change is a suspected release. */
   readonly plan?: RollbackPlan;
+  /** What else that release changed, which may be the cause and which a rollback would leave. */
+  readonly otherHalf?: string | undefined;
 }
 
 const MAX_CONFIG_MAPS = 8;
@@ -55,6 +63,27 @@ const readRelease = async (inventory: Inventory, { workload, pods }: Subject) =>
     effectiveMs: from.createdAtMs,
   };
   return { plan, change };
+};
+
+const otherHalfOf = (
+  plan: RollbackPlan,
+  { reason }: Finding,
+  changes: readonly WorkloadChange[],
+): string | undefined => {
+  // An abort leaves the template to its owner, and a container that never ran has read no setting.
+  if (plan.isAbort || !isOfProgram(reason)) return undefined;
+  const release = { manager: lastManagerOf(plan), atMs: plan.from.createdAtMs };
+  const edit = changes.find(
+    (each) =>
+      each.operation === 'Updated' &&
+      usedBy(plan.to).some(
+        ({ kind, name }) => kind === each.object.kind && name === each.object.name,
+      ) &&
+      (isSameDeploy(each, release) || Math.abs(each.atMs - release.atMs) <= DEPLOY_MS.usual),
+  );
+  if (edit) return `ConfigMap ${edit.object.name}`;
+  const checksum = changedChecksum(plan, 'ConfigMap') ?? changedChecksum(plan, 'Secret');
+  return checksum && `its configuration (${checksum})`;
 };
 
 export const readLastChange = async (
@@ -104,5 +133,7 @@ export const readLastChange = async (
   const isRelease = change === release?.change && !isRestartOnly(change);
   const isSuspect =
     suspect !== undefined && (suspect.verdict !== 'Possible' || (isRelease && isStuckRelease));
-  return { change, isSuspect, ...(isSuspect && isRelease && { plan: release.plan }) };
+  if (!isSuspect || !isRelease) return { change, isSuspect };
+  const { plan } = release;
+  return { change, isSuspect, plan, otherHalf: otherHalfOf(plan, finding, all) };
 };

@@ -6,8 +6,11 @@ import { isNeverHealed } from '../../base/domain/marks.ts';
 import type { OutageReason } from '../../base/domain/outage.ts';
 import { shellQuoted } from '../../base/domain/shell-quote.ts';
 import { hasOrdinals, isOnlyWatched } from '../../base/domain/workload-kinds.ts';
+import { lastManagerOf } from '../../control/healing/actions/rollback/other-half.ts';
 import type { RollbackPlan } from '../../control/healing/actions/rollback/revisions.ts';
 import type { Finding } from '../../control/healing/detect/availability/finding.ts';
+import { ownerStep } from '../../control/healing/execute/shared/deploy/owner-command.ts';
+import { startingWithData } from '../../control/safety/pod-data.ts';
 import { isSelectedNode } from '../../control/safety/spread.ts';
 import { isControlPlane } from '../../kubernetes/objects/placement.ts';
 import type { Inventory } from './inventory.ts';
@@ -128,14 +131,29 @@ export const inspectCommand = (of: Case): string =>
     of.workload.ref.namespace,
   );
 
+const fixOfRelease = (of: Case, plan: RollbackPlan, { nowMs }: Inventory): Problem['fix'] => {
+  const { finding, last, workload, pods } = of;
+  const starting = startingWithData(
+    pods.map(({ facts }) => facts),
+    nowMs,
+  );
+  if (starting !== null) return { text: `${finding.fix}; ${starting}`, commands: [] };
+  if (last?.otherHalf === undefined)
+    return {
+      text: `${finding.fix}; or go back to revision ${plan.to.number}`,
+      commands: undo(of, plan).map((words) => kubectl(words, workload.ref.namespace)),
+    };
+  const step = ownerStep(plan.holder, lastManagerOf(plan));
+  return {
+    text: `${finding.fix}; or, because the release also changed ${last.otherHalf}, ${step?.purpose ?? 'deploy the whole previous version'}`,
+    commands: step ? [step.command] : [],
+  };
+};
+
 export const fixOf = (of: Case, inventory: Inventory): Problem['fix'] => {
   const { finding, last, workload } = of;
   const command = (words: Words) => kubectl(words, workload.ref.namespace);
-  if (last?.plan)
-    return {
-      text: `${finding.fix}; or go back to revision ${last.plan.to.number}`,
-      commands: undo(of, last.plan).map(command),
-    };
+  if (last?.plan) return fixOfRelease(of, last.plan, inventory);
   const words = isRerun(finding)
     ? finding.command.split(' ')
     : FIXES[finding.reason]?.(of, inventory);
@@ -160,6 +178,8 @@ export const ifInstalled = ({
   if (isNeverHealed(ref.namespace, ''))
     return { action: 'none', text: `leave ${ref.namespace} alone` };
   if (isOnlyWatched(ref)) return report;
+  if (last?.otherHalf)
+    return { ...report, text: `${report.text}, and offer to undo the deploy if it can` };
   if (last?.plan && finding.pods)
     return { action: 'rollback', text: 'roll this release back, or ask you first if in doubt' };
   if (last?.isSuspect && ['Service', 'ConfigMap'].includes(last.change.kind))

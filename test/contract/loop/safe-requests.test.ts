@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Approvers agree to nearly everything, so what would do harm is not asked for.
 import { describe, expect, it } from 'vitest';
+import { factsOf } from '../../../src/control/incidents/text/facts.ts';
+import { todoOf } from '../../../src/control/incidents/text/todo.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { say } from '../../model/people.ts';
 import { DEPLOYMENTS, type Json } from '../../soak/cluster/objects.ts';
-import { BAD, GOOD, MAPS, RevertStage, WEB } from './revert-stage.ts';
+import { BAD, GOOD, MAPS, ours, RevertStage, WEB } from './revert-stage.ts';
 
 const annotations = {
   'meta.helm.sh/release-name': 'store',
@@ -54,6 +56,12 @@ const sumsOf = (stage: RevertStage) => stage.cluster.templateOf('web').metadata.
 const uidsOf = (stage: RevertStage) =>
   stage.cluster.podsOf('web').map(({ object }) => object.metadata.uid);
 const phasesOf = (stage: RevertStage) => stage.records.map(({ status }) => status.phase);
+const commandsOf = ({ server, clock }: RevertStage) =>
+  todoOf(
+    factsOf(server.peek(ours('incidents')).at(-1) as Json, []),
+    { nowMs: clock.wallMs(), medium: 'message' },
+    '',
+  ).commands;
 const pathsOf = (stage: RevertStage) =>
   stage.records[0].spec.revert.fields.map(({ path }: Json) => path);
 
@@ -84,6 +92,7 @@ describe('a deploy with a bad setting', () => {
       reason: 'NoWayBack',
       manualStep: { command: ROLLBACK },
     });
+    expect(commandsOf(stage)).toEqual([ROLLBACK]);
     stage.kill();
     expect(phasesOf(await stage.run(60))).toEqual([]);
   });
@@ -190,6 +199,14 @@ describe.each(['StatefulSet', 'Deployment'])('a %s with data', (kind) => {
       'TargetBusy',
     ]);
     expect(phasesOf(await stage.run(600, () => stage.action?.phase))).toEqual(phases);
+  });
+
+  it('gets no command that changes it during a restore', async () => {
+    const stage = await database(kind);
+    stage.server.put(JOBS, { metadata: WEB, spec: { template: { spec: { volumes } } } });
+    await stage.misconfigure();
+    expect([stage.incident.reason, phasesOf(stage)]).toEqual(['TargetBusy', []]);
+    expect(commandsOf(stage)).toEqual(['kubectl get pods -n shop']);
   });
 
   it('is not started after an approval while a Job has its volume', async () => {

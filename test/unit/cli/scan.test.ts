@@ -189,6 +189,68 @@ describe('a snapshot', () => {
   });
 });
 
+describe('a bad release', () => {
+  const written = (time: string, fieldsV1: object) => [
+    { manager: 'helm', operation: 'Update', time, fieldsV1 },
+  ];
+
+  it.each([
+    [
+      'a new checksum',
+      { 'checksum/config': 'new' },
+      3_600,
+      /^helm rollback store -n shop --kube-context=prod$/,
+    ],
+    ['an edited ConfigMap', {}, 1, /^helm rollback /],
+    ['an old ConfigMap', {}, 3_600, /^kubectl rollout undo /],
+  ])('with %s is undone as a whole', async (_, annotations, ageS, command) => {
+    const all = structuredClone(only(/^checkout/, 'Deployment', 'ReplicaSet', 'Pod'));
+    for (const each of all) {
+      const { metadata, spec } = each.spec.template ?? each;
+      spec.containers[0].envFrom = [{ configMapRef: { name: 'settings' } }];
+      if (spec.containers[0].args) metadata.annotations = annotations;
+    }
+    const releasedAt = all
+      .map(({ metadata }) => metadata.creationTimestamp)
+      .sort()
+      .at(-1);
+    const { metadata } = all.find(({ kind }) => kind === 'Deployment');
+    metadata.managedFields = written(releasedAt, {
+      'f:spec': { 'f:template': { 'f:spec': { 'f:containers': {} } } },
+    });
+    Object.assign(metadata.annotations, {
+      'meta.helm.sh/release-name': 'store',
+      'meta.helm.sh/release-namespace': 'shop',
+    });
+    const managedFields = written(new Date(Date.parse(releasedAt) - 1_000 * ageS).toISOString(), {
+      'f:data': {},
+    });
+    all.push({
+      kind: 'ConfigMap',
+      metadata: { name: 'settings', namespace: 'shop', managedFields },
+    });
+    const objects = all.map((object) => ({ in: `${object.kind.toLowerCase()}s`, object }));
+    const { out } = await say(
+      new CannedTransport(objects),
+      ['scan', '-o', 'json', '--context', 'prod'],
+      { now: () => Date.parse(releasedAt) + 200_000 },
+    );
+    expect(JSON.parse(out).problems[0].fix.commands).toEqual([expect.stringMatching(command)]);
+  });
+
+  it('is not undone while a pod with data has time to start', async () => {
+    const [pod] = structuredClone(only(/^store/, 'Pod'));
+    Object.assign(pod.metadata, { name: 'store-1', uid: '1' });
+    pod.status.phase = 'Running';
+    pod.status.containerStatuses[0].state = { running: { startedAt: pod.status.startTime } };
+    pod.spec.containers[0].startupProbe = { failureThreshold: 360 };
+    const counts = [];
+    for (const more of [[], [pod]])
+      counts.push((await scan([...named(/^store/), ...more])).problems[0]?.fix.commands.length);
+    expect(counts).toEqual([2, 0]);
+  });
+});
+
 describe('a route', () => {
   const well = named(/^well/);
   const { port } = only(/^well/, 'Service')[0].spec.ports[0];

@@ -566,7 +566,7 @@ spec:
                     - purpose
                     - command
                     - loses
-                  description: What you can do while a primary or its synchronous standby blocks the action, or when only its own tool can undo a whole deploy. The Incident is Escalated for as long as only you can move the primary.
+                  description: What you can do while a primary or its synchronous standby blocks the action, while data is at risk, or when only its own tool can undo a whole deploy. The Incident is Escalated for as long as only you can move the primary.
                 openedAt:
                   type: string
                   maxLength: 40

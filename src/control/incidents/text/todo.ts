@@ -124,6 +124,12 @@ const suspensionStep = ({ status: { suspension } }: IncidentFacts): Step | null 
         commands: [suspension.resumeCommand],
       };
 
+/** The advice on the cause would be the refused fix: half of a deploy, or a change while data is at risk. A commit is a whole deploy. */
+const replacesAdvice = ({ status: { manualStep, reason, source } }: IncidentFacts): boolean =>
+  manualStep !== undefined &&
+  (reason === 'TargetBusy' ||
+    (source === undefined && (reason === 'NoWayBack' || reason === 'OwnedByGit')));
+
 const openSteps = (facts: IncidentFacts, reading: Reading, program: string) => {
   const decision = decisionStep(facts, reading, program);
   const code = codeStep(facts);
@@ -136,7 +142,7 @@ const openSteps = (facts: IncidentFacts, reading: Reading, program: string) => {
   return [
     own === undefined ? null : manualStep(own),
     undoStep(facts),
-    groupStep(facts, program) ?? causeStep(facts, program),
+    groupStep(facts, program) ?? (replacesAdvice(facts) ? null : causeStep(facts, program)),
     first === undefined ? null : manualStep(first),
     further.length === 0
       ? null

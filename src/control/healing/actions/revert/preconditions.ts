@@ -14,7 +14,7 @@ import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { GIT_MANAGERS } from '../../../../kubernetes/objects/replica-owner.ts';
 import type { Intent, Precondition } from '../../execute/action.ts';
-import { dataPreconditions } from '../../execute/shared/data-safety.ts';
+import { dataPreconditions, waitStep } from '../../execute/shared/data-safety.ts';
 import { earlierReverts } from './approval.ts';
 import { type Edit, hasValues, isDeleted } from './edits.ts';
 import { pathsIn } from './fields.ts';
@@ -186,6 +186,7 @@ export const preconditions: readonly Precondition<RevertParams>[] = [
     title: 'After a scaling to zero: has the last Job that wrote to each volume claim succeeded?',
     reason: 'NoWayBack',
     objection: halfRestored,
+    manualStep: (facts) => waitStep('you have checked its data', facts),
   },
   {
     title: 'Was the change made by someone other than Argo CD or Flux?',

@@ -24,14 +24,17 @@ import { verdictOn } from './verdict.ts';
 
 type Facts = VerdictFacts & Pick<ActionFacts, 'deploy'>;
 
+export const lastManagerOf = ({ holder }: RollbackPlan): string =>
+  textAt(
+    managersOf(holder, 'template').toSorted(
+      (a, b) => (timeAt(b, 'time') ?? 0) - (timeAt(a, 'time') ?? 0),
+    )[0],
+    'manager',
+  );
+
 /** The writes of the template that the rollback undoes, the newest first. */
-const releasesOf = (
-  { holder, from, to, revisions }: RollbackPlan,
-  { deploy }: Facts,
-): readonly Write[] => {
-  const last = managersOf(holder, 'template').toSorted(
-    (a, b) => (timeAt(b, 'time') ?? 0) - (timeAt(a, 'time') ?? 0),
-  )[0];
+const releasesOf = (plan: RollbackPlan, { deploy }: Facts): readonly Write[] => {
+  const { from, to, revisions } = plan;
   return [
     from,
     ...revisions.filter(({ number }) => number > to.number && number < from.number),
@@ -40,18 +43,18 @@ const releasesOf = (
       deploy?.changes.findLast(
         ({ kind, atMs, manager }) =>
           kind === 'Template' && manager !== '' && Math.abs(atMs - createdAtMs) <= DEPLOY_MS.usual,
-      ) ?? { manager: textAt(last, 'manager'), atMs: createdAtMs },
+      ) ?? { manager: lastManagerOf(plan), atMs: createdAtMs },
   );
 };
 
-const changedChecksum = ({ from, to }: RollbackPlan, kind: string): string | undefined => {
+export const changedChecksum = ({ from, to }: RollbackPlan, kind: string): string | undefined => {
   const before = textsAt(to.template, 'metadata', 'annotations');
   return Object.entries(textsAt(from.template, 'metadata', 'annotations')).find(
     ([name, value]) => checksumOf(name) === kind && before[name] !== value,
   )?.[0];
 };
 
-const usedBy = ({ template }: RollbackPlan['to']) => usesOf([configurationOf(template)]);
+export const usedBy = ({ template }: RollbackPlan['to']) => usesOf([configurationOf(template)]);
 
 /** The new pods have both changes, so nothing in them tells the two apart. */
 const editedConfigMap = (plan: RollbackPlan, facts: Facts): string | undefined => {

@@ -127,7 +127,8 @@ const ineffective = (plan: RollbackPlan, facts: Facts): string | null => {
     return 'had the same containers before, so a rollback would only restart them: check what they read at startup, such as a ConfigMap, a Secret or an image tag that has moved';
   }
   return JSON.stringify(maskedPatch([...changes, ...fluxChanges(facts)], to)).length > MAX_PATCH
-    ? 'has a template change that is too large to record in a HealingAction: use `kubectl rollout undo`'
+    ? (otherHalf(plan, facts) ??
+        'has a template change that is too large to record in a HealingAction: use `kubectl rollout undo`')
     : null;
 };
 
@@ -136,7 +137,8 @@ const ineffective = (plan: RollbackPlan, facts: Facts): string | null => {
  * serving pods with pods that never start. The revision before it may have the defect that it was meant to fix, so
  * a user has to choose.
  */
-const neverRolledOut = ({ from, to, revisions }: RollbackPlan, facts: Facts): string | null => {
+const neverRolledOut = (plan: RollbackPlan, facts: Facts): string | null => {
+  const { from, to, revisions } = plan;
   const { peers, workload, nowMs } = facts;
   const serves = ({ hash }: RollbackPlan['to']): boolean =>
     peers.some(({ templateHash, ready, deleting }) => templateHash === hash && ready && !deleting);
@@ -146,9 +148,12 @@ const neverRolledOut = ({ from, to, revisions }: RollbackPlan, facts: Facts): st
     .find(
       (each) => serves(each) || (each.scaledAtMs >= from.createdAtMs && each.scaledAtMs <= nowMs),
     );
-  return older === undefined
-    ? null
-    : `never finished the rollout of revision ${to.number}, so that revision is not known to work. To return to an older one: \`${undoCommand(workload.ref, older)}\``;
+  if (older === undefined) return null;
+  const next =
+    otherHalf({ ...plan, to: older }, facts) === null
+      ? `To return to an older one: \`${undoCommand(workload.ref, older)}\``
+      : `Deploy the whole version that had revision ${older.number}, with its configuration`;
+  return `never finished the rollout of revision ${to.number}, so that revision is not known to work. ${next}`;
 };
 
 const annotationsOf = (object: unknown) => textsAt(object, 'metadata', 'annotations');

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The command with which the tool that made a deploy undoes all of it. Pure. */
 import type { ManualStep } from '../../../../../api/replication.ts';
+import { shellQuoted } from '../../../../../base/domain/shell-quote.ts';
 import { textAt, textsAt } from '../../../../../kubernetes/objects/raw-json.ts';
 import { GIT_MANAGERS } from '../../../../../kubernetes/objects/replica-owner.ts';
 import { candidatesOf, isValidName } from '../../../../gitops/application.ts';
@@ -54,7 +55,7 @@ export const ownerStep = (object: unknown, manager: string): ManualStep | undefi
   return step(
     'apply all manifests of the previous version, with `-k` for Kustomize',
     isApply
-      ? `kubectl apply${flag} -n ${textAt(object, 'metadata', 'namespace')} -f PREVIOUS_MANIFESTS`
+      ? `kubectl apply${flag} -n ${shellQuoted(textAt(object, 'metadata', 'namespace'))} -f PREVIOUS_MANIFESTS`
       : undefined,
   );
 };

@@ -229,3 +229,22 @@ describe('rollback', () => {
     },
   );
 });
+
+it.each([
+  [
+    'after an unfinished rollout',
+    [
+      ['one', 600, {}, 1.5],
+      ['two', 30],
+    ],
+  ],
+  ['too large to record', [['x'.repeat(9000), 600]]],
+] as const)('prints no command for half of a deploy that is %s', (_, earlier) => {
+  const hasCommand = (annotations: object) => {
+    const facts = released({ releases: [...earlier, ['new', 2, annotations]] });
+    for (const { spec } of Object(facts.read).revisions)
+      spec.template.spec.containers[0].envFrom = [{ secretRef: { name: 'web' } }];
+    return objectionTo(facts).includes('kubectl rollout undo');
+  };
+  expect([{}, { 'checksum/secret': 'new' }].map(hasCommand)).toEqual([true, false]);
+});

@@ -176,15 +176,22 @@ describe('a volume claim', () => {
   });
 
   it.each([restart, rollback] as Action[])(
-    'that a Job uses delays $id, unless the replicas share it',
+    'that a Job uses delays $id, unless it only reads what the replicas share',
     async (action) => {
       const facts = { ...released(), rawTarget: { spec: own } };
       for (const each of Object(facts.read).revisions) Object.assign(each.spec.template.spec, own);
       const pod = { ...usual.target, claims: ['data-db-1'] };
-      const found = [[pod], [pod, pod]].map((peers) =>
-        reasons(action, { ...facts, peers }, { jobs: [job(own)] }),
+      const found = [[pod], [pod, pod]].flatMap((peers) =>
+        [own, mounting('data-db-1', true)].map((spec) =>
+          reasons(action, { ...facts, peers }, { jobs: [job(spec)] }),
+        ),
       );
-      expect(await Promise.all(found)).toEqual([['TargetBusy'], []]);
+      expect(await Promise.all(found)).toEqual([
+        ['TargetBusy'],
+        ['TargetBusy'],
+        ['TargetBusy'],
+        [],
+      ]);
     },
   );
 });
