@@ -4,11 +4,11 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { runCommand } from '../rig/toolchain/run-command.ts';
 import { benchFlags, COMMON_FLAGS } from './bench-flags.ts';
-import { SUITES } from './heal/suites.ts';
 import type { Observation } from './heal/observation.ts';
 import { report } from './heal/report.ts';
 import { runCases } from './heal/run.ts';
 import { score } from './heal/score.ts';
+import { SUITES } from './heal/suites.ts';
 
 const flags = benchFlags({
   suite: {
