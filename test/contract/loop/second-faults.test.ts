@@ -101,6 +101,32 @@ it('a fault that outlasts a rollback shows its real cause before the verificatio
   expect([...incidents(world), fix()?.phase]).toEqual(['db open', 'Verifying']);
 });
 
+it.each([
+  [0.9, 'Code'],
+  [0.05, 'Rollout'],
+])('an error share of %f long after a rollback has the cause %s', async (errorShare, kind) => {
+  const { world, fix } = await verifying('rollback');
+  const { onsetMs } = world.disturbances[0]!;
+  const cause = () => world.state.incidents()[0]?.status?.diagnosis?.cause?.kind;
+  world.measures = { errorShare, limitShare: 0.02 };
+  world.blame({ kind: 'Code', probability: 0.5 });
+  world.disturbances = [{ ...world.disturbances[0]!, onsetMs }];
+  await world.pass(60);
+  expect(cause()).toBe('Rollout');
+  await world.pass(40);
+  expect([cause(), fix()?.phase]).toEqual([kind, 'Verifying']);
+  expect(world.writes()).toEqual(['deployments stock']);
+});
+
+it('the fading errors of a victim open no Incident for a slowdown there', async () => {
+  const { world } = await verifying('rollback');
+  const { onsetMs } = world.disturbances[0]!;
+  world.blame({ kind: 'Slow' }, CHAIN.slice(1));
+  world.disturbances = [{ ...world.disturbances[0]!, onsetMs }];
+  await world.pass(30);
+  expect(incidents(world)).toEqual(['stock open']);
+});
+
 it('a second fault of the same trigger and workload is announced, once', async () => {
   const { world } = await verifying('rollback');
   const sent: unknown[] = [];

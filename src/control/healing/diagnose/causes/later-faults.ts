@@ -31,6 +31,8 @@ const PAUSE_MS = 30_000;
 const FADING_MS = 60_000;
 /** A rollback may write under the field manager of the release, and a change is logged a little after it is made. */
 const LOGGED_MS = 2_000;
+/** An error alarm has ended before so many of the failures that it expects have stayed away. */
+const MISSING_FAILURES = 40;
 
 export interface History {
   /** The HealingActions of the newest occurrence, oldest first. */
@@ -96,13 +98,42 @@ const isConfirmedElsewhere = (incident: Incident, { disturbance }: Fault): boole
   );
 };
 
-/** Returns whether a fault has gone on without the cause that an Incident names, and has another one. */
+/** Returns whether requests still fail. With few requests or rare scrapes, an alarm lasts long after its fault. */
+const failsAfter = ({ atMs }: Fix, symptom: Evidence): boolean => {
+  const { detector, measures, samples, window, newestSampleMs, sampleIntervalMs } = symptom;
+  const observedMs = newestSampleMs - Math.max(atMs + FADING_MS, window.fromMs);
+  if (detector !== 'ErrorRate' || observedMs < Math.max(PAUSE_MS, sampleIntervalMs)) return false;
+  const { errorShare = 0, limitShare = 0 } = measures;
+  const requests = (samples * observedMs) / (window.toMs - window.fromMs);
+  return requests * (errorShare - limitShare) >= MISSING_FAILURES;
+};
+
+/** A release whose pods are gone cannot explain new failures, even if nothing else does. */
+const outlastsRelease = (incident: Incident, found: Fault, fix: Fix): boolean =>
+  incident.status?.diagnosis?.cause?.kind === 'Rollout' &&
+  found.disturbance?.suspects[0].kind !== 'Rollout' &&
+  symptomsIn(incident.metadata.namespace, found).some((each) => failsAfter(fix, each));
+
+/** Returns whether a fault has gone on without the cause that an Incident names. */
 export const outlastsCause = (incident: Incident, found: Fault, history: History): boolean => {
   const fix = fixOf(incident, history);
   return (
     fix?.removesCause === true &&
     history.nowMs - fix.atMs >= FADING_MS &&
-    isConfirmedElsewhere(incident, found)
+    (isConfirmedElsewhere(incident, found) || outlastsRelease(incident, found, fix))
+  );
+};
+
+/** The error alarm of a victim ends late. A slowdown that shows there meanwhile does not explain those errors. */
+export const areErrorsFading = (incident: Incident, found: Fault, history: History): boolean => {
+  if (found.disturbance?.suspects[0].kind !== 'Slow' || !isUnresolved(incident)) return false;
+  const fix = fixOf(incident, history);
+  if (fix === undefined || history.nowMs - fix.atMs >= FADING_MS + RECOVERY_LAG_MS) return false;
+  return found.symptoms.every(
+    (each) =>
+      each.detector === 'ErrorRate' &&
+      storedAs(incident, problemKey(each))?.state === 'Firing' &&
+      !failsAfter(fix, each),
   );
 };
 

@@ -35,7 +35,7 @@ import {
   workloadUidOf,
 } from './cases.ts';
 import { isOfLeak } from './known-causes.ts';
-import { type History, isLaterFault } from './later-faults.ts';
+import { areErrorsFading, type History, isLaterFault } from './later-faults.ts';
 import { hasOwnReason, isNodeLoss, isOutage } from './outages.ts';
 import {
   firstKeyOf,
@@ -290,7 +290,8 @@ export const incidentOf = (found: Fault, context: Context): Incident | undefined
     : incidents.find(
         (each) => isAftermath(each, found, context) && !isLaterFault(each, found, context),
       );
-  if (standsAlone(found)) return aftermath;
+  if (standsAlone(found))
+    return aftermath ?? open.find((each) => areErrorsFading(each, found, context));
   const cause = found.disturbance?.suspects.find(({ probability }) => probability >= SURE);
   return (
     about(cause?.party.workload?.uid) ??
