@@ -27,6 +27,7 @@ interface States {
 interface Known {
   readonly scope: { readonly namespace?: string };
   readonly incidents: Reading;
+  readonly actions?: Reading;
   /** Namespace of the operator, and the holder of its Lease; empty: there is none, or that is not known. */
   readonly place: string;
   readonly leader: string;
@@ -53,7 +54,15 @@ export const readStates = async (cluster: Cluster, known: Known): Promise<States
   const isCertain =
     [known.incidents, holdList, invariants].every(({ missing }) => missing === '') &&
     incidents.length + holds.length === known.incidents.items.length + holdList.items.length;
-  const infer = statesFrom({ incidents, holds, invariants: invariants.items, isCertain, nowMs });
+  const actions = known.actions?.items.flatMap((each) => PARSERS.actions(each)) ?? [];
+  const infer = statesFrom({
+    incidents,
+    actions,
+    holds,
+    invariants: invariants.items,
+    isCertain,
+    nowMs,
+  });
   const covered = (listAt(page, 'workloads') as readonly WatchedCoverage[]).filter(
     ({ workload }) => (scope.namespace ?? workload.namespace) === workload.namespace,
   );

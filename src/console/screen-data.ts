@@ -79,13 +79,15 @@ export class ScreenData {
 
   /** The objects that the states of workloads are inferred from. */
   async fleet(): Promise<FleetFacts> {
-    const [incidents, holds, invariants] = await Promise.all([
+    const [incidents, actions, holds, invariants] = await Promise.all([
       this.incidents(),
+      this.actions(),
       this.holds(),
       this.#list('invariants'),
     ]);
     return {
       incidents: incidents.value ?? [],
+      actions: actions.value ?? [],
       holds: holds.value ?? [],
       invariants: invariants.value ?? [],
       isCertain: (await this.isCurrent()) && missingIn(incidents, holds, invariants).length === 0,

@@ -116,6 +116,7 @@ export const status: Subcommand = {
     const states = await readStates(cluster, {
       scope,
       incidents,
+      actions: history,
       place,
       leader: operator.shards?.find((each) => each.leader !== '')?.leader ?? operator.leader,
       leaderless: leaderlessShards(operator),

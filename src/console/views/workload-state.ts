@@ -21,6 +21,8 @@ export interface StateFacts {
   /** `null`: the operator cannot be queried, or sees no pod of it. */
   readonly coverage: WatchedCoverage | null;
   readonly involvements: readonly Involvement[];
+  /** The Incidents whose fix has had time to work, and whose problem in this workload still fires. */
+  readonly unfixed: readonly AnyIncident[];
   /** The invariants, temporal or not, that do not hold for it. */
   readonly invariants: readonly { readonly name: string; readonly verdict: string }[];
   readonly holds: readonly ReplicaHold[];
@@ -124,10 +126,13 @@ const findingsOf = ({ coverage }: StateFacts): readonly TriggerFinding[] =>
 const stateOfFinding = ({ detector, isFiring }: TriggerFinding): StateName =>
   isFiring ? (SEVERITY.get(detector) ?? 'Degraded') : 'AtRisk';
 
+const isRecovering = ({ incident }: Involvement, { unfixed }: StateFacts): boolean =>
+  incident.status?.state === 'Mitigating' && !unfixed.includes(incident);
+
 const ofIncident = (involvement: Involvement, facts: StateFacts): WorkloadState => {
   const { incident, role, isSubject } = involvement;
   const reason = reasonOf(involvement);
-  if (incident.status?.state === 'Mitigating')
+  if (isRecovering(involvement, facts))
     return claim('Recovering', `${reason}: an action is in progress`);
   if (incident.status?.reason === 'NoData')
     return claim('Unknown', `${reason}: no data shows whether it is over`);
@@ -144,7 +149,7 @@ const ofIncident = (involvement: Involvement, facts: StateFacts): WorkloadState 
 /** A trigger fires before its Incident opens, and goes on while an action on it is verified. */
 const ofTriggers = (facts: StateFacts): readonly WorkloadState[] => {
   const { involvements } = facts;
-  const isMitigated = involvements.some(({ incident }) => incident.status?.state === 'Mitigating');
+  const isMitigated = involvements.some((each) => isRecovering(each, facts));
   return findingsOf(facts).map((finding) => {
     const { detector, exhaustedInMs } = finding;
     const isReported = involvements.some(

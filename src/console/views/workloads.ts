@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Sorts objects and telemetry by workload, and lists each workload with its state. */
+import type { HealingAction } from '../../api/healing-action.ts';
 import type { ReplicaHold } from '../../api/replica-hold.ts';
 import type { WatchedCoverage } from '../../base/domain/coverage.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
@@ -14,6 +15,7 @@ import { hasTelemetry, isSeenByClients, type StateFacts, stateOf } from './workl
 /** The objects that states are inferred from. */
 export interface FleetFacts extends Pick<StateFacts, 'isCertain' | 'nowMs'> {
   readonly incidents: readonly AnyIncident[];
+  readonly actions?: readonly HealingAction[];
   readonly holds: readonly ReplicaHold[];
   readonly invariants: readonly KubeObject[];
 }
@@ -26,8 +28,26 @@ export const lacksData = (coverage: WatchedCoverage): boolean =>
   !isSeenByClients(coverage) &&
   (!hasTelemetry(coverage) || (isWatched(coverage) && coverage.triggers?.evaluated === 0));
 
+/** Triggers still fire for about this long after a fix that has worked. */
+const FADING_MS = 120_000;
+
+/** Lists the Incidents with an action that has been verified for longer than symptoms take to fade. */
+const overdueIn = ({ incidents, actions = [], nowMs }: FleetFacts): readonly AnyIncident[] => {
+  const keys = new Set(
+    actions
+      .filter(({ status }) => status?.phase === 'Verifying')
+      .filter(
+        ({ status }) => nowMs - Date.parse(status?.verification?.startedAt ?? '') >= FADING_MS,
+      )
+      .map(({ metadata, spec }) => `${metadata.namespace}/${spec.incidentRef.name}`),
+  );
+  return incidents.filter(({ metadata }) => keys.has(`${metadata.namespace}/${metadata.name}`));
+};
+
 /** Returns a function that infers the state of a workload. */
-export const statesFrom = ({ incidents, holds, invariants, isCertain, nowMs }: FleetFacts) => {
+export const statesFrom = (fleet: FleetFacts) => {
+  const { incidents, holds, invariants, isCertain, nowMs } = fleet;
+  const overdue = overdueIn(fleet);
   const involvements = involvementsOf(incidents);
   const holdsByUid = Map.groupBy(holds, ({ spec }) => spec.workload.uid);
   const verdicts = Map.groupBy(
@@ -47,6 +67,9 @@ export const statesFrom = ({ incidents, holds, invariants, isCertain, nowMs }: F
     stateOf({
       coverage,
       involvements: involvements.get(uid) ?? [],
+      unfixed: overdue.filter(({ status }) =>
+        status?.problems?.some((each) => each.workloadUid === uid && each.state === 'Firing'),
+      ),
       invariants: verdicts.get(`${namespace}/${kind}/${name}`) ?? [],
       holds: holdsByUid.get(uid) ?? [],
       isCertain,

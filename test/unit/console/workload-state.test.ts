@@ -92,6 +92,25 @@ describe('the state of a workload', () => {
     expect(stateOf(objects, coverage).state).toBe(state);
   });
 
+  it.each([
+    ['Recovering', 60, 'Firing', WEB.uid],
+    ['Failing', 120, 'Firing', WEB.uid],
+    ['Recovering', 120, 'Clear', WEB.uid],
+    ['Recovering', 120, 'Firing', 'another'],
+  ])(
+    'is %s after %i s of verification with a problem %s in %s',
+    (expected, seconds, state, workloadUid) => {
+      const { metadata } = records.incident;
+      const startedAt = new Date(Date.parse(NOW) - 1_000 * seconds).toISOString();
+      const status = { phase: 'Verifying', verification: { startedAt } };
+      const objects = {
+        ...incident('ErrorRate', { state: 'Mitigating', problems: [{ workloadUid, state }] }),
+        actions: [{ metadata, spec: { incidentRef: metadata }, status }],
+      };
+      expect(stateOf(objects).state).toBe(expected);
+    },
+  );
+
   it('has the nearest prediction, whichever source decides the state', () => {
     const leak = { detector: 'MemoryLeak', isFiring: false, exhaustedInMs: 600_000 };
     const volume = { detector: 'VolumeFilling', isFiring: true, exhaustedInMs: 300_000 };
