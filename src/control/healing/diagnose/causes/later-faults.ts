@@ -112,6 +112,8 @@ const failsAfter = ({ atMs }: Fix, symptom: Evidence): boolean => {
 const outlastsRelease = (incident: Incident, found: Fault, fix: Fix): boolean =>
   incident.status?.diagnosis?.cause?.kind === 'Rollout' &&
   found.disturbance?.suspects[0].kind !== 'Rollout' &&
+  // With a later onset, the rollback itself would become the suspect.
+  (found.disturbance?.onsetMs ?? beganAtMs(found.symptoms[0])) < fix.atMs &&
   symptomsIn(incident.metadata.namespace, found).some((each) => failsAfter(fix, each));
 
 /** Returns whether a fault has gone on without the cause that an Incident names. */
