@@ -51,6 +51,7 @@ const CREDENTIALS: readonly RegExp[] = [
   /(\b(?:[Bb]earer|Basic) )(?![a-z]+\b)[\w.~+/=-]{8,}/g,
   pattern`(${NAME}${Q}\s*=>?\s*|${PASSWORD}(?<!/[\w.-]{1,63})\s*:\s*)(?!\s|${PROSE})${VALUE}`,
   pattern`(${NAME}${Q},?\s*${Q}value${Q}\s*[:=]\s*)${VALUE}`,
+  pattern`("value${Q}: ?)(?:${QUOTED})(?=, ?${Q}name${Q}: ?${Q}[\w.-]{0,63}${NAME}\\?")`,
   ...OPTIONS,
   /()\beyJ[\w-]{8,}\.[\w.-]+/g,
   /()\b(?:A[KS]IA|AIza|gh[pousr]_|github_pat_|glpat-|xox[a-z]-|[sr]k_(?:live|test)_|sk-|hvs\.)[\w-]{16,}/g,

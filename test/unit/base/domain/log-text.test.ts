@@ -20,6 +20,7 @@ describe('a masked log', () => {
     'masterauth %',
     'sentinel auth-pass main %',
     '{"name":"DB_PASSWORD","value":"%"}',
+    '{"value":"%","name":"DB_PASSWORD"}',
     'jdbc:oracle:thin:app/%@//db:1521/shop',
     'sqlplus app/%@10.0.0.1',
     'AWS_SECRET_ACCESS_KEY: %',
