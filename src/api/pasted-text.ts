@@ -20,9 +20,13 @@ const LOOK_ALIKES: readonly (readonly [pattern: RegExp, what: string, remedy: st
     'a no-break space or another invisible character',
     'type a plain space, or delete it',
   ],
-  [/^[“”„‘’‚«]/, 'a typographic quote', 'type a straight quote'],
-  [/(?<=^ *)[–—−•](?=\s)/m, 'a typographic dash or a bullet', 'begin a list item with a hyphen'],
-  [/(?<=^ *\w+)：/m, 'a full-width colon', 'type a plain colon and a space'],
+  [/^[\u201c\u201d\u201e\u2018\u2019\u201a«]/, 'a typographic quote', 'type a straight quote'],
+  [
+    /(?<=^ *)[\u2013\u2014\u2212\u2022](?=\s)/m,
+    'a typographic dash or a bullet',
+    'begin a list item with a hyphen',
+  ],
+  [/(?<=^ *\w+)\uff1a/m, 'a full-width colon', 'type a plain colon and a space'],
 ];
 
 const FENCE = /^(?:```|~~~)/m;
