@@ -15,7 +15,7 @@ const { HOURS, TRIGGERS, NAMESPACES, HOPELESS } = ofLength(
 const WORKLOADS_EACH = 10;
 const ROUND_MS = 240_000;
 /** Of each policy: records that helped, other records, and the sum of both for incidents. */
-const LIMITS = { successful: 5, failed: 4 } as const;
+const LIMITS = { successful: 2, failed: 2 } as const;
 /** The longest window of the policy below: the recurrence of three hours. */
 const WINDOW_MS = durationMs('3h');
 /** Expiry comes once a round and keeps a minute of slack. */
