@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads who else uses the volume claims on which an action would start pods. */
 import type { Fact } from '../../../../base/domain/fact.ts';
+import { JOBS } from '../../../../base/domain/workloads/batch.ts';
 import { claimsOfPod, includesClaim } from '../../../../kubernetes/objects/claims.ts';
 import { endOfJob } from '../../../../kubernetes/objects/job-facts.ts';
 import { controllerOf, runsToCompletion } from '../../../../kubernetes/objects/pod-facts.ts';
@@ -17,7 +18,7 @@ const ofJob = (job: unknown) => ({
 
 const ofPod = (pod: unknown) => {
   const owner = controllerOf(pod);
-  const isTask = owner?.kind === 'Job' || runsToCompletion(pod);
+  const isTask = owner?.kind === JOBS.kind || runsToCompletion(pod);
   if (['Succeeded', 'Failed'].includes(textAt(pod, 'status', 'phase')) || (owner && !isTask))
     return [];
   const user = owner ? `${owner.kind} ${owner.name}` : `pod ${textAt(pod, 'metadata', 'name')}`;
