@@ -99,6 +99,18 @@ const mayFire = (each: Evidence): boolean =>
   isBeingConfirmed(each) ||
   (each.detector === 'RolloutRegression' && each.classification === 'unknown');
 
+/** An outage is reported before the analysis has seen it in the calls, and until then a caller looks like the cause. */
+const beganWithOutage = (found: Fault, { firing }: Observations): boolean =>
+  found.symptoms[0].detector === 'ErrorRate' &&
+  firing.some(
+    (each) =>
+      each.outage !== undefined &&
+      isTotal(each.outage) &&
+      each.subject.pod.namespace === namespaceOf(found) &&
+      !found.symptoms.includes(each) &&
+      Math.abs(beganAtMs(each) - beganAtMs(found.symptoms[0])) <= RECOVERY_LAG_MS,
+  );
+
 /** Says where the Incident of a fault is opened, and how long to wait for a better place. */
 const openingOf = (fault: Fault, seen: Observations): Opening & { readonly waitMs: number } => {
   const namespace = namespaceOf(fault);
@@ -128,7 +140,8 @@ const openingOf = (fault: Fault, seen: Observations): Opening & { readonly waitM
     !isNodeLoss(found.symptoms[0])
   )
     return { ...found, waitMs: 0 };
-  if (isAtCause(found) && !isVague) return { ...found, waitMs: 0 };
+  if (isAtCause(found) && !isVague)
+    return { ...found, waitMs: beganWithOutage(found, seen) ? GRACE_MS : 0 };
   const suspects = seen.evidenceIn(namespace).filter(mayFire).map(subjectKey);
   const awaitsCause = suspects.some((each) => each !== uid && (isVague || each === cause?.uid));
   return { ...found, waitMs: awaitsCause ? CONFIRMATION_MS : GRACE_MS };
