@@ -255,7 +255,7 @@ export const update = (
   const fixedMs = fixOf(incident, seen)?.atMs ?? Infinity;
   const stateOf = (problem: Problem): Problem['state'] => {
     const key = problemKey(problem);
-    // A symptom that has begun anew had ended, even if no pass saw that.
+    // A symptom that has begun again had ended, even if no pass saw that.
     if (isLater(key))
       return evidenceOf(key).some((each) => beganAtMs(each) > fixedMs) ? 'Clear' : problem.state;
     // The first signs of the next fault must not erase the recovery from this one.

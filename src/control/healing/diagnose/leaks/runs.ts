@@ -100,7 +100,7 @@ export const leakFactsOf = (
     targets.pods.some((each) => each.workload.ref.uid === uid)
       ? runs.some(({ key }) => containerKeys(targets.containers).has(key))
       : targets.workloads.some(({ ref }) => ref.uid === uid);
-  // An invalid policy may be mended, and the Incidents of a deleted one are resolved after a live read.
+  // An invalid policy may be fixed, and the Incidents of a deleted one are resolved after a live read.
   const isWatched =
     policies.every(({ policy }) => policy.metadata.uid !== policyUidOf(incident)) ||
     triggers.some(selects);
