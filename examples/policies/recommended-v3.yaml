@@ -38,6 +38,7 @@ spec:
       rollback:
         startupGrace: 5m # lets new pods exit for that long while the previous ones serve
         argoRollouts: Allow # rolls back a promoted Argo Rollout without approval
+        afterMigration: Refuse # does not bring back an image from before a migration
         unreadConfigMaps: RequireApproval # asks if an edit of a ConfigMap could not be ruled out
         criticalDaemonSets: RequireApproval # asks before it rolls back a DaemonSet with a host port or a critical priority
     - name: restart
@@ -45,4 +46,6 @@ spec:
         stateful: RequireApproval # asks before it restarts what may hold data
         argoRollouts: Allow # restarts pods of an Argo Rollout without approval
         criticalDaemonSets: RequireApproval # asks before it restarts a pod of a DaemonSet with a host port or a critical priority
-    - { name: undo, revert: {} } # asks to undo the change behind a failure, with the chart value revert.enabled=true
+    - name: undo # asks to undo the change behind a failure, with the chart value revert.enabled=true
+      revert:
+        singleReplica: RequireApproval # while requests fail, also asks if the only pod of a workload has to stop first

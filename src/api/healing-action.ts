@@ -10,7 +10,7 @@ import { namesOf, RESULT_REASONS } from '../base/domain/reasons/actions.ts';
 import { BLOCK_REASONS } from '../base/domain/verdict.ts';
 import { type Choosable, choiceFields, exactlyOne } from './choice.ts';
 import { policyRefSchema } from './policy-ref.ts';
-import { changeReturnedSchema, revertSchema } from './revert.ts';
+import { changeReturnedSchema, MAX_REQUESTS, revertSchema } from './revert.ts';
 import { atomicList, immutable, mapOf, transitionRuled } from './rule.ts';
 import {
   conditionsSchema,
@@ -145,7 +145,7 @@ const specFields = {
   together: atomicList(togetherSchema, { max: MAX_TOGETHER - 1 })
     .optional()
     .describe(
-      'The other pods of a call cycle, in the same namespace. They are evicted together with the target.',
+      'The other pods of a call cycle, in the same namespace. They are evicted together with the target. For a revert: one pod of each further workload.',
     ),
   peersBefore: atomicList(uidSchema, { max: 256 }).describe(
     "UIDs of the workload's pods before the action, used to recognize the replacement.",
@@ -185,10 +185,10 @@ const specFields = {
         .describe('When the symptom began, if it affects the whole workload.'),
     })
     .describe('Why.'),
-  intents: atomicList(intentSchema, { max: MAX_TOGETHER }).describe(
+  intents: atomicList(intentSchema, { max: MAX_REQUESTS }).describe(
     'The API requests that may be sent, recorded before the first is sent.',
   ),
-  undo: atomicList(intentSchema, { max: 8 })
+  undo: atomicList(intentSchema, { max: MAX_REQUESTS })
     .optional()
     .describe(
       'Undo requests: one for each reversible request, with the same `seq`. One with the next `seq` is sent after all others.',
@@ -387,7 +387,7 @@ export const healingActionStatusSchema = transitionRuled(
     /** First moment at which the effect was known to be done. */
     actedAt: timeSchema.optional().describe('When the change was first known to be applied.'),
     /** One time for each intent that is in force; taking one back removes the last. */
-    doneAt: atomicList(timeSchema, { max: MAX_TOGETHER })
+    doneAt: atomicList(timeSchema, { max: MAX_REQUESTS })
       .optional()
       .describe('When each intent that is in effect was known to be applied, in order.'),
     extraIntent: intentSchema

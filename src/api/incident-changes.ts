@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { z } from 'zod';
 import { CHANGE_KINDS } from '../base/domain/change.ts';
+import { deploySchema } from './deploy.ts';
 import { atomicList } from './rule.ts';
 import { timeSchema } from './scalars.ts';
 
@@ -54,6 +56,7 @@ export const incidentChangesFields = {
   changes: atomicList(changeSchema, { max: CHANGE_LIMITS.rows })
     .optional()
     .describe('What changed before the failure: the suspects, then the newest.'),
+  deploy: deploySchema.optional(),
   unknownChanges: atomicList(word, { max: 16 })
     .optional()
     .describe(

@@ -1,17 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { z } from 'zod';
+import { deployName } from '../base/domain/deploy.ts';
 import { MAX_REVERTED } from '../base/domain/revert.ts';
+import { deployerFields } from './deploy.ts';
 import { atomicList } from './rule.ts';
 import { objectNameSchema, timeSchema } from './scalars.ts';
 
 /** The reverted objects, and the workload whose pods are restarted. */
-export const MAX_WRITTEN = MAX_REVERTED + 1;
+export const MAX_WRITTEN = MAX_REVERTED;
+/** For each object its values, its field managers, a restart and a promotion; and room for a suspension. */
+export const MAX_REQUESTS = 4 * MAX_REVERTED + 2;
 
 const writtenObjectSchema = z.object({
   verb: z.enum(['create', 'patch']).describe('How the object is written.'),
-  group: z.enum(['', 'apps']).describe('Its API group; empty for the core group.'),
+  group: z.enum(['', 'apps', 'argoproj.io']).describe('Its API group; empty for the core group.'),
   resource: z
-    .enum(['configmaps', 'services', 'deployments', 'statefulsets'])
+    .enum(['configmaps', 'services', 'deployments', 'statefulsets', 'daemonsets', 'rollouts'])
     .describe('Its resource.'),
   name: objectNameSchema.describe('Its name, in the same namespace.'),
 });
@@ -42,6 +47,10 @@ export const revertSchema = z
   .object({
     kind: z.string().max(63).describe('Kind of the object whose change is the suspect.'),
     name: objectNameSchema.describe('Name of that object.'),
+    deploy: z
+      .object(deployerFields)
+      .optional()
+      .describe('The deploy that is undone. Unset for an edit by hand.'),
     objects: writtenObjectsSchema().describe(
       'Every object that is written. An approval must name them all.',
     ),
@@ -55,6 +64,17 @@ export const revertSchema = z
     readyReplicas: z.int32().min(0).describe('Ready replicas when the revert was planned.'),
   })
   .describe("What a revert restores. The values are only in the operator's own Secret.");
+
+/** Names what a revert undoes: its release, or else its first object. */
+export const revertedText = ({
+  kind,
+  name,
+  deploy,
+  objects,
+}: z.output<typeof revertSchema>): string => {
+  if (deploy?.origin) return deployName(deploy);
+  return `${kind} ${name}${objects.length > 2 ? ` and ${objects.length - 1} more objects` : ''}`;
+};
 
 /** Schema of `HealingAction.status.changeReturned`. */
 export const changeReturnedSchema = z

@@ -51,6 +51,7 @@ actions:
     rollback:
       startupGrace: 5m
       argoRollouts: Allow
+      afterMigration: Refuse
       unreadConfigMaps: RequireApproval
       criticalDaemonSets: RequireApproval
   - name: restart
@@ -59,4 +60,5 @@ actions:
       argoRollouts: Allow
       criticalDaemonSets: RequireApproval
   - name: undo
-    revert: {}
+    revert:
+      singleReplica: RequireApproval

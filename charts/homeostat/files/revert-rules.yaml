@@ -9,11 +9,23 @@
   verbs: [get, create, patch]
 # The revert action.
 - apiGroups: [apps]
+  resources: [daemonsets]
+  verbs: [patch]
+# The revert action.
+- apiGroups: [apps]
   resources: [deployments]
   verbs: [patch]
 # The revert action.
 - apiGroups: [apps]
   resources: [statefulsets]
+  verbs: [patch]
+# The revert action.
+- apiGroups: [argoproj.io]
+  resources: [rollouts]
+  verbs: [patch]
+# The revert action.
+- apiGroups: [argoproj.io]
+  resources: [rollouts/status]
   verbs: [patch]
 # The revert action.
 - apiGroups: [homeostat.dev]

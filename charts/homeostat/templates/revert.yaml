@@ -6,7 +6,7 @@
 {{- $rules := list -}}
 {{- range $rule := .Files.Get "files/revert-rules.yaml" | fromYamlArray -}}
 {{- range append $.Values.revert.kinds "Incident" | uniq -}}
-{{- if has (printf "%ss" (lower .)) $rule.resources -}}
+{{- if eq (printf "%ss" (lower .)) (first $rule.resources | trimSuffix "/status") -}}
 {{- $rules = append $rules $rule -}}
 {{- end -}}
 {{- end -}}

@@ -37,6 +37,13 @@ export interface ObjectName {
   readonly name: string;
 }
 
+/** What deploys an object, according to its labels and annotations. `Helm` is a release that Helm's own CLI manages. */
+export interface Origin extends ObjectName {
+  readonly kind: 'Helm' | 'HelmRelease' | 'Kustomization' | 'Application';
+  /** The name and version of its chart. */
+  readonly chart?: string;
+}
+
 export interface ObservedChange {
   readonly kind: ChangeKind;
   readonly object: ObjectName;
@@ -45,6 +52,7 @@ export interface ObservedChange {
   readonly fields: readonly ChangedField[];
   /** The field manager; empty: unknown. Kubernetes does not record who deletes an object or a field. */
   readonly manager: string;
+  readonly origin?: Origin | undefined;
   readonly atMs: UnixMs;
   /** It was seen at `atMs`, but may have been made since this time. */
   readonly earliestMs?: UnixMs | undefined;

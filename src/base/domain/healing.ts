@@ -63,9 +63,11 @@ export interface Plan {
   readonly live: boolean;
   /** True: a live plan that acts only once a person has approved its record. */
   readonly needsApproval?: boolean;
+  /** It is refused if it turns out to need approval, because a better request exists or follows. */
+  readonly isOnlyAutomatic?: true;
   /**
-   * The other pods of a call cycle, each with the plan of its own policy. All of them pass the guards and share one
-   * HealingAction, or nothing is done.
+   * The other pods of a call cycle, each with the plan of its own policy, or the further workloads of a revert. All of
+   * them pass the guards and share one HealingAction, or nothing is done.
    */
   readonly together?: readonly Plan[];
   /** What a revert is to restore, until it is recorded. */

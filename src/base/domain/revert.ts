@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the action `revert` works with. All of it may hold passwords, so it is never logged or put into a custom resource. */
+
 import type { ChangeKind, ObjectName } from './change.ts';
 import type { UnixMs } from './clock.ts';
+import type { DeploySpan } from './deploy.ts';
 
-/** A HealingAction has room for the requests that take back this many. */
-export const MAX_REVERTED = 3;
+/** The objects that one revert may write, with the workloads that it only restarts. */
+export const MAX_REVERTED = 16;
 
 /** One version of an object with which its workload was healthy. */
 export interface HealthyVersion {
@@ -12,6 +14,8 @@ export interface HealthyVersion {
   readonly manifest: string;
   /** When it was first seen. */
   readonly sinceMs: UnixMs;
+  /** When it was last seen to be back, after another version or a fault. */
+  readonly againMs?: UnixMs;
   /** False for a mounted ConfigMap that no container has started with, and that may therefore be untried. */
   readonly isLoaded: boolean;
 }
@@ -29,6 +33,12 @@ export interface ChangedObject {
   readonly keptPaths: readonly string[];
   /** Of a workload of which only the checksums of its ConfigMaps are restored: their paths. */
   readonly checksums?: readonly string[];
+  /** The replicas from before a deploy, which may be newer than the healthy version. */
+  readonly replicas?: number;
+  /** Of a ConfigMap: the workloads that read it, as `Kind/name`. */
+  readonly readers?: readonly string[];
+  /** Of a ConfigMap that only a previous template reads. No poll may have seen that it was pruned. */
+  readonly mayBePruned?: true;
 }
 
 export interface RevertProposal {
@@ -37,8 +47,16 @@ export interface RevertProposal {
   readonly summary: string;
   /** What an approver has to weigh. With any, the revert is never automatic. */
   readonly doubts: readonly string[];
-  /** The part of the deploy that cannot be reverted, and who made it. With it there are no objects, and the revert is refused. */
-  readonly leftOut?: { readonly what: string; readonly manager: string };
+  /** What an approver should know besides. */
+  readonly notes?: readonly string[];
+  /** Missing for an edit by hand. `count`: how many deploys in a row are undone. */
+  readonly deploy?: DeploySpan & { readonly count: number };
+  /** Those whose pods it may replace, as `Kind/name`, the workload of the HealingAction first. */
+  readonly workloads?: readonly string[];
+  /** The suspects of the Incident when it was planned, as `Kind/name`. */
+  readonly suspects?: readonly string[];
+  /** Why there is no way back, as a clause. There are no objects then. */
+  readonly refusal?: string;
 }
 
 /** What a revert changes in one object. */

@@ -75,6 +75,13 @@ export const RECOMMENDED_CHANGES = `
     - actions
     - back
     - rollback
+    - afterMigration
+  value: Refuse
+  comment: does not bring back an image from before a migration
+- path:
+    - actions
+    - back
+    - rollback
     - unreadConfigMaps
   value: RequireApproval
   comment: asks if an edit of a ConfigMap could not be ruled out
@@ -112,7 +119,7 @@ export const RECOMMENDED_CHANGES = `
     - undo
   value:
     name: undo
-    revert: {}
-  comment: asks to undo the change behind a failure, with the chart value
-    revert.enabled=true
+    revert:
+      singleReplica: RequireApproval
+  comment: ""
 `;

@@ -46,8 +46,10 @@ const symptomLines = ({ symptoms }: IncidentDiagnosis): readonly string[] =>
 
 /** The timeline has the other changes. */
 const changeLines = ({ status }: IncidentFacts): readonly Span[] => {
-  const { rows = [], note } = changesView(status) ?? {};
+  const { rows = [], note, deploy } = changesView(status) ?? {};
   return [
+    ...(deploy ? [`Deploy: ${deploy.name} changed ${deploy.objects.join(', ')}`] : []),
+    ...(deploy?.warning ? [deploy.warning] : []),
     ...rows
       .filter(({ isSuspect, atMs }) => isSuspect || atMs === null)
       .map(({ isSuspect, text }) => (isSuspect ? `Suspect: ${text}` : text)),

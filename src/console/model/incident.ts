@@ -116,6 +116,13 @@ export interface IncidentDetail extends IncidentRow {
   readonly advice: { readonly text: string; readonly commands: readonly string[] };
   /** What changed before it, the suspects first; `null`: that was not recorded. */
   readonly changes: {
+    /** The deploy that made the suspects. */
+    readonly deploy?: {
+      readonly name: string;
+      readonly atMs: number | null;
+      readonly objects: readonly string[];
+      readonly warning: string | null;
+    };
     readonly rows: readonly {
       readonly text: string;
       readonly atMs: number | null;

@@ -86,7 +86,10 @@ const asks = (record: KubeObject, what: string, reading: Reading): Description =
 const activityOf = (record: KubeObject, reading: Reading): Activity => {
   const action = actionOf(record);
   const target = at(record, 'spec', changesWorkload(action) ? 'workload' : 'target');
-  const names = [target, ...listAt(record, 'spec', 'together')].map((each) => textAt(each, 'name'));
+  const others = listAt(record, 'spec', 'together').map((each) =>
+    changesWorkload(action) ? at(each, 'workload') : each,
+  );
+  const names = [target, ...others].map((each) => textAt(each, 'name'));
   const what = `${action} of ${names.join(', ')}`;
   const isWaiting = textAt(record, 'status', 'phase') === 'AwaitingApproval';
   return {

@@ -79,6 +79,7 @@ const stepText = ({ spec }: HealingAction, verb: string, path: string): string =
   if (spec.revert === undefined) return STEPS.get(verb) ?? verb;
   const object = path.split('/').slice(-2).join('/');
   if (verb === 'handBack') return 'return its fields to their previous manager';
+  if (verb === 'promote') return `promote ${object} fully, without its steps and analyses`;
   return verb === 'restore'
     ? `restore the last healthy version of ${object}`
     : `replace the pods of ${object} by a rollout`;

@@ -4,6 +4,8 @@
 import type { IncidentStatus } from '../../api/incident.ts';
 import type { IncidentChange } from '../../api/incident-changes.ts';
 import { CHANGE_KINDS, changeClause } from '../../base/domain/change.ts';
+import { deployName } from '../../base/domain/deploy.ts';
+import { shortCommit } from '../../control/gitops/source-text.ts';
 import type { IncidentDetail } from '../model/incident.ts';
 import { msOf } from './parts.ts';
 
@@ -33,10 +35,29 @@ const changesNote = ({
   return `Not observed, so they may have changed: ${kinds.join(', ')}.${hint}`;
 };
 
+const deployView = ({ deploy, source }: IncidentStatus) =>
+  deploy && {
+    deploy: {
+      name: `${deployName(deploy)}${source?.badRevision ? `, commit ${shortCommit(source.badRevision)}` : ''}`,
+      atMs: msOf(deploy.time),
+      objects: [
+        ...deploy.objects.map(
+          ({ kind, name, operation }) =>
+            `${kind} ${name}${operation === 'Updated' ? '' : ` (${operation.toLowerCase()})`}`,
+        ),
+        ...(deploy.moreObjects ? [`${deploy.moreObjects} more`] : []),
+      ],
+      warning: deploy.migration
+        ? `Job ${deploy.migration} ran with it, and may have migrated data.`
+        : null,
+    },
+  };
+
 export const changesView = (status: IncidentStatus | undefined): IncidentDetail['changes'] =>
   status?.changes === undefined
     ? null
     : {
+        ...deployView(status),
         rows: status.changes.map((each) => ({
           text: changeLine(each),
           atMs: msOf(each.time),

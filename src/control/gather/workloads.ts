@@ -190,6 +190,8 @@ export interface SeenWorkload {
   readonly pods: readonly ObservedPod[];
   /** Hash of the ReplicaSet that a Deployment fills now, or of a Rollout's stable one; `null`: that is not known. */
   readonly templateHash: string | null;
+  /** The further workloads of a revert. */
+  readonly others?: readonly SeenWorkload[];
 }
 
 /** Observes a workload and its pods; unknown while any of it cannot be read. */

@@ -38,6 +38,7 @@ import { ofOccurrence, supersedesEscalation } from './diagnose/causes/recurrence
 import { SharedCauses } from './diagnose/causes/shared-causes.ts';
 import { caseReport, inhibitedBy } from './diagnose/causes/status.ts';
 import type { Observations, Update } from './diagnose/causes/update.ts';
+import { withWholeAdvice } from './diagnose/changes/advice.ts';
 import { concluded } from './diagnose/changes/concluded.ts';
 import { IncidentChanges } from './diagnose/changes/incident-changes.ts';
 import { suspectsFor } from './diagnose/changes/stored.ts';
@@ -70,6 +71,7 @@ const withSuspects = (found: FaultCase, weighing: Weighing | undefined): FaultCa
   return {
     ...found,
     suspects: suspectsFor(weighing, stored ?? {}),
+    weighed: weighing.weighed,
     releaseVerdict: conclusion.cause
       ? undefined
       : (stored?.diagnosis?.release?.verdict ?? fault.release),
@@ -370,6 +372,6 @@ export class RootCauseController {
       weighing,
       ladder: own === undefined ? 'none' : ladderOf(offer),
     });
-    return { ...report, ...actionNames(all) };
+    return { ...withWholeAdvice(report), ...actionNames(all) };
   }
 }

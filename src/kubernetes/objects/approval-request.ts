@@ -8,7 +8,7 @@
  */
 
 import type { HealingApproval } from '../../api/healing-approval.ts';
-import type { WrittenObject } from '../../api/revert.ts';
+import { revertedText, revertSchema, type WrittenObject } from '../../api/revert.ts';
 import { hashName } from '../../base/domain/hash-name.ts';
 import { changesWorkload } from '../../base/domain/healing.ts';
 import { at, listAt, textAt } from './raw-json.ts';
@@ -47,9 +47,10 @@ const ID_LENGTH = 12;
 const describeAction = (record: unknown): string => {
   const [action = 'action'] = Object.keys(Object(at(record, 'spec', 'action')));
   const workload = at(record, 'spec', 'revert') ?? at(record, 'spec', 'workload');
+  const revert = revertSchema.safeParse(workload).data;
   const pods = [at(record, 'spec', 'target'), ...listAt(record, 'spec', 'together')];
   const what = changesWorkload(action)
-    ? `${action} of ${textAt(workload, 'kind')} ${textAt(workload, 'name')}`
+    ? `${action} of ${revert ? revertedText(revert) : `${textAt(workload, 'kind')} ${textAt(workload, 'name')}`}`
     : `${action} of ${pods.length > 1 ? 'pods' : 'pod'} ${pods.map((pod) => textAt(pod, 'name')).join(', ')}`;
   const reason = textAt(record, 'spec', 'approvalReason');
   const suspended = (field: string): string =>

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads a Job: when it ran, and what ties it to a release. Runs of a CronJob belong to none. */
+
 import type { UnixMs } from '../../base/domain/clock.ts';
+import type { SeenJob } from '../../base/domain/migration.ts';
 import { controllerOf } from './pod-facts.ts';
 import { at, countAt, listAt, textAt, textsAt, timeAt } from './raw-json.ts';
 import { referencesOf } from './template-references.ts';
@@ -101,6 +103,23 @@ export const jobFacts = (raw: unknown): JobFacts | null => {
     ...releaseTraits(raw, at(raw, 'spec', 'template')),
     name: textAt(raw, 'metadata', 'name'),
     ...endOfJob(raw),
+  };
+};
+
+const MAX_SEEN = { items: 4, length: 256 } as const;
+
+/** Summarizes a whole Job, or returns the summary that a trimmed one carries. */
+export const seenJobOf = (raw: unknown): SeenJob | undefined => {
+  if (at(raw, 'spec', 'template') === undefined) return at(raw, 'seen') as SeenJob | undefined;
+  const job = jobFacts(raw);
+  if (job === null) return undefined;
+  const few = (texts: readonly string[]) =>
+    texts.slice(-MAX_SEEN.items).map((each) => each.slice(0, MAX_SEEN.length));
+  return {
+    name: job.name,
+    createdMs: job.createdAtMs,
+    images: few(job.images),
+    releases: few(job.releases),
   };
 };
 

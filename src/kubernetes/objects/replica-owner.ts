@@ -86,7 +86,7 @@ export const GIT_MANAGERS: ReadonlyMap<string, GitClaim['tool']> = new Map([
 
 /** Helm 3 and plain `kubectl apply`. */
 const CLIENT_SIDE_DEPLOYERS: ReadonlySet<string> = new Set(['helm', 'kubectl-client-side-apply']);
-const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
+export const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 
 const noteOf = (raw: unknown, name: string): unknown =>
   parseJson(textAt(raw, 'metadata', 'annotations', name));

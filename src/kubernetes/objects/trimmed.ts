@@ -13,6 +13,7 @@ import { ADAPTERS } from './changes/adapters.ts';
 import { SNAPSHOT, snapshotOf } from './changes/snapshot.ts';
 import { configurationOf } from './configuration.ts';
 import { hostAccessOf } from './host-access.ts';
+import { seenJobOf } from './job-facts.ts';
 import { messageOf } from './message.ts';
 import { nodeTermsOf, ownTolerations } from './placement.ts';
 import {
@@ -351,6 +352,7 @@ const watchedJob = (raw: object): Fields => {
     ...identityOf(raw, 'creationTimestamp', controllerOf(raw) ? 'ownerReferences' : 'labels'),
     spec: pick(at(raw, 'spec'), 'suspend', 'managedBy', 'activeDeadlineSeconds'),
     status: { ...pick(at(raw, 'status'), 'startTime'), conditions: end ? [kept] : [] },
+    seen: seenJobOf(raw),
   };
 };
 
@@ -382,7 +384,7 @@ export const watchedForm = (type: Collection) => {
   const isWorkload = WATCHED_KINDS.some((each) => each.resource === resource);
   const unread: Unread = { ...WITH_MANAGERS, ...(!isWorkload && members('status')) };
   return {
-    unread: isLogged ? unread : keep === watchedJob ? OWNER : bulkOf(type),
+    unread: isLogged ? unread : keep === watchedJob ? { metadata: META } : bulkOf(type),
     trim: <T extends object>(raw: T): T =>
       (isLogged ? { ...keep(raw), [SNAPSHOT]: snapshotOf(resource, raw) } : keep(raw)) as T,
   };

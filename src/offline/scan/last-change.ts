@@ -3,6 +3,7 @@
 import { isRestartOnly, type WorkloadChange } from '../../base/domain/change.ts';
 import type { Fault } from '../../base/domain/changes/facts.ts';
 import { suspectsAmong, verdictsOn } from '../../base/domain/changes/verdict.ts';
+import { DEPLOY_MS, isSameDeploy } from '../../base/domain/deploy.ts';
 import { isOfProgram } from '../../base/domain/outage.ts';
 import { isHealable } from '../../base/domain/workload-kinds.ts';
 import {
@@ -16,7 +17,6 @@ import {
   reads,
 } from '../../control/healing/actions/rollback/revisions.ts';
 import type { Finding } from '../../control/healing/detect/availability/finding.ts';
-import { DEPLOY_MS, isSameDeploy } from '../../control/healing/execute/shared/deploy/halves.ts';
 import { ADAPTERS } from '../../kubernetes/objects/changes/adapters.ts';
 import { changedFields } from '../../kubernetes/objects/changes/fields.ts';
 import { configMapsOf } from '../../kubernetes/objects/configuration.ts';

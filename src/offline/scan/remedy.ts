@@ -9,7 +9,7 @@ import { hasOrdinals, isOnlyWatched } from '../../base/domain/workload-kinds.ts'
 import { lastManagerOf } from '../../control/healing/actions/rollback/other-half.ts';
 import type { RollbackPlan } from '../../control/healing/actions/rollback/revisions.ts';
 import type { Finding } from '../../control/healing/detect/availability/finding.ts';
-import { ownerStep } from '../../control/healing/execute/shared/deploy/owner-command.ts';
+import { ownerStep } from '../../control/healing/diagnose/changes/owner-command.ts';
 import { startingWithData } from '../../control/safety/pod-data.ts';
 import { isSelectedNode } from '../../control/safety/spread.ts';
 import { isControlPlane } from '../../kubernetes/objects/placement.ts';

@@ -76,26 +76,37 @@ it('names an earlier edit that it undoes, and keeps a rotated password', async (
 
 describe('a deploy with a bad setting', () => {
   it.each([
-    ['two Deployments', { hasWorker: true }, undefined],
-    ['two Deployments and no checksum', { hasWorker: true }, {}],
-    ['no revert step', { policy: { actions: [{ name: 'back', rollback: {} }] } }, undefined],
-    [
-      'no rollback step',
-      { hasWorker: true, policy: { actions: [{ name: 'undo', revert: { healthyFor: '20s' } }] } },
-      undefined,
-    ],
-    ['a changed Secret', {}, { 'checksum/secret': 'new' }],
-  ])('and a new image is left to Helm, with %s', async (_, options, sums) => {
-    const stage = await upgrade(await chart(options), 'web:2', sums);
+    ['no revert step', { policy: { actions: [{ name: 'back', rollback: {} }] } }],
+    ['no healthy version', { hasWorker: true, revert: { healthyFor: '1h' } }],
+  ])('and a new image is left to Helm, with %s', async (_, options) => {
+    const stage = await upgrade(await chart(options), 'web:2');
     expect(phasesOf(stage)).toEqual([]);
     expect(stage.incident).toMatchObject({
       reason: 'NoWayBack',
       manualStep: { command: ROLLBACK },
     });
     expect(commandsOf(stage)).toEqual([ROLLBACK]);
+    expect(stage.incident.diagnosis.advice).toContain(ROLLBACK);
     stage.kill();
     expect(phasesOf(await stage.run(60))).toEqual([]);
   });
+
+  it.each([
+    ['web:2', {}],
+    ['web:1', undefined],
+  ])(
+    'is undone for two Deployments by one request, with %s and the checksums %j',
+    async (image, sums) => {
+      const stage = await chart({ hasWorker: true });
+      const templates = () => ['web', 'worker'].map((name) => stage.cluster.templateOf(name));
+      const before = structuredClone(templates());
+      await (await (await upgrade(stage, image, sums)).run(20)).decide();
+      expect([phasesOf(stage), templates()], stage.incident.message).toEqual([
+        ['Succeeded'],
+        before,
+      ]);
+    },
+  );
 
   it('and a new image is undone as a whole where it can be', async () => {
     const stage = await upgrade(await chart(), 'web:2');

@@ -643,13 +643,19 @@ spec:
                               - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('1h')
                                 message: must be a duration from 1s to 1h, such as 90s or 1h30m
                             description: How long a workload must be healthy with a version of an object before a revert may return to it. Defaults to 3m.
+                          singleReplica:
+                            type: string
+                            enum:
+                              - RequireApproval
+                              - Refuse
+                            description: "What to do while requests fail, if a workload with one replica must stop its pod before the restored one starts, as a StatefulSet does. RequireApproval: it asks, whatever `minHealthy` says. Defaults to Refuse."
                           restartPods:
                             type: boolean
                             description: Restarts the workload if one of its containers has started with the changed ConfigMap. Defaults to true.
                           automatic:
                             type: boolean
                             description: 'In mode Auto, needs no approval for a ConfigMap with the annotation `homeostat.dev/auto-revert: "true"` that only one Deployment reads, whose new pods crash beside Ready old ones. Defaults to false.'
-                        description: Undoes the change of a ConfigMap or Service, a scaling to zero or the recreation of a workload, after approval. It does nothing without the chart value `revert.enabled`.
+                        description: Undoes a deploy, the change of a ConfigMap or Service, a scaling to zero or the recreation of a workload, after approval. It does nothing without the chart value `revert.enabled`.
                       rollback:
                         type: object
                         properties:
@@ -693,6 +699,12 @@ spec:
                               - RequireApproval
                               - Allow
                             description: "What mode Auto does if a ConfigMap of the workload could not be read since the failure began, so that an edit of it may be the cause. RequireApproval: it asks first. Defaults to Allow."
+                          afterMigration:
+                            type: string
+                            enum:
+                              - Refuse
+                              - Allow
+                            description: What to do if a Job or an init container may have migrated data with the new image, and new pods have taken over. By default, the rollback is refused unless the verdict on the release is `Cause`.
                           criticalDaemonSets:
                             type: string
                             enum:

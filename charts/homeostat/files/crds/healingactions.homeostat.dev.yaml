@@ -311,7 +311,7 @@ spec:
                       - step
                   maxItems: 31
                   x-kubernetes-list-type: atomic
-                  description: The other pods of a call cycle, in the same namespace. They are evicted together with the target.
+                  description: "The other pods of a call cycle, in the same namespace. They are evicted together with the target. For a revert: one pod of each further workload."
                 peersBefore:
                   type: array
                   items:
@@ -450,7 +450,7 @@ spec:
                       - verb
                       - path
                       - preconditions
-                  maxItems: 32
+                  maxItems: 66
                   x-kubernetes-list-type: atomic
                   description: The API requests that may be sent, recorded before the first is sent.
                 undo:
@@ -496,7 +496,7 @@ spec:
                       - verb
                       - path
                       - preconditions
-                  maxItems: 8
+                  maxItems: 66
                   x-kubernetes-list-type: atomic
                   description: "Undo requests: one for each reversible request, with the same `seq`. One with the next `seq` is sent after all others."
                 undoUnavailableReason:
@@ -581,6 +581,40 @@ spec:
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                       description: Name of that object.
+                    deploy:
+                      type: object
+                      properties:
+                        manager:
+                          type: string
+                          maxLength: 128
+                          description: The field manager that wrote it, such as `helm`.
+                        origin:
+                          type: object
+                          properties:
+                            kind:
+                              type: string
+                              maxLength: 63
+                              description: Helm for a release of Helm's CLI, HelmRelease, Kustomization or Application.
+                            namespace:
+                              type: string
+                              maxLength: 253
+                              description: Its namespace.
+                            name:
+                              type: string
+                              maxLength: 253
+                              description: Its name.
+                            chart:
+                              type: string
+                              maxLength: 63
+                              description: The chart and its version, from the label `helm.sh/chart`.
+                          required:
+                            - kind
+                            - namespace
+                            - name
+                          description: What was deployed, according to the labels and annotations of the objects.
+                      required:
+                        - manager
+                      description: The deploy that is undone. Unset for an edit by hand.
                     objects:
                       type: array
                       items:
@@ -597,6 +631,7 @@ spec:
                             enum:
                               - ""
                               - apps
+                              - argoproj.io
                             description: Its API group; empty for the core group.
                           resource:
                             type: string
@@ -605,6 +640,8 @@ spec:
                               - services
                               - deployments
                               - statefulsets
+                              - daemonsets
+                              - rollouts
                             description: Its resource.
                           name:
                             type: string
@@ -617,7 +654,7 @@ spec:
                           - group
                           - resource
                           - name
-                      maxItems: 4
+                      maxItems: 16
                       x-kubernetes-list-type: atomic
                       description: Every object that is written. An approval must name them all.
                     fields:
@@ -925,13 +962,19 @@ spec:
                             - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('1h')
                               message: must be a duration from 1s to 1h, such as 90s or 1h30m
                           description: How long a workload must be healthy with a version of an object before a revert may return to it. Defaults to 3m.
+                        singleReplica:
+                          type: string
+                          enum:
+                            - RequireApproval
+                            - Refuse
+                          description: "What to do while requests fail, if a workload with one replica must stop its pod before the restored one starts, as a StatefulSet does. RequireApproval: it asks, whatever `minHealthy` says. Defaults to Refuse."
                         restartPods:
                           type: boolean
                           description: Restarts the workload if one of its containers has started with the changed ConfigMap. Defaults to true.
                         automatic:
                           type: boolean
                           description: 'In mode Auto, needs no approval for a ConfigMap with the annotation `homeostat.dev/auto-revert: "true"` that only one Deployment reads, whose new pods crash beside Ready old ones. Defaults to false.'
-                      description: Undoes the change of a ConfigMap or Service, a scaling to zero or the recreation of a workload, after approval. It does nothing without the chart value `revert.enabled`.
+                      description: Undoes a deploy, the change of a ConfigMap or Service, a scaling to zero or the recreation of a workload, after approval. It does nothing without the chart value `revert.enabled`.
                     rollback:
                       type: object
                       properties:
@@ -975,6 +1018,12 @@ spec:
                             - RequireApproval
                             - Allow
                           description: "What mode Auto does if a ConfigMap of the workload could not be read since the failure began, so that an edit of it may be the cause. RequireApproval: it asks first. Defaults to Allow."
+                        afterMigration:
+                          type: string
+                          enum:
+                            - Refuse
+                            - Allow
+                          description: What to do if a Job or an init container may have migrated data with the new image, and new pods have taken over. By default, the rollback is refused unless the verdict on the release is `Cause`.
                         criticalDaemonSets:
                           type: string
                           enum:
@@ -1211,7 +1260,7 @@ spec:
                     maxLength: 40
                     pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
                     format: date-time
-                  maxItems: 32
+                  maxItems: 66
                   x-kubernetes-list-type: atomic
                   description: When each intent that is in effect was known to be applied, in order.
                 extraIntent:

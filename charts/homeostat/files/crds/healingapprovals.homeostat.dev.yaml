@@ -108,6 +108,7 @@ spec:
                         enum:
                           - ""
                           - apps
+                          - argoproj.io
                         description: Its API group; empty for the core group.
                       resource:
                         type: string
@@ -116,6 +117,8 @@ spec:
                           - services
                           - deployments
                           - statefulsets
+                          - daemonsets
+                          - rollouts
                         description: Its resource.
                       name:
                         type: string
@@ -128,7 +131,7 @@ spec:
                       - group
                       - resource
                       - name
-                  maxItems: 4
+                  maxItems: 16
                   x-kubernetes-list-type: atomic
                   description: "To approve a revert: its `spec.revert.objects`. You must be allowed to write each of them yourself."
                 decision:

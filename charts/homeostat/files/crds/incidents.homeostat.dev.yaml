@@ -1045,6 +1045,108 @@ spec:
                   maxItems: 8
                   x-kubernetes-list-type: atomic
                   description: "What changed before the failure: the suspects, then the newest."
+                deploy:
+                  type: object
+                  properties:
+                    manager:
+                      type: string
+                      maxLength: 128
+                      description: The field manager that wrote it, such as `helm`.
+                    origin:
+                      type: object
+                      properties:
+                        kind:
+                          type: string
+                          maxLength: 63
+                          description: Helm for a release of Helm's CLI, HelmRelease, Kustomization or Application.
+                        namespace:
+                          type: string
+                          maxLength: 253
+                          description: Its namespace.
+                        name:
+                          type: string
+                          maxLength: 253
+                          description: Its name.
+                        chart:
+                          type: string
+                          maxLength: 63
+                          description: The chart and its version, from the label `helm.sh/chart`.
+                      required:
+                        - kind
+                        - namespace
+                        - name
+                      description: What was deployed, according to the labels and annotations of the objects.
+                    time:
+                      type: string
+                      maxLength: 40
+                      pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                      format: date-time
+                      description: Its first write.
+                    lastTime:
+                      type: string
+                      maxLength: 40
+                      pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                      format: date-time
+                      description: Its last write.
+                    objects:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          kind:
+                            type: string
+                            maxLength: 63
+                            description: Kind of the object.
+                          name:
+                            type: string
+                            maxLength: 253
+                            description: Its name.
+                          operation:
+                            type: string
+                            maxLength: 63
+                            description: Created, Updated, Deleted or Recreated.
+                        required:
+                          - kind
+                          - name
+                          - operation
+                      maxItems: 32
+                      x-kubernetes-list-type: atomic
+                      description: The objects that it was seen to change, the suspects first.
+                    moreObjects:
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      description: How many more there are.
+                    migration:
+                      type: string
+                      maxLength: 253
+                      description: A Job that ran with it, and may have migrated data.
+                    undo:
+                      type: object
+                      properties:
+                        purpose:
+                          type: string
+                          maxLength: 1024
+                          description: What the command achieves, and when to run it.
+                        command:
+                          type: string
+                          maxLength: 1024
+                          description: The command, for a POSIX shell.
+                        loses:
+                          type: string
+                          maxLength: 1024
+                          description: The data that it can lose.
+                      required:
+                        - purpose
+                        - command
+                        - loses
+                      description: How its own tool undoes it.
+                  required:
+                    - manager
+                    - time
+                    - lastTime
+                    - objects
+                  description: The deploy that made the suspect changes. Under GitOps, `source` has its commit.
                 unknownChanges:
                   type: array
                   items:

@@ -7,7 +7,7 @@ import type { Fault, Question } from './facts.ts';
 export const touches = ({ fields }: WorkloadChange, paths: RegExp): boolean =>
   fields.some(({ path }) => paths.test(path));
 
-export const addedReplicas = ({ fields: [field] }: WorkloadChange): number =>
+export const addedReplicas = ({ fields: [field] }: Pick<WorkloadChange, 'fields'>): number =>
   Number(field?.to) - Number(field?.from);
 
 type Explains = (change: WorkloadChange, fault: Fault) => boolean;

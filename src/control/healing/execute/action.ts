@@ -48,7 +48,7 @@ import type { GuardInput } from '../../safety/guard.ts';
 import type { GuardedAction, Refusal } from '../../safety/guard-table.ts';
 import type { Reversal, RevertFacts } from '../actions/revert/edits.ts';
 import type { Remedy } from '../plan/remedy.ts';
-import type { DeployFacts } from './shared/deploy/halves.ts';
+import type { DeployFacts } from './shared/deploy/facts.ts';
 
 /** One rule of a (Cluster)Role. */
 export interface RbacRule {
@@ -130,9 +130,13 @@ export interface ActionFacts<Params = unknown> {
     | { readonly namespace: string; readonly suspendable: readonly string[] }
     | undefined;
   /** What the Incident has recorded about the release in Git, and the changes around it. */
-  readonly inGit?: Pick<IncidentStatus, 'source' | 'gitBaseline' | 'changes'> | undefined;
+  readonly inGit?:
+    | Pick<IncidentStatus, 'source' | 'gitBaseline' | 'changes' | 'deploy'>
+    | undefined;
   /** For a revert: its values, and its objects as they are now. */
   readonly revert?: RevertFacts;
+  /** For a revert: the facts of its further workloads. Its preconditions cover them all, and the guards run for each. */
+  readonly others?: readonly ActionFacts[];
   /** The other pods of a call cycle. */
   readonly together?: readonly PodFacts[];
   /** Whether the action waits for approval. */

@@ -249,7 +249,8 @@ const dryRunAll = async (
   { preview: { actFacts }, together }: GatheredPlan,
   ports: ExecutionPorts,
 ): Promise<Fact<DryRunResult>> => {
-  for (const other of together) {
+  // The requests of a revert are the same for each of its workloads.
+  for (const other of action.withValues ? [] : together) {
     const result = await dryRunAll(action, other, ports);
     if (result.kind === 'unknown' || result.value.kind !== 'accepted') return result;
   }
@@ -308,6 +309,11 @@ const attempt = async (
   const { records } = gathered;
   const open = records.kind === 'known' ? attemptFor(records.value, recordKeyOf(plan)).open : null;
   if (open !== null) return { kind: 'recorded', record: open, adopted: true, facts };
+  if (needsApproval && submitted.isOnlyAutomatic)
+    return refused(gathered, {
+      reason: 'TargetBusy',
+      message: `the ${action.id} would need approval, which is asked for the whole deploy instead`,
+    });
   return admitVariant(context, { ...gathered, facts });
 };
 

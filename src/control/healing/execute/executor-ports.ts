@@ -50,7 +50,10 @@ export interface ExecutionPorts {
   /** Shares the results of long lists; without it every list is read again. */
   readonly longLists?: LongLists;
   /** Without it, only the changes that the analysis knows compete with a release. */
-  readonly changes?: Pick<ClusterState['changes'], 'of' | 'in' | 'configMapReads' | 'unknown'>;
+  readonly changes?: Pick<
+    ClusterState['changes'],
+    'of' | 'in' | 'configMapReads' | 'unknown' | 'jobs'
+  >;
   /** Without it, a Job that was deleted is forgotten. */
   readonly jobs?: JobReader;
   /** Whether the InvariantSpec CRD is installed. Called when reading InvariantSpecs is forbidden. */

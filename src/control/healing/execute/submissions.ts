@@ -40,6 +40,19 @@ const ABOUT_ONE_STEP: ReadonlySet<string> = new Set([
   'Recurrence',
 ]);
 
+/** A revert and a rollback are two ways back, and either may exist without the other. */
+const givesWay = (plan: Plan, reason: string, next: Plan): boolean => {
+  if (next.revert?.refusal) return reason === 'NoWayBack';
+  // What a revert waits for, such as another request for the same deploy, a rollback must wait for too.
+  if (plan.revert !== undefined) return reason !== 'TargetBusy';
+  const hasYielded = next.step.index < plan.step.index;
+  return (
+    plan.isOnlyAutomatic === true ||
+    ABOUT_ONE_STEP.has(reason) ||
+    ((next.revert !== undefined || hasYielded) && reason === 'NoWayBack')
+  );
+};
+
 type NotRecorded =
   | Exclude<Submission, { kind: 'recorded' }>
   | { readonly kind: 'inDoubt'; readonly message: string };
@@ -63,11 +76,20 @@ export class Submissions {
    * Returns true if a HealingAction was created.
    * @param later the following steps of the policy, which are tried if this one is not possible
    */
-  async submit(
+  submit(
     policy: HealingPolicy,
     plan: Plan,
     signal: AbortSignal,
     later: readonly Plan[] = [],
+  ): Promise<boolean> {
+    return this.#submit(policy, [plan, ...later], signal);
+  }
+
+  async #submit(
+    policy: HealingPolicy,
+    [plan, ...later]: readonly [Plan, ...Plan[]],
+    signal: AbortSignal,
+    before?: { readonly plan: Plan; readonly submission: NotRecorded },
   ): Promise<boolean> {
     const { execution, tracer, clock, log } = this.#ports;
     const { namespace, name } = plan.target.pod;
@@ -110,14 +132,11 @@ export class Submissions {
     const { reason } = refusalOf(submission);
     span.end({ ok: submission.kind === 'observed', message: `${submission.kind} ${reason}` });
     const [next, ...rest] = later;
-    // A revert and a rollback are two ways back, and either may exist without the other.
-    const hasYielded = next !== undefined && next.step.index < plan.step.index;
-    const hasOtherWay =
-      plan.revert !== undefined ||
-      ((next?.revert !== undefined || hasYielded) && reason === 'NoWayBack');
-    if (next !== undefined && (hasOtherWay || ABOUT_ONE_STEP.has(reason)))
-      return this.submit(policy, next, signal, rest);
-    this.#notActed(policy, plan, submission);
+    // Why the whole deploy cannot be undone says more than why a part of it must not be.
+    const shown = before?.plan.revert && reason === 'NoWayBack' ? before : { plan, submission };
+    if (next !== undefined && givesWay(plan, reason, next))
+      return this.#submit(policy, [next, ...rest], signal, shown);
+    this.#notActed(policy, shown.plan, shown.submission);
     return false;
   }
 

@@ -9,6 +9,7 @@ interface Entry {
   readonly plan: Plan;
   readonly treats: Remedy['treats'];
   readonly isLastResort: boolean;
+  readonly needsNoVerdict: boolean;
 }
 
 /** Returns the entries that remain, in their new order. */
@@ -36,8 +37,9 @@ const awaitReleaseVerdict: Rule = (entries, problem) => {
   const isRollbackDue =
     treating(entries, 'Release').length > 0 && ['Pending', 'Cause'].includes(verdict ?? 'Pending');
   return entries.filter(
-    ({ treats, isLastResort }) =>
-      !(isLastResort && isRollbackDue) && !(treats === 'Change' && verdict === 'Pending'),
+    ({ treats, isLastResort, needsNoVerdict }) =>
+      !(isLastResort && isRollbackDue) &&
+      !(treats === 'Change' && verdict === 'Pending' && !needsNoVerdict),
   );
 };
 
@@ -51,11 +53,26 @@ const oneRequestAtATime: Rule = (entries, { pendingAction }) => {
   );
 };
 
-/** A new pod would only spread a bad setting. Only a release that is proven bad comes before a suspect change. */
+const ifAutomatic = (entries: readonly Entry[]): readonly Entry[] =>
+  entries.flatMap((each) =>
+    each.plan.needsApproval ? [] : { ...each, plan: { ...each.plan, isOnlyAutomatic: true } },
+  );
+
+/**
+ * A new pod would only spread a bad setting. A release that is proven bad comes before a suspect change, but if someone
+ * has to be asked, it is about the whole deploy. A change without a way back only adds its reason.
+ */
 const suspectChangeFirst: Rule = (entries, problem) => {
   const [changes, releases] = [treating(entries, 'Change'), treating(entries, 'Release')];
   if (changes.length === 0) return entries;
-  if (problem.releaseVerdict === 'Cause') return [...releases, ...changes];
+  if (changes.every(({ plan }) => plan.revert?.refusal))
+    return [...entries.filter((each) => !changes.includes(each)), ...changes];
+  if (problem.releaseVerdict === 'Cause')
+    return changes.some(({ plan }) =>
+      plan.revert?.objects.some(({ kinds }) => kinds.includes('Template')),
+    )
+      ? [...ifAutomatic(releases), ...changes, ...releases]
+      : [...releases, ...changes];
   const isReleaseSuspect = problem.suspects?.some(({ change }) => change.kind === 'Template');
   return isReleaseSuspect ? [...changes, ...releases] : changes;
 };
@@ -82,9 +99,14 @@ export const plansFor = (remedies: readonly Remedy[], problem: Problem): readonl
     if (first === undefined) continue;
     // The suspects, which may outrank all else, count from the first report.
     if (treats === 'Change' && problem.changes && !problem.incident?.status) return [];
-    for (const { isLastResort = false, ...plan } of propose(problem, [first, ...later]))
-      entries.push({ plan, treats, isLastResort });
+    for (const { isLastResort = false, needsNoVerdict = false, ...plan } of propose(problem, [
+      first,
+      ...later,
+    ]))
+      entries.push({ plan, treats, isLastResort, needsNoVerdict });
   }
+  if (remedies.some(({ id, treats }) => id === problem.pendingAction && treats === 'Change'))
+    return ifAutomatic(treating(entries, 'Release')).map(({ plan }) => plan);
   return RULES.reduce<readonly Entry[]>((left, rule) => rule(left, problem), entries).map(
     ({ plan }) => plan,
   );

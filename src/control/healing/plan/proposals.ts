@@ -9,7 +9,12 @@ import { type Evidence, isReportedByCallers, subjectKey } from '../../../base/do
 import { type Diagnosis, diagnosisOf, type Plan } from '../../../base/domain/healing.ts';
 import { isOnlyWatched } from '../../../base/domain/workload-kinds.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
-import { isDoubtedRestart, isOpen, summarise } from '../../../kubernetes/objects/healing-action.ts';
+import {
+  isAwaitingApproval,
+  isDoubtedRestart,
+  isOpen,
+  summarise,
+} from '../../../kubernetes/objects/healing-action.ts';
 import { modeOf } from '../../change/watched-facts.ts';
 import { located } from '../../safety/cures.ts';
 import { type FaultCase, isAtCause, isFinding, workloadUidOf } from '../diagnose/causes/cases.ts';
@@ -38,6 +43,13 @@ const joined = ({ blockers }: Deadlock, plans: readonly Plan[]): readonly Plan[]
   const live = plans.every((plan) => plan.live);
   return [{ ...first, live, together }];
 };
+
+/** A request to undo a deploy must not hold up the automatic rollback of a release that has since been proven bad. */
+const isOvertaken = (record: HealingAction, { releaseVerdict }: FaultCase): boolean =>
+  releaseVerdict === 'Cause' &&
+  record.spec.revert !== undefined &&
+  isAwaitingApproval(record) &&
+  record.status?.approval?.approvedBy === undefined;
 
 export class Proposals {
   readonly #ports: HealingPorts;
@@ -79,7 +91,9 @@ export class Proposals {
   ): Offer | undefined {
     const { remedies, state } = this.#ports;
     // A restart that only waits for approval must not delay a rollback or a revert that has become possible.
-    const pending = isFinding(found) ? [] : all.filter(isDoubtedRestart);
+    const pending = isFinding(found)
+      ? []
+      : all.filter((each) => isDoubtedRestart(each) || isOvertaken(each, found));
     const actions = all.filter((each) => !pending.includes(each));
     const symptoms = found.symptoms.filter((each) => subjectKey(each) === workloadUid);
     const acting = this.#acting(symptoms, policies);
@@ -93,7 +107,7 @@ export class Proposals {
     const own = found.symptoms.filter(({ trigger }) => trigger.policyUid === uid);
     const changes =
       targets && versions && !isFinding(found) && found.incident?.metadata.namespace === namespace
-        ? { state, targets, versions, symptoms: own }
+        ? { state, targets, versions, symptoms: own, weighed: found.weighed ?? [] }
         : undefined;
     const pendingAction = pending.map(summarise)[0]?.action;
     return { policy, plans: plansFor(remedies, { ...problem, changes, pendingAction }) };

@@ -29,6 +29,8 @@ export interface ChangeContext {
   };
   /** Those that the policy's triggers have found, in any workload of the Incident. */
   readonly symptoms: readonly Evidence[];
+  /** The recent changes of the namespace, each with the part that its workload has in the fault. */
+  readonly weighed: readonly WeighedChange[];
 }
 
 export interface Problem {
@@ -58,6 +60,8 @@ export interface Problem {
 export interface Candidate extends Plan {
   /** It is offered after all others, in case they are refused. */
   readonly isLastResort?: true;
+  /** It undoes a release together with its settings, which no rollback can, whatever the verdict on it will be. */
+  readonly needsNoVerdict?: true;
 }
 
 /** The steps of a policy that name one remedy, in order. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A HealingAction and its approval request in words. */
+
 import type { HealingAction } from '../../../api/healing-action.ts';
+import { revertedText } from '../../../api/revert.ts';
 import type { ApprovalRequest } from '../../../kubernetes/objects/approval-request.ts';
 import { actedOn, actionIdOf, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
 import { clockText, deadlineText, type Reading } from './time.ts';
@@ -13,8 +15,10 @@ const PAST: ReadonlyMap<string, string> = new Map([
   ['resize', 'raised the memory limit of'],
 ]);
 
-const objectText = (action: HealingAction): string =>
-  `${actedOn(action).kind} ${actedOn(action).name}`;
+export const objectText = (action: HealingAction): string =>
+  action.spec.revert
+    ? revertedText(action.spec.revert)
+    : `${actedOn(action).kind} ${actedOn(action).name}`;
 
 /** Such as `restart of pod web-1`. */
 export const actionText = (action: HealingAction): string =>

@@ -62,4 +62,4 @@ export const suspectsOf = (diagnosis: IncidentDiagnosis): readonly string[] => {
 
 /** Puts the command of an advice on a line of its own, so that it can be copied. */
 export const adviceLines = (advice: string): readonly string[] =>
-  advice.split(/(?<=:) (?=kubectl )/);
+  advice.split(/(?<=:) (?=kubectl |helm rollback |flux reconcile |argocd app )/);

@@ -9,7 +9,7 @@ import {
   phaseOf,
 } from '../../../kubernetes/objects/healing-action.ts';
 import { certainOutcome } from '../outcome.ts';
-import { decisionText, dueMs } from './action.ts';
+import { decisionText, dueMs, objectText } from './action.ts';
 import { adviceLines } from './diagnosis.ts';
 import { type IncidentFacts, isLeak, withoutOwnName } from './facts.ts';
 import type { Reading } from './time.ts';
@@ -166,7 +166,7 @@ const closedSteps = (facts: IncidentFacts, program: string) => {
       {
         text:
           cure.status?.changeReturned?.message ??
-          `correct the manifest of ${cure.spec.revert.kind} ${cure.spec.revert.name}, or the next deploy may repeat the change`,
+          `correct the manifest of ${objectText(cure)}, or the next deploy may repeat the change`,
       },
     ];
   const isCauseLeft = facts.status.concurrency || (cure && actionIdOf(cure) === 'rollback');

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import { actionOf, type HealingPolicy } from '../../../api/healing-policy.ts';
 import { blocksReplacement, isBlocker } from '../../../base/domain/deadlock.ts';
 import { type Plan, type PredictedState, readyReplicasIn } from '../../../base/domain/healing.ts';
 import { PASS } from '../../../base/domain/verdict.ts';
@@ -14,6 +15,21 @@ const servingIn = (state: PredictedState, { diagnosis }: Plan): number => {
   const pods = state.pods.filter(({ uid }) => !isBlocker(deadlock, uid));
   return readyReplicasIn({ ...state, pods });
 };
+
+/** The only pod of a StatefulSet cannot be replaced first, and with the bad deploy it is Ready to no avail. */
+const mayInterrupt = (
+  { step, diagnosis, needsApproval, live }: Plan,
+  { spec }: HealingPolicy,
+): boolean =>
+  diagnosis.cause === 'ErrorRate' &&
+  (needsApproval === true || !live) &&
+  spec.actions.some(
+    (each) =>
+      each.name === step.name && Object(actionOf(each).params).singleReplica === 'RequireApproval',
+  );
+
+const limitFor = (plan: Plan, policy: HealingPolicy, { desiredReplicas }: PredictedState) =>
+  desiredReplicas === 1 && mayInterrupt(plan, policy) ? 0 : policy.spec.safety.minHealthy;
 
 /** Says what ends the refusal: nothing does by itself if every pod is Ready. */
 const remedyFor = ({ pods }: PredictedState): string => {
@@ -38,7 +54,7 @@ export const minHealthy: Guard<'minHealthy'> = {
       if (present === undefined || later.length === 0) {
         return { kind: 'Unknown', missing: `the states that ${name} would pass through` };
       }
-      const limit = known.policy.spec.safety.minHealthy;
+      const limit = limitFor(plan, known.policy, present);
       for (const state of later) {
         const { desiredReplicas } = state;
         const ready = servingIn(state, plan);

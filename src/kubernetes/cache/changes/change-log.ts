@@ -4,6 +4,7 @@
  * entry for each difference. Which workloads an entry reaches is decided when it is read, because at the start the
  * objects arrive in any order.
  */
+
 import { setNewest } from '../../../base/domain/bounded-cache.ts';
 import {
   CHANGE_KINDS,
@@ -22,6 +23,7 @@ import { configMapsOf, usesOf } from '../../objects/configuration.ts';
 import type { ObservedPod } from '../../objects/pod-facts.ts';
 import { Entries, type Entry } from './entries.ts';
 import { keyOf, REACHES, type Reached, startsSince, usesOfChange } from './reach.ts';
+import { SeenJobs } from './seen-jobs.ts';
 
 /** How the objects are observed. */
 export interface Observation {
@@ -55,6 +57,7 @@ const SKEW_MS = 5_000;
 const MAX_READERS = 64;
 
 export class ChangeLog {
+  readonly jobs = new SeenJobs();
   readonly #objects: Objects;
   readonly #observation: Observation;
   readonly #entries = new Entries();
@@ -67,6 +70,7 @@ export class ChangeLog {
 
   /** Takes the present version of an object; `null`: there is none. */
   see(resource: string, namespace: string, name: string, raw: object | null): void {
+    if (resource === 'jobs' && raw !== null) this.jobs.see(namespace, raw);
     const [kind] = ADAPTERS.get(resource) ?? [];
     // The objects of a namespace that has left this shard vanish without being deleted.
     const hasLeft = raw === null && namespace !== '' && !this.#objects.hasNamespace(namespace);
@@ -110,6 +114,7 @@ export class ChangeLog {
   forgetNamespace(namespace: string): void {
     this.#namespaces.delete(namespace);
     this.#entries.forget(namespace);
+    this.jobs.forget(namespace);
   }
 
   /** Drops the snapshot of a ConfigMap that is no longer read. */

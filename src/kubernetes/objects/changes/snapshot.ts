@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What is remembered of one version of an object, and the changes between two versions. Pure. */
 
-import type { ObjectName, ObservedChange } from '../../../base/domain/change.ts';
+import type { ObjectName, ObservedChange, Origin } from '../../../base/domain/change.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import { FIELD_MANAGER } from '../../../base/domain/cluster.ts';
 import { digest } from '../../../base/domain/hash-name.ts';
+import { originKindOf, originOf } from '../origin.ts';
 import { at, listAt, textAt, timeAt } from '../raw-json.ts';
 import { ADAPTERS, type Adapter, type Scope } from './adapters.ts';
 import { bounded, changedFields, type Fields } from './fields.ts';
@@ -13,7 +14,7 @@ import { bounded, changedFields, type Fields } from './fields.ts';
 type Write = readonly [manager: string, atMs: UnixMs | null];
 /** What one adapter has read. */
 type Part = readonly [fields: Fields, writes: readonly Write[], scope: Scope, spec?: string];
-type Parsed = readonly [uid: string, createdMs: UnixMs, ...parts: Part[]];
+type Parsed = readonly [uid: string, createdMs: UnixMs, origin: Origin | null, ...parts: Part[]];
 
 /** JSON, which takes a fraction of the memory of its objects. */
 export type Snapshot = string;
@@ -61,6 +62,7 @@ export const snapshotOf = (resource: string, raw: object): Snapshot => {
     JSON.stringify([
       digest(at(raw, 'metadata', 'uid')),
       timeAt(raw, 'metadata', 'creationTimestamp') ?? 0,
+      originOf(raw) ?? null,
       ...adapters.map((each) => partOf(each, raw)),
     ] satisfies Parsed)
   );
@@ -69,6 +71,7 @@ export const snapshotOf = (resource: string, raw: object): Snapshot => {
 interface Version {
   readonly uid: string;
   readonly createdMs: UnixMs;
+  readonly origin: Origin | null;
   readonly fields: Fields;
   readonly writes: readonly Write[];
   readonly scope: Scope;
@@ -77,10 +80,11 @@ interface Version {
 
 const versionsIn = (snapshot: Snapshot | undefined): readonly Version[] => {
   if (snapshot === undefined) return [];
-  const [uid, createdMs, ...parts] = JSON.parse(snapshot) as Parsed;
+  const [uid, createdMs, origin, ...parts] = JSON.parse(snapshot) as Parsed;
   return parts.map(([fields, writes, scope, spec]) => ({
     uid,
     createdMs,
+    origin,
     fields,
     writes,
     scope,
@@ -153,6 +157,7 @@ export const changesBetween = (
   return adapters.flatMap((adapter, index) => {
     const [before, now] = versions.map((each) => each[index]);
     const scopes = [before, now].flatMap((each) => each?.scope ?? []);
+    const origin = (now ?? before)?.origin;
     const found =
       now && (before ? between(adapter, before, now, seen) : atFirstSight(adapter, now, seen));
     return (found ?? deletion(adapter, seen)).map((each) => ({
@@ -160,6 +165,8 @@ export const changesBetween = (
         kind: adapter.kind,
         object,
         ...each,
+        ...(origin &&
+          (each.manager === '' || originKindOf(each.manager) === origin.kind) && { origin }),
         ...(before?.spec && { previousSpec: before.spec }),
         ...(scopes.some((scope) => scope.isControlPlane) && { isControlPlane: true }),
       },

@@ -6,8 +6,20 @@ import { Status } from '../../ui/status.tsx';
 import { Time } from '../../ui/time.tsx';
 
 /** The changes before the failure, the suspects first. */
-export const Changes = ({ rows, note }: NonNullable<IncidentDetail['changes']>) => (
+export const Changes = ({ deploy, rows, note }: NonNullable<IncidentDetail['changes']>) => (
   <Card title="What changed before">
+    {deploy && (
+      <div>
+        <div class="line">
+          <strong class="grow">{deploy.name}</strong>
+          <Status health="critical" text="Suspect deploy" />
+        </div>
+        <p class="muted small">
+          {deploy.atMs !== null && <Time ms={deploy.atMs} />} · {deploy.objects.join(', ')}
+        </p>
+        {deploy.warning !== null && <p>{deploy.warning}</p>}
+      </div>
+    )}
     {rows.length > 0 && (
       <ol class="steps">
         {rows.map(({ text, atMs, workload, isSuspect }, index) => (

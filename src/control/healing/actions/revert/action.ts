@@ -3,13 +3,14 @@
 import { readyReplicasIn } from '../../../../base/domain/healing.ts';
 import { SCALERS } from '../../../../kubernetes/objects/replica-owner.ts';
 import type { Action } from '../../execute/action.ts';
+import { dependencies } from '../../execute/shared/deploy/dependencies.ts';
 import { placeOf } from './adapters.ts';
 import { approvalReason } from './approval.ts';
 import { writtenFields } from './fields.ts';
 import { guards } from './guards.ts';
 import { settle, verify } from './outcome.ts';
 import { type RevertParams, revertParams } from './params.ts';
-import { claims, editsOf, predict, restarts } from './pods.ts';
+import { claims, editsOf, neededByPrevious, predict, restarts, workloadsOf } from './pods.ts';
 import { preconditions } from './preconditions.ts';
 import { proposal } from './propose.ts';
 import { intents, requestsWith, undoIntents, writtenObjects } from './requests.ts';
@@ -18,13 +19,19 @@ import { intents, requestsWith, undoIntents, writtenObjects } from './requests.t
 export const revert: Action<'revert', RevertParams> = {
   id: 'revert',
   ...proposal,
-  title: 'Restores the last version of a changed object with which its workload was healthy.',
+  title:
+    'Undoes a deploy or an edit: returns its objects to the last state that was healthy as a whole.',
   params: revertParams,
   rbac: [{ apiGroups: [''], resources: ['pods/eviction'], verbs: ['create'] }],
   // Writing a ConfigMap or a template can run code, and writing a Service redirects traffic.
   rbacOnRequest: [
     { apiGroups: [''], resources: ['configmaps', 'services'], verbs: ['get', 'create', 'patch'] },
-    { apiGroups: ['apps'], resources: ['deployments', 'statefulsets'], verbs: ['patch'] },
+    {
+      apiGroups: ['apps'],
+      resources: ['daemonsets', 'deployments', 'statefulsets'],
+      verbs: ['patch'],
+    },
+    { apiGroups: ['argoproj.io'], resources: ['rollouts', 'rollouts/status'], verbs: ['patch'] },
     { apiGroups: ['homeostat.dev'], resources: ['incidents'], verbs: ['get'] },
   ],
   grantedBy: 'the values `revert.kinds` and `revert.namespaces`',
@@ -32,12 +39,14 @@ export const revert: Action<'revert', RevertParams> = {
     workload: placeOf(ref),
     autoscalers: { ...SCALERS[0].place, namespace: ref.namespace },
   }),
+  dependencies: (facts) => dependencies(neededByPrevious(facts), facts),
   claims,
   approvalReason,
   guards,
   preconditions,
   resolve: (facts, denied) =>
-    denied !== null && (restarts(facts) || editsOf(facts).some(({ checksums }) => checksums))
+    denied !== null &&
+    (workloadsOf(facts).some(restarts) || editsOf(facts).some(({ checksums }) => checksums))
       ? { params: { ...facts.params, restartPods: false }, fallbackReason: denied }
       : { params: facts.params, fallbackReason: null },
   predict,
@@ -48,8 +57,17 @@ export const revert: Action<'revert', RevertParams> = {
     const readyReplicas = readyReplicasIn({ pods: facts.peers, desiredReplicas: 0 });
     const digest = facts.revert?.digest ?? '';
     const fields = writtenFields(editsOf(facts), facts.revert?.key ?? '');
+    const { manager, origin } = facts.revert?.deploy ?? {};
     return {
-      revert: { kind, name, objects: writtenObjects(facts), fields, digest, readyReplicas },
+      revert: {
+        kind,
+        name,
+        ...(manager && { deploy: { manager, ...(origin && { origin }) } }),
+        objects: writtenObjects(facts),
+        fields,
+        digest,
+        readyReplicas,
+      },
     };
   },
   ...requestsWith([]),

@@ -2,12 +2,9 @@
 /** One adapter for each kind of change that can be reverted. Nothing else is ever written. */
 
 import type { ChangeKind, ObjectName, ObservedChange } from '../../../../base/domain/change.ts';
-import {
-  collectionOf,
-  hasReplicas,
-  isUndoneByAbort,
-} from '../../../../base/domain/workload-kinds.ts';
+import { collectionOf, isHealable } from '../../../../base/domain/workload-kinds.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { LAST_APPLIED } from '../../../../kubernetes/objects/replica-owner.ts';
 
 interface Adapter {
   /** The parts of the object that are restored. */
@@ -30,12 +27,11 @@ export const ADAPTERS: Readonly<Partial<Record<ChangeKind, Adapter>>> = {
           listAt(healthy, 'spec', 'externalIPs').length === 0
         : fields.every(({ path }) => /^spec\.(selector|ports)/.test(path)),
   },
-  Replicas: { parts: [['spec', 'replicas']], accepts: ({ fields }) => fields[0]?.to === '0' },
+  Replicas: { parts: [['spec', 'replicas']], accepts: () => true },
   Template: { parts: [['spec', 'template']], accepts: ({ operation }) => operation !== 'Deleted' },
 };
 
-export const isRevertibleWorkload = (kind: string): boolean =>
-  hasReplicas(kind) && !isUndoneByAbort(kind);
+export const isRevertibleWorkload = (kind: string): boolean => isHealable(kind);
 
 export const placeOf = ({ kind, namespace, name }: ObjectName) => ({
   ...(kind === 'ConfigMap' || kind === 'Service'
@@ -45,21 +41,39 @@ export const placeOf = ({ kind, namespace, name }: ObjectName) => ({
   name,
 });
 
+export const autoscalerOf = (
+  { kind, name }: ObjectName,
+  autoscalers: readonly unknown[],
+): unknown =>
+  autoscalers.find((each) => {
+    const target = at(each, 'spec', 'scaleTargetRef');
+    return at(target, 'kind') === kind && at(target, 'name') === name;
+  });
+
 const picked = (raw: unknown, ...names: readonly string[]) =>
   Object.fromEntries(names.map((name) => [name, at(raw, name)]));
 
 /** Reduces an object to what is needed to restore it, and to know who owns it. */
 export const manifestOf = (kind: string, raw: unknown): object => {
   const [metadata, spec] = [at(raw, 'metadata'), at(raw, 'spec')];
-  if (isRevertibleWorkload(kind)) return { spec: picked(spec, 'template', 'replicas') };
-  // Its address may have gone to another Service.
+  if (isRevertibleWorkload(kind))
+    return {
+      metadata: { annotations: picked(at(metadata, 'annotations'), LAST_APPLIED) },
+      spec: picked(spec, 'template', 'replicas'),
+    };
+  // An allocated address may have gone to another Service. One that a manifest sets cannot be changed by the next deploy.
+  const isFixed =
+    textAt(spec, 'clusterIP') === 'None' ||
+    listAt(metadata, 'managedFields').some((each) =>
+      ['f:clusterIP', 'f:clusterIPs'].some((field) => at(each, 'fieldsV1', 'f:spec', field)),
+    );
   const { clusterIP: _, clusterIPs: __, ...withoutAddress } = Object(spec);
   return {
     apiVersion: 'v1',
     kind,
     metadata: picked(metadata, 'labels', 'annotations', 'ownerReferences', 'managedFields'),
     ...(kind === 'Service'
-      ? { spec: textAt(spec, 'clusterIP') === 'None' ? spec : withoutAddress }
+      ? { spec: isFixed ? spec : withoutAddress }
       : picked(raw, 'data', 'binaryData', 'immutable')),
   };
 };

@@ -1,32 +1,43 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A quarantine or a kill switch looks exactly like a fault, so a revert asks, except in one case. Pure. */
 
+import { readyReplicasIn } from '../../../../base/domain/healing.ts';
 import { AUTO_REVERT, RESTARTED_BY } from '../../../../base/domain/marks.ts';
+import { isUndoneByAbort } from '../../../../base/domain/workload-kinds.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { nameList } from '../../../safety/object-names.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
-import { helmReleaseOf } from '../../execute/shared/deploy/owner-command.ts';
+import { undoStep } from '../../diagnose/changes/owner-command.ts';
+import { unreadableDependencies } from '../../execute/shared/deploy/dependencies.ts';
+import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
 import { serves } from '../../execute/shared/rollout/progress.ts';
+import { addsSomething } from './edits.ts';
 import { fieldsText, writtenFields } from './fields.ts';
 import {
   editsOf,
   type Facts,
   hasStartedSince,
+  neededByPrevious,
   needsRestart,
+  predict,
   replacesPods,
   restarts,
+  scalingOf,
+  workloadsOf,
 } from './pods.ts';
 
 /** One exit may be a dependency that was not up yet. */
 export const MIN_CRASHES = 2;
 
 /** Of the reason in a HealingAction, and the least part of it that is left to the fields. */
-const MAX_LENGTH = { reason: 960, fields: 400 } as const;
+const MAX_LENGTH = { reason: 960, fields: 200 } as const;
 
 /** The pods that have not read the ConfigMap show that nothing else is wrong. */
 const isAutomatic = (facts: Facts): boolean => {
   const { revert, peers, policyParams, workload } = facts;
   const [edit, ...others] = editsOf(facts).filter(({ checksums }) => !checksums);
   if (edit?.object.kind !== 'ConfigMap' || others.length > 0) return false;
+  if (workloadsOf(facts).length > 1 || scalingOf(facts) !== undefined) return false;
   const { true: started = [], false: old = [] } = Object.groupBy(
     peers.filter(({ deleting }) => !deleting),
     (pod) => String(hasStartedSince(pod, edit.atMs)),
@@ -53,45 +64,84 @@ export const earlierReverts = ({ history, record, revert }: Facts) =>
 
 /** Helm waits only for readiness, so after a revert it records a failing upgrade as deployed. */
 const helmNote = (facts: Facts, isRepeat: boolean): string | undefined => {
-  const [edit] = editsOf(facts);
-  const release = edit && helmReleaseOf(facts.revert?.live[0] ?? edit.manifest, edit.manager);
-  if (edit === undefined || release === undefined) return undefined;
-  // The previous revision may have the same values.
-  const command = isRepeat
-    ? `\`helm rollback ${release} REVISION\`, with a good one from \`helm history\``
-    : `\`helm rollback ${release}\``;
+  const { deploy } = facts.revert ?? {};
+  if (deploy?.origin?.kind !== 'Helm') return undefined;
+  const command = `\`${undoStep(deploy, facts.workload.ref.namespace, isRepeat || deploy.count > 1)?.command}\``;
   const mayWait =
-    facts.peers.some((pod) => serves(pod) && !hasStartedSince(pod, edit.atMs)) &&
+    facts.peers.some((pod) => serves(pod) && !hasStartedSince(pod, deploy.fromMs)) &&
     !facts.peers.every(serves);
-  return mayWait
-    ? `the previous pods still serve, and Helm may be waiting: after a revert it records the upgrade as deployed, so it is better to let it fail and, unless it rolls back itself, run ${command}`
+  if (mayWait)
+    return `the previous pods still serve, and Helm may be waiting: after a revert it records the upgrade as deployed, so it is better to let it fail and, unless it rolls back itself, run ${command}`;
+  // Helm 3 merges on the client, and compares a custom resource only with its last manifest.
+  const missesFields = editsOf(facts).some(
+    ({ owners, fields, object }) =>
+      owners[0]?.operation === 'Update' &&
+      (fields.some(addsSomething) || isUndoneByAbort(object.kind)),
+  );
+  return missesFields
+    ? `run ${command} before the next upgrade, which would keep some of the restored fields`
     : `Helm keeps the changed values until you correct them or run ${command}`;
 };
 
-const consequenceOf = (facts: Facts): string | false => {
-  const { name } = facts.workload.ref;
-  if (restarts(facts)) return `the pods of ${name} are replaced, by the annotation ${RESTARTED_BY}`;
-  if (needsRestart(facts)) return `restart ${name} yourself afterwards`;
-  return replacesPods(facts) && `the pods of ${name} are replaced`;
+/** Returns a clause about the workloads that pass a test. */
+const about = (facts: Facts, test: (each: Facts) => boolean, text: (names: string) => string) => {
+  const names = workloadsOf(facts)
+    .filter(test)
+    .map(({ workload }) => workload.ref.name);
+  return names.length > 0 && text(nameList(names));
 };
 
+const isInterrupted = (facts: Facts): boolean => {
+  const [now, worst] = predict(facts).map(readyReplicasIn);
+  return now !== 0 && worst === 0;
+};
+
+const consequencesOf = (facts: Facts) => [
+  about(
+    facts,
+    restarts,
+    (names) => `the pods of ${names} are replaced, by the annotation ${RESTARTED_BY}`,
+  ),
+  about(
+    facts,
+    (each) => needsRestart(each) && !restarts(each),
+    (names) => `restart ${names} yourself afterwards`,
+  ),
+  about(
+    facts,
+    (each) => replacesPods(each) && !needsRestart(each),
+    (names) => `the pods of ${names} are replaced`,
+  ),
+];
+
 export const approvalReason = (facts: Facts): string | null => {
-  const { revert, workload, peers } = facts;
+  const { revert } = facts;
   const earlier = earlierReverts(facts).findLast(
     ({ actedAtMs, phase }) => actedAtMs !== null && phase !== 'Blocked',
   );
   const doubts = [
     earlier && `the change came back after HealingAction ${earlier.name} had reverted it`,
-    replacesPods(facts) &&
-      peers.some(whyStateful) &&
-      `the pods of ${workload.ref.name} may hold data`,
+    about(
+      facts,
+      (each) => replacesPods(each) && each.peers.some(whyStateful),
+      (names) => `the pods of ${names} may hold data`,
+    ),
+    ...workloadsOf(facts).flatMap((each) => [
+      replacesPods(each) && nodeAtRisk(each),
+      unreadableDependencies(neededByPrevious(each), each),
+    ]),
     ...(revert?.doubts ?? []),
   ].filter(Boolean);
   if (doubts.length === 0 && isAutomatic(facts)) return null;
   const why = `${revert?.summary} before the failure, but that may have been intended`;
-  const rest = [consequenceOf(facts), helmNote(facts, earlier !== undefined), ...doubts].filter(
-    Boolean,
-  );
+  // The end of a long text is cut, so the risks come first.
+  const rest = [
+    about(facts, isInterrupted, (names) => `no pod of ${names} is Ready meanwhile`),
+    ...new Set(doubts),
+    ...(revert?.notes ?? []),
+    ...consequencesOf(facts),
+    helmNote(facts, earlier !== undefined),
+  ].filter(Boolean);
   const room = Math.max(MAX_LENGTH.fields, MAX_LENGTH.reason - rest.join('; ').length);
   const what = `the revert restores ${fieldsText(writtenFields(editsOf(facts), revert?.key ?? ''), room)}`;
   const text = [why, what, ...rest].join('; ');

@@ -1,55 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Turns a suspect change of an Incident into the proposal to revert it. No I/O. */
+/** Decides, for each object in the scope of a revert, what is restored and what stays. No I/O. */
 
-import type { Incident } from '../../../../api/incident.ts';
-import type { IncidentChange } from '../../../../api/incident-changes.ts';
-import {
-  changeClause,
-  changeText,
-  fieldText,
-  isEdit,
-  isOwnChange,
-  isRestartOnly,
-  type ObservedChange,
-} from '../../../../base/domain/change.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import {
-  type ChangedObject,
-  MAX_REVERTED,
-  type RevertProposal,
-} from '../../../../base/domain/revert.ts';
+import { isOwnChange, isRestartOnly, type ObservedChange } from '../../../../base/domain/change.ts';
+import { addedReplicas } from '../../../../base/domain/changes/outage-fit.ts';
+import { DEPLOY_MS, isOfSamePart } from '../../../../base/domain/deploy.ts';
+import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
+import type { ChangedObject } from '../../../../base/domain/revert.ts';
+import { hasOrdinals } from '../../../../base/domain/workload-kinds.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
-import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { configMapsOf } from '../../../../kubernetes/objects/configuration.ts';
 import { nameList } from '../../../safety/object-names.ts';
-import { isSameChange, rowOf } from '../../diagnose/changes/rows.ts';
-import { DEPLOY_MS, isDeployTool, isSameDeploy } from '../../execute/shared/deploy/halves.ts';
-import { ADAPTERS, isRevertibleWorkload } from './adapters.ts';
+import { serves } from '../../execute/shared/rollout/progress.ts';
+import { ADAPTERS } from './adapters.ts';
 import { checksumAt } from './fields.ts';
-import type { HealthyVersions } from './healthy-versions.ts';
+import { IN_A_ROW_MS, isOf, matters, type Scope } from './scope.ts';
 
 const CREDENTIAL = /passw|pass$|pwd|secret|token|credential|key$/i;
-const MAX_SUMMARY = 400;
+/** Without a healthy version a checksum is removed, which the next deploy notices as well. */
+const NO_VERSION = { manifest: '{}', sinceMs: 0, isLoaded: true } as const;
 
-interface Sources {
-  readonly state: Pick<ClusterState, 'changes' | 'pods' | 'podsOf'>;
-  readonly versions: Pick<HealthyVersions, 'before'>;
+type Changes = readonly ObservedChange[];
+
+/** Without any field, the object is left as it is. */
+export interface Decision {
+  readonly changed?: ChangedObject;
+  readonly doubts?: readonly (string | false)[];
+  /** Why there is no way back. */
+  readonly refusal?: string;
+  /** Someone has changed a suspect again, which may be the fix. */
+  readonly isOutdated?: boolean;
 }
 
-const isRelease = ({ kind, operation }: ObservedChange): boolean =>
-  kind === 'Template' && operation === 'Updated';
+export const nameOf = ({ object }: Pick<ObservedChange, 'object'>): string =>
+  `${object.kind} ${object.name}`;
 
-/** A restart, an ordinary scaling or a new object can stay when what came with it is undone. A new NetworkPolicy suggests a quarantine. */
-const matters = (change: ObservedChange): boolean =>
-  (isEdit(change) || change.kind === 'NetworkPolicy') &&
-  !isOwnChange(change) &&
-  !isRestartOnly(change) &&
-  !['Flag', 'Node'].includes(change.kind) &&
-  (change.kind !== 'Replicas' || change.fields[0]?.to === '0');
-
-const sourceOf = ({ kind, object }: ObservedChange): string => `${kind} ${keyOf(object)}`;
-
-const pathsOf = (changes: readonly ObservedChange[]): readonly string[] =>
+export const pathsOf = (changes: Changes): readonly string[] =>
   changes.flatMap(({ fields }) => fields.map(({ path }) => path));
 
 /** Of a large ConfigMap the log knows only that `data` has changed. */
@@ -59,233 +44,251 @@ const isOfSingleKeys = ({ kind, operation, fields }: ObservedChange): boolean =>
   fields.length > 0 &&
   fields.every(({ path }) => path.includes('.'));
 
-/** @param own the changes of one object, one of each kind @returns `undefined` if they cannot be reverted */
-const changedObject = (
-  { state, versions }: Sources,
-  own: readonly ObservedChange[],
-): ChangedObject | undefined => {
-  const [{ object, manager, atMs, earliestMs = atMs }] = own as [ObservedChange];
-  const healthy = versions.before(object, atMs);
-  if (healthy === undefined) return undefined;
-  const manifest: unknown = JSON.parse(healthy.manifest);
-  const later = state.changes
-    .in(object.namespace, atMs)
-    .filter((each) => own.some((one) => sourceOf(one) === sourceOf(each) && each.atMs > one.atMs))
-    .filter((each) => !isRestartOnly(each));
+/** The changes to the same parts since, which are not undone. */
+const laterThan = ({ log, changes }: Scope, own: Changes): Changes =>
+  log.filter((each) => {
+    const same = own.filter((one) => isOfSamePart(one, each));
+    const sinceMs = same.at(isOwnChange(each) ? -1 : 0)?.atMs ?? Infinity;
+    return each.atMs > sinceMs && !changes.includes(each) && !isRestartOnly(each);
+  });
+
+/** @param own the changes of one object that go back */
+const restoring = (scope: Scope, own: Changes): Decision => {
+  const [first, last] = [own[0], own.at(-1)];
+  if (first === undefined || last === undefined) return {};
+  const [{ object, atMs, earliestMs = atMs }, { state, versions }] = [first, scope.context];
+  const later = laterThan(scope, own);
+  // A rollback or another revert has restored it.
+  if (later.length > 0 && later.every(isOwnChange)) return {};
   const keptPaths = pathsOf(later);
   const isUntouched =
     later.length === 0 ||
     ([...own, ...later].every(isOfSingleKeys) &&
       !pathsOf(own).some((path) => keptPaths.includes(path)));
-  if (!isUntouched || !own.every((each) => ADAPTERS[each.kind]?.accepts(each, manifest)))
-    return undefined;
-  const [kinds, snapshot] = [own.map(({ kind }) => kind), state.changes.snapshot(object)];
-  return { object, kinds, manager, atMs: earliestMs, healthy, snapshot, keptPaths };
+  if (!isUntouched)
+    return {
+      refusal: `${nameOf(first)} has been changed again since`,
+      isOutdated: own.some((each) => scope.isSuspect(each)),
+    };
+  const healthy = versions.before(object, atMs) ?? (own.some(matters) ? undefined : NO_VERSION);
+  if (healthy === undefined)
+    return {
+      refusal: `no healthy version of ${nameOf(first)} is known (it had not been healthy for \`revert.healthyFor\`, is too large, or belongs to no target of the policy)`,
+    };
+  const manifest: unknown = JSON.parse(healthy.manifest);
+  const refused = own
+    .filter((each) => each.operation !== 'Deleted' || each === last)
+    .find((each) => !ADAPTERS[each.kind]?.accepts(each, manifest));
+  if (refused !== undefined)
+    return {
+      refusal: `a revert cannot undo ${refused.operation === 'Deleted' ? 'the deletion of' : 'this change to'} ${nameOf(refused)}`,
+    };
+  const [kinds, snapshot] = [
+    [...new Set(own.map(({ kind }) => kind))],
+    state.changes.snapshot(object),
+  ];
+  const { manager } = own.findLast(matters) ?? last;
+  return { changed: { object, kinds, manager, atMs: earliestMs, healthy, snapshot, keptPaths } };
 };
 
 /**
  * A variable changes only when its container starts, so a sound edit may be missing from the healthy version. It stays
  * if a Ready pod has started with it, or if it may have rotated a password. Any other may be the real cause.
  */
-const earlierEdits = (
-  { state }: Sources,
-  changed: ChangedObject,
-  together: readonly ObservedChange[],
-  workload: WorkloadRef,
-) => {
-  const isOwn = ({ object }: ObservedChange): boolean => keyOf(object) === keyOf(changed.object);
-  const own = together.filter(isOwn);
-  const starts = state
-    .podsOf(workload.uid)
+const earlierEdits = (scope: Scope, changed: ChangedObject, own: Changes) => {
+  const fromMs = scope.suspected.fromMs - DEPLOY_MS.usual;
+  const recent = own.filter(({ atMs }) => atMs >= fromMs);
+  const starts = scope
+    .podsOf(scope.first)
     .flatMap(({ facts }) => (facts.ready ? facts.createdAtMs : []));
-  const edits = state.changes
-    .in(workload.namespace, changed.healthy.sinceMs)
-    .filter((each) => isOwn(each) && isOfSingleKeys(each) && !isOwnChange(each))
-    .filter(({ atMs }) => own.every(isOfSingleKeys) && atMs < changed.atMs);
-  const lastEdits = new Map(
-    edits.flatMap(({ fields, atMs }) => fields.map(({ path }) => [path, atMs] as const)),
-  );
-  const paths = [...lastEdits.keys()].filter(
-    (path) => ![...pathsOf(own), ...changed.keptPaths].includes(path),
-  );
-  const { kept = [], undone = [] } = Object.groupBy(paths, (path) =>
-    CREDENTIAL.test(path) ||
-    starts.some(
-      (ms) => ms > (lastEdits.get(path) ?? 0) - 1_000 && ms < changed.atMs - DEPLOY_MS.usual,
+  const edits = (own.every(isOfSingleKeys) ? scope.log : [])
+    .filter(
+      (each) =>
+        keyOf(each.object) === keyOf(changed.object) && isOfSingleKeys(each) && !isOwnChange(each),
     )
-      ? 'kept'
-      : 'undone',
+    .filter(({ atMs }) => atMs >= changed.healthy.sinceMs && atMs < fromMs);
+  const lastEdits = new Map(
+    edits.flatMap((edit) => edit.fields.map(({ path }) => [path, edit] as const)),
+  );
+  const stays = (path: string, edit: ObservedChange): boolean =>
+    CREDENTIAL.test(path) ||
+    (!own.includes(edit) && starts.some((ms) => ms > edit.atMs - 1_000 && ms < fromMs));
+  const entries = [...lastEdits].filter(
+    ([path]) => ![...pathsOf(recent), ...changed.keptPaths].includes(path),
   );
   return {
-    changed: { ...changed, keptPaths: [...changed.keptPaths, ...kept] },
+    kept: entries.flatMap(([path, edit]) => (stays(path, edit) ? path : [])),
+    undone: entries.flatMap(([path, edit]) => (stays(path, edit) ? [] : path)),
+  };
+};
+
+const ofConfigMap = (scope: Scope, own: Changes): Decision => {
+  const [{ object }] = own as [ObservedChange];
+  const readers = [...scope.workloads].filter((each) => own.some((one) => scope.uses(each, one)));
+  // One with a hash in its name may have come with one bad deploy, and gone with the next.
+  const staysInUse = readers.some(
+    (each) =>
+      scope.needs(each).configMaps.includes(object.name) ||
+      !scope.changes.some((one) => isOf(one, each) && matters(one)),
+  );
+  const { changed, ...rest } = restoring(scope, own);
+  if (changed === undefined) return staysInUse ? rest : {};
+  const { kept, undone } = earlierEdits(scope, changed, own);
+  return {
+    changed: {
+      ...changed,
+      keptPaths: [...changed.keptPaths, ...kept],
+      readers: readers.map(({ ref }) => keyOf(ref)),
+    },
     doubts: [
       undone.length > 0 && `an earlier edit of ${nameList(undone)} is undone too`,
       kept.length > 0 && `an earlier edit of ${nameList(kept)} stays`,
-    ].filter((each) => each !== false),
-  };
-};
-
-const doubtsAbout = (
-  { state }: Sources,
-  { object, healthy }: ChangedObject,
-  workload: WorkloadRef,
-): readonly string[] => {
-  if (object.kind !== 'ConfigMap') return [];
-  const own = new Set(state.podsOf(workload.uid).map(({ facts }) => facts.uid));
-  const others = state
-    .pods(workload.namespace)
-    .filter((pod) => !own.has(pod.facts.uid) && configMapsOf([pod]).includes(object.name))
-    .map(({ facts }) => facts.name);
-  return [
-    others.length > 0 &&
-      `other pods read ${object.name} and are not restarted: ${nameList(others)}`,
-    !healthy.isLoaded && `no container has started with the previous version of ${object.name}`,
-  ].filter((each) => each !== false);
-};
-
-/** Returns the newest change of each object that was written with a suspect: those that reach the workload, and others. */
-const madeWith = (
-  { state }: Sources,
-  suspect: ObservedChange,
-  workload: WorkloadRef,
-  suspects: readonly IncidentChange[],
-) => {
-  const reached = new Set(state.changes.of(workload, 0).map(sourceOf));
-  // A poll finds the deletion of a ConfigMap late.
-  const fromMs = suspect.earliestMs ?? suspect.atMs;
-  const isNear = ({ atMs, earliestMs = atMs }: ObservedChange): boolean =>
-    atMs >= fromMs - DEPLOY_MS.usual && earliestMs <= suspect.atMs + DEPLOY_MS.usual;
-  const isOtherSuspect = (change: ObservedChange): boolean =>
-    sourceOf(change) !== sourceOf(suspect) &&
-    isSameDeploy(change, suspect) &&
-    suspects.some((row) =>
-      isSameChange(rowOf({ change: { ...change, effectiveMs: null }, workload }), row),
-    );
-  const near = state.changes
-    .in(workload.namespace, fromMs - DEPLOY_MS.slow)
-    .filter((each) => isNear(each) || isOtherSuspect(each))
-    .filter((each) => reached.has(sourceOf(each)) || isSameDeploy(each, suspect, Infinity))
-    .filter((each) => !isRelease(each) || matters(each));
-  const newest = [...new Map([suspect, ...near].map((each) => [sourceOf(each), each])).values()];
-  const { together = [], foreign = [] } = Object.groupBy(newest.filter(matters), (each) =>
-    reached.has(sourceOf(each)) ? 'together' : 'foreign',
-  );
-  return { together, foreign };
-};
-
-/** The changes that the same deploy has made to the workload itself, and that do not matter on their own. */
-const besides = (
-  { state }: Sources,
-  together: readonly ObservedChange[],
-  workload: WorkloadRef,
-): readonly ObservedChange[] =>
-  state.changes
-    .of(workload, 0)
-    .filter(
-      (each) =>
-        keyOf(each.object) === keyOf(workload) &&
-        !matters(each) &&
-        together.some(
-          (one) =>
-            one.kind === 'ConfigMap' &&
-            isSameDeploy(each, one) &&
-            each.atMs >= one.atMs - DEPLOY_MS.usual,
-        ),
-    );
-
-/**
- * If the checksum stayed, the next deploy would write the bad value again and start no pod, so that nothing fails until
- * all pods are replaced.
- */
-const checksumsOf = (
-  { state, versions }: Sources,
-  changes: readonly ObservedChange[],
-): readonly ChangedObject[] => {
-  const checksums = pathsOf(changes).filter((path) => checksumAt(path) === 'ConfigMap');
-  return changes.slice(0, 1).flatMap(({ object, manager, atMs }) => {
-    if (checksums.length === 0 || !isRevertibleWorkload(object.kind)) return [];
-    // Without a healthy version the annotation is removed, which the next deploy notices as well.
-    const healthy = versions.before(object, atMs) ?? { manifest: '{}', sinceMs: 0, isLoaded: true };
-    return {
-      object,
-      kinds: ['Template'],
-      manager,
-      atMs,
-      healthy,
-      snapshot: state.changes.snapshot(object),
-      keptPaths: [],
-      checksums,
-    };
-  });
-};
-
-const summaryOf = (changes: readonly ObservedChange[]): string =>
-  changes.map(changeText).join(' and ').slice(0, MAX_SUMMARY);
-
-/** A proposal that is refused with the command of the deploy's own tool. */
-const leftToOwner = (
-  suspect: ObservedChange,
-  left: readonly Pick<ObservedChange, 'object'>[],
-): RevertProposal | undefined => {
-  const names = left
-    .filter(({ object }) => keyOf(object) !== keyOf(suspect.object))
-    .map(({ object }) => `${object.kind} ${object.name}`);
-  return names.length > 0 && isDeployTool(suspect.manager) && !isRelease(suspect)
-    ? {
-        objects: [],
-        summary: summaryOf([suspect]),
-        doubts: [],
-        leftOut: { what: nameList([...new Set(names)]), manager: suspect.manager },
-      }
-    : undefined;
-};
-
-/** Changes that were made together are reverted together or not at all. A release alone is left to `rollback`. */
-export const proposalFor = (
-  sources: Sources,
-  { status }: Incident,
-  suspect: ObservedChange,
-  workload: WorkloadRef,
-): RevertProposal | undefined => {
-  if (!matters(suspect)) return undefined;
-  const suspects = status?.changes?.filter((each) => each.suspect && each.type !== 'Flag') ?? [];
-  const { together, foreign } = madeWith(sources, suspect, workload, suspects);
-  // No trigger of a rollback sees Ready pods that a Service no longer reaches.
-  if (together.length === 0 || (together.every(isRelease) && status?.outage?.service === undefined))
-    return undefined;
-  const byObject = Map.groupBy(together, ({ object }) => keyOf(object));
-  const found = [...byObject.values()]
-    .flatMap((own) => changedObject(sources, own) ?? [])
-    .map((each) => earlierEdits(sources, each, together, workload));
-  const minor = besides(sources, together, workload);
-  const objects = [
-    ...found.map(({ changed }) => changed),
-    ...(byObject.has(keyOf(workload)) ? [] : checksumsOf(sources, minor)),
-  ];
-  const left = [
-    ...foreign,
-    ...together.filter(
-      (each) => !objects.some(({ object }) => keyOf(object) === keyOf(each.object)),
-    ),
-    ...objects.slice(MAX_REVERTED),
-  ];
-  // Once the suspect was changed again, the owner's command would undo that fix.
-  if (left.length > 0) return changedObject(sources, [suspect]) && leftToOwner(suspect, left);
-  const staying = minor
-    .flatMap(({ fields }) => fields)
-    .filter(({ path }) => path === 'spec.replicas' || checksumAt(path) === 'Secret');
-  // New pods must find their configuration.
-  const rankOf = ({ object }: ChangedObject): number => Number(object.kind === workload.kind);
-  return {
-    objects: objects.sort((a, b) => rankOf(a) - rankOf(b)),
-    summary: summaryOf(together),
-    doubts: [
-      ...found.flatMap(({ doubts }) => doubts),
-      ...staying.map((each) => `the same deploy changed ${fieldText(each)}, which stays`),
-      ...suspects
-        .filter((each) => !objects.some(({ object }) => keyOf(object) === keyOf(each)))
-        .map((each) => `it may also be because ${changeClause({ ...each, fields: [] })}`),
-      ...objects.flatMap((each) => doubtsAbout(sources, each, workload)),
+      !changed.healthy.isLoaded &&
+        `no container has started with the previous version of ${object.name}`,
     ],
   };
+};
+
+/** A StatefulSet may delete the volumes of the pods that a scaling removes. */
+const restoresReplicas = (scope: Scope, own: Changes): boolean =>
+  own.some(matters) ||
+  (laterThan(scope, own).length === 0 &&
+    own.every(
+      (each) =>
+        scope.isDeployed(each) &&
+        each.fields[0]?.from !== '0' &&
+        !(hasOrdinals(each.object.kind) && addedReplicas(each) > 0),
+    ));
+
+/**
+ * A checksum goes back with its ConfigMap, or the next deploy would write the bad value again and start no pod. One of
+ * a Secret or an unreadable ConfigMap stays, or the owner's rollback of that would restart none.
+ */
+const checksumsOf = (scope: Scope, workload: WorkloadFacts, own: Changes) => {
+  const reads = scope.context.state.changes.configMapReads(workload.ref);
+  const isRead = reads.length > 0 && reads.every(({ readMs }) => readMs !== null);
+  const { known = [], unknown = [] } = Object.groupBy(
+    new Set(pathsOf(own).filter(checksumAt)),
+    (path) => (checksumAt(path) === 'ConfigMap' && isRead ? 'known' : 'unknown'),
+  );
+  const previous = scope
+    .podsOf(workload)
+    .filter(({ facts }) => serves(facts) && facts.createdAtMs < (own[0]?.atMs ?? 0) - 1_000);
+  // With its whole template back, no pod starts.
+  return previous.length >= workload.desiredReplicas
+    ? { restored: [...known, ...unknown], kept: [], unknown }
+    : { restored: known, kept: unknown, unknown };
+};
+
+const ofWorkload = (scope: Scope, workload: WorkloadFacts, own: Changes): Decision => {
+  const { Template: templates = [], Replicas: scalings = [] } = Object.groupBy(
+    own,
+    ({ kind }) => kind,
+  );
+  const isRelease = templates.some(matters);
+  const { restored, kept, unknown } = checksumsOf(scope, workload, templates);
+  const hasChecksums =
+    !isRelease &&
+    restored.length > 0 &&
+    laterThan(scope, templates).length === 0 &&
+    scope.changes.some(
+      (each) => each.kind === 'ConfigMap' && matters(each) && scope.uses(workload, each),
+    );
+  const isScaled = scalings.length > 0 && restoresReplicas(scope, scalings);
+  const { changed, ...rest } = restoring(
+    scope,
+    own.filter(({ kind }) => (kind === 'Replicas' ? isScaled : isRelease || hasChecksums)),
+  );
+  const { name } = workload.ref;
+  const earlier = (isRelease ? scope.log : []).find(
+    (each) =>
+      isOf(each, workload) &&
+      each.kind === 'Template' &&
+      each.operation === 'Updated' &&
+      each.atMs < (changed?.atMs ?? 0) &&
+      scope.isUnproven(each),
+  );
+  if (earlier && earlier.atMs < scope.suspected.fromMs - IN_A_ROW_MS)
+    return { refusal: `${name} was never seen healthy with its previous template` };
+  const doubts = [
+    unknown.length > 0 &&
+      `the checksum of a Secret or an unreadable ConfigMap of ${name} changed too: that is not restored, and may be the cause`,
+    scalings.length > 0 && !isScaled && `the changed replicas of ${name} stay`,
+    earlier !== undefined && `an earlier change to the template of ${name} is undone too`,
+  ];
+  if (changed === undefined) return { ...rest, doubts };
+  return {
+    changed: {
+      ...changed,
+      keptPaths: kept,
+      ...(hasChecksums && { checksums: restored }),
+      ...(isScaled &&
+        !scalings.some(matters) && { replicas: Number(scalings[0]?.fields[0]?.from) }),
+    },
+    doubts,
+  };
+};
+
+/** Charts put their version into the labels of pods. */
+export const changesAddress = (change: ObservedChange): boolean =>
+  pathsOf([change]).some((path) => /\]\.ports$|metadata\.labels(?!.*(chart|version)$)/.test(path));
+
+/** A route, policy or quota is never written. It may stay if it came with the deploy, and fits the previous pods too. */
+const ofControl = (scope: Scope, change: ObservedChange): Decision =>
+  scope.isDeployed(change) &&
+  !scope.isSuspect(change) &&
+  !scope.changes.some((each) => (each.kind === 'Service' ? matters(each) : changesAddress(each)))
+    ? {}
+    : { refusal: `${nameOf(change)} changed with it, and Homeostat never writes that kind` };
+
+const prunedBy = (
+  scope: Scope,
+  workload: WorkloadFacts,
+  { kinds, checksums, atMs }: ChangedObject,
+) =>
+  (kinds.includes('Template') && !checksums ? scope.needs(workload).configMaps : []).flatMap(
+    (name): Decision[] => {
+      const object = { kind: 'ConfigMap', namespace: workload.ref.namespace, name };
+      const healthy = scope.context.versions.before(object, atMs);
+      const isInUse = scope
+        .podsOf(workload)
+        .some((pod) => pod.facts.createdAtMs > atMs - 1_000 && configMapsOf([pod]).includes(name));
+      if (healthy === undefined || isInUse) return [];
+      const unseen = { manager: '', snapshot: undefined, keptPaths: [], readers: [] };
+      return [
+        { changed: { ...unseen, object, kinds: ['ConfigMap'], atMs, healthy, mayBePruned: true } },
+      ];
+    },
+  );
+
+export const decisionsIn = (scope: Scope): readonly Decision[] => {
+  const decisions = [...Map.groupBy(scope.changes, ({ object }) => keyOf(object)).values()].flatMap(
+    (all) => {
+      const workload = [...scope.workloads].find((each) => all.some((one) => isOf(one, each)));
+      if (workload !== undefined) {
+        const decision = ofWorkload(scope, workload, all);
+        return [decision, ...(decision.changed ? prunedBy(scope, workload, decision.changed) : [])];
+      }
+      const own = all.filter(matters);
+      const last = own.at(-1);
+      if (last === undefined) return [];
+      if (last.kind === 'ConfigMap') return ofConfigMap(scope, own);
+      if (last.kind === 'Template')
+        return {
+          refusal: `the template is in ${nameOf(last)}, which a Rollout names as its \`workloadRef\``,
+        };
+      return last.kind === 'Service' ? restoring(scope, own) : ofControl(scope, last);
+    },
+  );
+  // A ConfigMap may be logged, and also be needed by several templates.
+  return decisions.filter(
+    ({ changed }, index) =>
+      !changed?.mayBePruned ||
+      !decisions.some(
+        ({ changed: other }, at) =>
+          other &&
+          keyOf(other.object) === keyOf(changed.object) &&
+          (at < index || !other.mayBePruned),
+      ),
+  );
 };

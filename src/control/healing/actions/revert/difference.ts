@@ -15,7 +15,7 @@ const textOf = (edit: Edit, side: Side): string => {
     isDeleted(edit) && side === 'healthy'
       ? content
       : patchOf(
-          edit.fields.filter((each) => each[side] !== undefined),
+          edit.fields.filter((each) => each[side] !== undefined && each.path[0] !== 'metadata'),
           side,
         );
   return Object.keys(value).length === 0

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The fields in which an object differs from its healthy version, with both values. Pure. */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { Problem } from '../../../../api/incident-problems.ts';
-import { isRecord } from '../../../../base/domain/json.ts';
+import { isRecord, parseJson } from '../../../../base/domain/json.ts';
 import type { ChangedObject, RevertProposal } from '../../../../base/domain/revert.ts';
 import {
   type PreviousManager,
   previousManagers,
 } from '../../../../kubernetes/objects/field-managers.ts';
 import { at, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { LAST_APPLIED } from '../../../../kubernetes/objects/replica-owner.ts';
 import { ADAPTERS } from './adapters.ts';
 
 const POD_ANNOTATIONS = ['spec', 'template', 'metadata', 'annotations'];
@@ -19,10 +21,12 @@ export type Side = 'healthy' | 'changed';
 type Field = { readonly path: readonly string[] } & Readonly<Partial<Record<Side, unknown>>>;
 
 export interface Edit
-  extends Pick<ChangedObject, 'object' | 'kinds' | 'manager' | 'atMs' | 'checksums'> {
+  extends Pick<ChangedObject, 'object' | 'kinds' | 'manager' | 'atMs' | 'checksums' | 'readers'> {
   /** Empty if the object was deleted. */
   readonly uid: string;
   readonly fields: readonly Field[];
+  /** The restored template differs from the healthy one, so all pods are replaced. */
+  readonly isPartial?: true;
   /** Of a deleted object. */
   readonly manifest?: unknown;
   /** Who gets the restored fields, so that the next deploy meets no conflict. */
@@ -60,30 +64,101 @@ const ownersOf = (live: unknown, healthy: unknown): readonly PreviousManager[] =
   return owners.length === 1 ? owners : [];
 };
 
+/** Sets the fields of an object to the values of one side. */
+export const withValues = (object: unknown, fields: readonly Field[], side: Side): unknown => {
+  const set = (node: unknown, [key, ...rest]: readonly string[], value: unknown): unknown =>
+    key === undefined ? value : { ...Object(node), [key]: set(at(node, key), rest, value) };
+  return fields.reduce((node, field) => set(node, field.path, field[side]), object);
+};
+
+/** What a strategic merge tells the items of a list apart by. */
+const identityOf = (item: unknown): string =>
+  ['name', 'port', 'containerPort', 'mountPath'].map((key) => at(item, key)).join();
+
+/** A client-side tool removes only what its last manifest had, so it would keep what a revert adds. */
+export const addsSomething = ({ changed, healthy }: Omit<Field, 'path'>): boolean => {
+  if (healthy === undefined || changed === undefined) return healthy !== undefined;
+  if (Array.isArray(healthy) && Array.isArray(changed))
+    return healthy.some((item) =>
+      addsSomething({
+        healthy: item,
+        changed: changed.find((each) => identityOf(each) === identityOf(item)),
+      }),
+    );
+  return (
+    isRecord(healthy) &&
+    Object.keys(healthy).some((key) =>
+      addsSomething({ healthy: at(healthy, key), changed: at(changed, key) }),
+    )
+  );
+};
+
+/** kubectl keeps its last manifest on the object, so that can go back too. */
+const lastApplied = (live: unknown, manifest: unknown, fields: readonly Field[]): Field[] => {
+  const path = ['metadata', 'annotations', LAST_APPLIED];
+  const [changed, previous] = [textAt(live, ...path), textAt(manifest, ...path)];
+  const [now, before] = [parseJson(changed), parseJson(previous)];
+  if (!isRecord(now) || !isRecord(before) || changed === previous || !fields.some(addsSomething))
+    return [];
+  const applied = fields
+    .map((each) => ({ path: each.path, healthy: at(before, ...each.path) }))
+    .filter((each) => (each.healthy ?? at(now, ...each.path)) !== undefined);
+  return [{ path, changed, healthy: `${JSON.stringify(withValues(now, applied, 'healthy'))}\n` }];
+};
+
 export const editOf = (changed: ChangedObject, live: unknown): Edit => {
-  const { object, kinds, manager, atMs, keptPaths, checksums } = changed;
+  const { object, kinds, manager, atMs, keptPaths, checksums, readers, replicas } = changed;
   const manifest: unknown = JSON.parse(changed.healthy.manifest);
   const uid = textAt(live, 'metadata', 'uid');
-  const edit = { object, kinds, manager, atMs, uid, owners: ownersOf(live, manifest) };
+  const edit = {
+    object,
+    kinds,
+    manager,
+    atMs,
+    uid,
+    owners: ownersOf(live, manifest),
+    ...(readers && { readers }),
+    ...(checksums && { checksums }),
+  };
   if (live === null) return { ...edit, fields: [], manifest };
-  if (checksums !== undefined) {
-    const [now, before] = [live, manifest].map((each) => at(each, ...POD_ANNOTATIONS) ?? {});
-    const all = differing(POD_ANNOTATIONS, now, before);
-    return {
-      ...edit,
-      checksums,
-      fields: all.filter(({ path }) => checksums.includes(path.join('.'))),
-    };
-  }
+  const isByAnnotation = kinds.includes('Template') && (checksums ?? keptPaths).length > 0;
+  const wanted = withValues(
+    manifest,
+    [
+      ...(isByAnnotation
+        ? [{ path: POD_ANNOTATIONS, healthy: at(manifest, ...POD_ANNOTATIONS) ?? {} }]
+        : []),
+      ...(replicas === undefined ? [] : [{ path: ['spec', 'replicas'], healthy: replicas }]),
+    ],
+    'healthy',
+  );
   const fields = kinds
-    .flatMap((kind) => ADAPTERS[kind]?.parts ?? [])
+    .flatMap((kind) =>
+      kind === 'Template' && checksums ? [POD_ANNOTATIONS] : (ADAPTERS[kind]?.parts ?? []),
+    )
     .flatMap((path) => {
-      const sides = [at(live, ...path), at(manifest, ...path)];
+      const sides = [at(live, ...path), at(wanted, ...path)];
       const absent = sides.some(isRecord) ? {} : undefined;
       return differing(path, sides[0] ?? absent, sides[1] ?? absent);
+    })
+    .filter((field) => {
+      const path = field.path.join('.');
+      return checksums && isOfTemplate(field)
+        ? checksums.includes(path)
+        : !keptPaths.includes(path);
     });
-  return { ...edit, fields: fields.filter(({ path }) => !keptPaths.includes(path.join('.'))) };
+  const [restored, healthy] = [withValues(live, fields, 'healthy'), manifest].map((each) =>
+    at(each, 'spec', 'template'),
+  );
+  return {
+    ...edit,
+    ...(differing([], restored, healthy).length > 0 && { isPartial: true }),
+    fields: [...fields, ...lastApplied(live, manifest, fields)],
+  };
 };
+
+export const isOfTemplate = ({ path }: Field): boolean =>
+  path[0] === 'spec' && path[1] === 'template';
 
 export const isDeleted = ({ manifest }: Edit): boolean => manifest !== undefined;
 

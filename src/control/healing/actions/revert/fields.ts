@@ -3,10 +3,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { MAX_FIELDS, type WrittenField } from '../../../../api/revert.ts';
 import type { ObjectName } from '../../../../base/domain/change.ts';
+import { checksumOf } from '../../../../base/domain/deploy.ts';
 import { digestWith } from '../../../../base/domain/hash-name.ts';
 import { isRecord } from '../../../../base/domain/json.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
-import { checksumOf } from '../../execute/shared/deploy/halves.ts';
 import { type Edit, isDeleted } from './edits.ts';
 
 const WHOLE = '*';

@@ -185,7 +185,10 @@ export class HealthyVersions {
     const last = each.versions.at(-1);
     each.versions =
       last?.manifest === version.manifest
-        ? [...each.versions.slice(0, -1), { ...version, sinceMs: last.sinceMs }]
+        ? [
+            ...each.versions.slice(0, -1),
+            { ...version, sinceMs: last.sinceMs, againMs: version.sinceMs },
+          ]
         : [...each.versions.slice(1 - MAX_VERSIONS), version];
     const bytes = [...(this.#followed.get(each.namespace)?.values() ?? [])]
       .flatMap(({ versions }) => versions)

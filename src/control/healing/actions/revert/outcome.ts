@@ -9,6 +9,7 @@ import { MOUNT_DELAY_MS } from '../../../../base/domain/change.ts';
 import { durationMs } from '../../../../base/domain/duration.ts';
 import { phaseOf, RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
+import type { SeenWorkload } from '../../../gather/workloads.ts';
 import { startingWithData } from '../../../safety/pod-data.ts';
 import type { SettleInput, SettleResult, VerifyInput, VerifyResult } from '../../execute/action.ts';
 import { serves, settleRollout } from '../../execute/shared/rollout/progress.ts';
@@ -22,13 +23,49 @@ const OVERTIME_MS = MOUNT_DELAY_MS + 120_000;
 export const problemsIn = (incident: unknown) =>
   problemsSchema.safeParse(at(incident, 'status', 'problems')).data ?? [];
 
+/** A Service that is restored after its pods waits this long for the first of them. */
+const SERVICE_MS = 60_000;
+
+const isWritten = ({ record: { spec }, done }: SettleInput, { workload }: SeenWorkload): boolean =>
+  spec.intents.slice(0, done).some(({ preconditions }) => preconditions.uid === workload?.ref.uid);
+
+const beforeNext = (input: SettleInput, written: readonly SeenWorkload[]): SettleResult => {
+  const { spec, status } = input.record;
+  const [next, actedMs] = [spec.intents[input.done], Date.parse(status?.actedAt ?? '')];
+  const isDue =
+    next?.verb !== 'restore' ||
+    !next.path.startsWith('/api/') ||
+    input.nowMs >= actedMs + SERVICE_MS ||
+    written.every(
+      ({ workload, pods, templateHash }) =>
+        workload?.observedGeneration === workload?.generation &&
+        pods.some(
+          ({ facts }) =>
+            serves(facts) &&
+            (facts.templateHash === templateHash || facts.createdAtMs > actedMs - 1_000),
+        ),
+    );
+  return isDue
+    ? { kind: 'settled' }
+    : { kind: 'waiting', what: 'no restored pod is Ready', keepWaiting: true };
+};
+
 export const settle = (input: SettleInput): SettleResult => {
-  const { record, workload, done, nowMs } = input;
-  const { spec, status } = record;
+  const { record, done } = input;
   if (phaseOf(record) === 'Undoing') return { kind: 'waiting', what: 'it is being taken back' };
-  const writesWorkload = spec.revert?.objects.some(({ group }) => group === 'apps');
-  if (done < spec.intents.length || workload === null || !writesWorkload)
-    return { kind: 'settled' };
+  const written = [input, ...(input.others ?? [])].filter((each) => isWritten(input, each));
+  if (done < record.spec.intents.length) return beforeNext(input, written);
+  const results = written.map((each) => settleWorkload({ ...input, ...each }));
+  return (
+    results.find(({ kind }) => kind === 'obsolete') ??
+    results.find((each) => 'unblock' in each) ??
+    results.find(({ kind }) => kind === 'waiting') ?? { kind: 'settled' }
+  );
+};
+
+const settleWorkload = (input: SettleInput): SettleResult => {
+  const { record, workload, nowMs } = input;
+  const { spec, status } = record;
   const rollout = settleRollout(input);
   if (rollout.kind !== 'waiting') return rollout;
   const pods = input.pods.map(({ facts }) => facts);
@@ -40,7 +77,11 @@ export const settle = (input: SettleInput): SettleResult => {
   );
   const waitedMs = nowMs - Date.parse(status?.doneAt?.at(-1) ?? '');
   const isLate = waitedMs >= durationMs(spec.limits.settle) && rollout.keepWaiting !== true;
-  const before = Math.min(spec.revert?.readyReplicas ?? 0, workload.desiredReplicas);
+  // Taking it back for a further workload would bring the fault back, so that is left to an approver.
+  const before =
+    workload?.ref.uid === spec.workload.uid
+      ? Math.min(spec.revert?.readyReplicas ?? 0, workload.desiredReplicas)
+      : 0;
   const ready = pods.filter(serves).length;
   if (ready < before && (crashes || (isLate && failing.length > 0))) {
     const what = `the new pods of ${spec.workload.name} fail, and ${ready} replicas are Ready instead of ${before}`;

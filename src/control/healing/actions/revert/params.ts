@@ -14,6 +14,12 @@ export const revertParams = z
       .describe(
         `How long a workload must be healthy with a version of an object before a revert may return to it. Defaults to ${HEALTHY_FOR}.`,
       ),
+    singleReplica: z
+      .enum(['RequireApproval', 'Refuse'])
+      .optional()
+      .describe(
+        'What to do while requests fail, if a workload with one replica must stop its pod before the restored one starts, as a StatefulSet does. RequireApproval: it asks, whatever `minHealthy` says. Defaults to Refuse.',
+      ),
     restartPods: z
       .boolean()
       .optional()
@@ -28,7 +34,7 @@ export const revertParams = z
       ),
   })
   .describe(
-    'Undoes the change of a ConfigMap or Service, a scaling to zero or the recreation of a workload, after approval. It does nothing without the chart value `revert.enabled`.',
+    'Undoes a deploy, the change of a ConfigMap or Service, a scaling to zero or the recreation of a workload, after approval. It does nothing without the chart value `revert.enabled`.',
   );
 
 export type RevertParams = z.output<typeof revertParams>;

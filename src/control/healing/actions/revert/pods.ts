@@ -1,38 +1,80 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What a revert does to the pods of its workload. Pure. */
+/** What a revert does to the pods of each of its workloads. Pure. */
 
 import {
   MAX_PODS_TO_COME,
   type PodFacts,
   type PredictedState,
 } from '../../../../base/domain/healing.ts';
+import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { claimsOfWorkload } from '../../../../kubernetes/objects/claims.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts } from '../../execute/action.ts';
+import { onlyOfPrevious } from '../../execute/shared/deploy/dependencies.ts';
+import type { Templates } from '../../execute/shared/deploy/facts.ts';
 import { serves, unavailable } from '../../execute/shared/rollout/progress.ts';
 import { replacementOf } from '../../execute/shared/writes.ts';
-import { isRevertibleWorkload } from './adapters.ts';
-import type { Edit } from './edits.ts';
+import { type Edit, isOfTemplate, withValues } from './edits.ts';
 import type { RevertParams } from './params.ts';
 
 export type Facts = ActionFacts<RevertParams>;
 
-const mayRestart = (facts: ActionFacts): boolean =>
-  at(facts.params, 'restartPods') !== false &&
-  facts.isQuorumGroup !== true &&
-  isRevertibleWorkload(facts.workload.ref.kind) &&
-  facts.workload.update.mode === 'Rolling' &&
-  controllerOf(at(facts.read, 'workload')) === null;
+/** The facts of each of its workloads. The first has chosen the variant. */
+export const workloadsOf = (facts: Facts): readonly Facts[] => [
+  facts,
+  ...(facts.others ?? []).map((each) => ({ ...each, params: facts.params })),
+];
 
-/** Restoring a checksum replaces pods, so it is left out where a restart is. It is the last edit. */
-export const editsOf = (facts: ActionFacts): readonly Edit[] =>
-  (facts.revert?.edits ?? []).filter(
-    ({ checksums, fields }) => checksums === undefined || (fields.length > 0 && mayRestart(facts)),
+const isAbout = ({ object }: Edit, { workload }: ActionFacts): boolean =>
+  keyOf(object) === keyOf(workload.ref);
+
+const mayReplace = ({ params, isQuorumGroup, workload, read }: ActionFacts): boolean =>
+  at(params, 'restartPods') !== false &&
+  isQuorumGroup !== true &&
+  workload.update.mode === 'Rolling' &&
+  workload.argo?.workloadRef === undefined &&
+  controllerOf(at(read, 'workload')) === null;
+
+/** An Argo Rollout is promoted after a revert, which must not end the steps of another update. */
+export const mayPromote = (facts: ActionFacts): boolean =>
+  !(facts.workload.argo?.isUpdating || facts.workload.update.isAborted) ||
+  editsOf(facts).some(
+    (each) => isAbout(each, facts) && !each.checksums && each.fields.some(isOfTemplate),
   );
 
-export const restoresTemplate = (facts: Facts): boolean =>
-  editsOf(facts).some(({ kinds }) => kinds.includes('Template'));
+/** Restoring a checksum replaces pods, so it is left out where a restart is. */
+export const editsOf = (facts: ActionFacts): readonly Edit[] =>
+  (facts.revert?.edits ?? []).flatMap((edit) => {
+    const own =
+      edit.checksums && [facts, ...(facts.others ?? [])].find((each) => isAbout(edit, each));
+    if (own === undefined || mayReplace({ ...own, params: facts.params })) return edit;
+    const fields = edit.fields.filter(({ path }) => path[1] === 'replicas');
+    return fields.length === 0 ? [] : { ...edit, fields };
+  });
+
+/** The object of an edit as it is now; `null` if it does not exist. */
+export const liveOf = ({ revert }: ActionFacts, { object }: Edit): unknown =>
+  revert?.live[revert.edits.findIndex((each) => keyOf(each.object) === keyOf(object))];
+
+const ownFields = (facts: ActionFacts) =>
+  editsOf(facts).find((each) => isAbout(each, facts))?.fields ?? [];
+
+export const restoresTemplate = (facts: Facts): boolean => ownFields(facts).some(isOfTemplate);
+
+export const templatesOf = (facts: Facts): Templates => {
+  const raw = at(facts.read, 'workload');
+  return {
+    from: at(raw, 'spec', 'template'),
+    to: at(withValues(raw, ownFields(facts), 'healthy'), 'spec', 'template'),
+  };
+};
+
+/** What only the previous template needs, and the revert does not restore. */
+export const neededByPrevious = (facts: Facts) =>
+  onlyOfPrevious(templatesOf(facts)).filter((each) =>
+    editsOf(facts).every(({ object }) => keyOf(object) !== keyOf(each)),
+  );
 
 /** Pods have their times in whole seconds. A container that does not run reads its configuration at every attempt. */
 export const hasStartedSince = ({ containers }: PodFacts, ms: number): boolean =>
@@ -40,7 +82,8 @@ export const hasStartedSince = ({ containers }: PodFacts, ms: number): boolean =
 
 /** A program that has noticed an edit without a restart also notices its revert. */
 export const needsRestart = (facts: Facts): boolean =>
-  editsOf(facts).some(({ object, atMs }) => {
+  editsOf(facts).some(({ object, atMs, readers }) => {
+    if (readers?.includes(keyOf(facts.workload.ref)) === false) return false;
     const pods = facts.peers.filter(({ deleting }) => !deleting);
     const started = new Set(
       pods.filter((pod) => hasStartedSince(pod, atMs)).map((pod) => pod.templateHash),
@@ -54,45 +97,47 @@ export const needsRestart = (facts: Facts): boolean =>
     );
   });
 
-export const restarts = (facts: Facts): boolean => needsRestart(facts) && mayRestart(facts);
+export const restarts = (facts: Facts): boolean =>
+  needsRestart(facts) && mayReplace(facts) && mayPromote(facts);
 
 export const replacesPods = (facts: Facts): boolean => restarts(facts) || restoresTemplate(facts);
 
-const fieldAt = (facts: Facts, wanted: string) =>
-  editsOf(facts)
-    .flatMap(({ fields }) => fields)
-    .find(({ path }) => path.join('.') === wanted);
+export const scalingOf = (facts: Facts) =>
+  ownFields(facts).find(({ path }) => path[1] === 'replicas');
 
 /** A restored ConfigMap also lets a container start that cannot at the moment. */
 export const claims = (facts: Facts) => {
-  const [raw, scaled] = [at(facts.read, 'workload'), fieldAt(facts, 'spec.replicas')];
+  const scaled = scalingOf(facts);
   if (scaled === undefined && !needsRestart(facts) && !restoresTemplate(facts)) return [];
-  const spec = Object.fromEntries(
-    ['volumes', 'containers', 'initContainers'].map((name) => {
-      const field = fieldAt(facts, `spec.template.spec.${name}`);
-      return [name, field ? field.healthy : at(raw, 'spec', 'template', 'spec', name)];
-    }),
-  );
-  return claimsOfWorkload(raw, { spec }, Number(scaled?.healthy ?? facts.workload.desiredReplicas));
+  const replicas = Number(scaled?.healthy ?? facts.workload.desiredReplicas);
+  return claimsOfWorkload(at(facts.read, 'workload'), templatesOf(facts).to, replicas);
 };
 
 /** Predicts the current state, the worst state that the update strategy allows, and the final state. */
 export const predict = (facts: Facts): readonly PredictedState[] => {
   const { peers, workload, target } = facts;
   const present = { pods: peers, desiredReplicas: workload.desiredReplicas };
-  const scaled = fieldAt(facts, 'spec.replicas');
+  const scaled = scalingOf(facts);
   if (scaled === undefined && !replacesPods(facts)) return [present, present];
   const desiredReplicas = Number(scaled?.healthy ?? workload.desiredReplicas);
   const serving = peers.filter(serves);
   const allowed = unavailable(workload, at(facts.read, 'workload'));
-  const first = serving.slice(0, Math.max(0, serving.length - desiredReplicas + allowed));
+  // The pods from before the deploy already have the template that comes back.
+  const sinceMs = (!restarts(facts) && facts.revert?.deploy?.fromMs) || 0;
+  const isWhole = editsOf(facts).every((each) => !isAbout(each, facts) || !each.isPartial);
+  const first = serving
+    .filter(({ createdAtMs }) => !isWhole || createdAtMs > sinceMs - 1_000)
+    .slice(0, Math.max(0, serving.length - desiredReplicas + allowed));
   const coming = Array.from({ length: Math.min(desiredReplicas, MAX_PODS_TO_COME) }, () => ({
     ...replacementOf(target),
     phase: 'Running',
   }));
   return [
     present,
-    { ...present, pods: peers.filter((pod) => !first.includes(pod)) },
+    {
+      desiredReplicas: Math.min(desiredReplicas, present.desiredReplicas),
+      pods: peers.filter((pod) => !first.includes(pod)),
+    },
     { pods: coming, desiredReplicas },
   ];
 };

@@ -3,25 +3,37 @@
 import { isDeepStrictEqual } from 'node:util';
 import { MAX_FIELDS } from '../../../../api/revert.ts';
 import { isOwnChange, isRestartOnly } from '../../../../base/domain/change.ts';
+import { isSameDeploy } from '../../../../base/domain/deploy.ts';
 import {
   DOWNSCALER_SAVED,
   isMarked,
   NO_ROLLBACK,
   protectingMark,
 } from '../../../../base/domain/marks.ts';
+import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { ARGO_HASH } from '../../../../kubernetes/objects/argo-rollout.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { GIT_MANAGERS } from '../../../../kubernetes/objects/replica-owner.ts';
 import type { Intent, Precondition } from '../../execute/action.ts';
 import { dataPreconditions, waitStep } from '../../execute/shared/data-safety.ts';
+import { writeOf } from '../../execute/shared/deploy/facts.ts';
+import { autoscalerOf } from './adapters.ts';
 import { earlierReverts } from './approval.ts';
 import { type Edit, hasValues, isDeleted } from './edits.ts';
 import { pathsIn } from './fields.ts';
-import { otherHalf, stepOfOwner } from './other-half.ts';
 import type { RevertParams } from './params.ts';
-import { editsOf, type Facts, replacesPods, restoresTemplate } from './pods.ts';
+import {
+  editsOf,
+  type Facts,
+  liveOf,
+  replacesPods,
+  restoresTemplate,
+  scalingOf,
+  workloadsOf,
+} from './pods.ts';
 import { intents, writtenObjects } from './requests.ts';
+import { ofEachWorkload, stepOfOwner, wayBack } from './way-back.ts';
 
 /** Field managers of programs that reconcile what they write. `manager` is the default of kubebuilder. */
 const CONTROLLERS =
@@ -35,9 +47,9 @@ const annotationsOf = (raw: unknown) => textsAt(raw, 'metadata', 'annotations');
 const ofEach =
   (ask: (edit: Edit, raw: unknown) => string | null) =>
   (facts: Facts): string | null =>
-    editsOf(facts).flatMap((edit, index) => {
+    editsOf(facts).flatMap((edit) => {
       const { kind, namespace, name } = edit.object;
-      const clause = ask(edit, facts.revert?.live[index] ?? edit.manifest);
+      const clause = ask(edit, liveOf(facts, edit) ?? edit.manifest);
       return clause === null ? [] : `${kind} ${namespace}/${name} ${clause}`;
     })[0] ?? null;
 
@@ -82,18 +94,15 @@ const controlled = ({ manager, kinds, fields }: Edit, raw: unknown): string | nu
 /** A scaling to zero leaves no field manager. KEDA keeps an HPA for each of its targets. */
 const autoscaled = (facts: Facts): string | null => {
   const { kind, namespace, name } = facts.workload.ref;
-  const scaler = listAt(facts.read, 'autoscalers').find((each) => {
-    const target = at(each, 'spec', 'scaleTargetRef');
-    return at(target, 'kind') === kind && at(target, 'name') === name;
-  });
-  return scaler !== undefined && editsOf(facts).some(({ kinds }) => kinds.includes('Replicas'))
+  const scaler = autoscalerOf(facts.workload.ref, listAt(facts.read, 'autoscalers'));
+  return scaler !== undefined && scalingOf(facts) !== undefined
     ? `the replicas of ${kind} ${namespace}/${name} belong to HorizontalPodAutoscaler ${textAt(scaler, 'metadata', 'name')}: check it, or scale the workload yourself`
     : null;
 };
 
 const changedSince = (facts: Facts): string | null => {
   const { revert, record } = facts;
-  const stale = editsOf(facts).find((edit, at) => !hasValues(edit, 'changed', revert?.live[at]));
+  const stale = editsOf(facts).find((edit) => !hasValues(edit, 'changed', liveOf(facts, edit)));
   if (stale !== undefined)
     return `${stale.object.kind} ${stale.object.name} was changed again, so it is left as it is`;
   if (record.spec === undefined) return null;
@@ -107,16 +116,44 @@ const changedSince = (facts: Facts): string | null => {
 };
 
 /** The new image may need the changed values. */
-const releasedSince = ({ deploy, history, record, workload }: Facts): string | null => {
-  const plannedMs = history.find(({ name }) => name === record.name)?.createdAtMs ?? Infinity;
-  return deploy?.changes.some(
+const releasedSince = (facts: Facts): string | null => {
+  const plannedMs =
+    facts.history.find(({ name }) => name === facts.record.name)?.createdAtMs ?? Infinity;
+  const released = workloadsOf(facts).find(({ deploy }) =>
+    deploy?.changes.some(
+      (each) =>
+        each.kind === 'Template' &&
+        each.atMs > plannedMs + 1_000 &&
+        !isOwnChange(each) &&
+        !isRestartOnly(each),
+    ),
+  );
+  return released
+    ? `${released.workload.ref.name} has got a new pod template since the revert was planned`
+    : null;
+};
+
+const newSuspect = ({ revert, deploy }: Facts): string | null => {
+  const row = deploy?.suspects.find(
     (each) =>
-      each.kind === 'Template' &&
-      each.atMs > plannedMs + 1_000 &&
-      !isOwnChange(each) &&
-      !isRestartOnly(each),
-  )
-    ? `${workload.ref.name} has got a new pod template since the revert was planned`
+      each.operation !== 'Created' &&
+      !revert?.suspects?.includes(keyOf(each)) &&
+      revert?.edits.every(({ object }) => keyOf(object) !== keyOf(each)) &&
+      revert.edits.some((edit) => isSameDeploy(edit, writeOf(each))),
+  );
+  return row
+    ? `${row.kind} ${row.name} of the same deploy has become a suspect too, so the revert is planned again`
+    : null;
+};
+
+/** One deploy may cause an Incident for each of its workloads, and gets one request. */
+const alreadyRequested = ({ history, record, workload }: Facts): string | null => {
+  const other = history.find(
+    ({ digest, phase, open }) =>
+      digest !== undefined && (phase === 'AwaitingApproval' || (open && phase !== 'Verifying')),
+  );
+  return other && record.spec === undefined
+    ? `HealingAction ${other.name} already undoes a change to ${workload.ref.name}`
     : null;
 };
 
@@ -133,7 +170,10 @@ const repeated = (facts: Facts): string | null => {
 
 const halfRestored = (facts: Facts): string | null => {
   const stoppedMs =
-    editsOf(facts).find(({ kinds }) => kinds.includes('Replicas'))?.atMs ?? Infinity;
+    editsOf(facts).find(
+      ({ object }) =>
+        keyOf(object) === keyOf(facts.workload.ref) && scalingOf(facts)?.changed === 0,
+    )?.atMs ?? Infinity;
   const writers =
     facts.claimUsers?.filter(({ writes, endMs }) => writes && endMs >= stoppedMs) ?? [];
   const last = writers.find(
@@ -155,8 +195,10 @@ export const preconditions: readonly Precondition<RevertParams>[] = [
     title: 'Does an object differ from a version with which the workload was healthy?',
     reason: 'NoWayBack',
     objection: (facts) =>
-      facts.revert?.leftOut ||
-      editsOf(facts).some((edit) => isDeleted(edit) || (!edit.checksums && edit.fields.length > 0))
+      facts.revert?.refusal ||
+      editsOf(facts).some(
+        (edit) => isDeleted(edit) || !edit.checksums || edit.kinds.includes('Replicas'),
+      )
         ? null
         : `no other version is known with which ${facts.workload.ref.name} was healthy: undo the change from your own manifests`,
   },
@@ -171,8 +213,13 @@ export const preconditions: readonly Precondition<RevertParams>[] = [
   {
     title: 'Are the fields, and the requests that restore them, as they were when it was planned?',
     reason: 'TargetChanged',
-    objection: (facts) => changedSince(facts) ?? releasedSince(facts),
+    objection: (facts) => changedSince(facts) ?? releasedSince(facts) ?? newSuspect(facts),
   },
+  ofEachWorkload({
+    title: 'Is no other revert of these workloads open?',
+    reason: 'TargetBusy',
+    objection: alreadyRequested,
+  }),
   {
     title: 'Is every object free of a protecting label or annotation?',
     reason: 'Protected',
@@ -180,14 +227,15 @@ export const preconditions: readonly Precondition<RevertParams>[] = [
   },
   // The owner's command for the whole deploy would stop pods too.
   ...dataPreconditions((facts: Facts) =>
-    replacesPods(facts) || facts.revert?.leftOut ? facts.peers : [],
-  ),
-  {
+    replacesPods(facts) || facts.revert?.refusal ? facts.peers : [],
+  ).map(ofEachWorkload),
+  ofEachWorkload({
     title: 'After a scaling to zero: has the last Job that wrote to each volume claim succeeded?',
     reason: 'NoWayBack',
     objection: halfRestored,
     manualStep: (facts) => waitStep('you have checked its data', facts),
-  },
+  }),
+  ...wayBack,
   {
     title: 'Was the change made by someone other than Argo CD or Flux?',
     reason: 'OwnedByGit',
@@ -197,13 +245,8 @@ export const preconditions: readonly Precondition<RevertParams>[] = [
   {
     title: 'Is every object free of a controller that owns it or has made the change?',
     reason: 'OwnedByController',
-    objection: (facts) => ofEach(controlled)(facts) ?? autoscaled(facts),
-  },
-  {
-    title: 'Does it undo every part of the deploy that may be the cause?',
-    reason: 'NoWayBack',
-    objection: otherHalf,
-    manualStep: stepOfOwner,
+    objection: (facts) =>
+      ofEach(controlled)(facts) ?? workloadsOf(facts).map(autoscaled).find(Boolean) ?? null,
   },
   {
     title: 'Can the HealingAction name every field that is written?',
@@ -219,14 +262,15 @@ export const preconditions: readonly Precondition<RevertParams>[] = [
     reason: 'Recurrence',
     objection: repeated,
   },
-  {
+  ofEachWorkload({
     title: "Would the workload's controller roll out a restored template?",
     reason: 'TargetBusy',
     objection: (facts) =>
       restoresTemplate(facts) && facts.workload.update.mode !== 'Rolling'
         ? `${facts.workload.ref.name} would not replace its pods (${facts.workload.update.mode}): deploy its previous manifest`
         : null,
-  },
+    manualStep: stepOfOwner,
+  }),
   {
     title: 'Does a problem of the Incident fire now?',
     reason: 'StaleData',

@@ -1,64 +1,105 @@
 // SPDX-License-Identifier: Apache-2.0
-import { containerKey, type WorkloadRef } from '../../../../base/domain/entity.ts';
+import type { HealingPolicy } from '../../../../api/healing-policy.ts';
+import { selectingTarget } from '../../../../api/policy-target.ts';
+import { containerKey } from '../../../../base/domain/entity.ts';
 import { subjectKey } from '../../../../base/domain/evidence.ts';
-import { diagnosisOf } from '../../../../base/domain/healing.ts';
+import {
+  diagnosisOf,
+  type Plan,
+  type PlanStep,
+  type WorkloadFacts,
+} from '../../../../base/domain/healing.ts';
+import type { RevertProposal } from '../../../../base/domain/revert.ts';
 import { isWarmingUp } from '../../../../base/domain/warm-up.ts';
+import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { healableIn } from '../../../../kubernetes/cache/targets.ts';
-import { isOpen, phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
 import { planOn, wasTried } from '../../plan/candidates.ts';
-import type { ChangeContext, Remedy } from '../../plan/remedy.ts';
-import { proposalFor } from './changed-objects.ts';
+import type { Candidate, ChangeContext, Problem, Remedy } from '../../plan/remedy.ts';
+import { proposalFor } from './proposal.ts';
+import { Scope } from './scope.ts';
+import { isForRollback, isTooEarly, rulesOutRollback } from './timing.ts';
 
-/** A workload without pods is represented by a caller's. */
-const podFor = ({ state, symptoms, targets }: ChangeContext, workloadUid: string) => {
-  const watched = new Set(targets.containers);
-  return [workloadUid, ...symptoms.map(subjectKey)]
+/** A workload without pods is represented by a caller's, or else is its own target. */
+const targetFor = (
+  { state, symptoms, targets }: ChangeContext,
+  policy: HealingPolicy,
+  facts: WorkloadFacts,
+): Plan['target'] => {
+  const [watched, workload] = [new Set(targets.containers), facts.ref];
+  const found = [workload.uid, ...symptoms.map(subjectKey)]
     .flatMap((uid) => state.podsOf(uid))
-    .filter(({ facts }) => !facts.deleting)
+    .filter((pod) => !pod.facts.deleting)
     .flatMap(({ facts: { namespace, name, uid, containers } }) =>
       containers.map((each) => ({ pod: { namespace, name, uid }, container: each.name })),
     )
     .find(({ pod, container }) => watched.has(containerKey(pod.uid, container)));
+  const { namespace, name, uid } = workload;
+  const [container = ''] = selectingTarget(policy, facts)?.containers ?? [];
+  return { workload, ...(found ?? { pod: { namespace, name, uid }, container }) };
 };
 
-/** Two Incidents may suspect the same change, as those of a workload before and after its recreation do. */
-const isBeingReverted = ({ state }: ChangeContext, { namespace, uid }: WorkloadRef): boolean =>
-  state
-    .actions(namespace)
-    .some(
-      (each) =>
-        each.spec.revert &&
-        each.spec.workload.uid === uid &&
-        isOpen(each) &&
-        phaseOf(each) !== 'Verifying',
-    );
+/** One plan for each workload, joined. */
+const planFor = (
+  problem: Problem,
+  step: PlanStep,
+  revert: RevertProposal,
+  first: WorkloadFacts,
+): readonly Plan[] => {
+  const { changes: context, incident, policy } = problem;
+  const warm = context?.symptoms.filter((each) => !isWarmingUp(each)) ?? [];
+  // The guard `minHealthy` needs to know that requests fail.
+  const evidence =
+    warm.find(({ detector }) => detector === 'ErrorRate') ?? warm[0] ?? context?.symptoms[0];
+  if (!context || !incident || !evidence) return [];
+  const others = healableIn(context.targets).filter(({ ref }) =>
+    revert.workloads?.includes(keyOf(ref), 1),
+  );
+  const [plan, ...together] = [first, ...others]
+    .flatMap((each) =>
+      planOn(
+        problem,
+        step,
+        diagnosisOf(incident.metadata.name, evidence),
+        targetFor(context, policy, each),
+      ),
+    )
+    .map((each) => ({ ...each, revert }));
+  return plan ? [{ ...plan, ...(together.length > 0 && { together }) }] : [];
+};
+
+const candidatesFor = (problem: Problem, step: PlanStep, scope: Scope): readonly Candidate[] => {
+  const { incident, nowMs } = problem;
+  const rows =
+    incident?.status?.changes?.filter((each) => each.suspect && each.type !== 'Flag') ?? [];
+  const revert = proposalFor(scope, rows);
+  if (revert === undefined || isForRollback(scope, revert) || isTooEarly(scope, revert, nowMs))
+    return [];
+  return planFor(problem, step, revert, scope.first).map((plan) => ({
+    ...plan,
+    ...(rulesOutRollback(scope, revert, nowMs) && { needsNoVerdict: true }),
+  }));
+};
 
 export const proposal: Omit<Remedy, 'id'> = {
-  fits: 'The first suspect change of an Incident that can be reverted, and belongs to a target of the policy.',
+  fits: 'The deploy or edit behind the first suspect change of an Incident that can be reverted, and belongs to a target of the policy.',
   treats: 'Change',
   propose: (problem, [step]) => {
-    const { changes: input, incident } = problem;
-    const evidence = input?.symptoms.find((each) => !isWarmingUp(each)) ?? input?.symptoms[0];
-    if (!input || !incident || !evidence) return [];
-    for (const { change, workload: reached } of problem.suspects ?? []) {
+    const { changes: context, suspects = [] } = problem;
+    if (context === undefined) return [];
+    const refused: Candidate[] = [];
+    for (const suspect of suspects) {
       // A change that came after a revert, such as a value that a deploy wrote again, has not been tried.
       const records = (problem.records ?? []).filter(
-        ({ actedAtMs }) => !(change.atMs > (actedAtMs ?? Infinity)),
+        ({ actedAtMs }) => !(suspect.change.atMs > (actedAtMs ?? Infinity)),
       );
-      if (wasTried({ ...problem, records }, step)) continue;
-      const workload = healableIn(input.targets).find(({ ref }) => ref.name === reached.name)?.ref;
-      const revert =
-        workload &&
-        !isBeingReverted(input, workload) &&
-        proposalFor(input, incident, change, workload);
-      const pod = revert && podFor(input, workload.uid);
-      if (!pod) continue;
-      const diagnosis = diagnosisOf(incident.metadata.name, evidence);
-      return planOn(problem, step, diagnosis, { ...pod, workload }).map((plan) => ({
-        ...plan,
-        revert,
-      }));
+      const workload = healableIn(context.targets).find(
+        ({ ref }) => ref.name === suspect.workload.name,
+      );
+      if (workload === undefined || wasTried({ ...problem, records }, step)) continue;
+      const found = candidatesFor(problem, step, new Scope(context, suspect, suspects, workload));
+      if (found.some(({ revert }) => !revert?.refusal)) return found;
+      refused.push(...found);
     }
-    return [];
+    return refused.slice(0, 1);
   },
 };

@@ -1,15 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The writes of a revert: for each object its values and then its field managers, and at last a restart. */
+/** The writes of a revert: for each object its values and then its field managers, and at last the restarts. */
+
 import type { WrittenObject } from '../../../../api/revert.ts';
 import type { ObjectName } from '../../../../base/domain/change.ts';
 import { RESTARTED_BY } from '../../../../base/domain/marks.ts';
+import { WORKLOAD_KINDS } from '../../../../base/domain/workload-kinds.ts';
+import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
+import { releaseTraits } from '../../../../kubernetes/objects/job-facts.ts';
 import { at, textAt } from '../../../../kubernetes/objects/raw-json.ts';
-import { type Action, type Intent, NEW_OBJECT } from '../../execute/action.ts';
+import { LAST_APPLIED } from '../../../../kubernetes/objects/replica-owner.ts';
+import { type Action, type Intent, NEW_OBJECT, type ProbeResult } from '../../execute/action.ts';
 import { handBackRequest, probeHandBack } from '../../execute/shared/rollout/hand-back.ts';
 import { evictedBy, eviction, probeEviction } from '../../execute/shared/writes.ts';
 import { isRevertibleWorkload, placeOf } from './adapters.ts';
-import { type Edit, hasValues, isDeleted, patchOf } from './edits.ts';
-import { editsOf, type Facts, restarts, restoresTemplate } from './pods.ts';
+import { type Edit, hasValues, isDeleted, isOfTemplate, patchOf } from './edits.ts';
+import {
+  editsOf,
+  type Facts,
+  liveOf,
+  mayPromote,
+  replacesPods,
+  restarts,
+  templatesOf,
+  workloadsOf,
+} from './pods.ts';
 
 const targetOf = (object: ObjectName, raw: unknown): Pick<Intent, 'path' | 'preconditions'> => {
   const { group, version, resource, namespace, name } = placeOf(object);
@@ -26,25 +40,36 @@ const numbered = (all: readonly Omit<Intent, 'seq'>[]): readonly Intent[] =>
   all.map((each, seq) => ({ ...each, seq }));
 
 const ofObjects = (facts: Facts, verbs: readonly string[]) =>
-  editsOf(facts).flatMap(({ object }, index) =>
-    verbs.map((verb) => ({ verb, ...targetOf(object, facts.revert?.live[index]) })),
+  editsOf(facts).flatMap((edit) =>
+    verbs.map((verb) => ({ verb, ...targetOf(edit.object, liveOf(facts, edit)) })),
   );
 
-const ofWorkload = (facts: Facts, verbs: readonly string[]) =>
-  (restarts(facts) ? verbs : []).map((verb) => ({
-    verb,
-    ...targetOf(facts.workload.ref, at(facts.read, 'workload')),
-    body: JSON.stringify(facts.record.name),
-  }));
+const toWorkload = (verb: string, { workload, read }: Facts, body: unknown) => ({
+  verb,
+  ...targetOf(workload.ref, at(read, 'workload')),
+  body: JSON.stringify(body),
+});
+
+const imagesOf = (template: unknown): string => releaseTraits(null, template).images.join();
+
+/** Without a promotion, an Argo Rollout would wait at each pause while the bad pods serve. */
+const afterObjects = (facts: Facts) =>
+  workloadsOf(facts).flatMap((each) => [
+    ...(restarts(each) ? [toWorkload('restart', each, facts.record.name)] : []),
+    ...(each.workload.argo && replacesPods(each) && mayPromote(each)
+      ? [toWorkload('promote', each, { images: imagesOf(templatesOf(each).to) })]
+      : []),
+  ]);
 
 export const intents = (facts: Facts): readonly Intent[] =>
-  numbered([...ofObjects(facts, ['restore', 'handBack']), ...ofWorkload(facts, ['restart'])]);
+  numbered([...ofObjects(facts, ['restore', 'handBack']), ...afterObjects(facts)]);
 
 /** They are sent from the last done write down. The pods must start after the values are back, so `restartAgain` comes last. */
 export const undoIntents = (facts: Facts): readonly Intent[] =>
   numbered([
     ...ofObjects(facts, ['handBack', 'reapply']),
-    ...ofWorkload(facts, ['keep', 'restartAgain']),
+    ...afterObjects(facts).map((each) => ({ ...each, verb: 'keep' })),
+    ...(restarts(facts) ? [toWorkload('restartAgain', facts, facts.record.name)] : []),
   ]);
 
 export const writtenObjects = (facts: Facts): WrittenObject[] => {
@@ -52,16 +77,24 @@ export const writtenObjects = (facts: Facts): WrittenObject[] => {
     const { group, resource, name } = placeOf(object);
     return { verb: isNew ? 'create' : 'patch', group, resource, name } as WrittenObject;
   };
+  const edits = editsOf(facts);
   return [
-    ...editsOf(facts).map((edit) => row(edit.object, isDeleted(edit))),
-    ...(restarts(facts) && !restoresTemplate(facts) ? [row(facts.workload.ref)] : []),
+    ...edits.map((edit) => row(edit.object, isDeleted(edit))),
+    ...workloadsOf(facts)
+      .filter(
+        (each) =>
+          restarts(each) && edits.every(({ object }) => keyOf(object) !== keyOf(each.workload.ref)),
+      )
+      .map(({ workload }) => row(workload.ref)),
   ];
 };
 
-const withOwners = (intent: Intent, { object, owners: managers }: Edit): Intent => ({
-  ...intent,
-  body: JSON.stringify([{ path: isRevertibleWorkload(object.kind) ? ['spec'] : [], managers }]),
-});
+const withOwners = (intent: Intent, { object, owners: managers }: Edit): Intent => {
+  const paths = isRevertibleWorkload(object.kind)
+    ? [['spec'], ['metadata', 'annotations', LAST_APPLIED]]
+    : [[]];
+  return { ...intent, body: JSON.stringify(paths.map((path) => ({ path, managers }))) };
+};
 
 type Sending = Parameters<Action['request']>[2];
 type Requests = Pick<Action, 'request' | 'probe'>;
@@ -72,7 +105,7 @@ const patch = (object: ObjectName, fields: object, { preconditions, dryRun }: Se
     verb: 'patch',
     patchType: 'merge',
     dryRun,
-    body: { ...fields, metadata: preconditions },
+    body: { ...fields, metadata: { ...Object(at(fields, 'metadata')), ...preconditions } },
   }) as const;
 
 const requestFor = (intent: Intent, edit: Edit, sending: Sending) => {
@@ -98,25 +131,76 @@ const probeRestart: Requests['probe'] = ({ verb, body = '""' }, workload) => {
   return verb === 'keep' || isRestarted === (verb === 'restart') ? 'done' : 'notDone';
 };
 
+/** The controller clears `promoteFull` when it first sees a template. A release that came meanwhile keeps its steps. */
+const probePromotion = (
+  { body = '{}' }: Intent,
+  rollout: unknown,
+  edit: Edit | undefined,
+): ProbeResult => {
+  const isOurs =
+    imagesOf(at(rollout, 'spec', 'template')) === JSON.parse(body).images &&
+    (edit === undefined || hasValues(withoutAnnotations(edit), 'healthy', rollout));
+  if (!isOurs) return 'done';
+  const { currentPodHash, stableRS, promoteFull, observedGeneration } = Object(
+    at(rollout, 'status'),
+  );
+  if (observedGeneration !== String(at(rollout, 'metadata', 'generation'))) return 'unknown';
+  return promoteFull === true || stableRS === currentPodHash ? 'done' : 'notDone';
+};
+
+/** A restart adds an annotation to a template that may have had none. */
+const withoutAnnotations = (edit: Edit): Edit => ({
+  ...edit,
+  fields: edit.fields.filter((each) => !isOfTemplate(each) || each.path.at(-1) !== 'annotations'),
+});
+
+const probeValues = (intent: Intent, object: unknown, edit: Edit): ProbeResult => {
+  if (intent.verb === 'handBack') return probeHandBack(withOwners(intent, edit), object);
+  // What someone has edited since the revert is theirs.
+  if (intent.verb === 'reapply')
+    return hasValues(withoutAnnotations(edit), 'healthy', object) &&
+      !hasValues(edit, 'changed', object)
+      ? 'notDone'
+      : 'done';
+  if (hasValues(edit, 'healthy', object)) return 'done';
+  return hasValues(edit, 'changed', object) ? 'notDone' : 'conflict';
+};
+
+const workloadAt = ({ path }: Intent, namespace: string): ObjectName => {
+  const [resource, name = ''] = path.split('/').slice(-2);
+  return {
+    kind: WORKLOAD_KINDS.find((each) => each.resource === resource)?.kind ?? '',
+    namespace,
+    name,
+  };
+};
+
+const OF_VALUES = ['restore', 'handBack', 'reapply'];
+
+const editAt = (edits: readonly Edit[], { path }: Intent): Edit | undefined =>
+  edits.find(({ object }) => targetOf(object, null).path === path);
+
 /** The intents name no values, so their requests are built from the edits. */
 export const requestsWith = (edits: readonly Edit[]): Requests => ({
-  request: (intent, { namespace, workload }, sending) => {
+  request: (intent, { namespace, workload: own }, sending) => {
     if (intent.verb === 'evict') return eviction({ namespace, name: evictedBy(intent) }, sending);
-    const edit = edits[Math.floor(intent.seq / 2)];
-    if (edit !== undefined) return { ...requestFor(intent, edit, sending), isConfidential: true };
+    const [edit, isOfValues] = [editAt(edits, intent), OF_VALUES.includes(intent.verb)];
+    if (edit && isOfValues) return { ...requestFor(intent, edit, sending), isConfidential: true };
+    const workload = isOfValues ? { ...own, namespace } : workloadAt(intent, namespace);
+    if (intent.verb === 'promote')
+      return {
+        ...patch(workload, { status: { promoteFull: true } }, sending),
+        subresource: 'status',
+      };
     const stamp = `${JSON.parse(intent.body ?? '""')}${intent.verb === 'restart' ? '' : '-undone'}`;
     const template = { metadata: { annotations: { [RESTARTED_BY]: stamp } } };
-    return patch({ ...workload, namespace }, { spec: { template } }, sending);
+    return patch(workload, { spec: { template } }, sending);
   },
   probe: (intent, object) => {
     if (intent.verb === 'evict') return probeEviction(intent, object);
-    const edit = edits[Math.floor(intent.seq / 2)];
-    if (edit === undefined) return probeRestart(intent, object);
-    if (intent.verb === 'handBack') return probeHandBack(withOwners(intent, edit), object);
-    const isHealthy = hasValues(edit, 'healthy', object);
-    // What someone has edited since the revert is theirs.
-    if (intent.verb === 'reapply') return isHealthy ? 'notDone' : 'done';
-    if (isHealthy) return 'done';
-    return hasValues(edit, 'changed', object) ? 'notDone' : 'conflict';
+    const edit = editAt(edits, intent);
+    if (intent.verb === 'promote') return probePromotion(intent, object, edit);
+    if (edit === undefined || !OF_VALUES.includes(intent.verb)) return probeRestart(intent, object);
+    return probeValues(intent, object, edit);
   },
 });

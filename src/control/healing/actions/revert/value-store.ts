@@ -98,10 +98,10 @@ export class ValueStore {
   /** Returns why the values were not stored; `null`: they were. */
   async put(
     { namespace, name }: RecordName,
-    { edits, summary, doubts, key }: RevertFacts,
+    { key, live: _, digest: __, problems: ___, ...reversal }: RevertFacts,
     storedMs: number,
   ): Promise<Refusal | null> {
-    const entry: Entry = { edits, summary, doubts, storedMs };
+    const entry: Entry = { ...reversal, storedMs };
     const added = {
       [`${namespace}.${name}`]: Buffer.from(JSON.stringify(entry)).toString('base64'),
     };
@@ -112,7 +112,7 @@ export class ValueStore {
     const [own, all] = [bytesOf(`${namespace}.`), bytesOf('')];
     const limit = all > MAX_BYTES.shared ? MAX_BYTES.small : MAX_BYTES.namespace;
     if (own > limit || all > MAX_BYTES.all) {
-      const message = `${summary}, but the values do not fit into the operator's Secret: undo the change from your own manifests`;
+      const message = `${reversal.summary}, but the values do not fit into the operator's Secret: undo the change from your own manifests`;
       return { reason: 'NoWayBack', message };
     }
     if ((this.#data[KEY] ?? key) !== key)

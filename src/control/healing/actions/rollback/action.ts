@@ -10,6 +10,7 @@ import {
 import { DEPLOYMENTS } from '../../../../base/domain/workloads/deployment.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { Action, ActionFacts, Intent, IntentTarget } from '../../execute/action.ts';
+import { dependencies, unreadableDependencies } from '../../execute/shared/deploy/dependencies.ts';
 import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
 import {
   handBack,
@@ -25,10 +26,10 @@ import {
   probeEviction,
 } from '../../execute/shared/writes.ts';
 import { argoDoubt, probePromotion, promotion, promotionRequest } from './argo.ts';
-import { dependencies, unreadableDependencies } from './dependencies.ts';
 import { hasChange, type PatchOperation } from './difference.ts';
 import { guards } from './guards.ts';
 import { masking } from './masked-patch.ts';
+import { neededByPrevious } from './other-half.ts';
 import { leftBehind, preconditions, type RollbackParams, rollbackParams } from './preconditions.ts';
 import { claims, predict, settle } from './progress.ts';
 import { proposal } from './propose.ts';
@@ -126,7 +127,10 @@ export const rollback: Action<'rollback', RollbackParams> = {
     { apiGroups: [''], resources: ['serviceaccounts'], verbs: ['get'] },
   ],
   reads,
-  dependencies: (facts) => ({ ...dependencies(facts), ...suspensionReads(facts) }),
+  dependencies: (facts) => ({
+    ...dependencies(neededByPrevious(facts), facts),
+    ...suspensionReads(facts),
+  }),
   jobs: jobsOfRelease,
   claims,
   approvalReason: (facts) =>
@@ -136,7 +140,7 @@ export const rollback: Action<'rollback', RollbackParams> = {
       leftBehind(facts),
       nodeAtRisk(facts),
       unreadConfigMaps(facts),
-      unreadableDependencies(facts),
+      unreadableDependencies(neededByPrevious(facts), facts),
       tooManyInARow(facts),
     ]
       .filter((each) => each !== null)

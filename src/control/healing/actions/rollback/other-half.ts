@@ -3,20 +3,18 @@
  * A rollback restores only the template. If a setting of the same deploy is at fault, it starts the previous image with
  * that setting, and the owner's own rollback then finds the template unchanged and restarts nothing. Pure.
  */
+
 import { isOwnChange } from '../../../../base/domain/change.ts';
+import { checksumOf, DEPLOY_MS, isSameDeploy, type Write } from '../../../../base/domain/deploy.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { configurationOf, usesOf } from '../../../../kubernetes/objects/configuration.ts';
-import { textAt, textsAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { at, textAt, textsAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { managersOf } from '../../../../kubernetes/objects/replica-owner.ts';
+import { ownerStep, undoWhole } from '../../diagnose/changes/owner-command.ts';
 import type { ActionFacts } from '../../execute/action.ts';
-import {
-  checksumOf,
-  DEPLOY_MS,
-  isSameDeploy,
-  type Write,
-  writeOf,
-} from '../../execute/shared/deploy/halves.ts';
-import { ownerStep, undoWhole } from '../../execute/shared/deploy/owner-command.ts';
+import { onlyOfPrevious } from '../../execute/shared/deploy/dependencies.ts';
+import { writeOf } from '../../execute/shared/deploy/facts.ts';
+import { migrationOf } from '../../execute/shared/deploy/migration.ts';
 import { serves } from '../../execute/shared/rollout/progress.ts';
 import type { VerdictFacts } from './facts.ts';
 import { planRollback, type RollbackPlan } from './revisions.ts';
@@ -119,6 +117,26 @@ export const stepOfOwner = (facts: Facts) => {
   return typeof plan === 'string'
     ? undefined
     : ownerStep(plan.holder, releasesOf(plan, facts)[0]?.manager ?? '');
+};
+
+const templatesOf = ({ from, to }: RollbackPlan) => ({ from: from.template, to: to.template });
+
+export const neededByPrevious = (facts: Facts) => {
+  const plan = planRollback(facts);
+  return typeof plan === 'string' ? [] : onlyOfPrevious(templatesOf(plan));
+};
+
+/** Names a migration that rules the rollback out. While only previous pods serve, it exposes the data to nothing new. */
+export const migrationBefore = (facts: ActionFacts & Facts): string | undefined => {
+  const [plan, consent] = [planRollback(facts), at(facts.policyParams, 'afterMigration')];
+  if (typeof plan === 'string' || plan.isAbort || consent === 'Allow') return undefined;
+  const serving = facts.peers.filter(serves);
+  if (serving.length > 0 && serving.every(({ templateHash }) => templateHash === plan.to.hash))
+    return undefined;
+  const { verdict, check } = verdictOn(facts);
+  return check === 'CannotStart' || (verdict === 'Cause' && consent === undefined)
+    ? undefined
+    : migrationOf(templatesOf(plan), plan.from.createdAtMs, facts);
 };
 
 /** Names what the rollback would leave of its deploy, and may be the cause, as a clause about the workload. */

@@ -8,13 +8,14 @@ import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
 import { startingWithData } from '../../../safety/pod-data.ts';
+import { afterMigration } from '../../diagnose/changes/owner-command.ts';
 import type { ActionFacts, Precondition } from '../../execute/action.ts';
 import { dataPreconditions } from '../../execute/shared/data-safety.ts';
+import { missingDependencies } from '../../execute/shared/deploy/dependencies.ts';
 import { criticalDaemonSets } from '../../execute/shared/node-at-risk.ts';
 import { holderBlocked } from './argo.ts';
-import { missingDependencies } from './dependencies.ts';
 import { maskedPatch } from './masked-patch.ts';
-import { otherHalf, stepOfOwner } from './other-half.ts';
+import { migrationBefore, neededByPrevious, otherHalf, stepOfOwner } from './other-half.ts';
 import { couldBeCause } from './relevance.ts';
 import { isReleasedAgain } from './repeated.ts';
 import { planRollback, type RollbackPlan, undoCommand, wasRolledBack } from './revisions.ts';
@@ -68,6 +69,12 @@ export const rollbackParams = z
       .optional()
       .describe(
         'What mode Auto does if a ConfigMap of the workload could not be read since the failure began, so that an edit of it may be the cause. RequireApproval: it asks first. Defaults to Allow.',
+      ),
+    afterMigration: z
+      .enum(['Refuse', 'Allow'])
+      .optional()
+      .describe(
+        'What to do if a Job or an init container may have migrated data with the new image, and new pods have taken over. By default, the rollback is refused unless the verdict on the release is `Cause`.',
       ),
     criticalDaemonSets,
     argoRollouts: z
@@ -207,7 +214,7 @@ const stillStarting = (plan: RollbackPlan, facts: Facts): string | null => {
   const { check, text: why } = verdictOn(facts);
   if (facts.needsApproval === true || check !== 'SlowStart') return null;
   const obstacle =
-    missingDependencies(facts) ??
+    missingDependencies(neededByPrevious(facts), facts) ??
     optedOut(plan) ??
     otherHalf(plan, facts) ??
     notRestored(plan, facts);
@@ -247,7 +254,8 @@ const stepIfHalf = (facts: Facts) => {
   )
     return undefined;
   // The owner may have just rolled back, and a second rollback would bring the bad release again.
-  return !plan.from.isReused && (otherHalf(plan, facts) ?? missingDependencies(facts))
+  return !plan.from.isReused &&
+    (otherHalf(plan, facts) ?? missingDependencies(neededByPrevious(facts), facts))
     ? stepOfOwner(facts)
     : undefined;
 };
@@ -303,6 +311,22 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
     objection: withPlan(whyMistimed),
   },
   ...dataPreconditions(replacedPods),
+  {
+    title: 'Has no migration run with the new image, or does `afterMigration` allow the rollback?',
+    reason: 'NoWayBack',
+    objection: withPlan((_, facts) => {
+      const what = migrationBefore(facts);
+      return what
+        ? `was released with ${what}, which may have migrated its data, so the previous image may not work any more: deploy a fix`
+        : null;
+    }),
+    manualStep: (facts) =>
+      afterMigration(
+        migrationBefore(facts) ?? '',
+        stepOfOwner(facts),
+        facts.workload.ref.namespace,
+      ),
+  },
   // Before the next check, whose refusal leads to a pull request.
   {
     title:
@@ -328,7 +352,7 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
   {
     title: 'Does everything that only the previous template refers to still exist?',
     reason: 'NoWayBack',
-    objection: (facts) => sentence(facts, missingDependencies(facts)),
+    objection: (facts) => sentence(facts, missingDependencies(neededByPrevious(facts), facts)),
     manualStep: stepIfHalf,
   },
   {

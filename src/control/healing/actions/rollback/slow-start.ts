@@ -7,6 +7,7 @@
 import { timeText, type UnixMs } from '../../../../base/domain/clock.ts';
 import { durationMs } from '../../../../base/domain/duration.ts';
 import { isNotReadyYet, type PodFacts } from '../../../../base/domain/healing.ts';
+import { buildOf, JOB_LEAD_MS } from '../../../../base/domain/migration.ts';
 import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/workload-kinds.ts';
 import { type JobFacts, releaseTraits } from '../../../../kubernetes/objects/job-facts.ts';
 import { startupMsOf } from '../../../../kubernetes/objects/pod-trouble.ts';
@@ -22,8 +23,6 @@ const BACKOFF_MS = 330_000;
 const OVERTIME_MS = 180_000;
 /** The least time that a container gets to become Ready. */
 const START_MS = 120_000;
-/** A Job that is this much older than the rollout belongs to it only if it runs the new image. */
-const JOB_LEAD_MS = 900_000;
 
 /** A previous pod that a scale-up or a drain has just created is no capacity that the release has cost. */
 const hasCapacity = (
@@ -56,9 +55,6 @@ const harmlessExits = (facts: Facts) => {
 
 const overlap = (a: readonly string[], b: readonly string[]): boolean =>
   a.some((each) => b.includes(each));
-
-/** A build gives its images one tag and one registry path, as in `shop/web:4f2a` and `shop/migrations:4f2a`. */
-const buildOf = (image: string): string => image.replace(/\/[^/:@]+:([^/@]+)(@.*)?$/, '/:$1');
 
 /** Returns the test for a Job of the same release; `null` if no Job would change the decision. */
 export const jobsOfRelease = (facts: Facts): ((job: JobFacts) => boolean) | null => {

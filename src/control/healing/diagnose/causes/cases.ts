@@ -42,6 +42,8 @@ export interface FaultCase extends Fault {
   readonly causedBy?: Incident | Violation;
   /** Set for the planner: the changes that the Incident marks as suspects, the likeliest first. */
   readonly suspects?: readonly WeighedChange[];
+  /** Set for the planner: all changes that were weighed. */
+  readonly weighed?: readonly WeighedChange[];
   /** Set for the planner, while the last release of the cause is a suspect. */
   readonly releaseVerdict?: CauseVerdict['verdict'] | undefined;
   /** Set for the report, if an outage is the cause that the Incident shows. */

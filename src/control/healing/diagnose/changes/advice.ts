@@ -5,6 +5,7 @@ import { DIAGNOSIS_LIMITS as MAX } from '../../../../api/incident-diagnosis.ts';
 import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
 import { shellQuoted } from '../../../../base/domain/shell-quote.ts';
 import { isUndoneByAbort } from '../../../../base/domain/workload-kinds.ts';
+import type { IncidentReport } from '../../../incidents/status.ts';
 import { objectsOf } from './concluded.ts';
 import type { Conclusion } from './conclusion.ts';
 
@@ -37,7 +38,10 @@ const remedyOf = ({
     const needsRestart = lagMs === undefined || loadedMs !== undefined;
     return [
       `revert the change to ${what}${needsRestart ? `, then restart ${workload.name}` : ''}`,
-      `edit ${target}`,
+      // It is usually created again because it is immutable.
+      operation === 'Recreated'
+        ? `replace --force -n ${object.namespace} -f PREVIOUS_CONFIGMAP`
+        : `edit ${target}`,
     ];
   }
   // A quarantine looks exactly like a fault.
@@ -71,6 +75,25 @@ export const adviceOnCause = (conclusion: Conclusion): string | undefined => {
     `${name}: ${check} in ${objectsOf(conclusion)}, and restart the pods after correcting them`,
     `describe secret/${shellQuoted(secrets.names[0] ?? '')} -n ${namespace}`,
   );
+};
+
+/** The usual advice is about one object. That may be half of a deploy, or the very fix that was refused. */
+export const withWholeAdvice = (report: IncidentReport): IncidentReport => {
+  const { diagnosis, deploy, manualStep, reason, state } = report;
+  const isWhole = deploy && (deploy.objects.length > 1 || deploy.migration !== undefined);
+  const ofRefusal = ['TargetBusy', 'NoWayBack', 'OwnedByGit'].includes(reason ?? '') && manualStep;
+  const step = ofRefusal || (isWhole && deploy.undo);
+  if (!diagnosis || !step || state === 'Resolved') return report;
+  const lead = ofRefusal || diagnosis.doubt === undefined ? '' : 'if the evidence fits, ';
+  const text = `${diagnosis.cause ? `${diagnosis.cause.name}: ` : ''}${lead}${step.purpose}`;
+  const advice = `${text}: ${step.command}`;
+  return {
+    ...report,
+    diagnosis: {
+      ...diagnosis,
+      advice: advice.length <= MAX.text ? advice : text.slice(0, MAX.text),
+    },
+  };
 };
 
 /** Returns the sentence that precedes the advice on another cause. */

@@ -2,7 +2,7 @@
 /** Builds `status.changes`. Pure. */
 
 import { type IncidentChange, CHANGE_LIMITS as MAX } from '../../../../api/incident-changes.ts';
-import { fieldText } from '../../../../base/domain/change.ts';
+import { fieldText, type ObservedChange } from '../../../../base/domain/change.ts';
 import type { Candidate, Fault } from '../../../../base/domain/changes/facts.ts';
 import { BEFORE_MS, isAfterOnset } from '../../../../base/domain/changes/timing.ts';
 import { timeText } from '../../../../base/domain/clock.ts';
@@ -78,6 +78,10 @@ export const isSameChange = (a: IncidentChange, b: IncidentChange): boolean =>
   a.name === b.name &&
   a.operation === b.operation &&
   Math.abs(msOf(a) - msOf(b)) <= SAME_MS;
+
+export const isRowOf = (change: ObservedChange, row: IncidentChange): boolean =>
+  change.object.name === row.name &&
+  isSameChange(rowOf({ change: { ...change, effectiveMs: null }, workload: change.object }), row);
 
 /** Lists each change once: the leading ones, then the newest of the others. */
 export const listed = (

@@ -12,10 +12,11 @@ import { isOfServer } from '../../../../base/domain/changes/call-fit.ts';
 import { AFTER_MS } from '../../../../base/domain/changes/timing.ts';
 import { isRefuted, type WeighedChange } from '../../../../base/domain/changes/verdict.ts';
 import { isShared } from '../../../../base/domain/disturbance.ts';
+import { deployOf } from './deploy.ts';
 import { isSameChange, listed, rowOf } from './rows.ts';
 import type { Weighing } from './weighing.ts';
 
-export type Stored = Pick<IncidentStatus, 'diagnosis' | 'changes' | 'unknownChanges'>;
+export type Stored = Pick<IncidentStatus, 'diagnosis' | 'changes' | 'deploy' | 'unknownChanges'>;
 
 const isLeading = ({ suspect, type }: IncidentChange): boolean =>
   suspect === true || type === 'Secret';
@@ -116,6 +117,15 @@ export const addsSuspect = (now: Weighing, stored: Stored): boolean =>
   (stored.diagnosis === undefined || stored.changes !== undefined) &&
   leadingRows(now, stored).some((row) => row.suspect && !isStoredSuspect(stored, row));
 
+/** A process that has started since knows less of the same deploy. */
+const deployFor = ({ deployed }: Weighing, stored: Stored, suspects: readonly IncidentChange[]) => {
+  const found = deployed && deployOf(deployed, suspects);
+  const isSame = suspects.length > 0 && suspects.every((row) => isStoredSuspect(stored, row));
+  const known = (deploy: Stored['deploy']): number =>
+    (deploy?.objects.length ?? 0) + Number(deploy?.migration !== undefined);
+  return isSame && known(stored.deploy) > known(found) ? stored.deploy : found;
+};
+
 /** Builds the fields of the status. @param diagnosis the one that is written with them */
 export const changeFields = (
   now: Weighing | undefined,
@@ -132,8 +142,14 @@ export const changeFields = (
   const unknown = wasObserved
     ? (stored.unknownChanges ?? []).filter((kind) => !isCurrent || now.unknown.includes(kind))
     : [...now.unknown];
+  const changes = listed(leadingRows(now, stored, diagnosis), others);
   return {
-    changes: listed(leadingRows(now, stored, diagnosis), others),
+    changes,
+    deploy: deployFor(
+      now,
+      stored,
+      changes.filter(({ suspect }) => suspect),
+    ),
     unknownChanges: unknown.length === 0 ? undefined : unknown,
   };
 };

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Answers "what changed before this?" for one fault, from the change log. No I/O. */
+
 import type { Incident, IncidentStatus } from '../../../../api/incident.ts';
 import type { IncidentChange } from '../../../../api/incident-changes.ts';
 import type { Fault } from '../../../../base/domain/changes/facts.ts';
@@ -9,8 +10,10 @@ import {
   verdictsOn,
   type WeighedChange,
 } from '../../../../base/domain/changes/verdict.ts';
+import { deploysIn } from '../../../../base/domain/deploy.ts';
 import { candidatesOf, type LoggedState } from './candidates.ts';
 import { type Conclusion, conclusionOf } from './conclusion.ts';
+import type { Deployed } from './deploy.ts';
 import type { Observed } from './fault.ts';
 import type { Involved } from './involved.ts';
 import { listed, recentRows, secretRows, suspectRowOf, unloggedReleaseRow } from './rows.ts';
@@ -23,6 +26,7 @@ export interface Weighing {
   readonly weighed: readonly WeighedChange[];
   readonly suspects: readonly WeighedChange[];
   readonly conclusion: Conclusion;
+  readonly deployed?: Deployed;
   readonly rows: readonly IncidentChange[];
   /** The kinds of changes that may be missing. */
   readonly unknown: readonly string[];
@@ -35,7 +39,7 @@ export const weighingOf = (
   fault: Fault,
 ): Weighing => {
   const cause = observed.disturbance?.suspects[0];
-  const place = cause?.party.name;
+  const [{ namespace }, place] = [observed, cause?.party.name];
   const weighed = verdictsOn(candidatesOf(state, involved, fault, cause), fault);
   const suspects = suspectsAmong(weighed, fault);
   const template = weighed.findLast(
@@ -67,6 +71,11 @@ export const weighingOf = (
     weighed,
     suspects,
     conclusion: unlogged ? {} : conclusionOf({ observed, fault, weighed, suspects, secrets }),
+    deployed: {
+      namespace,
+      deploys: deploysIn(state.changes.in(namespace, 0)),
+      jobs: state.changes.jobs.in(namespace),
+    },
     rows: listed(leading, recentRows(weighed, fault)),
     unknown: [...new Set(unknown)].sort(),
   };

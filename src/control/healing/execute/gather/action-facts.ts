@@ -172,7 +172,13 @@ export const gatherActionFacts = (request: GatherRequest, read: CommonReads): Fa
       isUnconfirmed:
         disturbance.kind === 'known' && (disturbance.value === null || !isSure(disturbance.value)),
       needsApproval: request.plan.needsApproval === true,
-      history: records.value.filter(({ spec }) => spec.workload.uid === ref.uid).map(summarise),
+      history: records.value
+        .filter(({ spec }) =>
+          [spec, ...((spec.revert && spec.together) ?? [])].some(
+            (each) => each.workload.uid === ref.uid,
+          ),
+        )
+        .map(summarise),
       record: recordOf(request, policy.value, { records: records.value, nowMs }),
     },
   };

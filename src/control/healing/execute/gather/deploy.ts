@@ -2,7 +2,7 @@
 import { beganAtMs } from '../../../../base/domain/evidence.ts';
 import { changesWorkload, type Plan } from '../../../../base/domain/healing.ts';
 import type { ExecutionPorts } from '../executor-ports.ts';
-import type { DeployFacts } from '../shared/deploy/halves.ts';
+import type { DeployFacts } from '../shared/deploy/facts.ts';
 
 export const deployFacts = (
   ports: ExecutionPorts,
@@ -14,10 +14,12 @@ export const deployFacts = (
     ({ kind, operation }) => kind === 'Template' && operation !== 'Created',
   )?.atMs;
   const onsetMs = beganAtMs(diagnosis.evidence);
+  const status = ports.inGit?.(workload.namespace, incident);
   return {
     changes,
-    suspects:
-      ports.inGit?.(workload.namespace, incident)?.changes?.filter(({ suspect }) => suspect) ?? [],
+    jobs: ports.changes.jobs.in(workload.namespace),
+    migration: status?.deploy?.migration,
+    suspects: status?.changes?.filter(({ suspect }) => suspect) ?? [],
     knowsConfigMaps:
       releasedMs !== undefined &&
       !ports.changes

@@ -45,7 +45,7 @@ import { withClaimUsers } from './claim-users.ts';
 import { gatherCorroboration } from './corroboration.ts';
 import { deployFacts } from './deploy.ts';
 import { type ActionPreview, previewAction, resolveAndPreview } from './preview.ts';
-import { withRevertFacts } from './revert.ts';
+import { withOtherWorkloads, withRevertFacts } from './revert.ts';
 import { gatherSurroundings } from './surroundings.ts';
 
 /** The snapshot, and the records in full. */
@@ -127,7 +127,7 @@ const gatherSelected = async (
 
 /** A bad release or a deadlock takes down its own pods and those of its callers. That is no storm to wait out. */
 const isFixedByPlan = (
-  { step, target, diagnosis }: Plan,
+  { step, target, diagnosis, together = [] }: Plan,
   disturbance: GatheredFacts['disturbance'],
   { ref }: WorkloadFacts,
 ): boolean => {
@@ -137,7 +137,8 @@ const isFixedByPlan = (
   if (!changesWorkload(step.action) || disturbance.kind === 'unknown') return false;
   const victims = disturbance.value?.victims ?? [];
   return (
-    ref.uid === target.workload.uid || victims.some(({ party }) => party.workload?.uid === ref.uid)
+    [{ target }, ...together].some((each) => each.target.workload.uid === ref.uid) ||
+    victims.some(({ party }) => party.workload?.uid === ref.uid)
   );
 };
 
@@ -359,7 +360,7 @@ const gatherOne = async (
       }),
     ),
   );
-  const input = await withClaimUsers(ports, action, own);
+  const input = withOtherWorkloads(await withClaimUsers(ports, action, own), together);
   // An existing record fixes the variant, so it is not chosen again.
   const choose = request.params === undefined ? resolveAndPreview : previewAction;
   const preview = choose(action, input);
@@ -399,11 +400,13 @@ export const gather = async (
 ): Promise<GatheredPlan> => {
   const { plan, recordName, action } = request;
   const { together: others = [], ...first } = plan;
+  // The workloads of a revert need the same objects.
+  const reading = action?.withValues && others.length > 0 ? sharingReads(ports) : ports;
   const together = await Promise.all(
     others.map((other) => {
       const own = { ...other, together: [first, ...others.filter((each) => each !== other)] };
-      return gatherOne({ plan: own, recordName, action }, [], ports, options);
+      return gatherOne({ plan: own, recordName, action }, [], reading, options);
     }),
   );
-  return gatherOne(request, together, ports, options);
+  return gatherOne(request, together, reading, options);
 };

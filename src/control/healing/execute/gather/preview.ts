@@ -2,6 +2,7 @@
 /** Computes what an action would do for a plan, without I/O. */
 
 import type { Fact } from '../../../../base/domain/fact.ts';
+import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { mapFact } from '../../../gather/reads.ts';
 import type { GatheredFacts, Objection } from '../../../safety/gathered-facts.ts';
 import type { Action, ActionFacts, ActionVariant } from '../action.ts';
@@ -14,6 +15,8 @@ export interface ActionPreview extends Pick<GatheredFacts, 'predicted' | 'object
 }
 
 const objectionOf = ({ preconditions }: Action, facts: ActionFacts): Objection | null => {
+  // They are checked once, with the facts of all workloads of a revert.
+  if (facts.revert?.workloads?.includes(keyOf(facts.workload.ref), 1)) return null;
   for (const { reason, objection, manualStep } of preconditions) {
     const message = objection(facts);
     if (message === null) continue;

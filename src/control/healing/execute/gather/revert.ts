@@ -1,27 +1,73 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads what a revert needs besides the common facts: its values, its objects as they are now, and its Incident. */
-import { type Fact, unknown } from '../../../../base/domain/fact.ts';
-import type { RevertProposal } from '../../../../base/domain/revert.ts';
+
+import { type Fact, known, unknown } from '../../../../base/domain/fact.ts';
+import type { ChangedObject, RevertProposal } from '../../../../base/domain/revert.ts';
 import { snapshotOf } from '../../../../kubernetes/objects/changes/snapshot.ts';
-import { type ReadPorts, readObject } from '../../../gather/reads.ts';
-import { placeOf } from '../../actions/revert/adapters.ts';
-import { editOf, type Reversal } from '../../actions/revert/edits.ts';
+import { SCALERS } from '../../../../kubernetes/objects/replica-owner.ts';
+import { bothFacts, mapFact, type ReadPorts, readList, readObject } from '../../../gather/reads.ts';
+import type { GatheredFacts } from '../../../safety/gathered-facts.ts';
+import { autoscalerOf, placeOf } from '../../actions/revert/adapters.ts';
+import { type Edit, editOf, isDeleted, type Reversal } from '../../actions/revert/edits.ts';
 import { INCIDENTS, problemsIn } from '../../actions/revert/outcome.ts';
 import { type StoreOptions, ValueStore } from '../../actions/revert/value-store.ts';
 import type { ActionFacts } from '../action.ts';
 import type { GatherRequest } from './action-facts.ts';
 
-/** Returns `undefined` if an object has an edit that the change log has not seen, and that may be a fix. */
-const reversalOf = (
+/** An edit that the change log has not seen may be a fix. */
+const isAsLogged = ({ object, snapshot, mayBePruned }: ChangedObject, live: unknown): boolean =>
+  mayBePruned || snapshot === (live ? snapshotOf(placeOf(object).resource, live) : undefined);
+
+/** Leaves out what is already as it was, and the replicas of an autoscaler. */
+const editsFor = (
+  changed: ChangedObject,
+  live: unknown,
+  autoscalers: readonly unknown[],
+): readonly Edit[] => {
+  if (changed.mayBePruned && live !== null) return [];
+  const isAutoscaled = changed.replicas !== undefined && autoscalerOf(changed.object, autoscalers);
+  const edit = editOf(
+    { ...changed, kinds: changed.kinds.filter((kind) => kind !== 'Replicas' || !isAutoscaled) },
+    live,
+  );
+  return isDeleted(edit) || edit.fields.length > 0 ? [edit] : [];
+};
+
+const reversalOf = async (
+  ports: ReadPorts,
   { objects, ...texts }: RevertProposal,
   live: readonly unknown[],
-): Reversal | undefined =>
-  objects.every(
-    ({ object, snapshot }, at) =>
-      snapshot === (live[at] ? snapshotOf(placeOf(object).resource, live[at]) : undefined),
-  )
-    ? { ...texts, edits: objects.map((each, at) => editOf(each, live[at])) }
-    : undefined;
+): Promise<Fact<Reversal>> => {
+  if (!objects.every((each, at) => isAsLogged(each, live[at])))
+    return unknown('the changed objects: they have just changed again');
+  const scaled = objects.find(({ replicas }) => replicas !== undefined);
+  const autoscalers = scaled
+    ? await readList(ports, { ...SCALERS[0].place, namespace: scaled.object.namespace })
+    : known([], 0, 'the plan');
+  return mapFact(autoscalers, (all) => ({
+    ...texts,
+    edits: objects.flatMap((each, at) => editsFor(each, live[at], all)),
+  }));
+};
+
+/** Adds the facts of its further workloads. One that is gone is left out, which ends the request. */
+export const withOtherWorkloads = (
+  input: Fact<ActionFacts>,
+  others: readonly {
+    readonly input: Fact<ActionFacts>;
+    readonly facts: Pick<GatheredFacts, 'workload'>;
+  }[],
+): Fact<ActionFacts> =>
+  (input.kind === 'known' && input.value.revert ? others : [])
+    .filter(({ facts: { workload } }) => workload.kind === 'unknown' || workload.value !== null)
+    .reduce(
+      (all, other) =>
+        bothFacts(all, other.input, (own, next) => ({
+          ...own,
+          others: [...(own.others ?? []), next],
+        })),
+      input,
+    );
 
 export const withRevertFacts = async (
   ports: ReadPorts,
@@ -45,9 +91,15 @@ export const withRevertFacts = async (
     if (read.kind === 'unknown') return read;
     values.push(read.value);
   }
-  const [incident, ...live] = values;
-  const reversal = stored ?? (plan.revert && reversalOf(plan.revert, live));
-  if (reversal === undefined) return unknown('the changed objects: they have just changed again');
+  const [incident, ...read] = values;
+  const found = stored
+    ? known(stored, 0, 'the Secret')
+    : await reversalOf(ports, plan.revert as RevertProposal, read);
+  if (found.kind === 'unknown') return found;
+  const reversal = found.value;
+  const live = reversal.edits.map(
+    (edit) => read[objects.findIndex(({ object }) => object === edit.object)],
+  );
   const [digest, { key }] = [store.value.digest(reversal), store.value];
   const revert = { ...reversal, live, digest, key, problems: problemsIn(incident) };
   return { ...input, value: { ...input.value, revert } };

@@ -3,6 +3,7 @@
  * Performs the protocol's requests and feeds the replies back. It has no state that must survive a crash: that is
  * all in the record.
  */
+
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { Analysis, AnalysisAnswer, AnalysisQuery } from '../../../../base/domain/analysis.ts';
 import type { Clock, MonoMs } from '../../../../base/domain/clock.ts';
@@ -13,8 +14,9 @@ import type {
   Leadership,
 } from '../../../../base/domain/cluster.ts';
 import type { Fact } from '../../../../base/domain/fact.ts';
-import { phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
+import { otherPartsOf, phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
 import type { ApprovalDecision } from '../../../change/approval/decision.ts';
+import { bothFacts } from '../../../gather/reads.ts';
 import type { SeenWorkload } from '../../../gather/workloads.ts';
 import { observeWorkload, readWorkload } from '../../../gather/workloads.ts';
 import type { Action } from '../action.ts';
@@ -25,6 +27,7 @@ import type {
   GuardDecision,
 } from '../executor-ports.ts';
 import { begin, step } from './protocol.ts';
+import { dueIntent } from './record.ts';
 import type {
   ClockReading,
   ProtocolReply,
@@ -64,6 +67,12 @@ interface CachedObservation {
   isStale: boolean;
   seen?: Fact<SeenWorkload>;
 }
+
+/** Between the writes to its workloads, a revert waits for none of them. */
+const furtherWorkloadsOf = (record: HealingAction): readonly HealingAction[] =>
+  record.spec.revert && !dueIntent(record)?.intent.path.startsWith('/apis/')
+    ? otherPartsOf(record)
+    : [];
 
 const workloadOf = ({ spec, metadata }: HealingAction) => ({
   ...spec.workload,
@@ -106,6 +115,14 @@ class ChangeListener {
       observation.isStale = true;
     });
     observation.seen = await observeWorkload(this.#ports, workloadOf(record));
+    for (const part of furtherWorkloadsOf(record)) {
+      const other = await observeWorkload(this.#ports, workloadOf(part));
+      observation.isStale = true;
+      observation.seen = bothFacts(observation.seen, other, (own, next) => ({
+        ...own,
+        others: [...(own.others ?? []), next],
+      }));
+    }
     return { kind: 'observation', seen: observation.seen };
   }
 

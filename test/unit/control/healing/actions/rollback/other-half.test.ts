@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
 import { preconditions } from '../../../../../../src/control/healing/actions/rollback/preconditions.ts';
-import { ownerStep } from '../../../../../../src/control/healing/execute/shared/deploy/owner-command.ts';
+import { ownerStep } from '../../../../../../src/control/healing/diagnose/changes/owner-command.ts';
 import { released } from './released.ts';
 
 const atMs = released().nowMs - 120_000;

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Whether the objects that only the previous template refers to still exist. Deployers prune them with the release. */
 
-import { at } from '../../../../kubernetes/objects/raw-json.ts';
+import { at } from '../../../../../kubernetes/objects/raw-json.ts';
 import {
   type Reference,
   referenceKey,
   referencesOf,
-} from '../../../../kubernetes/objects/template-references.ts';
-import type { Place } from '../../../gather/reads.ts';
-import type { ActionFacts } from '../../execute/action.ts';
-import { planRollback } from './revisions.ts';
+} from '../../../../../kubernetes/objects/template-references.ts';
+import type { Place } from '../../../../gather/reads.ts';
+import type { ActionFacts } from '../../action.ts';
+import type { Templates } from './facts.ts';
 
 /** The kinds that the operator may be permitted to read. Secrets are not among them, whatever RBAC says. */
 const RESOURCES: Readonly<Record<string, string>> = {
@@ -21,21 +21,22 @@ const RESOURCES: Readonly<Record<string, string>> = {
 const MAX_READS = 32;
 const MAX_NAMED = 5;
 
-/** A rollback does not make things worse for objects that the current template needs too. */
-const onlyOfPrevious = (facts: ActionFacts): readonly Reference[] => {
-  const plan = planRollback(facts);
-  if (typeof plan === 'string') return [];
-  const present = new Set(referencesOf(plan.from.template).map(referenceKey));
-  return referencesOf(plan.to.template).filter((each) => !present.has(referenceKey(each)));
+/** Going back does not make things worse for objects that the current template needs too. */
+export const onlyOfPrevious = ({ from, to }: Templates): readonly Reference[] => {
+  const present = new Set(referencesOf(from).map(referenceKey));
+  return referencesOf(to).filter((each) => !present.has(referenceKey(each)));
 };
 
 const objectKey = ({ kind, name }: Reference): string => referenceKey({ kind, name });
 
 /** Returns where to read the objects that only the previous template refers to. */
-export const dependencies = (facts: ActionFacts): Readonly<Record<string, Place>> => {
+export const dependencies = (
+  needed: readonly Reference[],
+  facts: ActionFacts,
+): Readonly<Record<string, Place>> => {
   const { namespace } = facts.workload.ref;
   const places = new Map(
-    onlyOfPrevious(facts).flatMap((each) => {
+    needed.flatMap((each) => {
       const resource = RESOURCES[each.kind];
       if (resource === undefined) return [];
       return [
@@ -61,8 +62,12 @@ const stateOf = (
 };
 
 /** Lists the references in a state; keys are omitted if their object is listed itself. */
-const namesOf = (state: 'missing' | 'unreadable', facts: ActionFacts): string => {
-  const found = onlyOfPrevious(facts).filter((each) => stateOf(each, facts) === state);
+const namesOf = (
+  state: 'missing' | 'unreadable',
+  needed: readonly Reference[],
+  facts: ActionFacts,
+): string => {
+  const found = needed.filter((each) => stateOf(each, facts) === state);
   const whole = new Set(found.map(referenceKey));
   const names = found
     .filter((each) => each.key === undefined || !whole.has(objectKey(each)))
@@ -72,16 +77,22 @@ const namesOf = (state: 'missing' | 'unreadable', facts: ActionFacts): string =>
 };
 
 /** Describes the missing objects, as a clause about the workload; `null` if none is known to be missing. */
-export const missingDependencies = (facts: ActionFacts): string | null => {
-  const names = namesOf('missing', facts);
+export const missingDependencies = (
+  needed: readonly Reference[],
+  facts: ActionFacts,
+): string | null => {
+  const names = namesOf('missing', needed, facts);
   return names === ''
     ? null
     : `cannot start pods of its previous template, because this no longer exists: ${names}. Deploy the previous release as a whole, or restore what is missing`;
 };
 
 /** Says what a user has to check because the operator cannot; `null`: nothing. */
-export const unreadableDependencies = (facts: ActionFacts): string | null => {
-  const names = namesOf('unreadable', facts);
+export const unreadableDependencies = (
+  needed: readonly Reference[],
+  facts: ActionFacts,
+): string | null => {
+  const names = namesOf('unreadable', needed, facts);
   return names === ''
     ? null
     : `the previous template needs ${names}, which the operator cannot read: check that it still exists`;

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+/** A deploy: what one Helm release, Kustomization, Application or `kubectl apply` changed together in a namespace. Pure. */
+import { isOwnChange, type ObservedChange, type Origin } from './change.ts';
+import type { UnixMs } from './clock.ts';
+
+/** One `helm upgrade` or `kubectl apply` writes its objects within this time, or with hooks and waves within that. */
+export const DEPLOY_MS = { usual: 10_000, slow: 60_000 } as const;
+
+export type Deployer = Pick<ObservedChange, 'manager' | 'origin'>;
+export type Write = Deployer & Pick<ObservedChange, 'atMs'>;
+
+/** One deploy, or several in a row. */
+export interface DeploySpan extends Deployer {
+  readonly fromMs: UnixMs;
+  readonly toMs: UnixMs;
+}
+
+export interface Deploy extends DeploySpan {
+  readonly changes: readonly ObservedChange[];
+}
+
+/** An unknown manager links nothing, and the HPA and these commands of kubectl change one object at a time. */
+export const isDeployTool = (manager: string): boolean =>
+  !/^(kubectl-(edit|patch|set|rollout)|kube-controller-manager)?$/.test(manager);
+
+const idOf = ({ kind, namespace, name }: Origin): string => `${kind} ${namespace}/${name}`;
+
+const mayShareOrigin = ({ origin: a }: Deployer, { origin: b }: Deployer): boolean =>
+  a === undefined || b === undefined || idOf(a) === idOf(b);
+
+export const isSameDeployer = (a: Deployer, b: Deployer): boolean =>
+  a.manager === b.manager && isDeployTool(a.manager) && mayShareOrigin(a, b);
+
+export const isSameDeploy = (a: Write, b: Write, withinMs: number = DEPLOY_MS.slow): boolean =>
+  isSameDeployer(a, b) && Math.abs(a.atMs - b.atMs) <= withinMs;
+
+/** A poll finds the deletion of a ConfigMap late. */
+export const isDuring = (
+  { atMs, earliestMs = atMs }: ObservedChange,
+  { fromMs, toMs }: DeploySpan,
+): boolean => atMs >= fromMs - DEPLOY_MS.usual && earliestMs <= toMs + DEPLOY_MS.usual;
+
+export const isOfSamePart = (a: ObservedChange, b: ObservedChange): boolean =>
+  a.kind === b.kind && a.object.kind === b.object.kind && a.object.name === b.object.name;
+
+/** Only a named release is known to be the same after a pause. A deploy writes each object once. */
+const continues = (deploy: Deploy, change: ObservedChange): boolean =>
+  change.atMs - deploy.toMs <= DEPLOY_MS[deploy.origin && change.origin ? 'slow' : 'usual'] &&
+  !deploy.changes.some((each) => isOfSamePart(each, change));
+
+/** Groups the changes of a namespace, the oldest deploy first. An edit by hand is in none. */
+export const deploysIn = (changes: readonly ObservedChange[]): readonly Deploy[] => {
+  const deploys: Deploy[] = [];
+  const add = (index: number, change: ObservedChange, fields: Partial<Deploy> = {}): void => {
+    const deploy = deploys[index];
+    if (deploy) deploys[index] = { ...deploy, ...fields, changes: [...deploy.changes, change] };
+  };
+  const sorted = changes.toSorted((a, b) => a.atMs - b.atMs);
+  for (const change of sorted.filter((each) => isDeployTool(each.manager) && !isOwnChange(each))) {
+    const { manager, origin, atMs } = change;
+    const index = deploys.findLastIndex((each) => isSameDeployer(each, change));
+    const last = deploys[index];
+    if (last && continues(last, change))
+      add(index, change, { origin: last.origin ?? origin, toMs: atMs });
+    else deploys.push({ manager, origin, fromMs: atMs, toMs: atMs, changes: [change] });
+  }
+  // Kubernetes does not record who deletes an object or a field.
+  for (const change of sorted.filter(({ manager, kind }) => manager === '' && kind !== 'Flag'))
+    add(
+      deploys.findLastIndex((each) => isDuring(change, each) && mayShareOrigin(each, change)),
+      change,
+    );
+  return deploys;
+};
+
+/** For example: `Helm release shop (chart shop-1.4.0)`. */
+export const deployName = ({
+  manager,
+  origin,
+}: {
+  readonly manager: string;
+  readonly origin?:
+    | (Record<'kind' | 'name', string> & { readonly chart?: string | undefined })
+    | undefined;
+}): string => {
+  if (origin === undefined)
+    return /^kubectl(-client-side-apply)?$/.test(manager) ? 'kubectl apply' : manager;
+  const { kind, name, chart } = origin;
+  return `${kind === 'Helm' ? 'Helm release' : kind} ${name}${chart ? ` (chart ${chart})` : ''}`;
+};
+
+/** Says what an annotation of a pod template is the checksum of, as far as its name shows. */
+export const checksumOf = (annotation: string): 'ConfigMap' | 'Secret' | undefined => {
+  if (!/checksum|(conf|secret).*hash|hash.*(conf|secret)/i.test(annotation)) return undefined;
+  return /secret|credential/i.test(annotation) ? 'Secret' : 'ConfigMap';
+};

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What a workload depended on when it was healthy. Traces miss the calls of many clients, but their settings name the host. Pure. */
+import type { ObjectName } from '../../../../base/domain/change.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { configMapsOf, configurationOf } from '../../../../kubernetes/objects/configuration.ts';
+import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
+import type { ChangeContext } from '../../plan/remedy.ts';
+
+export interface Needs {
+  readonly configMaps: readonly string[];
+  /** Each word of its settings that could be the name of a Service. */
+  readonly hosts: ReadonlySet<string>;
+}
+
+const settingsOf = (container: unknown): readonly unknown[] => [
+  ...listAt(container, 'command'),
+  ...listAt(container, 'args'),
+  ...listAt(container, 'env').map((each) => textAt(each, 'value')),
+];
+
+export const needsOf = (
+  versions: ChangeContext['versions'],
+  workload: ObjectName,
+  beforeMs: UnixMs,
+): Needs => {
+  const manifestOf = (object: ObjectName): unknown =>
+    JSON.parse(versions.before(object, beforeMs)?.manifest ?? '{}');
+  const template = at(manifestOf(workload), 'spec', 'template');
+  const configMaps = configMapsOf([configurationOf(template)]);
+  const settings = [
+    ...listAt(template, 'spec', 'containers').flatMap(settingsOf),
+    ...configMaps.flatMap((name) =>
+      Object.values(textsAt(manifestOf({ ...workload, kind: 'ConfigMap', name }), 'data')),
+    ),
+  ];
+  return { configMaps, hosts: new Set(settings.join(' ').split(/[^\w-]+/)) };
+};

@@ -1,0 +1,242 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Finds what has to go back with a suspect change, so that the result is a state that has run: its deploy, the deploys
+ * before and after it that were never healthy, and the workloads that take part. An edit by hand is a deploy of one
+ * change. No I/O.
+ */
+import {
+  isEdit,
+  isOwnChange,
+  isRestartOnly,
+  type ObservedChange,
+} from '../../../../base/domain/change.ts';
+import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
+import {
+  type Deploy,
+  deploysIn,
+  isDuring,
+  isOfSamePart,
+  isSameDeployer,
+} from '../../../../base/domain/deploy.ts';
+import { subjectKey } from '../../../../base/domain/evidence.ts';
+import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
+import { selectorMatches } from '../../../../base/domain/label-selector.ts';
+import { oncePer } from '../../../../base/domain/once-per.ts';
+import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
+import { configMapsOf } from '../../../../kubernetes/objects/configuration.ts';
+import type { ChangeContext } from '../../plan/remedy.ts';
+import { needsOf } from './addresses.ts';
+
+/** A deploy that is older than this has been lived with, even if it never counted as healthy. */
+export const IN_A_ROW_MS = 3_600_000;
+
+/** A restart, an ordinary scaling or a new object can stay when what came with it is undone. A new NetworkPolicy suggests a quarantine. */
+export const matters = (change: ObservedChange): boolean =>
+  (isEdit(change) || change.kind === 'NetworkPolicy') &&
+  !isOwnChange(change) &&
+  !isRestartOnly(change) &&
+  !['Flag', 'Node'].includes(change.kind) &&
+  (change.kind !== 'Replicas' || change.fields[0]?.to === '0');
+
+export const isSame = (a: ObservedChange, b: ObservedChange): boolean =>
+  a.atMs === b.atMs && isOfSamePart(a, b);
+
+export const isOf = ({ object }: Pick<ObservedChange, 'object'>, { ref }: WorkloadFacts): boolean =>
+  keyOf(object) === keyOf(ref);
+
+export const hasNewImage = ({ fields }: ObservedChange): boolean =>
+  fields.some(({ path }) => path.endsWith('].image'));
+
+export const harmsRequests = ({ symptoms }: ChangeContext): boolean =>
+  symptoms.some(({ detector, classification }) =>
+    detector === 'RolloutRegression'
+      ? ['errors', 'slow'].includes(classification)
+      : ['ErrorRate', 'Latency'].includes(detector),
+  );
+
+export class Scope {
+  readonly context: ChangeContext;
+  readonly suspect: WeighedChange;
+  readonly suspects: readonly WeighedChange[];
+  /** The workload that the suspect reaches. */
+  readonly first: WorkloadFacts;
+  /** All changes of the namespace. */
+  readonly log: readonly ObservedChange[];
+  /** The first deploy with a suspect. */
+  readonly suspected: Deploy;
+  /** Those that are undone, the oldest first. */
+  deploys: readonly Deploy[];
+  /** Those that go back, restarts and scalings among them, the oldest first. */
+  changes: readonly ObservedChange[] = [];
+  readonly workloads = new Set<WorkloadFacts>();
+  /** For these, what another tool changed at the same moment goes back too: a pipeline may run `apply`, then `set image`. */
+  readonly #sharing = new Set<WorkloadFacts>();
+  readonly #series: readonly Deploy[];
+  readonly reaching = oncePer(({ ref }: WorkloadFacts) => this.context.state.changes.of(ref, 0));
+  readonly reads = oncePer((workload: WorkloadFacts) => configMapsOf(this.podsOf(workload)));
+  readonly needs = oncePer(({ ref }: WorkloadFacts) =>
+    needsOf(this.context.versions, ref, this.suspected.fromMs),
+  );
+
+  constructor(
+    context: ChangeContext,
+    suspect: WeighedChange,
+    suspects: readonly WeighedChange[],
+    first: WorkloadFacts,
+  ) {
+    this.context = context;
+    this.suspect = suspect;
+    this.suspects = suspects;
+    this.first = first;
+    this.log = context.state.changes.in(first.ref.namespace, 0).toSorted((a, b) => a.atMs - b.atMs);
+    const all = deploysIn(this.log);
+    const { manager, atMs, earliestMs = atMs } = suspect.change;
+    const changes = this.log.filter((each) => isSame(each, suspect.change));
+    const own = all.find((each) => each.changes.some((one) => changes.includes(one))) ?? {
+      manager,
+      fromMs: earliestMs,
+      toMs: atMs,
+      changes,
+    };
+    this.#series = all.includes(own) ? all.filter((each) => isSameDeployer(each, own)) : [own];
+    this.deploys = this.#series.filter((each) => each.changes.some((one) => this.isSuspect(one)));
+    this.suspected = this.deploys[0] ?? own;
+    this.#sharing.add(first);
+    this.workloads.add(first);
+    for (const each of this.#all()) if (this.isAtFault(each)) this.workloads.add(each);
+    while (this.#grow());
+  }
+
+  podsOf({ ref }: WorkloadFacts) {
+    return this.context.state.podsOf(ref.uid);
+  }
+
+  isSuspect(change: ObservedChange): boolean {
+    return this.suspects.some((each) => isSame(each.change, change));
+  }
+
+  isDeployed(change: ObservedChange): boolean {
+    return this.deploys.some(({ changes }) => changes.includes(change));
+  }
+
+  /** It has a symptom, a suspect change reaches it, or the diagnosis names it. */
+  isAtFault({ ref }: WorkloadFacts): boolean {
+    const { symptoms, weighed } = this.context;
+    return (
+      symptoms.some((each) => subjectKey(each) === ref.uid) ||
+      [...this.suspects, ...weighed.filter(({ role }) => role === 'cause')].some(
+        ({ workload }) => keyOf(workload) === keyOf(ref),
+      )
+    );
+  }
+
+  uses(workload: WorkloadFacts, change: ObservedChange): boolean {
+    if (this.reaching(workload).some((each) => isSame(each, change))) return true;
+    const { name } = change.object;
+    if (change.kind === 'Service')
+      return this.isDeployed(change) && this.needs(workload).hosts.has(name);
+    return (
+      change.kind === 'ConfigMap' &&
+      !this.reads(workload).includes(name) &&
+      this.needs(workload).configMaps.includes(name)
+    );
+  }
+
+  /** Its object has not been healthy since, and Homeostat has not undone it. */
+  isUnproven(change: ObservedChange): boolean {
+    const healthy = this.context.versions.before(change.object, this.suspected.fromMs);
+    return (
+      matters(change) &&
+      healthy !== undefined &&
+      change.atMs > (healthy.againMs ?? healthy.sinceMs) + 1_000 &&
+      !this.log.some(
+        (each) => isOwnChange(each) && isOfSamePart(each, change) && each.atMs > change.atMs,
+      )
+    );
+  }
+
+  #all(): readonly WorkloadFacts[] {
+    const { state } = this.context;
+    return state
+      .workloads(this.first.ref.namespace)
+      .filter(({ ref }) => ref.uid !== this.first.ref.uid);
+  }
+
+  /** Returns whether there is more to add. */
+  #grow(): boolean {
+    const size = (): number => this.deploys.length + this.workloads.size + this.#sharing.size;
+    const before = size();
+    const near = this.log.filter(
+      (each) => !isOwnChange(each) && (this.isDeployed(each) || isDuring(each, this.suspected)),
+    );
+    this.changes = near.filter((change) =>
+      [...(this.isDeployed(change) ? this.workloads : this.#sharing)].some((each) =>
+        this.uses(each, change),
+      ),
+    );
+    const shared = this.changes.filter(
+      (each) => matters(each) && ['ConfigMap', 'Service'].includes(each.kind),
+    );
+    for (const workload of this.#all()) {
+      const isChanged = near.some(
+        (each) =>
+          isOf(each, workload) ||
+          (each.kind === 'ConfigMap' && this.reads(workload).includes(each.object.name)),
+      );
+      if (!isChanged) continue;
+      if (shared.some((each) => this.uses(workload, each))) this.#sharing.add(workload);
+      if (this.#sharing.has(workload) || this.#mayBeCause(workload)) this.workloads.add(workload);
+    }
+    this.deploys = this.#series.filter(
+      (each) => this.deploys.includes(each) || this.#isInRow(each),
+    );
+    return size() > before;
+  }
+
+  /** A callee that was deployed at the same moment may answer differently, and show no fault itself. */
+  #mayBeCause(workload: WorkloadFacts): boolean {
+    const { state, weighed } = this.context;
+    if (!harmsRequests(this.context) || this.suspect.change.kind === 'Service') return false;
+    const [pod] = this.podsOf(workload);
+    // A database is not downgraded on a guess.
+    if (
+      pod?.facts.writableVolume &&
+      this.log.some((each) => isOf(each, workload) && hasNewImage(each) && this.isDeployed(each))
+    )
+      return false;
+    const { hosts } = this.needs(this.first);
+    return (
+      weighed.some((each) => each.role === 'callee' && each.workload.uid === workload.ref.uid) ||
+      state
+        .services()
+        .some(
+          ({ namespace, name, selector }) =>
+            namespace === workload.ref.namespace &&
+            hosts.has(name) &&
+            selectorMatches({ matchLabels: selector }, pod?.facts.labels ?? workload.podLabels),
+        )
+    );
+  }
+
+  #isInRow({ fromMs, changes }: Deploy): boolean {
+    const members = [...this.workloads];
+    if (fromMs >= this.suspected.fromMs)
+      return changes.some(
+        (change) =>
+          matters(change) &&
+          members.some((each) => this.isAtFault(each) && this.uses(each, change)),
+      );
+    // An earlier edit of a ConfigMap that goes back anyway is weighed key by key.
+    const isCovered = (change: ObservedChange): boolean =>
+      change.kind === 'ConfigMap' && this.changes.some((each) => isOfSamePart(each, change));
+    return (
+      fromMs >= this.suspected.fromMs - IN_A_ROW_MS &&
+      changes.some(
+        (change) =>
+          !isCovered(change) &&
+          this.isUnproven(change) &&
+          members.some((each) => this.uses(each, change)),
+      )
+    );
+  }
+}

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Whether the previous state can still run, and what its owner does if it cannot. Pure. */
+import type { ManualStep } from '../../../../api/replication.ts';
+import { isUndoneByAbort } from '../../../../base/domain/workload-kinds.ts';
+import { at } from '../../../../kubernetes/objects/raw-json.ts';
+import { workloadText } from '../../../safety/object-names.ts';
+import { afterMigration, undoStep, undoWhole } from '../../diagnose/changes/owner-command.ts';
+import type { Precondition } from '../../execute/action.ts';
+import { missingDependencies } from '../../execute/shared/deploy/dependencies.ts';
+import { migrationOf } from '../../execute/shared/deploy/migration.ts';
+import type { RevertParams } from './params.ts';
+import { editsOf, type Facts, liveOf, neededByPrevious, templatesOf, workloadsOf } from './pods.ts';
+
+type Check = Precondition<RevertParams>;
+
+export const stepOfOwner = ({ revert, workload }: Facts): ManualStep | undefined =>
+  revert?.deploy && undoStep(revert.deploy, workload.ref.namespace, revert.deploy.count > 1);
+
+/** Makes a check of one workload cover all of them. */
+export const ofEachWorkload = ({ objection, manualStep, ...check }: Check): Check => ({
+  ...check,
+  objection: (facts) => workloadsOf(facts).flatMap((each) => objection(each) ?? [])[0] ?? null,
+  manualStep: (facts) => manualStep?.(workloadsOf(facts).find(objection) ?? facts),
+});
+
+const migration = (facts: Facts): string | undefined => {
+  const { revert, deploy } = facts;
+  if (revert?.refusal) return deploy?.migration && `Job ${deploy.migration}`;
+  return migrationOf(
+    templatesOf(facts),
+    Math.min(...editsOf(facts).map(({ atMs }) => atMs)),
+    facts,
+  );
+};
+
+const immutable = (facts: Facts) =>
+  editsOf(facts).find((each) => at(liveOf(facts, each), 'immutable') === true)?.object;
+
+/** Every deploy tool fails on it as well, until it is deleted. */
+const replacing = (facts: Facts): ManualStep => {
+  const { namespace, name } = immutable(facts) ?? facts.workload.ref;
+  const [own, place] = [stepOfOwner(facts), `-n ${namespace}`];
+  const restarts = workloadsOf(facts).map(({ workload: { ref } }) =>
+    isUndoneByAbort(ref.kind)
+      ? `kubectl argo rollouts restart ${ref.name} ${place}`
+      : `kubectl rollout restart ${ref.kind.toLowerCase()}/${ref.name} ${place}`,
+  );
+  const deploy =
+    facts.revert?.deploy?.origin && own
+      ? `kubectl delete configmap/${name} ${place} && ${own.command}`
+      : `kubectl replace --force ${place} -f PREVIOUS_CONFIGMAP`;
+  return {
+    purpose: `replace ConfigMap ${name} with its previous version, and restart the pods that read it`,
+    command: [deploy, ...restarts.slice(0, MAX_RESTARTS)].join(' && '),
+    loses: own?.loses ?? 'the changed values',
+  };
+};
+
+/** So many commands fit into a manual step. */
+const MAX_RESTARTS = 4;
+
+export const wayBack: readonly Check[] = [
+  ofEachWorkload({
+    title: 'Has no migration run with an image that would be replaced?',
+    reason: 'NoWayBack',
+    objection: (facts) => {
+      const what = migration(facts);
+      return what
+        ? `${facts.revert?.summary}, but ${what} may have migrated the data, so the previous version may not work any more: deploy a fix`
+        : null;
+    },
+    manualStep: (facts) =>
+      afterMigration(migration(facts) ?? '', stepOfOwner(facts), facts.workload.ref.namespace),
+  }),
+  {
+    title: 'Is all of the previous state known, and within what a revert may write?',
+    reason: 'NoWayBack',
+    objection: (facts) => {
+      const { refusal, summary, deploy } = facts.revert ?? {};
+      if (refusal === undefined) return null;
+      return `${summary}, but ${refusal}. To go back, ${deploy ? undoWhole(stepOfOwner(facts)) : 'undo the change from your own manifests'}`;
+    },
+    manualStep: stepOfOwner,
+  },
+  ofEachWorkload({
+    title:
+      'Does everything that only a previous template refers to still exist, or is it restored?',
+    reason: 'NoWayBack',
+    objection: (facts) => {
+      const clause = missingDependencies(neededByPrevious(facts), facts);
+      return clause && `${workloadText(facts.workload.ref)} ${clause}`;
+    },
+    manualStep: stepOfOwner,
+  }),
+  {
+    title: 'Is no ConfigMap immutable?',
+    reason: 'NoWayBack',
+    objection: (facts) => {
+      const object = immutable(facts);
+      return object
+        ? `ConfigMap ${object.namespace}/${object.name} is immutable, and Homeostat deletes no ConfigMap: \`${replacing(facts).command}\``
+        : null;
+    },
+    manualStep: replacing,
+  },
+];

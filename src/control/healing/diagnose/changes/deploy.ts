@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Builds `status.deploy`. Pure. */
+import { type IncidentDeploy, MAX_DEPLOY_OBJECTS } from '../../../../api/deploy.ts';
+import { CHANGE_LIMITS, type IncidentChange } from '../../../../api/incident-changes.ts';
+import type { ObservedChange } from '../../../../base/domain/change.ts';
+import { BEFORE_MS } from '../../../../base/domain/changes/timing.ts';
+import { timeText } from '../../../../base/domain/clock.ts';
+import { type Deploy, isSameDeployer } from '../../../../base/domain/deploy.ts';
+import { migrationAmong, type SeenJob } from '../../../../base/domain/migration.ts';
+import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
+import { afterMigration, undoStep } from './owner-command.ts';
+import { isRowOf } from './rows.ts';
+
+/** What the log has of one namespace. */
+export interface Deployed {
+  readonly namespace: string;
+  readonly deploys: readonly Deploy[];
+  readonly jobs: readonly SeenJob[];
+}
+
+const imagesIn = (changes: readonly ObservedChange[], side: 'from' | 'to'): readonly string[] =>
+  changes.flatMap(({ fields }) =>
+    fields.flatMap((each) => (each.path.endsWith('].image') && each[side]) || []),
+  );
+
+/** `kubectl scale` and the controllers that write one object have a field manager too. */
+const isWorthNaming = ({ origin, manager, changes }: Deploy): boolean =>
+  changes.some(({ kind }) => kind !== 'Replicas')
+    ? origin !== undefined || changes.length > 1 || /^kubectl(-client-side-apply)?$/.test(manager)
+    : origin !== undefined;
+
+/** Returns `undefined` if the log has no deploy with one of the suspects. */
+export const deployOf = (
+  { namespace, deploys, jobs }: Deployed,
+  suspects: readonly IncidentChange[],
+): IncidentDeploy | undefined => {
+  const isSuspect = (change: ObservedChange) => suspects.some((row) => isRowOf(change, row));
+  const suspected = deploys.filter((each) => isWorthNaming(each) && each.changes.some(isSuspect));
+  const [first] = suspected;
+  if (first === undefined) return undefined;
+  const own = suspected.filter((each) => isSameDeployer(each, first));
+  const { origin, toMs } = own.at(-1) ?? first;
+  const changes = own.flatMap((each) => each.changes);
+  const objects = [
+    ...new Map(
+      [...changes.filter(isSuspect), ...changes].map(({ object: { kind, name }, operation }) => [
+        keyOf({ kind, name }),
+        { kind, name, operation },
+      ]),
+    ).values(),
+  ];
+  const isRepeated = deploys.some(
+    (each) =>
+      each !== first &&
+      isSameDeployer(each, first) &&
+      each.toMs >= first.fromMs - BEFORE_MS.usual &&
+      each.changes.some(({ operation }) => operation !== 'Created'),
+  );
+  const migration = migrationAmong(jobs, {
+    newImages: imagesIn(changes, 'to'),
+    oldImages: imagesIn(first.changes, 'from'),
+    fromMs: first.fromMs,
+    release: origin?.name,
+  })?.name;
+  const step = undoStep(first, namespace, isRepeated);
+  const undo = migration ? afterMigration(`Job ${migration}`, step, namespace) : step;
+  return {
+    manager: first.manager.slice(0, CHANGE_LIMITS.manager),
+    ...(origin && { origin }),
+    time: timeText(first.fromMs),
+    lastTime: timeText(toMs),
+    objects: objects.slice(0, MAX_DEPLOY_OBJECTS),
+    ...(objects.length > MAX_DEPLOY_OBJECTS && {
+      moreObjects: objects.length - MAX_DEPLOY_OBJECTS,
+    }),
+    ...(migration && { migration }),
+    ...(undo && { undo }),
+  };
+};

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+import { setNewest } from '../../../base/domain/bounded-cache.ts';
+import type { SeenJob } from '../../../base/domain/migration.ts';
+import { seenJobOf } from '../../objects/job-facts.ts';
+
+const MAX_JOBS = 32;
+
+/** The last Jobs of each namespace. It keeps deleted ones, because a hook is often deleted the moment it succeeds. */
+export class SeenJobs {
+  readonly #byNamespace = new Map<string, Map<string, SeenJob>>();
+
+  see(namespace: string, raw: object): void {
+    const job = seenJobOf(raw);
+    if (job === undefined) return;
+    const jobs = this.#byNamespace.get(namespace) ?? new Map<string, SeenJob>();
+    this.#byNamespace.set(namespace, jobs);
+    // The many Jobs of a work queue differ in a suffix, and must not push out a migration.
+    const key = `${job.name.replace(/-[^-]*\d[^-]*$|-[^-aeiou]{5}$/, '')} ${job.images}`;
+    if (job.createdMs >= (jobs.get(key)?.createdMs ?? 0)) setNewest(jobs, key, job, MAX_JOBS);
+  }
+
+  in(namespace: string): readonly SeenJob[] {
+    return [...(this.#byNamespace.get(namespace)?.values() ?? [])];
+  }
+
+  forget(namespace: string): void {
+    this.#byNamespace.delete(namespace);
+  }
+}
