@@ -6,8 +6,8 @@ const { readFileSync } = require('node:fs');
 const { join } = require('node:path');
 
 const PURE = '^src/(base/domain|theory|kubernetes/(objects|cache)|analysis|control)/';
-/** Hashes with `node:crypto`, which does no I/O. */
-const HASH_NAME = '/hash-name\\.ts$';
+/** These hash with `node:crypto` or compress with `node:zlib`, which do no I/O. */
+const CODECS = '/(hash-name|secret-shares)\\.ts$';
 /** Folders of plug-ins, each a file or a folder. None may import its sibling: only their index does. */
 const PLUGIN_FOLDERS = [
   'control/healing/actions',
@@ -250,7 +250,7 @@ module.exports = {
         path: PURE,
         pathNot: [
           '^src/(kubernetes/cache/watches|control/(quorum/adapters|gitops/hosts|notifications))/',
-          HASH_NAME,
+          CODECS,
         ],
       },
       to: { dependencyTypes: ['core'], pathNot: '^(node:)?(util|assert)$' },

@@ -120,6 +120,7 @@ export const storedStorms = ({ shards, storms = [] }: ClusterPolicyStatus = {}) 
 /** What selects a namespace, or keeps us off it. */
 export interface NamespaceFacts {
   readonly name: string;
+  readonly uid?: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;
   /** True: it takes no new objects any more. */

@@ -27,7 +27,7 @@ export const readDifference = async (
   const entry = storedEntry(textsAt(await cluster.get(KINDS.secrets, secret), 'data'), action);
   if (entry === undefined)
     return {
-      problem: `Secret ${operator}/${secret.name} has no values for ${action.namespace}/${action.name}: only a revert that has not ended has any`,
+      problem: `Secret ${operator}/${secret.name} has no values for ${action.namespace}/${action.name}: only a revert has any, for up to a day after it has ended`,
     };
   const objects = await differencesOf(entry.edits, ({ namespace, name, ...type }) =>
     isAllowed(cluster, { verb: 'get', type, namespace, name }),

@@ -222,7 +222,7 @@ export const SETTINGS = {
       .max(253)
       .regex(/^([a-z0-9]([-a-z0-9.]*[a-z0-9])?)?$/, 'must be the name of a Secret'),
     default: '',
-    help: "Secret in the operator's namespace that holds the values of open reverts; empty: nothing is reverted",
+    help: "Secret in the operator's namespace that holds the values of reverts and recent deploys; empty: nothing is reverted",
   },
   httpAddress: {
     schema: address,

@@ -13,7 +13,7 @@ import { VERDICTS } from '../api/release-verdict.ts';
 import { HOLDS } from '../api/replica-hold.ts';
 import { claimsName } from '../base/domain/shards.ts';
 import { isHealable, OPTIONAL_KINDS } from '../base/domain/workload-kinds.ts';
-import { admissionPlace, permissionPlace } from '../control/change/approval/admission-policy.ts';
+import { admissionPlace, permissionPolicies } from '../control/change/approval/admission-policy.ts';
 import { GITOPS_KINDS } from '../control/gitops/application.ts';
 import { actions } from '../control/healing/actions/index.ts';
 import { revert } from '../control/healing/actions/revert/action.ts';
@@ -419,7 +419,7 @@ export const rbac = {
       resources: ['secrets'],
       resourceNames: [`${LEASE_NAME}-revert`],
       verbs: ['get', 'patch'],
-      why: 'The values of open reverts. The chart creates it.',
+      why: 'The values of reverts and recent deploys. The chart creates it.',
     },
   ]),
   /** Cluster-wide, with `revert.enabled`. */
@@ -427,9 +427,11 @@ export const rbac = {
     {
       apiGroups: ['admissionregistration.k8s.io'],
       resources: ['validatingadmissionpolicies', 'validatingadmissionpolicybindings'],
-      resourceNames: [permissionPlace(admissionPlace(OPERATOR_NAMESPACE, LEASE_NAME)).name],
+      resourceNames: Object.values(
+        permissionPolicies(admissionPlace(OPERATOR_NAMESPACE, LEASE_NAME)),
+      ).map(({ place }) => place.name),
       verbs: ['get'],
-      why: "The approval of a revert counts only if this policy checks the approver's permissions.",
+      why: "The approval of a revert counts only if these policies check the approver's permissions.",
     },
   ]),
   /** In each watched namespace, with `rbac.configMaps`. */

@@ -5,8 +5,7 @@ import type { Clock } from '../../src/base/domain/clock.ts';
 import {
   admissionPlace,
   admissionSpecs,
-  permissionPlace,
-  permissionSpecs,
+  permissionPolicies,
 } from '../../src/control/change/approval/admission-policy.ts';
 import type { ExecutionPorts } from '../../src/control/healing/execute/executor-ports.ts';
 import { requestOf } from '../../src/kubernetes/objects/approval-request.ts';
@@ -33,10 +32,10 @@ export const REVERT_SECRET = { namespace: 'homeostat-system', name: 'homeostat-r
 
 /** Installs what the chart does with `revert.enabled`. */
 export const installRevert = (server: ModelApiServer): void => {
-  const place = permissionPlace(PLACE);
-  const { policy, binding } = permissionSpecs(place);
-  server.put(ADMISSION, { metadata: { name: place.name }, spec: policy });
-  server.put(BINDINGS, { metadata: { name: place.name }, spec: binding });
+  for (const { place, specs } of Object.values(permissionPolicies(PLACE))) {
+    server.put(ADMISSION, { metadata: { name: place.name }, spec: specs.policy });
+    server.put(BINDINGS, { metadata: { name: place.name }, spec: specs.binding });
+  }
   server.put(SECRETS, { metadata: REVERT_SECRET });
 };
 

@@ -3,8 +3,7 @@ import { stringify } from 'yaml';
 import {
   admissionPlace,
   admissionSpecs,
-  permissionPlace,
-  permissionSpecs,
+  permissionPolicies,
 } from '../../src/control/change/approval/admission-policy.ts';
 import { LEASE_NAME, OPERATOR_NAMESPACE } from '../../src/operator/rbac.ts';
 import type { Generator } from './generator.ts';
@@ -22,12 +21,14 @@ export const chartApprovals: Generator = {
   files: () => {
     const place = admissionPlace(OPERATOR_NAMESPACE, LEASE_NAME);
     const { policy, binding } = admissionSpecs(place);
-    const ofObjects = permissionSpecs(permissionPlace(place));
+    const { first, more } = permissionPolicies(place);
     return new Map([
       ['approvals-binding-spec.yaml', specYaml(binding)],
       ['approvals-policy-spec.yaml', specYaml(policy)],
-      ['revert-binding-spec.yaml', specYaml(ofObjects.binding)],
-      ['revert-policy-spec.yaml', specYaml(ofObjects.policy)],
+      ['revert-binding-spec.yaml', specYaml(first.specs.binding)],
+      ['revert-policy-spec.yaml', specYaml(first.specs.policy)],
+      ['revert-more-binding-spec.yaml', specYaml(more.specs.binding)],
+      ['revert-more-policy-spec.yaml', specYaml(more.specs.policy)],
     ]);
   },
 };

@@ -1,5 +1,5 @@
 # Generated from src/operator/rbac.ts and the registered actions by `npm run gen`; do not edit.
-# The values of open reverts. The chart creates it.
+# The values of reverts and recent deploys. The chart creates it.
 - apiGroups: [""]
   resources: [secrets]
   resourceNames: [LEASE_NAME-revert]

@@ -18,22 +18,24 @@ metadata:
   name: {{ $name }}-revert
   namespace: {{ .Release.Namespace }}
   labels: {{- $labels | nindent 4 }}
+{{- range $part := list "" "more-" }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
-  name: {{ $cluster }}-approvals-objects
+  name: {{ $cluster }}-approvals-{{ $part }}objects
   labels: {{- $labels | nindent 4 }}
 spec:
-  {{- include "homeostat.named" (dict "text" (.Files.Get "files/revert-policy-spec.yaml") "root" .) | nindent 2 }}
+  {{- include "homeostat.named" (dict "text" ($.Files.Get (printf "files/revert-%spolicy-spec.yaml" $part)) "root" $) | nindent 2 }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
-  name: {{ $cluster }}-approvals-objects
+  name: {{ $cluster }}-approvals-{{ $part }}objects
   labels: {{- $labels | nindent 4 }}
 spec:
-  {{- include "homeostat.named" (dict "text" (.Files.Get "files/revert-binding-spec.yaml") "root" .) | nindent 2 }}
+  {{- include "homeostat.named" (dict "text" ($.Files.Get (printf "files/revert-%sbinding-spec.yaml" $part)) "root" $) | nindent 2 }}
+{{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

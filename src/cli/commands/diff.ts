@@ -14,9 +14,9 @@ const colored = (line: string): Span => {
 export const diff: Subcommand = {
   name: 'diff',
   args: '<action>',
-  summary: 'Show the values that a pending revert would restore',
+  summary: 'Show the values that a revert restores',
   examples: [['Check a revert before you approve it', 'diff web-5f2c9a7d10 -n shop']],
-  more: "You must be allowed to read the changed objects and the operator's Secret for reverts. The output may contain passwords.",
+  more: "They stay for up to a day after the revert, for correcting the manifest. You must be allowed to read the changed objects and the operator's Secret for reverts. The output may contain passwords.",
   options: [['--operator <namespace>', `namespace of the operator (default: ${DEFAULT_PLACE})`]],
   run: async (asked) => {
     const cluster = await asked.cluster();
@@ -31,7 +31,7 @@ export const diff: Subcommand = {
       data: read.page,
       print: (page) => {
         for (const { kind, name, lines } of read.page.objects) {
-          page.line({ strong: `${kind} ${name}` }, { faint: ' (- now, + after the revert)' });
+          page.line({ strong: `${kind} ${name}` }, { faint: ' (- before, + after the revert)' });
           for (const line of lines ?? ['You may not read this object.']) page.line(colored(line));
         }
       },

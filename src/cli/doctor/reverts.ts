@@ -2,8 +2,8 @@
 import {
   admissionPlace,
   checkAdmissionPolicy,
-  permissionPlace,
-  permissionSpecs,
+  FIRST_OBJECTS,
+  permissionPolicies,
 } from '../../control/change/approval/admission-policy.ts';
 import { at, listAt } from '../../kubernetes/objects/raw-json.ts';
 import { KINDS } from '../kinds.ts';
@@ -11,7 +11,7 @@ import type { Check } from './check.ts';
 import { installationOf } from './installation.ts';
 import { allPolicies } from './policies.ts';
 
-/** A `revert` step needs the chart value, and its approvals need a second admission policy. */
+/** A `revert` step needs the chart value, and its approvals need admission policies of their own. */
 export const reverts: Check = async (patient) => {
   const { policies } = await allPolicies(patient);
   const hasStep = policies.some((each) =>
@@ -30,15 +30,20 @@ export const reverts: Check = async (patient) => {
           },
         ]
       : [];
-  const place = permissionPlace(admissionPlace(namespace, leaseName));
-  const [policy, binding] = await Promise.all(
-    [KINDS.admissionPolicies, KINDS.admissionBindings].map((type) =>
-      patient.cluster.get(type, place),
-    ),
-  );
-  const admission = checkAdmissionPolicy(place, { policy, binding }, permissionSpecs(place));
-  if (admission.kind !== 'inForce')
-    return [{ state: 'problem', says: `reverts cannot be approved: ${admission.problem}`, mend }];
+  const { first, more } = permissionPolicies(admissionPlace(namespace, leaseName));
+  for (const [{ place, specs }, state, consequence] of [
+    [first, 'problem', 'reverts cannot be approved'],
+    [more, 'warning', `reverts of more than ${FIRST_OBJECTS} objects are refused`],
+  ] as const) {
+    const [policy, binding] = await Promise.all(
+      [KINDS.admissionPolicies, KINDS.admissionBindings].map((type) =>
+        patient.cluster.get(type, place),
+      ),
+    );
+    const admission = checkAdmissionPolicy(place, { policy, binding }, specs);
+    if (admission.kind !== 'inForce')
+      return [{ state, says: `${consequence}: ${admission.problem}`, mend }];
+  }
   return hasStep
     ? [{ state: 'fine', says: 'reverts are enabled' }]
     : [

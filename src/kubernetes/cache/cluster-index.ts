@@ -55,6 +55,7 @@ import { type BrokenBackend, RouteIndex } from './route-index.ts';
 
 const namespaceFacts = (raw: object): NamespaceFacts => ({
   name: textAt(raw, 'metadata', 'name'),
+  uid: textAt(raw, 'metadata', 'uid'),
   labels: textsAt(raw, 'metadata', 'labels'),
   annotations: textsAt(raw, 'metadata', 'annotations'),
   deleting: textAt(raw, 'metadata', 'deletionTimestamp') !== '',

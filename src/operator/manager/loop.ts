@@ -18,6 +18,7 @@ import { namespaceQueue, serveTasks, stackOf, type Task } from '../../base/domai
 import { approvalTasks } from '../../control/change/approval/status.ts';
 import { HealthyVersions } from '../../control/healing/actions/revert/healthy-versions.ts';
 import { returnedValueTasks } from '../../control/healing/actions/revert/returned-values.ts';
+import { SavedDeploys } from '../../control/healing/actions/revert/saved-deploys.ts';
 import { valuePruning } from '../../control/healing/actions/revert/stored-values.ts';
 import { HealingController } from '../../control/healing/controller.ts';
 import { Availability } from '../../control/healing/detect/availability/availability.ts';
@@ -304,6 +305,7 @@ export class Loop {
     const historyCleaner = new HistoryCleaner(ports);
     const plots = this.#options.storesPlots === true ? new IncidentPlots(ports) : null;
     const sources = new SourceController(ports, this.#options, this.#refusals);
+    const deploys = this.#versions && new SavedDeploys(ports, this.#options, this.#versions);
     return new BackgroundTasks(ports, [
       (watched) => groups.incidentTasks(watched),
       () => holdIncidents.tasks(),
@@ -318,6 +320,7 @@ export class Loop {
       (watched) => this.#releases?.tasks(watched) ?? [],
       () => orphanedPods.tasks(),
       () => suspensions.tasks(),
+      (watched) => deploys?.tasks(watched) ?? [],
       valuePruning(ports, this.#options),
       returnedValueTasks(ports, this.#options),
       () => historyCleaner.tasks(),

@@ -27,7 +27,7 @@ export interface RouteSources {
   readonly clock: Clock;
   /** `shard` is empty without shards; `hasLeader` is `null` if the Lease cannot be read. */
   status(): { readonly shard: string; readonly hasLeader: boolean | null };
-  /** Reads the values of the open reverts. */
+  /** Reads the values of the reverts. */
   reverts?(): Promise<Fact<ValueStore | null>>;
   /** The namespaces that this replica watches. */
   namespaces(): readonly string[];
@@ -92,7 +92,7 @@ export class NamespacePages {
     if (store?.kind === 'unknown') return text(503, 'the operator cannot read its Secret\n');
     const entry = store?.value?.get({ namespace, name: searchParams.get('name') ?? '' });
     return entry === undefined
-      ? text(404, 'no open revert has that name\n')
+      ? text(404, 'no values are stored for a revert of that name\n')
       : json(200, { objects: await differencesOf(entry.edits, caller.mayGet) });
   }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The real operator without telemetry, and modelled controllers. A pod crashes if it was created with a bad setting. */
+import { createHash } from 'node:crypto';
 import type { ApiRequest } from '../../../src/base/domain/cluster.ts';
 import { parseReceivers } from '../../../src/control/notifications/receivers.ts';
 import { healingPolicySpecSchema } from '../../../src/control/registered.ts';
@@ -16,19 +17,24 @@ export const MAPS = { group: '', resource: 'configmaps' };
 export const SERVICES = { group: '', resource: 'services' };
 export const [GOOD, BAD] = ['hunter2-good', 'hunter2-bad'];
 export const ours = (resource: string) => ({ group: 'homeostat.dev', resource });
+export const incompressible = (bytes: number): string =>
+  createHash('shake256', { outputLength: bytes }).update(String(bytes)).digest('base64');
 
 export class RevertStage {
   readonly clock = new VirtualClock(START_MS);
   readonly cluster: Cluster = new Cluster(this.clock, {
     nodes: 3,
     provisionS: 60,
-    programOf: (spec) => ({ startS: this.startS(spec), ...(this.crashes() && { crashAfterS: 1 }) }),
+    programOf: (spec) => ({
+      startS: this.startS(spec),
+      ...(this.crashes(spec) && { crashAfterS: 1 }),
+    }),
   });
   readonly server = this.cluster.server;
   /** The operator's accepted writes. */
   readonly writes: ApiRequest[] = [];
   readonly messages: unknown[] = [];
-  crashes = (): boolean => this.get(MAPS)?.data.URL !== GOOD;
+  crashes = (_podSpec: Json): boolean => this.get(MAPS)?.data.URL !== GOOD;
   startS = (_podSpec: Json): number => 3;
   afterWrite = (_: ApiRequest): void => undefined;
   isDenied = (_: ApiRequest): boolean => false;

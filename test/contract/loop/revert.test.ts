@@ -13,7 +13,7 @@ import {
   say,
 } from '../../model/people.ts';
 import { DEPLOYMENTS, type Json } from '../../soak/cluster/objects.ts';
-import { BAD, GOOD, MAPS, RevertStage, SERVICES, WEB } from './revert-stage.ts';
+import { BAD, GOOD, incompressible, MAPS, RevertStage, SERVICES, WEB } from './revert-stage.ts';
 
 const OPT_IN = { annotations: { 'homeostat.dev/auto-revert': 'true' } };
 const broken = async (options?: Json) => (await RevertStage.healthy(options)).misconfigure();
@@ -24,7 +24,7 @@ describe('an edited ConfigMap', () => {
   it('is restored after one approval, and its values appear nowhere else', async () => {
     const stage = await broken();
     expect(stage.changed).toEqual([]);
-    expect(stored(stage)).toHaveLength(2);
+    expect(stored(stage)).toContain(`shop.${stage.records[0].metadata.name}`);
     stage.edit({ LOG: 'b' });
     await stage.decide();
     expect(stage.get(MAPS).data).toEqual({ URL: GOOD, LOG: 'b' });
@@ -32,7 +32,6 @@ describe('an edited ConfigMap', () => {
     expect(stage.records.map(({ status }) => status.phase)).toEqual(['Succeeded']);
     await stage.run(150);
     expect(stage.incident).toMatchObject({ state: 'Resolved', outcome: 'Healed' });
-    expect(stored(stage)).toEqual(['key']);
     const elsewhere = stage.writes.filter(({ resource }) => resource !== 'configmaps');
     expect(stage.messages).not.toEqual([]);
     expect(JSON.stringify([elsewhere, stage.messages])).not.toContain('hunter2');
@@ -87,7 +86,7 @@ describe('an edited ConfigMap', () => {
   });
 
   it('is not offered if the values do not fit', async () => {
-    const stage = await (await RevertStage.healthy()).misconfigure('x'.repeat(200_000));
+    const stage = await (await RevertStage.healthy()).misconfigure(incompressible(200_000));
     expect([stage.records, stage.incident.reason]).toEqual([[], 'NoWayBack']);
   });
 

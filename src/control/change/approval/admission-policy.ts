@@ -61,19 +61,17 @@ export const admissionSpecs = ({ namespace, name }: AdmissionPlace) => ({
   binding: { policyName: name, validationActions: ['Deny'] },
 });
 
-/** The second policy, which the chart installs with `revert`. */
-export const permissionPlace = (place: AdmissionPlace): AdmissionPlace => ({
-  ...place,
-  name: `${place.name}-objects`,
-});
+/** What the first policy on objects checks. It cannot grow: a change to it would void the approvals that exist. */
+export const FIRST_OBJECTS = 4;
 
 /**
  * Lets an approval name only objects that its creator may write. The authorizer knows their groups, which an approval does
  * not record. The cost limit allows two of its checks in an expression, so each object has its own.
  */
-export const permissionSpecs: typeof admissionSpecs = (place) => {
+const permissionPolicy = (place: AdmissionPlace, from: number, to: number) => {
   const { policy, binding } = admissionSpecs(place);
-  const validations = Array.from({ length: MAX_WRITTEN }, (_, index) => {
+  const validations = Array.from({ length: to - from }, (_, offset) => {
+    const index = from + offset;
     const each = `object.spec.objects[${index}]`;
     // RBAC knows no name for a creation.
     const check = `authorizer.group(${each}.group).resource(${each}.resource).namespace(request.namespace).name(${each}.verb == 'create' ? '' : ${each}.name).check(${each}.verb)`;
@@ -83,8 +81,14 @@ export const permissionSpecs: typeof admissionSpecs = (place) => {
       reason: 'Forbidden',
     };
   });
-  return { policy: { ...policy, validations }, binding };
+  return { place, specs: { policy: { ...policy, validations }, binding } };
 };
+
+/** The policies that the chart installs with `revert`: for the first objects of an approval, and for the others. */
+export const permissionPolicies = ({ namespace, name }: AdmissionPlace) => ({
+  first: permissionPolicy({ namespace, name: `${name}-objects` }, 0, FIRST_OBJECTS),
+  more: permissionPolicy({ namespace, name: `${name}-more-objects` }, FIRST_OBJECTS, MAX_WRITTEN),
+});
 
 /** Whether approvals are proven, and since when. */
 export type Admission =

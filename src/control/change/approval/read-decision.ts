@@ -8,8 +8,8 @@ import {
   type AdmissionPlace,
   admissionSpecs,
   checkAdmissionPolicy,
-  permissionPlace,
-  permissionSpecs,
+  FIRST_OBJECTS,
+  permissionPolicies,
 } from './admission-policy.ts';
 import { type ApprovalDecision, decisionOf } from './decision.ts';
 
@@ -20,19 +20,37 @@ const APPROVALS = {
   resource: 'healingapprovals',
 } as const;
 
-const readAdmission = async (ports: ReadPorts, place: AdmissionPlace, specsOf = admissionSpecs) => {
+const readAdmission = async (
+  ports: ReadPorts,
+  place: AdmissionPlace,
+  specs = admissionSpecs(place),
+) => {
   const { name } = place;
   const [policyRead, bindingRead] = await Promise.all([
     readObject(ports, { ...ADMISSION, resource: 'validatingadmissionpolicies', name }),
     readObject(ports, { ...ADMISSION, resource: 'validatingadmissionpolicybindings', name }),
   ]);
   return bothFacts(policyRead, bindingRead, (policy, binding) =>
-    checkAdmissionPolicy(place, { policy, binding }, specsOf(place)),
+    checkAdmissionPolicy(place, { policy, binding }, specs),
   );
 };
 
 const stricter = (a: Admission, b: Admission): Admission =>
   a.kind === 'notInForce' || (b.kind === 'inForce' && a.sinceMs > b.sinceMs) ? a : b;
+
+/** Reads the policies that check whether an approver may write each of `count` objects. */
+export const readPermissionPolicies = async (
+  ports: ReadPorts,
+  place: AdmissionPlace,
+  count: number,
+) => {
+  const { first, more } = permissionPolicies(place);
+  const [ofFirst, ofMore] = await Promise.all([
+    readAdmission(ports, first.place, first.specs),
+    count > FIRST_OBJECTS ? readAdmission(ports, more.place, more.specs) : undefined,
+  ]);
+  return bothFacts(ofFirst, ofMore ?? ofFirst, stricter);
+};
 
 /** Reads the approvals of a request and the admission policy live. No approval counts if a read fails. */
 export const readApprovalDecision = async (
@@ -43,7 +61,7 @@ export const readApprovalDecision = async (
   const { namespace, objects } = request;
   const [ofApprover, ofObjects, approvals] = await Promise.all([
     readAdmission(ports, place),
-    objects && readAdmission(ports, permissionPlace(place), permissionSpecs),
+    objects && readPermissionPolicies(ports, place, objects.length),
     readList(ports, { ...APPROVALS, namespace }),
   ]);
   const admission = bothFacts(ofApprover, ofObjects ?? ofApprover, stricter);

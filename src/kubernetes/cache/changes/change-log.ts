@@ -18,7 +18,12 @@ import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { ServiceFacts } from '../../../base/domain/entity.ts';
 import type { WorkloadFacts } from '../../../base/domain/healing.ts';
 import { ADAPTERS } from '../../objects/changes/adapters.ts';
-import { changesBetween, type Snapshot, snapshotOf } from '../../objects/changes/snapshot.ts';
+import {
+  changesBetween,
+  type ScopedChange,
+  type Snapshot,
+  snapshotOf,
+} from '../../objects/changes/snapshot.ts';
 import { configMapsOf, usesOf } from '../../objects/configuration.ts';
 import type { ObservedPod } from '../../objects/pod-facts.ts';
 import { Entries, type Entry } from './entries.ts';
@@ -54,6 +59,8 @@ interface Remembered {
 const FIRST_START_MS = 300_000;
 /** The clock of the API server may be ahead. */
 const SKEW_MS = 5_000;
+/** A ConfigMap is read about this often. */
+const POLL_MS = 60_000;
 const MAX_READERS = 64;
 
 export class ChangeLog {
@@ -108,6 +115,51 @@ export class ChangeLog {
     const newest = this.#newestOf(change.object, key)?.change.atMs ?? -Infinity;
     if (change.atMs > Math.max(newest, this.#entries.droppedMs(workload.namespace, change.kind)))
       this.#entries.add({ change, scopes: [{ workload: key }] });
+  }
+
+  /** The changes of a namespace since a time, for `recall`. */
+  saved(namespace: string, fromMs: UnixMs): readonly ScopedChange[] {
+    return this.#entries
+      .in(namespace)
+      .flatMap(({ change, scopes }) => (change.atMs >= fromMs ? { change, scopes } : []));
+  }
+
+  /** Takes a change that another process has seen. */
+  recall(saved: ScopedChange): void {
+    this.#entries.insert(saved);
+  }
+
+  /**
+   * Logs how an object differs from a version that another process has read, unless a known change explains that.
+   * @returns false if the present version is not known yet
+   */
+  catchUp(
+    resource: string,
+    object: ObjectName,
+    before: { readonly snapshot: Snapshot; readonly readMs: UnixMs; readonly savedMs: UnixMs },
+  ): boolean {
+    const { namespace } = object;
+    const seenMs =
+      object.kind === 'ConfigMap'
+        ? this.#namespaces.get(namespace)?.reads.get(keyOf(object))?.[0]
+        : this.#observation.watchedSince(resource, namespace);
+    if (typeof seenMs !== 'number') return false;
+    const earliestMs = Math.max(before.readMs, before.savedMs - POLL_MS);
+    const unseen = { atMs: Math.max(seenMs, earliestMs), earliestMs };
+    const known = this.in(namespace, before.readMs).filter(
+      (each) => keyOf(each.object) === keyOf(object),
+    );
+    const versions = [before.snapshot, this.snapshot(object)] as const;
+    for (const { change, scopes } of changesBetween(resource, object, versions, unseen)) {
+      // Removing a field leaves the time of an earlier write.
+      const isDated = change.earliestMs === undefined && change.atMs > before.readMs - 1_000;
+      const own = known.filter(({ kind }) => kind === change.kind);
+      if (isDated && own.every(({ atMs }) => atMs <= change.atMs))
+        this.#entries.insert({ change, scopes });
+      else if (own.length === 0)
+        this.#entries.insert({ change: { ...change, manager: '', ...unseen }, scopes });
+    }
+    return true;
   }
 
   /** Drops all that is known of a namespace: the next one of that name may be another tenant's. */

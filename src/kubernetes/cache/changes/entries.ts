@@ -27,6 +27,18 @@ interface Share {
 const sourceOf = ({ change, scopes }: Entry): string =>
   `${change.kind} ${keyOf(change.object)} ${scopes[0]?.workload}`;
 
+/** Two replicas see the same change within this time. */
+const SAME_MS = 2_000;
+
+const isBefore = ({ change: a }: Entry, { change: b }: Entry): boolean =>
+  a.atMs + SAME_MS < (b.earliestMs ?? b.atMs);
+
+const isSameChange = (a: Entry, b: Entry): boolean =>
+  !isBefore(a, b) &&
+  !isBefore(b, a) &&
+  sourceOf(a) === sourceOf(b) &&
+  (a.change.operation === 'Deleted') === (b.change.operation === 'Deleted');
+
 /** When it is full, the namespace that uses the most loses its oldest entries. */
 export class Entries {
   readonly #shares = new Map<string, Share>();
@@ -59,6 +71,23 @@ export class Entries {
     while (share.bytes > MAX_BYTES.namespace) this.#dropOldest(share);
     while (this.#bytes > MAX_BYTES.all)
       this.#dropOldest([...this.#shares.values()].reduce((a, b) => (b.bytes > a.bytes ? b : a)));
+  }
+
+  /** Adds a change that was not seen when it was made, unless it is known. It replaces an entry that lacks its fields. */
+  insert(entry: Entry): void {
+    const { namespace } = entry.change.object;
+    const same = this.in(namespace).find((each) => isSameChange(each, entry));
+    if (same && (same.change.fields.length > 0 || entry.change.fields.length === 0)) return;
+    const later = this.in(namespace).filter(
+      (each) => each !== same && each.change.atMs > entry.change.atMs,
+    );
+    const share = this.#shares.get(namespace);
+    if (share && same) this.#delete(share, same);
+    this.add(entry);
+    for (const each of later) {
+      const bytes = share?.entries.get(each) ?? 0;
+      if (share?.entries.delete(each)) share.entries.set(each, bytes);
+    }
   }
 
   forget(namespace: string): void {

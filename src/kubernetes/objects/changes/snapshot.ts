@@ -92,6 +92,24 @@ const versionsIn = (snapshot: Snapshot | undefined): readonly Version[] => {
   }));
 };
 
+/** Returns whether two versions of a workload differ only in their replicas. */
+export const isScaledCopy = (a: Snapshot, b: Snapshot): boolean => {
+  const [one, other] = [a, b].map((each) => {
+    const [template, replicas] = versionsIn(each);
+    return replicas && JSON.stringify([template?.uid, template?.fields]);
+  });
+  return one !== undefined && one === other;
+};
+
+/** When a version was written, as far as the object records it. */
+export const lastWriteMs = (snapshot: Snapshot): UnixMs =>
+  Math.max(
+    ...versionsIn(snapshot).flatMap(({ createdMs, writes }) => [
+      createdMs,
+      ...writes.map(([, atMs]) => atMs ?? 0),
+    ]),
+  );
+
 /** When a version was seen and, if it was polled, when the previous one last was. */
 type Seen = Pick<ObservedChange, 'atMs' | 'earliestMs'>;
 type Found = Omit<ObservedChange, 'kind' | 'object'>;

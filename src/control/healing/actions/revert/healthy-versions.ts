@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Remembers the versions of a workload, its Services and its ConfigMaps with which it was healthy. The change log has no
- * values, so each such version is read once. They are only in memory, on every replica.
+ * values, so each such version is read once. Every replica has them in memory, and `SavedDeploys` outlasts them all.
  */
 import { actionOf, type HealingPolicy } from '../../../../api/healing-policy.ts';
 import type { ObjectName } from '../../../../base/domain/change.ts';
@@ -15,25 +15,45 @@ import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import type { ControllerPorts } from '../../../../kubernetes/cache/ports.ts';
 import type { WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';
 import { healableIn } from '../../../../kubernetes/cache/targets.ts';
-import { snapshotOf } from '../../../../kubernetes/objects/changes/snapshot.ts';
+import {
+  isScaledCopy,
+  lastWriteMs,
+  snapshotOf,
+} from '../../../../kubernetes/objects/changes/snapshot.ts';
 import { configMapsOf } from '../../../../kubernetes/objects/configuration.ts';
+import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
 import { inTurn } from '../../detect/config-map-poll.ts';
 import type { EvidenceStore } from '../../detect/evidence-store.ts';
 import { isRevertibleWorkload, manifestOf, placeOf } from './adapters.ts';
 import { HEALTHY_FOR, revertParams } from './params.ts';
 
-const SWEEP = { everyMs: 5_000, reads: 50 } as const;
-const MAX_BYTES = { all: 32 * 2 ** 20, version: 2 ** 16 } as const;
+const SWEEP = { everyMs: 5_000, firstMs: 1_000, reads: 50 } as const;
+const MAX_BYTES = { all: 32 * 2 ** 20, version: 2 ** 18 } as const;
 /** A fault may show long after its change, by when that version looks healthy too. */
 const MAX_VERSIONS = 3;
 const UNUSED_MS = 86_400_000;
 const RETRY_MS = { denied: 600_000, failed: 30_000 } as const;
+/** Kubernetes records whole seconds, and the change log sees a write a moment later. */
+const TIMESTAMP_MS = 2_000;
 
 type Ports = Pick<ControllerPorts, 'state' | 'cluster' | 'clock' | 'log'>;
 
+export interface KnownVersions {
+  readonly object: ObjectName;
+  readonly versions: readonly HealthyVersion[];
+  /** When the last of them was read, and from which object. */
+  readonly read: { readonly atMs: UnixMs; readonly uid: string };
+}
+
 interface Followed extends ObjectName {
   versions: readonly HealthyVersion[];
+  read?: KnownVersions['read'];
+  /** Until it is set, only timestamps show for how long it has been healthy. */
+  isObserved?: true;
+  /** Logs how it was changed while no replica was watching. False: it has not been seen yet. */
+  catchUp?: (() => boolean) | undefined;
   /** The present version, since when it has been healthy, and when it is to be read. */
   present?: { snapshot: string; isLoaded: boolean; sinceMs: UnixMs; dueMs: UnixMs } | undefined;
   usedMs: UnixMs;
@@ -43,11 +63,15 @@ interface Followed extends ObjectName {
 interface Use {
   readonly object: ObjectName;
   readonly isHealthy: boolean;
+  /** Not all pods are Ready, but only because some are being added or removed. */
+  readonly isScaling: boolean;
   readonly isLoaded: boolean;
   readonly waitMs: number;
+  /** Since when its timestamps show that it is healthy. */
+  steadySinceMs(): UnixMs;
 }
 
-const revertStepOf = ({ spec }: HealingPolicy) =>
+export const revertStepOf = ({ spec }: HealingPolicy) =>
   spec.actions.map(actionOf).find(({ type }) => type === 'revert');
 
 const isAvailable = (workload: WorkloadFacts): boolean => {
@@ -57,6 +81,37 @@ const isAvailable = (workload: WorkloadFacts): boolean => {
     [readyReplicas, updatedReplicas, presentReplicas].every((each) => each === desiredReplicas)
   );
 };
+
+const isScaling = (workload: WorkloadFacts, pods: readonly ObservedPod[]): boolean =>
+  !isAvailable(workload) &&
+  workload.readyReplicas > 0 &&
+  workload.updatedReplicas === workload.presentReplicas &&
+  pods.every(({ facts, isStarting }) => facts.ready || facts.deleting || isStarting);
+
+const withoutReplicas = ({ manifest }: HealthyVersion): string => {
+  const { spec, ...rest } = JSON.parse(manifest);
+  return JSON.stringify([rest, { ...spec, replicas: 0 }]);
+};
+
+/** A version that is back, or only scaled, pushes out no other. */
+const withVersion = (
+  all: readonly HealthyVersion[],
+  version: HealthyVersion,
+): readonly HealthyVersion[] => {
+  const last = all.at(-1);
+  return last && withoutReplicas(last) === withoutReplicas(version)
+    ? [...all.slice(0, -1), { againMs: version.sinceMs, ...version, sinceMs: last.sinceMs }]
+    : [...all.slice(1 - MAX_VERSIONS), version];
+};
+
+/** A container without probes is Ready again so soon after a crash that its pod may not show it. */
+const lastStartMs = (pods: readonly ObservedPod[]): UnixMs =>
+  pods
+    .flatMap(({ readySinceMs, facts }) => [
+      readySinceMs ?? Infinity,
+      ...facts.containers.map(({ startedAtMs }) => startedAtMs ?? 0),
+    ])
+    .reduce((a, b) => Math.max(a, b), pods.length > 0 ? 0 : Infinity);
 
 export class HealthyVersions {
   readonly #ports: Ports;
@@ -76,6 +131,50 @@ export class HealthyVersions {
     return versions.findLast(({ sinceMs }) => sinceMs < changedMs);
   }
 
+  /** When a healthy version of an object was last read; 0: never. */
+  lastReadMs(object: ObjectName): UnixMs {
+    return this.#followed.get(object.namespace)?.get(keyOf(object))?.read?.atMs ?? 0;
+  }
+
+  in(namespace: string): readonly KnownVersions[] {
+    return [...(this.#followed.get(namespace)?.values() ?? [])].flatMap(
+      ({ kind, name, versions, read }) =>
+        read && versions.length > 0 ? { object: { kind, namespace, name }, versions, read } : [],
+    );
+  }
+
+  /** Takes the versions that an earlier leader has saved, where they are older than its own. */
+  recall(namespace: string, saved: readonly KnownVersions[], savedMs: UnixMs): void {
+    const { state, clock } = this.#ports;
+    const followed = this.#followed.get(namespace) ?? new Map<string, Followed>();
+    this.#followed.set(namespace, followed);
+    for (const { object, versions, read } of saved) {
+      const key = keyOf(object);
+      const each: Followed = followed.get(key) ?? {
+        ...object,
+        versions: [],
+        usedMs: clock.wallMs(),
+      };
+      // A newer one did not fit.
+      if (each.read && each.versions.length === 0) continue;
+      followed.set(key, each);
+      const older = versions.filter(
+        ({ sinceMs }) => sinceMs < (each.versions[0]?.sinceMs ?? Infinity),
+      );
+      each.versions = each.versions.reduce(withVersion, older);
+      each.read ??= read;
+      const { resource } = placeOf(object);
+      const manifest = JSON.parse(versions.at(-1)?.manifest ?? '{}');
+      const snapshot = snapshotOf(resource, {
+        ...manifest,
+        metadata: { ...manifest.metadata, uid: read.uid },
+      });
+      const catchUp = () =>
+        state.changes.catchUp(resource, object, { snapshot, readMs: read.atMs, savedMs });
+      each.catchUp = catchUp() ? undefined : catchUp;
+    }
+  }
+
   /** Starts the reads that are due, without waiting for them. */
   round(watched: readonly WatchedPolicy[]): void {
     const { clock } = this.#ports;
@@ -86,10 +185,12 @@ export class HealthyVersions {
     // The next namespace of that name may be another tenant's.
     for (const name of this.#followed.keys()) if (!reverting.has(name)) this.#followed.delete(name);
     if (clock.monoMs() < this.#sweepAtMs) return;
+    // The ConfigMaps of a new namespace are being read for the first time.
+    const pauseMs = reverting.size > this.#followed.size ? SWEEP.firstMs : SWEEP.everyMs;
     const due = [...reverting].flatMap(([namespace, own]) => this.#follow(namespace, own));
     this.#sweepAtMs = Infinity;
     void this.#readAll(inTurn(due).slice(0, SWEEP.reads)).finally(() => {
-      this.#sweepAtMs = clock.monoMs() + SWEEP.everyMs;
+      this.#sweepAtMs = clock.monoMs() + pauseMs;
     });
   }
 
@@ -115,11 +216,23 @@ export class HealthyVersions {
         return {
           object: { kind, namespace, name },
           isHealthy: isAvailable(workload) && !firing.has(ref.uid) && last?.effectiveMs !== null,
+          isScaling: !firing.has(ref.uid) && isScaling(workload, pods),
           isLoaded: last === undefined || last.loadedMs !== undefined,
           waitMs: durationMs(healthyFor),
+          steadySinceMs: () => this.#steadySinceMs(workload),
         };
       });
     });
+  }
+
+  /** No trigger fires yet in a new process, so an open Incident is all that shows Ready pods that fail requests. */
+  #steadySinceMs({ ref }: WorkloadFacts): UnixMs {
+    const { state } = this.#ports;
+    const isFailing = state
+      .incidents(ref.namespace)
+      .filter(isUnresolved)
+      .some(({ status }) => status?.problems?.some(({ workloadUid }) => workloadUid === ref.uid));
+    return isFailing ? Infinity : lastStartMs(state.podsOf(ref.uid));
   }
 
   /** Returns the objects that are due to be read. */
@@ -141,6 +254,7 @@ export class HealthyVersions {
     for (const [key, each] of followed) {
       if (byObject.has(key)) each.usedMs = nowMs;
       else if (each.versions.length === 0 || nowMs - each.usedMs > UNUSED_MS) followed.delete(key);
+      if (each.catchUp?.()) each.catchUp = undefined;
       this.#observe(each, suspects.includes(key) ? [] : (byObject.get(key) ?? []), nowMs);
     }
     return [...followed.values()].filter(({ present }) => present && present.dueMs <= nowMs);
@@ -149,15 +263,34 @@ export class HealthyVersions {
   /** Other workloads may not have read a shared ConfigMap yet, so one that is healthy with it suffices. */
   #observe(each: Followed, uses: readonly Use[], nowMs: UnixMs): void {
     const snapshot = this.#ports.state.changes.snapshot(each);
-    const use = uses.find(({ isHealthy }) => isHealthy);
-    if (snapshot === undefined || use === undefined) each.present = undefined;
-    else if (each.present?.snapshot !== snapshot || each.present.isLoaded !== use.isLoaded)
-      each.present = {
-        snapshot,
-        isLoaded: use.isLoaded,
-        sinceMs: nowMs,
-        dueMs: nowMs + use.waitMs,
-      };
+    const [use, { present, isObserved }] = [uses.find(({ isHealthy }) => isHealthy), each];
+    if (snapshot === undefined) {
+      each.present = undefined;
+      return;
+    }
+    each.isObserved = true;
+    // Otherwise an autoscaler could keep a sound release from ever counting as healthy.
+    if (present && present.dueMs < Infinity && isScaledCopy(present.snapshot, snapshot))
+      present.snapshot = snapshot;
+    const isSame = present?.snapshot === snapshot;
+    if (use === undefined) {
+      const goesOn = isSame && uses.some((one) => one.isScaling);
+      each.present = goesOn ? { ...present, dueMs: Math.max(present.dueMs, nowMs + 1) } : undefined;
+    } else if (!isSame || present.isLoaded !== use.isLoaded) {
+      const sinceMs = Math.min(
+        nowMs,
+        isObserved ? Infinity : this.#unchangedSinceMs(each, snapshot, use),
+      );
+      each.present = { snapshot, isLoaded: use.isLoaded, sinceMs, dueMs: sinceMs + use.waitMs };
+    }
+  }
+
+  /** Removing a field, or scaling, leaves no time in the object. */
+  #unchangedSinceMs(object: ObjectName, snapshot: string, use: Use): UnixMs {
+    const logged = this.#ports.state.changes
+      .in(object.namespace, 0)
+      .flatMap((each) => (keyOf(each.object) === keyOf(object) ? each.atMs : []));
+    return Math.max(use.steadySinceMs(), lastWriteMs(snapshot), ...logged) + TIMESTAMP_MS;
   }
 
   async #readAll(due: readonly Followed[]): Promise<void> {
@@ -175,6 +308,7 @@ export class HealthyVersions {
       )
         continue;
       present.dueMs = Infinity;
+      each.read = { atMs: clock.wallMs(), uid: textAt(reply.body, 'metadata', 'uid') };
       const manifest = JSON.stringify(manifestOf(each.kind, reply.body));
       this.#keep(each, { manifest, sinceMs: present.sinceMs, isLoaded: present.isLoaded });
     }
@@ -182,14 +316,7 @@ export class HealthyVersions {
 
   /** If the newest version does not fit, none is kept: an older one would also undo sound changes. */
   #keep(each: Followed, version: HealthyVersion): void {
-    const last = each.versions.at(-1);
-    each.versions =
-      last?.manifest === version.manifest
-        ? [
-            ...each.versions.slice(0, -1),
-            { ...version, sinceMs: last.sinceMs, againMs: version.sinceMs },
-          ]
-        : [...each.versions.slice(1 - MAX_VERSIONS), version];
+    each.versions = withVersion(each.versions, version);
     const bytes = [...(this.#followed.get(each.namespace)?.values() ?? [])]
       .flatMap(({ versions }) => versions)
       .reduce((sum, { manifest }) => sum + manifest.length, 0);

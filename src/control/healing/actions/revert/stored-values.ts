@@ -1,41 +1,99 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The life of a revert's values: stored before its record, loaded to drive it, and deleted once it has ended. */
+/** The life of a revert's values: stored before its record, loaded to drive it, and kept as history for a day. */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { Task } from '../../../../base/domain/tasks.ts';
 import { isOpen, phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
+import { admissionPlace, FIRST_OBJECTS } from '../../../change/approval/admission-policy.ts';
+import { readPermissionPolicies } from '../../../change/approval/read-decision.ts';
 import type { ReadPorts } from '../../../gather/reads.ts';
 import type { Refusal } from '../../../safety/guard-table.ts';
+import { undoWhole } from '../../diagnose/changes/owner-command.ts';
 import type { Action, ActionFacts } from '../../execute/action.ts';
+import type { ExecutionPorts } from '../../execute/executor-ports.ts';
 import type { DriverPorts } from '../../execute/protocol/driver.ts';
 import { iso, statusPatch } from '../../execute/protocol/state.ts';
 import type { HealingPorts } from '../../ports.ts';
-import { editsOf } from './pods.ts';
-import { type StoreOptions, ValueStore } from './value-store.ts';
+import { editsOf, type Facts } from './pods.ts';
+import { writtenObjects } from './requests.ts';
+import { MAX_JSON_BYTES, packed, type Slot, spaceForRequest } from './secret-shares.ts';
+import { DEPLOYS, KEPT_MS, type StoreOptions, ValueStore } from './value-store.ts';
+import { stepOfOwner } from './way-back.ts';
 
 /** Also the time for the watch to show a new record. */
 const PRUNE_MS = 60_000;
 /** After this time any shard deletes an entry, since a deleted namespace has none. */
 const ORPHANED_MS = 30 * 86_400_000;
 const RETRY_MS = 5_000;
+/** History and other namespaces' requests are written to the same Secret. */
+const MAX_CONFLICTS = 3;
+
+type Ports = ReadPorts & Pick<ExecutionPorts, 'leadership'>;
+
+const refused = (facts: Facts, why: string): Refusal => ({
+  reason: 'NoWayBack',
+  message: `${facts.revert?.summary}, but ${why}, so ${undoWhole(stepOfOwner(facts))}`,
+});
+
+const kibOf = (base64Length: number): string => `${((0.75 * base64Length) / 1024).toFixed(1)} KiB`;
+
+/** A request that nobody can approve would only keep its readers from the owner's command. */
+const uncheckedObjects = async (
+  ports: Ports,
+  { operatorNamespace }: StoreOptions,
+  facts: Facts,
+): Promise<Refusal | null> => {
+  const { length } = writtenObjects(facts);
+  if (length <= FIRST_OBJECTS) return null;
+  const { leaseName, installation = leaseName } = ports.leadership;
+  const place = admissionPlace(operatorNamespace, installation);
+  const read = await readPermissionPolicies(ports, place, length);
+  const lacking = (problem: string): Refusal =>
+    refused(
+      facts,
+      `undoing that writes ${length} objects, and more than ${FIRST_OBJECTS} need the admission policies of this version's chart (${problem})`,
+    );
+  if (read.kind === 'unknown') return { ...lacking(read.missing), reason: 'FactMissing' };
+  return read.value.kind === 'inForce' ? null : lacking(read.value.problem);
+};
+
+const put = async (
+  ports: Ports,
+  options: StoreOptions,
+  facts: Facts,
+  conflicts = 0,
+): Promise<Refusal | null> => {
+  if (facts.revert === undefined) return null;
+  const store = await ValueStore.require(ports, options);
+  if (store.kind === 'unknown') return { reason: 'FactMissing', message: store.missing };
+  const { live: _, digest: __, problems: ___, key, ...reversal } = facts.revert;
+  const [{ namespace }, { name }] = [facts.workload.ref, facts.record];
+  const entry = { ...reversal, edits: editsOf(facts), storedMs: facts.nowMs };
+  const bytes = packed(entry)?.length;
+  if (bytes === undefined)
+    return refused(facts, `the previous and present values exceed ${MAX_JSON_BYTES / 2 ** 20} MiB`);
+  const others = store.value
+    .slots()
+    .filter((each) => each.namespace !== namespace || each.name !== name);
+  if (bytes > spaceForRequest(others, namespace))
+    return refused(
+      facts,
+      `the values take ${kibOf(bytes)}, more than is left of this namespace's share of the operator's Secret`,
+    );
+  const failure = await store.value.update([{ namespace, name, entry }], key);
+  if (failure === null) return null;
+  return failure.isConflict && conflicts < MAX_CONFLICTS
+    ? put(ports, options, facts, conflicts + 1)
+    : { reason: 'FactMissing', message: `the values could not be stored: ${failure.message}` };
+};
 
 /** Returns why the action cannot be recorded; `null`: it can. */
 export const storeValues = async (
-  ports: ReadPorts,
+  ports: Ports,
   options: StoreOptions,
   facts: ActionFacts,
-): Promise<Refusal | null> => {
-  const { revert, record, workload, nowMs } = facts;
-  if (revert === undefined) return null;
-  const store = await ValueStore.require(ports, options);
-  return store.kind === 'unknown'
-    ? { reason: 'FactMissing', message: store.missing }
-    : store.value.put(
-        { namespace: workload.ref.namespace, name: record.name },
-        { ...revert, edits: editsOf(facts) },
-        nowMs,
-      );
-};
+): Promise<Refusal | null> =>
+  (await uncheckedObjects(ports, options, facts as Facts)) ?? put(ports, options, facts as Facts);
 
 export const needsValues = ({ withValues }: Action, record: HealingAction): boolean =>
   withValues !== undefined && record.spec.mode !== 'DryRun' && phaseOf(record) !== 'Verifying';
@@ -65,23 +123,39 @@ export const withStoredValues = async (
   return null;
 };
 
-/** Returns a source of the task that deletes the values of ended records. */
-export const valuePruning = (
-  ports: Pick<HealingPorts, 'state' | 'cluster' | 'clock' | 'leadership'>,
-  options: StoreOptions,
-) => {
-  const { state, clock, leadership } = ports;
+type PruningPorts = Pick<HealingPorts, 'state' | 'cluster' | 'clock' | 'leadership'>;
+
+/** `undefined`: it belongs to an open request, or may. */
+const expiryOf = (
+  { state, clock, leadership }: PruningPorts,
+  { namespace, name, storedMs, expiresMs }: Slot,
+): number | undefined => {
+  const isOurs = leadership.epoch(namespace) !== null;
+  if (name === DEPLOYS) return isOurs && !state.namespace(namespace) ? 0 : (expiresMs ?? 0);
+  const record = state.actions(namespace).find(({ metadata }) => metadata.name === name);
+  if (record === undefined)
+    return clock.wallMs() - storedMs < (isOurs ? PRUNE_MS : ORPHANED_MS) ? expiresMs : 0;
+  if (isOpen(record)) return undefined;
+  return (Date.parse(record.status?.finishedAt ?? '') || storedMs) + KEPT_MS;
+};
+
+/** Returns a source of the task that turns the values of ended records into history, and deletes what has expired. */
+export const valuePruning = (ports: PruningPorts, options: StoreOptions) => {
+  const { clock } = ports;
   let dueMs = -Infinity;
   const run = async (): Promise<void> => {
     dueMs = clock.monoMs() + PRUNE_MS;
-    const store = await ValueStore.read(ports, options);
+    const store = await ValueStore.require(ports, options);
     if (store.kind === 'unknown') return;
-    await store.value?.prune(({ namespace, name }, storedMs) => {
-      const record = state.actions(namespace).find(({ metadata }) => metadata.name === name);
-      if (record !== undefined) return isOpen(record);
-      const isOurs = leadership.epoch(namespace) !== null;
-      return clock.wallMs() - storedMs < (isOurs ? PRUNE_MS : ORPHANED_MS);
+    const updates = store.value.slots().flatMap((slot) => {
+      const expiresMs = expiryOf(ports, slot);
+      if (expiresMs === undefined) return [];
+      const isKept = expiresMs > clock.wallMs();
+      if (isKept && expiresMs === slot.expiresMs) return [];
+      const entry = isKept ? store.value.get(slot) : undefined;
+      return { ...slot, entry: entry && { ...entry, expiresMs } };
     });
+    await store.value.update(updates);
   };
   return (): readonly Task[] =>
     options.revertSecret && clock.monoMs() >= dueMs

@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The operator's own Secret, which holds both values of each open revert. The next leader continues from it, and no
- * custom resource has to hold a password. It is the only Secret that the operator reads or writes.
+ * The operator's own Secret, which holds both values of each revert, and the previous values of recent deploys. The next
+ * leader continues from it, and no custom resource has to hold a password. It is the only Secret that the operator reads
+ * or writes.
  */
 
 import { type Fact, unknown } from '../../../../base/domain/fact.ts';
 import { digestWith, newDigestKey } from '../../../../base/domain/hash-name.ts';
-import { parseJson } from '../../../../base/domain/json.ts';
 import { textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { type ReadPorts, readObject } from '../../../gather/reads.ts';
-import type { Refusal } from '../../../safety/guard-table.ts';
-import type { Reversal, RevertFacts } from './edits.ts';
+import type { Reversal } from './edits.ts';
+import { displaced, packed, type Slot, type Stored, unpacked } from './secret-shares.ts';
 
-/** The entry with the key of the digests. All others are named `NAMESPACE.HEALINGACTION`. */
+/** The entry with the key of the digests. All others are named `NAMESPACE.HEALINGACTION` or `NAMESPACE._deploys`. */
 const KEY = 'key';
-/** In base64. Beyond `shared`, what is left is for small entries, so that no tenant can crowd out the others. */
-const MAX_BYTES = { all: 2 ** 20, shared: 2 ** 19, namespace: 2 ** 17, small: 2 ** 14 } as const;
+export const DEPLOYS = '_deploys';
+/** History stays at most this long. */
+export const KEPT_MS = 86_400_000;
 
 export interface StoreOptions {
   readonly operatorNamespace: string;
@@ -28,7 +29,19 @@ interface RecordName {
   readonly name: string;
 }
 
-type Entry = Reversal & { readonly storedMs: number };
+type Entry = Reversal & Stored;
+type Data = Readonly<Record<string, string>>;
+
+const keyOf = ({ namespace, name }: RecordName): string => `${namespace}.${name}`;
+
+const slotsOf = (data: Data): readonly Slot[] =>
+  Object.entries(data)
+    .filter(([key]) => key !== KEY)
+    .map(([key, text]) => {
+      const [namespace = '', ...rest] = key.split('.');
+      const { storedMs = 0, expiresMs } = unpacked(text) ?? {};
+      return { namespace, name: rest.join('.'), bytes: text.length, storedMs, expiresMs };
+    });
 
 const placeOf = ({ operatorNamespace: namespace, revertSecret: name = '' }: StoreOptions) => ({
   group: '',
@@ -38,20 +51,17 @@ const placeOf = ({ operatorNamespace: namespace, revertSecret: name = '' }: Stor
   name,
 });
 
-export const storedEntry = (
-  data: Readonly<Record<string, string>>,
-  { namespace, name }: RecordName,
-): Entry | undefined => {
-  const text = Buffer.from(data[`${namespace}.${name}`] ?? '', 'base64').toString();
-  const entry = parseJson(text) as Entry | undefined;
-  return Array.isArray(entry?.edits) ? entry : undefined;
+export const storedEntry = (data: Data, record: RecordName): Entry | undefined => {
+  const entry = unpacked<Entry>(data[keyOf(record)]);
+  return Array.isArray(entry?.edits) ? (entry as Entry) : undefined;
 };
 
 /** One version of the Secret. A write fails if there is a newer one. */
 export class ValueStore {
   readonly key: string;
-  readonly #data: Readonly<Record<string, string>>;
+  readonly #data: Data;
   readonly #write: (data: object) => ReturnType<ReadPorts['cluster']['send']>;
+  #slots: readonly Slot[] | undefined;
 
   private constructor({ cluster }: ReadPorts, options: StoreOptions, secret: unknown) {
     const metadata = { resourceVersion: textAt(secret, 'metadata', 'resourceVersion') };
@@ -95,41 +105,39 @@ export class ValueStore {
     return storedEntry(this.#data, record);
   }
 
-  /** Returns why the values were not stored; `null`: they were. */
-  async put(
-    { namespace, name }: RecordName,
-    { key, live: _, digest: __, problems: ___, ...reversal }: RevertFacts,
-    storedMs: number,
-  ): Promise<Refusal | null> {
-    const entry: Entry = { ...reversal, storedMs };
-    const added = {
-      [`${namespace}.${name}`]: Buffer.from(JSON.stringify(entry)).toString('base64'),
-    };
-    const bytesOf = (prefix: string): number =>
-      Object.entries({ ...this.#data, ...added })
-        .filter(([each]) => each.startsWith(prefix))
-        .reduce((sum, [, text]) => sum + text.length, 0);
-    const [own, all] = [bytesOf(`${namespace}.`), bytesOf('')];
-    const limit = all > MAX_BYTES.shared ? MAX_BYTES.small : MAX_BYTES.namespace;
-    if (own > limit || all > MAX_BYTES.all) {
-      const message = `${reversal.summary}, but the values do not fit into the operator's Secret: undo the change from your own manifests`;
-      return { reason: 'NoWayBack', message };
-    }
-    if ((this.#data[KEY] ?? key) !== key)
-      return { reason: 'FactMissing', message: "the operator's Secret has just changed" };
-    const reply = await this.#write({ ...added, [KEY]: key });
-    return reply.kind === 'ok'
-      ? null
-      : { reason: 'FactMissing', message: `the values could not be stored: ${reply.message}` };
+  entry<T extends Stored>(name: RecordName): Partial<T> | undefined {
+    return unpacked<T>(this.#data[keyOf(name)]);
   }
 
-  async prune(isNeeded: (record: RecordName, storedMs: number) => boolean): Promise<void> {
-    const unneeded = Object.keys(this.#data).filter((each) => {
-      const [namespace = '', name = ''] = each.split('.');
-      const record = { namespace, name };
-      return each !== KEY && !isNeeded(record, this.get(record)?.storedMs ?? 0);
-    });
-    if (unneeded.length > 0)
-      await this.#write(Object.fromEntries(unneeded.map((each) => [each, null])));
+  slots(): readonly Slot[] {
+    this.#slots ??= slotsOf(this.#data);
+    return this.#slots;
+  }
+
+  /**
+   * Sets entries, deletes those that are `undefined`, and displaces history to make room.
+   * @param key the one that the digests of a new request were made with
+   * @returns `null` if it is done
+   */
+  async update(
+    updates: readonly (RecordName & { readonly entry: Stored | undefined })[],
+    key?: string,
+  ): Promise<{ readonly isConflict: boolean; readonly message: string } | null> {
+    if (key !== undefined && (this.#data[KEY] ?? key) !== key)
+      return { isConflict: false, message: "the operator's Secret has just changed" };
+    const texts = new Map(updates.map((each) => [keyOf(each), each.entry && packed(each.entry)]));
+    const slots = [
+      ...this.slots().filter((each) => !texts.has(keyOf(each))),
+      ...[...texts].flatMap(([name, text]) => (text ? slotsOf({ [name]: text }) : [])),
+    ];
+    for (const each of displaced(slots)) texts.set(keyOf(each), undefined);
+    if (key !== undefined) texts.set(KEY, key);
+    const changed = [...texts].filter(([name, text]) => text !== this.#data[name]);
+    if (changed.length === 0) return null;
+    const reply = await this.#write(
+      Object.fromEntries(changed.map(([name, text = null]) => [name, text])),
+    );
+    if (reply.kind === 'ok') return null;
+    return { isConflict: reply.kind === 'refused' && reply.status === 409, message: reply.message };
   }
 }

@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Keeps what is needed to undo a recent deploy in the operator's Secret: the changes of its namespace, and the healthy
+ * versions. A bad deploy can overload the API server, so that both replicas lose the Lease and exit just then.
+ */
+import { isActingMode } from '../../../../api/healing-policy.ts';
+import { isEdit, type ObservedChange } from '../../../../base/domain/change.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import type { Task } from '../../../../base/domain/tasks.ts';
+import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
+import type { WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';
+import type { ScopedChange } from '../../../../kubernetes/objects/changes/snapshot.ts';
+import type { HealingPorts } from '../../ports.ts';
+import { type HealthyVersions, type KnownVersions, revertStepOf } from './healthy-versions.ts';
+import { historyShare, MAX_JSON_BYTES, packed, type Stored } from './secret-shares.ts';
+import { DEPLOYS, KEPT_MS, type StoreOptions, ValueStore } from './value-store.ts';
+
+/** A fault may show long after its change, by when the new version looks healthy too. */
+const RECENT_MS = 3_600_000;
+/** The other parts of a deploy, such as new objects, may be this much older than its first edit. */
+const LEAD_MS = 300_000;
+/** After nothing was due, after a write, after a failure, and between two checks for displaced entries. */
+const PAUSE_MS = { idle: 1_000, written: 3_000, failed: 10_000, check: 60_000 } as const;
+/** For one write, since compressing blocks the thread that renews the Lease. */
+const MAX_NAMESPACES = 16;
+
+type Ports = Pick<HealingPorts, 'state' | 'cluster' | 'clock' | 'leadership' | 'log'>;
+
+interface Saved extends Stored {
+  /** The next namespace of that name may be another tenant's. */
+  readonly namespaceUid: string | undefined;
+  readonly changes: readonly ScopedChange[];
+  readonly objects: readonly KnownVersions[];
+}
+
+/** An edit of an object that has a healthy version from before it. */
+interface RecentEdit {
+  readonly key: string;
+  readonly atMs: UnixMs;
+  readonly expiresMs: UnixMs;
+}
+
+/** An autoscaler would cause a write every few seconds. */
+const isScaling = ({ kind, fields, manager }: ObservedChange): boolean =>
+  kind === 'Replicas' &&
+  fields[0]?.to !== '0' &&
+  /^$|^kube-controller-manager$|keda|scaler/.test(manager);
+
+/** Leaves out the last objects until it fits. An undo that needs one of them is refused. */
+const fitted = (saved: Saved, maxBytes: number): Saved | undefined => {
+  let length = 0;
+  const objects = saved.objects.filter(({ versions }) => {
+    for (const { manifest } of versions) length += manifest.length;
+    return length <= MAX_JSON_BYTES;
+  });
+  for (let count = objects.length; count > 0; count = Math.floor(0.75 * count)) {
+    const shorter = { ...saved, objects: objects.slice(0, count) };
+    if ((packed(shorter)?.length ?? Infinity) <= maxBytes) return shorter;
+  }
+  return undefined;
+};
+
+export class SavedDeploys {
+  readonly #ports: Ports;
+  readonly #options: StoreOptions;
+  readonly #versions: HealthyVersions;
+  /** For each namespace whose entry was loaded: the edits that it was last saved for, as JSON. */
+  readonly #savedFor = new Map<string, string>();
+  #dueMs = -Infinity;
+  #checkMs = -Infinity;
+
+  constructor(ports: Ports, options: StoreOptions, versions: HealthyVersions) {
+    this.#ports = ports;
+    this.#options = options;
+    this.#versions = versions;
+  }
+
+  /** Only the leader runs these, so a standby loads the entries when it takes over. */
+  tasks(watched: readonly WatchedPolicy[]): readonly Task[] {
+    const { clock, leadership } = this.#ports;
+    if (clock.monoMs() < this.#dueMs) return [];
+    const run = async (): Promise<void> => {
+      const namespaces = new Set(
+        watched
+          .filter(({ policy }) => isActingMode(policy.spec.mode) && revertStepOf(policy))
+          .map(({ policy }) => policy.metadata.namespace)
+          .filter((each) => leadership.epoch(each) !== null),
+      );
+      for (const each of this.#savedFor.keys())
+        if (!namespaces.has(each)) this.#savedFor.delete(each);
+      const result = await this.#sync([...namespaces]);
+      this.#dueMs = clock.monoMs() + PAUSE_MS[result];
+    };
+    return [{ namespace: this.#options.operatorNamespace, run }];
+  }
+
+  async #sync(namespaces: readonly string[]): Promise<keyof typeof PAUSE_MS> {
+    const { clock } = this.#ports;
+    const isOutdated = (namespace: string): boolean =>
+      this.#savedFor.get(namespace) !== JSON.stringify(this.#recentEdits(namespace));
+    const hasEdits = (namespace: string): boolean => this.#recentEdits(namespace).length > 0;
+    const isCheckDue = clock.monoMs() >= this.#checkMs;
+    if (isCheckDue) this.#checkMs = clock.monoMs() + PAUSE_MS.check;
+    if (!namespaces.some((each) => isOutdated(each) || (isCheckDue && hasEdits(each))))
+      return 'idle';
+    const read = await ValueStore.require(this.#ports, this.#options);
+    if (read.kind === 'unknown') return 'failed';
+    const store = read.value;
+    for (const each of namespaces) if (!this.#savedFor.has(each)) this.#load(store, each);
+    const isDisplaced = (namespace: string): boolean =>
+      isCheckDue && hasEdits(namespace) && !store.entry({ namespace, name: DEPLOYS });
+    const due = new Set([...namespaces.filter(isOutdated), ...namespaces.filter(isDisplaced)]);
+    return due.size === 0 ? 'idle' : this.#save(store, [...due].slice(0, MAX_NAMESPACES));
+  }
+
+  #load(store: ValueStore, namespace: string): void {
+    const { state, clock } = this.#ports;
+    this.#savedFor.set(namespace, '[]');
+    const saved = store.entry<Saved>({ namespace, name: DEPLOYS }) ?? {};
+    const { changes = [], objects = [], storedMs = 0, expiresMs = 0 } = saved;
+    if (expiresMs <= clock.wallMs() || saved.namespaceUid !== state.namespace(namespace)?.uid)
+      return;
+    for (const each of changes) state.changes.recall(each);
+    this.#versions.recall(namespace, objects, storedMs);
+  }
+
+  async #save(store: ValueStore, namespaces: readonly string[]): Promise<'written' | 'failed'> {
+    const share = historyShare(store.slots(), namespaces);
+    const updates = namespaces.map((namespace) => {
+      const edits = this.#recentEdits(namespace);
+      const entry = edits.length > 0 ? fitted(this.#entryOf(namespace, edits), share) : undefined;
+      if (edits.some(({ key }) => !entry?.objects.some(({ object }) => keyOf(object) === key)))
+        this.#ports.log.warn(
+          "the previous values of a deploy exceed the namespace's share of the Secret, so some would not survive a restart",
+          { entity: namespace },
+        );
+      return { namespace, name: DEPLOYS, entry, edits };
+    });
+    const failure = await store.update(updates);
+    if (failure !== null) return failure.isConflict ? 'written' : 'failed';
+    for (const { namespace, edits } of updates)
+      this.#savedFor.set(namespace, JSON.stringify(edits));
+    return 'written';
+  }
+
+  #recentEdits(namespace: string): readonly RecentEdit[] {
+    const { state, clock } = this.#ports;
+    const nowMs = clock.wallMs();
+    return state.changes
+      .in(namespace, nowMs - KEPT_MS)
+      .filter((each) => isEdit(each) && !isScaling(each))
+      .filter(({ object, atMs }) => this.#versions.before(object, atMs))
+      .map(({ object, atMs }) => ({
+        key: keyOf(object),
+        atMs,
+        expiresMs: atMs + (this.#versions.lastReadMs(object) > atMs ? RECENT_MS : KEPT_MS),
+      }))
+      .filter(({ expiresMs }) => expiresMs > nowMs);
+  }
+
+  /** The unchanged objects come last: the deploy may be about to change them, or may have since they were polled. */
+  #entryOf(namespace: string, edits: readonly RecentEdit[]): Saved {
+    const { state, clock } = this.#ports;
+    const editedMs = new Map(edits.map(({ key, atMs }) => [key, atMs]));
+    const msOf = ({ object }: KnownVersions): number => editedMs.get(keyOf(object)) ?? 0;
+    const objects = this.#versions
+      .in(namespace)
+      .filter((each) => msOf(each) > 0 || state.changes.snapshot(each.object) !== undefined)
+      .map((each) => (msOf(each) > 0 ? each : { ...each, versions: each.versions.slice(-1) }))
+      .sort((a, b) => msOf(b) - msOf(a));
+    return {
+      storedMs: clock.wallMs(),
+      expiresMs: Math.max(...edits.map(({ expiresMs }) => expiresMs)),
+      namespaceUid: state.namespace(namespace)?.uid,
+      changes: state.changes.saved(namespace, Math.min(...edits.map(({ atMs }) => atMs)) - LEAD_MS),
+      objects,
+    };
+  }
+}
