@@ -28,6 +28,11 @@ const flags = benchFlags({
     default: false,
     about: 'seeds give episodes with `revert`, and edits of other objects',
   },
+  deploys: {
+    type: 'boolean',
+    default: false,
+    about: 'seeds give episodes in which one chart deploys all services',
+  },
   kinds: {
     type: 'boolean',
     default: false,
@@ -56,8 +61,9 @@ const flags = benchFlags({
 });
 
 const suite =
-  (['gitops', 'days', 'changes', 'kinds', 'second-faults'] as const).find((each) => flags[each]) ??
-  'half-hours';
+  (['gitops', 'days', 'changes', 'deploys', 'kinds', 'second-faults'] as const).find(
+    (each) => flags[each],
+  ) ?? 'half-hours';
 const draw = SUITES[suite];
 
 const numberOf = (

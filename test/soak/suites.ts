@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { drawChanges, drawEpisode } from './draw.ts';
 import { drawDay } from './draw-day.ts';
+import { drawDeploys } from './draw-deploys.ts';
 import { drawGitOps } from './draw-gitops.ts';
 import { drawKinds } from './draw-kinds.ts';
 import { drawSecondFault } from './draw-second-fault.ts';
@@ -11,6 +12,7 @@ export const SUITES = {
   gitops: drawGitOps,
   days: drawDay,
   changes: drawChanges,
+  deploys: drawDeploys,
   kinds: drawKinds,
   'second-faults': drawSecondFault,
 };

@@ -60,6 +60,8 @@ export class Cluster<Program extends Startup = Startup> {
   /** Names of the workloads whose pods a quota refuses, and of those whose new containers lack a ConfigMap. */
   readonly overQuota = new Set<string>();
   readonly lackConfig = new Set<string>();
+  /** Replaces `programOf` at each start of a container; `null`: a ConfigMap is missing. */
+  configured: ((podSpec: Json) => Program | null) | undefined;
   readonly #options: ClusterOptions<Program>;
   readonly #listeners = new Set<(change: ModelChange) => void>();
   readonly #workloads = new Map<string, { object: ModelObject; hash: string }>();
@@ -224,7 +226,8 @@ export class Cluster<Program extends Startup = Startup> {
     const ip = `10.244.${Math.floor(this.#serial / 250)}.${2 + (this.#serial % 250)}`;
     const pod = new RunningPod(this, object, this.#options.programOf(object.spec), ip);
     pod.lacksNetwork = () => this.nodes.isJoining(pod.nodeName);
-    pod.lacksConfig = () => this.lackConfig.has(app);
+    pod.configured = () => this.configured?.(object.spec);
+    pod.lacksConfig = () => this.lackConfig.has(app) || pod.configured() === null;
     this.pods.set(object.metadata.uid, pod);
     this.#podsByApp.set(app, [...this.podsOf(app), pod]);
     return pod;

@@ -53,7 +53,9 @@ export class RunningPod<Program extends Startup = Startup> {
   lacksConfig = (): boolean => false;
   /** Returns whether its node cannot create a sandbox yet. */
   lacksNetwork = (): boolean => false;
-  readonly program: Program;
+  program: Program;
+  /** What it would run with its present settings, if it reads any. */
+  configured = (): Program | null | undefined => undefined;
   readonly ip: string;
   readonly #api: Api;
   #stage: Stage = 'new';
@@ -170,6 +172,7 @@ export class RunningPod<Program extends Startup = Startup> {
   }
 
   #start(nowMs: number): void {
+    this.program = this.configured() ?? this.program;
     this.#firstStartMs = Math.min(this.#firstStartMs, nowMs);
     if (nowMs < (this.program.schemaAtMs ?? 0) || !this.#isSidecarReady()) {
       this.process = { startedMs: nowMs, listensMs: Infinity, frozenMs: Infinity };

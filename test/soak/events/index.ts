@@ -5,6 +5,7 @@ import type { World } from '../world/world.ts';
 import { ciPods, cronJob } from './batch.ts';
 import { CHANGE_KINDS } from './changes.ts';
 import { gitAgain, gitFix, gitNoise } from './commits.ts';
+import { badDeploy, soundDeploy } from './deploys.ts';
 import type { EventKind } from './event-kind.ts';
 import {
   badNode,
@@ -81,6 +82,8 @@ export const kindOf = ({ kind }: Event): EventKind => {
     hang,
     scaleToZero,
     ...CHANGE_KINDS,
+    soundDeploy,
+    badDeploy,
     gitFix,
     gitAgain,
     gitNoise,

@@ -114,14 +114,20 @@ const whyNotHealed = (ours: readonly Action[], problem: Problem | undefined): Wh
 
 /** Faults that last until somebody changes an object or a flag. */
 const needsFix = ({ event: { kind, variant } }: Problem): boolean =>
-  ['bad-release', 'bad-flag', 'bad-config-map', 'bad-change', 'outage', 'scale-to-zero'].includes(
-    kind,
-  ) ||
+  [
+    'bad-release',
+    'bad-flag',
+    'bad-config-map',
+    'bad-change',
+    'bad-deploy',
+    'outage',
+    'scale-to-zero',
+  ].includes(kind) ||
   (kind === 'crash-for-hours' && variant === 'fixed');
 
 /** Beside a fault, these are no reason for an Incident. */
 const isRoutine = ({ event: { kind, variant } }: Problem): boolean =>
-  ['rollout-restart', 'rollout-undo', 'hpa-step', 'traffic-peak'].includes(kind) ||
+  ['sound-deploy', 'rollout-restart', 'rollout-undo', 'hpa-step', 'traffic-peak'].includes(kind) ||
   (kind === 'sound-release' && variant !== 'warming-up');
 
 const occurredS = ({ object: { status } }: Version<Incident>): number =>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { askedInTime, current } from './current.ts';
+import { wholeDeploys } from './deploys.ts';
 import { attributed, trulyResolved } from './ended.ts';
 import { grouped, quiet } from './grouped.ts';
 import { healedLeaks, healedReleases } from './healed.ts';
@@ -36,6 +37,7 @@ export const ORACLES: readonly Oracle[] = [
   healedReleases,
   healedLeaks,
   healedChanges,
+  wholeDeploys,
   helpful,
   reported,
   notHidden,

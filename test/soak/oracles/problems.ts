@@ -17,6 +17,7 @@ export const STEADY = new Set([
   'bad-flag',
   'bad-config-map',
   'bad-change',
+  'bad-deploy',
   'dependency',
   'crash-for-hours',
   'outage',

@@ -23,7 +23,7 @@ export const healedChanges: Oracle = {
   share: 0.85,
   check: ({ schedule, recorder }) =>
     schedule
-      .filter(({ kind }) => kind === 'bad-change')
+      .filter(({ kind }) => kind === 'bad-change' || kind === 'bad-deploy')
       .map(({ index, variant, service, atS }) => {
         const cure = recorder.actions.find(({ ends }) => ends.includes(index));
         return {

@@ -114,6 +114,8 @@ export class World {
   readonly jobs: { cronJob: string; atS: number; hasFailed: boolean }[] = [];
   /** Deploys the releases of a GitOps episode, from second 0. */
   git: GitTool | undefined;
+  /** Under a chart, by action: the services that it left with an image and settings that were never deployed together. */
+  readonly mixedAfter = new Map<string, { atS: number; mixed: readonly string[] }>();
   readonly #programs = new Map<string, Program>();
   readonly #memory = new WeakMap<Process, Memory>();
   readonly #agenda = new Map<number, (() => void)[]>();
