@@ -49,3 +49,4 @@ spec:
     - name: undo # asks to undo the change behind a failure, with the chart value revert.enabled=true
       revert:
         singleReplica: RequireApproval # while requests fail, also asks if the only pod of a workload has to stop first
+    - { name: try-restart, restartWorkload: {} } # asks to try a new pod when all pods fail, and replaces the others if that helps

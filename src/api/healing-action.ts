@@ -23,6 +23,7 @@ import {
   uidSchema,
 } from './scalars.ts';
 import { suspensionSchema, suspensionStatusSchema } from './suspension.ts';
+import { trialSchema, trialStatusSchema } from './trial.ts';
 
 /** Phases in which something is still to be done. */
 export const OPEN_PHASES = [
@@ -207,6 +208,7 @@ const specFields = {
     ),
   suspension: suspensionSchema.optional(),
   revert: revertSchema.optional(),
+  trial: trialSchema.optional(),
   missingPermission: z
     .string()
     .max(1024)
@@ -418,6 +420,7 @@ export const healingActionStatusSchema = transitionRuled(
       })
       .optional()
       .describe('Verification that the action helped.'),
+    trial: trialStatusSchema.optional(),
     suspension: suspensionStatusSchema.optional(),
     changeReturned: changeReturnedSchema.optional(),
     finishedAt: timeSchema.optional().describe('When the action reached its final phase.'),

@@ -183,8 +183,8 @@ export class Operator {
     this.#isWoken = false;
     for (const each of exports) {
       const answer = await this.#ingest.accept({
-        ...each,
         contentType: 'protobuf',
+        ...each,
         encoding: '',
         receivedAtMs: nowMs,
       });

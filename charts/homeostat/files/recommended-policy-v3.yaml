@@ -62,3 +62,5 @@ actions:
   - name: undo
     revert:
       singleReplica: RequireApproval
+  - name: try-restart
+    restartWorkload: {}

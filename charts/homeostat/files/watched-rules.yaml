@@ -15,11 +15,11 @@
 - apiGroups: [""]
   resources: [persistentvolumeclaims]
   verbs: [get]
-# Watched by the control loop. The steer action. Read live before each decision. The restart action.
+# Watched by the control loop. The steer action. Read live before each decision. The restart action. The restartWorkload action.
 - apiGroups: [""]
   resources: [pods]
   verbs: [get, list, watch, patch]
-# The restart action. The revert action. The rollback action.
+# The restart action. The restartWorkload action. The revert action. The rollback action.
 - apiGroups: [""]
   resources: [pods/eviction]
   verbs: [create]
@@ -51,7 +51,7 @@
 - apiGroups: [apps]
   resources: [deployments/scale]
   verbs: [patch]
-# Watched by the control loop. Read live before each decision. The restart action. The rollback action.
+# Watched by the control loop. Read live before each decision. The restart action. The restartWorkload action. The rollback action.
 - apiGroups: [apps]
   resources: [replicasets]
   verbs: [get, list, watch]

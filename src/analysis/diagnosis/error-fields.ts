@@ -11,10 +11,11 @@ const CLASSES: readonly (readonly [ErrorClass, RegExp])[] = [
     'Unreachable',
     /\bE(?:CONNREFUSED|HOSTUNREACH|NOTFOUND|AI_AGAIN|TIMEDOUT)\b|connection refused|no route to host|no such host|name not resolved|timeout expired|(?:connect(?:ion)?|read|command|i\/o) time(?:d )?out/i,
   ],
+  ['CertificateExpired', /cert(?:ificate)?[ _]?(?:has[ _])?expired|expired certificate/i],
   ['Timeout', /time(?:d[ _]?)?out|deadline[ _]?exceeded/i],
   [
     'ServerState',
-    /read[ _-]?only[ _]?(?:sql[ _]?)?(?:transaction|replica|slave|option)|running in read-only|\bnot[ _]?(?:writable[ _]?)?(?:primary|master|leader)|stepped ?down|system is (?:shutting down|starting up|in recovery)|due to administrator command|\b(?:25006|57P0[13]|MASTERDOWN|CLUSTERDOWN)\b/i,
+    /read[ _-]?only[ _]?(?:sql[ _]?)?(?:transaction|replica|slave|option)|running in read-only|mode during recovery|\bnot[ _]?(?:writable[ _]?)?(?:primary|master|leader)|stepped ?down|system is (?:shutting down|starting up|in recovery)|due to administrator command|\b(?:25006|57P0[13]|MASTERDOWN|CLUSTERDOWN)\b/i,
   ],
 ];
 

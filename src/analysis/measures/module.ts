@@ -8,6 +8,7 @@ import { GraphStore } from '../graph/graph-store.ts';
 import { readRed } from '../graph/read-graph.ts';
 import { MetricView } from '../metrics/metric-view.ts';
 import { entitiesOfPods } from '../metrics/pod-entities.ts';
+import { comparedRequests } from '../requests/compared.ts';
 import { RequestLedger } from '../requests/ledger.ts';
 import { measured, type QueriedPods } from './measured.ts';
 import { failsCallers, served } from './served.ts';
@@ -47,6 +48,10 @@ export const measures: Module = {
         measured: (query) => ({
           kind: query.kind,
           ...measured(query, podsIn(pods, query), stores.metrics, coverage),
+        }),
+        'compared-requests': (query) => ({
+          kind: query.kind,
+          ...comparedRequests(stores.requests, query),
         }),
         'request-minutes': ({ kind, workloadUid, podUids, nowMs }) => {
           const minutes = stores.requests.minutes(workloadUid, nowMs);

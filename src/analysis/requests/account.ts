@@ -44,7 +44,7 @@ export class AccountGroup {
     requests: new SpanCompleteness(),
     messages: new SpanCompleteness(),
   };
-  /** Time of the last demand query. */
+  /** Time of the last query that needs durations in short steps. */
   scaledMs: UnixMs = Number.NEGATIVE_INFINITY;
 
   /** Length of the intervals in which durations are summed. */

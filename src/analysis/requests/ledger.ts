@@ -93,6 +93,10 @@ export class RequestLedger {
     return this.#accounts.get(podUid);
   }
 
+  groupOf(workloadUid: string): AccountGroup | undefined {
+    return this.#groups.get(workloadUid);
+  }
+
   withId(id: number): Account | undefined {
     return this.#byId.get(id);
   }

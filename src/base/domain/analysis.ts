@@ -33,6 +33,7 @@ import type {
 import type { ExceededShare } from './shares.ts';
 import type { GaugeQuantity, ResourceReading } from './telemetry.ts';
 import type { RecentRequests } from './traced-requests.ts';
+import type { ComparedRequests } from './trial.ts';
 
 /** A trigger of a policy with the containers it selects, as the main thread resolved them. */
 export interface Binding {
@@ -169,6 +170,17 @@ export interface Queries {
       readonly nowMs: UnixMs;
     };
     readonly answer: { readonly minutes: readonly RequestMinute[] | null };
+  };
+  /** The requests of one pod beside those of the rest of its workload. One that takes over `slowMs` counts as bad. */
+  readonly 'compared-requests': {
+    readonly asks: {
+      readonly workloadUid: string;
+      readonly podUid: string;
+      readonly slowMs: number | undefined;
+      readonly sinceMs: UnixMs;
+      readonly nowMs: UnixMs;
+    };
+    readonly answer: ComparedRequests;
   };
   /** What a metric, or a count of logs, says of some pods in a time, all of them and without one. */
   readonly measured: {

@@ -13,7 +13,12 @@ export interface Party {
 }
 
 /** `ServerState`: the server answers that it cannot do the work now, as a primary that has become a replica does. */
-export type ErrorClass = 'LoginRefused' | 'Unreachable' | 'Timeout' | 'ServerState';
+export type ErrorClass =
+  | 'LoginRefused'
+  | 'Unreachable'
+  | 'Timeout'
+  | 'ServerState'
+  | 'CertificateExpired';
 
 /** Text that may quote telemetry or objects: log lines, span names, statements, names of ConfigMaps. */
 export interface Quote {

@@ -8,6 +8,7 @@ import type { HeapCeiling } from './heap-ceiling.ts';
 import type { Selector } from './label-selector.ts';
 import type { ServedRequests } from './measured.ts';
 import type { RevertProposal } from './revert.ts';
+import type { TrialSpec, TrialVerdict } from './trial.ts';
 import type { CronFacts } from './workloads/batch.ts';
 
 /**
@@ -72,6 +73,8 @@ export interface Plan {
   readonly together?: readonly Plan[];
   /** What a revert is to restore, until it is recorded. */
   readonly revert?: RevertProposal;
+  /** Set if the action is tried on the target, and then applied to the other pods. */
+  readonly trial?: TrialSpec;
 }
 
 /** Returns whether a plan is for the memory leak of one container. */
@@ -178,6 +181,8 @@ export interface PodFacts {
   readonly claims: readonly string[];
   /** The first of its volumes that is a claim to which it can write; missing: it has none. */
   readonly writableVolume?: string;
+  /** It has files that outlast a restart of its containers, and end with the pod. */
+  readonly hasEmptyDir?: true;
   /** What no second pod can have at the same time, in words: `host port 80`. Volume claims are told apart. */
   readonly exclusive: readonly string[];
   /** Missing: any node will do. */
@@ -340,6 +345,14 @@ export interface ActionSummary {
   readonly resumedFor?: string | null;
   /** For a revert: the digest of its values. */
   readonly digest?: string;
+  /** For a trial: its problem, when that began, and what the comparison showed. */
+  readonly trial?: TrialSpec & {
+    readonly incident: string;
+    readonly onsetMs: UnixMs;
+    readonly verdict: TrialVerdict | undefined;
+    /** When its last pod was done; `null`: not yet. */
+    readonly appliedMs: UnixMs | null;
+  };
   /** The other pods of a call cycle that it replaces. */
   readonly together?: readonly Pick<ActionSummary, 'policyUid' | 'workloadUid' | 'container'>[];
 }

@@ -22,6 +22,7 @@ import { shards } from './shards.ts';
 import { stores } from './stores.ts';
 import { telemetry } from './telemetry.ts';
 import { traces } from './traces.ts';
+import { trials } from './trials.ts';
 import { unfinished } from './unfinished.ts';
 
 /** Every check, in the order in which things must be mended. */
@@ -33,6 +34,7 @@ export const checks: readonly Check[] = [
   permissions,
   approvals,
   reverts,
+  trials,
   metricsServer,
   prometheus,
   telemetry,

@@ -122,4 +122,12 @@ export const RECOMMENDED_CHANGES = `
     revert:
       singleReplica: RequireApproval
   comment: ""
+- path:
+    - actions
+    - try-restart
+  value:
+    name: try-restart
+    restartWorkload: {}
+  comment: asks to try a new pod when all pods fail, and replaces the others if
+    that helps
 `;

@@ -80,7 +80,10 @@ const isRollingBack = (record: HealingAction, atMs: UnixMs): boolean => {
 };
 
 const replacesPod = (record: HealingAction): boolean =>
-  record.spec.mode !== 'DryRun' && !isStopgapRecord(record) && !changesWorkload(actionIdOf(record));
+  record.spec.mode !== 'DryRun' &&
+  record.status?.trial?.stop?.putsBack !== true &&
+  !isStopgapRecord(record) &&
+  !changesWorkload(actionIdOf(record));
 
 const keyOf = ({ pod, container }: PodContainer): string => containerKey(pod.uid, container.name);
 

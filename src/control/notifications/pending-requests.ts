@@ -45,6 +45,7 @@ const effectOf = (action: HealingAction): string | undefined => {
   const { keepsReady, readyReplicas, desiredReplicas } = action.spec.predicted;
   const change = {
     restart: `replaces ${kind} ${name}`,
+    restartWorkload: `replaces one pod of ${kind} ${name}, and the others if that helps`,
     rollback: `rolls ${kind} ${name} back to an earlier revision`,
     resize: `raises the memory limit of ${kind} ${name}`,
   }[actionIdOf(action)];

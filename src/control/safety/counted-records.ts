@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { UnixMs } from '../../base/domain/clock.ts';
-import { type ActionSummary, isStopgap, type Plan } from '../../base/domain/healing.ts';
+import {
+  type ActionSummary,
+  changesWorkload,
+  isStopgap,
+  type Plan,
+} from '../../base/domain/healing.ts';
 import type { GatheredFacts } from './gathered-facts.ts';
 
 /** A restart of a call cycle counts once for each of its workloads and policies. */
@@ -16,6 +21,12 @@ const asSeenBy = ({ policyUid, target }: Plan, record: ActionSummary): ActionSum
     ...(parts.some((part) => part.policyUid === policyUid) && { policyUid }),
   };
 };
+
+/** A trial uses up no limit of the other actions. A rollback or a revert does not even wait for it. */
+const yieldsTo = ({ trial, step }: Plan, record: ActionSummary): boolean =>
+  record.trial !== undefined &&
+  trial === undefined &&
+  (changesWorkload(step.action) || !isDisturbing(record));
 
 /**
  * Selects the records that a plan is checked against: live plans by live records, simulated plans by
@@ -32,6 +43,7 @@ export const countedRecords = (
       (record) =>
         record.live === input.plan.live &&
         record.name !== input.recordName &&
+        !yieldsTo(input.plan, record) &&
         isStopgap(record.action) === isStopgap(input.plan.step.action),
     )
     .map((record) => asSeenBy(input.plan, record));

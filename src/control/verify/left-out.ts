@@ -32,10 +32,10 @@ export const whyPartial = ({ model, graph }: Explored): string | null => {
   const costly = invariants.checked.find((each) => each.hasHitLimit());
   if (costly !== undefined)
     return `${objectText(costly.id)} exceeds the limits of a CEL rule (${MAX_PODS} pods, and its steps) at some sizes: simplify it, or use a built-in rule such as \`minReady\``;
-  const reverts = world.policies.some(({ value }) =>
-    value.spec.actions.some((step) => 'revert' in step),
+  const unexplored = ['revert', 'restartWorkload'].find((action) =>
+    world.policies.some(({ value }) => value.spec.actions.some((step) => action in step)),
   );
-  return reverts && (world.isQuorum || invariants.checked.length > 0)
-    ? 'a `revert` may replace its pods, and was not explored against its InvariantSpecs or quorum'
+  return unexplored && (world.isQuorum || invariants.checked.length > 0)
+    ? `a \`${unexplored}\` may replace its pods, and was not explored against its InvariantSpecs or quorum`
     : null;
 };

@@ -49,9 +49,10 @@ const describeAction = (record: unknown): string => {
   const workload = at(record, 'spec', 'revert') ?? at(record, 'spec', 'workload');
   const revert = revertSchema.safeParse(workload).data;
   const pods = [at(record, 'spec', 'target'), ...listAt(record, 'spec', 'together')];
-  const what = changesWorkload(action)
-    ? `${action} of ${revert ? revertedText(revert) : `${textAt(workload, 'kind')} ${textAt(workload, 'name')}`}`
-    : `${action} of ${pods.length > 1 ? 'pods' : 'pod'} ${pods.map((pod) => textAt(pod, 'name')).join(', ')}`;
+  const what =
+    changesWorkload(action) || at(record, 'spec', 'trial')
+      ? `${action} of ${revert ? revertedText(revert) : `${textAt(workload, 'kind')} ${textAt(workload, 'name')}`}`
+      : `${action} of ${pods.length > 1 ? 'pods' : 'pod'} ${pods.map((pod) => textAt(pod, 'name')).join(', ')}`;
   const reason = textAt(record, 'spec', 'approvalReason');
   const suspended = (field: string): string =>
     textAt(record, 'spec', 'suspension', 'object', field);

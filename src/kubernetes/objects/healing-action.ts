@@ -25,12 +25,14 @@ export const isAwaitingApproval = (record: HealingAction): boolean =>
 /** API name of a record's action, which this version may not have. */
 export const actionIdOf = ({ spec }: HealingAction): string => Object.keys(spec.action)[0] ?? '';
 
+export const isTrial = ({ spec }: HealingAction): boolean => spec.trial !== undefined;
+
 /** The object that a record acts on, for messages. */
 export const actedOn = (
   record: HealingAction,
 ): { readonly kind: string; readonly name: string } => {
   const { workload, target, together = [] } = record.spec;
-  if (changesWorkload(actionIdOf(record))) return record.spec.revert ?? workload;
+  if (changesWorkload(actionIdOf(record)) || isTrial(record)) return record.spec.revert ?? workload;
   const name = [target, ...together].map((pod) => pod.name).join(', ');
   return { kind: together.length === 0 ? 'pod' : 'pods', name };
 };
@@ -96,6 +98,15 @@ export const summarise = (record: HealingAction): ActionSummary => {
     finishedAtMs: timeOrNull(status?.finishedAt),
     ...(spec.suspension !== undefined && { resumedFor: status?.suspension?.reason ?? null }),
     ...(spec.revert !== undefined && { digest: spec.revert.digest }),
+    ...(spec.trial !== undefined && {
+      trial: {
+        ...spec.trial,
+        incident: spec.incidentRef.name,
+        onsetMs: Date.parse(spec.cause.since ?? spec.cause.observedAt),
+        verdict: status?.trial?.verdict,
+        appliedMs: timeOrNull(status?.verification?.startedAt ?? status?.finishedAt),
+      },
+    }),
     ...(spec.together !== undefined && {
       together: otherPartsOf(record).map((part) => ({
         policyUid: policyUidOf(part),

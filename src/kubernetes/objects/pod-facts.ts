@@ -241,6 +241,9 @@ export const podFacts = (raw: unknown): PodFacts | null => {
       .map((volume) => textAt(volume, 'persistentVolumeClaim', 'claimName'))
       .filter((name) => name !== ''),
     ...(writable !== undefined && { writableVolume: textAt(writable, 'name') }),
+    ...(listAt(raw, 'spec', 'volumes').some((volume) => at(volume, 'emptyDir')) && {
+      hasEmptyDir: true,
+    }),
     exclusive: exclusive(raw),
     ...placementOf(raw),
   };

@@ -114,11 +114,14 @@ const trimmedContainer = (raw: object, container: unknown): Fields => {
   };
 };
 
-/** Keeps claims and exclusive volumes. Mounts are dropped, so a claim itself says whether it is read-only. */
+const EMPTY_DIR = { emptyDir: {} };
+
+/** Keeps claims, exclusive volumes, and that there is an emptyDir. Mounts are dropped, so a claim itself says whether it is read-only. */
 const trimmedVolume = (raw: object, volume: unknown): readonly unknown[] => {
   const [name, claim] = [pick(volume, 'name'), at(volume, 'persistentVolumeClaim')];
   if (isWritableClaim(raw, volume)) return [isRecord(claim) ? volume : { ...name, ephemeral: {} }];
   if (isRecord(claim)) return [{ ...name, persistentVolumeClaim: { ...claim, readOnly: true } }];
+  if (isRecord(at(volume, 'emptyDir'))) return [EMPTY_DIR];
   return isSharedVolume(volume) ? [] : [volume];
 };
 

@@ -220,7 +220,9 @@ export class Replay {
     const { policy, approvalReason: why } = input;
     // Approval of a restart is also the second source for a symptom.
     const plan =
-      input.plan.step.action === 'restart' && why?.kind === 'known' && why.value !== null
+      (input.plan.step.action === 'restart' || input.plan.trial) &&
+      why?.kind === 'known' &&
+      why.value !== null
         ? { ...input.plan, needsApproval: true }
         : asIn(policy.kind === 'known' ? policy.value : undefined, input.plan);
     const said = judgeInHindsight(action, { ...input, plan }, this.#cluster);

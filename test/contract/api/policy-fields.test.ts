@@ -11,6 +11,7 @@ import { actionOf, type HealingPolicy } from '../../../src/api/healing-policy.ts
 import type { ActionSummary } from '../../../src/base/domain/healing.ts';
 import { resize } from '../../../src/control/healing/actions/resize/action.ts';
 import { restart } from '../../../src/control/healing/actions/restart/action.ts';
+import { restartWorkload } from '../../../src/control/healing/actions/restart-workload/action.ts';
 import { rollback } from '../../../src/control/healing/actions/rollback/action.ts';
 import { plansFor } from '../../../src/control/healing/plan/planner.ts';
 import { healingPolicySpecSchema, registered } from '../../../src/control/registered.ts';
@@ -297,6 +298,18 @@ const ROWS: readonly Row[] = [
         }),
     }),
   ),
+  {
+    field: 'actions[].restartWorkload.automatic',
+    one: { actions: [{ name: 'try', restartWorkload: {} }] },
+    other: { actions: [{ name: 'try', restartWorkload: { automatic: 'WhenNotReady' } }] },
+    ends: (each) =>
+      restartWorkload.approvalReason?.({
+        ...actFacts,
+        params: {},
+        trial: { measure: 'Readiness', minSeconds: 30, suspicion: 'NotReady' },
+        policyParams: actionOf(each.spec.actions[0]!).params,
+      }),
+  },
   action('settle', { settle: '2m' }, { settle: '5m' }, (each) => settlingFor(each, 3 * MINUTE)),
   {
     field: 'approval.timeout',

@@ -11,6 +11,7 @@ import { Cluster } from '../../soak/cluster/cluster.ts';
 import { type Json, noteWrite } from '../../soak/cluster/objects.ts';
 import { START_MS } from '../../soak/episode.ts';
 import { Operator, type Surroundings } from '../../soak/operator.ts';
+import type { Export } from '../../soak/telemetry/collector.ts';
 
 export const WEB = { namespace: 'shop', name: 'web' };
 export const MAPS = { group: '', resource: 'configmaps' };
@@ -37,6 +38,8 @@ export class RevertStage {
   crashes = (_podSpec: Json): boolean => this.get(MAPS)?.data.URL !== GOOD;
   startS = (_podSpec: Json): number => 3;
   afterWrite = (_: ApiRequest): void => undefined;
+  /** Called each second. */
+  telemetry = (): readonly Export[] => [];
   isDenied = (_: ApiRequest): boolean => false;
   /** For the operators that start from now on. */
   surroundings: Partial<Surroundings> = {};
@@ -168,7 +171,7 @@ export class RevertStage {
     for (let left = seconds; left > 0 && !isDone(); left -= 1) {
       this.cluster.step();
       this.#operator ??= this.#start();
-      await this.#operator.step([]);
+      await this.#operator.step(this.telemetry());
       await this.clock.advance(1_000);
     }
     return this;

@@ -56,6 +56,21 @@ it.each([
   },
 );
 
+it.each([
+  [1, 'memoryLeak', {}],
+  [0, 'errorRate', {}],
+  [1, 'errorRate', { automatic: 'WhenNotReady' }],
+  [0, 'unavailable', { automatic: 'WhenNotReady' }],
+])('has %i warnings about a trial after %s with %j', async (count, trigger, restartWorkload) => {
+  const spec = {
+    triggers: [{ name: 'a', [trigger]: {} }],
+    actions: [{ name: 'b', restartWorkload }],
+  };
+  expect(
+    await findings('restartWorkload', { metadata: { ...COPY, name: 'own' }, spec }),
+  ).toHaveLength(count);
+});
+
 it('names every field that version 3 of the recommended policy adds to a step', async () => {
   const [found] = await findings('version 3', { metadata: OF_CHART, spec: specOf(1) });
   expect(found).toMatchObject({

@@ -704,6 +704,61 @@ spec:
                     - digest
                     - readyReplicas
                   description: What a revert restores. The values are only in the operator's own Secret.
+                trial:
+                  type: object
+                  properties:
+                    measure:
+                      type: string
+                      enum:
+                        - Errors
+                        - Latency
+                        - Readiness
+                        - Survival
+                      description: "What the trial pod must do better: fail fewer requests, serve them faster, stay Ready, or run without a restart."
+                    minSeconds:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      description: How long the trial pod is observed at least, once it is Ready.
+                    slowMs:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      description: "For Latency: a request that takes longer than this counts as slow."
+                    callerUid:
+                      type: string
+                      minLength: 1
+                      maxLength: 128
+                      description: The workload whose requests show the failure, if the pods report none themselves.
+                    suspicion:
+                      type: string
+                      maxLength: 63
+                      description: Machine-readable reason to try the remedy.
+                    revision:
+                      type: string
+                      maxLength: 253
+                      description: Hash of the pod template. The trial stops if it changes.
+                    helped:
+                      type: object
+                      properties:
+                        times:
+                          type: integer
+                          format: int32
+                          minimum: 0
+                          description: How often.
+                        meanSeconds:
+                          type: integer
+                          format: int32
+                          minimum: 0
+                          description: Mean time until the next failure.
+                      required:
+                        - times
+                        - meanSeconds
+                      description: Set if the same remedy has helped this workload before.
+                  required:
+                    - measure
+                    - minSeconds
+                  description: "Set if the action is a trial: how one pod is compared with the others."
                 missingPermission:
                   type: string
                   maxLength: 1024
@@ -951,6 +1006,16 @@ spec:
                             - Allow
                           description: "What mode Auto does with a pod of an Argo Rollout. RequireApproval (the default): its restart waits for approval. Allow: it is restarted like a pod of a Deployment."
                       description: Evicts the pod through the API server, after its replacement is Ready where possible.
+                    restartWorkload:
+                      type: object
+                      properties:
+                        automatic:
+                          type: string
+                          enum:
+                            - Never
+                            - WhenNotReady
+                          description: "When mode Auto needs no approval. Never (the default). WhenNotReady: if the kubelet reports that pods have stopped being Ready, they have no volume that may hold data, and a replacement can start first. A trial that only telemetry calls for always asks."
+                      description: Replaces one pod of a workload whose pods all fail, and the others only if the new one does clearly better.
                     revert:
                       type: object
                       properties:
@@ -1041,8 +1106,8 @@ spec:
                           description: Opens a pull request that reverts the release, if the administrator has listed its repository for this namespace. Defaults to false.
                       description: Returns to the template before a rollout that is the cause; aborts an update of an Argo Rollout that is in progress. In Approve and Auto it needs the chart value `rbac.rollback`.
                   x-kubernetes-validations:
-                    - rule: "[has(self.resize), has(self.restart), has(self.revert), has(self.rollback)].filter(isSet, isSet).size() == 1"
-                      message: "must have exactly one action: `resize`, `restart`, `revert` or `rollback`; without settings write `resize: {}`"
+                    - rule: "[has(self.resize), has(self.restart), has(self.restartWorkload), has(self.revert), has(self.rollback)].filter(isSet, isSet).size() == 1"
+                      message: "must have exactly one action: `resize`, `restart`, `restartWorkload`, `revert` or `rollback`; without settings write `resize: {}`"
                   description: The action with its parameters resolved.
               required:
                 - policyRef
@@ -1374,6 +1439,209 @@ spec:
                     - startedAt
                     - samples
                   description: Verification that the action helped.
+                trial:
+                  type: object
+                  properties:
+                    stage:
+                      type: string
+                      enum:
+                        - Comparing
+                        - Extending
+                        - Stopping
+                      description: "Comparing: one pod has the remedy. Extending: it helped, and the other pods get it one by one. Stopping: what can be put back is put back."
+                    current:
+                      type: object
+                      properties:
+                        name:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          description: Name of the pod.
+                        uid:
+                          type: string
+                          minLength: 1
+                          maxLength: 128
+                          description: UID of the pod.
+                        since:
+                          type: string
+                          maxLength: 40
+                          pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                          format: date-time
+                          description: When its turn began.
+                      required:
+                        - name
+                        - uid
+                        - since
+                      description: The pod that is being replaced or changed, or was last.
+                    pod:
+                      type: object
+                      properties:
+                        name:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          description: Name of the pod.
+                        uid:
+                          type: string
+                          minLength: 1
+                          maxLength: 128
+                          description: UID of the pod.
+                        since:
+                          type: string
+                          maxLength: 40
+                          pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                          format: date-time
+                          description: When the comparison began.
+                      required:
+                        - name
+                        - uid
+                        - since
+                      description: "The trial pod: the first one with the remedy."
+                    verdict:
+                      type: string
+                      enum:
+                        - Better
+                        - NotBetter
+                        - NoTraffic
+                        - OthersRecovered
+                        - Unclear
+                      description: "Better: the trial pod clearly did better. NotBetter: it failed too, which rules the remedy out. The others prove nothing: it got no traffic, the other pods recovered too, or the difference may be chance."
+                    summary:
+                      type: string
+                      maxLength: 1024
+                      description: What the comparison showed.
+                    completed:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      description: Pods that have the remedy and keep it.
+                    stop:
+                      type: object
+                      properties:
+                        since:
+                          type: string
+                          maxLength: 40
+                          pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                          format: date-time
+                          description: When it began to stop.
+                        putsBack:
+                          type: boolean
+                          description: True if the change to the current pod can be undone.
+                        reason:
+                          type: string
+                          enum:
+                            - Effective
+                            - Ineffective
+                            - OOMKilled
+                            - PDBBlocked
+                            - RBACDenied
+                            - Refused
+                            - ReplacementLost
+                            - ReplacementNotReady
+                            - SettleTimeout
+                            - Timeout
+                            - TooFewSamples
+                            - NotApproved
+                            - DryRunPassed
+                            - NotLeader
+                            - Paused
+                            - Protected
+                            - Rejected
+                            - OutsideWindow
+                            - TargetChanged
+                            - SignalCleared
+                            - StaleData
+                            - WarmingUp
+                            - NotCorroborated
+                            - Inhibited
+                            - NotConfident
+                            - StormActive
+                            - MinHealthy
+                            - BreakerOpen
+                            - Recurrence
+                            - Cooldown
+                            - BudgetExhausted
+                            - UnsupportedOwner
+                            - NotResizable
+                            - NoWayBack
+                            - OwnedByGit
+                            - OwnedByController
+                            - TargetBusy
+                            - Conflict
+                            - InvariantViolated
+                            - InvariantUnknown
+                            - DryRunRefused
+                            - FactMissing
+                          description: The reason with which the action will end.
+                        message:
+                          type: string
+                          maxLength: 1024
+                          description: Human-readable explanation.
+                      required:
+                        - since
+                        - putsBack
+                        - reason
+                        - message
+                      description: Why the trial stops.
+                    points:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          time:
+                            type: string
+                            maxLength: 40
+                            pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                            format: date-time
+                            description: Start of the interval.
+                          trial:
+                            type: object
+                            properties:
+                              total:
+                                type: integer
+                                format: int32
+                                minimum: 0
+                                description: Requests; for Readiness and Survival, pods.
+                              bad:
+                                type: integer
+                                format: int32
+                                minimum: 0
+                                description: Those that failed, were slow, were not Ready or have restarted.
+                            required:
+                              - total
+                              - bad
+                            description: The trial pod.
+                          others:
+                            type: object
+                            properties:
+                              total:
+                                type: integer
+                                format: int32
+                                minimum: 0
+                                description: Requests; for Readiness and Survival, pods.
+                              bad:
+                                type: integer
+                                format: int32
+                                minimum: 0
+                                description: Those that failed, were slow, were not Ready or have restarted.
+                            required:
+                              - total
+                              - bad
+                            description: The pods without the remedy, and requests whose pod is not known.
+                        required:
+                          - time
+                          - trial
+                          - others
+                      maxItems: 40
+                      x-kubernetes-list-type: atomic
+                      description: The comparison over time, oldest first. It may begin before the trial.
+                  required:
+                    - stage
+                    - current
+                    - completed
+                  description: Progress and result of a trial.
                 suspension:
                   type: object
                   properties:

@@ -624,6 +624,16 @@ spec:
                               - Allow
                             description: "What mode Auto does with a pod of an Argo Rollout. RequireApproval (the default): its restart waits for approval. Allow: it is restarted like a pod of a Deployment."
                         description: Evicts the pod through the API server, after its replacement is Ready where possible.
+                      restartWorkload:
+                        type: object
+                        properties:
+                          automatic:
+                            type: string
+                            enum:
+                              - Never
+                              - WhenNotReady
+                            description: "When mode Auto needs no approval. Never (the default). WhenNotReady: if the kubelet reports that pods have stopped being Ready, they have no volume that may hold data, and a replacement can start first. A trial that only telemetry calls for always asks."
+                        description: Replaces one pod of a workload whose pods all fail, and the others only if the new one does clearly better.
                       revert:
                         type: object
                         properties:
@@ -966,15 +976,15 @@ spec:
                     required:
                       - name
                     x-kubernetes-validations:
-                      - rule: "[has(self.resize), has(self.restart), has(self.revert), has(self.rollback), has(self.autoscale), has(self.moveLeader), has(self.steer), has(self.fence), has(self.reload), has(self.replaceMember), has(self.recoverQuorum)].filter(isSet, isSet).size() == 1"
-                        message: "must have exactly one action: `resize`, `restart`, `revert`, `rollback`, `autoscale`, `moveLeader`, `steer`, `fence`, `reload`, `replaceMember` or `recoverQuorum`; without settings write `restart: {}`"
+                      - rule: "[has(self.resize), has(self.restart), has(self.restartWorkload), has(self.revert), has(self.rollback), has(self.autoscale), has(self.moveLeader), has(self.steer), has(self.fence), has(self.reload), has(self.replaceMember), has(self.recoverQuorum)].filter(isSet, isSet).size() == 1"
+                        message: "must have exactly one action: `resize`, `restart`, `restartWorkload`, `revert`, `rollback`, `autoscale`, `moveLeader`, `steer`, `fence`, `reload`, `replaceMember` or `recoverQuorum`; without settings write `restart: {}`"
                   maxItems: 8
                   minItems: 1
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
                   x-kubernetes-validations:
-                    - rule: self.filter(step, has(step.resize)).size() <= 1 && self.filter(step, has(step.restart)).size() <= 1 && self.filter(step, has(step.revert)).size() <= 1 && self.filter(step, has(step.rollback)).size() <= 1 && self.filter(step, has(step.autoscale)).size() <= 1 && self.filter(step, has(step.moveLeader)).size() <= 1 && self.filter(step, has(step.steer)).size() <= 1 && self.filter(step, has(step.fence)).size() <= 1 && self.filter(step, has(step.reload)).size() <= 1 && self.filter(step, has(step.replaceMember)).size() <= 1 && self.filter(step, has(step.recoverQuorum)).size() <= 1
+                    - rule: self.filter(step, has(step.resize)).size() <= 1 && self.filter(step, has(step.restart)).size() <= 1 && self.filter(step, has(step.restartWorkload)).size() <= 1 && self.filter(step, has(step.revert)).size() <= 1 && self.filter(step, has(step.rollback)).size() <= 1 && self.filter(step, has(step.autoscale)).size() <= 1 && self.filter(step, has(step.moveLeader)).size() <= 1 && self.filter(step, has(step.steer)).size() <= 1 && self.filter(step, has(step.fence)).size() <= 1 && self.filter(step, has(step.reload)).size() <= 1 && self.filter(step, has(step.replaceMember)).size() <= 1 && self.filter(step, has(step.recoverQuorum)).size() <= 1
                       message: "must not name the same action in two steps: remove one of them"
                   description: Remediation steps, each action at most once. The first that fits the cause is taken, and the next if that did not help.
                 approval:

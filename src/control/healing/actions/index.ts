@@ -3,8 +3,15 @@
 import type { Action } from '../execute/action.ts';
 import { resize } from './resize/action.ts';
 import { restart } from './restart/action.ts';
+import { restartWorkload } from './restart-workload/action.ts';
 import { revert } from './revert/action.ts';
 import { rollback } from './rollback/action.ts';
 
 /** Every action, sorted by id. */
-export const actions = [resize, restart, revert, rollback] as const satisfies readonly Action[];
+export const actions = [
+  resize,
+  restart,
+  restartWorkload,
+  revert,
+  rollback,
+] as const satisfies readonly Action[];

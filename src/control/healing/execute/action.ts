@@ -38,6 +38,7 @@ import type {
   Surroundings,
   WorkloadFacts,
 } from '../../../base/domain/healing.ts';
+import type { TrialSpec } from '../../../base/domain/trial.ts';
 import type { BlockReason } from '../../../base/domain/verdict.ts';
 import type { ClaimUse } from '../../../kubernetes/objects/claims.ts';
 import type { JobFacts } from '../../../kubernetes/objects/job-facts.ts';
@@ -49,6 +50,7 @@ import type { GuardedAction, Refusal } from '../../safety/guard-table.ts';
 import type { Reversal, RevertFacts } from '../actions/revert/edits.ts';
 import type { Remedy } from '../plan/remedy.ts';
 import type { DeployFacts } from './shared/deploy/facts.ts';
+import type { TrialRemedy } from './trial/remedy.ts';
 
 /** One rule of a (Cluster)Role. */
 export interface RbacRule {
@@ -137,6 +139,7 @@ export interface ActionFacts<Params = unknown> {
   readonly revert?: RevertFacts;
   /** For a revert: the facts of its further workloads. Its preconditions cover them all, and the guards run for each. */
   readonly others?: readonly ActionFacts[];
+  readonly trial?: TrialSpec | undefined;
   /** The other pods of a call cycle. */
   readonly together?: readonly PodFacts[];
   /** Whether the action waits for approval. */
@@ -309,7 +312,7 @@ export interface Action<Id extends string = string, Params = unknown>
   /** Returns whether a later write must pass the dry run too, because it does not depend on the earlier ones. */
   isIndependent?(intent: Intent): boolean;
   /** The fields of the record that only this action has. */
-  ownSpec?(facts: ActionFacts<Params>): Pick<HealingAction['spec'], 'revert'>;
+  ownSpec?(facts: ActionFacts<Params>): Pick<HealingAction['spec'], 'revert' | 'trial'>;
   /** For an action whose values are kept in the operator's Secret, not in its intents: the functions that know them. */
   withValues?(values: Reversal): Pick<Action, 'request' | 'probe'>;
   /** The reconciliation that its writes suspend, which stays so after the record has ended; `null`: none. */
@@ -333,7 +336,10 @@ export interface Action<Id extends string = string, Params = unknown>
    * @param object the current state of the object that its request changes; `null` on a 404
    */
   probe(intent: Intent, object: unknown): ProbeResult;
-  settle(observation: SettleInput): SettleResult;
+  /** With `trial`, the stages of a trial take over until the verification. */
+  settle(
+    observation: SettleInput,
+  ): SettleResult | { readonly kind: 'trial'; readonly remedy: TrialRemedy };
   /**
    * Returns the write that cleans up a pod that this action marked and that has no record, because the record was
    * deleted or the operator is being uninstalled. `null` means wait. An action that marks no pods omits it.

@@ -65,7 +65,9 @@ export const changeOf = (
   ports: ExecutionPorts,
   action: Action,
   facts: GatheredFacts,
-): Change<GuardInput, Refusal> & { evaluate(facts: GuardInput): Refusal | null } => ({
+): Change<GuardInput, Refusal> & {
+  evaluate(facts: GuardInput, ids?: readonly GuardId[]): Refusal | null;
+} => ({
   action,
   facts: { ...facts, dryRun: null },
   charge: 'HealingAction',

@@ -11,6 +11,7 @@ import { requestOf } from '../../../kubernetes/objects/approval-request.ts';
 import {
   actionIdOf,
   isAwaitingApproval,
+  isTrial,
   otherPartsOf,
 } from '../../../kubernetes/objects/healing-action.ts';
 import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
@@ -37,17 +38,23 @@ import { decideByMs, isLeakOver } from './leak-request.ts';
 import { type Adoption, adoptOpenRecords } from './protocol/adopt.ts';
 import { type DriverPorts, driveRecord } from './protocol/driver.ts';
 import { hasMaskedValues, withMaskedValues } from './protocol/masked-values.ts';
-import { planOfRecord, triggerOf } from './protocol/plan-of-record.ts';
+import { planOfRecord, symptomUidOf, triggerOf } from './protocol/plan-of-record.ts';
 import { recoverPod } from './recover.ts';
+import { NEXT_POD_GUARDS } from './trial/guards.ts';
 
 const unknownVerdict = (missing: string): Verdict => ({ kind: 'Unknown', missing });
 
-/** A precondition of these checks on live objects that the problem goes on. */
-const needsNoTelemetry = ({ spec }: HealingAction): boolean =>
-  spec.revert !== undefined || spec.cause.type === UNAVAILABLE;
+/** A precondition of these checks on live objects that the problem goes on. A trial that has begun has its own evidence. */
+const needsNoTelemetry = ({ spec, status }: HealingAction): boolean =>
+  spec.revert !== undefined || status?.trial !== undefined || spec.cause.type === UNAVAILABLE;
 
-const ifFiring = (evidence: Evidence | null | undefined): Evidence | null =>
-  evidence?.firing === true && !isReportedByCallers(evidence) ? evidence : null;
+/** What only callers report is enough for a trial, which finds out whether the fault is in the pods. */
+const firingFor =
+  (record: HealingAction) =>
+  (evidence: Evidence | null | undefined): Evidence | null =>
+    evidence?.firing === true && (isTrial(record) || !isReportedByCallers(evidence))
+      ? evidence
+      : null;
 
 /** Verdicts that mean nothing while telemetry has not come back after a restart. */
 const needsTelemetry = (verdict: Verdict): boolean =>
@@ -224,7 +231,7 @@ export class Executor {
       const { analysis } = this.#ports;
       const { evidence } = await (record.spec.cause.since === undefined
         ? analysis.query({ kind: 'evidence', trigger, podUid: uid, container })
-        : analysis.query({ kind: 'symptom', trigger, workloadUid: record.spec.workload.uid }));
+        : analysis.query({ kind: 'symptom', trigger, workloadUid: symptomUidOf(record) }));
       return evidence;
     } catch {
       return null;
@@ -240,7 +247,7 @@ export class Executor {
     record: HealingAction,
     action: Action,
   ): Promise<GuardDecision & { readonly gathered: GatheredPlan }> {
-    const parts = otherPartsOf(record);
+    const [parts, ifFiring] = [otherPartsOf(record), firingFor(record)];
     const [own = null, ...others] = await Promise.all(
       [record, ...parts].map((each) => this.#newestEvidence(each)),
     );
@@ -256,7 +263,7 @@ export class Executor {
     const gathered = await gather(request, this.#ports, this.#options);
     const { actFacts } = gathered.preview;
     const { evaluate, facts } = changeOf(this.#ports, action, gathered.facts);
-    const refusal = evaluate(facts);
+    const refusal = evaluate(facts, record.status?.trial && NEXT_POD_GUARDS);
     const [first] = actFacts.kind === 'known' ? action.intents(actFacts.value) : [];
     const ofGuards = refusal === null ? PASS : verdictOf(refusal);
     const decided = { target: first?.preconditions ?? null, gathered };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { MonoMs } from '../../../base/domain/clock.ts';
 import type { Task } from '../../../base/domain/tasks.ts';
-import { isOpen } from '../../../kubernetes/objects/healing-action.ts';
+import { isAwaitingApproval, isOpen } from '../../../kubernetes/objects/healing-action.ts';
 import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
 import type { HealingPorts } from '../ports.ts';
 
@@ -27,8 +27,8 @@ export class OrphanedPods {
     const known = new Set(
       state
         .actions()
-        .filter(isOpen)
-        .map(({ spec }) => spec.target.uid),
+        .filter((record) => isOpen(record) && !isAwaitingApproval(record))
+        .map(({ spec, status }) => status?.trial?.current.uid ?? spec.target.uid),
     );
     const orphans = state.releasedPods().filter(({ facts }) => !known.has(facts.uid));
     this.#retain(orphans);

@@ -49,7 +49,7 @@ const givesWay = (plan: Plan, reason: string, next: Plan): boolean => {
   return (
     plan.isOnlyAutomatic === true ||
     ABOUT_ONE_STEP.has(reason) ||
-    ((next.revert !== undefined || hasYielded) && reason === 'NoWayBack')
+    (((next.revert ?? next.trial) !== undefined || hasYielded) && reason === 'NoWayBack')
   );
 };
 

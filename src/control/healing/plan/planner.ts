@@ -4,6 +4,7 @@
 import { actionOf } from '../../../api/healing-policy.ts';
 import { isStopgap, type Plan } from '../../../base/domain/healing.ts';
 import type { Problem, Remedy } from './remedy.ts';
+import { isGuess, isLeftToTrial } from './trials.ts';
 
 interface Entry {
   readonly plan: Plan;
@@ -85,6 +86,24 @@ const RULES = [
   suspectChangeFirst,
 ];
 
+/** A trial comes after every undo and every fix that may be automatic, but before a guess. */
+const withTrials = (
+  ranked: readonly Entry[],
+  trials: readonly Entry[],
+  problem: Problem,
+): readonly Entry[] => {
+  const others = ranked.filter(
+    ({ treats, plan }) => treats !== 'Pod' || !isLeftToTrial(problem, plan),
+  );
+  if (trials.length === 0 || problem.pendingAction !== undefined) return others;
+  const guesses = treating(others, 'Pod').filter(({ plan }) => isGuess(problem, plan));
+  return [
+    ...others.filter((each) => !guesses.includes(each)),
+    ...inPolicyOrder(trials, problem),
+    ...guesses,
+  ];
+};
+
 /** Returns the plans to try, the best first. */
 export const plansFor = (remedies: readonly Remedy[], problem: Problem): readonly Plan[] => {
   if (problem.mode === 'Observe') return [];
@@ -107,7 +126,9 @@ export const plansFor = (remedies: readonly Remedy[], problem: Problem): readonl
   }
   if (remedies.some(({ id, treats }) => id === problem.pendingAction && treats === 'Change'))
     return ifAutomatic(treating(entries, 'Release')).map(({ plan }) => plan);
-  return RULES.reduce<readonly Entry[]>((left, rule) => rule(left, problem), entries).map(
-    ({ plan }) => plan,
+  const ranked = RULES.reduce<readonly Entry[]>(
+    (left, rule) => rule(left, problem),
+    entries.filter(({ treats }) => treats !== 'Trial'),
   );
+  return withTrials(ranked, treating(entries, 'Trial'), problem).map(({ plan }) => plan);
 };

@@ -13,6 +13,7 @@ import {
   isAwaitingApproval,
   isDoubtedRestart,
   isOpen,
+  isTrial,
   summarise,
 } from '../../../kubernetes/objects/healing-action.ts';
 import { modeOf } from '../../change/watched-facts.ts';
@@ -23,6 +24,7 @@ import type { HealingOptions, HealingPorts } from '../ports.ts';
 import { plansFor } from './planner.ts';
 import { plausibleDiagnoses } from './plausible.ts';
 import type { ChangeContext, Problem } from './remedy.ts';
+import { trialContextOf } from './trial-context.ts';
 
 /** The watched policies by uid. */
 export type Policies = ReadonlyMap<string, WatchedPolicy>;
@@ -90,15 +92,20 @@ export class Proposals {
     all: readonly HealingAction[],
   ): Offer | undefined {
     const { remedies, state } = this.#ports;
-    // A restart that only waits for approval must not delay a rollback or a revert that has become possible.
+    // A restart that only waits for approval must not delay a rollback or a revert that has become possible, nor must a trial.
     const pending = isFinding(found)
       ? []
       : all.filter((each) => isDoubtedRestart(each) || isOvertaken(each, found));
-    const actions = all.filter((each) => !pending.includes(each));
+    const actions = all.filter((each) => !pending.includes(each) && !isTrial(each));
+    const trials = all.filter(isTrial).map(summarise);
     const symptoms = found.symptoms.filter((each) => subjectKey(each) === workloadUid);
     const acting = this.#acting(symptoms, policies);
     if (actions.some(isOpen)) return acting[0] && { policy: acting[0], plans: [] };
-    const problems = acting.map((policy) => this.#problem(policy, found, workloadUid, actions));
+    const problems = acting.map((policy) => ({
+      ...this.#problem(policy, found, workloadUid, actions),
+      trials,
+      trial: this.#trialContext(policies.get(policy.metadata.uid), found),
+    }));
     const problem = problems.find((each) => plansFor(remedies, each).length > 0) ?? problems[0];
     if (problem === undefined) return undefined;
     const { policy } = problem;
@@ -111,6 +118,14 @@ export class Proposals {
         : undefined;
     const pendingAction = pending.map(summarise)[0]?.action;
     return { policy, plans: plansFor(remedies, { ...problem, changes, pendingAction }) };
+  }
+
+  #trialContext(watched: WatchedPolicy | undefined, found: FaultCase): Problem['trial'] {
+    const { remedies, state } = this.#ports;
+    const hasStep = watched?.policy.spec.actions.some((step) =>
+      remedies.some(({ id, treats }) => treats === 'Trial' && id in step),
+    );
+    return watched && hasStep ? trialContextOf(state, watched, found) : undefined;
   }
 
   #problem(

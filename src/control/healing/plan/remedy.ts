@@ -12,6 +12,7 @@ import type { CauseVerdict } from '../../../base/domain/release.ts';
 import type { ChangedObject } from '../../../base/domain/revert.ts';
 import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
+import type { TrialContext } from './trial-context.ts';
 
 /** The last refusal of the fix for a container run. */
 export interface Blocker {
@@ -49,6 +50,10 @@ export interface Problem {
   readonly changes?: ChangeContext | undefined;
   /** Earlier HealingActions. They alone decide the next step, so a new leader continues where the previous one stopped. */
   readonly records?: readonly ActionSummary[];
+  /** The trials of the Incident, which `records` leaves out. */
+  readonly trials?: readonly ActionSummary[];
+  /** Absent where no trial fits: for a leak, a deadlock, or a workload that is only watched. */
+  readonly trial?: TrialContext | undefined;
   /** The action of a request that waits for approval, and that a better remedy may overtake. */
   readonly pendingAction?: string | undefined;
   /** By the evidence of the diagnosis. */
@@ -72,8 +77,8 @@ export interface Remedy {
   readonly id: string;
   /** The problems that it is proposed for, as a sentence for the reference. */
   readonly fits: string;
-  /** What it takes for the cause: the state of a pod, a release, or another change. Remedies are ranked by this. */
-  readonly treats: 'Pod' | 'Release' | 'Change';
+  /** What it takes for the cause: the state of a pod, a release, or another change. A trial assumes none. Remedies are ranked by this. */
+  readonly treats: 'Pod' | 'Release' | 'Change' | 'Trial';
   /** The most urgent first. It need not consider other remedies. */
   propose(problem: Problem, steps: Steps): readonly Candidate[];
 }

@@ -10,6 +10,7 @@ import { sentences } from './words.ts';
 
 const PAST: ReadonlyMap<string, string> = new Map([
   ['restart', 'replaced'],
+  ['restartWorkload', 'restarted pods of'],
   ['revert', 'reverted the change to'],
   ['rollback', 'rolled back'],
   ['resize', 'raised the memory limit of'],

@@ -46,7 +46,11 @@ const changesText = ({ status, actions }: IncidentFacts, reading: Reading): stri
     clockText(Date.parse(action.status?.actedAt ?? ''), reading);
   const texts = new Map([...last].map(([id, each]) => [id, `${appliedText(each)} at ${at(each)}`]));
   const restart = last.get('restart');
-  if (replacements > (restart === undefined ? 0 : 1 + (restart.spec.together?.length ?? 0))) {
+  const isByTrial = restart === undefined && last.has('restartWorkload');
+  if (
+    !isByTrial &&
+    replacements > (restart === undefined ? 0 : 1 + (restart.spec.together?.length ?? 0))
+  ) {
     const when =
       restart === undefined || restart !== actions.findLast(isApplied)
         ? ''

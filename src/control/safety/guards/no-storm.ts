@@ -55,7 +55,9 @@ export const noStorm: Guard<'noStorm'> = {
       const { total, healthy } = known.population;
       // Its population is without those that it is to cure, and the storm that is remembered may be theirs.
       const isCure =
-        changesWorkload(plan.step.action) || isLasting(plan.diagnosis.evidence.deadlock);
+        changesWorkload(plan.step.action) ||
+        plan.trial !== undefined ||
+        isLasting(plan.diagnosis.evidence.deadlock);
       if (isCure && total === 0) return PASS;
       if (!isPlausible(known.population)) {
         return { kind: 'Unknown', missing: `health of the policy's pods (${healthy} of ${total})` };

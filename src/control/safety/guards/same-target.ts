@@ -100,13 +100,17 @@ const OF_WORKLOAD = [workloadWasReplaced, isNoLongerSelected, isNoLongerRequeste
 
 const OF_POD = [podWasReplaced, podIsDeleting, podDoesNotRun, ...OF_WORKLOAD] as const;
 
+/** Its evidence is about all pods, which may be crashing. */
+const OF_TRIAL = [podWasReplaced, podIsDeleting, ...OF_WORKLOAD] as const;
+
 const verdictOn = (plan: Plan, live: Live, isRecorded: boolean): Verdict => {
   const isOfWorkload = changesWorkload(plan.step.action);
-  for (const check of isOfWorkload ? OF_WORKLOAD : OF_POD) {
+  const ofPod = plan.trial ? OF_TRIAL : OF_POD;
+  for (const check of isOfWorkload ? OF_WORKLOAD : ofPod) {
     const message = check(plan, live);
     if (message !== null) return { kind: 'Refuse', reason: 'TargetChanged', message };
   }
-  const message = isOfWorkload ? null : containerIsNotTheOneSeen(plan, live);
+  const message = isOfWorkload || plan.trial ? null : containerIsNotTheOneSeen(plan, live);
   if (message === null) return PASS;
   // The approver is asked about the pod, whose leak outlives a container run. Only the evidence is outdated.
   const isRequest = isRecorded && plan.needsApproval === true && isLeakPlan(plan);

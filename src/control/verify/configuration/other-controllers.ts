@@ -24,7 +24,7 @@ const fewestReplicas = ({ workload, autoscalers: [scaler] }: Inventory): number 
 /** With every pod Ready, a budget should allow an eviction. */
 export const disruptionBudgets: Check = (inventory) => {
   const replicas = fewestReplicas(inventory);
-  if (replicas === 0 || !uses(inventory, 'restart')) return [];
+  if (replicas === 0 || !uses(inventory, 'restart', 'restartWorkload')) return [];
   return inventory.budgets
     .filter((budget) => budgetStatus(budget, replicas, replicas).allowed === 0)
     .map(({ id, raw }) => {

@@ -101,7 +101,8 @@ const checkOf = (probe: unknown) => {
  */
 export const readinessProbe: Check = (inventory) => {
   const main = mainContainerOf(inventory);
-  if (main === undefined || !uses(inventory, 'restart', 'rollback', 'autoscale')) return [];
+  if (main === undefined || !uses(inventory, 'restart', 'restartWorkload', 'rollback', 'autoscale'))
+    return [];
   const serving = servingPort(inventory);
   const container = serving?.container ?? main;
   if ([main, container].some(({ raw }) => isSet(raw, 'readinessProbe'))) return [];

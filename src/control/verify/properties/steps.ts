@@ -157,13 +157,13 @@ const neverFires = (
   message: `step ${policy.value.spec.actions[index]?.name} can never run: ${why}`,
 });
 
-/** The model has no edits of ConfigMaps and Services, and no pod that stops being Ready by itself. */
+/** The model has no edits of ConfigMaps and Services, no pod that stops being Ready by itself, and no trials. */
 const runsOutsideModel = ({ spec }: HealingPolicy, action: string): boolean =>
   spec.triggers
     .filter((each) => !isGroupTrigger(each))
     .map(detectorOf)
     .some(({ type }) =>
-      action === 'revert'
+      action === 'revert' || actions.some(({ id, treats }) => id === action && treats === 'Trial')
         ? type !== 'MemoryLeak' && !isConcurrencyDetector(type)
         : action === 'restart' && type === UNAVAILABLE,
     );

@@ -70,6 +70,7 @@ const recover = (
   const servedBefore = seen.workload?.desiredReplicas ?? 0;
   const settled = settleRelease({ uid: pod.uid, servedBefore }, seen, nowMs);
   if (pod.deleting) return null;
+  if (annotation?.isTrial) return giveBack(pod, annotation);
   if (annotation === null || settled.kind === 'settled') return evict({ target: pod }, 0);
   const isOver = isLast || nowMs > Date.parse(annotation.until);
   const isDue = settled.kind === 'obsolete' || (!settled.keepWaiting && isOver);
@@ -116,11 +117,17 @@ export const restart: Action<'restart', RestartParams> = {
     isReplacementFirst(facts)
       ? [release(facts), evict(facts, 1)]
       : [facts.target, ...(facts.together ?? [])].map((target, seq) => evict({ target }, seq)),
-  request: (intent, { namespace, name }, sending) =>
+  request: (intent, { namespace }, sending) =>
     intent.verb === 'evict'
       ? eviction({ namespace, name: evictedBy(intent) }, sending)
       : guardedPatch(
-          { group: '', version: 'v1', resource: 'pods', namespace, name },
+          {
+            group: '',
+            version: 'v1',
+            resource: 'pods',
+            namespace,
+            name: intent.path.split('/').at(-1) ?? '',
+          },
           intent,
           sending,
         ),

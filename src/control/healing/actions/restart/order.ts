@@ -66,7 +66,7 @@ const keepsAvailable = ({ workload, target, evidence }: ActionFacts<RestartParam
   isZero(workload.rollout?.maxUnavailable ?? '') &&
   (target.ready || !blocksReplacement(evidence?.deadlock));
 
-const rollout = ({ workload }: ActionFacts<RestartParams>): string | null => {
+const rollout = ({ workload }: ActionFacts): string | null => {
   const { ref, rollout: strategy, update, updatedReplicas, desiredReplicas } = workload;
   if (strategy === null) return `a ${ref.kind} cannot run a replacement next to the pod`;
   // Of two ReplicaSets with replicas, only the current one can take a pod back.
@@ -82,18 +82,18 @@ const rollout = ({ workload }: ActionFacts<RestartParams>): string | null => {
     : null;
 };
 
-const identity = ({ target, workload }: ActionFacts<RestartParams>): string | null =>
+const identity = ({ target, workload }: ActionFacts): string | null =>
   target.controller?.kind === 'ReplicaSet' &&
   Object.hasOwn(target.labels, workload.argo ? ARGO_HASH : HASH)
     ? null
     : `pod ${target.name} is not owned by a ReplicaSet of a ${workload.ref.kind}`;
 
-const exclusive = ({ target }: ActionFacts<RestartParams>): string | null =>
+const exclusive = ({ target }: ActionFacts): string | null =>
   target.exclusive[0] === undefined
     ? null
     : `only one pod at a time can have ${target.exclusive[0]}`;
 
-const claims = ({ target }: ActionFacts<RestartParams>, known: Surroundings): string | null => {
+const claims = ({ target }: ActionFacts, known: Surroundings): string | null => {
   const single = target.claims.find(
     (name) => known.claims[name]?.some((mode) => SHARED.has(mode)) !== true,
   );
@@ -103,10 +103,7 @@ const claims = ({ target }: ActionFacts<RestartParams>, known: Surroundings): st
 };
 
 /** Kubernetes would add the replicas of the Rollout to those of its ReplicaSet, and then refuse the eviction. */
-const relativeBudget = (
-  { target, workload }: ActionFacts<RestartParams>,
-  known: Surroundings,
-): string | null => {
+const relativeBudget = ({ target, workload }: ActionFacts, known: Surroundings): string | null => {
   const found = known.selecting.find(
     ({ isRelative, selector }) => isRelative && selectorMatches(selector, target.labels),
   );
@@ -115,10 +112,7 @@ const relativeBudget = (
     : `PodDisruptionBudget ${found.name} would count the replicas of the Rollout twice, because it has no whole number as \`minAvailable\``;
 };
 
-const selectors = (
-  { workload }: ActionFacts<RestartParams>,
-  known: Surroundings,
-): string | null => {
+const selectors = ({ workload }: ActionFacts, known: Surroundings): string | null => {
   if (workload.argo !== undefined) return null;
   const found = known.selecting.find(
     ({ selector: { matchLabels = {}, matchExpressions = [] } }) =>
@@ -129,10 +123,10 @@ const selectors = (
     : `${found.kind} ${found.name} selects pods by the label ${HASH}, which would have to be removed`;
 };
 
-const recentFailure = ({ history, nowMs }: ActionFacts<RestartParams>): string | null => {
+const recentFailure = ({ history, nowMs }: ActionFacts): string | null => {
   const failed = history.find(
-    ({ phase, finishedAtMs }) =>
-      phase === 'Undone' && nowMs - (finishedAtMs ?? 0) < SURGE_BACKOFF_MS,
+    ({ phase, finishedAtMs, trial }) =>
+      !trial && phase === 'Undone' && nowMs - (finishedAtMs ?? 0) < SURGE_BACKOFF_MS,
   );
   return failed === undefined
     ? null
@@ -142,10 +136,7 @@ const recentFailure = ({ history, nowMs }: ActionFacts<RestartParams>): string |
 const WORKLOAD_CHECKS = [rollout, identity, exclusive, recentFailure] as const;
 const NAMESPACE_CHECKS = [claims, selectors, relativeBudget] as const;
 
-const withSurroundings = (
-  facts: ActionFacts<RestartParams>,
-  surroundings: Fact<Surroundings>,
-): string | null => {
+const withSurroundings = (facts: ActionFacts, surroundings: Fact<Surroundings>): string | null => {
   if (surroundings.kind === 'unknown')
     return `the objects related to the pod could not be read: ${surroundings.missing}`;
   for (const blocker of NAMESPACE_CHECKS) {
@@ -156,7 +147,7 @@ const withSurroundings = (
 };
 
 /** Returns why the replacement cannot start first, as a clause; `null` if it can. */
-export const surgeBlocker = (facts: ActionFacts<RestartParams>): string | null => {
+export const surgeBlocker = (facts: ActionFacts): string | null => {
   for (const blocker of WORKLOAD_CHECKS) {
     const found = blocker(facts);
     if (found !== null) return found;
@@ -165,7 +156,7 @@ export const surgeBlocker = (facts: ActionFacts<RestartParams>): string | null =
 };
 
 /** The API server refuses to evict a pod that has two PodDisruptionBudgets, or one that is not met. */
-export const blockingBudget = (facts: ActionFacts<RestartParams>): string | null => {
+export const blockingBudget = (facts: ActionFacts): string | null => {
   if (facts.surroundings.kind === 'unknown') return null;
   const { name, labels } = facts.target;
   const budgets = facts.surroundings.value.selecting.filter(

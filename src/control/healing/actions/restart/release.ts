@@ -31,6 +31,8 @@ export interface ReleaseAnnotation {
   /** The previous label value and owner. */
   readonly hash: string;
   readonly owner: Controller;
+  /** Its replacement has to do better before it may be evicted. */
+  readonly isTrial?: true;
 }
 
 /** Parses the annotation; `null` if the pod is not released or the annotation is corrupt. */
@@ -65,7 +67,12 @@ const intent = (
 });
 
 /** The write that takes the target out of its ReplicaSet. */
-export const release = ({ target, workload, record }: ActionFacts): Intent => {
+export const release = ({
+  target,
+  workload,
+  record,
+  trial,
+}: Pick<ActionFacts, 'target' | 'workload' | 'record' | 'trial'>): Intent => {
   const hash = target.labels[HASH] ?? target.templateHash;
   const owner = target.controller as Controller;
   const until = new Date(record.untilMs).toISOString();
@@ -74,6 +81,7 @@ export const release = ({ target, workload, record }: ActionFacts): Intent => {
     until,
     hash,
     owner,
+    ...(trial && { isTrial: true }),
   } satisfies ReleaseAnnotation);
   const hasAnnotations = Object.keys(target.annotations).length > 0;
   return intent(target, 'release', [

@@ -20,7 +20,7 @@ const MAX_CLOCK_SKEW_MS = 15_000;
  * seconds. In mode Approve, other pods may have been created during the wait, and only our clock has the time of
  * admission.
  */
-const beganAtMs = ({ metadata, spec, status }: HealingAction): UnixMs => {
+export const beganAtMs = ({ metadata, spec, status }: HealingAction): UnixMs => {
   const createdAtMs = Date.parse(metadata.creationTimestamp);
   if (spec.mode !== 'Approve' || status?.admittedAt === undefined) return createdAtMs;
   return Math.max(createdAtMs, Date.parse(status.admittedAt) - MAX_CLOCK_SKEW_MS);

@@ -87,6 +87,8 @@ const leakedIn = ({ status }: Incident, { pods }: WorkloadHistory) =>
 /** A leak is in single pods, so a restart ends it only if it takes the last one that leaks. */
 const mayCure = (incident: Incident, history: WorkloadHistory, record: HealingAction): boolean => {
   if (!hasActed(record) || isStopgapRecord(record)) return false;
+  if (record.status?.trial?.stop?.putsBack && record.status.trial.verdict !== 'Better')
+    return false;
   if (!isLeak(incident) || hasRolledBack(record)) return true;
   const { removedBy, lastKilledAt = '' } = incident.status?.occurrences ?? {};
   return (
@@ -112,7 +114,7 @@ const ours = (incident: Incident, history: WorkloadHistory, clearedMs: UnixMs): 
       const fits = isOwn || isOfCrashes || OF_LEAKS.includes(status?.diagnosis?.cause?.kind ?? '');
       const helped = hasRolledBack(each)
         ? each.status?.reason !== 'Ineffective'
-        : fits && phaseOf(each) !== 'Failed';
+        : fits && phaseOf(each) !== 'Failed' && each.status?.trial?.stop === undefined;
       return {
         outcome: helped ? 'Healed' : undefined,
         cause: `the ${describeAction(each)} helped`,
@@ -302,7 +304,9 @@ const endingOfPods = (
   const isOwnOnly = isLocated(incident);
   const reverted = histories.find(({ actions }) =>
     actions.some(
-      (each) => each.spec.revert && each.spec.incidentRef.name === incident.metadata.name,
+      (each) =>
+        (each.spec.revert || each.status?.trial?.verdict === 'Better') &&
+        each.spec.incidentRef.name === incident.metadata.name,
     ),
   );
   const root =

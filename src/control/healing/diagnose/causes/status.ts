@@ -37,6 +37,7 @@ import {
   isAwaitingApproval,
   isOpen,
   isSuspending,
+  isTrial,
   phaseOf,
 } from '../../../../kubernetes/objects/healing-action.ts';
 import { updateConcurrency } from '../../../incidents/concurrency.ts';
@@ -55,6 +56,7 @@ import {
   mergedInto,
   refused,
 } from '../../../incidents/status.ts';
+import { isApplied } from '../../../incidents/text/action.ts';
 import { faultText, placeText, withoutSubject } from '../../../incidents/text/diagnosis.ts';
 import { withReplicas } from '../../detect/availability/replica-history.ts';
 import { addsSuspect, changeFields, isOfEdit } from '../changes/stored.ts';
@@ -254,6 +256,8 @@ const withSymptom = (
   const { phase, reason = phase, message = '', suspension } = last.status;
   if (suspension?.reason === 'Redeployed')
     return { state: 'Escalated', reason: suspension.reason, message: suspension.message };
+  // An escalation is final, and a change that can be undone may yet be found.
+  if (last.status.trial?.stop !== undefined) return open(reason, message);
   if (UNSUCCESSFUL.has(phase))
     return {
       state: 'Escalated',
@@ -348,6 +352,7 @@ const stageOf = (input: FaultCaseInput): Stage => {
   // The approver of an unconfirmed fix should see a better diagnosis.
   const isUnconfirmed = doubt !== undefined && release === undefined;
   const hasLedToAction = actions
+    .filter((each) => !isTrial(each) || isApplied(each))
     .filter((each) => !(isUnconfirmed && isAwaitingApproval(each)))
     .some(
       (each) => isOpen(each) || phaseOf(each) === 'Simulated' || each.status?.actedAt !== undefined,

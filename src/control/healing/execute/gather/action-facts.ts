@@ -171,6 +171,7 @@ export const gatherActionFacts = (request: GatherRequest, read: CommonReads): Fa
       release: releaseOf(request.plan, read.disturbance),
       isUnconfirmed:
         disturbance.kind === 'known' && (disturbance.value === null || !isSure(disturbance.value)),
+      trial: request.plan.trial,
       needsApproval: request.plan.needsApproval === true,
       history: records.value
         .filter(({ spec }) =>

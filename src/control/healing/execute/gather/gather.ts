@@ -127,13 +127,14 @@ const gatherSelected = async (
 
 /** A bad release or a deadlock takes down its own pods and those of its callers. That is no storm to wait out. */
 const isFixedByPlan = (
-  { step, target, diagnosis, together = [] }: Plan,
+  { step, target, diagnosis, trial, together = [] }: Plan,
   disturbance: GatheredFacts['disturbance'],
   { ref }: WorkloadFacts,
 ): boolean => {
   const { deadlock } = diagnosis.evidence;
   if (isLasting(deadlock))
     return [...blockingWorkloads(deadlock), ...deadlock.witnesses].includes(ref.uid);
+  if (trial !== undefined) return ref.uid === target.workload.uid;
   if (!changesWorkload(step.action) || disturbance.kind === 'unknown') return false;
   const victims = disturbance.value?.victims ?? [];
   return (

@@ -178,8 +178,13 @@ const perform = async (
   switch (request.kind) {
     case 'kube':
       return { kind: 'kube', reply: await ports.cluster.send(request.request, signal) };
-    case 'decide':
-      return { kind: 'decision', decision: await ports.decide(record, request.admission) };
+    case 'decide': {
+      const spec = { ...record.spec, target: { ...record.spec.target, ...request.nextPod } };
+      return {
+        kind: 'decision',
+        decision: await ports.decide({ ...record, spec }, request.admission),
+      };
+    }
     case 'readApprovalDecision':
       listener.listen(record, 'approvals');
       return { kind: 'approvals', answer: await ports.readApprovalDecision(record) };

@@ -14,6 +14,10 @@ export const triggerOf = (record: HealingAction): TriggerRef => ({
   trigger: record.spec.cause.trigger,
 });
 
+/** The workload in which that trigger fired. */
+export const symptomUidOf = ({ spec }: HealingAction): string =>
+  spec.trial?.callerUid ?? spec.workload.uid;
+
 const subjectOf = ({ spec, metadata }: HealingAction): Plan['target'] => ({
   pod: { namespace: metadata.namespace, name: spec.target.name, uid: spec.target.uid },
   workload: { ...spec.workload, namespace: metadata.namespace },
@@ -69,5 +73,6 @@ export const planOfRecord = (record: HealingAction, evidence: Evidence | null): 
     },
     live: spec.mode !== 'DryRun',
     needsApproval: spec.mode === 'Approve',
+    ...(spec.trial && { trial: spec.trial }),
   };
 };

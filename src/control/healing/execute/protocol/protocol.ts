@@ -24,6 +24,7 @@
  *   only on a fresh response from the API server: while that is unreachable, nothing is concluded.
  * - Unknown facts and a lost lease do not block a record, they make it wait, until `timeout` expires.
  */
+
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { ApiReply } from '../../../../base/domain/cluster.ts';
 import { isOpen, phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
@@ -60,6 +61,7 @@ import {
   writeLater,
   writeStatus,
 } from './state.ts';
+import { continueTrial } from './trial.ts';
 import {
   observe,
   onAnalysis,
@@ -292,6 +294,8 @@ export const step = (
     case 'kube':
       return onKube(state, reply.reply, now);
     case 'decision':
+      if (state.awaiting.for === 'trial')
+        return continueTrial(state, state.awaiting, now, { admission: reply.decision.verdict });
       if (state.awaiting.for === 'approvalDecision') {
         return onApprovalDecision(state, reply.decision, { answer: state.awaiting.answer, now });
       }
@@ -305,6 +309,7 @@ export const step = (
     case 'observation':
       return onObservation(state, reply.seen, now);
     case 'answer':
+      if (state.awaiting.for === 'trial') return continueTrial(state, state.awaiting, now, reply);
       return state.awaiting.for === 'check'
         ? onAnalysis(state, reply.answer, { ...state.awaiting, now })
         : proceed(state, now);

@@ -28,6 +28,7 @@ import {
 import { isOnEachNode } from '../../../../base/domain/workload-kinds.ts';
 import { isOpen, phaseOf, RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
 import type { GatheredFacts } from '../../../safety/gathered-facts.ts';
+import { helpedText } from '../../plan/trial-history.ts';
 import type { Action, ActionFacts, Intent } from '../action.ts';
 
 /** Length limits of texts that come from evidence. */
@@ -204,10 +205,14 @@ const invariantsOf = ({
 
 const approvalReasonOf = ({
   approvalReason: reason,
-}: GatheredFacts): Pick<HealingActionSpec, 'approvalReason'> =>
-  reason?.kind === 'known' && reason.value !== null
-    ? { approvalReason: reason.value.slice(0, MAX_SUMMARY) }
-    : {};
+  plan,
+}: GatheredFacts): Pick<HealingActionSpec, 'approvalReason'> => {
+  const helped = plan.needsApproval && plan.trial?.helped;
+  const text = [reason?.kind === 'known' && reason.value, helped && helpedText(helped)]
+    .filter(Boolean)
+    .join('; ');
+  return text === '' ? {} : { approvalReason: text.slice(0, MAX_SUMMARY) };
+};
 
 /** The guards have passed for each of them, so their policies are known. */
 const togetherOf = ({ together }: GatheredFacts): Pick<HealingActionSpec, 'together'> => {
@@ -277,6 +282,7 @@ const specOf = (parts: RecordParts): HealingActionSpec | null => {
     intents: action.intents(actFacts).map((each) => action.masking?.mask(each, actFacts) ?? each),
     ...undoOf(action, actFacts),
     ...(suspension && { suspension }),
+    ...(plan.trial && { trial: plan.trial }),
     ...action.ownSpec?.(actFacts),
     ...(parts.fallbackReason === null
       ? {}

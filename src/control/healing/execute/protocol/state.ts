@@ -5,6 +5,7 @@
  * Everything that must survive a crash is in the record. The other fields of {@link ProtocolState} may be lost at
  * any time: without them, the protocol reads, probes and decides again.
  */
+
 import {
   type HealingAction,
   type HealingActionStatus,
@@ -19,8 +20,9 @@ import type { Fact } from '../../../../base/domain/fact.ts';
 import { RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
 import type { ApprovalDecision } from '../../../change/approval/decision.ts';
 import type { SeenWorkload } from '../../../gather/workloads.ts';
-import type { Action, ObjectPreconditions, VerifyResponse } from '../action.ts';
+import type { Action, ObjectPreconditions, SettleInput, VerifyResponse } from '../action.ts';
 import type { GuardDecision } from '../executor-ports.ts';
+import type { TrialRemedy } from '../trial/remedy.ts';
 import { conditionsFor } from './conditions.ts';
 import { dueIntent } from './record.ts';
 
@@ -38,9 +40,13 @@ export type ProtocolRequest =
   | { readonly kind: 'kube'; readonly request: ApiRequest }
   /**
    * Gather the facts and evaluate the guards again. If they pass, `admission` is written before any other change
-   * in the namespace is admitted.
+   * in the namespace is admitted. With `nextPod`, they decide whether a trial goes on to that pod.
    */
-  | { readonly kind: 'decide'; readonly admission?: ApiRequest }
+  | {
+      readonly kind: 'decide';
+      readonly admission?: ApiRequest;
+      readonly nextPod?: { readonly name: string; readonly uid: string };
+    }
   /** Read the approvals of this record. */
   | { readonly kind: 'readApprovalDecision' }
   /** Read the record's workload and its pods. */
@@ -88,6 +94,8 @@ export type Awaiting =
   /** The object of a later write. No guards run for it, so its version has to be read. */
   | { readonly for: 'preconditions' }
   | { readonly for: 'observation' }
+  /** What a trial has requested after this observation. */
+  | { readonly for: 'trial'; readonly remedy: TrialRemedy; readonly input: SettleInput }
   /** A response for a verification check, and the name of its request. */
   | {
       readonly for: 'check';

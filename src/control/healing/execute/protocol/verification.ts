@@ -3,6 +3,7 @@
  * The part of the protocol after a write: wait until its effect has settled, continue with the next write, and
  * after the last one verify the result. The action defines what settled and verified mean.
  */
+
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { AnalysisAnswer } from '../../../../base/domain/analysis.ts';
 import type { ApiReply } from '../../../../base/domain/cluster.ts';
@@ -31,6 +32,7 @@ import {
   waitFor,
   writeStatus,
 } from './state.ts';
+import { continueTrial } from './trial.ts';
 
 /** Time between two observations of the pods in ms; a pod change triggers one earlier. */
 const OBSERVE_EVERY_MS = 2_000;
@@ -115,7 +117,10 @@ export const onObservation = (
   const recovered = { ...state, failures: 0 };
   const { record, action } = recovered;
   const done = doneTimes(record).length;
-  const settled = action.settle({ nowMs: now.wallMs, record, done, ...seen.value });
+  const input = { nowMs: now.wallMs, record, done, ...seen.value };
+  const settled = action.settle(input);
+  if (settled.kind === 'trial')
+    return continueTrial(recovered, { for: 'trial', remedy: settled.remedy, input }, now);
   if (phaseOf(record) === 'Undoing') return continueUndo(recovered, settled, now);
   if (settled.kind === 'waiting') return notSettled(recovered, settled, now);
   if (settled.kind === 'obsolete') {

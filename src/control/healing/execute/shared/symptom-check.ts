@@ -7,7 +7,7 @@ import { isWarmingUp, WARM_UP } from '../../../../base/domain/warm-up.ts';
 import { RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { VerifyInput, VerifyResult } from '../action.ts';
-import { triggerOf } from '../protocol/plan-of-record.ts';
+import { symptomUidOf, triggerOf } from '../protocol/plan-of-record.ts';
 
 const inconclusive = (message: string): VerifyResult => ({
   kind: 'end',
@@ -65,7 +65,7 @@ export const verdictSoFar = (check: VerifyInput): VerifyResult => {
     const query = {
       kind: 'symptom',
       trigger: triggerOf(record),
-      workloadUid: record.spec.workload.uid,
+      workloadUid: symptomUidOf(record),
     } as const;
     return { kind: 'ask', as: 'symptom', question: { kind: 'query', query } };
   }

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+/** A trial applies a remedy to one pod, and compares that pod with the others. */
+import type { UnixMs } from './clock.ts';
+
+export const TRIAL_MEASURES = ['Errors', 'Latency', 'Readiness', 'Survival'] as const;
+export const TRIAL_VERDICTS = [
+  'Better',
+  'NotBetter',
+  'NoTraffic',
+  'OthersRecovered',
+  'Unclear',
+] as const;
+
+export type TrialVerdict = (typeof TRIAL_VERDICTS)[number];
+
+export const MIN_TRIAL_SECONDS = 30;
+
+/** `spec.trial` of a HealingAction, where the fields are described. */
+export interface TrialSpec {
+  readonly measure: (typeof TRIAL_MEASURES)[number];
+  readonly minSeconds: number;
+  readonly slowMs?: number | undefined;
+  readonly callerUid?: string | undefined;
+  readonly suspicion?: string | undefined;
+  readonly revision?: string | undefined;
+  readonly helped?: { readonly times: number; readonly meanSeconds: number } | undefined;
+}
+
+/** Observed requests, not adjusted for sampling. A metric spreads them over time, so they can be fractional. */
+export interface Outcomes {
+  readonly total: number;
+  readonly bad: number;
+}
+
+/** The requests of a workload that ended in a few seconds. */
+export interface ComparedStep {
+  readonly fromMs: UnixMs;
+  readonly toMs: UnixMs;
+  readonly trial: Outcomes;
+  readonly others: Outcomes;
+  /** Those that no pod has reported itself, but a caller or an ingress. */
+  readonly unassigned: Outcomes;
+}
+
+export interface ComparedRequests {
+  /** Oldest first, as far as every pod has reported. */
+  readonly steps: readonly ComparedStep[];
+  /** The longest time over which a source sums its requests. */
+  readonly resolutionMs: number;
+}

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Finds `restartWorkload` steps that the triggers of their policy leave without effect. */
+import type { KubeObject } from '../../kubernetes/client/resource.ts';
+import { at, listAt } from '../../kubernetes/objects/raw-json.ts';
+import type { Check } from './check.ts';
+import { allPolicies, policyFindings } from './policies.ts';
+
+const messageOf = (policy: KubeObject): string => {
+  const step = listAt(policy, 'spec', 'actions').find((each) => at(each, 'restartWorkload'));
+  const has = (trigger: string) =>
+    listAt(policy, 'spec', 'triggers').some((each) => at(each, trigger));
+  if (step === undefined || has('unavailable')) return '';
+  if (!has('errorRate') && !has('latency'))
+    return 'no trigger leads to its `restartWorkload` step: add `unavailable`, `errorRate` or `latency`';
+  return at(step, 'restartWorkload', 'automatic') === 'WhenNotReady'
+    ? '`restartWorkload.automatic` has no effect, because only telemetry triggers the policy: add the trigger `unavailable`'
+    : '';
+};
+
+export const trials: Check = async (patient) =>
+  policyFindings((await allPolicies(patient)).policies, 'warning', messageOf);

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { z } from 'zod';
+import { claimsOfPod } from '../../../../kubernetes/objects/claims.ts';
+import { at, listAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { refusalOf } from '../../../safety/guard-table.ts';
+import { minHealthy } from '../../../safety/guards/min-healthy.ts';
+import type { Action, ActionFacts } from '../../execute/action.ts';
+import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
+import { trialGuards } from '../../execute/trial/guards.ts';
+import { asTrial } from '../../execute/trial/trial.ts';
+import { planTrial } from '../../plan/trials.ts';
+import { restart } from '../restart/action.ts';
+import { type RestartParams, surgeBlocker } from '../restart/order.ts';
+import { dataAtRisk } from './data.ts';
+import { preconditions } from './preconditions.ts';
+import { restartRemedy, startsReplacementFirst } from './remedy.ts';
+import { restartsFor, type Suspicion } from './suspicion.ts';
+
+const params = z
+  .object({
+    automatic: z
+      .enum(['Never', 'WhenNotReady'])
+      .optional()
+      .describe(
+        'When mode Auto needs no approval. Never (the default). WhenNotReady: if the kubelet reports that pods have stopped being Ready, they have no volume that may hold data, and a replacement can start first. A trial that only telemetry calls for always asks.',
+      ),
+  })
+  .describe(
+    'Replaces one pod of a workload whose pods all fail, and the others only if the new one does clearly better.',
+  );
+
+/** From this share of failed requests on, a Ready pod is no loss. */
+const FAILS_ALL = 0.9;
+
+const isReplacementFirst = (facts: ActionFacts): boolean =>
+  facts.record.spec ? startsReplacementFirst(facts.record.spec) : surgeBlocker(facts) === null;
+
+const asRestart = (facts: ActionFacts): ActionFacts<RestartParams> => ({
+  ...facts,
+  params: { order: isReplacementFirst(facts) ? 'ReplacementFirst' : 'EvictFirst' },
+});
+
+const WHY: Readonly<Record<string, string>> = {
+  StuckUpdate:
+    'waits for a pod of an earlier revision that is not Ready, so its newest template does not take effect',
+  NotReady: 'has pods that have stopped being Ready',
+  LoginRefused: 'has its logins refused, and a new pod would read its Secrets again',
+  StaleConnection: 'may be keeping the old address of a server, or its connections to it',
+  CertificateExpired: 'reports an expired certificate, and a new pod would load a renewed one',
+  LeftoverFiles:
+    'keeps crashing, and may be finding a lock file or a socket of its last run in an emptyDir',
+  Failing: 'fails, and no change or dependency is known to explain it',
+} satisfies Record<Suspicion, string>;
+
+const approvalReason = (facts: ActionFacts): string | null => {
+  const { trial, target, workload, policyParams } = facts;
+  const risk = nodeAtRisk(facts) ?? dataAtRisk(facts);
+  const isAllowed =
+    at(policyParams, 'automatic') === 'WhenNotReady' && trial?.suspicion === 'NotReady';
+  if (isAllowed && risk === null && isReplacementFirst(facts)) return null;
+  const plan = isReplacementFirst(facts)
+    ? 'one new pod starts first, and the old ones are replaced only if it does clearly better'
+    : `pod ${target.name} is evicted before its replacement starts, and others follow only if that does clearly better`;
+  return [`${workload.ref.name} ${WHY[trial?.suspicion ?? 'Failing']}`, plan, risk]
+    .filter(Boolean)
+    .join('; ');
+};
+
+/** The longest time that a readiness probe needs to notice a recovery or a failure. */
+const probeSeconds = (rawPod: unknown): number =>
+  listAt(rawPod, 'spec', 'containers').reduce<number>((most, container) => {
+    const field = (name: string) => Number(at(container, 'readinessProbe', name) ?? 0);
+    const probes = Math.max(field('successThreshold') + 1, field('failureThreshold'));
+    return Math.max(most, Math.min(600, field('periodSeconds') * probes));
+  }, 0);
+
+export const restartWorkload: Action<'restartWorkload', z.output<typeof params>> = {
+  id: 'restartWorkload',
+  title: 'Replaces one pod as a trial, and then the others if that helped.',
+  fits: 'A workload whose pods once served and now fail, hang or stay unready, if no deploy, overload or failing dependency explains it. Also the pod that keeps a corrected StatefulSet waiting.',
+  treats: 'Trial',
+  propose: (problem, [step]) =>
+    (problem.trial ? restartsFor(problem.trial, problem.nowMs) : [])
+      .flatMap((proposal) => planTrial(problem, step, proposal))
+      .slice(0, 1),
+  params,
+  rbac: restart.rbac,
+  ...asTrial(restartRemedy),
+  guards: {
+    ...trialGuards,
+    minHealthy: {
+      applies: `Unless ${100 * FAILS_ALL} % of the requests fail already.`,
+      check: (input) =>
+        (input.plan.diagnosis.evidence.measures['errorShare'] ?? 0) >= FAILS_ALL
+          ? null
+          : refusalOf(minHealthy.check(input)),
+    },
+  },
+  preconditions,
+  claims: ({ rawTarget }) => claimsOfPod(rawTarget),
+  approvalReason,
+  resolve: (facts) => {
+    // A failed read must not decide that a pod is evicted first.
+    if (facts.surroundings.kind === 'unknown')
+      return { reason: 'FactMissing', message: facts.surroundings.missing };
+    const blocker = surgeBlocker(facts);
+    return {
+      params: facts.params,
+      fallbackReason: blocker && `the replacement cannot start first: ${blocker}`,
+    };
+  },
+  predict: (facts) => restart.predict(asRestart(facts)),
+  intents: (facts) => restart.intents(asRestart(facts)).slice(0, 1),
+  ownSpec: ({ trial, rawTarget }) =>
+    trial?.measure === 'Readiness'
+      ? { trial: { ...trial, minSeconds: Math.max(trial.minSeconds, probeSeconds(rawTarget)) } }
+      : {},
+  request: restart.request,
+  probe: restart.probe,
+  undo: {
+    reason:
+      'An eviction cannot be undone. A pod that is only detached is given back if the trial does not help.',
+  },
+};

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { whyStateful } from '../../../safety/pod-data.ts';
+import type { ActionFacts } from '../../execute/action.ts';
+
+const SCRATCH = /\b(tmp|run|cache|shm|pid|var\/log)\b/;
+
+/** Finds a directory of the pod or its node in which the container may keep data. */
+const localData = ({ rawTarget, container }: ActionFacts): string | undefined => {
+  const named = (list: string, name: unknown) =>
+    listAt(rawTarget, 'spec', list).find((each) => at(each, 'name') === name);
+  return listAt(named('containers', container), 'volumeMounts')
+    .filter((mount) => !at(mount, 'readOnly') && !SCRATCH.test(textAt(mount, 'mountPath')))
+    .map((mount) => textAt(mount, 'name'))
+    .find((name) => ['emptyDir', 'hostPath'].some((type) => at(named('volumes', name), type)));
+};
+
+/** Says why a pod may hold data; `null`: nothing suggests it. */
+export const dataAtRisk = (facts: ActionFacts): string | null => {
+  const [{ target }, volume] = [facts, localData(facts)];
+  const why = whyStateful(target) ?? (volume ? `can write to volume ${volume}` : null);
+  return why && `pod ${target.name} ${why}, so a restart may lose data or interrupt writes`;
+};

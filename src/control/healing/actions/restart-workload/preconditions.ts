@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { Precondition } from '../../execute/action.ts';
+import { dataPreconditions } from '../../execute/shared/data-safety.ts';
+import { withinMaxUnavailable } from '../restart/node-agent.ts';
+import { blockingBudget, surgeBlocker } from '../restart/order.ts';
+import { supportedOwner } from '../restart/preconditions.ts';
+import { blockingRollout } from '../restart/rollout.ts';
+import { dataAtRisk } from './data.ts';
+import { startsReplacementFirst } from './remedy.ts';
+import { isCrashing } from './suspicion.ts';
+
+/** What must hold before each pod is replaced. */
+export const preconditions: readonly Precondition[] = [
+  supportedOwner,
+  {
+    title: 'If the kubelet reported the failure: has the pod still not recovered?',
+    reason: 'SignalCleared',
+    objection: ({ trial, target, nowMs }) => {
+      const hasRecovered =
+        trial?.measure === 'Survival'
+          ? !isCrashing(target, nowMs)
+          : trial?.measure === 'Readiness' && target.ready;
+      return hasRecovered ? `pod ${target.name} has recovered` : null;
+    },
+  },
+  {
+    title: 'Does the workload still have the pod template that the request was made for?',
+    reason: 'TargetChanged',
+    objection: ({ trial, record, workload: { ref, update, updatedReplicas } }) => {
+      const isNew =
+        update.revision === ''
+          ? updatedReplicas === 0 && update.mode === 'Rolling'
+          : update.revision !== trial?.revision;
+      return record.spec && isNew ? `${ref.kind} ${ref.name} got another pod template` : null;
+    },
+  },
+  {
+    // Its files may be what it crashes on, and the only copy.
+    title: 'For a crash loop: is the pod free of volumes that may hold data?',
+    reason: 'NotConfident',
+    objection: (facts) => (facts.trial?.suspicion === 'LeftoverFiles' ? dataAtRisk(facts) : null),
+  },
+  ...dataPreconditions(({ target }) => [target]),
+  {
+    title: 'Is the workload free of a rollout in progress, other than one that waits for this pod?',
+    reason: 'TargetBusy',
+    objection: (facts) =>
+      facts.trial?.suspicion === 'StuckUpdate' ? null : blockingRollout(facts),
+  },
+  withinMaxUnavailable,
+  {
+    title: 'Do the PodDisruptionBudgets allow the eviction once the replacement is Ready?',
+    reason: 'PDBBlocked',
+    objection: blockingBudget,
+  },
+  {
+    title: 'If the replacement is to start first, can it still?',
+    reason: 'TargetChanged',
+    objection: (facts) =>
+      facts.record.spec && startsReplacementFirst(facts.record.spec) ? surgeBlocker(facts) : null,
+  },
+];

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Replaces the pods of a workload one by one. Where it can, a pod stays until its replacement has done well. Pure. */
+import type { HealingAction } from '../../../../api/healing-action.ts';
+import { durationMs } from '../../../../base/domain/duration.ts';
+import { hasOrdinals } from '../../../../base/domain/workload-kinds.ts';
+import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+import { isLiving } from '../../../gather/population.ts';
+import { evict } from '../../execute/shared/writes.ts';
+import type { TrialInput, TrialRemedy } from '../../execute/trial/remedy.ts';
+import { giveBack, release, releaseAnnotationOf } from '../restart/release.ts';
+import { beganAtMs } from '../restart/settle.ts';
+import { blockingPods, inOrder } from './suspicion.ts';
+
+export const startsReplacementFirst = ({ intents }: HealingAction['spec']): boolean =>
+  intents[0]?.verb === 'release';
+
+const isOld = ({ record }: TrialInput, { facts }: ObservedPod): boolean =>
+  record.spec.peersBefore.includes(facts.uid) || facts.createdAtMs < beganAtMs(record);
+
+const living = ({ pods }: TrialInput): readonly ObservedPod[] =>
+  pods.filter(({ facts }) => isLiving(facts));
+
+const currentPod = (input: TrialInput) =>
+  living(input).find(({ facts }) => facts.uid === input.current.uid)?.facts;
+
+const untreated: TrialRemedy['untreated'] = (input) => {
+  const { record, workload, pods } = input;
+  const { measure, suspicion } = record.spec.trial ?? {};
+  const blocking =
+    workload === null
+      ? []
+      : blockingPods(
+          workload,
+          pods.map(({ facts }) => facts),
+        );
+  const hadFault = ({ facts, readySinceMs }: ObservedPod): boolean =>
+    suspicion === 'StuckUpdate'
+      ? blocking.includes(facts)
+      : measure === 'Errors' ||
+        measure === 'Latency' ||
+        (readySinceMs ?? Infinity) >= beganAtMs(record);
+  return living(input)
+    .filter((pod) => isOld(input, pod) && hadFault(pod))
+    .sort((a, b) => inOrder(a.facts, b.facts));
+};
+
+/** Only a StatefulSet says which pod replaces which. Elsewhere, the workload must be complete without the old one. */
+const replacementOf = (input: TrialInput): ObservedPod | undefined => {
+  const { record, workload, current } = input;
+  const others = living(input).filter(({ facts }) => facts.uid !== current.uid);
+  if (hasOrdinals(record.spec.workload.kind))
+    return others.find(({ facts }) => facts.name === current.name);
+  if (others.length < (workload?.desiredReplicas ?? 0)) return undefined;
+  return others
+    .filter((pod) => !isOld(input, pod))
+    .sort(
+      (a, b) =>
+        Number(a.facts.ready) - Number(b.facts.ready) || b.facts.createdAtMs - a.facts.createdAtMs,
+    )[0];
+};
+
+const apply: TrialRemedy['apply'] = (input) => {
+  const {
+    record: { spec, metadata },
+    workload,
+    current,
+    nowMs,
+  } = input;
+  const target = currentPod(input);
+  if (target && workload && releaseAnnotationOf(target) === null) {
+    const record = { name: metadata.name, untilMs: nowMs + durationMs(spec.limits.timeout) };
+    const intent = startsReplacementFirst(spec)
+      ? release({ target, workload, record, trial: spec.trial })
+      : evict({ target }, 0);
+    return { kind: 'write', intent };
+  }
+  const pod = replacementOf(input);
+  if (pod === undefined)
+    return {
+      kind: 'wait',
+      what: [`pod ${current.name} got no replacement`, workload?.createFailure]
+        .filter(Boolean)
+        .join(': '),
+    };
+  return { kind: 'applied', pod };
+};
+
+export const restartRemedy: TrialRemedy = {
+  rulesOut:
+    'so the cause is not in the state of the running pods: check what they share, such as settings, data and dependencies',
+  byHand: ({ record: { spec, metadata }, workload }) =>
+    `to restart all pods anyway: kubectl ${workload?.argo ? 'argo rollouts restart ' : `rollout restart ${spec.workload.kind.toLowerCase()}/`}${spec.workload.name} -n ${metadata.namespace}`,
+  untreated,
+  apply,
+  keep: (input) => {
+    const target = currentPod(input);
+    if (target === undefined) return null;
+    const { workload, nowMs } = input;
+    const minReadyMs = 1_000 * (workload?.rollout?.minReadySeconds ?? 0);
+    // Without minReadySeconds our clock is not consulted, because it may be wrong.
+    return minReadyMs > 0 && nowMs - (replacementOf(input)?.readySinceMs ?? nowMs) < minReadyMs
+      ? {
+          kind: 'wait',
+          what: `the replacement of pod ${target.name} has not been Ready for minReadySeconds`,
+        }
+      : { kind: 'write', intent: evict({ target }, 0) };
+  },
+  // The ReplicaSet then has one pod too many, and deletes one: first what is not Ready, and usually the newest.
+  putBack: (input) => {
+    const pod = currentPod(input);
+    const annotation = pod && releaseAnnotationOf(pod);
+    return annotation ? { kind: 'write', intent: giveBack(pod, annotation) } : null;
+  },
+};

@@ -1,0 +1,266 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Which workload of a fault new pods may cure, and why. Pure. */
+import { isEdit } from '../../../../base/domain/change.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import {
+  type ErrorClass,
+  type FaultKind,
+  isShared,
+  isSure,
+} from '../../../../base/domain/disturbance.ts';
+import {
+  beganAtMs,
+  type Evidence,
+  isReportedByCallers,
+  subjectKey,
+} from '../../../../base/domain/evidence.ts';
+import {
+  isNotReadyYet,
+  isOnlyUnready,
+  type PodFacts,
+  type WorkloadFacts,
+} from '../../../../base/domain/healing.ts';
+import { hasOrdinals, isHealable } from '../../../../base/domain/workload-kinds.ts';
+import { isLiving } from '../../../gather/population.ts';
+import { whyStateful } from '../../../safety/pod-data.ts';
+import { stuckPods } from '../../execute/shared/rollout/progress.ts';
+import type { TrialContext, TrialSubject } from '../../plan/trial-context.ts';
+import { TOGETHER_MS } from '../../plan/trial-history.ts';
+import type { TrialProposal } from '../../plan/trials.ts';
+
+export type Suspicion =
+  | 'StuckUpdate'
+  | 'NotReady'
+  | 'LoginRefused'
+  | 'StaleConnection'
+  | 'CertificateExpired'
+  | 'LeftoverFiles'
+  | 'Failing';
+
+type Proposals = readonly (TrialProposal & { readonly suspicion: Suspicion })[];
+
+interface Input extends TrialContext {
+  readonly onsetMs: UnixMs;
+  readonly nowMs: UnixMs;
+}
+
+/** Most doubts about a cause end within this time of the onset, and asking is not free. */
+const DOUBT_MS = 60_000;
+/** Faults that may be the state of a process. Too little memory or CPU is not. */
+const OF_A_PROCESS: readonly FaultKind[] = ['Code', 'PoolExhausted', 'Silent', 'Slow'];
+/** What a server looks like to a client that calls its old address. */
+const OF_CALLS: readonly FaultKind[] = ['Database', 'Network', 'Silent', 'SlowQuery', 'Upstream'];
+
+/** Returns whether a pod was Ready in the present run of its containers, and no longer is. */
+export const hasStoppedServing = (pod: PodFacts): boolean =>
+  !pod.ready &&
+  !isNotReadyYet(pod) &&
+  pod.containers.every(({ startedAtMs }) => startedAtMs !== null);
+
+/** Without a readiness probe, a pod in a crash loop is Ready for a moment after each start. */
+export const isCrashing = ({ ready, containers }: PodFacts, nowMs: UnixMs): boolean =>
+  containers.some(
+    ({ restartCount, startedAtMs, lastTermination: end }) =>
+      restartCount >= 2 &&
+      end?.reason !== 'OOMKilled' &&
+      (!ready || nowMs - (startedAtMs ?? nowMs) < DOUBT_MS),
+  );
+
+/** The pods of an earlier revision that a StatefulSet waits for. */
+export const blockingPods = (
+  workload: WorkloadFacts,
+  pods: readonly PodFacts[],
+): readonly PodFacts[] => {
+  const { mode, revision } = workload.update;
+  return hasOrdinals(workload.ref.kind) && mode === 'Rolling' && revision !== ''
+    ? stuckPods(workload, pods, revision)
+    : [];
+};
+
+/** A StatefulSet creates a pod only while those before it are Ready. */
+export const inOrder = (a: PodFacts, b: PodFacts): number =>
+  a.name.length - b.name.length || a.name.localeCompare(b.name);
+
+const isAround = (atMs: UnixMs | undefined, { onsetMs }: Input): boolean =>
+  atMs !== undefined && Math.abs(atMs - onsetMs) <= TOGETHER_MS;
+
+const podsOf = ({ state }: Input, uid: string): readonly PodFacts[] =>
+  state
+    .podsOf(uid)
+    .map(({ facts }) => facts)
+    .filter(isLiving);
+
+const neighborsOf = ({ state }: Input, { workload: { ref } }: TrialSubject) =>
+  state
+    .workloads(ref.namespace)
+    .filter(
+      (each) => each.ref.uid !== ref.uid && each.desiredReplicas > 0 && isHealable(each.ref.kind),
+    );
+
+/** Not every call has a span, so a workload that went down just before may be a dependency. */
+const followsOutage = (input: Input, subject: TrialSubject, sinceMs: UnixMs): boolean =>
+  neighborsOf(input, subject).some(({ ref }) => {
+    const pods = podsOf(input, ref.uid);
+    const downMs = pods.reduce(
+      (ms, pod) => Math.max(ms, pod.notReadySinceMs ?? pod.createdAtMs),
+      0,
+    );
+    const mayBeVictim = pods.every(hasStoppedServing) && downMs >= sinceMs;
+    return pods.every(({ ready }) => !ready) && isAround(downMs, input) && !mayBeVictim;
+  });
+
+const forUnready = (input: Input, subject: TrialSubject): Proposals => {
+  const { workload, pods, symptoms } = subject;
+  const evidence = symptoms.find(
+    (each) => each.outage?.reason === 'NotReady' && subjectKey(each) === workload.ref.uid,
+  );
+  const unready = pods.filter(({ ready }) => !ready).sort(inOrder);
+  const [pod] = unready;
+  if (!evidence || !pod || !unready.every(hasStoppedServing) || isOnlyUnready(pod, pods)) return [];
+  return followsOutage(input, subject, beganAtMs(evidence))
+    ? []
+    : [{ workload, evidence, pod, measure: 'Readiness', suspicion: 'NotReady' }];
+};
+
+/** The kubelet has tried new processes. All that a new pod adds is empty volumes. */
+const forCrashes = (input: Input): Proposals => {
+  const { workload, pods, symptoms, onsetMs, nowMs } = input;
+  const evidence = symptoms.find(
+    (each) => each.outage?.reason === 'Crashing' && subjectKey(each) === workload.ref.uid,
+  );
+  const crashing = pods.filter((each) => isCrashing(each, nowMs)).sort(inOrder);
+  const [pod] = crashing;
+  const hasServed = crashing.every(({ createdAtMs }) => createdAtMs < onsetMs - DOUBT_MS);
+  return evidence &&
+    pod?.hasEmptyDir &&
+    hasServed &&
+    !whyStateful(pod) &&
+    !followsOutage(input, input, onsetMs)
+    ? [{ evidence, pod, measure: 'Survival', minSeconds: 60, suspicion: 'LeftoverFiles' }]
+    : [];
+};
+
+const trialOf = (input: Input, subject: TrialSubject, suspicion: Suspicion): Proposals => {
+  const { workload, pods, symptoms } = subject;
+  if (pods.some(({ ready }) => !ready)) return forUnready(input, subject);
+  const errors = symptoms.find(({ detector }) => detector === 'ErrorRate');
+  const evidence =
+    errors ??
+    symptoms.find(({ detector, measures }) => detector === 'Latency' && 'boundMs' in measures);
+  if (evidence === undefined || followsOutage(input, subject, beganAtMs(evidence))) return [];
+  // A process that started after the fault began has been tried already.
+  const pod = pods
+    .toSorted(inOrder)
+    .find(({ containers }) =>
+      containers.every(({ startedAtMs }) => (startedAtMs ?? Infinity) < beganAtMs(evidence)),
+    );
+  return pod
+    ? [{ workload, evidence, pod, suspicion, measure: errors ? 'Errors' : 'Latency' }]
+    : [];
+};
+
+const hasError = ({ disturbance }: Input, ...classes: readonly ErrorClass[]): boolean =>
+  disturbance?.suspects[0].signs.some(({ errors }) =>
+    errors?.some((each) => classes.includes(each)),
+  ) === true;
+
+/** The workloads whose calls fail: the suspect itself if the failure is seen as its own, and its direct callers. */
+const clientsOf = ({ disturbance, affected }: Input): readonly TrialSubject[] => {
+  const cause = disturbance?.suspects[0].party;
+  const callers = disturbance?.victims.filter(({ through }) => through === cause?.name) ?? [];
+  const reporting = affected.filter(({ symptoms }) => !symptoms.every(isReportedByCallers));
+  const own = reporting.filter(({ workload }) => workload.ref.uid === cause?.workload?.uid);
+  return own.length > 0
+    ? own
+    : reporting.filter(({ workload }) =>
+        callers.some(({ party }) => party.workload?.uid === workload.ref.uid),
+      );
+};
+
+/** Returns whether what the client calls is well, and got a new address when the fault began. */
+const hasServerMoved = (input: Input, client: TrialSubject): boolean => {
+  const { state, disturbance, onsetMs } = input;
+  const { uid } = client.workload.ref;
+  const serverUid = disturbance?.suspects[0].party.workload?.uid ?? uid;
+  return neighborsOf(input, client)
+    .filter(({ ref }) => serverUid === uid || serverUid === ref.uid)
+    .some(({ ref, createdAtMs }) => {
+      const pods = podsOf(input, ref.uid);
+      const hasNewService = state.changes
+        .of(ref, onsetMs - TOGETHER_MS)
+        .some((change) => change.kind === 'Service' && !isEdit(change));
+      const hasNewPod = pods.some((pod) => pod.createdAtMs >= onsetMs - DOUBT_MS / 2);
+      const existed = (createdAtMs ?? 0) < onsetMs;
+      return (
+        existed &&
+        pods.length > 0 &&
+        pods.every(({ ready }) => ready) &&
+        (hasNewService || hasNewPod)
+      );
+    });
+};
+
+const ofStuckUpdate = ({ workload, pods, symptoms }: Input): Proposals => {
+  const [pod] = blockingPods(workload, pods);
+  const evidence: Evidence | undefined = symptoms.find(({ outage }) => outage) ?? symptoms[0];
+  // If a pod of the newest revision fails too, that is no correction.
+  const isCorrected = pods.every(
+    ({ ready, templateHash }) => ready || templateHash !== workload.update.revision,
+  );
+  return pod && evidence && isCorrected && evidence.outage?.reason !== 'NodeLost'
+    ? [{ evidence, pod, measure: 'Readiness', suspicion: 'StuckUpdate', followsFix: true }]
+    : [];
+};
+
+/** Calls or logins that fail while their target is well. */
+const ofClients = (input: Input): Proposals => {
+  const { kind = 'Code', party } = input.disturbance?.suspects[0] ?? {};
+  const server = party?.workload;
+  // Whether another tenant's pods are well is not for this one to know.
+  const isLocal = server?.namespace === input.workload.ref.namespace;
+  const isCutOff = hasError(input, 'Unreachable', 'Timeout') || OF_CALLS.includes(kind);
+  return clientsOf(input).flatMap((client) => {
+    const isOther = isLocal && server.uid !== client.workload.ref.uid;
+    if (isOther && !podsOf(input, server.uid).some(({ ready }) => ready)) return [];
+    if (hasError(input, 'LoginRefused')) return trialOf(input, client, 'LoginRefused');
+    if (hasError(input, 'CertificateExpired')) return trialOf(input, client, 'CertificateExpired');
+    // A failover is over by then, and connections to the former primary are left.
+    const isDemoted = hasError(input, 'ServerState') && input.nowMs - input.onsetMs >= DOUBT_MS;
+    return isDemoted || (isCutOff && hasServerMoved(input, client))
+      ? trialOf(input, client, 'StaleConnection')
+      : [];
+  });
+};
+
+const ofOwnFault = (input: Input): Proposals => {
+  const { disturbance, workload, pods, symptoms, onsetMs, nowMs } = input;
+  const { kind = 'Code', podUid, party } = disturbance?.suspects[0] ?? {};
+  if (party !== undefined && party.workload?.uid !== workload.ref.uid) return [];
+  if (pods.some(({ ready }) => !ready)) return [...forUnready(input, input), ...forCrashes(input)];
+  const isConfirmed = disturbance !== null && isSure(disturbance);
+  // To its callers, a database that is busy looks like one that hangs.
+  const isStore =
+    pods.some(whyStateful) && symptoms.every((each) => subjectKey(each) !== workload.ref.uid);
+  const isOfOnePod = isConfirmed && Boolean(podUid) && pods.length > 1;
+  const isDue = isConfirmed || (kind !== 'Slow' && nowMs - onsetMs >= DOUBT_MS);
+  return OF_A_PROCESS.includes(kind) && isDue && !isStore && !isOfOnePod
+    ? trialOf(input, input, 'Failing')
+    : [];
+};
+
+/** The first check that finds something decides. */
+export const restartsFor = (context: TrialContext, nowMs: UnixMs): Proposals => {
+  const { disturbance, symptoms } = context;
+  const kind = disturbance?.suspects[0].kind;
+  if (isShared(kind) || kind === 'Surge') return [];
+  const input = {
+    ...context,
+    nowMs,
+    onsetMs: disturbance?.onsetMs ?? Math.min(...symptoms.map(beganAtMs)),
+  };
+  return (
+    [ofStuckUpdate, ofClients, ofOwnFault]
+      .map((check) => check(input))
+      .find((found) => found.length > 0) ?? []
+  );
+};

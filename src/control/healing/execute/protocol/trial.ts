@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The part of the protocol that carries out the moves of a trial. All of them happen in the phase Settling. */
+import type { AnalysisAnswer } from '../../../../base/domain/analysis.ts';
+import type { Verdict } from '../../../../base/domain/verdict.ts';
+import { nextMove } from '../trial/stages.ts';
+import { announceExtra } from './effect.ts';
+import {
+  type Awaiting,
+  type ClockReading,
+  finish,
+  iso,
+  type ProtocolState,
+  type ProtocolTransition,
+  since,
+  waitFor,
+  writeStatus,
+} from './state.ts';
+
+/** Time between two checks in ms; a pod change triggers one earlier. */
+const CHECK_EVERY_MS = 5_000;
+
+export const continueTrial = (
+  state: ProtocolState,
+  awaiting: Extract<Awaiting, { for: 'trial' }>,
+  now: ClockReading,
+  {
+    answer,
+    admission,
+  }: { readonly answer?: AnalysisAnswer | null; readonly admission?: Verdict } = {},
+): ProtocolTransition => {
+  const { record } = state;
+  const requests = answer?.kind === 'compared-requests' ? answer : { steps: [], resolutionMs: 0 };
+  const move = nextMove(awaiting.remedy, {
+    ...awaiting.input,
+    watchedMs: now.monoMs - state.begunAtMs,
+    ...(answer !== undefined && { requests }),
+    ...(admission && { admission }),
+  });
+  switch (move.kind) {
+    case 'wait':
+      return waitFor(state, CHECK_EVERY_MS, 'pods');
+    case 'query':
+      return { state: { ...state, awaiting }, request: move };
+    case 'admit':
+      return { state: { ...state, awaiting }, request: { kind: 'decide', nextPod: move.pod } };
+    case 'write': {
+      const waitMs = -since(state, record.status?.nextAttemptAt, now);
+      return waitMs > 0 ? waitFor(state, waitMs, 'pods') : announceExtra(state, move.intent, now);
+    }
+    case 'record':
+      return writeStatus(state, now, { phase: 'Settling', trial: move.trial });
+    case 'verify': {
+      const verification = { startedAt: iso(now.wallMs), samples: 0 };
+      return writeStatus(state, now, { phase: 'Verifying', trial: move.trial, verification });
+    }
+    case 'end':
+      return finish(state, move.ending, now);
+  }
+};

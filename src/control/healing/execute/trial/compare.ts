@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Compares the trial pod with the others, by their requests or by what the kubelet reports. Pure. */
+import { MAX_TRIAL_POINTS, type TrialStatus } from '../../../../api/trial.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { humanDuration } from '../../../../base/domain/duration.ts';
+import type {
+  ComparedRequests,
+  Outcomes,
+  TrialSpec,
+  TrialVerdict,
+} from '../../../../base/domain/trial.ts';
+import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+import { compareRequests, type RequestResult, sumOf } from './compare-requests.ts';
+
+/** How long a comparison may stay undecided after its minimum time. */
+const PATIENCE_MS = 150_000;
+/** A new process may be slow for this long. */
+const WARM_UP_MS = 90_000;
+const POINT_MS = 10_000;
+
+export interface Compared {
+  readonly spec: TrialSpec;
+  readonly pod: ObservedPod;
+  readonly others: readonly ObservedPod[];
+  readonly requests: ComparedRequests;
+  readonly actedMs: UnixMs;
+  readonly sinceMs: UnixMs;
+  readonly nowMs: UnixMs;
+}
+
+export interface Comparison {
+  readonly verdict: TrialVerdict;
+  readonly summary: string;
+  /** False: this is the verdict only if the time runs out. */
+  readonly isFinal: boolean;
+}
+
+/** Returns whether a pod is not Ready, or has restarted since a time. */
+export const hasFailedSince = ({ facts }: ObservedPod, sinceMs: UnixMs): boolean =>
+  !facts.ready ||
+  facts.containers.some(({ lastTermination: end }) => end !== null && end.finishedAtMs > sinceMs);
+
+const isByRequests = ({ measure }: TrialSpec): boolean =>
+  measure === 'Errors' || measure === 'Latency';
+
+const failingOthers = ({ spec, others, sinceMs }: Compared): number =>
+  others.filter((pod) =>
+    spec.measure === 'Survival' ? hasFailedSince(pod, sinceMs) : !pod.facts.ready,
+  ).length;
+
+const rounded = ({ total, bad }: Outcomes): Outcomes => ({
+  total: Math.round(total),
+  bad: Math.round(bad),
+});
+
+const ratio = ({ total, bad }: Outcomes): string => `${Math.round(bad)} of ${Math.round(total)}`;
+
+const byKubelet = (input: Compared): Comparison => {
+  const { spec, pod, others, requests, sinceMs, nowMs } = input;
+  const isDue = nowMs - sinceMs >= 1_000 * spec.minSeconds;
+  const stayed = `pod ${pod.facts.name} stayed Ready for ${humanDuration(nowMs - sinceMs)}`;
+  // Telemetry may be forged, so here it can only speak against the remedy.
+  const served = sumOf(
+    requests.steps.filter(({ fromMs }) => fromMs >= sinceMs),
+    'trial',
+  );
+  if (served.bad >= 5 && served.bad > served.total / 2)
+    return {
+      verdict: 'NotBetter',
+      summary: `${stayed}, but ${ratio(served)} requests to it failed`,
+      isFinal: isDue,
+    };
+  const failing = failingOthers(input);
+  if (others.length === 0) return { verdict: 'Better', summary: stayed, isFinal: isDue };
+  const summary = `${stayed}, and so did ${others.length - failing} of the ${others.length} without the remedy`;
+  // A pod that is Ready again shows that the fault has ended. One that has not been killed yet may still be.
+  const isBetter =
+    spec.measure === 'Survival' ? 2 * failing >= others.length : failing === others.length;
+  return isBetter
+    ? { verdict: 'Better', summary, isFinal: isDue }
+    : { verdict: 'OthersRecovered', summary, isFinal: isDue && spec.measure === 'Readiness' };
+};
+
+const requestsText = (
+  { spec, pod }: Compared,
+  { basis, trial, control }: RequestResult,
+): string => {
+  const how = spec.slowMs === undefined ? 'failed' : `failed or took over ${spec.slowMs} ms`;
+  const whose = basis === 'Mixed' ? 'requests since the start of pod' : 'requests to pod';
+  const other = basis === 'Others' ? 'to the other pods' : 'before the trial';
+  return `${ratio(trial)} ${whose} ${pod.facts.name} ${how}, and ${ratio(control)} ${other}`;
+};
+
+/** A caller does not say which pod served it. */
+const stepsOf = ({ spec, requests: { steps } }: Compared): ComparedRequests['steps'] =>
+  spec.callerUid === undefined
+    ? steps
+    : steps.map((step) => ({
+        ...step,
+        others: sumOf([]),
+        unassigned: sumOf([step], 'others', 'unassigned'),
+      }));
+
+const byRequests = (input: Compared): Comparison => {
+  const { spec, others, requests, actedMs, sinceMs } = input;
+  const result = compareRequests({
+    steps: stepsOf(input),
+    resolutionMs: requests.resolutionMs,
+    actedMs,
+    sinceMs,
+    minMs: 1_000 * spec.minSeconds,
+    warmUpMs: spec.measure === 'Latency' ? WARM_UP_MS : 0,
+    otherPods: others.filter(({ facts }) => facts.ready).length,
+  });
+  const { verdict } = result;
+  return {
+    verdict,
+    summary: requestsText(input, result),
+    isFinal: verdict !== 'NoTraffic' && verdict !== 'Unclear',
+  };
+};
+
+export const compare = (input: Compared): Comparison => {
+  if (hasFailedSince(input.pod, input.sinceMs)) {
+    const summary = `pod ${input.pod.facts.name} restarted or stopped being Ready`;
+    return { verdict: 'NotBetter', summary, isFinal: true };
+  }
+  return isByRequests(input.spec) ? byRequests(input) : byKubelet(input);
+};
+
+/** The sender chooses its interval, so that must not extend a trial without limit. */
+export const isOutOfTime = ({ spec, requests, sinceMs, nowMs }: Compared): boolean =>
+  nowMs - sinceMs >=
+  1_000 * spec.minSeconds + PATIENCE_MS + 3 * Math.min(requests.resolutionMs, 120_000);
+
+type Points = NonNullable<TrialStatus['points']>;
+
+const pointTime = (ms: UnixMs): string => new Date(ms - (ms % POINT_MS)).toISOString();
+
+const pointsOf = (input: Compared): Points => {
+  const { spec, pod, others, requests, sinceMs, nowMs } = input;
+  if (!isByRequests(spec)) {
+    const trial = { total: 1, bad: Number(hasFailedSince(pod, sinceMs)) };
+    return [
+      {
+        time: pointTime(nowMs),
+        trial,
+        others: { total: others.length, bad: failingOthers(input) },
+      },
+    ];
+  }
+  const incomplete = pointTime(requests.steps.at(-1)?.toMs ?? 0);
+  return [...Map.groupBy(requests.steps, ({ fromMs }) => pointTime(fromMs))]
+    .filter(([time]) => time !== incomplete)
+    .map(([time, steps]) => ({
+      time,
+      trial: rounded(sumOf(steps, 'trial')),
+      others: rounded(sumOf(steps, 'others', 'unassigned')),
+    }));
+};
+
+/** Appends to the stored points, which a new leader could not compute again; the same list if nothing is new. */
+export const withNewPoints = (stored: Points, input: Compared): Points => {
+  const added = pointsOf(input).filter(({ time }) => time > (stored.at(-1)?.time ?? ''));
+  return added.length === 0 ? stored : [...stored, ...added].slice(-MAX_TRIAL_POINTS);
+};

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+/** How a trial answers each guard. It needs no known cause, so other rules take the place of those about the cause. */
+import { limitsFor } from '../../../../api/limits.ts';
+import { isRootOf, isShared, isSure } from '../../../../base/domain/disturbance.ts';
+import { durationMs } from '../../../../base/domain/duration.ts';
+import { beganAtMs } from '../../../../base/domain/evidence.ts';
+import { PASS, type Verdict } from '../../../../base/domain/verdict.ts';
+import { countedRecords } from '../../../safety/counted-records.ts';
+import type { GuardInput } from '../../../safety/guard.ts';
+import { refusalOf } from '../../../safety/guard-table.ts';
+import type { GuardId } from '../../../safety/guards/index.ts';
+import { noStorm } from '../../../safety/guards/no-storm.ts';
+import { livelockObjection } from '../../../safety/livelock-rule.ts';
+import { workloadText } from '../../../safety/object-names.ts';
+import { withFacts } from '../../../safety/required-facts.ts';
+import { hasHelped, helpedText, rivalTrial } from '../../plan/trial-history.ts';
+import type { Action } from '../action.ts';
+
+const oneForEachFault = (input: GuardInput): Verdict =>
+  withFacts({ records: input.records }, ({ records }) => {
+    const { plan, recordName } = input;
+    const ownMs = records.find(({ name }) => name === recordName)?.createdAtMs ?? Infinity;
+    // Two requests must not wait for each other.
+    const earlier = countedRecords(input, records).filter(
+      ({ phase, createdAtMs }) => phase !== 'AwaitingApproval' || createdAtMs < ownMs,
+    );
+    const rival = rivalTrial(earlier, plan, beganAtMs(plan.diagnosis.evidence), input.nowMs);
+    if (rival === undefined) return plan.needsApproval || !plan.live ? PASS : noStorm.check(input);
+    const message = `another workload began to fail together with ${workloadText(plan.target.workload)}, and its trial ${rival.finishedAtMs === null || hasHelped(rival) ? 'goes first' : 'did not show that the remedy helps'}: see HealingAction ${rival.name}`;
+    return { kind: 'Refuse', reason: 'StormActive', message };
+  });
+
+const noBetterExplanation = (input: GuardInput): Verdict => {
+  const { plan, disturbance, livelocks, records, isDeadlockVictim } = input;
+  return withFacts({ disturbance, livelocks, records }, (known) => {
+    const { workload } = plan.target;
+    const name = workloadText(workload);
+    const found = known.disturbance;
+    const other = countedRecords(input, known.records).find(
+      ({ trial, workloadUid, phase }) =>
+        !trial && workloadUid === workload.uid && phase === 'AwaitingApproval',
+    );
+    const kind =
+      found !== null && isSure(found) && !isRootOf(found, workload.uid) && found.suspects[0].kind;
+    const message = [
+      livelockObjection(plan, known.livelocks),
+      isDeadlockVictim && `the symptoms of ${name} come from a deadlock`,
+      other && `a ${other.action} of ${name} is requested instead: see HealingAction ${other.name}`,
+      kind &&
+        (isShared(kind) || kind === 'Rollout' || kind === 'Crash') &&
+        `${name} is affected by ${found.suspects[0].party.name} (${kind})`,
+    ].find(Boolean);
+    return message ? { kind: 'Refuse', reason: 'NotConfident', message } : PASS;
+  });
+};
+
+const notRecurring = (input: GuardInput): Verdict =>
+  withFacts({ records: input.records, policy: input.policy }, ({ records, policy }) => {
+    const { plan, nowMs } = input;
+    const { window } = policy.spec.safety.recurrence;
+    const max = limitsFor(policy.spec.safety, true).maxInARow ?? Infinity;
+    const recent = countedRecords(input, records).filter(
+      (record) =>
+        hasHelped(record) &&
+        record.action === plan.step.action &&
+        record.workloadUid === plan.target.workload.uid &&
+        nowMs - (record.actedAtMs ?? 0) < durationMs(window),
+    );
+    if (recent.length < max || !plan.trial?.helped) return PASS;
+    const message = `the fault of ${workloadText(plan.target.workload)} keeps coming back, so find its cause: ${helpedText(plan.trial.helped)}, and \`spec.safety.recurrence\` allows ${max} within ${window}`;
+    return { kind: 'Refuse', reason: 'Recurrence', message };
+  });
+
+export const trialGuards: Action['guards'] = {
+  leader: 'applies',
+  notPaused: 'applies',
+  notRejected: 'applies',
+  protected: 'applies',
+  othersWishes: 'applies',
+  maintenanceWindow: 'applies',
+  sameTarget: 'applies',
+  fresh: 'applies',
+  warmedUp: 'applies',
+  corroborated: {
+    exempt: 'because a trial asks for approval unless the kubelet reports the failure',
+  },
+  notInhibited: {
+    exempt: 'because a client with an old address or password looks like a victim of its server',
+  },
+  confident: {
+    applies:
+      'No deadlock, livelock, fault of the platform, or crash or release of a dependency explains the symptom, and no other action on the workload awaits approval.',
+    check: (input) => refusalOf(noBetterExplanation(input)),
+  },
+  noStorm: {
+    applies:
+      'Of the workloads of a namespace that began to fail together, one gets a trial, and the next only if that helped. The storm threshold applies to automatic trials, and counts the other workloads.',
+    check: (input) => refusalOf(oneForEachFault(input)),
+  },
+  minHealthy: 'applies',
+  breaker: 'applies',
+  recurrence: {
+    applies:
+      'The remedy has helped the workload fewer than `recurrence.max` times within the window.',
+    check: (input) => refusalOf(notRecurring(input)),
+  },
+  cooldown: 'applies',
+  budget: 'applies',
+  ownership: 'applies',
+  conflict: 'applies',
+  invariants: 'applies',
+  quorum: 'applies',
+  rehearsalAccepted: 'applies',
+};
+
+/** Evaluated again for each further pod. The others are about the evidence, or count whole actions. */
+export const NEXT_POD_GUARDS: readonly GuardId[] = [
+  'notPaused',
+  'protected',
+  'othersWishes',
+  'maintenanceWindow',
+  'sameTarget',
+  'minHealthy',
+  'ownership',
+  'invariants',
+  'quorum',
+];

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * What a remedy supplies to be run as a trial. Every function is pure, and derives its answer from the pods as they are
+ * now, so that a new leader gets the same answer and a write that is done is not requested again.
+ */
+import type { HealingAction, HealingActionStatus } from '../../../../api/healing-action.ts';
+import type { TrialStatus } from '../../../../api/trial.ts';
+import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+import type { SeenWorkload } from '../../../gather/workloads.ts';
+
+export interface TrialInput extends SeenWorkload {
+  readonly nowMs: number;
+  readonly record: HealingAction;
+  /** The pod whose turn it is; at first the record's target. It may be gone. */
+  readonly current: TrialStatus['current'];
+}
+
+export type TrialStep =
+  /** The trial sets its `seq`. */
+  | { readonly kind: 'write'; readonly intent: HealingAction['spec']['intents'][number] }
+  /** `what` is the message if it takes too long. */
+  | { readonly kind: 'wait'; readonly what: string }
+  | {
+      readonly kind: 'stop';
+      readonly reason: NonNullable<HealingActionStatus['reason']>;
+      readonly what: string;
+    };
+
+export interface TrialRemedy {
+  /** What a failed trial shows, as a clause. */
+  readonly rulesOut: string;
+  /** How a user applies the remedy, as a clause, if the trial stops without ruling it out. */
+  byHand?(input: TrialInput): string;
+  /** The pods that lack the remedy, in the order in which they get it. The trial pod is compared with them. */
+  untreated(input: TrialInput): readonly ObservedPod[];
+  /** Applies it to the current pod, and finally returns the pod that has it. That need not be Ready yet. */
+  apply(input: TrialInput): TrialStep | { readonly kind: 'applied'; readonly pod: ObservedPod };
+  /** What follows once that pod has done well, such as the eviction of the old one; `null`: nothing is left. */
+  keep?(input: TrialInput): TrialStep | null;
+  /** Takes it back from the current pod; `null`: nothing is left that can be. */
+  putBack(input: TrialInput): Exclude<TrialStep, { kind: 'stop' }> | null;
+}

@@ -1,0 +1,317 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * What a trial does next, from its record and the pods as they are now. Pure.
+ *
+ * ```
+ *   Comparing --clearly better--> Extending --every pod has the remedy--> verification
+ *       `-------> Stopping <----------'
+ * ```
+ *
+ * Each stage and each pod's turn is recorded before anything is sent for it. Nothing leads out of Stopping.
+ */
+import type { HealingAction } from '../../../../api/healing-action.ts';
+import type { TrialStatus } from '../../../../api/trial.ts';
+import type { AnalysisQuery } from '../../../../base/domain/analysis.ts';
+import { durationMs } from '../../../../base/domain/duration.ts';
+import { refusalCause } from '../../../../base/domain/refusal-cause.ts';
+import {
+  type ComparedRequests,
+  MIN_TRIAL_SECONDS,
+  type TrialSpec,
+  type TrialVerdict,
+} from '../../../../base/domain/trial.ts';
+import type { Verdict } from '../../../../base/domain/verdict.ts';
+import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+import type { Intent, SettleInput } from '../action.ts';
+import { iso, stepsOf, type TerminalStatus, truncate } from '../protocol/state.ts';
+import { type Comparison, compare, hasFailedSince, isOutOfTime, withNewPoints } from './compare.ts';
+import { BEFORE_MS } from './compare-requests.ts';
+import type { TrialInput, TrialRemedy, TrialStep } from './remedy.ts';
+
+/** A refused write is given up after so many attempts over this time. A budget's status lags by seconds. */
+const REFUSED = { attempts: 3, ms: 30_000 } as const;
+/** The kubelet's longest wait before it starts a crashed container again. */
+const BACK_OFF_MS = 300_000;
+/** A new pod may exit once or twice while its sidecar starts. */
+const CRASHES = 3;
+/** A new leader collects telemetry for this long before it concludes that there is too little. */
+const TAKEOVER_MS = 60_000;
+/** Refusals of the next pod that may end once the previous one has settled. */
+const PASSING: ReadonlySet<string> = new Set(['MinHealthy', 'TargetBusy', 'PDBBlocked']);
+
+export interface StageInput extends SettleInput {
+  /** Time since this process took the record. */
+  readonly watchedMs: number;
+  /** The responses to `query` and `admit`. */
+  readonly requests?: ComparedRequests;
+  readonly admission?: Verdict;
+}
+
+export type TrialMove =
+  | { readonly kind: 'wait' }
+  | { readonly kind: 'query'; readonly query: AnalysisQuery<'compared-requests'> }
+  /** Evaluate the guards for the next pod. */
+  | { readonly kind: 'admit'; readonly pod: { readonly name: string; readonly uid: string } }
+  | { readonly kind: 'write'; readonly intent: Intent }
+  | { readonly kind: 'record' | 'verify'; readonly trial: TrialStatus }
+  | { readonly kind: 'end'; readonly ending: TerminalStatus };
+
+interface Context extends StageInput, TrialInput {
+  readonly remedy: TrialRemedy;
+  readonly spec: TrialSpec;
+  readonly trial: TrialStatus;
+}
+
+const WAIT = { kind: 'wait' } as const;
+
+const stop = (context: Context, reason: TerminalStatus['reason'], what: string): TrialMove => ({
+  kind: 'record',
+  trial: {
+    ...context.trial,
+    stage: 'Stopping',
+    stop: {
+      since: iso(context.nowMs),
+      putsBack: context.remedy.putBack(context) !== null,
+      reason,
+      message: truncate(what),
+    },
+  },
+});
+
+const UNPROVEN: Readonly<Partial<Record<TrialVerdict, string>>> = {
+  NoTraffic: 'the trial pod got too few requests, as when clients keep their connections',
+  OthersRecovered: 'the fault ended in the other pods too',
+  Unclear: 'the difference may be chance',
+};
+
+const conclude = (
+  context: Context,
+  { verdict, summary }: Omit<Comparison, 'isFinal'>,
+): TrialMove => {
+  const trial = { ...context.trial, verdict, summary: truncate(summary) };
+  if (verdict === 'Better') return { kind: 'record', trial: { ...trial, stage: 'Extending' } };
+  const judged = { ...context, trial };
+  return verdict === 'NotBetter'
+    ? stop(judged, 'Ineffective', `the trial did not help: ${summary}; ${context.remedy.rulesOut}`)
+    : stop(
+        judged,
+        'TooFewSamples',
+        `the trial proved nothing, because ${UNPROVEN[verdict]}: ${summary}`,
+      );
+};
+
+/** Each write of a pod's turn has a number of its own, so that its attempts are counted apart. */
+const seqOf = ({ trial }: Context, write: 'apply' | 'keep' | 'putBack'): number =>
+  3 * trial.completed + { apply: 1, keep: 2, putBack: 3 }[write];
+
+/** Returns the last refusal of a write that is not worth another attempt. A conflict is no refusal. */
+const lastingRefusal = ({ record, nowMs }: Context, seq: number) => {
+  const refused = stepsOf(record).filter(
+    ({ seq: own, httpStatus = 0 }) => own === seq && httpStatus >= 400 && httpStatus !== 409,
+  );
+  const isLasting =
+    refused.length >= REFUSED.attempts &&
+    nowMs - Date.parse(refused[0]?.sentAt ?? '') >= REFUSED.ms;
+  return isLasting ? refused.at(-1) : undefined;
+};
+
+const hasLasted = (
+  { record, nowMs }: Context,
+  since: string,
+  limit: 'settle' | 'timeout',
+  moreMs = 0,
+): boolean => nowMs - Date.parse(since) >= durationMs(record.spec.limits[limit]) + moreMs;
+
+/** A pod that hangs takes its whole grace period, and one that crashes waits for the kubelet. */
+const isLate = (context: Context): boolean => {
+  const { spec, pods, current, workload } = context;
+  const moreMs = spec.measure === 'Survival' ? BACK_OFF_MS : (pods[0]?.graceMs ?? 0);
+  return hasLasted(
+    context,
+    current.since,
+    'settle',
+    moreMs + 1_000 * (workload?.rollout?.minReadySeconds ?? 0),
+  );
+};
+
+const take = (context: Context, step: TrialStep, write: 'apply' | 'keep'): TrialMove => {
+  if (step.kind === 'stop') return stop(context, step.reason, step.what);
+  if (step.kind === 'wait')
+    return isLate(context) ? stop(context, 'SettleTimeout', step.what) : WAIT;
+  const [seq, { name }] = [seqOf(context, write), context.current];
+  const { httpStatus, note = '' } = lastingRefusal(context, seq) ?? {};
+  // The guards' decision is outdated, as after a time without a leader.
+  if (write === 'apply' && isLate(context))
+    return stop(context, 'Timeout', `pod ${name} was not changed in time`);
+  if (httpStatus === undefined) return { kind: 'write', intent: { ...step.intent, seq } };
+  const cause = refusalCause(httpStatus, note);
+  if (cause !== 'budget' && cause !== 'twoBudgets')
+    return stop(context, cause === 'rights' ? 'RBACDenied' : 'Refused', note);
+  return stop(
+    context,
+    'PDBBlocked',
+    `a PodDisruptionBudget refused the eviction of pod ${name}; for pods that are not Ready, set its \`unhealthyPodEvictionPolicy: AlwaysAllow\``,
+  );
+};
+
+const awaitReady = (context: Context, { facts }: ObservedPod): TrialMove => {
+  const { trial, current, nowMs } = context;
+  const mayStart =
+    nowMs < (facts.startsUntilMs ?? 0) && !hasLasted(context, current.since, 'timeout');
+  const crashes =
+    facts.uid !== current.uid &&
+    facts.containers.some(({ restartCount }) => restartCount >= CRASHES);
+  if (!crashes && (mayStart || !isLate(context))) return WAIT;
+  if (facts.phase === 'Pending')
+    return stop(context, 'SettleTimeout', `pod ${facts.name} did not start in time`);
+  const summary = `pod ${facts.name} did not become Ready`;
+  return trial.stage === 'Comparing'
+    ? conclude(context, { verdict: 'NotBetter', summary })
+    : stop(context, 'ReplacementNotReady', summary);
+};
+
+const queryOf = ({ record, spec, nowMs }: Context, podUid: string): TrialMove => {
+  const { workload, cause } = record.spec;
+  const sinceMs = Math.max(
+    actedAtMs(record) - BEFORE_MS,
+    Date.parse(cause.since ?? cause.observedAt),
+  );
+  const workloadUid = spec.callerUid ?? workload.uid;
+  return {
+    kind: 'query',
+    query: { kind: 'compared-requests', workloadUid, podUid, slowMs: spec.slowMs, sinceMs, nowMs },
+  };
+};
+
+const actedAtMs = ({ status, metadata }: HealingAction): number =>
+  Date.parse(status?.actedAt ?? metadata.creationTimestamp);
+
+const starting = (context: Context): TrialMove => {
+  const step = context.remedy.apply(context);
+  if (step.kind !== 'applied') return take(context, step, 'apply');
+  const { name, uid, ready } = step.pod.facts;
+  const pod = { name, uid, since: iso(context.nowMs) };
+  return ready
+    ? { kind: 'record', trial: { ...context.trial, pod } }
+    : awaitReady(context, step.pod);
+};
+
+const trialPodOf = ({ pods, trial }: Context): ObservedPod | undefined =>
+  pods.find(({ facts }) => facts.uid === trial.pod?.uid && !facts.deleting);
+
+const comparing = (context: Context): TrialMove => {
+  const { remedy, record, spec, trial, requests, nowMs, watchedMs } = context;
+  if (trial.pod === undefined) return starting(context);
+  const pod = trialPodOf(context);
+  if (pod === undefined)
+    return stop(context, 'ReplacementLost', `the trial pod ${trial.pod.name} was deleted`);
+  if (requests === undefined) return queryOf(context, pod.facts.uid);
+  const times = { actedMs: actedAtMs(record), sinceMs: Date.parse(trial.pod.since), nowMs };
+  const input = { spec, pod, others: remedy.untreated(context), requests, ...times };
+  const [result, stored] = [compare(input), trial.points ?? []];
+  const plotted = { ...trial, points: withNewPoints(stored, input) };
+  if (result.isFinal || (isOutOfTime(input) && watchedMs >= TAKEOVER_MS))
+    return conclude({ ...context, trial: plotted }, result);
+  return plotted.points === stored ? WAIT : { kind: 'record', trial: plotted };
+};
+
+const nextPod = (context: Context): TrialMove => {
+  const { remedy, spec, current, admission, nowMs } = context;
+  const trial = { ...context.trial, completed: context.trial.completed + 1 };
+  const next = remedy
+    .untreated(context)
+    .find(({ facts }) => spec.measure !== 'Readiness' || !facts.ready);
+  if (next === undefined) return { kind: 'verify', trial };
+  const pod = { name: next.facts.name, uid: next.facts.uid };
+  if (admission === undefined) return { kind: 'admit', pod };
+  const turn = { ...trial, current: { ...pod, since: iso(nowMs) } };
+  if (admission.kind === 'Pass') return { kind: 'record', trial: turn };
+  const { reason, message } =
+    admission.kind === 'Refuse'
+      ? admission
+      : ({ reason: 'FactMissing', message: admission.missing } as const);
+  if (
+    (reason === 'FactMissing' || PASSING.has(reason)) &&
+    !hasLasted(context, current.since, 'timeout')
+  )
+    return WAIT;
+  return stop({ ...context, trial: turn, current: turn.current }, reason, message);
+};
+
+const extending = (context: Context): TrialMove => {
+  const { remedy, trial } = context;
+  const first = trialPodOf(context);
+  if (first && hasFailedSince(first, Date.parse(trial.pod?.since ?? '')))
+    return stop(
+      context,
+      'Ineffective',
+      `pod ${first.facts.name} did better at first, and then failed too`,
+    );
+  const step = remedy.apply(context);
+  if (step.kind !== 'applied') return take(context, step, 'apply');
+  if (!step.pod.facts.ready) return awaitReady(context, step.pod);
+  const keep = remedy.keep?.(context);
+  return keep ? take(context, keep, 'keep') : nextPod(context);
+};
+
+const stopping = (
+  context: Context,
+  { since, putsBack, reason, message }: NonNullable<TrialStatus['stop']>,
+): TrialMove => {
+  const { remedy, trial, current } = context;
+  const [step, seq] = [remedy.putBack(context), seqOf(context, 'putBack')];
+  if (step?.kind === 'write' && !lastingRefusal(context, seq))
+    return { kind: 'write', intent: { ...step.intent, seq } };
+  if (step?.kind === 'wait' && !hasLasted(context, since, 'settle')) return WAIT;
+  const isUndone = putsBack && step === null && trial.completed === 0;
+  const otherwise = reason === 'TooFewSamples' ? 'Inconclusive' : 'Failed';
+  const clauses = [
+    message,
+    putsBack &&
+      `the change to pod ${current.name} ${step === null ? 'was' : 'could not be'} undone`,
+    trial.verdict === 'Better' &&
+      `the trial had helped, and ${trial.completed} of the pods were done`,
+    reason !== 'Ineffective' && reason !== 'TargetChanged' && remedy.byHand?.(context),
+  ];
+  return {
+    kind: 'end',
+    ending: {
+      phase: isUndone ? 'Undone' : otherwise,
+      reason,
+      message: clauses.filter(Boolean).join('; '),
+    },
+  };
+};
+
+/** A deploy, or the undo of one, goes first. */
+const whyObsolete = ({ workload, templateHash, spec }: Context): string | null => {
+  if (workload === null) return 'was deleted';
+  if (workload.desiredReplicas === 0) return 'was scaled to 0';
+  const revision = templateHash ?? workload.update.revision;
+  const isNew = Boolean(revision && spec.revision) && revision !== spec.revision;
+  return isNew || workload.argo?.isUpdating ? 'got another pod template' : null;
+};
+
+export const nextMove = (remedy: TrialRemedy, input: StageInput): TrialMove => {
+  const { record } = input;
+  const {
+    target,
+    workload,
+    trial: spec = { measure: 'Readiness', minSeconds: MIN_TRIAL_SECONDS },
+  } = record.spec;
+  const trial = record.status?.trial;
+  if (trial === undefined) {
+    const current = { name: target.name, uid: target.uid, since: iso(actedAtMs(record)) };
+    return { kind: 'record', trial: { stage: 'Comparing', current, completed: 0 } };
+  }
+  const context = { ...input, remedy, spec, trial, current: trial.current };
+  if (trial.stop !== undefined) return stopping(context, trial.stop);
+  const why = whyObsolete(context);
+  if (why !== null)
+    return stop(
+      context,
+      'TargetChanged',
+      `${workload.kind} ${workload.name} ${why} during the trial`,
+    );
+  return trial.stage === 'Comparing' ? comparing(context) : extending(context);
+};

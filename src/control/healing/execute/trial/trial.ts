@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Turns a remedy into the parts of an action that all trials share. */
+import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
+import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+import type { Action, VerifyInput, VerifyResult } from '../action.ts';
+import { checkSymptom, unlessSuperseded } from '../shared/symptom-check.ts';
+import { hasFailedSince } from './compare.ts';
+import { trialGuards } from './guards.ts';
+import type { TrialRemedy } from './remedy.ts';
+
+/** The trial pod has had the remedy longest, so a fault that returns shows there first. */
+const checkTrialPod = ({
+  record,
+  answers: { pod: read },
+  elapsedMs,
+  windowMs,
+}: VerifyInput): VerifyResult => {
+  if (elapsedMs < windowMs) return { kind: 'continue' };
+  const { name = '', uid, since = '' } = record.status?.trial?.pod ?? {};
+  if (read?.kind !== 'object') {
+    const { namespace } = record.metadata;
+    const request = {
+      verb: 'get',
+      group: '',
+      version: 'v1',
+      resource: 'pods',
+      namespace,
+      name,
+    } as const;
+    return { kind: 'ask', as: 'pod', question: { kind: 'read', request } };
+  }
+  const pod = observedPod(read.object);
+  if (pod === null || pod.facts.uid !== uid || pod.facts.deleting)
+    return {
+      kind: 'end',
+      phase: 'Inconclusive',
+      reason: 'ReplacementLost',
+      message: `the trial pod ${name} was deleted`,
+    };
+  return hasFailedSince(pod, Date.parse(since))
+    ? {
+        kind: 'end',
+        phase: 'Failed',
+        reason: 'Ineffective',
+        message: `pod ${name} did better at first, and then failed too`,
+      }
+    : {
+        kind: 'end',
+        phase: 'Succeeded',
+        reason: 'Effective',
+        message: `pod ${name} is still Ready`,
+      };
+};
+
+export const asTrial = (remedy: TrialRemedy): Pick<Action, 'guards' | 'settle' | 'verify'> => ({
+  guards: trialGuards,
+  settle: () => ({ kind: 'trial', remedy }),
+  verify: (check) =>
+    check.record.spec.cause.type === UNAVAILABLE
+      ? unlessSuperseded(check, checkTrialPod(check))
+      : checkSymptom(check),
+});

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Reads from the watches what the remedies that are tried on one pod need to know about a fault. */
+import { isEdit } from '../../../base/domain/change.ts';
+import type { WeighedChange } from '../../../base/domain/changes/verdict.ts';
+import { type Disturbance, visibleIn } from '../../../base/domain/disturbance.ts';
+import { containerKey } from '../../../base/domain/entity.ts';
+import { type Evidence, subjectKey } from '../../../base/domain/evidence.ts';
+import type { ActionSummary, PodFacts, WorkloadFacts } from '../../../base/domain/healing.ts';
+import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
+import { healableIn, type WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
+import { isTrial, summarise } from '../../../kubernetes/objects/healing-action.ts';
+import { isLiving } from '../../gather/population.ts';
+import { type FaultCase, isFinding, workloadUidOf } from '../diagnose/causes/cases.ts';
+
+/** A workload that the policy can heal. */
+export interface TrialSubject {
+  readonly workload: WorkloadFacts;
+  readonly pods: readonly PodFacts[];
+  /** Its own or, if it has none, those of its callers. */
+  readonly symptoms: readonly Evidence[];
+}
+
+/** Its own fields are about the root cause if the policy can heal that, and otherwise about the nearest victim. */
+export interface TrialContext extends TrialSubject {
+  readonly disturbance: Disturbance | null;
+  /** Every workload with a symptom of the fault, the nearest to the cause first. */
+  readonly affected: readonly TrialSubject[];
+  /** A release, a setting or a flag probably explains the fault. */
+  readonly isOfChange: boolean;
+  /** The trials in the namespace. */
+  readonly history: readonly ActionSummary[];
+  readonly state: Pick<ClusterState, 'podsOf' | 'workloads' | 'changes'>;
+  readonly isWatched: (pod: PodFacts, container: string) => boolean;
+}
+
+/** A Service that was created again has nothing to undo, but its clients may keep the old address. */
+const isStrong = ({ verdict, change }: WeighedChange): boolean =>
+  verdict !== 'Possible' && !(change.object.kind === 'Service' && !isEdit(change));
+
+export const trialContextOf = (
+  state: ClusterState,
+  { policy: { metadata }, targets }: WatchedPolicy,
+  found: FaultCase,
+): TrialContext | undefined => {
+  if (isFinding(found) || found.incident?.metadata.namespace !== metadata.namespace)
+    return undefined;
+  const disturbance = found.disturbance && visibleIn(metadata.namespace, found.disturbance);
+  const cause = disturbance?.suspects[0];
+  const all = found.symptoms.filter(({ trigger }) => trigger.policyUid === metadata.uid);
+  const byWorkload = Map.groupBy(all, subjectKey);
+  const healable = healableIn(targets);
+  const subjectOf = (uid = ''): TrialSubject | undefined => {
+    const workload = healable.find(({ ref }) => ref.uid === uid);
+    const pods = state
+      .podsOf(uid)
+      .map(({ facts }) => facts)
+      .filter(isLiving);
+    return workload && { workload, pods, symptoms: byWorkload.get(uid) ?? all };
+  };
+  const subject = subjectOf(cause?.party.workload?.uid) ?? subjectOf(workloadUidOf(found));
+  return (
+    subject && {
+      ...subject,
+      disturbance,
+      affected: [...byWorkload.keys()].flatMap((uid) => subjectOf(uid) ?? []),
+      isOfChange:
+        found.suspects?.some(isStrong) === true ||
+        cause?.kind === 'Rollout' ||
+        cause?.flag !== undefined ||
+        found.releaseVerdict === 'Pending' ||
+        found.releaseVerdict === 'Cause',
+      history: state.actions(metadata.namespace).filter(isTrial).map(summarise),
+      state,
+      isWatched: ({ uid }, container) => targets.containers.includes(containerKey(uid, container)),
+    }
+  );
+};

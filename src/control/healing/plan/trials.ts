@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Plans a trial, and says which other remedies it takes the place of. Pure. */
+
+import { isActingMode } from '../../../api/healing-policy.ts';
+import { beganAtMs, type Evidence, subjectKey } from '../../../base/domain/evidence.ts';
+import {
+  changesWorkload,
+  diagnosisOf,
+  type Plan,
+  type PlanStep,
+  type PodFacts,
+  type WorkloadFacts,
+} from '../../../base/domain/healing.ts';
+import { RELEASED } from '../../../base/domain/marks.ts';
+import { MIN_TRIAL_SECONDS, type TrialSpec } from '../../../base/domain/trial.ts';
+import { occurredAtMs } from '../../incidents/occurrences.ts';
+import { attemptsOf, planOn } from './candidates.ts';
+import type { Problem } from './remedy.ts';
+import { hadTrial, hasHelped, helpedBefore, isAttempt, isTakingEffect } from './trial-history.ts';
+
+export interface TrialProposal extends Pick<TrialSpec, 'measure' | 'suspicion'> {
+  readonly evidence: Evidence;
+  readonly pod: PodFacts;
+  readonly container?: string;
+  readonly minSeconds?: number;
+  /** Defaults to that of the context. */
+  readonly workload?: WorkloadFacts;
+  /** The remedy completes the fix of a bad deploy. */
+  readonly followsFix?: boolean;
+}
+
+const specOf = (proposal: TrialProposal, { ref, update, rollout }: WorkloadFacts): TrialSpec => {
+  const { evidence, pod, measure, suspicion, minSeconds = MIN_TRIAL_SECONDS } = proposal;
+  const { boundMs } = evidence.measures;
+  return {
+    measure,
+    minSeconds: Math.ceil(minSeconds),
+    revision: rollout === null ? update.revision : pod.templateHash,
+    ...(suspicion && { suspicion }),
+    ...(measure === 'Latency' && boundMs !== undefined && { slowMs: Math.ceil(boundMs) }),
+    ...(subjectKey(evidence) !== ref.uid && { callerUid: subjectKey(evidence) }),
+  };
+};
+
+/** Returns one plan, or none if a change explains the fault or the problem has had its trial. */
+export const planTrial = (
+  problem: Problem,
+  step: PlanStep,
+  proposal: TrialProposal,
+): readonly Plan[] => {
+  const { trial: context, incident, mode } = problem;
+  // The suspect changes count from the first report.
+  if (context === undefined || incident?.status === undefined) return [];
+  const { evidence, pod, suspicion, workload = context.workload } = proposal;
+  const hasUndoFailed = attemptsOf(problem).some(
+    ({ action, reason }) => changesWorkload(action) && reason === 'Ineffective',
+  );
+  if (context.isOfChange && !hasUndoFailed && !proposal.followsFix) return [];
+  const history = context.history.filter(
+    ({ workloadUid, live }) => workloadUid === workload.ref.uid && live === isActingMode(mode),
+  );
+  const own = history.filter(({ action }) => action === step.action);
+  const { name } = incident.metadata;
+  // A second symptom of the same fault may begin much later.
+  const onsetMs = Math.min(beganAtMs(evidence), occurredAtMs(incident));
+  const isBusy =
+    Object.hasOwn(pod.annotations, RELEASED) ||
+    problem.trials?.some((record) => isTakingEffect(record, problem.nowMs)) ||
+    history.some(
+      ({ finishedAtMs, phase, trial }) =>
+        finishedAtMs === null && (phase !== 'Verifying' || trial?.incident === name),
+    );
+  if (isBusy || hadTrial(own, { incident: name, suspicion, onsetMs })) return [];
+  const names = proposal.container
+    ? [proposal.container]
+    : [evidence.subject.container, ...pod.containers.map((each) => each.name)];
+  const container = names.find((each) => context.isWatched(pod, each));
+  if (container === undefined) return [];
+  const helped = helpedBefore(own, onsetMs);
+  const trial = { ...specOf(proposal, workload), ...(helped && { helped }) };
+  const target = {
+    pod: { namespace: pod.namespace, name: pod.name, uid: pod.uid },
+    container,
+    workload: workload.ref,
+  };
+  return planOn(problem, step, diagnosisOf(name, evidence), target).map((plan) => ({
+    ...plan,
+    trial,
+  }));
+};
+
+/** Returns whether a remedy for one pod has only telemetry for it, and so would ask for approval too. */
+export const isGuess = ({ trial }: Problem, { target }: Plan): boolean =>
+  trial?.pods.some(({ uid, ready }) => ready && uid === target.pod.uid) === true;
+
+/** Returns whether a trial of the Incident has answered, or is about to answer, what a remedy for one pod would. */
+export const isLeftToTrial = (problem: Problem, plan: Plan): boolean =>
+  (problem.incident?.status === undefined && isGuess(problem, plan)) ||
+  attemptsOf({ ...problem, records: problem.trials ?? [] })
+    .filter(isAttempt)
+    .some((record) => {
+      const hasProvedNothing =
+        record.actedAtMs !== null && !record.open && record.reason !== 'Ineffective';
+      if (record.open && !(hasHelped(record) && record.phase === 'Verifying')) return true;
+      return isGuess(problem, plan) && !hasProvedNothing;
+    });
