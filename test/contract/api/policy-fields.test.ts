@@ -414,7 +414,7 @@ describe('every field of a HealingPolicy changes what happens', () => {
     const told = ROWS.map(({ field }) => field);
     // Those of `autoscale` have theirs in ../scaling/fields.test.ts, those of a quorum in ../quorum,
     // those for GitOps in ../gitops, those of `unavailable` in ../loop/outages.test.ts,
-    // those of `revert` and `afterMigration` in ../loop/revert*.test.ts, and `metricsServerOnly` in ../loop/no-telemetry.test.ts.
+    // those of `revert` in ../loop/revert.test.ts, `afterMigration` in the unit tests of `rollback`, and `metricsServerOnly` in ../loop/no-telemetry.test.ts.
     expect(
       leaves
         .filter((path) => !symptoms.includes(path.split('.')[1] ?? ''))

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { describe } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { minHealthy } from '../../../../../src/control/safety/guards/min-healthy.ts';
 import { having, policy, states } from '../valid-input.ts';
 import { itJudges } from './expect-verdict.ts';
@@ -10,6 +10,29 @@ const through = (ready: readonly number[], desiredReplicas: number, minimum?: nu
     predicted: states(ready, desiredReplicas),
     policy: policy(minimum === undefined ? {} : { safety: { minHealthy: minimum } }),
   });
+
+it.each([
+  ['RequireApproval', 1, 'ErrorRate', true, 'Pass'],
+  ['RequireApproval', 2, 'ErrorRate', true, 'Refuse'],
+  ['RequireApproval', 1, 'CrashLoop', true, 'Refuse'],
+  ['RequireApproval', 1, 'ErrorRate', false, 'Refuse'],
+  [undefined, 1, 'ErrorRate', true, 'Refuse'],
+] as const)('`singleReplica: %s` with %d replicas, %s and approval (%s)', (...row) => {
+  const [singleReplica, replicas, cause, needsApproval, kind] = row;
+  const actions = [{ name: 'undo', revert: { singleReplica } }];
+  const input = having({
+    predicted: states([replicas, 0, replicas], replicas),
+    policy: policy({ actions }),
+  });
+  const step = { index: 0, name: 'undo', action: 'revert' };
+  const plan = {
+    ...input.plan,
+    step,
+    needsApproval,
+    diagnosis: { ...input.plan.diagnosis, cause },
+  };
+  expect(minHealthy.check({ ...input, plan }).kind).toBe(kind);
+});
 
 describe('minHealthy', () => {
   itJudges(

@@ -88,6 +88,28 @@ it.each([
   expect(ADAPTERS.Service?.accepts(change, { spec })).toBe(accepts);
 });
 
+it('keeps the address of a Service whose manifest has it', () => {
+  const metadata = { managedFields: [{ fieldsV1: { 'f:spec': { 'f:clusterIP': {} } } }] };
+  const spec = { clusterIP: '10.0.0.1', clusterIPs: ['10.0.0.1'] };
+  expect(manifestOf('Service', { metadata, spec })).toMatchObject({ spec });
+});
+
+it('tells kubectl of a port that it restores, and not of the fields that it leaves', () => {
+  const applied = (port: number, more = {}) => {
+    const spec = { ports: [{ name: 'http', port }], ...more };
+    const annotations = {
+      'kubectl.kubernetes.io/last-applied-configuration': `${JSON.stringify({ spec })}\n`,
+    };
+    return { metadata: { annotations }, spec };
+  };
+  const live = applied(90, { sessionAffinity: 'ClientIP' });
+  const healthy = { manifest: JSON.stringify(applied(80)) };
+  const { fields } = editOf({ kinds: ['Service'], keptPaths: [], healthy } as never, live);
+  expect(merged(live, patchOf(fields, 'healthy'))).toEqual(
+    applied(80, { sessionAffinity: 'ClientIP' }),
+  );
+});
+
 it('keeps a Service headless, and lets any other get a new address', () => {
   const specOf = (clusterIP: string) => Object(manifestOf('Service', { spec: { clusterIP } })).spec;
   expect([specOf('None'), specOf('10.0.0.1')]).toEqual([{ clusterIP: 'None' }, {}]);

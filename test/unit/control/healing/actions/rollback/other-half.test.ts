@@ -59,6 +59,29 @@ it.each<[string, object, object, string?]>([
   expect(preconditions.find(({ objection }) => objection(facts) !== null)?.reason).toBe(reason);
 });
 
+it.each([
+  [undefined, true, 'two', undefined],
+  [undefined, false, 'two', 'NoWayBack'],
+  ['Allow', false, 'two', undefined],
+  ['Refuse', true, 'two', 'NoWayBack'],
+  ['Refuse', true, 'one', undefined],
+])(
+  'a rollback with `afterMigration: %s`, a contrast (%s) and serving pods of %s',
+  (afterMigration, isCause, templateHash, reason) => {
+    const { release, target, ...rest } = released();
+    const jobs = [{ name: 'hook', images: ['two'], createdMs: atMs, releases: [] }];
+    const facts = {
+      ...rest,
+      target,
+      ...(isCause && { release }),
+      peers: [{ ...target, templateHash }],
+      policyParams: { afterMigration },
+      deploy: { changes: [], suspects: [], knowsConfigMaps: true, jobs },
+    };
+    expect(preconditions.find(({ objection }) => objection(facts) !== null)?.reason).toBe(reason);
+  },
+);
+
 const named = (prefix: string, name = 'a') => ({
   [`${prefix}name`]: name,
   [`${prefix}namespace`]: 'b',

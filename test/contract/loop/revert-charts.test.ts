@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+// One request undoes what a chart has changed in several workloads, or the Incident says why none does.
+import { expect, it } from 'vitest';
+import { say } from '../../model/people.ts';
+import type { Json } from '../../soak/cluster/objects.ts';
+import {
+  chartOf,
+  configMap,
+  contentOf,
+  deployment,
+  installed,
+  liveContent,
+  upgrade,
+} from './chart-stage.ts';
+import { BAD, GOOD, MAPS, ours, type RevertStage, WEB } from './revert-stage.ts';
+
+const ROLLBACK = 'helm rollback shop -n shop';
+const JOBS = { group: 'batch', resource: 'jobs' };
+
+/** `api` and `worker` share their settings, and `blog` has none. */
+const chart = (tag: string, URL: string, adjust?: (parts: Json) => unknown): readonly Json[] => {
+  const settings = configMap('settings', { URL });
+  const [api, worker] = ['api', 'worker'].map((name) => deployment(name, tag, [settings]));
+  const parts = { settings, api, worker, blog: deployment('blog', tag, []) };
+  adjust?.(parts);
+  return Object.values(parts);
+};
+
+const imagesOf = ({ cluster }: RevertStage) =>
+  ['api', 'worker', 'blog'].flatMap((name) => [
+    ...new Set(cluster.podsOf(name).map(({ object }) => object.spec.containers[0].image)),
+  ]);
+const phasesOf = ({ records }: RevertStage) =>
+  records.map(({ spec, status }) => `${spec.step.name} ${status.phase}`);
+
+const approve = async (stage: RevertStage): Promise<void> => {
+  expect((await stage.asked()).action?.phase, stage.incident?.message).toBe('AwaitingApproval');
+  say(stage.server, stage.records.at(-1));
+  await stage.run(120, () => stage.action.phase === 'Verifying');
+  expect(stage.action.phase, stage.action.message).toBe('Verifying');
+  await stage.run(10);
+};
+
+it('restores the workloads that share a setting, and their replicas unless an HPA has them', async () => {
+  const twice = ({ api, worker }: Json) =>
+    [api, worker].map(({ spec }) => Object.assign(spec, { replicas: 2 }));
+  const stage = await installed(chart('1', GOOD, twice));
+  const spec = { scaleTargetRef: { kind: 'Deployment', name: 'worker' } };
+  stage.server.put(
+    { group: 'autoscaling', resource: 'horizontalpodautoscalers' },
+    { metadata: WEB, spec },
+  );
+  await approve(upgrade(stage, chart('2', BAD)));
+  expect([phasesOf(stage), imagesOf(stage)]).toEqual([
+    ['undo Verifying'],
+    ['api:1', 'worker:1', 'blog:2'],
+  ]);
+  expect(['api', 'worker'].map((name) => stage.cluster.workload(name).spec.replicas)).toEqual([
+    2, 1,
+  ]);
+  expect(stage.records[0].spec.approvalReason).toContain('Deployment blog');
+  expect(stage.incident.deploy).toMatchObject({
+    origin: { kind: 'Helm', name: 'shop' },
+    objects: { length: 4 },
+    undo: { command: ROLLBACK },
+  });
+});
+
+it('returns to the state before two bad deploys in a row', async () => {
+  const good = chart('1', GOOD);
+  const stage = await upgrade(await installed(good), chart('2', BAD)).run(15);
+  await approve(upgrade(stage, chart('3', `${BAD}-again`)));
+  expect(liveContent(stage, good.slice(0, 3))).toEqual(good.slice(0, 3).map(contentOf));
+  expect(stage.records.at(-1).spec.approvalReason).toContain('REVISION');
+});
+
+it('does not ask to undo the deploy that corrects a bad one', async () => {
+  const stage = await upgrade(await installed(chart('1', GOOD)), chart('2', BAD)).asked();
+  await upgrade(stage, chart('3', 'corrected')).run(240);
+  expect(phasesOf(stage)).toEqual(['undo Blocked']);
+});
+
+it('restores a StatefulSet, a DaemonSet and a promoted Argo Rollout together', async () => {
+  const kinds = ({ settings, api, worker, blog }: Json) => {
+    Object.assign(api, { kind: 'StatefulSet' }).spec.updateStrategy = {
+      type: 'RollingUpdate',
+      rollingUpdate: { partition: 0 },
+    };
+    Object.assign(worker, { kind: 'DaemonSet' }).spec.updateStrategy = {
+      type: 'RollingUpdate',
+      rollingUpdate: { maxSurge: 0, maxUnavailable: 1 },
+    };
+    delete worker.spec.replicas;
+    const steps =
+      settings.data.URL === GOOD ? [] : [{ setWeight: 50 }, { pause: { duration: 20 } }];
+    Object.assign(blog, { kind: 'Rollout', apiVersion: 'argoproj.io/v1alpha1' }).spec.strategy = {
+      canary: { maxSurge: 1, maxUnavailable: 0, steps },
+    };
+    // It reads the settings in a way that does not crash it.
+    blog.spec.template.spec.containers[0].env = [
+      { name: 'URL', valueFrom: { configMapKeyRef: { name: 'settings', key: 'URL' } } },
+    ];
+  };
+  const good = chart('1', GOOD, kinds);
+  const targets = good
+    .slice(1)
+    .map(({ apiVersion, kind }) => ({ name: kind.toLowerCase(), apiVersion, kind, selector: {} }));
+  const stage = await installed(good, { policy: { targets } });
+  await approve(await upgrade(stage, chart('2', BAD, kinds)).run(60));
+  expect([phasesOf(stage), imagesOf(stage)]).toEqual([
+    ['undo Verifying'],
+    ['api:1', 'worker:1', 'blog:1'],
+  ]);
+  expect(stage.writes.filter(({ body }: Json) => body.status?.promoteFull)).toHaveLength(1);
+});
+
+it("keeps the checksum of a Secret, so that the owner's rollback still restarts the pods", async () => {
+  const api = (tag: string): Json => {
+    const own = deployment('api', tag, []);
+    own.spec.strategy = { type: 'Recreate' };
+    own.spec.template.metadata.annotations = { 'checksum/secret': tag };
+    own.spec.template.spec.containers[0].env = [
+      { name: 'KEY', valueFrom: { secretKeyRef: { name: 'login', key: 'a' } } },
+    ];
+    return own;
+  };
+  const stage = upgrade(await installed([api('1')]), [api(BAD)]);
+  await approve(stage);
+  expect([imagesOf(stage), stage.cluster.templateOf('api').metadata.annotations]).toEqual([
+    ['api:1'],
+    { 'checksum/secret': BAD },
+  ]);
+  expect(stage.records[0].spec.approvalReason).toContain('Secret login');
+});
+
+const hook = ({ server }: RevertStage) => {
+  const spec = { template: { spec: { containers: [{ image: 'worker:2' }] } } };
+  server.put(JOBS, { metadata: { ...WEB, name: 'hook' }, spec });
+  server.remove(JOBS, { ...WEB, name: 'hook' });
+};
+const freeze = ({ server }: RevertStage) =>
+  server.update(MAPS, { ...WEB, name: 'settings' }, (map) =>
+    Object.assign(map, { immutable: true }),
+  );
+const withAccount = ({ worker }: Json) =>
+  Object.assign(worker.spec.template.spec, { serviceAccountName: 'pruned' });
+
+it.each<[string, Json]>([
+  ['Job hook', { before: hook }],
+  ['immutable', { before: freeze, command: 'kubectl delete configmap/settings' }],
+  ['ServiceAccount pruned', { good: chart('1', GOOD, withAccount) }],
+  ['at most 16', { good: chartOf(8, 1), bad: chartOf(8, 2) }],
+])('offers nothing, and says why: %s', async (why, row) => {
+  const { good = chart('1', GOOD), bad = chart('2', BAD), before, command = ROLLBACK } = row;
+  const stage = await installed(good);
+  before?.(stage);
+  await upgrade(stage, bad).run(120, () => stage.incident?.message.includes(why));
+  expect(stage.incident).toMatchObject({
+    reason: 'NoWayBack',
+    message: expect.stringContaining(why),
+    manualStep: { command: expect.stringContaining(command) },
+  });
+  expect((await stage.run(10)).records).toEqual([]);
+});
+
+it('writes nothing once a further workload is no longer a target of the policy', async () => {
+  const stage = await upgrade(await installed(chart('1', GOOD)), chart('2', BAD)).asked();
+  const targets = [
+    {
+      name: 'one',
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      resourceName: stage.records[0].spec.workload.name,
+    },
+  ];
+  stage.server.update(ours('healingpolicies'), WEB, ({ spec }) => Object.assign(spec, { targets }));
+  await stage.decide();
+  expect([phasesOf(stage), stage.changed]).toEqual([['undo Blocked'], []]);
+});
