@@ -43,34 +43,49 @@ export const isDuring = (
 export const isOfSamePart = (a: ObservedChange, b: ObservedChange): boolean =>
   a.kind === b.kind && a.object.kind === b.object.kind && a.object.name === b.object.name;
 
-/** Only a named release is known to be the same after a pause. A deploy writes each object once. */
-const continues = (deploy: Deploy, change: ObservedChange): boolean =>
-  change.atMs - deploy.toMs <= DEPLOY_MS[deploy.origin && change.origin ? 'slow' : 'usual'] &&
-  !deploy.changes.some((each) => isOfSamePart(each, change));
+/** Joins each to the last one of its deployer, unless they write the same object, which a deploy does only once. */
+const joined = (parts: readonly Deploy[], pauseMs: (a: Deploy, b: Deploy) => number): Deploy[] => {
+  const deploys: Deploy[] = [];
+  for (const part of parts) {
+    const index = deploys.findLastIndex((each) => isSameDeployer(each, part));
+    const last = deploys[index];
+    const continues =
+      last !== undefined &&
+      part.fromMs - last.toMs <= pauseMs(last, part) &&
+      !last.changes.some((each) => part.changes.some((one) => isOfSamePart(each, one)));
+    if (continues)
+      deploys[index] = {
+        ...last,
+        origin: last.origin ?? part.origin,
+        toMs: part.toMs,
+        changes: [...last.changes, ...part.changes],
+      };
+    else deploys.push(part);
+  }
+  return deploys;
+};
+
+const alone = (change: ObservedChange): Deploy => {
+  const { manager, origin, atMs } = change;
+  return { manager, origin, fromMs: atMs, toMs: atMs, changes: [change] };
+};
 
 /** Groups the changes of a namespace, the oldest deploy first. An edit by hand is in none. */
 export const deploysIn = (changes: readonly ObservedChange[]): readonly Deploy[] => {
-  const deploys: Deploy[] = [];
-  const add = (index: number, change: ObservedChange, fields: Partial<Deploy> = {}): void => {
-    const deploy = deploys[index];
-    if (deploy) deploys[index] = { ...deploy, ...fields, changes: [...deploy.changes, change] };
-  };
   const sorted = changes.toSorted((a, b) => a.atMs - b.atMs);
-  for (const change of sorted.filter((each) => isDeployTool(each.manager) && !isOwnChange(each))) {
-    const { manager, origin, atMs } = change;
-    const index = deploys.findLastIndex((each) => isSameDeployer(each, change));
-    const last = deploys[index];
-    if (last && continues(last, change))
-      add(index, change, { origin: last.origin ?? origin, toMs: atMs });
-    else deploys.push({ manager, origin, fromMs: atMs, toMs: atMs, changes: [change] });
-  }
+  const writes = sorted.filter((each) => isDeployTool(each.manager) && !isOwnChange(each));
+  const waves = joined(writes.map(alone), () => DEPLOY_MS.usual);
+  // Only a named release is known to be the same after a pause.
+  const deploys = joined(waves, (a, b) => (a.origin && b.origin ? DEPLOY_MS.slow : 0));
   // Kubernetes does not record who deletes an object or a field.
-  for (const change of sorted.filter(({ manager, kind }) => manager === '' && kind !== 'Flag'))
-    add(
-      deploys.findLastIndex((each) => isDuring(change, each) && mayShareOrigin(each, change)),
-      change,
-    );
-  return deploys;
+  const unsigned = Map.groupBy(
+    sorted.filter(({ manager, kind }) => manager === '' && kind !== 'Flag'),
+    (change) => deploys.findLast((each) => isDuring(change, each) && mayShareOrigin(each, change)),
+  );
+  return deploys.map((each) => ({
+    ...each,
+    changes: [...each.changes, ...(unsigned.get(each) ?? [])],
+  }));
 };
 
 /** For example: `Helm release shop (chart shop-1.4.0)`. */

@@ -59,9 +59,9 @@ it('restores the workloads that share a setting, and their replicas unless an HP
     2, 1,
   ]);
   expect(stage.records[0].spec.approvalReason).toContain('Deployment blog');
+  expect(stage.incident.deploy.objects).toHaveLength(4);
   expect(stage.incident.deploy).toMatchObject({
     origin: { kind: 'Helm', name: 'shop' },
-    objects: { length: 4 },
     undo: { command: ROLLBACK },
   });
 });
@@ -90,6 +90,7 @@ it('restores a StatefulSet, a DaemonSet and a promoted Argo Rollout together', a
       type: 'RollingUpdate',
       rollingUpdate: { maxSurge: 0, maxUnavailable: 1 },
     };
+    api.spec.template.spec.volumes = [];
     delete worker.spec.replicas;
     const steps =
       settings.data.URL === GOOD ? [] : [{ setWeight: 50 }, { pause: { duration: 20 } }];
