@@ -25,6 +25,8 @@ import {
 import { suspensionSchema, suspensionStatusSchema } from './suspension.ts';
 import { trialSchema, trialStatusSchema } from './trial.ts';
 
+export const TARGET_KINDS = ['Pod', 'Deployment', 'StatefulSet', 'DaemonSet', 'Rollout'] as const;
+
 /** Phases in which something is still to be done. */
 export const OPEN_PHASES = [
   'Planned',
@@ -121,7 +123,7 @@ const specFields = {
   target: z
     .object({
       apiVersion: z.string().max(64).describe('API version of the target.'),
-      kind: z.literal('Pod').describe('Kind of the target.'),
+      kind: z.enum(TARGET_KINDS).describe('Kind of the target.'),
       namespace: objectNameSchema.describe('Namespace of the target.'),
       name: objectNameSchema.describe('Name of the pod.'),
       uid: uidSchema.describe(
@@ -132,7 +134,7 @@ const specFields = {
         .max(64)
         .describe('Resource version of the pod when the action was planned.'),
       container: nameSchema.describe('The affected container.'),
-      podCreatedAt: timeSchema.describe('When the pod was created.'),
+      podCreatedAt: timeSchema.describe('When the target was created.'),
       nodeName: z
         .string()
         .max(253)
@@ -140,7 +142,7 @@ const specFields = {
         .describe('For a DaemonSet: the node, on which the replacement runs too.'),
     })
     .describe(
-      "The object acted on. For a rollback or a revert, a pod that shows the workload's failure.",
+      "The object acted on. For a rollback or a revert, a pod that shows the workload's failure. If a revert has no such pod, the workload itself.",
     ),
   workload: workloadRefSchema.describe('The controller that owns the target.'),
   together: atomicList(togetherSchema, { max: MAX_TOGETHER - 1 })

@@ -5,7 +5,7 @@ import type { HealingPolicy, PolicyTarget } from '../../api/healing-policy.ts';
 import { selectingTarget } from '../../api/policy-target.ts';
 import type { WorkloadRef } from '../../base/domain/entity.ts';
 import { type Fact, known } from '../../base/domain/fact.ts';
-import type { WorkloadFacts } from '../../base/domain/healing.ts';
+import type { PodFacts, WorkloadFacts } from '../../base/domain/healing.ts';
 import {
   collectionOf,
   isHealable,
@@ -20,9 +20,10 @@ import {
 import {
   controllerOf,
   type ObservedPod,
+  podFacts,
   workloadFacts,
 } from '../../kubernetes/objects/pod-facts.ts';
-import { textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';
+import { at, textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';
 import { selectorAt } from '../../kubernetes/objects/selecting-facts.ts';
 import type { OwnedFacts } from './population.ts';
 import { bothFacts, mapFact, type Place, type ReadPorts, readList, readObject } from './reads.ts';
@@ -91,6 +92,21 @@ export const readWorkload = async (
         ...fact,
         value: { ...facts, podLabels: { ...pinnedLabels(fact.value), ...facts.podLabels } },
       };
+};
+
+/** Reads the pod that a workload would create, under the workload's own name and UID. */
+export const readTemplatePod = async (
+  ports: ReadPorts,
+  { kind, namespace, name }: WorkloadRef,
+): Promise<Fact<PodFacts | null>> => {
+  if (!isHealable(kind)) return known(null, ports.clock.wallMs(), kind);
+  return mapFact(await readObject(ports, { ...collectionOf(kind), namespace, name }), (raw) => {
+    const { metadata, spec } = Object(at(raw, 'spec', 'template'));
+    const { labels, annotations } = Object(metadata);
+    return spec
+      ? podFacts({ metadata: { ...Object(at(raw, 'metadata')), labels, annotations }, spec })
+      : null;
+  });
 };
 
 /** Reads the workloads that one target of a policy can select, and maybe more. */

@@ -133,6 +133,10 @@ spec:
                       type: string
                       enum:
                         - Pod
+                        - Deployment
+                        - StatefulSet
+                        - DaemonSet
+                        - Rollout
                       description: Kind of the target.
                     namespace:
                       type: string
@@ -166,7 +170,7 @@ spec:
                       maxLength: 40
                       pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
                       format: date-time
-                      description: When the pod was created.
+                      description: When the target was created.
                     nodeName:
                       type: string
                       maxLength: 253
@@ -180,7 +184,7 @@ spec:
                     - resourceVersion
                     - container
                     - podCreatedAt
-                  description: The object acted on. For a rollback or a revert, a pod that shows the workload's failure.
+                  description: The object acted on. For a rollback or a revert, a pod that shows the workload's failure. If a revert has no such pod, the workload itself.
                 workload:
                   type: object
                   properties:

@@ -35,7 +35,13 @@ import { listParser } from '../../../gather/list-parser.ts';
 import { type OwnedFacts, population } from '../../../gather/population.ts';
 import { bothFacts, mapFact, readAround, readObject, sharingReads } from '../../../gather/reads.ts';
 import { gatherRecords } from '../../../gather/records.ts';
-import { readPods, readSelected, readWorkload, walkOwners } from '../../../gather/workloads.ts';
+import {
+  readPods,
+  readSelected,
+  readTemplatePod,
+  readWorkload,
+  walkOwners,
+} from '../../../gather/workloads.ts';
 import type { GatheredFacts } from '../../../safety/gathered-facts.ts';
 import type { ActionFacts } from '../action.ts';
 import type { ExecutionOptions, ExecutionPorts } from '../executor-ports.ts';
@@ -66,7 +72,10 @@ const gatherTarget = async (
 ): Promise<Pick<GatheredFacts, 'target' | 'workload'> & { readonly rawTarget?: unknown }> => {
   const { namespace, name } = plan.target.pod;
   const place = { group: '', version: 'v1', resource: 'pods', namespace, name };
-  const raw = await readObject(ports, place);
+  const raw =
+    plan.target.pod.uid === plan.target.workload.uid
+      ? known(null, ports.clock.wallMs(), 'the plan')
+      : await readObject(ports, place);
   if (raw.kind === 'unknown') {
     return { target: raw, workload: unknown(`the owner of ${namespace}/${name}: ${raw.missing}`) };
   }
@@ -75,6 +84,8 @@ const gatherTarget = async (
     if (plan.step.action !== 'revert') return { target: { ...raw, value: null }, workload };
     // It is about no pod in particular, and its request must outlast a rollout.
     const owned = await gatherOwned(ports, plan, workload);
+    if (owned.kind === 'known' && owned.value.length === 0)
+      return { target: await readTemplatePod(ports, plan.target.workload), workload };
     return { target: mapFact(owned, ([first]) => first?.facts ?? null), workload };
   }
   const pod = observedPod(raw.value);

@@ -6,6 +6,7 @@ import type {
   HealingActionSpec,
   RecordedInvariant,
 } from '../../../../api/healing-action.ts';
+import { TARGET_KINDS } from '../../../../api/healing-action.ts';
 import {
   APPROVAL_TIMEOUT,
   type HealingPolicy,
@@ -232,6 +233,12 @@ const togetherOf = ({ together }: GatheredFacts): Pick<HealingActionSpec, 'toget
   return rows === undefined ? {} : { together: rows };
 };
 
+/** A workload without pods is its own target. */
+const typeOfTarget = ({ target, workload: { ref } }: RecordParts['actFacts']) => {
+  const kind = TARGET_KINDS.find((each) => target.uid === ref.uid && each === ref.kind);
+  return kind ? { apiVersion: ref.apiVersion, kind } : ({ apiVersion: 'v1', kind: 'Pod' } as const);
+};
+
 /** Builds `spec`; `null` when the policy no longer has the plan's step or trigger. */
 const specOf = (parts: RecordParts): HealingActionSpec | null => {
   const { policy, action, actFacts, facts } = parts;
@@ -247,13 +254,12 @@ const specOf = (parts: RecordParts): HealingActionSpec | null => {
     policyRef: policyRefOf(policy),
     incidentRef: { name: plan.incident },
     target: {
-      apiVersion: 'v1',
-      kind: 'Pod',
+      ...typeOfTarget(actFacts),
       namespace,
       name,
       uid,
       resourceVersion,
-      container: plan.target.container,
+      container: plan.target.container || (target.containers[0]?.name ?? ''),
       podCreatedAt: iso(target.createdAtMs),
       ...(isOnEachNode(plan.target.workload.kind) &&
         target.nodeName && { nodeName: target.nodeName }),
