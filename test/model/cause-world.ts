@@ -52,6 +52,8 @@ export class CauseWorld {
   disturbances: readonly Disturbance[] = [];
   livelocks: readonly Livelock[] = [];
   isBlind = false;
+  /** The newest requests fail too, so an alarm is not merely slow to end. */
+  keepsFailing = false;
   coverage: readonly WorkloadCoverage[] = [];
   /** The figures in all evidence. */
   measures: Evidence['measures'] = {};
@@ -175,6 +177,8 @@ export class CauseWorld {
       this.clock.wallMs(),
     );
     const isUnanswered = said.firing && this.unanswered.includes(name);
+    if (this.keepsFailing && said.firing)
+      Object.assign(said.symptom!, { failingMs: said.newestSampleMs });
     return this.isBlind
       ? {
           ...said,

@@ -15,6 +15,7 @@ import { SignalStore } from '../signals/signal-store.ts';
 import type { ShiftedSignal } from '../signals/signals.ts';
 import { Triggers } from '../triggers/triggers.ts';
 import { WorkloadStore } from '../workloads/workload-store.ts';
+import { withoutEarlyLeaks } from './early-leaks.ts';
 import { type Family, type Finding, strengthOf } from './finding.ts';
 import { fromLog } from './logged-changes.ts';
 import { withNameResolution } from './name-resolution.ts';
@@ -251,7 +252,7 @@ export const situationOf = (use: Use, nowMs: UnixMs): Situation => {
         return sinceMs === undefined ? [] : [[party, sinceMs] as const];
       }),
     ),
-    findings: [...seen, ...ofPods],
+    findings: withoutEarlyLeaks([...seen, ...ofPods], firing),
     rises,
     calls,
     waiting: new Set(parties.filter((party) => mayOnlyWait(party, use(WaitStore), nowMs))),

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { isDeepStrictEqual } from 'node:util';
+import { FairMap } from '../../base/domain/bounded-cache.ts';
 import {
   type ServiceDelta,
   type ServiceFacts,
@@ -21,6 +23,8 @@ interface IndexedService {
   previous: WorkloadRef | null;
 }
 
+const MAX_DELETED = 256;
+
 /**
  * Resolves cluster addresses and DNS names to graph nodes, using data from the API server. A Service resolves to the
  * node of its pods. If they have several nodes, or there are no pods, the Service is a node itself.
@@ -34,6 +38,8 @@ export class ClusterAddresses {
   readonly #services = new Map<string, IndexedService>();
   readonly #byIp = new Map<string, IndexedService>();
   readonly #byNamespace = new Map<string, Set<IndexedService>>();
+  /** The workloads that deleted Services led to. */
+  readonly #deleted = new FairMap<WorkloadRef>(MAX_DELETED);
   #changes = 0;
 
   constructor(nodes: NodeTable, pods: PodAddresses) {
@@ -55,6 +61,9 @@ export class ClusterAddresses {
     for (const delta of deltas) {
       const key = serviceKey(delta.service);
       const before = this.#services.get(key);
+      const orphan = delta.kind === 'delete' ? this.#workloadOf(before) : null;
+      if (orphan === null) this.#deleted.delete(key);
+      else this.#deleted.set(orphan.namespace, key, orphan);
       this.#remove(key);
       if (delta.kind === 'delete') continue;
       const ips = delta.service.ips.map(canonicalHost);
@@ -119,6 +128,11 @@ export class ClusterAddresses {
   /** `name` is not parsed as a DNS name, which could lead into another namespace. */
   workloadOfService(namespace: string, name: string): WorkloadRef | null {
     return this.#workloadOf(this.#services.get(serviceKey({ namespace, name })));
+  }
+
+  /** The same for a Service that was deleted, which a proxy may still route to. */
+  workloadOfDeleted(namespace: string, name: string): WorkloadRef | null {
+    return this.#deleted.get(serviceKey({ namespace, name })) ?? null;
   }
 
   /** StatefulSet pods have stable names, so the name of a deleted pod still identifies its StatefulSet. */

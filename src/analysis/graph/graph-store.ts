@@ -269,6 +269,10 @@ export class GraphStore {
     return this.#cluster.workloadOfService(namespace, name);
   }
 
+  workloadOfDeleted(namespace: string, name: string): WorkloadRef | null {
+    return this.#cluster.workloadOfDeleted(namespace, name);
+  }
+
   /** UIDs of the workloads that were recently called as databases, caches or brokers. */
   backends(): ReadonlySet<string> {
     return this.#peers.backends();

@@ -33,7 +33,8 @@ export const countForCallees = (points: readonly MetricPoint[], use: Use, nowMs:
     if (caller === null) continue;
     const workload = isCall
       ? calleeOf(point.series, use)
-      : graph.workloadOfService(namespace, serviceName);
+      : (graph.workloadOfService(namespace, serviceName) ??
+        graph.workloadOfDeleted(namespace, serviceName));
     // An ingress controller in the workload's own namespace reports the same requests in both forms.
     if (workload !== null)
       ledger.callers.takePoint({ caller, workload, source: `${source} ${quantity}` }, point, nowMs);

@@ -47,7 +47,8 @@ const podsBehind = (
     );
   });
   const serving = all.filter(({ podReady, podLeaving }) => podReady && podLeaving !== true);
-  const releases = new Set(serving.map(({ templateHash }) => templateHash));
+  // A pod that a restart has detached has lost its hash.
+  const releases = new Set(serving.map(({ templateHash }) => templateHash).filter(Boolean));
   return isCounted || releases.size > 1 ? [] : serving;
 };
 

@@ -68,6 +68,7 @@ export interface Finding {
   readonly seen?: SampleSummary;
   readonly lacks?: NonNullable<Evidence['lacks']>;
   readonly sinceMs?: UnixMs;
+  readonly failingMs?: UnixMs;
   readonly traceIds?: readonly string[];
   /** See `Symptom.key`. */
   readonly key?: string;
@@ -122,7 +123,7 @@ const evidenceOf = (
   { ref, restartCount }: ContainerFacts,
   nowMs: UnixMs,
 ): Evidence => {
-  const { state, seen, sinceMs = null, traceIds = [], key, isRecalled } = finding;
+  const { state, seen, sinceMs = null, traceIds = [], key, isRecalled, failingMs = 0 } = finding;
   const summary = state === 'unknown' ? `unknown, ${finding.summary}` : finding.summary;
   return {
     ...source,
@@ -131,6 +132,7 @@ const evidenceOf = (
       sinceMs,
       traceIds,
       ...(key !== undefined && { key: faultKey(key) }),
+      ...(state === 'firing' && failingMs > 0 && { failingMs }),
       ...(isRecalled && { isRecalled }),
     },
     ...(finding.concurrency && { concurrency: finding.concurrency }),

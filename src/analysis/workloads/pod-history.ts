@@ -165,7 +165,7 @@ export class PodHistory {
     if (how === null) return;
     const template = was.templateHash;
     const isPrevious = template !== (current ?? template);
-    if (isPrevious) this.previousServedMs = nowMs;
+    if (isPrevious && template !== '') this.previousServedMs = nowMs;
     if (how === 'Removed' && isPrevious) return;
     const loss = { podUid: was.ref.pod.uid, template, nodeName, atMs: nowMs, how };
     this.losses = [...this.losses, loss].slice(-KEPT.losses);

@@ -20,6 +20,8 @@ export interface TriggerRef {
 export interface Symptom {
   /** When it began; `null`: nothing has. */
   readonly sinceMs: UnixMs | null;
+  /** Requests are known to have failed after this time. An alarm itself may fire long after its fault. */
+  readonly failingMs?: UnixMs;
   /** A few traces that show it, in hex. */
   readonly traceIds: readonly string[];
   /** Where in the workload it shows: a statement, log pattern, pod template, volume or route. */
@@ -99,3 +101,10 @@ export const subjectKey = ({ subject, symptom }: Evidence): string =>
 /** When the trouble began, as far as the evidence tells. */
 export const beganAtMs = ({ symptom, window }: Evidence): UnixMs =>
   symptom?.sinceMs ?? window.fromMs;
+
+/** Callers notice the end of a fault late, and retries and timeouts carry it on. */
+const AFTERMATH_MS = 45_000;
+
+/** Whatever ended before the returned time cannot explain the failures of these symptoms. */
+export const outlastedMs = (symptoms: readonly Evidence[]): UnixMs =>
+  Math.max(...symptoms.flatMap(({ symptom }) => symptom?.failingMs ?? [])) - AFTERMATH_MS;

@@ -42,6 +42,7 @@ export class Alarm {
   #outageSum = 0;
   #isRaised = false;
   #sinceMs = 0;
+  #confirmedMs = 0;
 
   get state(): 'fine' | 'suspect' | 'firing' {
     if (this.#isRaised) return 'firing';
@@ -59,6 +60,11 @@ export class Alarm {
   /** Start of the batch with which it ceased to be calm. */
   get sinceMs(): number {
     return this.#sinceMs;
+  }
+
+  /** Start of the newest batch that showed the fault, and left no sign of its end. */
+  get confirmedMs(): number {
+    return this.#confirmedMs;
   }
 
   /** Raises it without proof, for a fault that is known from elsewhere. */
@@ -83,6 +89,7 @@ export class Alarm {
       Math.max(0, sum + Math.max(-most, Math.min(most, more)));
     this.#sum = added(this.#sum, this.#isRaised ? -ratio : ratio);
     this.#outageSum = this.#isRaised ? 0 : added(this.#outageSum, outageRatio);
+    if (this.#isRaised && ratio > 0 && this.#sum === 0) this.#confirmedMs = fromMs;
     if (Math.max(this.#sum, this.#outageSum) < THRESHOLD) return;
     this.#isRaised = !this.#isRaised;
     this.#sum = 0;

@@ -102,21 +102,24 @@ it('a fault that outlasts a rollback shows its real cause before the verificatio
 });
 
 it.each([
-  [0.9, 'Code'],
-  [0.05, 'Rollout'],
-])('an error share of %f long after a rollback has the cause %s', async (errorShare, kind) => {
-  const { world, fix } = await verifying('rollback');
-  const { onsetMs } = world.disturbances[0]!;
-  const cause = () => world.state.incidents()[0]?.status?.diagnosis?.cause?.kind;
-  world.measures = { errorShare, limitShare: 0.02 };
-  world.blame({ kind: 'Code', probability: 0.5 });
-  world.disturbances = [{ ...world.disturbances[0]!, onsetMs }];
-  await world.pass(60);
-  expect(cause()).toBe('Rollout');
-  await world.pass(40);
-  expect([cause(), fix()?.phase]).toEqual([kind, 'Verifying']);
-  expect(world.writes()).toEqual(['deployments stock']);
-});
+  [true, 'Code'],
+  [false, 'Rollout'],
+])(
+  'an alarm long after a rollback, with new failures: %s, has the cause %s',
+  async (keepsFailing, kind) => {
+    const { world, fix } = await verifying('rollback');
+    const { onsetMs } = world.disturbances[0]!;
+    const cause = () => world.state.incidents()[0]?.status?.diagnosis?.cause?.kind;
+    world.keepsFailing = keepsFailing;
+    world.blame({ kind: 'Code', probability: 0.5 });
+    world.disturbances = [{ ...world.disturbances[0]!, onsetMs }];
+    await world.pass(20);
+    expect(cause()).toBe('Rollout');
+    await world.pass(80);
+    expect([cause(), fix()?.phase]).toEqual([kind, 'Verifying']);
+    expect(world.writes()).toEqual(['deployments stock']);
+  },
+);
 
 it('the fading errors of a victim open no Incident for a slowdown there', async () => {
   const { world } = await verifying('rollback');

@@ -87,6 +87,7 @@ class ErrorWatch implements Watch {
     if (excess.state !== 'fine') {
       return {
         ...excess.found,
+        failingMs: excess.confirmedMs,
         classification: 'errors',
         summary: `${percent(excess.share)} of requests fail; up to ${percent(limitShare)} would be normal`,
         seen,

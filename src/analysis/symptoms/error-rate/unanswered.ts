@@ -119,6 +119,7 @@ export class UnansweredRequests {
       classification: UNANSWERED,
       summary: `${percent(alarm.share)} ${SUMMARIES[kind]}; up to ${percent(limit)} would be normal`,
       sinceMs: alarm.sinceMs,
+      failingMs: alarm.confirmedMs,
       key: kind,
       seen: { fromMs, toMs, samples, intervalMs: toMs - fromMs },
       measures: { errorShare: alarm.share, limitShare: limit, ...(!this.#hangs && REFUSED) },

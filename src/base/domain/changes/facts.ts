@@ -12,6 +12,8 @@ export interface Fault {
   readonly onsetMs: UnixMs;
   /** The latest time at which a change counts as made before it. */
   readonly untilMs: UnixMs;
+  /** Whatever ended before this time cannot explain that it goes on. */
+  readonly outlastedMs?: UnixMs;
   /** A comparison of pods has dated the onset, so fewer changes are near it. */
   readonly isOnsetExact?: boolean;
   /** What was observed, before any change was blamed. `transit`: calls are only slow on their way. */
@@ -58,6 +60,8 @@ export interface Candidate {
   readonly isUnrelated?: boolean;
   /** When the first pod that started with it became Ready. */
   readonly servingMs?: UnixMs | undefined;
+  /** It was undone, and that had reached every pod by this time. */
+  readonly undoneMs?: UnixMs | undefined;
   /** Only the name is left of a deleted one. */
   readonly workload?: WorkloadRef | (ObjectName & { readonly uid?: undefined });
 }

@@ -62,7 +62,7 @@ export const isRestartForEdit = (asked: Question): boolean => {
   );
 };
 
-const isInverse = (one: ObservedChange, other: ObservedChange): boolean =>
+export const isInverse = (one: ObservedChange, other: ObservedChange): boolean =>
   one.fields.some(
     ({ path, from, to }) =>
       from !== undefined &&

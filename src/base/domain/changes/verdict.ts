@@ -82,11 +82,17 @@ const mayLimitPods = ({ change, role, fault }: Question): boolean =>
     ? isKind(fault, 'Unavailable') && change.fields.some(({ how }) => how !== 'removed')
     : change.object.kind === 'LimitRange' && isKind(fault, 'Memory', 'Cpu'));
 
+const isOutlasted = (
+  { undoneMs = Infinity }: Candidate,
+  { outlastedMs = -Infinity }: Fault,
+): boolean => undoneMs < outlastedMs;
+
 /** The first that applies decides. */
 const CHECKS = [
   ['StartFromZero', 'Unproven', isStartFromZero],
   ['OwnChange', 'Cleared', ({ change }) => isOwnChange(change)],
   ['AfterOnset', 'Cleared', ({ change, fault }) => isAfterOnset(change, fault)],
+  ['Outlasted', 'Cleared', (asked) => isOutlasted(asked, asked.fault)],
   ['LongBefore', 'Cleared', isLongBefore],
   ['OtherSymptom', 'Cleared', (asked) => !canCauseSymptom(asked)],
   ['PartOfRollout', 'Cleared', isPartOfRollout],
@@ -161,7 +167,10 @@ export const verdictsOn = <Own extends Candidate>(
 ): readonly (Own & ChangeVerdict)[] => {
   const recent = all
     .filter(({ change }) => !isAfterOnset(change, fault) && isJustBefore(change, fault))
-    .filter((each) => !isOwnChange(each.change) && !isSuperseded(each, all, fault));
+    .filter(
+      (each) =>
+        !isOwnChange(each.change) && !isSuperseded(each, all, fault) && !isOutlasted(each, fault),
+    );
   return all.map((candidate) => {
     const asked = { ...candidate, fault, all, recent };
     const [check = 'OnlyTime', verdict = 'Unproven'] =
@@ -174,7 +183,7 @@ export const isNotCleared = ({ verdict }: ChangeVerdict): boolean => verdict !==
 
 /** Evidence has cleared it, and not an estimate of the onset, which may move. */
 export const isRefuted = ({ check }: ChangeVerdict): boolean =>
-  check === 'NotWhatPodsDifferIn' || check === 'ServerState' || check === 'PrecedesCutOff';
+  ['NotWhatPodsDifferIn', 'ServerState', 'PrecedesCutOff', 'Outlasted'].includes(check);
 
 /** It was replaced before the fault, or is Homeostat's own revert. */
 export const isUndone = ({ check }: ChangeVerdict): boolean =>

@@ -10,7 +10,12 @@ import { isOwnChange, type WorkloadChange } from '../../../../base/domain/change
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { isOfChange, isSure } from '../../../../base/domain/disturbance.ts';
 import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import { beganAtMs, type Evidence } from '../../../../base/domain/evidence.ts';
+import {
+  beganAtMs,
+  type Evidence,
+  outlastedMs,
+  subjectKey,
+} from '../../../../base/domain/evidence.ts';
 import { changesWorkload } from '../../../../base/domain/healing.ts';
 import { isOfProgram, UNAVAILABLE } from '../../../../base/domain/outage.ts';
 import {
@@ -22,8 +27,15 @@ import {
 import { symptomUidOf } from '../../../incidents/new-incident.ts';
 import { hasActed, occurredAtMs } from '../../../incidents/occurrences.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
-import { type Fault, namespaceOf, RECOVERY_LAG_MS, symptomsIn, workloadUidOf } from './cases.ts';
-import { firstKeyOf, isAffected, isLeak, problemKey, problemsOf } from './problems.ts';
+import {
+  closedAtMs,
+  type Fault,
+  namespaceOf,
+  RECOVERY_LAG_MS,
+  symptomsIn,
+  workloadUidOf,
+} from './cases.ts';
+import { firstKeyOf, isAffected, isConfirmed, isLeak, problemKey, problemsOf } from './problems.ts';
 
 /** A symptom that is away for less has only paused. */
 const PAUSE_MS = 30_000;
@@ -31,8 +43,6 @@ const PAUSE_MS = 30_000;
 const FADING_MS = 60_000;
 /** A rollback may write under the field manager of the release, and a change is logged a little after it is made. */
 const LOGGED_MS = 2_000;
-/** An error alarm has ended before so many of the failures that it expects have stayed away. */
-const MISSING_FAILURES = 40;
 
 export interface History {
   /** The HealingActions of the newest occurrence, oldest first. */
@@ -46,6 +56,8 @@ interface Fix {
   readonly atMs: UnixMs;
   /** False for a restart, after which the same program may fail in the same way. */
   readonly removesCause: boolean;
+  /** Where an action was taken. */
+  readonly workloadUid?: string;
 }
 
 const transitionMs = ({ lastTransitionTime }: Problem): UnixMs => Date.parse(lastTransitionTime);
@@ -63,7 +75,13 @@ export const fixOf = (incident: Incident, { actionsOf }: History): Fix | undefin
     const holds =
       ['Verifying', 'Succeeded'].includes(phaseOf(last)) || (isSuspending(last) && !isOpen(last));
     const atMs = Date.parse(verification?.startedAt ?? finishedAt);
-    return holds ? { atMs, removesCause: changesWorkload(actionIdOf(last)) } : undefined;
+    return holds
+      ? {
+          atMs,
+          removesCause: changesWorkload(actionIdOf(last)),
+          workloadUid: last.spec.workload.uid,
+        }
+      : undefined;
   }
   const { outage } = incident.status ?? {};
   if (!outage || isOfProgram(outage.reason) || outage.reason === 'NodeLost') return undefined;
@@ -98,15 +116,8 @@ const isConfirmedElsewhere = (incident: Incident, { disturbance }: Fault): boole
   );
 };
 
-/** Returns whether requests still fail. With few requests or rare scrapes, an alarm lasts long after its fault. */
-const failsAfter = ({ atMs }: Fix, symptom: Evidence): boolean => {
-  const { detector, measures, samples, window, newestSampleMs, sampleIntervalMs } = symptom;
-  const observedMs = newestSampleMs - Math.max(atMs + FADING_MS, window.fromMs);
-  if (detector !== 'ErrorRate' || observedMs < Math.max(PAUSE_MS, sampleIntervalMs)) return false;
-  const { errorShare = 0, limitShare = 0 } = measures;
-  const requests = (samples * observedMs) / (window.toMs - window.fromMs);
-  return requests * (errorShare - limitShare) >= MISSING_FAILURES;
-};
+const failsAfter = (atMs: UnixMs, incident: Incident, found: Fault): boolean =>
+  atMs < outlastedMs(symptomsIn(incident.metadata.namespace, found));
 
 /** A release whose pods are gone cannot explain new failures, even if nothing else does. */
 const outlastsRelease = (incident: Incident, found: Fault, fix: Fix): boolean =>
@@ -114,7 +125,7 @@ const outlastsRelease = (incident: Incident, found: Fault, fix: Fix): boolean =>
   found.disturbance?.suspects[0].kind !== 'Rollout' &&
   // With a later onset, the rollback itself would become the suspect.
   (found.disturbance?.onsetMs ?? beganAtMs(found.symptoms[0])) < fix.atMs &&
-  symptomsIn(incident.metadata.namespace, found).some((each) => failsAfter(fix, each));
+  failsAfter(fix.atMs, incident, found);
 
 /** Returns whether a fault has gone on without the cause that an Incident names. */
 export const outlastsCause = (incident: Incident, found: Fault, history: History): boolean => {
@@ -131,11 +142,12 @@ export const areErrorsFading = (incident: Incident, found: Fault, history: Histo
   if (found.disturbance?.suspects[0].kind !== 'Slow' || !isUnresolved(incident)) return false;
   const fix = fixOf(incident, history);
   if (fix === undefined || history.nowMs - fix.atMs >= FADING_MS + RECOVERY_LAG_MS) return false;
-  return found.symptoms.every(
-    (each) =>
-      each.detector === 'ErrorRate' &&
-      storedAs(incident, problemKey(each))?.state === 'Firing' &&
-      !failsAfter(fix, each),
+  return (
+    !failsAfter(fix.atMs, incident, found) &&
+    found.symptoms.every(
+      (each) =>
+        each.detector === 'ErrorRate' && storedAs(incident, problemKey(each))?.state === 'Firing',
+    )
   );
 };
 
@@ -178,16 +190,41 @@ const isRedeployed = (incident: Incident, { disturbance }: Fault, history: Histo
   );
 };
 
+/**
+ * Returns whether requests still fail although the cause was real, and is seen to be over: its workload has recovered,
+ * or a fix has ended one of its problems. Then two faults have overlapped.
+ */
+const outlastsRecovery = (incident: Incident, found: Fault, fix: Fix | undefined): boolean => {
+  const uid = fix?.workloadUid ?? incident.status?.diagnosis?.cause?.workloadUid;
+  const own = problemsOf(incident).filter(({ workloadUid }) => workloadUid === uid);
+  // A regression ends with its template, whatever caused it.
+  const ended = own.filter(
+    (each) => each.state === 'Clear' && each.detector !== 'RolloutRegression' && !isOfDelay(each),
+  );
+  const isOver =
+    fix?.removesCause || (isConfirmed(incident) && own.every(({ state }) => state !== 'Firing'));
+  const isStillBlamed =
+    found.disturbance?.suspects[0].party.workload?.uid === uid &&
+    (!fix?.removesCause || found.symptoms.every((each) => subjectKey(each) !== uid));
+  if (ended.length === 0 || !isOver || isStillBlamed) return false;
+  // An alarm clears some time after the recovery.
+  const endedMs = Math.max(...ended.map(transitionMs)) - PAUSE_MS;
+  return failsAfter(Math.max(endedMs, fix?.atMs ?? 0), incident, found);
+};
+
 const followsFix = (incident: Incident, found: Fault, fix: Fix, history: History): boolean => {
   if (isRedeployed(incident, found, history)) return false;
-  if (hasNewCause(incident, found, fix, history)) return true;
+  if (hasNewCause(incident, found, fix, history) || outlastsRecovery(incident, found, fix))
+    return true;
   if (!fix.removesCause && workloadUidOf(found) === symptomUidOf(incident)) return false;
   const recoveredMs = Math.max(fix.atMs, recoveredAtMs(incident));
   const hasLasted = history.nowMs - recoveredMs >= RECOVERY_LAG_MS;
   return symptomsIn(namespaceOf(found), found).some((each) => {
     // A gap in the telemetry is no recovery.
     const { state = 'Clear' } = storedAs(incident, problemKey(each)) ?? {};
-    return beganAtMs(each) > recoveredMs + PAUSE_MS || (hasLasted && state === 'Clear');
+    // With rare scrapes, the next fault can begin before the recovery is seen.
+    const isNew = history.nowMs - recoveredMs >= PAUSE_MS && beganAtMs(each) > fix.atMs + PAUSE_MS;
+    return beganAtMs(each) > recoveredMs + PAUSE_MS || ((hasLasted || isNew) && state === 'Clear');
   });
 };
 
@@ -208,7 +245,12 @@ export const isLaterFault = (incident: Incident, found: Fault, history: History)
   if (incident.status?.supersededBy !== undefined) return true;
   const fix = isUnresolved(incident) ? fixOf(incident, history) : undefined;
   if (fix !== undefined) return followsFix(incident, found, fix, history);
+  if (outlastsRecovery(incident, found, undefined)) return true;
   const symptoms = symptomsIn(namespaceOf(found), found);
-  if (!isUnresolved(incident)) return !symptoms.every((each) => isLeftOver(incident, each));
+  if (!isUnresolved(incident))
+    return (
+      failsAfter(closedAtMs(incident) - PAUSE_MS, incident, found) ||
+      !symptoms.every((each) => isLeftOver(incident, each))
+    );
   return isOnlySlow(incident) && recoveredAtMs(incident) < Infinity && !symptoms.some(isOfDelay);
 };

@@ -14,6 +14,7 @@ import {
   beganAtMs,
   type Evidence,
   isReportedByCallers,
+  outlastedMs,
   subjectKey,
 } from '../../../../base/domain/evidence.ts';
 import { isOfProgram, UNAVAILABLE } from '../../../../base/domain/outage.ts';
@@ -124,6 +125,9 @@ const isAftermath = (incident: Incident, found: Fault, { firing }: Context): boo
   const untilMs = Math.min(closedAtMs(incident), fromMs + RECOVERY_LAG_MS);
   if (!isAffected(incident, workloadUidOf(found)) || beganAtMs(found.symptoms[0]) >= untilMs)
     return false;
+  // A leak stays open long after its last kill, until its end is proven.
+  const { lastSeenAt = '', lastKilledAt = lastSeenAt } = status?.occurrences ?? {};
+  if (isLeak(incident) && Date.parse(lastKilledAt) < outlastedMs(found.symptoms)) return false;
   const own = [subjectOf(incident), symptomUidOf(incident)].flatMap((uid) => firing.get(uid) ?? []);
   if (status?.reason !== 'NoData' && own.every(isOutage)) return true;
   const isVague = !isAtCause(found) || OF_LOSS.includes(found.disturbance?.suspects[0].kind ?? '');

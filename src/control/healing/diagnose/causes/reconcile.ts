@@ -31,7 +31,7 @@ import { isOfDeadlock, isOfGroup } from './known-causes.ts';
 import { isLaterFault } from './later-faults.ts';
 import { incidentOf, subjectOf } from './membership.ts';
 import { hasOwnReason, isNodeLoss } from './outages.ts';
-import { isBeingConfirmed, isLeak, problemKey, symptomKey } from './problems.ts';
+import { isBeingConfirmed, isLeak, problemKey, problemsOf, symptomKey } from './problems.ts';
 import { type Observations, update } from './update.ts';
 
 /** A symptom often fires before its root cause. After this wait the Incident is opened for the affected workload. */
@@ -174,7 +174,13 @@ const open = (faults: readonly Fault[], seen: Observations, before: Memory['wait
       .filter((each) => isLaterFault(each, fault, seen));
     const { waitMs, ...opening } = { ...openingOf(fault, seen), follows };
     const seenMs = earliest(fault, 'seenMs');
-    const dueMs = monoMs - seenMs >= waitMs ? earliest(fault, 'dueMs') : Infinity;
+    // What an earlier Incident has reported all along has had its wait, and must not drop out of sight.
+    const isHandedOver = follows
+      .flatMap(problemsOf)
+      .some(
+        (each) => each.state === 'Firing' && problemKey(each) === problemKey(fault.symptoms[0]),
+      );
+    const dueMs = isHandedOver || monoMs - seenMs >= waitMs ? earliest(fault, 'dueMs') : Infinity;
     for (const each of fault.symptoms) waiting.set(problemKey(each), { seenMs, dueMs });
     // Unexplained faults open last, and one after the other, because each may join an earlier one.
     const isNext = rank(fault) === 0 || !busy.has(namespaceOf(fault));

@@ -1,7 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the changes of some workloads from the log, each with what the pods that have it show. No I/O. */
-import type { WorkloadChange } from '../../../../base/domain/change.ts';
+
+import {
+  isEdit,
+  isOwnChange,
+  isRestartOnly,
+  type WorkloadChange,
+} from '../../../../base/domain/change.ts';
 import type { Candidate, Fault } from '../../../../base/domain/changes/facts.ts';
+import { isInverse } from '../../../../base/domain/changes/program-fit.ts';
 import { AT_ONCE_MS, BEFORE_MS, POD_CLOCK_MS } from '../../../../base/domain/changes/timing.ts';
 import type { Suspect } from '../../../../base/domain/disturbance.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
@@ -84,6 +91,32 @@ const podFactsOf = (
   };
 };
 
+const undoes = (later: WorkloadChange, change: WorkloadChange): boolean =>
+  isOwnChange(later) ||
+  (change.operation === 'Deleted'
+    ? later.operation !== 'Deleted' && !isEdit(later)
+    : change.fields.length > 0 &&
+      change.fields.every((field) => isInverse({ ...change, fields: [field] }, later)));
+
+const undoneAtMs = (change: WorkloadChange, { changes, pods }: Context): number | undefined => {
+  const { kind, object, atMs } = change;
+  const undo = changes.findLast(
+    (each) => each.kind === kind && each.object.name === object.name && !isRestartOnly(each),
+  );
+  if (undo === undefined || undo.atMs <= atMs || !undoes(undo, change)) return undefined;
+  const stillHasIt = ({ facts: { createdAtMs, containers } }: ObservedPod): boolean =>
+    (kind === 'Template'
+      ? [createdAtMs]
+      : containers.flatMap((each) => each.startedAtMs ?? [])
+    ).some((ms) => ms >= atMs - POD_CLOCK_MS && ms < undo.atMs - POD_CLOCK_MS);
+  if (pods.length === 0 || (['Template', 'ConfigMap'].includes(kind) && pods.some(stillHasIt)))
+    return undefined;
+  return Math.max(
+    undo.loadedMs ?? undo.atMs + (undo.lagMs ?? 0),
+    ...pods.map(({ readySinceMs }) => readySinceMs ?? Infinity),
+  );
+};
+
 export const candidatesOf = (
   state: LoggedState,
   involved: readonly Involved[],
@@ -103,5 +136,10 @@ export const candidatesOf = (
           Math.abs(atMs - createdAtMs) > INSTALLED_MS,
       );
     const context = { ...each, fault, cause, changes, pods: state.podsOf(workload.uid ?? '') };
-    return changes.map((change) => ({ ...each, change, ...podFactsOf(change, context) }));
+    return changes.map((change) => ({
+      ...each,
+      change,
+      undoneMs: undoneAtMs(change, context),
+      ...podFactsOf(change, context),
+    }));
   });

@@ -4,7 +4,7 @@ import type { Fault } from '../../../../base/domain/changes/facts.ts';
 import { latestMs } from '../../../../base/domain/changes/timing.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { type Disturbance, isSure, type Quote } from '../../../../base/domain/disturbance.ts';
-import { beganAtMs } from '../../../../base/domain/evidence.ts';
+import { beganAtMs, outlastedMs } from '../../../../base/domain/evidence.ts';
 import type { CauseVerdict } from '../../../../base/domain/release.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { FaultCase } from '../causes/cases.ts';
@@ -41,6 +41,7 @@ export const faultOf = (observed: Observed): Fault => {
   return {
     onsetMs,
     untilMs: latestMs(onsetMs, detectedMs, detectors),
+    outlastedMs: outlastedMs(symptoms.filter(({ subject }) => subject.pod.namespace === namespace)),
     kind: release === 'Cause' ? 'Rollout' : cause?.kind,
     isConfirmed: disturbance !== null && isSure(disturbance),
     release,

@@ -55,6 +55,8 @@ const isFading = (now: Weighing, diagnosis: IncidentDiagnosis): boolean => {
 export const hasNews = (now: Weighing, stored: Stored): boolean => {
   const { diagnosis, changes } = stored;
   if (diagnosis === undefined) return true;
+  if (changes?.some((row) => row.suspect && verdictOf(now, row)?.check === 'Outlasted'))
+    return true;
   if (isFading(now, diagnosis)) return false;
   const { cause } = now.conclusion;
   const isProven = isOfEdit(diagnosis) || diagnosis.release?.verdict === 'Cause';
