@@ -12,6 +12,8 @@ export interface Suspect {
   readonly name: string;
   /** Type of fault, such as `Rollout`. */
   readonly kind: string;
+  /** The fault in words; for the root cause, with its probability. */
+  readonly label: string;
   readonly percent: number;
   /** The percentage is not shown. */
   readonly fact?: boolean | undefined;

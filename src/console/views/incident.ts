@@ -17,7 +17,7 @@ import {
   pullRequestText,
   shortCommit,
 } from '../../control/gitops/source-text.ts';
-import { shownCause } from '../../control/incidents/text/diagnosis.ts';
+import { faultLabel, kindText, shownCause } from '../../control/incidents/text/diagnosis.ts';
 import { factsOf, isOfTrigger, placeOf } from '../../control/incidents/text/facts.ts';
 import { furtherEvidence, summaryOf } from '../../control/incidents/text/summary.ts';
 import type { Reading } from '../../control/incidents/text/time.ts';
@@ -84,13 +84,16 @@ const actionRow = (action: HealingAction): ActionRow => {
 const traceUrlOf = (template: string | null, id: string): string | null =>
   template !== null && /^[0-9a-f]{1,32}$/i.test(id) ? template.replaceAll('{traceId}', id) : null;
 
+const rootOf = (cause: ReturnType<typeof shownCause>) =>
+  cause === undefined ? null : { ...cause, label: faultLabel(cause) };
+
 const diagnosisOf = (
   { cause, doubt, chain, others, release }: IncidentDiagnosis,
   workloads: IncidentFacts['workloads'],
 ): IncidentDetail['diagnosis'] => ({
-  root: shownCause({ cause, doubt, release }) ?? null,
+  root: rootOf(shownCause({ cause, doubt, release })),
   doubt: doubt ?? null,
-  others,
+  others: others.map((each) => ({ ...each, label: kindText(each) })),
   chain: (cause === undefined ? [] : branchesOf(cause.name, chain)).map(
     ({ link, parent, isLast }) => {
       const found = workloads.find(({ uid }) => uid === link.workloadUid);

@@ -13,11 +13,16 @@ const isLeftOver = (kind: string): boolean => kind === 'Code' || kind === 'Slow'
 const hasProbability = ({ kind, percent, fact }: Suspect): boolean =>
   !fact && percent > 0 && !isLeftOver(kind);
 
-const kindText = ({ kind }: Suspect): string => (isLeftOver(kind) ? 'reason not known' : kind);
+export const kindText = ({ kind }: Suspect): string =>
+  isLeftOver(kind) ? 'reason not known' : kind;
 
 /** Names a suspect in a list. */
 export const suspectText = (suspect: Suspect): string =>
-  `${suspect.name} (${kindText(suspect)})${suspect.fact || suspect.percent === 0 ? '' : `, ${suspect.percent} %`}`;
+  `${suspect.name} (${kindText(suspect)})${hasProbability(suspect) ? `, ${suspect.percent} %` : ''}`;
+
+/** The same beside its name. */
+export const faultLabel = (suspect: Suspect): string =>
+  `${kindText(suspect)}${hasProbability(suspect) ? `, ${suspect.percent}% probable` : ''}`;
 
 /** The same within a sentence. */
 export const faultText = (suspect: Suspect): string =>

@@ -8,6 +8,7 @@ import {
   incidentStatusSchema,
 } from '../../../../src/api/incident.ts';
 import { timeText } from '../../../../src/base/domain/clock.ts';
+import { faultLabel, suspectsOf } from '../../../../src/control/incidents/text/diagnosis.ts';
 import type { IncidentFacts } from '../../../../src/control/incidents/text/facts.ts';
 import { stateText } from '../../../../src/control/incidents/text/response.ts';
 import { withText } from '../../../../src/control/incidents/text/stored.ts';
@@ -193,3 +194,44 @@ it.each([
     expect(impact.match(/front|cart|errors/g)?.toSorted()).toEqual(['cart', 'front']);
   },
 );
+
+const diagnosed = (detector: string, kind: string, percent: number, doubt?: string) => {
+  const { name, uid: workloadUid } = SPEC.workload;
+  const cause = { name, workloadUid, kind, percent };
+  const symptoms = [{ workload: `shop/${name}`, detector }];
+  const diagnosis = {
+    since: at(0),
+    cause,
+    doubt,
+    symptoms,
+    others: [],
+    chain: [],
+    evidence: [],
+    advice: '',
+  };
+  const occurrences = { ...COUNTS, oomKills: 2, lastSeenAt: at(1) };
+  const facts = leak({ diagnosis, occurrences, evidence: [], cause: undefined });
+  const spec = { ...facts.spec, detector, since: at(0) };
+  return [read({ ...facts, spec }, 2).cause, faultLabel(cause), ...suspectsOf(diagnosis)];
+};
+
+it.each([
+  ['Code', undefined],
+  ['Code', 'it is early'],
+  ['Slow', undefined],
+])('gives the left-over kind %s no probability; doubt: %s', (kind, doubt) => {
+  for (const text of diagnosed('ErrorRate', kind, 98, doubt)) {
+    expect(text).toMatch(/not known/);
+    expect(text).not.toMatch(/Code|Slow|98/);
+  }
+  for (const text of diagnosed('ErrorRate', 'Database', 98, doubt))
+    expect(text).toMatch(/Database.*98/);
+});
+
+it('names no first suspect at 0 %', () => {
+  expect(diagnosed('ErrorRate', 'Database', 0, 'it is early')[0]).not.toMatch(/suspect|Database|%/);
+});
+
+it('says that a container which keeps terminating is OOM-killed', () => {
+  expect(diagnosed('CrashLoop', 'Crash', 99)[0]).toContain('OOMKilled');
+});

@@ -58,7 +58,7 @@ const SUSPECTS: readonly Column<Suspect>[] = [
       </>
     ),
   },
-  { title: 'Fault', cell: ({ kind }) => <span class="muted">{kind}</span> },
+  { title: 'Fault', cell: ({ label }) => <span class="muted">{capitalized(label)}</span> },
   {
     title: 'Probability',
     kind: 'number',
@@ -92,9 +92,7 @@ export const Diagnosis = ({
         {root && (
           <div class="link root" data-health={health}>
             <strong>{root.name}</strong>
-            <span class="grow">
-              {root.fact ? root.kind : `${root.kind}, ${root.percent}% probable`}
-            </span>
+            <span class="grow">{capitalized(root.label)}</span>
             <Status health={health} text={doubt === null ? 'Root cause' : 'Suspect'} isPlain />
           </div>
         )}

@@ -57,7 +57,12 @@ import {
   refused,
 } from '../../../incidents/status.ts';
 import { isApplied } from '../../../incidents/text/action.ts';
-import { faultText, placeText, withoutSubject } from '../../../incidents/text/diagnosis.ts';
+import {
+  faultText,
+  kindText,
+  placeText,
+  withoutSubject,
+} from '../../../incidents/text/diagnosis.ts';
 import { withReplicas } from '../../detect/availability/replica-history.ts';
 import { addsSuspect, changeFields, isOfEdit } from '../changes/stored.ts';
 import type { Weighing } from '../changes/weighing.ts';
@@ -311,7 +316,7 @@ const causeOf = (diagnosis: IncidentDiagnosis) => {
       }
     : {
         type: 'Unknown',
-        summary: `The cause is not confirmed. The first suspect is ${name} (${kind}): ${fact}`,
+        summary: `The cause is not confirmed. The first suspect is ${name} (${kindText(cause)}): ${fact}`,
       };
 };
 
