@@ -23,9 +23,19 @@ const CLASSES: readonly (readonly [ErrorClass, RegExp])[] = [
 const HOST =
   /(?:(?:\bE[A-Z_]{7,11}|refused|reset|timed out|host|unreachable|resolved|known|resolution|failure|resolver error) \(|\b(?:lookup|dial tcp|ENOTFOUND|EAI_AGAIN|ECONNREFUSED|connect(?:ing|ion)? to) )([a-z\d](?:[a-z\d.-]*[a-z\d])?)/;
 
-/** @param callee what the call is known to have gone to */
-export const errorFieldsOf = (message = '', callee?: string): Pick<Quote, 'errors' | 'hosts'> => {
+const REFUSED = /\bECONNREFUSED\b|connection refused/i;
+
+/**
+ * @param callee what the call is known to have gone to
+ * @param isKnownDatabase it is a database, and has answered this caller before
+ */
+export const errorFieldsOf = (
+  message = '',
+  callee?: string,
+  isKnownDatabase = false,
+): Pick<Quote, 'errors' | 'hosts'> => {
   const errors = CLASSES.flatMap(([name, words]) => (words.test(message) ? name : []));
+  if (isKnownDatabase && REFUSED.test(message)) errors.push('StoppedListening');
   const hosts = [callee, HOST.exec(message)?.[1]].filter((each) => each !== undefined);
   return { ...(errors.length > 0 && { errors }), ...(hosts.length > 0 && { hosts }) };
 };

@@ -17,7 +17,8 @@ export const fromLog = ({
   manager,
   atMs,
   earliestMs,
-}: ObservedChange): Change => {
+  loadedMs,
+}: ObservedChange & Pick<WorkloadChange, 'loadedMs'>): Change => {
   const verb = operation === 'Updated' ? 'edited' : operation.toLowerCase();
   const what = `its ${object.kind} ${object.name}`;
   return {
@@ -25,6 +26,7 @@ export const fromLog = ({
     configMap: object.name,
     atMs,
     ...(earliestMs !== undefined && { earliestMs }),
+    ...(loadedMs !== undefined && { isLoaded: true }),
     lagMs: MOUNT_DELAY_MS,
     text: manager === '' ? `${what} was ${verb}` : `${manager} ${verb} ${what}`,
   };
@@ -47,6 +49,7 @@ export const asLogged = (change: Omit<Change, 'text'>): WorkloadChange => {
     // Pods are counted only periodically.
     earliestMs: kind === 'Replicas' ? atMs - AFTER_MS.steps + AFTER_MS.clocks : earliestMs,
     lagMs,
+    ...(change.isLoaded && { loadedMs: atMs }),
   };
 };
 

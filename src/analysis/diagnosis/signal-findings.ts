@@ -140,7 +140,11 @@ export const signalFinding = (signal: ShiftedSignal): Finding => {
   const lookup = measure === 'unanswered' ? lookupOf(detailOf(signal)) : undefined;
   const family = familyOf(signal, lookup !== undefined);
   return {
-    ...errorFieldsOf(OF_ERRORS.includes(measure) ? detailOf(signal) : '', hostOf(signal)),
+    ...errorFieldsOf(
+      OF_ERRORS.includes(measure) ? detailOf(signal) : '',
+      hostOf(signal),
+      family === 'refused' && !signal.isFromStart,
+    ),
     ...(lookup && { lookup }),
     ...(rejectedBy && { rejectedBy }),
     evidence,

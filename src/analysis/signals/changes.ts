@@ -19,6 +19,8 @@ export interface Change {
   readonly earliestMs?: UnixMs;
   /** The ConfigMap that was edited. */
   readonly configMap?: string;
+  /** A container has started with that edit. */
+  readonly isLoaded?: true;
   /** The feature flag that changed. */
   readonly flag?: Pick<Flip, 'key' | 'from'>;
   /** Its new variant, if that may be shown. */

@@ -18,6 +18,8 @@ export type ErrorClass =
   | 'Unreachable'
   | 'Timeout'
   | 'ServerState'
+  /** A database that this caller used to reach refuses connections. */
+  | 'StoppedListening'
   | 'CertificateExpired';
 
 /** Text that may quote telemetry or objects: log lines, span names, statements, names of ConfigMaps. */

@@ -211,7 +211,8 @@ it('suspects a bad release that another bad one has replaced', async () => {
 it.each([
   ['cannot execute INSERT in a read-only transaction', false, 'stock Database', []],
   ['connect ECONNREFUSED 10.96.0.7:5432', true, 'stock Database', []],
-  ['connect ECONNREFUSED 10.96.0.7:5432', false, 'web Configuration?', ['ConfigMap/web']],
+  ['connect ECONNREFUSED 10.96.0.7:5432', false, 'stock Database', []],
+  ['connect ETIMEDOUT 10.96.0.7:5433', false, 'web Configuration?', ['ConfigMap/web']],
 ])(
   'weighs an edit 20 s before "%s"; new pods served with it: %s',
   async (error, isReplaced, cause, suspects) => {

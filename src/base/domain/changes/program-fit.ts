@@ -114,10 +114,16 @@ export const mayBeBadRelease = (asked: Question): boolean => {
   );
 };
 
-/** A setting that leads to the wrong server gets the same answer, but from its first request. */
+/**
+ * A setting that leads to the wrong server gets the same answer, but from its first request. A wrong port is refused too,
+ * but a program seldom reads the address of its database again while it runs.
+ */
 export const isExplainedByServer = ({ change, role, pods, fault }: Question): boolean =>
   (change.kind === 'ConfigMap' || change.kind === 'Flag') &&
-  hasError(fault, 'ServerState') &&
+  (hasError(fault, 'ServerState') ||
+    (hasError(fault, 'StoppedListening') &&
+      change.kind === 'ConfigMap' &&
+      change.loadedMs === undefined)) &&
   (isOfServer(fault) ? role === 'caller' : role === 'cause') &&
   pods !== 'FailedAtOnce' &&
   !isKind(fault, 'Rollout', 'Configuration');

@@ -116,6 +116,12 @@ it.each<[string, Partial<Fault>, Candidate]>([
   ['ReleaseMetReason', { ...outage('QuotaExceeded'), kind: 'Rollout' }, release],
   ['ServerState', { errors: ['ServerState'] }, edit],
   ['MayBeBadSetting', { errors: ['ServerState'] }, { ...edit, pods: 'FailedAtOnce' }],
+  ['ServerState', { errors: ['StoppedListening'] }, edit],
+  [
+    'MayBeBadSetting',
+    { errors: ['StoppedListening'] },
+    changed('ConfigMap', 'web', 'cause', { loadedMs: 25_000 }),
+  ],
   ['CalleeChanged', {}, ofCallee],
   ['OnlyTime', { isOfOnePod: true }, ofCallee],
   ['OnlyTime', { onsetMs: 120_000 }, ofCallee],
