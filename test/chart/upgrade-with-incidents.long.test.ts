@@ -19,6 +19,7 @@ import {
 const RELEASES = [
   ['3cc8642', ['crashing', 'leaky', 'pair', 'pair']],
   ['d81a48d', ['crashing', 'leaky', 'pair']],
+  ['81d9290', ['crashing', 'leaky', 'pair']],
 ] as const;
 const [[OLDEST]] = RELEASES;
 /** A busy machine must not cost the leader its Lease. */

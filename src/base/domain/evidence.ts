@@ -20,7 +20,7 @@ export interface TriggerRef {
 export interface Symptom {
   /** When it began; `null`: nothing has. */
   readonly sinceMs: UnixMs | null;
-  /** Requests are known to have failed after this time. An alarm itself may fire long after its fault. */
+  /** Requests are known to have failed until this time. An alarm itself may fire long after its fault. */
   readonly failingMs?: UnixMs;
   /** A few traces that show it, in hex. */
   readonly traceIds: readonly string[];

@@ -42,7 +42,6 @@ export class Alarm {
   #outageSum = 0;
   #isRaised = false;
   #sinceMs = 0;
-  #confirmedMs = 0;
 
   get state(): 'fine' | 'suspect' | 'firing' {
     if (this.#isRaised) return 'firing';
@@ -62,9 +61,9 @@ export class Alarm {
     return this.#sinceMs;
   }
 
-  /** Start of the newest batch that showed the fault, and left no sign of its end. */
-  get confirmedMs(): number {
-    return this.#confirmedMs;
+  /** True when it fires, and not even the newest observations point to an end. */
+  protected get isUndoubted(): boolean {
+    return this.#isRaised && this.#sum === 0;
   }
 
   /** Raises it without proof, for a fault that is known from elsewhere. */
@@ -89,7 +88,6 @@ export class Alarm {
       Math.max(0, sum + Math.max(-most, Math.min(most, more)));
     this.#sum = added(this.#sum, this.#isRaised ? -ratio : ratio);
     this.#outageSum = this.#isRaised ? 0 : added(this.#outageSum, outageRatio);
-    if (this.#isRaised && ratio > 0 && this.#sum === 0) this.#confirmedMs = fromMs;
     if (Math.max(this.#sum, this.#outageSum) < THRESHOLD) return;
     this.#isRaised = !this.#isRaised;
     this.#sum = 0;
@@ -108,12 +106,18 @@ export const shareRatio = (share: number, good: number, bad: number): number =>
 export class ShareAlarm extends Alarm {
   #share = 0;
   #samples = 0;
+  #confirmedMs = 0;
   /** The observations since the last batch that was above the limit. */
   #since = { samples: 0, bad: 0 };
 
   /** The recent share, up to the last batch that was above the limit. */
   get share(): number {
     return this.#share;
+  }
+
+  /** The fault is known to have lasted until this time. */
+  get confirmedMs(): number {
+    return this.#confirmedMs;
   }
 
   /** Returns an alarm that observations must end, for a fault with this share. */
@@ -140,6 +144,9 @@ export class ShareAlarm extends Alarm {
       const isLasting = share <= limit && time.lengthMs >= LONG_MS;
       this.add(ratioFor(this.#share / 2), time, { isLasting });
     }
+    // All bad observations may lie at the start of the batch.
+    if (this.isUndoubted && share > slight)
+      this.#confirmedMs = Math.round(time.fromMs + share * time.lengthMs);
   }
 
   #follow(share: number, samples: number, limit: number): void {

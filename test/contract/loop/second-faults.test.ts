@@ -130,6 +130,23 @@ it('the fading errors of a victim open no Incident for a slowdown there', async 
   expect(incidents(world)).toEqual(['stock open']);
 });
 
+it.each([
+  [true, ['stock open', 'cart open']],
+  [false, ['stock open']],
+])(
+  'a victim outlasts the recovery of its cause; its requests still fail: %s',
+  async (keepsFailing, expected) => {
+    const { world } = await verifying('rollback');
+    const { onsetMs } = world.disturbances[0]!;
+    world.keepsFailing = keepsFailing;
+    world.fail('cart', 'web');
+    world.blame({ kind: 'Code' }, ['cart', 'web']);
+    world.disturbances = [{ ...world.disturbances[0]!, onsetMs }];
+    await world.pass(60);
+    expect(incidents(world)).toEqual(expected);
+  },
+);
+
 it('a second fault of the same trigger and workload is announced, once', async () => {
   const { world } = await verifying('rollback');
   const sent: unknown[] = [];

@@ -28,6 +28,8 @@ export interface Fault {
   readonly isRolledOut?: boolean;
   /** It shows in one of several replicas. */
   readonly isOfOnePod?: boolean;
+  /** A pod of its cause is on a node that is not Ready. */
+  readonly hasLostPod?: boolean;
   /** Why Kubernetes says that its cause is unavailable. */
   readonly outage?: Pick<Outage, 'reason' | 'service' | 'object'> | undefined;
   readonly detectors?: readonly string[];

@@ -104,7 +104,15 @@ export const isReleaseBeforeOutage = (asked: Question): boolean =>
 /** No comparison of pods points to this release. But there is none in a new workload, or of a caller. */
 export const mayBeBadRelease = (asked: Question): boolean => {
   const { change, role, fault } = asked;
-  if (!isRelease(asked)) return false;
+  // A rollback returns to what has worked, and may be written under the field manager of the release.
+  const isRollback = asked.all.some(
+    ({ change: earlier }) =>
+      earlier.object.name === change.object.name &&
+      earlier.atMs < change.atMs &&
+      earlier.atMs >= change.atMs - BEFORE_MS.listed &&
+      isInverse(earlier, change),
+  );
+  if (!isRelease(asked) || isRollback) return false;
   if (role !== 'cause')
     return mayMisdial(asked) && touches(change, /\.env|args|command|dns|host|labels/);
   return (

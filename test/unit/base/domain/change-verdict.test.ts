@@ -122,6 +122,8 @@ it.each<[string, Partial<Fault>, Candidate]>([
     { errors: ['StoppedListening'] },
     changed('ConfigMap', 'web', 'cause', { loadedMs: 25_000 }),
   ],
+  ['Outlasted', { outlastedMs: 100_000 }, { ...edit, undoneMs: 90_000 }],
+  ['MayBeBadSetting', { outlastedMs: 80_000 }, { ...edit, undoneMs: 90_000 }],
   ['CalleeChanged', {}, ofCallee],
   ['OnlyTime', { isOfOnePod: true }, ofCallee],
   ['OnlyTime', { onsetMs: 120_000 }, ofCallee],

@@ -111,9 +111,13 @@ const undoneAtMs = (change: WorkloadChange, { changes, pods }: Context): number 
     ).some((ms) => ms >= atMs - POD_CLOCK_MS && ms < undo.atMs - POD_CLOCK_MS);
   if (pods.length === 0 || (['Template', 'ConfigMap'].includes(kind) && pods.some(stillHasIt)))
     return undefined;
+  // The pods of a later release say nothing about when the undo was complete.
+  const next = changes.find(
+    (each) => each.kind === 'Template' && each.atMs > undo.atMs + BEFORE_MS.usual,
+  );
   return Math.max(
     undo.loadedMs ?? undo.atMs + (undo.lagMs ?? 0),
-    ...pods.map(({ readySinceMs }) => readySinceMs ?? Infinity),
+    ...pods.map(({ readySinceMs }) => Math.min(readySinceMs ?? Infinity, next?.atMs ?? Infinity)),
   );
 };
 

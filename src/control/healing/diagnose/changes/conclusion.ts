@@ -56,6 +56,7 @@ const doubtOf = (
   if (!fault.isConfirmed || role !== 'cause') return 'OnlyTime';
   // Nothing shows when a mounted file is read, so there are no pods to compare.
   const isUncompared = change.kind === 'ConfigMap' && change.loadedMs === undefined;
+  if (isUncompared && (fault.hasLostPod || fault.isOfOnePod)) return 'OnlyTime';
   return isUncompared && hasError(fault, 'Unreachable') ? 'CalleeMayHaveFailed' : undefined;
 };
 

@@ -48,6 +48,7 @@ export const faultOf = (observed: Observed): Fault => {
     isRolledOut:
       template !== undefined && pods.every(({ facts }) => facts.templateHash === template),
     isOfOnePod: pods.length > 1 && pods.some(({ facts }) => facts.uid === cause?.podUid),
+    hasLostPod: observed.pods.some(({ trouble }) => trouble?.state === 'NodeLost'),
     outage: outagesIn(namespace, observed).find(
       ({ subject }) => cause === undefined || subject.workload?.name === cause.party.name,
     )?.outage,
