@@ -10,7 +10,7 @@ import { namesOf, RESULT_REASONS } from '../base/domain/reasons/actions.ts';
 import { BLOCK_REASONS } from '../base/domain/verdict.ts';
 import { type Choosable, choiceFields, exactlyOne } from './choice.ts';
 import { policyRefSchema } from './policy-ref.ts';
-import { changeReturnedSchema, MAX_REQUESTS, revertSchema } from './revert.ts';
+import { changeReturnedSchema, MAX_REQUESTS, revertSchema, worsenedSchema } from './revert.ts';
 import { atomicList, immutable, mapOf, transitionRuled } from './rule.ts';
 import {
   conditionsSchema,
@@ -415,6 +415,7 @@ export const healingActionStatusSchema = transitionRuled(
         newestSampleAt: timeSchema.optional().describe('Time of the newest sample.'),
         beforeTimeToOom: z.string().max(32).optional().describe('Time to OOM before the action.'),
         afterTimeToOom: z.string().max(32).optional().describe('Time to OOM after the action.'),
+        worsened: worsenedSchema.optional(),
         verdict: z
           .enum(['Effective', 'Ineffective', 'Inconclusive'])
           .optional()

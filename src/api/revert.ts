@@ -51,6 +51,9 @@ export const revertSchema = z
       .object(deployerFields)
       .optional()
       .describe('The deploy that is undone. Unset for an edit by hand.'),
+    takesBack: objectNameSchema
+      .optional()
+      .describe('The earlier revert, after which more requests failed, that this one takes back.'),
     objects: writtenObjectsSchema().describe(
       'Every object that is written. An approval must name them all.',
     ),
@@ -75,6 +78,16 @@ export const revertedText = ({
   if (deploy?.origin) return deployName(deploy);
   return `${kind} ${name}${objects.length > 2 ? ` and ${objects.length - 1} more objects` : ''}`;
 };
+
+/** Schema of `HealingAction.status.verification.worsened`. */
+export const worsenedSchema = z
+  .object({
+    beforePercent: z.int32().min(0).max(100).describe('Failed requests just before the revert.'),
+    afterPercent: z.int32().min(0).max(100).describe('Failed requests since it took effect.'),
+  })
+  .describe(
+    'Set if more requests fail after a revert. Approval to take it back is then requested.',
+  );
 
 /** Schema of `HealingAction.status.changeReturned`. */
 export const changeReturnedSchema = z

@@ -75,6 +75,8 @@ export interface Plan {
   readonly revert?: RevertProposal;
   /** Set if the action is tried on the target, and then applied to the other pods. */
   readonly trial?: TrialSpec;
+  /** The HealingAction that it takes back, and whose cooldown and budget therefore do not hold it up. */
+  readonly takesBack?: string;
 }
 
 /** Returns whether a plan is for the memory leak of one container. */

@@ -55,6 +55,8 @@ export interface RevertProposal {
   readonly workloads?: readonly string[];
   /** The suspects of the Incident when it was planned, as `Kind/name`. */
   readonly suspects?: readonly string[];
+  /** The revert that made things worse, and whose stored values are written instead of `objects`. */
+  readonly takesBack?: { readonly name: string; readonly actedMs: UnixMs };
   /** Why there is no way back, as a clause. There are no objects then. */
   readonly refusal?: string;
 }

@@ -44,6 +44,7 @@ export const countedRecords = (
         record.live === input.plan.live &&
         record.name !== input.recordName &&
         !yieldsTo(input.plan, record) &&
+        record.name !== input.plan.takesBack &&
         isStopgap(record.action) === isStopgap(input.plan.step.action),
     )
     .map((record) => asSeenBy(input.plan, record));

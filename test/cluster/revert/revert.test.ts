@@ -27,7 +27,10 @@ import { sharedControlPlane } from '../shared-control-plane.ts';
 
 const OWN = 'op-revert';
 const [EDITED, DELETED, RECREATED] = ['revert-edited', 'revert-deleted', 'revert-recreated'];
-const SHOPS = [EDITED, DELETED, RECREATED];
+const LARGE = 'revert-large';
+const SHOPS = [EDITED, DELETED, RECREATED, LARGE];
+/** With the ConfigMap and the Service `web`, the most that a revert writes. */
+const MORE_MAPS = Array.from({ length: 14 }, (_, at) => `more-${at}`);
 const PASSWORD = 'hunter2';
 
 let cluster: ControlPlane;
@@ -42,20 +45,29 @@ const kubectl = async (namespace: string, command: string): Promise<string> => {
 /** Installs or upgrades with Helm, which applies server-side. */
 const deploy = (namespace: string, version: string, selector: object = { app: 'web' }) => {
   const web = webDeployment(namespace);
+  const maps = ['web', ...(namespace === LARGE ? MORE_MAPS : [])];
   Object.assign(web.spec.template.spec.containers[0]!, {
-    envFrom: [{ configMapRef: { name: 'web' } }],
+    envFrom: maps.map((name) => ({ configMapRef: { name } })),
   });
   const common = { apiVersion: 'v1', metadata: { ...web.metadata, labels: { version } } };
   const objects = [
     web,
-    { ...common, kind: 'ConfigMap', data: { URL: `${PASSWORD}-${version}` } },
+    ...maps.map((name) => ({
+      ...common,
+      metadata: { ...common.metadata, name },
+      kind: 'ConfigMap',
+      data: { URL: `${PASSWORD}-${version}` },
+    })),
     { ...common, kind: 'Service', spec: { selector, ports: [{ port: 80 }] } },
   ];
   const chart = join(cluster.dir, namespace);
   mkdirSync(join(chart, 'templates'), { recursive: true });
   writeFileSync(join(chart, 'Chart.yaml'), 'apiVersion: v2\nname: web\nversion: 1.0.0\n');
   for (const each of objects)
-    writeFileSync(join(chart, `templates/${each.kind}.yaml`), JSON.stringify(each, null, 1));
+    writeFileSync(
+      join(chart, `templates/${each.kind}-${each.metadata.name}.yaml`),
+      JSON.stringify(each, null, 1),
+    );
   return mustHelm(['upgrade', '--install', 'web', chart, '-n', namespace], cluster.kubeconfigPath);
 };
 
@@ -100,6 +112,17 @@ const incidentOverMcp = async (namespace: string): Promise<string> => {
   );
 };
 
+const start = async () =>
+  startOperatorProcess({
+    kubeconfig: await cluster.kubeconfigFor({
+      serviceAccount: { namespace: OWN, name: 'homeostat' },
+    }),
+    namespace: OWN,
+    args: [`--watch-namespaces=${SHOPS}`, '--revert-secret=homeostat-revert', '--log-level=debug'],
+    logFile: join(cluster.dir, 'operator-revert.log'),
+    watchdog: cluster.watchdog,
+  });
+
 beforeAll(async () => {
   cluster = await sharedControlPlane();
   await apply(cluster, [OWN, ...SHOPS].map(namespaceObject));
@@ -126,20 +149,12 @@ beforeAll(async () => {
   ]);
   await Promise.all(SHOPS.map((each) => deploy(each, 'a')));
   await podsReady(cluster, SHOPS, 3);
-  operator = await startOperatorProcess({
-    kubeconfig: await cluster.kubeconfigFor({
-      serviceAccount: { namespace: OWN, name: 'homeostat' },
-    }),
-    namespace: OWN,
-    args: [`--watch-namespaces=${SHOPS}`, '--revert-secret=homeostat-revert', '--log-level=debug'],
-    logFile: join(cluster.dir, 'operator-revert.log'),
-    watchdog: cluster.watchdog,
-  });
+  operator = await start();
   await cluster.waitFor(
     'the healthy version of every object was read',
     async () =>
       operator.log().filter((line) => JSON.stringify(line).includes('healthy version')).length >=
-      3 * SHOPS.length,
+      3 * SHOPS.length + MORE_MAPS.length,
   );
 }, 20 * 60_000);
 
@@ -237,4 +252,48 @@ it('writes and logs no password', async () => {
     ...SHOPS.map((each) => kubectl(each, `get ${kinds.replace(',configmaps', '')} -o=json`)),
   ]);
   expect(JSON.stringify([written, operator.log()])).not.toContain(PASSWORD);
+});
+
+it('undoes 16 objects after a restart, for an approver who may write every one', async () => {
+  await deploy(LARGE, 'b', { app: 'wbe' });
+  await cluster.waitFor('the previous values are saved', async () =>
+    (await kubectl(OWN, 'get secret/homeostat-revert -o=jsonpath={.data}')).includes(
+      `${LARGE}._deploys`,
+    ),
+  );
+  await operator.stop();
+  operator = await start();
+  const { metadata, spec } = await actionIn(LARGE, 'AwaitingApproval');
+  const objects: { resource: string; name: string }[] = spec.revert.objects;
+  expect(objects).toHaveLength(16);
+  for (const [name, rule] of Object.entries({
+    approvers: '--verb=get,list,create --resource=healingapprovals,healingactions',
+    writers: `--verb=patch --resource=services,configmaps ${objects.map((each) => `--resource-name=${each.name}`).join(' ')}`,
+  })) {
+    await kubectl(LARGE, `create role ${name} ${rule}`);
+    await kubectl(LARGE, `create rolebinding ${name} --role=${name} --user=revert-fay`);
+  }
+  const approvals = objects.map((each, at) => ({
+    apiVersion: 'homeostat.dev/v1alpha1',
+    kind: 'HealingApproval',
+    metadata: { namespace: LARGE, name: `with-${at}` },
+    spec: {
+      actionRef: { name: metadata.name, uid: metadata.uid },
+      decision: 'Approve',
+      approver: 'revert-fay',
+      objects: objects.with(at, { ...each, name: `theirs-${at}` }),
+    },
+  }));
+  const { stderr } = await cluster.kubectl(
+    ['create', '--as=revert-fay', '--validate=false', '-f', '-'],
+    {
+      input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items: approvals }),
+    },
+  );
+  for (const [at, { resource }] of objects.entries())
+    expect(stderr).toContain(`may not patch ${resource}/theirs-${at},`);
+  expect(await approve(LARGE, 'revert-fay')).toMatchObject({ code: 0 });
+  await actionIn(LARGE, 'Succeeded');
+  const values = await kubectl(LARGE, 'get cm -o=jsonpath={..data.URL}');
+  expect(values.split(' ')).toEqual(['web', ...MORE_MAPS].map(() => `${PASSWORD}-a`));
 });

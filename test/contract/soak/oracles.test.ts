@@ -334,3 +334,34 @@ it.each([
     expect(failuresOf(run).map(({ oracle }) => oracle)).toEqual(oracles);
   },
 );
+
+describe('a deploy of a chart', () => {
+  const deploying = (seconds: number, kind: string, variant: string): Episode => ({
+    ...episodeOf(seconds, event(kind, variant, 240, { size: 0.4 })),
+    services: [{ ...WEB, replicas: 4, rps: 4 }],
+    reverts: true,
+    approverS: 20,
+  });
+
+  it('fails Whole deploys if its ConfigMap does not go back', async () => {
+    const tamper = loses(({ resource }) => resource === 'configmaps');
+    const run = await examine(deploying(480, 'bad-deploy', 'failing-setting'), { tamper });
+    expect(failuresOf(run).map(({ oracle }) => oracle)).toContain('Whole deploys');
+  });
+
+  it('is written again, after approval, if more requests fail without it', async () => {
+    const run = await examine(deploying(600, 'one-way-deploy', ''));
+    const [undo, back, ...others] = run.recorder.actions;
+    expect([back?.record.spec.revert?.takesBack, back?.isAutomatic, others], storyOf(run)).toEqual([
+      undo?.record.metadata.name,
+      false,
+      [],
+    ]);
+    expect(back!.atS - undo!.atS).toBeLessThan(120);
+    expect(run.world.cluster.podsOf('web').map(({ program }) => program.defect?.size)).toEqual([
+      0.4, 0.4, 0.4, 0.4,
+    ]);
+    expect([...run.world.mixedAfter.values()].flatMap(({ mixed }) => mixed)).toEqual([]);
+    expect(run.recorder.incidents.at(-1)?.object.status?.state).toBe('Escalated');
+  });
+});

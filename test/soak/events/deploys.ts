@@ -75,3 +75,20 @@ export const badDeploy: EventKind = {
     world.at(atS + forS, () => upgrade(world, event, { image: {}, settings: {} }));
   },
 };
+
+/** The new image fails the share `size` of its requests. It migrates the data itself, so the previous one then fails all. */
+export const oneWayDeploy: EventKind = {
+  ...COMMON,
+  name: 'one-way-deploy',
+  variants: [''],
+  draw: (dice) => ({ forS: 480, size: dice.between(0.2, 0.5) }),
+  happen: (world, event, index) => {
+    const { image } = world.cluster.templateOf(event.service).spec.containers[0];
+    chartIn(world).outdated.set(image, {
+      isBad: true,
+      event: index,
+      defect: { kind: 'errors', size: 1 },
+    });
+    badDeploy.happen(world, { ...event, variant: 'failing-image' }, index);
+  },
+};

@@ -5,7 +5,7 @@ import type { World } from '../world/world.ts';
 import { ciPods, cronJob } from './batch.ts';
 import { CHANGE_KINDS } from './changes.ts';
 import { gitAgain, gitFix, gitNoise } from './commits.ts';
-import { badDeploy, soundDeploy } from './deploys.ts';
+import { badDeploy, oneWayDeploy, soundDeploy } from './deploys.ts';
 import type { EventKind } from './event-kind.ts';
 import {
   badNode,
@@ -84,6 +84,7 @@ export const kindOf = ({ kind }: Event): EventKind => {
     ...CHANGE_KINDS,
     soundDeploy,
     badDeploy,
+    oneWayDeploy,
     gitFix,
     gitAgain,
     gitNoise,

@@ -50,6 +50,8 @@ export interface Values {
 const mapNameOf = (podSpec: Json): string => podSpec.volumes[0].configMap.name;
 
 class Chart {
+  /** What is wrong with each earlier image, since a program has migrated its data. */
+  readonly outdated = new Map<string, Partial<Program>>();
   readonly #world: World;
   readonly #deployed = new Set<string>();
   #version = 0;
@@ -59,9 +61,11 @@ class Chart {
     const names = [...world.services.keys()];
     for (const name of names) this.#deployed.add(this.#stateOf(name));
     world.cluster.configured = (spec) => this.#configured(spec);
-    world.cluster.onChange(({ resource, object: { metadata, status } }) => {
-      const isOver = status?.actedAt && (status.finishedAt || status.phase === 'Verifying');
-      if (resource !== 'healingactions' || !isOver || world.mixedAfter.has(metadata.name)) return;
+    world.cluster.onChange(({ resource, object: { metadata, spec, status } }) => {
+      if (resource !== 'healingactions') return;
+      const isOver =
+        status?.actedAt && (status.finishedAt || status.doneAt?.length === spec.intents.length);
+      if (!isOver || world.mixedAfter.has(metadata.name)) return;
       const mixed = names.filter((name) => !this.#deployed.has(this.#stateOf(name)));
       world.mixedAfter.set(metadata.name, { atS: world.nowS, mixed });
     });
@@ -129,6 +133,7 @@ class Chart {
     return {
       ...this.#world.programOf(podSpec),
       ...JSON.parse(effect),
+      ...this.outdated.get(image),
       ...(format !== image && { crashAfterS: 1 }),
     };
   }

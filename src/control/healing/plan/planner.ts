@@ -78,7 +78,14 @@ const suspectChangeFirst: Rule = (entries, problem) => {
   return isReleaseSuspect ? [...changes, ...releases] : changes;
 };
 
+/** A revert that has made things worse looks like a bad release, of which a rollback would undo only a part. */
+const takeBackAlone: Rule = (entries) => {
+  const back = entries.find(({ plan }) => plan.takesBack);
+  return back ? [{ ...back, needsNoVerdict: true }] : entries;
+};
+
 const RULES = [
+  takeBackAlone,
   inPolicyOrder,
   confirmedOverPlausible,
   awaitReleaseVerdict,

@@ -50,6 +50,7 @@ const joined = ({ blockers }: Deadlock, plans: readonly Plan[]): readonly Plan[]
 const isOvertaken = (record: HealingAction, { releaseVerdict }: FaultCase): boolean =>
   releaseVerdict === 'Cause' &&
   record.spec.revert !== undefined &&
+  record.spec.revert.takesBack === undefined &&
   isAwaitingApproval(record) &&
   record.status?.approval?.approvedBy === undefined;
 

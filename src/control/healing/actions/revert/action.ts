@@ -63,6 +63,7 @@ export const revert: Action<'revert', RevertParams> = {
         kind,
         name,
         ...(manager && { deploy: { manager, ...(origin && { origin }) } }),
+        ...(facts.revert?.takesBack && { takesBack: facts.revert.takesBack.name }),
         objects: writtenObjects(facts),
         fields,
         digest,
@@ -75,7 +76,8 @@ export const revert: Action<'revert', RevertParams> = {
   settle,
   verify,
   undo: {
-    reason: 'It is taken back if its new pods fail. An object that it has created again stays.',
+    reason:
+      'It is taken back if its new pods fail, or after approval if more requests do. An object that it has created again stays.',
     intents: undoIntents,
   },
 };

@@ -133,7 +133,9 @@ export const approvalReason = (facts: Facts): string | null => {
     ...(revert?.doubts ?? []),
   ].filter(Boolean);
   if (doubts.length === 0 && isAutomatic(facts)) return null;
-  const why = `${revert?.summary} before the failure, but that may have been intended`;
+  const why = revert?.takesBack
+    ? `${revert.summary}, so this takes it back`
+    : `${revert?.summary} before the failure, but that may have been intended`;
   // The end of a long text is cut, so the risks come first.
   const rest = [
     about(facts, isInterrupted, (names) => `no pod of ${names} is Ready meanwhile`),

@@ -4,7 +4,7 @@
  * One that has merely not helped stays: a second fault may hide its effect, and taking it back would add the first again.
  */
 
-import { problemsSchema } from '../../../../api/incident-problems.ts';
+import { type Problem, problemsSchema } from '../../../../api/incident-problems.ts';
 import { MOUNT_DELAY_MS } from '../../../../base/domain/change.ts';
 import { durationMs } from '../../../../base/domain/duration.ts';
 import { phaseOf, RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
@@ -15,6 +15,7 @@ import type { SettleInput, SettleResult, VerifyInput, VerifyResult } from '../..
 import { serves, settleRollout } from '../../execute/shared/rollout/progress.ts';
 import { unlessSuperseded } from '../../execute/shared/symptom-check.ts';
 import { MIN_CRASHES } from './approval.ts';
+import { ifWorse, isComparisonDue } from './take-back.ts';
 
 export const INCIDENTS = { ...RECORDS, resource: 'incidents' } as const;
 /** For a mounted file to be updated, and for the detectors to see the result. */
@@ -93,13 +94,25 @@ const settleWorkload = (input: SettleInput): SettleResult => {
 export const verify = (check: VerifyInput): VerifyResult => {
   const { record, answers, elapsedMs, watchedMs, windowMs } = check;
   const observedMs = Math.min(elapsedMs, watchedMs);
-  if (observedMs < windowMs) return { kind: 'continue' };
+  if (record.spec.revert?.takesBack) {
+    const message = `HealingAction ${record.spec.revert.takesBack} is taken back, so the first fault is back too: deploy a fix`;
+    return { kind: 'end', phase: 'Inconclusive', reason: 'NoWayBack', message };
+  }
+  const compares = isComparisonDue(check);
+  if (observedMs < windowMs && !compares) return { kind: 'continue' };
   if (answers['incident'] === undefined) {
     const place = { namespace: record.metadata.namespace, name: record.spec.incidentRef.name };
     const request = { ...INCIDENTS, ...place, verb: 'get' } as const;
     return { kind: 'ask', as: 'incident', question: { kind: 'read', request } };
   }
   const problems = problemsIn(at(answers, 'incident', 'object'));
+  return (compares ? ifWorse(check, problems) : undefined) ?? verdictOn(check, problems);
+};
+
+const verdictOn = (check: VerifyInput, problems: readonly Problem[]): VerifyResult => {
+  const { elapsedMs, watchedMs, windowMs } = check;
+  const observedMs = Math.min(elapsedMs, watchedMs);
+  if (observedMs < windowMs) return { kind: 'continue' };
   const firing = problems.find(({ state }) => state === 'Firing');
   const end = { kind: 'end', message: 'the symptoms have ended' } as const;
   if (firing === undefined && problems.some(({ state }) => state === 'Clear'))

@@ -17,6 +17,7 @@ import { planOn, wasTried } from '../../plan/candidates.ts';
 import type { Candidate, ChangeContext, Problem, Remedy } from '../../plan/remedy.ts';
 import { proposalFor } from './proposal.ts';
 import { Scope } from './scope.ts';
+import { takeBackFor } from './take-back.ts';
 import { isForRollback, isTooEarly, rulesOutRollback } from './timing.ts';
 
 /** A workload without pods is represented by a caller's, or else is its own target. */
@@ -63,7 +64,11 @@ const planFor = (
         targetFor(context, policy, each),
       ),
     )
-    .map((each) => ({ ...each, revert }));
+    .map((each) => ({
+      ...each,
+      revert,
+      ...(revert.takesBack && { takesBack: revert.takesBack.name }),
+    }));
   return plan ? [{ ...plan, ...(together.length > 0 && { together }) }] : [];
 };
 
@@ -80,12 +85,25 @@ const candidatesFor = (problem: Problem, step: PlanStep, scope: Scope): readonly
   }));
 };
 
+const takingBack = (
+  problem: Problem,
+  step: PlanStep,
+  { targets }: ChangeContext,
+): readonly Plan[] => {
+  const revert = takeBackFor(problem);
+  const first =
+    revert && healableIn(targets).find(({ ref }) => keyOf(ref) === revert.workloads?.[0]);
+  return first ? planFor(problem, step, revert, first) : [];
+};
+
 export const proposal: Omit<Remedy, 'id'> = {
   fits: 'The deploy or edit behind the first suspect change of an Incident that can be reverted, and belongs to a target of the policy.',
   treats: 'Change',
   propose: (problem, [step]) => {
     const { changes: context, suspects = [] } = problem;
     if (context === undefined) return [];
+    const back = takingBack(problem, step, context);
+    if (back.length > 0) return back;
     const refused: Candidate[] = [];
     for (const suspect of suspects) {
       // A change that came after a revert, such as a value that a deploy wrote again, has not been tried.

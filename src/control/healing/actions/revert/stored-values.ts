@@ -3,6 +3,7 @@
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { Task } from '../../../../base/domain/tasks.ts';
+import type { ManualRemedy } from '../../../../base/domain/verdict.ts';
 import { isOpen, phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
 import { admissionPlace, FIRST_OBJECTS } from '../../../change/approval/admission-policy.ts';
 import { readPermissionPolicies } from '../../../change/approval/read-decision.ts';
@@ -30,10 +31,14 @@ const MAX_CONFLICTS = 3;
 
 type Ports = ReadPorts & Pick<ExecutionPorts, 'leadership'>;
 
-const refused = (facts: Facts, why: string): Refusal => ({
-  reason: 'NoWayBack',
-  message: `${facts.revert?.summary}, but ${why}, so ${undoWhole(stepOfOwner(facts))}`,
-});
+const refused = (facts: Facts, why: string): Refusal & { readonly remedy?: ManualRemedy } => {
+  const step = stepOfOwner(facts);
+  return {
+    reason: 'NoWayBack',
+    message: `${facts.revert?.summary}, but ${why}. To go back, ${undoWhole(step)}`,
+    ...(step && { remedy: { step, isRequired: false } }),
+  };
+};
 
 const kibOf = (base64Length: number): string => `${((0.75 * base64Length) / 1024).toFixed(1)} KiB`;
 

@@ -10,6 +10,7 @@ import type { GatheredFacts } from '../../../safety/gathered-facts.ts';
 import { autoscalerOf, placeOf } from '../../actions/revert/adapters.ts';
 import { type Edit, editOf, isDeleted, type Reversal } from '../../actions/revert/edits.ts';
 import { INCIDENTS, problemsIn } from '../../actions/revert/outcome.ts';
+import { takenBack } from '../../actions/revert/take-back.ts';
 import { type StoreOptions, ValueStore } from '../../actions/revert/value-store.ts';
 import type { ActionFacts } from '../action.ts';
 import type { GatherRequest } from './action-facts.ts';
@@ -79,7 +80,9 @@ export const withRevertFacts = async (
   const { namespace } = plan.target.workload;
   const store = await ValueStore.require(ports, options);
   if (store.kind === 'unknown') return store;
-  const stored = store.value.get({ namespace, name: recordName ?? '' });
+  const stored = plan.revert?.takesBack
+    ? takenBack(plan.revert, store.value.get({ namespace, name: plan.revert.takesBack.name }))
+    : store.value.get({ namespace, name: recordName ?? '' });
   const objects = stored?.edits ?? plan.revert?.objects;
   if (objects === undefined) return input;
   const places = [

@@ -71,6 +71,7 @@ export const planOfRecord = (record: HealingAction, evidence: Evidence | null): 
       subject: target,
       evidence: evidence ?? recordedEvidence(record),
     },
+    ...(spec.revert?.takesBack && { takesBack: spec.revert.takesBack }),
     live: spec.mode !== 'DryRun',
     needsApproval: spec.mode === 'Approve',
     ...(spec.trial && { trial: spec.trial }),

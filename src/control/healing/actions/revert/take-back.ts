@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The previous version may fail more requests than the deploy did, as when a program has migrated its data by itself.
+ * A second revert then writes the values of the deploy again. That brings the first fault back, so it always asks. Pure.
+ */
+import type { HealingAction } from '../../../../api/healing-action.ts';
+import type { Problem as IncidentProblem } from '../../../../api/incident-problems.ts';
+import { isOwnChange, MOUNT_DELAY_MS } from '../../../../base/domain/change.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { FIELD_MANAGER } from '../../../../base/domain/cluster.ts';
+import { subjectKey } from '../../../../base/domain/evidence.ts';
+import type { RevertProposal } from '../../../../base/domain/revert.ts';
+import type { ComparedStep, Outcomes } from '../../../../base/domain/trial.ts';
+import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
+import { phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
+import { at } from '../../../../kubernetes/objects/raw-json.ts';
+import type { VerifyInput, VerifyResult } from '../../execute/action.ts';
+import type { Problem } from '../../plan/remedy.ts';
+import { type Edit, isDeleted, type Reversal } from './edits.ts';
+
+/** The time before the first write that is compared, the least time afterwards, and the most: a later rise is another fault. */
+const WINDOW_MS = { before: 30_000, least: 20_000, most: 180_000 } as const;
+/** The rise in the share of failed requests, and the same in standard errors. */
+const MIN_RISE = { share: 0.1, errors: 3 } as const;
+const MIN_REQUESTS = 10;
+const MAX_WORKLOADS = 24;
+const OFFERED_MS = 3_600_000;
+
+const workloadsIn = ({ spec }: HealingAction) =>
+  [spec, ...(spec.together ?? [])].map(({ workload }) => workload);
+
+const actedMsOf = ({ status }: HealingAction): UnixMs => Date.parse(status?.actedAt ?? '');
+
+const sumOf = (steps: readonly ComparedStep[], fromMs: UnixMs, toMs: UnixMs): Outcomes =>
+  steps
+    .filter((each) => each.fromMs >= fromMs && each.toMs <= toMs)
+    .flatMap(({ others, unassigned }) => [others, unassigned])
+    .reduce((a, b) => ({ total: a.total + b.total, bad: a.bad + b.bad }), { total: 0, bad: 0 });
+
+const shareOf = ({ bad, total }: Outcomes): number => bad / total;
+
+const isWorse = (before: Outcomes, after: Outcomes): boolean => {
+  const pooled = (before.bad + after.bad) / (before.total + after.total);
+  const error = Math.sqrt(pooled * (1 - pooled) * (1 / before.total + 1 / after.total));
+  return (
+    Math.min(before.total, after.total) >= MIN_REQUESTS &&
+    shareOf(after) - shareOf(before) >= Math.max(MIN_RISE.share, MIN_RISE.errors * error)
+  );
+};
+
+/** Without new pods, the changed values of a mounted file may still be spreading. */
+const effectiveMsOf = ({ spec, status }: HealingAction): UnixMs => {
+  const { objects = [] } = spec.revert ?? {};
+  const isMounted =
+    objects.every(({ group }) => group === '') &&
+    objects.some(({ resource }) => resource === 'configmaps');
+  return Date.parse(status?.verification?.startedAt ?? '') + (isMounted ? MOUNT_DELAY_MS : 0);
+};
+
+export const isComparisonDue = ({ record, nowMs }: VerifyInput): boolean => {
+  const elapsedMs = nowMs - effectiveMsOf(record);
+  return elapsedMs >= WINDOW_MS.least && elapsedMs <= WINDOW_MS.most;
+};
+
+/** Ends a revert after which more requests fail. `undefined`: they do not, or that is not known. */
+export const ifWorse = (
+  { record, answers, nowMs }: VerifyInput,
+  problems: readonly IncidentProblem[],
+): VerifyResult | undefined => {
+  const [actedMs, fromMs] = [actedMsOf(record), effectiveMsOf(record)];
+  const sinceMs = actedMs - WINDOW_MS.before;
+  const uids = new Set([
+    ...workloadsIn(record).map(({ uid }) => uid),
+    ...problems.map((each) => each.workloadUid),
+  ]);
+  const steps: ComparedStep[] = [];
+  for (const workloadUid of [...uids].slice(0, MAX_WORKLOADS)) {
+    const answer = answers[workloadUid];
+    const query = {
+      kind: 'compared-requests',
+      workloadUid,
+      podUid: '',
+      slowMs: undefined,
+      sinceMs,
+      nowMs,
+    } as const;
+    if (answer === undefined)
+      return { kind: 'ask', as: workloadUid, question: { kind: 'query', query } };
+    if (answer.kind !== query.kind) return undefined;
+    // A workload that is known on one side only would shift the shares.
+    const sides = [sumOf(answer.steps, sinceMs, actedMs), sumOf(answer.steps, fromMs, nowMs)];
+    if (sides.every(({ total }) => total > 0)) steps.push(...answer.steps);
+  }
+  const untilMs = Math.max(fromMs, ...steps.map(({ toMs }) => toMs));
+  const [before, after] = [sumOf(steps, sinceMs, actedMs), sumOf(steps, fromMs, untilMs)];
+  // Neither a rise after a recovery counts, nor one that has passed.
+  const isSteady = [fromMs, untilMs - WINDOW_MS.least / 2].every(
+    (ms) => shareOf(sumOf(steps, ms, ms + WINDOW_MS.least)) > shareOf(before),
+  );
+  if (untilMs - fromMs < WINDOW_MS.least || !isSteady || !isWorse(before, after)) return undefined;
+  const worsened = {
+    beforePercent: Math.round(100 * shareOf(before)),
+    afterPercent: Math.round(100 * shareOf(after)),
+  };
+  return {
+    kind: 'end',
+    phase: 'Failed',
+    reason: 'Ineffective',
+    message: `${worsened.afterPercent} % of the requests fail since the revert, and ${worsened.beforePercent} % did before`,
+    measurements: { samples: Math.round(after.total), worsened },
+  };
+};
+
+/** The failures may have got an Incident of their own, so all reverts of the namespace are considered. */
+export const takeBackFor = ({
+  changes,
+  incident,
+  suspects = [],
+  nowMs,
+}: Problem): RevertProposal | undefined => {
+  const records = (incident && changes?.state.actions(incident.metadata.namespace)) ?? [];
+  const failing = new Set(changes?.symptoms.map(subjectKey));
+  const wasAsked = ({ metadata }: HealingAction): boolean =>
+    records.some(
+      (each) =>
+        each.spec.revert?.takesBack === metadata.name &&
+        !['Blocked', 'Expired'].includes(phaseOf(each)),
+    );
+  const record = records.findLast(
+    (each) =>
+      each.status?.verification?.worsened &&
+      nowMs - actedMsOf(each) < OFFERED_MS &&
+      (each.spec.incidentRef.name === incident?.metadata.name ||
+        workloadsIn(each).some(({ uid }) => failing.has(uid))) &&
+      suspects.every(({ change }) => isOwnChange(change) || change.atMs < actedMsOf(each)) &&
+      !wasAsked(each),
+  );
+  if (record === undefined) return undefined;
+  const { name } = record.metadata;
+  const { beforePercent, afterPercent } = record.status?.verification?.worsened ?? {};
+  return {
+    objects: [],
+    takesBack: { name, actedMs: actedMsOf(record) },
+    workloads: workloadsIn(record).map(keyOf),
+    summary: `${afterPercent} % of the requests fail since HealingAction ${name} undid a change, and ${beforePercent} % did before`,
+    doubts: ['the first fault comes back with these values, and still needs a fix'],
+  };
+};
+
+/** A restart has added an annotation to a template that may have had none. */
+const byAnnotation = (field: Edit['fields'][number]): Edit['fields'] =>
+  field.path.join('.') === 'spec.template.metadata.annotations'
+    ? Object.keys(field.healthy ?? field.changed ?? {}).map((key) => ({
+        path: [...field.path, key],
+        healthy: at(field.healthy, key),
+        changed: at(field.changed, key),
+      }))
+    : [field];
+
+/** Swaps the sides of a stored revert. An object that it has created again stays. */
+export const takenBack = (
+  { objects: _, ...texts }: RevertProposal,
+  done: Reversal | undefined,
+): Reversal => ({
+  ...texts,
+  ...(done === undefined && {
+    refusal: "the operator's Secret no longer has the values that it replaced",
+  }),
+  edits: (done?.edits ?? [])
+    .filter((each) => !isDeleted(each))
+    .map((each) => ({
+      ...each,
+      manager: FIELD_MANAGER,
+      atMs: texts.takesBack?.actedMs ?? each.atMs,
+      fields: each.fields
+        .flatMap(byAnnotation)
+        .map(({ path, healthy, changed }) => ({ path, healthy: changed, changed: healthy })),
+    })),
+});

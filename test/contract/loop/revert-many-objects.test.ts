@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+// The undo of a deploy with more objects than the first admission policy checks, and with an operator that is killed.
+import { describe, expect, it } from 'vitest';
+import type { ApiRequest } from '../../../src/base/domain/cluster.ts';
+import { IS_LONG } from '../../length.ts';
+import { PLACE, say } from '../../model/people.ts';
+import { DEPLOYMENTS } from '../../soak/cluster/objects.ts';
+import { chartOf, contentOf, installed, liveContent, upgrade } from './chart-stage.ts';
+import { type RevertStage, WEB } from './revert-stage.ts';
+
+const broken = async (workloads: number) =>
+  upgrade(await installed(chartOf(workloads, 1)), chartOf(workloads, 2));
+
+describe('without the admission policy for more than four objects', () => {
+  const uninstall = ({ server }: RevertStage) =>
+    server.remove(
+      { group: 'admissionregistration.k8s.io', resource: 'validatingadmissionpolicies' },
+      { name: `${PLACE.name}-more-objects` },
+    );
+
+  it('four are undone', async () => {
+    const stage = await broken(1);
+    uninstall(stage);
+    await (await stage.asked()).decide();
+    expect([stage.action.phase, stage.records[0].spec.revert.objects.length]).toEqual([
+      'Succeeded',
+      4,
+    ]);
+  });
+
+  it("six are refused with the owner's command", async () => {
+    const stage = await broken(2);
+    uninstall(stage);
+    await stage.run(180, () => stage.incident?.message.includes('more-objects'));
+    expect(stage.records).toEqual([]);
+    expect(stage.incident).toMatchObject({
+      reason: 'NoWayBack',
+      message: expect.stringContaining('more-objects'),
+      manualStep: { command: 'helm rollback shop -n shop' },
+    });
+  });
+
+  it('no approval of six counts', async () => {
+    const stage = await (await broken(2)).asked();
+    uninstall(stage);
+    say(stage.server, stage.records[0]);
+    await stage.run(30);
+    expect([stage.action.phase, stage.changed]).toEqual(['AwaitingApproval', []]);
+  });
+});
+
+describe.each([
+  ['finished', 'Succeeded', 1, 10],
+  ['taken back because its last object is edited', 'Undone', 2, 18],
+] as const)('an undo of ten objects is %s', (_, phase, version, changes) => {
+  const run = async (
+    isKilled: (write: number, request: ApiRequest) => boolean,
+  ): Promise<number> => {
+    const stage = await (await broken(4)).asked();
+    const { objects } = stage.records[0].spec.revert;
+    expect(objects).toHaveLength(10);
+    const [chart, { name }] = [chartOf(4, version), objects.at(-1)];
+    const edit = ({ spec }: (typeof chart)[number]) =>
+      Object.assign(spec.template.spec.containers[0], { image: 'theirs' });
+    if (phase === 'Undone') edit(chart.findLast(({ metadata }) => metadata.name === name));
+    let writes = 0;
+    stage.afterWrite = (request) => {
+      if (phase === 'Undone' && request.resource === 'configmaps' && stage.changed.length === 1)
+        stage.server.update(DEPLOYMENTS, { ...WEB, name }, edit);
+      const isOfUndo = request.group !== 'homeostat.dev' || request.resource === 'healingactions';
+      if (isOfUndo && isKilled(++writes, request)) stage.kill();
+    };
+    await stage.decide();
+    const { status } = stage.records[0];
+    expect([status.phase, stage.changed.length], status.message).toEqual([phase, changes]);
+    expect(liveContent(stage, chart)).toEqual(chart.map(contentOf));
+    return writes;
+  };
+
+  it('if the operator is killed before and after every write to them', async () => {
+    const announced = new Set<string>();
+    await run((_write, { resource, body }) => {
+      if (resource !== 'healingactions') return resource !== 'secrets';
+      // A write that is announced again after a kill must be sent at last.
+      const { phase: now, steps } = Object(body).status ?? {};
+      const { size } = announced;
+      return steps !== undefined && announced.add(`${now} ${steps.at(-1)?.seq}`).size > size;
+    });
+    expect(announced.size).toBeGreaterThanOrEqual(changes);
+  });
+
+  it.runIf(IS_LONG)('if the operator is killed once, after any write', async () => {
+    for (let killAt = await run(() => false); killAt > 0; killAt -= 1)
+      await run((write) => write === killAt);
+  });
+});
