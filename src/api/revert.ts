@@ -74,7 +74,9 @@ export const revertedText = ({
   name,
   deploy,
   objects,
+  takesBack,
 }: z.output<typeof revertSchema>): string => {
+  if (takesBack) return `HealingAction ${takesBack}`;
   if (deploy?.origin) return deployName(deploy);
   return `${kind} ${name}${objects.length > 2 ? ` and ${objects.length - 1} more objects` : ''}`;
 };

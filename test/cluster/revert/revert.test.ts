@@ -264,7 +264,7 @@ it('undoes 16 objects after a restart, for an approver who may write every one',
   await operator.stop();
   operator = await start();
   const { metadata, spec } = await actionIn(LARGE, 'AwaitingApproval');
-  const objects: { resource: string; name: string }[] = spec.revert.objects;
+  const objects: { resource: string; name: string }[] = Object(spec).revert.objects;
   expect(objects).toHaveLength(16);
   for (const [name, rule] of Object.entries({
     approvers: '--verb=get,list,create --resource=healingapprovals,healingactions',

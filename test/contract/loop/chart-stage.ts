@@ -33,6 +33,7 @@ export const deployment = (name: string, tag: string, maps: readonly Json[]): Js
     template: {
       metadata: { labels: { app: name }, annotations: { 'checksum/config': hashOf(maps) } },
       spec: {
+        volumes: [],
         containers: [
           {
             name: 'app',
@@ -46,9 +47,9 @@ export const deployment = (name: string, tag: string, maps: readonly Json[]): Js
   },
 });
 
-/** A shared ConfigMap, a Service, and for each workload a ConfigMap and a Deployment. Version 2 changes all, and is bad. */
-export const chartOf = (workloads: number, version: 1 | 2): readonly Json[] => {
-  const shared = configMap('shared', { URL: version === 1 ? GOOD : BAD });
+/** A shared ConfigMap, a Service, and for each workload a ConfigMap and a Deployment. Each version changes all, and the second is bad. */
+export const chartOf = (workloads: number, version: number): readonly Json[] => {
+  const shared = configMap('shared', { URL: version === 2 ? BAD : GOOD });
   const own = Array.from({ length: workloads }, (_, at) =>
     configMap(`app-${at}`, { V: `${version}` }),
   );

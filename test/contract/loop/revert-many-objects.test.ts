@@ -65,7 +65,11 @@ describe.each([
     if (phase === 'Undone') edit(chart.findLast(({ metadata }) => metadata.name === name));
     let writes = 0;
     stage.afterWrite = (request) => {
-      if (phase === 'Undone' && request.resource === 'configmaps' && stage.changed.length === 1)
+      if (
+        phase === 'Undone' &&
+        request.resource === objects[0].resource &&
+        stage.changed.length === 1
+      )
         stage.server.update(DEPLOYMENTS, { ...WEB, name }, edit);
       const isOfUndo = request.group !== 'homeostat.dev' || request.resource === 'healingactions';
       if (isOfUndo && isKilled(++writes, request)) stage.kill();
@@ -93,4 +97,24 @@ describe.each([
     for (let killAt = await run(() => false); killAt > 0; killAt -= 1)
       await run((write) => write === killAt);
   });
+});
+
+it('takes an undo back if one of its writes stays denied', async () => {
+  const [stage, chart] = [await (await broken(2)).asked(), chartOf(2, 2)];
+  const last = stage.records[0].spec.revert.objects.at(-1);
+  stage.isDenied = ({ verb, resource, name, dryRun }) =>
+    verb === 'patch' && !dryRun && resource === last.resource && name === last.name;
+  await stage.decide();
+  expect(stage.records[0].status).toMatchObject({ phase: 'Undone', reason: 'Refused' });
+  expect(liveContent(stage, chart)).toEqual(chart.map(contentOf));
+});
+
+it('leaves a corrected upgrade alone that comes between two writes', async () => {
+  const [stage, chart] = [await (await broken(2)).asked(), chartOf(2, 3)];
+  stage.afterWrite = ({ resource }) => {
+    if (resource === 'deployments') upgrade(stage, chart).kill();
+  };
+  await stage.decide();
+  expect(stage.records[0].status).toMatchObject({ phase: 'Failed', reason: 'TargetChanged' });
+  expect(liveContent(stage, chart)).toEqual(chart.map(contentOf));
 });

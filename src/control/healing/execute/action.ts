@@ -187,8 +187,11 @@ export interface ObjectPreconditions {
   readonly resourceVersion: string;
 }
 
-/** Whether an intent took effect, after its response was lost. `conflict`: it did not, and must not any more. */
-export type ProbeResult = 'done' | 'notDone' | 'conflict' | 'unknown';
+/**
+ * Whether an intent took effect, after its response was lost. `conflict`: it did not, and must not any more.
+ * `redeployed`: the same, but the objects of the earlier intents were written too, so these are not undone.
+ */
+export type ProbeResult = 'done' | 'notDone' | 'conflict' | 'redeployed' | 'unknown';
 
 /** The state of the workload while an effect settles. */
 export interface SettleInput extends SeenWorkload {

@@ -3,13 +3,14 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Problem } from '../../../../api/incident-problems.ts';
+import { isDeployTool } from '../../../../base/domain/deploy.ts';
 import { isRecord, parseJson } from '../../../../base/domain/json.ts';
 import type { ChangedObject, RevertProposal } from '../../../../base/domain/revert.ts';
 import {
   type PreviousManager,
   previousManagers,
 } from '../../../../kubernetes/objects/field-managers.ts';
-import { at, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { at, listAt, textAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { LAST_APPLIED } from '../../../../kubernetes/objects/replica-owner.ts';
 import { ADAPTERS } from './adapters.ts';
 
@@ -27,6 +28,8 @@ export interface Edit
   readonly fields: readonly Field[];
   /** The restored template differs from the healthy one, so all pods are replaced. */
   readonly isPartial?: true;
+  /** When its manager had last written it, by the API server's clock. */
+  readonly writtenMs?: number;
   /** Of a deleted object. */
   readonly manifest?: unknown;
   /** Who gets the restored fields, so that the next deploy meets no conflict. */
@@ -63,6 +66,18 @@ const ownersOf = (live: unknown, healthy: unknown): readonly PreviousManager[] =
   // Of several, each would conflict with the one that got a field. Nobody conflicts with a field that has no manager.
   return owners.length === 1 ? owners : [];
 };
+
+const lastWriteBy = (manager: string, object: unknown): number =>
+  Math.max(
+    0,
+    ...listAt(object, 'metadata', 'managedFields')
+      .filter((each) => at(each, 'manager') === manager)
+      .map((each) => timeAt(each, 'time') ?? 0),
+  );
+
+/** A corrected deploy has some of the restored values too, so taking the revert back would break it. */
+export const isRedeployed = ({ manager, writtenMs = Infinity }: Edit, object: unknown): boolean =>
+  isDeployTool(manager) && lastWriteBy(manager, object) > writtenMs;
 
 /** Sets the fields of an object to the values of one side. */
 export const withValues = (object: unknown, fields: readonly Field[], side: Side): unknown => {
@@ -116,6 +131,7 @@ export const editOf = (changed: ChangedObject, live: unknown): Edit => {
     manager,
     atMs,
     uid,
+    writtenMs: lastWriteBy(manager, live),
     owners: ownersOf(live, manifest),
     ...(readers && { readers }),
     ...(checksums && { checksums }),

@@ -26,6 +26,8 @@ export const problemsIn = (incident: unknown) =>
 
 /** A Service that is restored after its pods waits this long for the first of them. */
 const SERVICE_MS = 60_000;
+/** With their backoff, these attempts take over a minute. */
+const DENIALS = { attempts: 5, statuses: [400, 403, 422] };
 
 const isWritten = ({ record: { spec }, done }: SettleInput, { workload }: SeenWorkload): boolean =>
   spec.intents.slice(0, done).some(({ preconditions }) => preconditions.uid === workload?.ref.uid);
@@ -51,11 +53,22 @@ const beforeNext = (input: SettleInput, written: readonly SeenWorkload[]): Settl
     : { kind: 'waiting', what: 'no restored pod is Ready', keepWaiting: true };
 };
 
+/** Half of a deploy must not stay because a webhook or a role has begun to deny the other half. */
+const ifDenied = ({ record: { spec, status }, done }: SettleInput): SettleResult | undefined => {
+  const denials = (status?.steps ?? []).filter(
+    ({ seq, httpStatus = 0 }) => seq === done && DENIALS.statuses.includes(httpStatus),
+  );
+  const [next] = spec.intents.slice(done).filter(({ verb }) => verb === 'restore');
+  if (next === undefined || denials.length < DENIALS.attempts) return undefined;
+  const what = `the API server has denied the write to ${spec.intents[done]?.path.split('/').slice(-2).join('/')} ${denials.length} times, last with status ${denials.at(-1)?.httpStatus}: check the admission webhooks and the operator's roles, or deploy the whole previous version`;
+  return { kind: 'obsolete', reason: 'Refused', what };
+};
+
 export const settle = (input: SettleInput): SettleResult => {
   const { record, done } = input;
   if (phaseOf(record) === 'Undoing') return { kind: 'waiting', what: 'it is being taken back' };
   const written = [input, ...(input.others ?? [])].filter((each) => isWritten(input, each));
-  if (done < record.spec.intents.length) return beforeNext(input, written);
+  if (done < record.spec.intents.length) return ifDenied(input) ?? beforeNext(input, written);
   const results = written.map((each) => settleWorkload({ ...input, ...each }));
   return (
     results.find(({ kind }) => kind === 'obsolete') ??

@@ -13,7 +13,7 @@ import { type Action, type Intent, NEW_OBJECT, type ProbeResult } from '../../ex
 import { handBackRequest, probeHandBack } from '../../execute/shared/rollout/hand-back.ts';
 import { evictedBy, eviction, probeEviction } from '../../execute/shared/writes.ts';
 import { isRevertibleWorkload, placeOf } from './adapters.ts';
-import { type Edit, hasValues, isDeleted, isOfTemplate, patchOf } from './edits.ts';
+import { type Edit, hasValues, isDeleted, isOfTemplate, isRedeployed, patchOf } from './edits.ts';
 import {
   editsOf,
   type Facts,
@@ -163,7 +163,8 @@ const probeValues = (intent: Intent, object: unknown, edit: Edit): ProbeResult =
       ? 'notDone'
       : 'done';
   if (hasValues(edit, 'healthy', object)) return 'done';
-  return hasValues(edit, 'changed', object) ? 'notDone' : 'conflict';
+  if (hasValues(edit, 'changed', object)) return 'notDone';
+  return isRedeployed(edit, object) ? 'redeployed' : 'conflict';
 };
 
 const workloadAt = ({ path }: Intent, namespace: string): ObjectName => {

@@ -333,6 +333,7 @@ export const onProbe = (
     case 'unknown':
       return retryLater(state);
     case 'conflict':
+    case 'redeployed':
     case 'notDone':
       return onNotDone({ ...state, failures: 0 }, ifNotDone, now);
     case 'done': {
@@ -360,6 +361,11 @@ export const onPreconditions = (
   if (probed === 'unknown') return retryLater(state);
   const recovered = { ...state, failures: 0 };
   if (probed === 'done') return onDone(recovered, now, { httpStatus: null, note: 'probe: done' });
+  if (probed === 'redeployed') {
+    const message =
+      'another deploy came between its writes, so it stopped and left the objects to that deploy';
+    return finish(recovered, { phase: 'Failed', reason: 'TargetChanged', message }, now);
+  }
   const object = reply.kind === 'ok' ? reply.body : null;
   const uid = textAt(object, 'metadata', 'uid');
   const planned = dueIntent(state.record)?.intent.preconditions.uid;
