@@ -8,9 +8,9 @@ import { BAD, GOOD, MAPS, RevertStage, SERVICES, WEB } from './revert-stage.ts';
 const stored = ({ server }: RevertStage) =>
   Object.keys((server.find(SECRETS, REVERT_SECRET) as Json).data ?? {}).sort();
 
-const release = (stage: RevertStage): void => {
+const release = (stage: RevertStage, image = 'web:2'): void => {
   const { template } = stage.get(DEPLOYMENTS).spec;
-  template.spec.containers[0].image = 'web:2';
+  template.spec.containers[0].image = image;
   stage.cluster.edit('web', { template }, 'helm');
 };
 
@@ -21,22 +21,30 @@ const away = (stage: RevertStage, seconds: number) => {
 };
 
 it.each([
-  ['nothing', () => undefined, 1],
-  ['its pods', (stage: RevertStage) => stage.restartPods(), 0],
-])(
-  'a new operator trusts a workload of which %s changed lately: %#',
-  async (_, change, requests) => {
-    const stage = await RevertStage.healthy({ revert: { healthyFor: '10m' } });
-    await away(stage, 600);
-    change(stage);
-    for (let second = 0; second < 60; second += 1) {
-      stage.cluster.step();
-      await away(stage, 1);
-    }
-    await (await stage.run(6)).misconfigure();
-    expect(stage.records).toHaveLength(requests);
-  },
-);
+  ['trusts a workload that has long been healthy', () => undefined, 1],
+  ['does not trust new pods yet', (stage: RevertStage) => stage.restartPods(), 0],
+])('a new operator %s', async (_, change, requests) => {
+  const stage = await RevertStage.healthy({ revert: { healthyFor: '10m' } });
+  await away(stage, 600);
+  change(stage);
+  for (let second = 0; second < 60; second += 1) {
+    stage.cluster.step();
+    await away(stage, 1);
+  }
+  await (await stage.run(6)).misconfigure();
+  expect(stage.records).toHaveLength(requests);
+});
+
+it('counts a release as healthy while an autoscaler keeps changing its replicas', async () => {
+  const stage = await RevertStage.healthy({ revert: { healthyFor: '60s' } });
+  release(stage);
+  for (const replicas of [4, 3, 4, 3, 4])
+    (await stage.run(25)).cluster.edit('web', { replicas }, 'kube-controller-manager');
+  stage.edit({ URL: BAD }, 'helm');
+  release(stage, 'web:3');
+  await (await stage.asked()).decide();
+  expect(stage.cluster.templateOf('web').spec.containers[0].image).toBe('web:2');
+});
 
 describe('a deploy during which the operator is restarted', () => {
   const setting = (stage: RevertStage) => stage.edit({ URL: BAD }, 'helm');
@@ -60,6 +68,15 @@ describe('a deploy during which the operator is restarted', () => {
       stage.get(SERVICES).spec.selector.app,
       stage.cluster.templateOf('web').spec.containers[0].image,
     ]).toEqual([GOOD, 'web', 'web:1']);
+  });
+
+  it('is undone although it is one image, and no previous pod is left to compare with', async () => {
+    const stage = await RevertStage.healthy({ strategy: { type: 'Recreate' } });
+    stage.crashes = ({ containers }) => containers[0].image === 'web:2';
+    release(stage);
+    await away(await stage.run(8), 1);
+    await (await stage.asked()).decide();
+    expect(stage.cluster.templateOf('web').spec.containers[0].image).toBe('web:1');
   });
 
   it('leaves no values to the next namespace of that name', async () => {

@@ -619,6 +619,12 @@ spec:
                       required:
                         - manager
                       description: The deploy that is undone. Unset for an edit by hand.
+                    takesBack:
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                      description: The earlier revert, after which more requests failed, that this one takes back.
                     objects:
                       type: array
                       items:
@@ -1432,6 +1438,25 @@ spec:
                       type: string
                       maxLength: 32
                       description: Time to OOM after the action.
+                    worsened:
+                      type: object
+                      properties:
+                        beforePercent:
+                          type: integer
+                          format: int32
+                          minimum: 0
+                          maximum: 100
+                          description: Failed requests just before the revert.
+                        afterPercent:
+                          type: integer
+                          format: int32
+                          minimum: 0
+                          maximum: 100
+                          description: Failed requests since it took effect.
+                      required:
+                        - beforePercent
+                        - afterPercent
+                      description: Set if more requests fail after a revert. Approval to take it back is then requested.
                     verdict:
                       type: string
                       enum:

@@ -72,12 +72,24 @@ const planFor = (
   return plan ? [{ ...plan, ...(together.length > 0 && { together }) }] : [];
 };
 
+/** A process that started after a release may have no previous pods to compare it with, and then proposes no rollback. */
+const isRecalled = (
+  { releaseVerdict, nowMs }: Problem,
+  { context, first, suspect }: Scope,
+): boolean =>
+  releaseVerdict === undefined &&
+  context.state.changes.unknown(first.ref, suspect.change.atMs, nowMs).includes('Template');
+
 const candidatesFor = (problem: Problem, step: PlanStep, scope: Scope): readonly Candidate[] => {
   const { incident, nowMs } = problem;
   const rows =
     incident?.status?.changes?.filter((each) => each.suspect && each.type !== 'Flag') ?? [];
   const revert = proposalFor(scope, rows);
-  if (revert === undefined || isForRollback(scope, revert) || isTooEarly(scope, revert, nowMs))
+  if (
+    revert === undefined ||
+    (isForRollback(scope, revert) && !isRecalled(problem, scope)) ||
+    isTooEarly(scope, revert, nowMs)
+  )
     return [];
   return planFor(problem, step, revert, scope.first).map((plan) => ({
     ...plan,
