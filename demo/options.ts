@@ -7,6 +7,7 @@ export const SCENARIO_NAMES = [
   'rollout',
   'cascade',
   'config',
+  'trial',
   'surge',
   'partition',
 ] as const;

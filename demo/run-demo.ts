@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Check } from './check.ts';
@@ -13,6 +14,7 @@ import { leak } from './scenarios/leak/index.ts';
 import { partition } from './scenarios/partition.ts';
 import { rollout } from './scenarios/rollout.ts';
 import { surge } from './scenarios/surge.ts';
+import { trial } from './scenarios/trial.ts';
 import type { Stage } from './stage.ts';
 
 const SCENARIOS: Readonly<Record<ScenarioName, Scenario>> = {
@@ -20,6 +22,7 @@ const SCENARIOS: Readonly<Record<ScenarioName, Scenario>> = {
   rollout,
   cascade,
   config,
+  trial,
   surge,
   partition,
 };

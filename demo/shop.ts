@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The shop of the scenarios `rollout`, `cascade` and `config`, and what its customers see.
+// The shop of the scenarios `rollout`, `cascade`, `config` and `trial`, and what its customers see.
 import { join } from 'node:path';
 import { IMAGES } from '../test/rig/cascade/images.ts';
 import { Shop } from '../test/rig/cascade/shop.ts';
@@ -51,7 +51,7 @@ export const learnBaseline = async ({ cluster }: Stage, shop: Shop, narrator: Na
 export const startShop = async (
   stage: Stage,
   policy: Policy,
-  { hasSettingsInEnv = false } = {},
+  { hasSettingsInEnv = false, hasLogin = false } = {},
 ) => {
   await stage.addProgram(
     IMAGES.service,
@@ -60,6 +60,7 @@ export const startShop = async (
   const shop = new Shop(stage.cluster, NAMESPACE, stage.endpoint, {
     hasDatabase: false,
     hasSettingsInEnv,
+    hasLogin,
   });
   await shop.build();
   await apply(stage.cluster, [policy]);

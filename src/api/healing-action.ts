@@ -10,6 +10,7 @@ import { namesOf, RESULT_REASONS } from '../base/domain/reasons/actions.ts';
 import { BLOCK_REASONS } from '../base/domain/verdict.ts';
 import { type Choosable, choiceFields, exactlyOne } from './choice.ts';
 import { policyRefSchema } from './policy-ref.ts';
+import { reachedLimitSchema } from './reached-limit.ts';
 import { changeReturnedSchema, MAX_REQUESTS, revertSchema, worsenedSchema } from './revert.ts';
 import { atomicList, immutable, mapOf, transitionRuled } from './rule.ts';
 import {
@@ -211,6 +212,9 @@ const specFields = {
   suspension: suspensionSchema.optional(),
   revert: revertSchema.optional(),
   trial: trialSchema.optional(),
+  raisedLimit: reachedLimitSchema
+    .optional()
+    .describe('For `raiseLimit`: the limit, and the edit that makes the higher value last.'),
   missingPermission: z
     .string()
     .max(1024)

@@ -19,6 +19,7 @@ import { incidentSourceSchema } from './incident-source.ts';
 import { incidentTimelineSchema } from './incident-timeline.ts';
 import { policyRefSchema } from './policy-ref.ts';
 import { groupIncidentSpecSchema, incidentQuorumSchema } from './quorum-incident.ts';
+import { reachedLimitSchema } from './reached-limit.ts';
 import { manualStepSchema } from './replication.ts';
 import { atomicList, immutable, mapOf, ruled } from './rule.ts';
 import {
@@ -332,6 +333,9 @@ export const incidentStatusSchema = z.object({
     .describe(
       'What you can do while a primary or its synchronous standby blocks the action, while data is at risk, or when only its own tool can undo a whole deploy. The Incident is Escalated for as long as only you can move the primary.',
     ),
+  reachedLimits: atomicList(reachedLimitSchema, { max: 4 })
+    .optional()
+    .describe('The limits that the workload has run into, each with the edit that raises it.'),
   openedAt: timeSchema.describe('When the problem was detected.'),
   closedAt: timeSchema
     .optional()

@@ -197,6 +197,7 @@ const createObservedTransport = (
         (target !== null && isForRevert(target.verb, target.resource)) ||
         rbac.gitops.some(({ resources }) => resources.includes(target?.resource ?? '')) ||
         (target?.resource === 'configmaps' && target.namespace === config.namespace) ||
+        (target?.resource === 'nodes' && target.group === 'metrics.k8s.io') ||
         isAbsent(target?.resource ?? '') ||
         (target?.resource === EVENTS.resource && target.group === EVENTS.group);
       if (target !== null && !isOptional) denials.answered(target, entry.status, entry.message);

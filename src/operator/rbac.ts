@@ -434,6 +434,15 @@ export const rbac = {
       why: "The approval of a revert counts only if these policies check the approver's permissions.",
     },
   ]),
+  /** Cluster-wide, with `rbac.nodeMetrics`. */
+  nodeMetrics: merged([
+    {
+      apiGroups: ['metrics.k8s.io'],
+      resources: ['nodes'],
+      verbs: ['get'],
+      why: 'Whether a node has the memory that the raiseLimit action would let a pod use.',
+    },
+  ]),
   /** In each watched namespace, with `rbac.configMaps`. */
   configMaps: merged([
     {

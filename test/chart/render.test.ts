@@ -80,6 +80,7 @@ describe('the chart', () => {
       await objects([
         `--set=recommendedPolicy.enabled=true,recommendedPolicy.version=${version},recommendedPolicy.mode=Approve`,
         '--set=rbac.rollback=true,rbac.configMaps=true,revert.enabled=true',
+        `--set=rbac.nodeMetrics=${version >= 3}`,
       ]),
     );
   });

@@ -184,7 +184,7 @@ describe.each(ofPods.map((action) => [action.id, action] as const))('%s', (_, ac
     const calls = shop.server.audit
       .filter(({ user }) => user === 'operator')
       .map(({ request }) => request);
-    const granted = [...rbac.watched, ...rbac.cluster, ...rbac.rollback];
+    const granted = [...rbac.watched, ...rbac.cluster, ...rbac.rollback, ...rbac.nodeMetrics];
     const named = [...action.rbac, ...(action.rbacOnRequest ?? [])];
     expect(calls.filter((call) => !granted.some((rule) => covers(rule, call)))).toEqual([]);
     const writes = calls.filter((call) => isWrite(call) && call.group !== 'homeostat.dev');

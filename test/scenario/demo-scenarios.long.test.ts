@@ -103,7 +103,7 @@ it('heals a leak and a bad release, and with KEEP=1 leaves a cluster on which it
   await nothingIsLeftIn(demo.folder);
 });
 
-it.each(['cascade', 'config', 'surge'])(
+it.each(['cascade', 'config', 'trial', 'surge'])(
   'passes the checks of %s on a process node',
   async (name) => {
     expect(await makeDemo(`SCENARIO=${name}`, 'NODE=process').exited).toBe(0);

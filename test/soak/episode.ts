@@ -53,6 +53,8 @@ export interface Service {
   readonly strategy: 'default' | 'surge' | 'in-place' | 'recreate';
   readonly hasBudget: boolean;
   readonly limitMiB: number;
+  /** Its CPU limit. Only pods that have one can be resized in place. */
+  readonly limitMillicores?: number;
   /** The share of the limit that it uses on a good day. */
   readonly usualMemory: number;
   /** A heap limit in its manifest, as a share of the container's limit. */
@@ -119,6 +121,8 @@ export interface Episode {
   /** The chart's default permissions, or those with only `rbac.rollback` added; missing: all optional ones too. */
   readonly permissions?: 'default' | 'rollback';
   readonly gitops?: GitOps;
+  /** Its first event is its only fault, so it is known what a trial can cure. It ends soon after the trial. */
+  readonly isAboutTrial?: boolean;
   readonly services: readonly Service[];
   /** In the order of their times. */
   readonly events: readonly Event[];

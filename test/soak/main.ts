@@ -43,6 +43,11 @@ const flags = benchFlags({
     default: false,
     about: 'seeds give episodes with a second fault soon after a fix',
   },
+  trials: {
+    type: 'boolean',
+    default: false,
+    about: 'seeds give small episodes with a fault that invites a trial',
+  },
   from: { type: 'string', default: '1', about: 'the first seed of a run of many' },
   episodes: { type: 'string', default: '200', about: 'how many to run' },
   quick: { type: 'boolean', default: false, about: `runs ${QUICK_EPISODES}` },
@@ -61,7 +66,7 @@ const flags = benchFlags({
 });
 
 const suite =
-  (['gitops', 'days', 'changes', 'deploys', 'kinds', 'second-faults'] as const).find(
+  (['gitops', 'days', 'changes', 'deploys', 'kinds', 'second-faults', 'trials'] as const).find(
     (each) => flags[each],
   ) ?? 'half-hours';
 const draw = SUITES[suite];

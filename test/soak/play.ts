@@ -101,6 +101,7 @@ const wakeApprover = (world: World, afterS: number): void => {
 
 /** No quiet half hour is planned, every event has had its time or was cured, and the operator at most verifies an action. */
 const mayEnd = (world: World): boolean => {
+  if (isTrialOver(world)) return true;
   const { episode, nowS, cluster } = world;
   const isOver = (event: Event): boolean =>
     nowS >
@@ -118,6 +119,16 @@ const mayEnd = (world: World): boolean => {
     cluster.server
       .peek(INCIDENTS)
       .every(({ status }) => status?.state === 'Resolved' || status?.reason === 'Verifying')
+  );
+};
+
+/** No action is before its verification, and one has run, or none has been offered for minutes. */
+const isTrialOver = ({ episode, cluster, nowS }: World): boolean => {
+  const actions = cluster.server.peek({ ...INCIDENTS, resource: 'healingactions' });
+  return (
+    episode.isAboutTrial === true &&
+    (actions.length > 0 || nowS > (episode.events[0]?.atS ?? 0) + CALM_S) &&
+    actions.every(({ status }) => status?.finishedAt || status?.phase === 'Verifying')
   );
 };
 

@@ -10,6 +10,7 @@ import type { ModelChange } from '../../src/offline/simulate/api-server.ts';
 import { APPROVALS } from '../model/people.ts';
 import { isWorkload, type Json } from './cluster/objects.ts';
 import { NAMESPACE } from './episode.ts';
+import { cureOf } from './events/trials.ts';
 import type { Program, World } from './world/world.ts';
 
 const ACTIONS = { group: 'homeostat.dev', resource: 'healingactions' } as const;
@@ -29,7 +30,7 @@ export interface Message {
 /** An action that changed something in the cluster. */
 export interface Action {
   readonly atS: number;
-  readonly type: 'rollback' | 'restart' | 'revert';
+  readonly type: 'rollback' | 'restart' | 'revert' | 'restartWorkload' | 'raiseLimit';
   readonly service: string;
   readonly pod: string;
   /** Nobody approved it. */
@@ -105,7 +106,11 @@ export class Recorder {
     );
     const isNew =
       record && this.actions.every((each) => each.record.metadata.uid !== record.metadata.uid);
-    const before = isNew && (isRollback ? this.#world.deployed(name) : this.#truthOfPod(record));
+    const before =
+      isNew &&
+      (isRollback && !record.spec.raisedLimit
+        ? this.#world.deployed(name)
+        : this.#truthOfPod(record));
     const answer = cluster.server.handle('homeostat', request);
     if (!before || answer.kind !== 'ok') return answer;
     this.#add(record, 'ends' in before ? before : this.#truthOfRollback(name, before));
@@ -171,8 +176,12 @@ export class Recorder {
     const pod = world.cluster.pods.get(spec.target.uid);
     if (pod === undefined) return { ends: [], freesPod: false, growths: [] };
     const growths = world.growthsOf(pod);
+    const cured = world.episode.events.flatMap((event, index) =>
+      event.service === spec.workload.name && `${cureOf(event)}` in spec.action ? index : [],
+    );
+    const leaks = growths.filter(({ upTo }) => upTo === Infinity && !spec.raisedLimit);
     return {
-      ends: growths.filter(({ upTo }) => upTo === Infinity).map(({ event }) => event),
+      ends: [...cured, ...leaks.map(({ event }) => event)],
       growths: growths.map(({ event }) => event),
       memoryShare: world.memoryShare(pod, world.clock.wallMs()),
       freesPod:

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { drawChanges, drawEpisode } from './draw.ts';
 import { drawDay } from './draw-day.ts';
 import { drawDeploys } from './draw-deploys.ts';
 import { drawGitOps } from './draw-gitops.ts';
 import { drawKinds } from './draw-kinds.ts';
 import { drawSecondFault } from './draw-second-fault.ts';
+import { drawTrial } from './draw-trial.ts';
 
 /** How each suite turns a seed into an episode. All but the first have a flag of their name. */
 export const SUITES = {
@@ -15,6 +17,7 @@ export const SUITES = {
   deploys: drawDeploys,
   kinds: drawKinds,
   'second-faults': drawSecondFault,
+  trials: drawTrial,
 };
 
 export type Suite = keyof typeof SUITES;

@@ -34,6 +34,7 @@ export const chartRbac: Generator = {
       ['config-map-rules.yaml', rulesYaml(rbac.configMaps)],
       ['everywhere-rules.yaml', rulesYaml(rbac.everywhere)],
       ['gitops-rules.yaml', rulesYaml(rbac.gitops)],
+      ['node-metrics-rules.yaml', rulesYaml(rbac.nodeMetrics)],
       ['own-namespace-rules.yaml', rulesYaml(rbac.own)],
       ['revert-cluster-rules.yaml', rulesYaml(rbac.revertCluster)],
       ['revert-own-rules.yaml', rulesYaml(rbac.revertOwn)],

@@ -173,6 +173,7 @@ rbac:
   aggregate: true
   rollback: false
   configMaps: false
+  nodeMetrics: false
 podDisruptionBudget:
   enabled: true
 metrics:

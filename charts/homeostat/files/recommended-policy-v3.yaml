@@ -62,5 +62,9 @@ actions:
   - name: undo
     revert:
       singleReplica: RequireApproval
+  - name: try-more
+    raiseLimit:
+      maxMemory: 4Gi
+      maxCpu: 4000m
   - name: try-restart
     restartWorkload: {}

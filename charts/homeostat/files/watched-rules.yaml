@@ -7,7 +7,7 @@
 - apiGroups: [""]
   resources: [events]
   verbs: [list, watch]
-# What changed before an Incident.
+# What changed before an Incident. The raiseLimit action.
 - apiGroups: [""]
   resources: [limitranges]
   verbs: [list, watch]
@@ -19,15 +19,15 @@
 - apiGroups: [""]
   resources: [pods]
   verbs: [get, list, watch, patch]
-# The restart action. The restartWorkload action. The revert action. The rollback action.
+# The raiseLimit action. The restart action. The restartWorkload action. The revert action. The rollback action.
 - apiGroups: [""]
   resources: [pods/eviction]
   verbs: [create]
-# The resize action.
+# The raiseLimit action. The resize action.
 - apiGroups: [""]
   resources: [pods/resize]
   verbs: [patch]
-# What changed before an Incident.
+# What changed before an Incident. The raiseLimit action.
 - apiGroups: [""]
   resources: [resourcequotas]
   verbs: [list, watch]

@@ -28,6 +28,9 @@ rules:
   {{- if .Values.revert.enabled }}
   {{- include "homeostat.named" (dict "text" (.Files.Get "files/revert-cluster-rules.yaml") "root" .) | nindent 2 }}
   {{- end }}
+  {{- if .Values.rbac.nodeMetrics }}
+  {{- .Files.Get "files/node-metrics-rules.yaml" | trim | nindent 2 }}
+  {{- end }}
   {{- if not .Values.watchNamespaces }}
   {{- .Files.Get "files/everywhere-rules.yaml" | trim | nindent 2 }}
   {{- end }}

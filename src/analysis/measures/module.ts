@@ -8,6 +8,7 @@ import { GraphStore } from '../graph/graph-store.ts';
 import { readRed } from '../graph/read-graph.ts';
 import { MetricView } from '../metrics/metric-view.ts';
 import { entitiesOfPods } from '../metrics/pod-entities.ts';
+import { podLevels } from '../metrics/pod-levels.ts';
 import { comparedRequests } from '../requests/compared.ts';
 import { RequestLedger } from '../requests/ledger.ts';
 import { measured, type QueriedPods } from './measured.ts';
@@ -53,6 +54,16 @@ export const measures: Module = {
           kind: query.kind,
           ...comparedRequests(stores.requests, query),
         }),
+        cpu: ({ kind, podUids, nowMs }) => {
+          const containers = podUids.flatMap((uid) => pods.containersOf(uid));
+          const read = (quantity: string, field: 'cores' | 'throttled') =>
+            podLevels({ use, containers }, quantity, nowMs).flatMap(
+              ({ podUid, container, timeMs, value }) =>
+                container ? { podUid, container, timeMs, [field]: value } : [],
+            );
+          const throttling = read('container.cpu.throttled', 'throttled');
+          return { kind, readings: [...throttling, ...read('container.cpu.usage', 'cores')] };
+        },
         'request-minutes': ({ kind, workloadUid, podUids, nowMs }) => {
           const minutes = stores.requests.minutes(workloadUid, nowMs);
           const isKnown =

@@ -5,7 +5,7 @@
  */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { containerKey } from '../../base/domain/entity.ts';
-import type { ResourceReading } from '../../base/domain/telemetry.ts';
+import type { CpuReading, ResourceReading } from '../../base/domain/telemetry.ts';
 import { SampleColumn } from './sample-column.ts';
 
 export type ResourceSample = Pick<ResourceReading, 'timeMs' | 'bytes'>;
@@ -43,9 +43,10 @@ const indexToThin = (series: SampleColumn, nowMs: UnixMs): number => {
  */
 export class ResourceMetricsStore implements ResourceMetrics {
   readonly #series = new Map<string, SampleColumn>();
+  readonly #cpu = new Map<string, CpuReading>();
 
   add(readings: readonly ResourceReading[]): void {
-    for (const { podUid, container, timeMs, bytes } of readings) {
+    for (const { podUid, container, timeMs, bytes, cores } of readings) {
       const key = containerKey(podUid, container);
       const series = this.#series.get(key) ?? new SampleColumn(CAPACITY, false);
       // A reading that is not newer than the last is a repeat.
@@ -53,13 +54,20 @@ export class ResourceMetricsStore implements ResourceMetrics {
       if (series.isFull) series.drop(indexToThin(series, timeMs));
       series.insert(series.length, timeMs, bytes);
       this.#series.set(key, series);
+      if (cores !== undefined) this.#cpu.set(key, { podUid, container, timeMs, cores });
     }
+  }
+
+  cpu(podUid: string, container: string): CpuReading | undefined {
+    return this.#cpu.get(containerKey(podUid, container));
   }
 
   /** Drops the pods that are no longer known. */
   retain(isKnown: (podUid: string) => boolean): void {
     for (const key of this.#series.keys()) {
-      if (!isKnown(key.slice(0, key.indexOf('/')))) this.#series.delete(key);
+      if (isKnown(key.slice(0, key.indexOf('/')))) continue;
+      this.#series.delete(key);
+      this.#cpu.delete(key);
     }
   }
 

@@ -31,7 +31,7 @@ import type {
   WorkloadRedRow,
 } from './service-graph.ts';
 import type { ExceededShare } from './shares.ts';
-import type { GaugeQuantity, ResourceReading } from './telemetry.ts';
+import type { CpuReading, GaugeQuantity, ResourceReading } from './telemetry.ts';
 import type { RecentRequests } from './traced-requests.ts';
 import type { ComparedRequests } from './trial.ts';
 
@@ -190,6 +190,11 @@ export interface Queries {
       readonly attributes: Readonly<Record<string, string>>;
     };
     readonly answer: { readonly all: Fact<Figures>; readonly others: Fact<Figures> | null };
+  };
+  /** The newest CPU usage and throttling of the containers of some pods. */
+  readonly cpu: {
+    readonly asks: { readonly podUids: readonly string[]; readonly nowMs: UnixMs };
+    readonly answer: { readonly readings: readonly CpuReading[] };
   };
   /** What is demanded of a workload. Its spans are counted from the first such question on. */
   readonly demand: {

@@ -29,6 +29,18 @@ export interface ResourceReading {
   readonly container: string;
   readonly timeMs: UnixMs;
   readonly bytes: number;
+  /** Only if the container has a CPU limit. */
+  readonly cores?: number;
+}
+
+/** The newest measurement of a container's CPU. */
+export interface CpuReading {
+  readonly podUid: string;
+  readonly container: string;
+  readonly timeMs: UnixMs;
+  readonly cores?: number;
+  /** The share of the kernel's periods in which it was throttled. */
+  readonly throttled?: number;
 }
 
 /** That a sender sent something. */

@@ -16,6 +16,7 @@ import { permissions } from './permissions.ts';
 import { prometheus } from './prometheus.ts';
 import { queries } from './queries.ts';
 import { quorumSetup } from './quorum-setup.ts';
+import { raisedLimits } from './raised-limits.ts';
 import { recommended } from './recommended.ts';
 import { reverts } from './reverts.ts';
 import { shards } from './shards.ts';
@@ -35,6 +36,7 @@ export const checks: readonly Check[] = [
   approvals,
   reverts,
   trials,
+  raisedLimits,
   metricsServer,
   prometheus,
   telemetry,

@@ -124,6 +124,15 @@ export const RECOMMENDED_CHANGES = `
   comment: ""
 - path:
     - actions
+    - try-more
+  value:
+    name: try-more
+    raiseLimit:
+      maxMemory: 4Gi
+      maxCpu: 4000m
+  comment: asks to try a higher limit after repeated OOM kills, or when CPU is throttled
+- path:
+    - actions
     - try-restart
   value:
     name: try-restart

@@ -76,6 +76,10 @@ const STEPS: ReadonlyMap<string, string> = new Map([
 ]);
 
 const stepText = ({ spec }: HealingAction, verb: string, path: string): string => {
+  if (spec.raisedLimit && verb !== 'handBack') {
+    const { field, current, proposed } = spec.raisedLimit;
+    return `raise ${field} from ${current} to ${proposed} in ${verb === 'resize' ? 'one running pod' : 'the pod template'}`;
+  }
   if (spec.revert === undefined) return STEPS.get(verb) ?? verb;
   const object = path.split('/').slice(-2).join('/');
   if (verb === 'handBack') return 'return its fields to their previous manager';

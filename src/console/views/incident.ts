@@ -38,6 +38,7 @@ import type { AnyIncident } from './objects.ts';
 import { mapPart, msOf } from './parts.ts';
 import { postMortem } from './post-mortem.ts';
 import { quorumMatrix } from './quorum.ts';
+import { trialPlots } from './trial-plots.ts';
 
 /** What the screen of an Incident is made of. */
 export interface IncidentFacts extends Pick<IncidentDetail, 'approvals' | 'outcomes'> {
@@ -121,7 +122,8 @@ const plotsOf = (facts: IncidentFacts, settings: ConsoleSettings): IncidentDetai
   );
   const replicas = replicaPlots(incident, actions.value ?? [], reading.nowMs);
   const { outage } = incident.status ?? {};
-  const others = plots.value ?? [];
+  const [trial, others] = [trialPlots(actions.value ?? []), plots.value ?? []];
+  if (trial.length > 0) return { value: [...trial, ...others, ...replicas] };
   // Behind a Service that leads nowhere, the replicas show no failure.
   if (outage !== undefined && replicas.length > 0)
     return {

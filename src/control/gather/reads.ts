@@ -31,7 +31,10 @@ export const readObject = async (ports: ReadPorts, place: Place): Promise<Fact<u
 
 /** The same where the permission is optional; a known `undefined` means that it is not granted. */
 export const readIfPermitted: typeof readObject = async (ports, place) => {
-  const reply = await ports.cluster.send({ verb: 'get', ...place });
+  const reply = await ports.cluster.send({
+    verb: place.name === undefined ? 'list' : 'get',
+    ...place,
+  });
   return reply.kind === 'refused' && reply.status === 403
     ? known(undefined, ports.clock.wallMs(), `GET ${placeText(place)}`)
     : objectFact(ports, place, reply);

@@ -46,6 +46,7 @@ import type { ChangeTracker } from './diagnose/changes/tracker.ts';
 import { changesBefore, type Weighing } from './diagnose/changes/weighing.ts';
 import { leakFactsOf, leakingRuns } from './diagnose/leaks/runs.ts';
 import { leakReport } from './diagnose/leaks/status.ts';
+import { LimitFinder } from './diagnose/limits/finder.ts';
 import { actionsFor, actionsOn, containersOf, historiesIn } from './diagnose/workload-history.ts';
 import { VerdictReader } from './execute/gather/release-verdict.ts';
 import { Submissions } from './execute/submissions.ts';
@@ -93,6 +94,7 @@ export class RootCauseController {
   readonly #changes: IncidentChanges;
   readonly #shared: SharedCauses;
   readonly #releases: VerdictReader;
+  readonly #limits: LimitFinder;
   readonly #queue: NamespaceQueue;
   #memory = NO_MEMORY;
   /** The case of each firing symptom. */
@@ -115,6 +117,7 @@ export class RootCauseController {
     this.#changes = new IncidentChanges(ports, changes);
     this.#shared = new SharedCauses(ports);
     this.#releases = new VerdictReader(ports);
+    this.#limits = new LimitFinder(ports);
     this.#queue = namespaceQueue(ports, 'the root cause analysis failed');
   }
 
@@ -181,6 +184,7 @@ export class RootCauseController {
     const { refusals, evidenceStore } = this.#parts;
     const runs = [...policies.keys()].flatMap((uid) => evidenceStore.firing(uid)).map(runKey);
     refusals.retain(new Set([...seen.incidents.map(({ metadata }) => metadata.name), ...runs]));
+    this.#limits.retain(seen.incidents);
     const tasks: readonly Task[] = [
       ...openings.map((each) => ({
         namespace: namespaceOf(each),
@@ -257,7 +261,10 @@ export class RootCauseController {
     const newest = (await this.#edits.sendToAnalysis(first)) ? await diagnose() : first;
     return this.#shared.join(
       newest.map((each) =>
-        withMissingPods(withSuccessor(this.#edits.withDoubt(each), state), state),
+        withMissingPods(
+          withSuccessor(this.#edits.withDoubt(this.#limits.withThrottling(each)), state),
+          state,
+        ),
       ),
       new Set(symptoms.filter(isNodeLoss).map(({ subject }) => subject.pod.namespace)),
     );
@@ -349,7 +356,10 @@ export class RootCauseController {
     const suspicion = suspicionOf(found?.disturbance, found?.symptoms ?? []);
     const verdict = await this.#releases.verdictOn(suspicion, policies.values());
     const weighing = await this.#changes.weigh(incident, found, verdict);
-    const offer = own && this.#proposals.offerFor(withSuspects(own, weighing), policies, actions);
+    const { reached, ...shortages } = (own && (await this.#limits.find(incident, own))) ?? {};
+    const offer =
+      own &&
+      this.#proposals.offerFor({ ...withSuspects(own, weighing), ...shortages }, policies, actions);
     const [plan, ...later] = offer?.plans ?? [];
     if (
       offer !== undefined &&
@@ -372,6 +382,10 @@ export class RootCauseController {
       weighing,
       ladder: own === undefined ? 'none' : ladderOf(offer),
     });
-    return { ...withWholeAdvice(report), ...actionNames(all) };
+    return {
+      ...withWholeAdvice(report),
+      ...actionNames(all),
+      reachedLimits: reached?.length ? [...reached] : undefined,
+    };
   }
 }

@@ -82,6 +82,7 @@ const isRollingBack = (record: HealingAction, atMs: UnixMs): boolean => {
 const replacesPod = (record: HealingAction): boolean =>
   record.spec.mode !== 'DryRun' &&
   record.status?.trial?.stop?.putsBack !== true &&
+  record.spec.raisedLimit === undefined &&
   !isStopgapRecord(record) &&
   !changesWorkload(actionIdOf(record));
 

@@ -44,6 +44,7 @@ const effectOf = (action: HealingAction): string | undefined => {
   const { kind, name } = actedOn(action);
   const { keepsReady, readyReplicas, desiredReplicas } = action.spec.predicted;
   const change = {
+    raiseLimit: `raises the memory or CPU limit of ${kind} ${name}`,
     restart: `replaces ${kind} ${name}`,
     restartWorkload: `replaces one pod of ${kind} ${name}, and the others if that helps`,
     rollback: `rolls ${kind} ${name} back to an earlier revision`,

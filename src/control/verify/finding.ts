@@ -4,6 +4,7 @@
 /** The rules about configuration that defeats healing. They need no search, and have no counterexample. */
 export const CONFIGURATION_RULES = {
   NoMemoryLimit: 'A container has no memory limit, so a leak in it is not healed.',
+  LimitAtCeiling: 'A limit is at the ceiling of a `raiseLimit` step, so it is never raised.',
   NoReadinessProbe:
     'A workload has no readiness probe, so a restart does not wait for its replacement.',
   GracePeriodTooShort: 'A preStop hook uses up the grace period, so a restart cuts off requests.',

@@ -32,7 +32,7 @@ export const whyPartial = ({ model, graph }: Explored): string | null => {
   const costly = invariants.checked.find((each) => each.hasHitLimit());
   if (costly !== undefined)
     return `${objectText(costly.id)} exceeds the limits of a CEL rule (${MAX_PODS} pods, and its steps) at some sizes: simplify it, or use a built-in rule such as \`minReady\``;
-  const unexplored = ['revert', 'restartWorkload'].find((action) =>
+  const unexplored = ['revert', 'restartWorkload', 'raiseLimit'].find((action) =>
     world.policies.some(({ value }) => value.spec.actions.some((step) => action in step)),
   );
   return unexplored && (world.isQuorum || invariants.checked.length > 0)

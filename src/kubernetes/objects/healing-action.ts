@@ -25,6 +25,12 @@ export const isAwaitingApproval = (record: HealingAction): boolean =>
 /** API name of a record's action, which this version may not have. */
 export const actionIdOf = ({ spec }: HealingAction): string => Object.keys(spec.action)[0] ?? '';
 
+/** A remedy that had to go to all pods at once is remembered by its verification. */
+const WITHOUT_COMPARISON: Readonly<Record<string, 'Better' | 'NotBetter'>> = {
+  Effective: 'Better',
+  Ineffective: 'NotBetter',
+};
+
 export const isTrial = ({ spec }: HealingAction): boolean => spec.trial !== undefined;
 
 /** The object that a record acts on, for messages. */
@@ -103,7 +109,7 @@ export const summarise = (record: HealingAction): ActionSummary => {
         ...spec.trial,
         incident: spec.incidentRef.name,
         onsetMs: Date.parse(spec.cause.since ?? spec.cause.observedAt),
-        verdict: status?.trial?.verdict,
+        verdict: status?.trial ? status.trial.verdict : WITHOUT_COMPARISON[status?.reason ?? ''],
         appliedMs: timeOrNull(status?.verification?.startedAt ?? status?.finishedAt),
       },
     }),

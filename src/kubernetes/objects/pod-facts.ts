@@ -21,6 +21,7 @@ import { heapCeilingOf } from './heap-ceiling.ts';
 import { hostAccessOf } from './host-access.ts';
 import { messageOf } from './message.ts';
 import { placementOf } from './placement.ts';
+import { oomRunsOf, pendingLimitsOf } from './pod-limits.ts';
 import { type PodPorts, PROBE_FIELDS, portsOf } from './pod-ports.ts';
 import { startupOf } from './pod-startup.ts';
 import {
@@ -53,6 +54,10 @@ export interface ObservedPod {
   readonly probes?: { readonly probePaths: readonly string[]; readonly probesPerSecond: number };
   /** Why the kubelet has not carried out a resize: `Deferred`, `Infeasible` or `Error`; missing: it says nothing. */
   readonly resizeObstacle?: { readonly reason: string; readonly message: string };
+  /** The limits of its spec that the kubelet has not applied yet, by `CONTAINER/RESOURCE`. */
+  readonly pendingLimits?: Readonly<Record<string, number>>;
+  /** How long the last run of each container took, if it ended in an OOM kill. */
+  readonly oomRunsMs?: Readonly<Record<string, number>>;
   /** The ConfigMaps and Secrets that it reads, for `usesOf`; missing: none. */
   readonly configuration?: string;
   /** Its own addresses; empty with host network, where an address names no pod. */
@@ -336,7 +341,8 @@ export const observedPod = (raw: unknown): ObservedPod | null => {
   const starting = isStarting(facts);
   const trouble = podTrouble(raw, facts, starting);
   const obstacle = podObstacle(raw);
-  const specs = lasting(raw).map(({ spec }) => spec);
+  const running = lasting(raw);
+  const specs = running.map(({ spec }) => spec);
   const startupMs = facts.ready ? 0 : Math.max(0, ...specs.map(startupMsOf));
   return {
     facts,
@@ -349,6 +355,8 @@ export const observedPod = (raw: unknown): ObservedPod | null => {
     ...(obstacle !== null && { obstacle }),
     ...(startupMs > 0 && { startupMs }),
     ...portsOf(specs),
+    ...pendingLimitsOf(running),
+    ...oomRunsOf(running),
     ...configurationOf(raw),
     ...completionOf(raw),
     ...graceOf(raw),

@@ -131,7 +131,7 @@ const trimmedState = (state: unknown): Fields => {
     ...(running === undefined ? {} : { running: pick(running, 'startedAt') }),
     ...(terminated === undefined
       ? {}
-      : { terminated: pick(terminated, 'reason', 'exitCode', 'finishedAt') }),
+      : { terminated: pick(terminated, 'reason', 'exitCode', 'startedAt', 'finishedAt') }),
   };
 };
 

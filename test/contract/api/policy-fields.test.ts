@@ -9,6 +9,7 @@ import { fieldOf } from '../../../src/api/choice.ts';
 import { structuralSchema } from '../../../src/api/crd-schema.ts';
 import { actionOf, type HealingPolicy } from '../../../src/api/healing-policy.ts';
 import type { ActionSummary } from '../../../src/base/domain/healing.ts';
+import { raiseLimit } from '../../../src/control/healing/actions/raise-limit/action.ts';
 import { resize } from '../../../src/control/healing/actions/resize/action.ts';
 import { restart } from '../../../src/control/healing/actions/restart/action.ts';
 import { restartWorkload } from '../../../src/control/healing/actions/restart-workload/action.ts';
@@ -244,6 +245,32 @@ const ROWS: readonly Row[] = [
       params: {},
       target: { ...actFacts.target, writableVolume: 'data' },
       policyParams: actionOf(each.spec.actions[0]!).params,
+    }),
+  ),
+  ...Object.entries({
+    byPercent: 10,
+    maxMemory: '300Mi',
+    maxCpu: '2',
+    resource: 'cpu',
+    method: 'Template',
+  }).map(
+    ([name, value]): Row => ({
+      field: `actions[].raiseLimit.${name}`,
+      one: { actions: [{ name: 'more', raiseLimit: {} }] },
+      other: { actions: [{ name: 'more', raiseLimit: { [name]: value } }] },
+      ends: (each) =>
+        ['Memory', 'Cpu'].map((suspicion) =>
+          raiseLimit.intents({
+            ...actFacts,
+            rawTarget: {
+              spec: {
+                containers: [{ name: 'app', resources: { limits: { memory: '256Mi', cpu: '1' } } }],
+              },
+            },
+            trial: { measure: 'Survival', minSeconds: 60, suspicion },
+            params: actionOf(each.spec.actions[0]!).params ?? {},
+          }),
+        ),
     }),
   ),
   ...Object.entries({ byPercent: 10, maxMemory: '300Mi' }).map(

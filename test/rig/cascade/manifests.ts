@@ -7,7 +7,7 @@ const workload = (
   name: string,
   port: number,
   container: object,
-  pod: object = {},
+  { replicas, ...pod }: Record<string, unknown> = {},
 ) => {
   const labels = { app: name, 'app.kubernetes.io/part-of': 'shop' };
   const metadata = { namespace, name, labels };
@@ -19,6 +19,7 @@ const workload = (
       kind: 'Deployment',
       metadata,
       spec: {
+        replicas,
         selector: { matchLabels: { app: name } },
         template: { metadata: { labels }, spec: { containers, enableServiceLinks: false, ...pod } },
       },
@@ -48,6 +49,9 @@ export interface Release {
   readonly nodeName?: string;
   /** False: `inventory` answers without PostgreSQL. */
   readonly hasDatabase?: boolean;
+  /** The Secret whose key `password` it sends to those that it calls. */
+  readonly login?: string;
+  readonly replicas?: number;
 }
 
 /** Its Deployment and Service. */
@@ -59,6 +63,8 @@ export const serviceObjects = ({
   defect,
   nodeName,
   hasDatabase = true,
+  login,
+  replicas,
 }: Release) =>
   workload(
     namespace,
@@ -75,6 +81,9 @@ export const serviceObjects = ({
           ? { name: 'DEFECT', valueFrom: { configMapKeyRef: { name, key: 'defect' } } }
           : { name: 'DEFECT', value: JSON.stringify(defect) },
         ...(hasDatabase ? [] : [{ name: 'DATABASE', value: 'none' }]),
+        ...(login
+          ? [{ name: 'PASSWORD', valueFrom: { secretKeyRef: { name: login, key: 'password' } } }]
+          : []),
         { name: 'OTEL_SERVICE_NAME', value: name },
         { name: 'OTEL_EXPORTER_OTLP_ENDPOINT', value: endpoint },
         {
@@ -83,5 +92,5 @@ export const serviceObjects = ({
         },
       ],
     },
-    { nodeName, volumes: [{ name, configMap: { name, optional: true } }] },
+    { replicas, nodeName, volumes: [{ name, configMap: { name, optional: true } }] },
   );

@@ -19,6 +19,9 @@ const http: typeof import('node:http') = load('http');
 const { timeoutMs, routes } = SERVICES[process.env['OTEL_SERVICE_NAME'] as ServiceName];
 const callsOf = new Map<string, readonly string[]>(Object.entries(routes));
 let defect: Defect = JSON.parse(process.env['DEFECT'] ?? '{}');
+const headers = process.env['PASSWORD']
+  ? { authorization: process.env['PASSWORD'], connection: 'close' }
+  : {};
 let isEnding = false;
 
 watchFile(`${SETTINGS}/defect`, { interval: 1_000 }, ({ size }) => {
@@ -52,7 +55,7 @@ const query = async (): Promise<unknown> =>
 const get = (call: string): Promise<void> =>
   new Promise((resolve, reject) => {
     const url = `http://${call.replace('/', `:${PORT}/`)}`;
-    const request = http.get(url, { timeout: timeoutMs }, (response) => {
+    const request = http.get(url, { timeout: timeoutMs, headers }, (response) => {
       const { statusCode } = response.on('error', reject).resume();
       response.on('end', () =>
         statusCode === 200 ? resolve() : reject(new Error(`${url} answered ${statusCode}`)),
@@ -90,7 +93,8 @@ const server = http.createServer({ keepAliveTimeout: 60_000 }, async (request, r
   if (method === 'PUT') return takeDefect(request, response);
   const calls = callsOf.get(url);
   trace.getActiveSpan()?.updateName(`${method} ${url}`).setAttribute('http.route', url);
-  const status = calls === undefined ? 404 : await serve(calls);
+  const isRefused = defect.password && request.headers.authorization !== defect.password;
+  const status = isRefused ? 401 : calls === undefined ? 404 : await serve(calls);
   response.writeHead(status, isEnding ? { connection: 'close' } : {}).end();
 });
 

@@ -35,6 +35,8 @@ export interface Defect {
   readonly repeats?: number;
   /** Its statement waits in the database, and holds a connection meanwhile. */
   readonly asksSupplier?: boolean;
+  /** It refuses callers that send another one. They read theirs from PASSWORD, when they start. */
+  readonly password?: string;
   /** It stands still for so long. */
   readonly frozenMs?: number;
   /** It ends so long after each start. */

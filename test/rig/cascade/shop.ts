@@ -14,6 +14,7 @@ import { databaseObjects, serviceObjects } from './manifests.ts';
 import { type Defect, PORT, SERVICES, type ServiceName } from './services.ts';
 
 const REQUESTS_PER_SECOND = 10;
+const LOGIN = 'inventory-login';
 const SHARE_OF_BUYERS = 0.8;
 
 /** Without it, each question for the stock reads the whole table. */
@@ -43,6 +44,7 @@ export class Shop {
   readonly #cluster: Cluster;
   readonly #hasDatabase: boolean;
   readonly #hasSettingsInEnv: boolean;
+  readonly #hasLogin: boolean;
   readonly #endpoint: string;
   #releases = 0;
   #isClosed: boolean = false;
@@ -55,10 +57,11 @@ export class Shop {
     cluster: Cluster,
     namespace: string,
     endpoint: string,
-    { hasDatabase = true, hasSettingsInEnv = false } = {},
+    { hasDatabase = true, hasSettingsInEnv = false, hasLogin = false } = {},
   ) {
     this.#hasDatabase = hasDatabase;
     this.#hasSettingsInEnv = hasSettingsInEnv;
+    this.#hasLogin = hasLogin;
     this.#cluster = cluster;
     this.namespace = namespace;
     this.#endpoint = endpoint;
@@ -74,6 +77,7 @@ export class Shop {
         data: { defect: '{}' },
         metadata: { name, namespace: this.namespace },
       })),
+      ...(this.#hasLogin ? [this.#login('first')] : []),
       ...(this.#hasDatabase ? databaseObjects(this.namespace) : []),
       ...(Object.keys(SERVICES) as ServiceName[]).flatMap((name) => this.#objects(name, {})),
     ]);
@@ -117,6 +121,12 @@ export class Shop {
     await (await fetch(url, { method: 'PUT', body: JSON.stringify(defect) })).text();
   }
 
+  /** Changes the password with which `orders` calls `inventory`, in the Secret and at the server. */
+  async rotatePassword(password: string): Promise<void> {
+    await apply(this.#cluster, [this.#login(password)]);
+    await this.afflict('inventory', { password });
+  }
+
   async sql(statement: string): Promise<void> {
     const client = new Client({
       host: await this.#address('postgres'),
@@ -136,6 +146,11 @@ export class Shop {
     return stdout;
   }
 
+  #login(password: string): object {
+    const metadata = { name: LOGIN, namespace: this.namespace };
+    return { apiVersion: 'v1', kind: 'Secret', metadata, stringData: { password } };
+  }
+
   #objects(name: ServiceName, defect: Defect): readonly object[] {
     const [{ namespace }, version] = [this, `1.${this.#releases}.0`];
     const [endpoint, hasDatabase] = [this.#endpoint, this.#hasDatabase];
@@ -146,6 +161,7 @@ export class Shop {
       version,
       defect: this.#hasSettingsInEnv ? null : defect,
       hasDatabase,
+      ...(this.#hasLogin && name === 'orders' && { login: LOGIN, replicas: 2 }),
     });
   }
 

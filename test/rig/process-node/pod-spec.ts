@@ -23,6 +23,7 @@ export interface ContainerSpec {
     readonly valueFrom?: {
       readonly fieldRef?: { readonly fieldPath: string };
       readonly configMapKeyRef?: { readonly name: string; readonly key: string };
+      readonly secretKeyRef?: { readonly name: string; readonly key: string };
     };
   }[];
   readonly ports?: readonly { readonly name?: string; readonly containerPort: number }[];
@@ -82,18 +83,23 @@ const fieldValue = (pod: Pod, podIp: string, path: string): string => {
   return value;
 };
 
+const valueIn = (objects: readonly ConfigMap[], ref?: Record<'name' | 'key', string>) =>
+  ref && objects.find(({ metadata }) => metadata.name === ref.name)?.data?.[ref.key];
+
 /** Resolves the environment of a container, `$(NAME)` references to earlier variables included. */
 export const environmentOf = (
   pod: Pod,
   container: ContainerSpec,
   podIp: string,
   configMaps: readonly ConfigMap[] = [],
+  secrets: readonly ConfigMap[] = [],
 ): Readonly<Record<string, string>> => {
   const environment: Record<string, string> = {};
   for (const { name, value, valueFrom } of container.env ?? []) {
-    const ref = valueFrom?.configMapKeyRef;
+    const secret = valueIn(secrets, valueFrom?.secretKeyRef);
     const setting =
-      ref && configMaps.find(({ metadata }) => metadata.name === ref.name)?.data?.[ref.key];
+      valueIn(configMaps, valueFrom?.configMapKeyRef) ??
+      (secret && Buffer.from(secret, 'base64').toString());
     if (setting !== undefined) {
       environment[name] = setting;
       continue;
@@ -101,7 +107,7 @@ export const environmentOf = (
     const path = valueFrom?.fieldRef?.fieldPath;
     if (valueFrom !== undefined && path === undefined) {
       throw new Error(
-        `env ${name}: only value, fieldRef and existing keys of ConfigMaps are understood by the process node`,
+        `env ${name}: only value, fieldRef and existing keys of ConfigMaps and Secrets are understood by the process node`,
       );
     }
     environment[name] =

@@ -215,9 +215,13 @@ class NodeAgent implements ProcessNode {
   }
 
   async #startPod(pod: Pod): Promise<RunningPod> {
-    const { body } = await this.#controlPlane.request<{ items: ConfigMap[] }>(
-      'GET',
-      `/api/v1/namespaces/${pod.metadata.namespace}/configmaps`,
+    const [configMaps, secrets] = await Promise.all(
+      ['configmaps', 'secrets'].map((resource) =>
+        this.#controlPlane.request<{ items: ConfigMap[] }>(
+          'GET',
+          `/api/v1/namespaces/${pod.metadata.namespace}/${resource}`,
+        ),
+      ),
     );
     this.#nextIp = (this.#nextIp % 254) + 1;
     // Every address of 127/8 is loopback on Linux, so pods may use the same ports.
@@ -233,7 +237,7 @@ class NodeAgent implements ProcessNode {
           program: this.#programOf(spec.image),
           environment: {
             ...this.#proxy?.environmentOf({ pod, podIp }),
-            ...environmentOf(pod, spec, podIp, body.items),
+            ...environmentOf(pod, spec, podIp, configMaps?.body.items, secrets?.body.items),
           },
           podIp,
           logFile: this.logFile(pod.metadata, spec.name),

@@ -49,6 +49,10 @@ export class RunningPod<Program extends Startup = Startup> {
   isEndpoint = false;
   process: Process | null = null;
   restarts = 0;
+  /** Those of the first container, as the kubelet has applied them. */
+  limits: Json;
+  /** That of the pod's cgroup, which a resize changes only while the container runs (kubernetes#138760). */
+  podMemory: string | undefined;
   /** Returns whether a ConfigMap is missing that the container needs for its first start. */
   lacksConfig = (): boolean => false;
   /** Returns whether its node cannot create a sandbox yet. */
@@ -71,6 +75,8 @@ export class RunningPod<Program extends Startup = Startup> {
 
   constructor(api: Api, object: ModelObject, program: Program, ip: string) {
     [this.#api, this.object, this.program, this.ip] = [api, object, program, ip];
+    this.limits = object.spec.containers[0].resources?.limits ?? {};
+    this.podMemory = this.limits.memory;
   }
 
   get name(): string {
@@ -106,6 +112,7 @@ export class RunningPod<Program extends Startup = Startup> {
         this.#api.server.remove(PODS, this.object.metadata);
       return;
     }
+    if (this.limits.cpu) this.#resize();
     if (nowMs >= this.#untilMs) this.#advance(nowMs);
     const [isStarted, isReady] = this.#probe(nowMs);
     const key = `${this.#stage}${this.restarts}${isStarted}${isReady}${this.#untilMs > 0}${this.#isSidecarReady()}`;
@@ -114,6 +121,14 @@ export class RunningPod<Program extends Startup = Startup> {
     this.#api.server.update(PODS, this.object.metadata, (pod) =>
       this.#report(pod, isStarted, isReady),
     );
+  }
+
+  #resize(): void {
+    const { limits } = this.object.spec.containers[0].resources;
+    if (limits.memory === this.limits.memory && limits.cpu === this.limits.cpu) return;
+    [this.limits, this.#backOffMs, this.#reported] = [limits, 0, ''];
+    if (this.process !== null) this.podMemory = limits.memory;
+    else if (this.#stage === 'backOff') this.#enter('backOff', 1_000);
   }
 
   #enter(stage: Stage, forMs: number): void {
@@ -264,7 +279,15 @@ export class RunningPod<Program extends Startup = Startup> {
       podIPs: [{ ip: this.ip }],
       startTime: timestamp(this.#scheduledMs),
       containerStatuses: [
-        { name, image, ready, started, restartCount: this.restarts, ...this.#containerState() },
+        {
+          name,
+          image,
+          ready,
+          started,
+          restartCount: this.restarts,
+          ...this.#containerState(),
+          ...(this.limits.cpu && { resources: { limits: this.limits } }),
+        },
         ...sidecars.map((each: Json) => this.#sidecarStatus(each)),
       ],
       initContainerStatuses: pod.spec.initContainers?.map((each: Json) =>

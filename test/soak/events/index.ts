@@ -40,6 +40,7 @@ import {
   trafficPeak,
 } from './requests.ts';
 import { STORE_KINDS } from './stores.ts';
+import { lockedOut, shortage, staleState } from './trials.ts';
 
 /** What happens to the stateless services of a short episode. */
 export const EVENT_KINDS: readonly EventKind[] = [
@@ -93,6 +94,9 @@ export const kindOf = ({ kind }: Event): EventKind => {
     nodeLeaves,
     cronJob,
     ciPods,
+    staleState,
+    lockedOut,
+    shortage,
   ].find(({ name }) => name === kind);
   if (found === undefined) throw new Error(`there is no kind of event named ${kind}`);
   return found;

@@ -16,6 +16,7 @@ import { healedChanges, helpful } from './requests.ts';
 import { resumed } from './resumed.ts';
 import { settled } from './settled.ts';
 import { supported } from './supported.ts';
+import { harmlessTrials, healedByTrial, uselessTrials } from './trials.ts';
 import { unblocked } from './unblocked.ts';
 
 /** The operator logs no error, no trigger throws, and all telemetry can be decoded. */
@@ -38,6 +39,9 @@ export const ORACLES: readonly Oracle[] = [
   healedLeaks,
   healedChanges,
   wholeDeploys,
+  healedByTrial,
+  uselessTrials,
+  harmlessTrials,
   helpful,
   reported,
   notHidden,

@@ -107,7 +107,7 @@ export class Collector {
     const writer = this.#writers.traces;
     const fields = cached(
       this.#fields,
-      `${service.spec.name}${peer}${route}${outcome}${operation.lookupError}`,
+      `${service.spec.name}${peer}${route}${outcome}${operation.lookupError}${operation.isLoginRefused}`,
       () => spanFields(operation, this.#world.services.get(peer ?? '')?.spec),
     );
     writer.message(2, () => {

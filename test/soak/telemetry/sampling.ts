@@ -52,6 +52,10 @@ export class MetricsServer {
       )
       .map((pod) => {
         const { bytes, atMs } = workingSet(world, pod);
+        const cpu = Math.min(
+          world.serviceOf(pod).millicores ?? 20,
+          Number.parseFloat(pod.limits.cpu ?? 'Infinity'),
+        );
         return {
           metadata: { name: pod.name, namespace: NAMESPACE },
           timestamp: timestamp(atMs),
@@ -60,7 +64,7 @@ export class MetricsServer {
             ...(world.serviceOf(pod).spec.sidecar
               ? [{ name: SIDECAR.name, usage: { cpu: '5m', memory: `${SIDECAR_BYTES / 1_024}Ki` } }]
               : []),
-            { name: CONTAINER, usage: { cpu: '20m', memory: `${bytes / 1_024}Ki` } },
+            { name: CONTAINER, usage: { cpu: `${cpu}m`, memory: `${bytes / 1_024}Ki` } },
           ],
         };
       });

@@ -63,7 +63,10 @@ const called = (operation: Operation, callee: Service | undefined): Described =>
 /** Encodes the fields that all spans of one operation and outcome share. */
 export const spanFields = (operation: Operation, callee: Service | undefined): Uint8Array => {
   const { peer, outcome, lookupError } = operation;
-  const message = lookupError ? `getaddrinfo ${lookupError} ${peer}` : NO_RESPONSE[outcome]?.[1];
+  const refusal = operation.isLoginRefused
+    ? 'password authentication failed'
+    : NO_RESPONSE[outcome]?.[1];
+  const message = lookupError ? `getaddrinfo ${lookupError} ${peer}` : refusal;
   const [name, attributes] = peer === null ? served(operation) : called(operation, callee);
   const writer = new Writer().text(5, name).small(6, peer === null ? KIND.server : KIND.client);
   writer.attributes(9, attributes);

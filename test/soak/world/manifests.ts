@@ -82,7 +82,10 @@ export const templateOf = (service: Service, version: number): Json => {
     ports: [{ containerPort: 8080, protocol: 'TCP' }],
     resources: {
       requests: { cpu: '100m', memory: `${limitMiB}Mi` },
-      limits: { memory: `${limitMiB}Mi` },
+      limits: {
+        memory: `${limitMiB}Mi`,
+        ...(service.limitMillicores && { cpu: `${service.limitMillicores}m` }),
+      },
     },
     volumeMounts: [
       { name: 'config', mountPath: '/etc/app' },

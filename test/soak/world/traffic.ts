@@ -22,6 +22,7 @@ export interface Operation {
   readonly outcome: Outcome;
   /** Why the host of a refused call was not resolved. */
   readonly lookupError?: string | undefined;
+  readonly isLoginRefused?: boolean;
   /** 0: the trace is not sampled. */
   readonly trace: number;
   readonly id: number;
@@ -47,6 +48,7 @@ interface Context {
 }
 
 const REFUSED: Result = { ms: 1, outcome: 'refused' };
+const DENIED: Result = { ms: 3, outcome: 'error' };
 const NO_ANSWER: Result = { ms: Infinity, outcome: 'timeout' };
 const INGRESS_TIMEOUT_MS = 15_000;
 const BACKEND_MS = { postgres: 4, 'payments-api': 40 } as const;
@@ -61,6 +63,8 @@ const within = (result: Result, timeoutMs: number): Result =>
 export class Traffic {
   /** Requests that found no pod that listens. */
   readonly refused: { readonly service: string; readonly atS: number }[] = [];
+  /** The requests from outside, if the episode is about a trial. */
+  readonly entered: { readonly atS: number; readonly hasFailed: boolean }[] = [];
   readonly #world: World;
   readonly #witness: Witness;
   /** One for each service, so that an episode changes little when another service is removed. */
@@ -90,6 +94,8 @@ export class Traffic {
         const sent = this.#send(live, { trace, parent: 0, startMs: nowMs + ms });
         this.#report(isChosen);
         const result = within(sent, INGRESS_TIMEOUT_MS);
+        if (this.#world.episode.isAboutTrial)
+          this.entered.push({ atS: this.#world.nowS, hasFailed: result.outcome !== 'ok' });
         this.#witness.entered(live.spec, result.ms, result.outcome);
       }
     }
@@ -135,7 +141,7 @@ export class Traffic {
     const harm = { errors: live.spec.usualErrors, hangs: 0, factor: 1, isMisdirected: false };
     const ofNode = this.#world.condition('node', pod.nodeName)?.defect;
     const defects: readonly (Defect | undefined)[] = [pod.program.defect, ofNode, ...live.defects];
-    for (const defect of defects) {
+    for (const defect of defects.filter((each) => each?.isIn?.(pod) !== false)) {
       if (defect?.kind === 'errors') harm.errors += defect.size;
       if (defect?.kind === 'route' && route === 0) harm.errors = 1;
       if (defect?.kind === 'latency') harm.factor *= defect.size;
@@ -188,13 +194,16 @@ export class Traffic {
     const callee = this.#world.services.get(peer!);
     const lookupError = this.#world.condition('dns', '')?.code;
     const isRefused = isMisdirected || lookupError !== undefined;
+    const isLoginRefused =
+      !callee && [...service.defects].some(({ kind, isIn }) => kind === 'login' && isIn?.(pod));
+    const refusal = isRefused ? REFUSED : isLoginRefused && DENIED;
     for (let attempt = 0, startMs = call.startMs; ; attempt += 1) {
       const id = ++this.#ids;
       const reach = (): Result =>
         callee
           ? this.#send(callee, { trace, parent: id, startMs: startMs + 0.25 })
           : this.#useBackend(service);
-      const { ms, outcome } = within(isRefused ? REFUSED : reach(), service.spec.timeoutMs);
+      const { ms, outcome } = within(refusal || reach(), service.spec.timeoutMs);
       const endMs = startMs + ms;
       this.#operations.push({
         pod,
@@ -205,6 +214,7 @@ export class Traffic {
         endMs,
         outcome,
         lookupError,
+        isLoginRefused,
         trace,
         id,
         parent,

@@ -20,10 +20,12 @@ import { chanceOf, type Growth, grownBy } from './memory.ts';
 export interface Defect {
   /**
    * `errors`: a share fails; `route`: one route fails; `latency`: slower by a factor; `address`: its first call is
-   * refused; `hang`: a share never ends.
+   * refused; `hang`: a share never ends; `login`: its backend refuses its password.
    */
-  readonly kind: 'errors' | 'route' | 'latency' | 'address' | 'hang';
+  readonly kind: 'errors' | 'route' | 'latency' | 'address' | 'hang' | 'login';
   readonly size: number;
+  /** Missing: every pod has it. */
+  readonly isIn?: (pod: Pod) => boolean;
 }
 
 /** What runs in the pods of a template. */
@@ -55,6 +57,8 @@ export interface Live {
   readonly crashes: Set<{ readonly afterS: number; readonly sinceMs?: number }>;
   /** Each multiplies the requests from outside. */
   readonly loads: Set<{ readonly factor: number }>;
+  /** What each pod would use without a limit; missing: little. */
+  millicores?: number | undefined;
   /** Counts the changes of its feature flag. */
   flag: number;
   version: number;
@@ -259,6 +263,12 @@ export class World {
     return usual + healthy + leaked + 0.002 * ripple;
   }
 
+  /** By how much the memory limit of a pod has been raised. */
+  memoryFactor(pod: Pod): number {
+    const mib = Math.min(...[pod.limits.memory, pod.podMemory].map(Number.parseFloat));
+    return Math.max(1, mib / this.serviceOf(pod).spec.limitMiB || 1);
+  }
+
   serviceOf(pod: Pod): Live {
     return this.live(pod.object.metadata.labels?.['app'] ?? '');
   }
@@ -276,7 +286,8 @@ export class World {
           this.clock.wallMs() - pod.process!.startedMs >= 1_000 * afterS
         )
           pod.kill('Error', 1);
-      if (!this.isUp(pod) || this.memoryShare(pod, this.clock.wallMs()) < 1) continue;
+      if (!this.isUp(pod) || this.memoryShare(pod, this.clock.wallMs()) < this.memoryFactor(pod))
+        continue;
       const events = this.growthsOf(pod).map(({ event }) => event);
       // This kubelet writes no status for a pod that is being deleted.
       const isReported = pod.object.metadata.deletionTimestamp === undefined;

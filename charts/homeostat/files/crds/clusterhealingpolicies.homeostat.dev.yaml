@@ -583,6 +583,38 @@ spec:
                         maxLength: 63
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                         description: Name of the step, unique in the policy.
+                      raiseLimit:
+                        type: object
+                        properties:
+                          resource:
+                            type: string
+                            enum:
+                              - memory
+                              - cpu
+                            description: Raises only this limit. By default, the one that the container has run into.
+                          byPercent:
+                            type: integer
+                            format: int32
+                            minimum: 10
+                            maximum: 900
+                            description: How much the limit is raised, if the ceiling, quotas, LimitRanges and the node allow it. Defaults to 100 for memory and 300 for CPU.
+                          maxMemory:
+                            type: string
+                            maxLength: 16
+                            pattern: ^[0-9]+(\.[0-9]+)?[MG]i?$
+                            description: Ceiling of a container's memory limit. Defaults to 4Gi.
+                          maxCpu:
+                            type: string
+                            maxLength: 16
+                            pattern: ^[0-9]+(m|\.[0-9]+)?$
+                            description: Ceiling of a container's CPU limit, as a string. Defaults to 4000m.
+                          method:
+                            type: string
+                            enum:
+                              - InPlace
+                              - Template
+                            description: "InPlace: resizes one pod, and the others if that helps. Template: changes the pod template, which needs the chart value `rbac.rollback`. By default InPlace, and Template where that cannot work."
+                        description: Offers a higher memory limit after repeated OOM kills, or a higher CPU limit when throttling makes a workload slow. It always waits for approval.
                       resize:
                         type: object
                         properties:
@@ -984,15 +1016,15 @@ spec:
                     required:
                       - name
                     x-kubernetes-validations:
-                      - rule: "[has(self.resize), has(self.restart), has(self.restartWorkload), has(self.revert), has(self.rollback), has(self.autoscale), has(self.moveLeader), has(self.steer), has(self.fence), has(self.reload), has(self.replaceMember), has(self.recoverQuorum)].filter(isSet, isSet).size() == 1"
-                        message: "must have exactly one action: `resize`, `restart`, `restartWorkload`, `revert`, `rollback`, `autoscale`, `moveLeader`, `steer`, `fence`, `reload`, `replaceMember` or `recoverQuorum`; without settings write `restart: {}`"
+                      - rule: "[has(self.raiseLimit), has(self.resize), has(self.restart), has(self.restartWorkload), has(self.revert), has(self.rollback), has(self.autoscale), has(self.moveLeader), has(self.steer), has(self.fence), has(self.reload), has(self.replaceMember), has(self.recoverQuorum)].filter(isSet, isSet).size() == 1"
+                        message: "must have exactly one action: `raiseLimit`, `resize`, `restart`, `restartWorkload`, `revert`, `rollback`, `autoscale`, `moveLeader`, `steer`, `fence`, `reload`, `replaceMember` or `recoverQuorum`; without settings write `restart: {}`"
                   maxItems: 8
                   minItems: 1
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
                   x-kubernetes-validations:
-                    - rule: self.filter(step, has(step.resize)).size() <= 1 && self.filter(step, has(step.restart)).size() <= 1 && self.filter(step, has(step.restartWorkload)).size() <= 1 && self.filter(step, has(step.revert)).size() <= 1 && self.filter(step, has(step.rollback)).size() <= 1 && self.filter(step, has(step.autoscale)).size() <= 1 && self.filter(step, has(step.moveLeader)).size() <= 1 && self.filter(step, has(step.steer)).size() <= 1 && self.filter(step, has(step.fence)).size() <= 1 && self.filter(step, has(step.reload)).size() <= 1 && self.filter(step, has(step.replaceMember)).size() <= 1 && self.filter(step, has(step.recoverQuorum)).size() <= 1
+                    - rule: self.filter(step, has(step.raiseLimit)).size() <= 1 && self.filter(step, has(step.resize)).size() <= 1 && self.filter(step, has(step.restart)).size() <= 1 && self.filter(step, has(step.restartWorkload)).size() <= 1 && self.filter(step, has(step.revert)).size() <= 1 && self.filter(step, has(step.rollback)).size() <= 1 && self.filter(step, has(step.autoscale)).size() <= 1 && self.filter(step, has(step.moveLeader)).size() <= 1 && self.filter(step, has(step.steer)).size() <= 1 && self.filter(step, has(step.fence)).size() <= 1 && self.filter(step, has(step.reload)).size() <= 1 && self.filter(step, has(step.replaceMember)).size() <= 1 && self.filter(step, has(step.recoverQuorum)).size() <= 1
                       message: "must not name the same action in two steps: remove one of them"
                   description: Remediation steps, each action at most once. The first that fits the cause is taken, and the next if that did not help.
                 approval:

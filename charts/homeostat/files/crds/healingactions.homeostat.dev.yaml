@@ -769,6 +769,72 @@ spec:
                     - measure
                     - minSeconds
                   description: "Set if the action is a trial: how one pod is compared with the others."
+                raisedLimit:
+                  type: object
+                  properties:
+                    type:
+                      type: string
+                      enum:
+                        - Memory
+                        - Cpu
+                        - Replicas
+                        - Volume
+                        - Probe
+                      description: "What the workload lacks. Probe: time to start, or to answer a probe."
+                    kind:
+                      type: string
+                      maxLength: 63
+                      description: Kind of the object that sets the limit.
+                    name:
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                      description: Name of that object.
+                    container:
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                      description: The container, if the field belongs to one.
+                    field:
+                      type: string
+                      maxLength: 253
+                      description: Path of the field, in the object or the container.
+                    current:
+                      type: string
+                      maxLength: 64
+                      description: The value that is too low.
+                    proposed:
+                      type: string
+                      maxLength: 64
+                      description: A higher value.
+                    owner:
+                      type: string
+                      maxLength: 320
+                      description: The GitOps tool or the controller that sets the field, and would undo a patch.
+                    message:
+                      type: string
+                      maxLength: 2048
+                      description: What was observed, and what to edit.
+                    patch:
+                      type: string
+                      maxLength: 1024
+                      description: The edit, as a patch of the object in JSON.
+                    command:
+                      type: string
+                      maxLength: 2048
+                      description: A command that makes the edit. Omitted if the field has an `owner`.
+                  required:
+                    - type
+                    - kind
+                    - name
+                    - field
+                    - current
+                    - proposed
+                    - message
+                    - patch
+                  description: "For `raiseLimit`: the limit, and the edit that makes the higher value last."
                 missingPermission:
                   type: string
                   maxLength: 1024
@@ -967,6 +1033,38 @@ spec:
                 action:
                   type: object
                   properties:
+                    raiseLimit:
+                      type: object
+                      properties:
+                        resource:
+                          type: string
+                          enum:
+                            - memory
+                            - cpu
+                          description: Raises only this limit. By default, the one that the container has run into.
+                        byPercent:
+                          type: integer
+                          format: int32
+                          minimum: 10
+                          maximum: 900
+                          description: How much the limit is raised, if the ceiling, quotas, LimitRanges and the node allow it. Defaults to 100 for memory and 300 for CPU.
+                        maxMemory:
+                          type: string
+                          maxLength: 16
+                          pattern: ^[0-9]+(\.[0-9]+)?[MG]i?$
+                          description: Ceiling of a container's memory limit. Defaults to 4Gi.
+                        maxCpu:
+                          type: string
+                          maxLength: 16
+                          pattern: ^[0-9]+(m|\.[0-9]+)?$
+                          description: Ceiling of a container's CPU limit, as a string. Defaults to 4000m.
+                        method:
+                          type: string
+                          enum:
+                            - InPlace
+                            - Template
+                          description: "InPlace: resizes one pod, and the others if that helps. Template: changes the pod template, which needs the chart value `rbac.rollback`. By default InPlace, and Template where that cannot work."
+                      description: Offers a higher memory limit after repeated OOM kills, or a higher CPU limit when throttling makes a workload slow. It always waits for approval.
                     resize:
                       type: object
                       properties:
@@ -1116,8 +1214,8 @@ spec:
                           description: Opens a pull request that reverts the release, if the administrator has listed its repository for this namespace. Defaults to false.
                       description: Returns to the template before a rollout that is the cause; aborts an update of an Argo Rollout that is in progress. In Approve and Auto it needs the chart value `rbac.rollback`.
                   x-kubernetes-validations:
-                    - rule: "[has(self.resize), has(self.restart), has(self.restartWorkload), has(self.revert), has(self.rollback)].filter(isSet, isSet).size() == 1"
-                      message: "must have exactly one action: `resize`, `restart`, `restartWorkload`, `revert` or `rollback`; without settings write `resize: {}`"
+                    - rule: "[has(self.raiseLimit), has(self.resize), has(self.restart), has(self.restartWorkload), has(self.revert), has(self.rollback)].filter(isSet, isSet).size() == 1"
+                      message: "must have exactly one action: `raiseLimit`, `resize`, `restart`, `restartWorkload`, `revert` or `rollback`; without settings write `raiseLimit: {}`"
                   description: The action with its parameters resolved.
               required:
                 - policyRef

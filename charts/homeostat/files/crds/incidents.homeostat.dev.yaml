@@ -567,6 +567,76 @@ spec:
                     - command
                     - loses
                   description: What you can do while a primary or its synchronous standby blocks the action, while data is at risk, or when only its own tool can undo a whole deploy. The Incident is Escalated for as long as only you can move the primary.
+                reachedLimits:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      type:
+                        type: string
+                        enum:
+                          - Memory
+                          - Cpu
+                          - Replicas
+                          - Volume
+                          - Probe
+                        description: "What the workload lacks. Probe: time to start, or to answer a probe."
+                      kind:
+                        type: string
+                        maxLength: 63
+                        description: Kind of the object that sets the limit.
+                      name:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        description: Name of that object.
+                      container:
+                        type: string
+                        minLength: 1
+                        maxLength: 63
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                        description: The container, if the field belongs to one.
+                      field:
+                        type: string
+                        maxLength: 253
+                        description: Path of the field, in the object or the container.
+                      current:
+                        type: string
+                        maxLength: 64
+                        description: The value that is too low.
+                      proposed:
+                        type: string
+                        maxLength: 64
+                        description: A higher value.
+                      owner:
+                        type: string
+                        maxLength: 320
+                        description: The GitOps tool or the controller that sets the field, and would undo a patch.
+                      message:
+                        type: string
+                        maxLength: 2048
+                        description: What was observed, and what to edit.
+                      patch:
+                        type: string
+                        maxLength: 1024
+                        description: The edit, as a patch of the object in JSON.
+                      command:
+                        type: string
+                        maxLength: 2048
+                        description: A command that makes the edit. Omitted if the field has an `owner`.
+                    required:
+                      - type
+                      - kind
+                      - name
+                      - field
+                      - current
+                      - proposed
+                      - message
+                      - patch
+                  maxItems: 4
+                  x-kubernetes-list-type: atomic
+                  description: The limits that the workload has run into, each with the edit that raises it.
                 openedAt:
                   type: string
                   maxLength: 40

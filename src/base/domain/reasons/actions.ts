@@ -31,11 +31,11 @@ export const GUARD_REASONS = {
   Cooldown: 'The cooldown after the previous action has not ended.',
   BudgetExhausted: 'A budget is used up, or the limit of concurrent actions is reached.',
   UnsupportedOwner: 'The pod has no owner, or one of a kind that is not healed.',
-  NotResizable: 'The memory limit of this container cannot be raised in place, or not again.',
+  NotResizable: 'The limit of this container cannot be raised, or not again.',
   NoWayBack: 'There is no previous pod template that is safe to roll back to.',
   OwnedByGit: 'Argo CD or Flux would undo the rollback. Revert the change in Git.',
   OwnedByController:
-    'Another controller owns the workload and would undo the rollback. Revert the change in the owner that the message names.',
+    'Another controller owns the workload or its limits, and would undo the change. Make it in the owner that the message names.',
   TargetBusy:
     'A rollout, another action or a membership change is in progress, or `OnDelete` would give the new pod a newer template.',
   Conflict:

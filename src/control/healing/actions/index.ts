@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Action } from '../execute/action.ts';
+import { raiseLimit } from './raise-limit/action.ts';
 import { resize } from './resize/action.ts';
 import { restart } from './restart/action.ts';
 import { restartWorkload } from './restart-workload/action.ts';
@@ -9,6 +10,7 @@ import { rollback } from './rollback/action.ts';
 
 /** Every action, sorted by id. */
 export const actions = [
+  raiseLimit,
   resize,
   restart,
   restartWorkload,

@@ -96,9 +96,11 @@ export class ResourceMetricsPoll {
       return listAt(item, 'containers').flatMap((container) => {
         const bytes = parseQuantity(textAt(container, 'usage', 'memory'));
         const name = textAt(container, 'name');
+        const isLimited = pod.containers.some((each) => each.name === name && each.cpuLimitCores);
+        const cores = isLimited ? parseQuantity(textAt(container, 'usage', 'cpu')) : null;
         return bytes === null || name === ''
           ? []
-          : [{ podUid: pod.uid, container: name, timeMs, bytes }];
+          : [{ podUid: pod.uid, container: name, timeMs, bytes, ...(cores !== null && { cores }) }];
       });
     });
   }

@@ -315,7 +315,9 @@ export interface Action<Id extends string = string, Params = unknown>
   /** Returns whether a later write must pass the dry run too, because it does not depend on the earlier ones. */
   isIndependent?(intent: Intent): boolean;
   /** The fields of the record that only this action has. */
-  ownSpec?(facts: ActionFacts<Params>): Pick<HealingAction['spec'], 'revert' | 'trial'>;
+  ownSpec?(
+    facts: ActionFacts<Params>,
+  ): Pick<HealingAction['spec'], 'raisedLimit' | 'revert' | 'trial'>;
   /** For an action whose values are kept in the operator's Secret, not in its intents: the functions that know them. */
   withValues?(values: Reversal): Pick<Action, 'request' | 'probe'>;
   /** The reconciliation that its writes suspend, which stays so after the record has ended; `null`: none. */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Reports an abandoned rollback. Other actions need no such report: a resize is one write and ends with its pod,
+ * Reports an abandoned write to a pod template. Other actions need no such report: a resize is one write and ends with its pod,
  * and a pod that a restart released from its ReplicaSet has an annotation from which it can be recovered.
  */
 
@@ -11,7 +11,7 @@ import { hasOrdinals } from '../../../base/domain/workload-kinds.ts';
 /** Describes the remaining writes of a rollback; `null` if there are none, or if it has changed nothing. */
 export const unfinishedAction = ({ metadata, spec, status }: HealingAction): Unfinished | null => {
   const isUnderWay = status?.phase === 'Executing' || status?.phase === 'Settling';
-  const revert = spec.intents.findIndex(({ verb }) => verb === 'revert');
+  const revert = spec.intents.findIndex(({ verb }) => verb === 'revert' || verb === 'raiseLimit');
   const done = status?.doneAt?.length ?? 0;
   const isSent = done > revert || (done === revert && status?.phase === 'Executing');
   if (!isUnderWay || revert < 0 || (revert > 0 && !isSent)) return null;
@@ -32,7 +32,7 @@ export const unfinishedAction = ({ metadata, spec, status }: HealingAction): Unf
       : []),
   ];
   return {
-    problem: `the rollback of ${kind} ${namespace}/${name} (HealingAction ${metadata.name}) is unfinished: ${consequences.join(', and ')}`,
+    problem: `the ${spec.raisedLimit ? 'change of the template' : 'rollback'} of ${kind} ${namespace}/${name} (HealingAction ${metadata.name}) is unfinished: ${consequences.join(', and ')}`,
     commands: [
       ...left
         .filter(({ verb }) => verb === 'evict')

@@ -25,6 +25,7 @@ import { plansFor } from './planner.ts';
 import { plausibleDiagnoses } from './plausible.ts';
 import type { ChangeContext, Problem } from './remedy.ts';
 import { trialContextOf } from './trial-context.ts';
+import { isOutlasted } from './trials.ts';
 
 /** The watched policies by uid. */
 export type Policies = ReadonlyMap<string, WatchedPolicy>;
@@ -92,7 +93,7 @@ export class Proposals {
     policies: Policies,
     all: readonly HealingAction[],
   ): Offer | undefined {
-    const { remedies, state } = this.#ports;
+    const { state } = this.#ports;
     // A restart that only waits for approval must not delay a rollback or a revert that has become possible, nor must a trial.
     const pending = isFinding(found)
       ? []
@@ -101,7 +102,12 @@ export class Proposals {
     const trials = all.filter(isTrial).map(summarise);
     const symptoms = found.symptoms.filter((each) => subjectKey(each) === workloadUid);
     const acting = this.#acting(symptoms, policies);
-    if (actions.some(isOpen)) return acting[0] && { policy: acting[0], plans: [] };
+    const open = actions.filter(isOpen);
+    if (open.some((each) => !isOutlasted(summarise(each), found)))
+      return acting[0] && { policy: acting[0], plans: [] };
+    const remedies = this.#ports.remedies.filter(
+      ({ treats }) => open.length === 0 || treats === 'Trial',
+    );
     const problems = acting.map((policy) => ({
       ...this.#problem(policy, found, workloadUid, actions),
       trials,

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads from the watches what the remedies that are tried on one pod need to know about a fault. */
+
 import { isEdit } from '../../../base/domain/change.ts';
 import type { WeighedChange } from '../../../base/domain/changes/verdict.ts';
 import { type Disturbance, visibleIn } from '../../../base/domain/disturbance.ts';
@@ -11,6 +12,7 @@ import { healableIn, type WatchedPolicy } from '../../../kubernetes/cache/target
 import { isTrial, summarise } from '../../../kubernetes/objects/healing-action.ts';
 import { isLiving } from '../../gather/population.ts';
 import { type FaultCase, isFinding, workloadUidOf } from '../diagnose/causes/cases.ts';
+import type { Shortages } from '../diagnose/limits/shortage.ts';
 
 /** A workload that the policy can heal. */
 export interface TrialSubject {
@@ -21,7 +23,7 @@ export interface TrialSubject {
 }
 
 /** Its own fields are about the root cause if the policy can heal that, and otherwise about the nearest victim. */
-export interface TrialContext extends TrialSubject {
+export interface TrialContext extends TrialSubject, Shortages {
   readonly disturbance: Disturbance | null;
   /** Every workload with a symptom of the fault, the nearest to the cause first. */
   readonly affected: readonly TrialSubject[];
@@ -62,6 +64,8 @@ export const trialContextOf = (
     subject && {
       ...subject,
       disturbance,
+      shortage: found.shortage,
+      awaitsCpu: found.awaitsCpu === true,
       affected: [...byWorkload.keys()].flatMap((uid) => subjectOf(uid) ?? []),
       isOfChange:
         found.suspects?.some(isStrong) === true ||

@@ -4,6 +4,7 @@
 import { isActingMode } from '../../../api/healing-policy.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../../base/domain/evidence.ts';
 import {
+  type ActionSummary,
   changesWorkload,
   diagnosisOf,
   type Plan,
@@ -14,6 +15,7 @@ import {
 import { RELEASED } from '../../../base/domain/marks.ts';
 import { MIN_TRIAL_SECONDS, type TrialSpec } from '../../../base/domain/trial.ts';
 import { occurredAtMs } from '../../incidents/occurrences.ts';
+import type { Shortages } from '../diagnose/limits/shortage.ts';
 import { attemptsOf, planOn } from './candidates.ts';
 import type { Problem } from './remedy.ts';
 import { hadTrial, hasHelped, helpedBefore, isAttempt, isTakingEffect } from './trial-history.ts';
@@ -42,6 +44,16 @@ const specOf = (proposal: TrialProposal, { ref, update, rollout }: WorkloadFacts
   };
 };
 
+/** A pod that an undo has started lacks memory too, so there is no need to wait for the end of its verification. */
+export const isOutlasted = (
+  { action, phase, actedAtMs }: ActionSummary,
+  { shortage }: Shortages,
+): boolean =>
+  changesWorkload(action) &&
+  (phase === 'Verifying' || phase === 'Failed') &&
+  shortage?.resource === 'memory' &&
+  shortage.pod.createdAtMs > (actedAtMs ?? Infinity) - 2_000;
+
 /** Returns one plan, or none if a change explains the fault or the problem has had its trial. */
 export const planTrial = (
   problem: Problem,
@@ -50,10 +62,11 @@ export const planTrial = (
 ): readonly Plan[] => {
   const { trial: context, incident, mode } = problem;
   // The suspect changes count from the first report.
-  if (context === undefined || incident?.status === undefined) return [];
+  if (context === undefined || context.awaitsCpu || incident?.status === undefined) return [];
   const { evidence, pod, suspicion, workload = context.workload } = proposal;
   const hasUndoFailed = attemptsOf(problem).some(
-    ({ action, reason }) => changesWorkload(action) && reason === 'Ineffective',
+    (each) =>
+      (changesWorkload(each.action) && each.reason === 'Ineffective') || isOutlasted(each, context),
   );
   if (context.isOfChange && !hasUndoFailed && !proposal.followsFix) return [];
   const history = context.history.filter(
@@ -93,9 +106,14 @@ export const planTrial = (
 export const isGuess = ({ trial }: Problem, { target }: Plan): boolean =>
   trial?.pods.some(({ uid, ready }) => ready && uid === target.pod.uid) === true;
 
+/** A new pod would have the same limits. */
+const mayLackResources = ({ trial }: Problem): boolean =>
+  Boolean(trial?.shortage ?? trial?.awaitsCpu);
+
 /** Returns whether a trial of the Incident has answered, or is about to answer, what a remedy for one pod would. */
 export const isLeftToTrial = (problem: Problem, plan: Plan): boolean =>
-  (problem.incident?.status === undefined && isGuess(problem, plan)) ||
+  ((problem.incident?.status === undefined || mayLackResources(problem)) &&
+    isGuess(problem, plan)) ||
   attemptsOf({ ...problem, records: problem.trials ?? [] })
     .filter(isAttempt)
     .some((record) => {

@@ -9,6 +9,7 @@ import { clockText, deadlineText, type Reading } from './time.ts';
 import { sentences } from './words.ts';
 
 const PAST: ReadonlyMap<string, string> = new Map([
+  ['raiseLimit', 'raised a limit of'],
   ['restart', 'replaced'],
   ['restartWorkload', 'restarted pods of'],
   ['revert', 'reverted the change to'],

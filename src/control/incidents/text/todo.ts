@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The fourth line about an Incident: what a user should do. It advises only what can help. */
+import type { ReachedLimit } from '../../../api/reached-limit.ts';
 import type { ManualStep } from '../../../api/replication.ts';
 import { counted } from '../../../base/domain/format.ts';
 import { decisionArguments, requestOf } from '../../../kubernetes/objects/approval-request.ts';
@@ -116,6 +117,32 @@ const manualStep = ({ purpose, command, loses }: ManualStep): Step => ({
   commands: [command],
 });
 
+const limitStep = ({ message, command }: ReachedLimit): Step => ({
+  text: message,
+  commands: command === undefined ? [] : [command],
+});
+
+/** A limit that Homeostat has raised is not in the manifest yet. One that did not help is no advice. */
+const lastingEdit = ({ actions }: IncidentFacts): Step | null => {
+  const action = actions.findLast(({ spec, status }) => spec.raisedLimit && status?.actedAt);
+  const { phase = '', trial } = action?.status ?? {};
+  const limit = action?.spec.raisedLimit;
+  if (limit === undefined) return null;
+  if (trial) return trial.verdict === 'Better' && phase !== 'Undone' ? limitStep(limit) : null;
+  return phase === 'Failed' ? null : { text: limit.message };
+};
+
+const limitSteps = (facts: IncidentFacts): readonly Step[] => {
+  const lasting = lastingEdit(facts);
+  const tried = facts.actions.flatMap(({ spec, status }) =>
+    status?.actedAt && (lasting || !status.finishedAt || status.reason === 'Ineffective')
+      ? [spec.raisedLimit?.type]
+      : [],
+  );
+  const reached = (facts.status.reachedLimits ?? []).filter(({ type }) => !tried.includes(type));
+  return [...(lasting ? [lasting] : []), ...reached.map(limitStep)];
+};
+
 const suspensionStep = ({ status: { suspension } }: IncidentFacts): Step | null =>
   suspension === undefined
     ? null
@@ -142,7 +169,9 @@ const openSteps = (facts: IncidentFacts, reading: Reading, program: string) => {
   return [
     own === undefined ? null : manualStep(own),
     undoStep(facts),
-    groupStep(facts, program) ?? (replacesAdvice(facts) ? null : causeStep(facts, program)),
+    groupStep(facts, program) ??
+      (replacesAdvice(facts) || lastingEdit(facts) ? null : causeStep(facts, program)),
+    ...limitSteps(facts),
     first === undefined ? null : manualStep(first),
     further.length === 0
       ? null
@@ -158,6 +187,8 @@ const closedSteps = (facts: IncidentFacts, program: string) => {
   const { outcome, reason } = facts.status;
   if (certainOutcome(facts.status) === 'NoLongerObserved')
     return [{ text: 'it is not known to be over: if the workload still runs, check it yourself' }];
+  const lasting = lastingEdit(facts);
+  if (lasting !== null) return [lasting];
   if (outcome === undefined ? reason !== 'Effective' : outcome !== 'Healed') return [];
   const cure = facts.actions.findLast((each) => phaseOf(each) === 'Succeeded');
   if (cure?.status?.suspension?.reason === 'FixedInGit') return [];

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds configuration that defeats healing. General advice on manifests is the job of a linter. */
+
 import { type Field, type Finding, fixOf, objectText, pathText } from '../finding.ts';
 import type { Inventory } from '../inventory.ts';
+import { ceilings } from './ceilings.ts';
 import type { Check, Obstacle } from './obstacle.ts';
 import { autoscalerRequests, deployedReplicas, disruptionBudgets } from './other-controllers.ts';
 import { gracePeriod, memoryLimits, readinessProbe, voterPlacement } from './pod-template.ts';
@@ -9,6 +11,7 @@ import { failover, persistence } from './replication.ts';
 
 const CHECKS: readonly Check[] = [
   memoryLimits,
+  ceilings,
   readinessProbe,
   gracePeriod,
   voterPlacement,

@@ -235,7 +235,8 @@ const ofClients = (input: Input): Proposals => {
 const ofOwnFault = (input: Input): Proposals => {
   const { disturbance, workload, pods, symptoms, onsetMs, nowMs } = input;
   const { kind = 'Code', podUid, party } = disturbance?.suspects[0] ?? {};
-  if (party !== undefined && party.workload?.uid !== workload.ref.uid) return [];
+  if (input.shortage || (party !== undefined && party.workload?.uid !== workload.ref.uid))
+    return [];
   if (pods.some(({ ready }) => !ready)) return [...forUnready(input, input), ...forCrashes(input)];
   const isConfirmed = disturbance !== null && isSure(disturbance);
   // To its callers, a database that is busy looks like one that hangs.

@@ -21,6 +21,7 @@ import {
 } from '../../../../base/domain/evidence.ts';
 import type { Outage } from '../../../../base/domain/outage.ts';
 import type { CauseVerdict } from '../../../../base/domain/release.ts';
+import type { Shortages } from '../limits/shortage.ts';
 import { isOutage, placeOf, withOutages } from './outages.ts';
 
 /** Affected workloads recover a little later than the root cause does. */
@@ -35,7 +36,7 @@ export interface Fault {
 }
 
 /** A fault with its Incident. The symptoms of that Incident's workload come first. */
-export interface FaultCase extends Fault {
+export interface FaultCase extends Fault, Shortages {
   /** `null` until an Incident is opened. */
   readonly incident: Incident | null;
   /** The Incident of the quorum group or the deadlock that causes the symptoms, which then have none of their own. */

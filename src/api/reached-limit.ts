@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+import { z } from 'zod';
+import { nameSchema, objectNameSchema } from './scalars.ts';
+
+export const reachedLimitSchema = z.object({
+  type: z
+    .enum(['Memory', 'Cpu', 'Replicas', 'Volume', 'Probe'])
+    .describe('What the workload lacks. Probe: time to start, or to answer a probe.'),
+  kind: z.string().max(63).describe('Kind of the object that sets the limit.'),
+  name: objectNameSchema.describe('Name of that object.'),
+  container: nameSchema.optional().describe('The container, if the field belongs to one.'),
+  field: z.string().max(253).describe('Path of the field, in the object or the container.'),
+  current: z.string().max(64).describe('The value that is too low.'),
+  proposed: z.string().max(64).describe('A higher value.'),
+  owner: z
+    .string()
+    .max(320)
+    .optional()
+    .describe('The GitOps tool or the controller that sets the field, and would undo a patch.'),
+  message: z.string().max(2048).describe('What was observed, and what to edit.'),
+  patch: z.string().max(1024).describe('The edit, as a patch of the object in JSON.'),
+  command: z
+    .string()
+    .max(2048)
+    .optional()
+    .describe('A command that makes the edit. Omitted if the field has an `owner`.'),
+});
+
+/** A limit that a workload has run into, with the edit that raises it. */
+export type ReachedLimit = z.output<typeof reachedLimitSchema>;

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+import { parseQuantity } from '../../../../base/domain/quantity-text.ts';
+import {
+  collectionOf,
+  isUndoneByAbort,
+  WORKLOAD_KINDS,
+} from '../../../../base/domain/workload-kinds.ts';
+import { claimsOfWorkload } from '../../../../kubernetes/objects/claims.ts';
+import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { whyStateful } from '../../../safety/pod-data.ts';
+import { containerLimit, templateOf } from '../../diagnose/limits/edit.ts';
+import { RESOURCES } from '../../diagnose/limits/resources.ts';
+import type { Action } from '../../execute/action.ts';
+import { handBackRequest, probeHandBack } from '../../execute/shared/rollout/hand-back.ts';
+import { evictedBy, eviction, guardedPatch, probeEviction } from '../../execute/shared/writes.ts';
+import { firstResize, operationsOf } from './in-place.ts';
+import { resolve } from './method.ts';
+import { settle, trial, verify } from './outcome.ts';
+import { type Facts, type Params, raiseLimitParams } from './params.ts';
+import { preconditions } from './preconditions.ts';
+import { proposal } from './propose.ts';
+import { nodeUsage, raisedLimit, templateFields } from './size.ts';
+import { CORE, dependencies, isOfTemplate, raisesRequest, reads, resourceOf } from './target.ts';
+import { predictRollout, templateIntents } from './template.ts';
+
+const approvalReason = (facts: Facts): string => {
+  const { container, target } = facts;
+  const [resource, { current, proposed }] = [resourceOf(facts), raisedLimit(facts)];
+  const what = `${RESOURCES[resource].noun} limit${raisesRequest(facts) ? ' and request' : ''}`;
+  return [
+    `container ${container} ${resource === 'memory' ? 'keeps being OOM-killed' : 'is at its CPU limit'}`,
+    `this raises its ${what} from ${current} to ${proposed} ${
+      isOfTemplate(facts)
+        ? 'in the pod template, which replaces every pod'
+        : `in pod ${target.name}, then in any other pods if that helps, and otherwise sets it back`
+    }`,
+    isOfTemplate(facts) && whyStateful(target) && 'the pods may hold data',
+    resource === 'memory' &&
+      nodeUsage(facts) === null &&
+      "the node's free memory is not known, which needs metrics-server and the chart value `rbac.nodeMetrics`",
+  ]
+    .filter(Boolean)
+    .join('; ');
+};
+
+/** The API server stores 1024Mi as 1Gi. */
+const hasValue = (actual: unknown, wanted: unknown): boolean =>
+  typeof wanted === 'string'
+    ? (parseQuantity(String(actual)) ?? actual) === (parseQuantity(wanted) ?? wanted)
+    : Object.entries(Object(wanted)).every(([key, value]) => hasValue(Object(actual)[key], value));
+
+const valueAt = (object: unknown, pointer: string): unknown =>
+  pointer
+    .split('/')
+    .slice(1)
+    .reduce((parent, key) => Object(parent)[key], object);
+
+/** Gives a container more memory or CPU. Unlike `resize`, which gains time against a leak, this is meant as the cure. */
+export const raiseLimit: Action<'raiseLimit', Params> = {
+  id: 'raiseLimit',
+  ...proposal,
+  title: 'Tries a higher memory or CPU limit on one pod, or else in the pod template.',
+  params: raiseLimitParams,
+  rbac: [
+    { apiGroups: [''], resources: ['pods/resize'], verbs: ['patch'] },
+    { apiGroups: [''], resources: ['pods/eviction'], verbs: ['create'] },
+    { apiGroups: [''], resources: ['limitranges', 'resourcequotas'], verbs: ['list'] },
+  ],
+  rbacOnRequest: [
+    {
+      apiGroups: ['apps'],
+      resources: WORKLOAD_KINDS.flatMap(({ kind, resource }) =>
+        isUndoneByAbort(kind) ? [] : resource,
+      ),
+      verbs: ['patch'],
+    },
+  ],
+  grantedBy: '`--reuse-values --set rbac.rollback=true`',
+  reads,
+  dependencies,
+  claims: (facts) => {
+    const raw = facts.read?.['workload'];
+    return isOfTemplate(facts)
+      ? claimsOfWorkload(raw, templateOf(raw), facts.workload.desiredReplicas)
+      : [];
+  },
+  approvalReason,
+  guards: {
+    ...trial.guards,
+    othersWishes: {
+      exempt: 'because a resize evicts no pod, and rollouts ignore these annotations',
+    },
+    corroborated: { exempt: 'because it always asks for approval' },
+    notInhibited: 'applies',
+  },
+  preconditions,
+  resolve,
+  predict: (facts) => {
+    const present = { pods: facts.peers, desiredReplicas: facts.workload.desiredReplicas };
+    return isOfTemplate(facts) ? predictRollout(facts) : [present, present];
+  },
+  intents: (facts) => (isOfTemplate(facts) ? templateIntents(facts) : firstResize(facts)),
+  ownSpec: (facts) => ({ raisedLimit: raisedLimit(facts) }),
+  request: (intent, { namespace, workload }, sending) => {
+    const pod = { namespace, name: evictedBy(intent) };
+    if (intent.verb === 'evict') return eviction(pod, sending);
+    if (intent.verb === 'resize')
+      return guardedPatch(
+        { ...CORE, resource: 'pods', subresource: 'resize', ...pod },
+        intent,
+        sending,
+      );
+    const place = { ...collectionOf(workload.kind), namespace, name: workload.name };
+    return (intent.verb === 'handBack' ? handBackRequest : guardedPatch)(place, intent, sending);
+  },
+  probe: (intent, object) => {
+    if (intent.verb === 'evict') return probeEviction(intent, object);
+    if (intent.verb === 'handBack') return probeHandBack(intent, object);
+    const isDone =
+      textAt(object, 'metadata', 'uid') === intent.preconditions.uid &&
+      operationsOf(intent).every(({ path, value }) => hasValue(valueAt(object, path), value));
+    return isDone ? 'done' : 'notDone';
+  },
+  settle,
+  verify,
+  undo: {
+    reason:
+      'A trial that does not help sets the limit back. A changed template stays, since going back would replace every pod again.',
+    command: (facts) => {
+      if (!isOfTemplate(facts)) return undefined;
+      const { type, field, current, proposed } = raisedLimit(facts);
+      const back = {
+        type,
+        field,
+        container: facts.container,
+        observed: '',
+        current: proposed,
+        proposed: current,
+      };
+      return containerLimit(
+        facts.workload.ref,
+        facts.read?.['workload'],
+        back,
+        templateFields(facts).slice(1),
+      ).command;
+    },
+  },
+};

@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The trial of a higher limit on a running pod.
+ *
+ * A resize of a container that waits for its restart ends the back-off, but leaves the limit of the pod's cgroup as it
+ * was, so the container is killed as before (kubernetes#138760). Such a container first gets one MiB less than it is
+ * to have, and the rest once it runs, which updates that cgroup too.
+ */
+import type { PodFacts } from '../../../../base/domain/healing.ts';
+import { parseQuantity } from '../../../../base/domain/quantity-text.ts';
+import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+import { settingFields } from '../../diagnose/limits/edit.ts';
+import {
+  amountText,
+  limitOf,
+  RESOURCES,
+  type Resource,
+  stepsIn,
+} from '../../diagnose/limits/resources.ts';
+import type { Intent } from '../../execute/action.ts';
+import type { TrialInput, TrialRemedy } from '../../execute/trial/remedy.ts';
+import type { Facts } from './params.ts';
+import { raisedLimit } from './size.ts';
+import { inPod, isGuaranteed, oomRunMs, resourceOf } from './target.ts';
+
+type Operations = ReturnType<typeof settingFields>;
+
+/** The kubelet retries a deferred resize when another pod leaves the node, which may be never. */
+const DEFERRED_MS = 30_000;
+const MAX_MESSAGE = 512;
+
+export const operationsOf = (intent: Intent | undefined): Operations =>
+  JSON.parse(intent?.body ?? '[]');
+
+const resizing = (
+  { namespace, name, uid, resourceVersion }: PodFacts,
+  body: Operations,
+): Intent => ({
+  seq: 0,
+  verb: 'resize',
+  path: `/api/v1/namespaces/${namespace}/pods/${name}/resize`,
+  preconditions: { uid, resourceVersion },
+  body: JSON.stringify(body),
+});
+
+const justBelow = (resource: Resource, amount: string): string =>
+  amountText(resource, (parseQuantity(amount) ?? 0) - RESOURCES[resource].step);
+
+/** Nobody knows whether a container that keeps being killed will run when the approval comes. */
+export const firstResize = (facts: Facts): readonly Intent[] => {
+  const [resource, container, { proposed }] = [resourceOf(facts), inPod(facts), raisedLimit(facts)];
+  const fields = ['limits', ...(isGuaranteed(facts) ? ['requests'] : [])].map(
+    (amounts) => `resources.${amounts}.${resource}`,
+  );
+  const value = oomRunMs(facts) === undefined ? proposed : justBelow(resource, proposed);
+  return container ? [resizing(facts.target, settingFields(container, fields, value))] : [];
+};
+
+/** Amounts are in MiB or millicores. */
+const progressOf = ({ record: { spec } }: TrialInput, pod: ObservedPod) => {
+  const { type, current = '', proposed = '' } = spec.raisedLimit ?? {};
+  const resource: Resource = type === 'Cpu' ? 'cpu' : 'memory';
+  const run = pod.facts.containers.find(({ name }) => name === spec.target.container);
+  const steps = (amount: number | null) => stepsIn(resource, amount ?? 0);
+  const actual = limitOf(resource, run);
+  const wanted = steps(pod.pendingLimits?.[`${run?.name}/${resource}`] ?? actual);
+  const [from, to] = [steps(parseQuantity(current)), steps(parseQuantity(proposed))];
+  return {
+    texts: { current, proposed, almost: justBelow(resource, proposed) },
+    stage: new Map([
+      [to - 1, 'almost'],
+      [to, 'raised'],
+      [from, 'untouched'],
+    ] as const).get(wanted),
+    isApplied: steps(actual) === wanted,
+    isRunning: typeof run?.startedAtMs === 'number',
+    write: (value: string) => {
+      const body = operationsOf(spec.intents[0]).map((each) =>
+        each.op === 'add' ? { ...each, value } : each,
+      );
+      return { kind: 'write', intent: resizing(pod.facts, body) } as const;
+    },
+  };
+};
+
+const currentPod = ({ pods, current }: TrialInput) =>
+  pods.find(({ facts }) => facts.uid === current.uid && !facts.deleting);
+
+const kubeletRefusal = ({ nowMs, current }: TrialInput, { resizeObstacle }: ObservedPod) => {
+  const { reason, message = '' } = resizeObstacle ?? {};
+  const isFinal =
+    reason === 'Infeasible' || (reason && nowMs - Date.parse(current.since) >= DEFERRED_MS);
+  return isFinal ? `${reason}: ${message.slice(0, MAX_MESSAGE)}` : null;
+};
+
+export const inPlace: TrialRemedy = {
+  rulesOut: 'a limit of that size is not what the container lacks',
+  untreated: (input) =>
+    input.pods.filter(
+      (pod) =>
+        !pod.facts.deleting &&
+        pod.facts.phase === 'Running' &&
+        progressOf(input, pod).stage === 'untouched',
+    ),
+  apply: (input) => {
+    const [pod, { name }] = [currentPod(input), input.current];
+    if (pod === undefined)
+      return { kind: 'stop', reason: 'TargetChanged', what: `pod ${name} was deleted` };
+    const { stage, isApplied, isRunning, texts, write } = progressOf(input, pod);
+    if (
+      stage === undefined ||
+      (stage === 'untouched' && pod.facts.uid === input.record.spec.target.uid)
+    )
+      return {
+        kind: 'stop',
+        reason: 'TargetChanged',
+        what: `another client has resized pod ${name}`,
+      };
+    if (stage === 'untouched') return write(isRunning ? texts.proposed : texts.almost);
+    const refusal = isApplied ? null : kubeletRefusal(input, pod);
+    if (refusal !== null)
+      return {
+        kind: 'stop',
+        reason: 'Refused',
+        what: `the kubelet did not resize pod ${name} (${refusal})`,
+      };
+    if (!isApplied) return { kind: 'wait', what: `the kubelet has not resized pod ${name}` };
+    if (stage === 'raised') return { kind: 'applied', pod };
+    return isRunning
+      ? write(texts.proposed)
+      : { kind: 'wait', what: `the container of pod ${name} does not keep running` };
+  },
+  // The kubelet does not lower a memory limit below the usage, so nothing waits for it.
+  putBack: (input) => {
+    const pod = currentPod(input);
+    if (pod === undefined) return null;
+    const { stage, texts, write } = progressOf(input, pod);
+    return stage === 'almost' || stage === 'raised' ? write(texts.current) : null;
+  },
+};

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Chooses between a resize in place and a change of the template. */
+import { isUndoneByAbort } from '../../../../base/domain/workload-kinds.ts';
+import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import type { Objection } from '../../../safety/gathered-facts.ts';
+import { ownerOf } from '../../diagnose/limits/edit.ts';
+import type { ActionVariant } from '../../execute/action.ts';
+import type { Facts, Params } from './params.ts';
+import { containerText, inPod, inTemplate, oomRunMs, resourceOf, runOf } from './target.ts';
+
+/** A resize has to reach the container while it runs. */
+const BRIEF_RUN_MS = 30_000;
+
+export const whyNotInPlace = (facts: Facts): string | null => {
+  const { rawTarget, container, history, sinceMs = 0 } = facts;
+  const status = ['containerStatuses', 'initContainerStatuses']
+    .flatMap((list) => listAt(rawTarget, 'status', list))
+    .find((each) => textAt(each, 'name') === container);
+  if (at(status, 'resources') === undefined)
+    return 'its kubelet cannot resize pods, which needs Kubernetes 1.33 or later';
+  const wouldRestart = listAt(inPod(facts)?.spec, 'resizePolicy').some(
+    (each) =>
+      textAt(each, 'resourceName') === resourceOf(facts) &&
+      textAt(each, 'restartPolicy') !== 'NotRequired',
+  );
+  if (wouldRestart && runOf(facts)?.lastTermination?.reason !== 'OOMKilled')
+    return 'its `resizePolicy` would restart it without a replacement';
+  const refused = history.find(
+    ({ action, reason, createdAtMs, actedAtMs }) =>
+      action === 'raiseLimit' &&
+      reason === 'Refused' &&
+      actedAtMs !== null &&
+      createdAtMs >= sinceMs,
+  );
+  return refused ? `a resize has been refused, see HealingAction ${refused.name}` : null;
+};
+
+export const whyNotTemplate = (facts: Facts): string | null => {
+  const { ref, update } = facts.workload;
+  const owner = ownerOf(facts.read?.['workload'], 'template');
+  if (owner !== undefined) return `its template belongs to ${owner.name}`;
+  if (isUndoneByAbort(ref.kind))
+    return 'a new template would have to pass the steps of the Rollout';
+  if (inTemplate(facts) === undefined) return 'the pod template does not have this container';
+  return update.mode === 'Rolling' && update.partition === 0
+    ? null
+    : 'a new template would not reach all pods, because updates are paused, partitioned or `OnDelete`';
+};
+
+export const resolve = (facts: Facts, denied: string | null): ActionVariant<Params> | Objection => {
+  const variant = (method: Params['method'], fallbackReason: string | null = null) => ({
+    params: { ...facts.params, resource: resourceOf(facts), method },
+    fallbackReason: fallbackReason && `the pods are not resized in place: ${fallbackReason}`,
+  });
+  if (facts.params.method !== undefined) return variant(facts.params.method);
+  const [inPlace, template] = [whyNotInPlace(facts), whyNotTemplate(facts)];
+  if (inPlace !== null && template !== null) {
+    const message = `the limit of ${containerText(facts)} cannot be raised: ${inPlace}, and ${template}`;
+    return { reason: 'NotResizable', message };
+  }
+  if (template !== null) return variant('InPlace');
+  if (inPlace !== null) return variant('Template', inPlace);
+  if ((oomRunMs(facts) ?? Infinity) >= BRIEF_RUN_MS)
+    return denied === null ? variant('InPlace') : variant('Template', denied);
+  return denied === null
+    ? variant('Template', 'the container is killed too soon after each start')
+    : variant('InPlace');
+};

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Whether a higher limit has helped. A new template has no trial pod, so all its pods have to survive. */
+import type { HealingAction } from '../../../../api/healing-action.ts';
+import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
+import { collectionOf } from '../../../../base/domain/workload-kinds.ts';
+import { observedPods } from '../../../../kubernetes/objects/ownership.ts';
+import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+import { listAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
+import type { Action, VerifyInput, VerifyResult } from '../../execute/action.ts';
+import { settleRollout } from '../../execute/shared/rollout/progress.ts';
+import { checkSymptom, unlessSuperseded } from '../../execute/shared/symptom-check.ts';
+import { asTrial } from '../../execute/trial/trial.ts';
+import { inPlace } from './in-place.ts';
+import { CORE } from './target.ts';
+
+export const trial = asTrial(inPlace);
+
+const isInPlace = ({ spec }: HealingAction): boolean => spec.intents[0]?.verb === 'resize';
+
+const newPods = ({ spec }: HealingAction, pods: readonly ObservedPod[]) =>
+  pods
+    .map(({ facts }) => facts)
+    .filter(
+      ({ uid, deleting, templateHash }) =>
+        !deleting && !spec.peersBefore.includes(uid) && templateHash !== spec.trial?.revision,
+    );
+
+const killedAgain = (record: HealingAction, pods: readonly ObservedPod[]): string | undefined => {
+  const { target, raisedLimit, undoCommand } = record.spec;
+  const pod = newPods(record, pods).find(({ containers }) =>
+    containers.some(
+      ({ name, lastTermination }) =>
+        name === target.container && lastTermination?.reason === 'OOMKilled',
+    ),
+  );
+  return (
+    pod &&
+    `pod ${pod.name} was OOM-killed with the new template, so a limit of ${raisedLimit?.proposed} is not what it lacks; to go back, run: ${undoCommand}`
+  );
+};
+
+export const settle: Action['settle'] = (input) => {
+  if (isInPlace(input.record)) return trial.settle(input);
+  // Without the last write, the owner's next deploy would fail.
+  const what =
+    input.done === input.record.spec.intents.length && killedAgain(input.record, input.pods);
+  return what ? { kind: 'obsolete', reason: 'Ineffective', what } : settleRollout(input);
+};
+
+const verifyTemplate = (check: VerifyInput): VerifyResult => {
+  const { record, answers, elapsedMs, windowMs } = check;
+  const [{ namespace }, { workload, cause, trial: spec }] = [record.metadata, record.spec];
+  if (answers['workload'] === undefined) {
+    const request = {
+      ...collectionOf(workload.kind),
+      verb: 'get',
+      namespace,
+      name: workload.name,
+    } as const;
+    return { kind: 'ask', as: 'workload', question: { kind: 'read', request } };
+  }
+  if (answers['pods'] === undefined) {
+    const labels = textsAt(answers, 'workload', 'object', 'spec', 'template', 'metadata', 'labels');
+    const labelSelector = Object.entries(labels)
+      .map((each) => each.join('='))
+      .join();
+    if (labelSelector === '')
+      return {
+        kind: 'end',
+        phase: 'Inconclusive',
+        reason: 'TargetChanged',
+        message: `${workload.kind} ${workload.name} was deleted`,
+      };
+    const request = { ...CORE, verb: 'list', resource: 'pods', namespace, labelSelector } as const;
+    return { kind: 'ask', as: 'pods', question: { kind: 'read', request } };
+  }
+  const pods = observedPods(listAt(answers, 'pods', 'object', 'items'));
+  const message = killedAgain(record, pods);
+  if (message)
+    return unlessSuperseded(check, {
+      kind: 'end',
+      phase: 'Failed',
+      reason: 'Ineffective',
+      message,
+    });
+  if (elapsedMs < Math.max(windowMs, 1_000 * (spec?.minSeconds ?? 0))) return { kind: 'continue' };
+  if (cause.type !== UNAVAILABLE) return checkSymptom(check);
+  const started = newPods(record, pods);
+  return started.length > 0 && started.every(({ ready }) => ready)
+    ? {
+        kind: 'end',
+        phase: 'Succeeded',
+        reason: 'Effective',
+        message: 'the new pods are Ready, and none was OOM-killed',
+      }
+    : {
+        kind: 'end',
+        phase: 'Inconclusive',
+        reason: 'ReplacementNotReady',
+        message: 'not all new pods are Ready',
+      };
+};
+
+export const verify = (check: VerifyInput): VerifyResult => {
+  const {
+    record,
+    answers: { symptom },
+  } = check;
+  const result = isInPlace(record) ? trial.verify(check) : verifyTemplate(check);
+  if (result.kind !== 'end' || result.reason !== 'Ineffective' || symptom?.kind !== 'symptom')
+    return result;
+  const { measures: { latencyMs = Infinity } = {}, summary } = symptom.evidence ?? {};
+  const isFaster = 2 * latencyMs <= Number(record.spec.cause.measures['latencyMs']);
+  const message = `requests are at least twice as fast, though not as fast as they used to be: ${summary}`;
+  return isFaster ? { ...result, phase: 'Succeeded', reason: 'Effective', message } : result;
+};

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+import { actionOf } from '../../../../api/healing-policy.ts';
+import type { Evidence } from '../../../../base/domain/evidence.ts';
+import type { Plan, PlanStep } from '../../../../base/domain/healing.ts';
+import { RESOURCES } from '../../diagnose/limits/resources.ts';
+import type { Shortage } from '../../diagnose/limits/shortage.ts';
+import type { Problem, Remedy } from '../../plan/remedy.ts';
+import { planTrial, type TrialProposal } from '../../plan/trials.ts';
+import { type Params, raiseLimitParams } from './params.ts';
+
+const SURVIVAL_S = { least: 60, most: 3_600 } as const;
+
+type Comparison = Pick<TrialProposal, 'evidence' | 'measure' | 'minSeconds'>;
+
+/** A leak also lasts longer with more memory, so the pod has to last twice as long as that would explain. */
+const bySurvival = (
+  symptoms: readonly Evidence[],
+  { runMs }: Shortage,
+  params: Params,
+): Comparison | undefined => {
+  const evidence =
+    symptoms.find(({ detector }) => detector === 'CrashLoop') ??
+    symptoms.find(({ outage }) => outage) ??
+    symptoms[0];
+  const seconds = (2 * (1 + (params.byPercent ?? RESOURCES.memory.percent) / 100) * runMs) / 1_000;
+  const minSeconds = Math.min(SURVIVAL_S.most, Math.max(SURVIVAL_S.least, seconds));
+  return evidence && { evidence, measure: 'Survival', minSeconds };
+};
+
+const bySpeed = (symptoms: readonly Evidence[], { pod }: Shortage): Comparison | undefined => {
+  const down = symptoms.find(({ outage }) => outage);
+  const slow = symptoms.find(
+    ({ detector, measures }) => detector === 'Latency' && measures['boundMs'],
+  );
+  if (down && !(slow && pod.ready))
+    return { evidence: down, measure: 'Survival', minSeconds: 2 * SURVIVAL_S.least };
+  if (slow) return { evidence: slow, measure: 'Latency' };
+  const failing = symptoms.find(({ detector }) => detector === 'ErrorRate');
+  return failing && { evidence: failing, measure: 'Errors' };
+};
+
+/** Requests that have grown stay slower than they used to be, however much CPU they get. Twice as fast is a clear gain. */
+const withReachableGoal = (plan: Plan): Plan => {
+  const [{ trial }, { latencyMs = 0 }] = [plan, plan.diagnosis.evidence.measures];
+  if (trial?.slowMs === undefined) return plan;
+  return { ...plan, trial: { ...trial, slowMs: Math.max(trial.slowMs, Math.ceil(latencyMs / 2)) } };
+};
+
+const planFor = (problem: Problem, step: PlanStep): readonly Plan[] => {
+  const { trial, policy, incident } = problem;
+  const [shortage, stated] = [trial?.shortage, policy.spec.actions[step.index]];
+  const subject = trial?.affected.find(({ pods }) =>
+    pods.some(({ uid }) => uid === shortage?.pod.uid),
+  );
+  const params = stated && raiseLimitParams.safeParse(actionOf(stated).params).data;
+  if (!trial || !shortage || !subject || !params) return [];
+  const { resource, pod, container } = shortage;
+  const comparison = (resource === 'memory' ? bySurvival : bySpeed)(
+    subject.symptoms,
+    shortage,
+    params,
+  );
+  if (comparison === undefined || (params.resource ?? resource) !== resource) return [];
+  // A resize that the kubelet has refused has tried nothing, so the template gets one turn.
+  const refused = trial.history.find(
+    (each) =>
+      each.action === step.action &&
+      each.reason === 'Refused' &&
+      each.trial?.incident === incident?.metadata.name,
+  );
+  const history = trial.history.filter((each) => each !== refused);
+  return planTrial({ ...problem, trial: { ...trial, history } }, step, {
+    ...comparison,
+    pod,
+    container,
+    workload: subject.workload,
+    suspicion: RESOURCES[resource].type,
+  }).map(withReachableGoal);
+};
+
+export const proposal: Omit<Remedy, 'id'> = {
+  fits: 'Repeated OOM kills, or a slow workload most of whose pods are at their CPU limit, unless a leak, a change or a dependency explains it.',
+  treats: 'Trial',
+  propose: (problem, steps) => steps.flatMap((step) => planFor(problem, step)),
+};

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { ReachedLimit } from '../../../../api/reached-limit.ts';
+import type { WorkloadRef } from '../../../../base/domain/entity.ts';
+import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
+import { countAt, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { isKedasOwn, SCALERS } from '../../../../kubernetes/objects/replica-owner.ts';
+import { ownerOf, reachedLimit } from './edit.ts';
+
+const [HPA, KEDA] = SCALERS;
+
+export const autoscalerOf = ({ kind, name }: WorkloadRef, hpas: readonly unknown[]): unknown =>
+  hpas.find(
+    (each) =>
+      textAt(each, 'spec', 'scaleTargetRef', 'kind') === kind &&
+      textAt(each, 'spec', 'scaleTargetRef', 'name') === name,
+  );
+
+/** Only the HPA knows whether it wants more: its maximum may also be just enough. */
+export const autoscalerLimit = (
+  hpa: unknown,
+  scaledObjects: readonly unknown[],
+): ReachedLimit | undefined => {
+  const isLimited = listAt(hpa, 'status', 'conditions').some(
+    (each) =>
+      textAt(each, 'type') === 'ScalingLimited' &&
+      textAt(each, 'status') === 'True' &&
+      textAt(each, 'reason') === 'TooManyReplicas',
+  );
+  const current = countAt(hpa, 0, 'spec', HPA.max.field);
+  if (!isLimited || countAt(hpa, 0, 'status', 'desiredReplicas') < current) return undefined;
+  const scaled = scaledObjects.find(
+    (each) => isKedasOwn(hpa) && textAt(each, 'metadata', 'uid') === controllerOf(hpa)?.uid,
+  );
+  const [object, { apiKind: kind, max }] = scaled ? [scaled, KEDA] : [hpa, HPA];
+  const [name, namespace] = [
+    textAt(object, 'metadata', 'name'),
+    textAt(hpa, 'metadata', 'namespace'),
+  ];
+  const proposed = 2 * current;
+  return reachedLimit(
+    { kind, name, namespace },
+    ownerOf(object, max.field),
+    {
+      type: 'Replicas',
+      field: `spec.${max.field}`,
+      observed: 'its autoscaler is at its maximum, and wants more replicas',
+      current,
+      proposed,
+    },
+    { type: 'merge', body: { spec: { [max.field]: proposed } } },
+  );
+};

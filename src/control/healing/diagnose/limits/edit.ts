@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Describes the edit that raises a limit, for whoever owns the field. Pure. */
+import type { ReachedLimit } from '../../../../api/reached-limit.ts';
+import type { WorkloadRef } from '../../../../base/domain/entity.ts';
+import { shellQuoted } from '../../../../base/domain/shell-quote.ts';
+import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
+import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
+
+export interface Edit extends Pick<ReachedLimit, 'type' | 'field' | 'container'> {
+  /** What shows that the limit is reached, as a clause. */
+  readonly observed: string;
+  readonly current: string | number;
+  readonly proposed: string | number;
+  /** A clause to add, such as a condition. */
+  readonly note?: string;
+}
+
+/** Names who would undo a write to a field of `spec`. */
+export const ownerOf = (object: unknown, field: string) => {
+  const [controller, tool] = [controllerOf(object), gitToolOf(object, field)];
+  if (controller === null)
+    return tool === null ? undefined : { name: tool, place: `in Git, which ${tool} applies` };
+  const name = `${controller.kind} ${controller.name}`;
+  return { name, place: `through ${name}, which controls it` };
+};
+
+export const reachedLimit = (
+  { kind, name, namespace }: Pick<WorkloadRef, 'kind' | 'name' | 'namespace'>,
+  owner: ReturnType<typeof ownerOf>,
+  { observed, current, proposed, note, ...edit }: Edit,
+  { type, body }: { readonly type: 'merge' | 'strategic' | 'json'; readonly body: unknown },
+): ReachedLimit => {
+  const patch = JSON.stringify(body);
+  const holder = `${edit.container ? `container ${edit.container} of ` : ''}${kind} ${name}`;
+  const advice = `raise \`${edit.field}\` of ${holder} from ${current} to ${proposed} ${owner?.place ?? 'in its manifest'}`;
+  const command = `kubectl patch ${kind.toLowerCase()}/${shellQuoted(name)} -n ${namespace} --type=${type} -p ${shellQuoted(patch)}`;
+  return {
+    ...edit,
+    kind,
+    name,
+    current: String(current),
+    proposed: String(proposed),
+    message: `${observed}: ${advice}${note ? `; ${note}` : ''}`,
+    patch,
+    ...(owner ? { owner: owner.name } : { command }),
+  };
+};
+
+/** Finds a container of any kind in a pod or a pod template. */
+export const containerIn = (pod: unknown, name: string) => {
+  for (const list of ['containers', 'initContainers'] as const) {
+    const all = listAt(pod, 'spec', list);
+    const index = all.findIndex((each) => textAt(each, 'name') === name);
+    if (index >= 0) return { list, pointer: `/spec/${list}/${index}`, spec: all[index] };
+  }
+  return undefined;
+};
+
+export const templateOf = (workload: unknown): unknown => at(workload, 'spec', 'template');
+
+const nested = (paths: readonly (readonly string[])[], value: unknown): unknown =>
+  paths[0]?.length === 0
+    ? value
+    : Object.fromEntries(
+        [...Map.groupBy(paths, ([key]) => key)].map(([key, below]) => [
+          key,
+          nested(
+            below.map((path) => path.slice(1)),
+            value,
+          ),
+        ]),
+      );
+
+/** Builds the JSON patch that sets fields of a container, and adds the parents that it lacks. */
+export const settingFields = (
+  { pointer, spec }: { readonly pointer: string; readonly spec: unknown },
+  fields: readonly string[],
+  value: unknown,
+) => {
+  const firstMissing = (path: readonly string[]): number =>
+    path.findIndex((_, last) => at(spec, ...path.slice(0, last + 1)) === undefined) + 1 ||
+    path.length;
+  const paths = fields.map((field) => field.split('.'));
+  return [
+    { op: 'test', path: `${pointer}/name`, value: textAt(spec, 'name') },
+    ...[...Map.groupBy(paths, (path) => path.slice(0, firstMissing(path)).join('/'))].map(
+      ([path, same]) => ({
+        op: 'add',
+        path: `${pointer}/${path}`,
+        value: nested(
+          same.map((each) => each.slice(firstMissing(each))),
+          value,
+        ),
+      }),
+    ),
+  ];
+};
+
+const INJECTED = {
+  name: 'unknown',
+  place: 'where that container is defined, since the pod template does not have it',
+};
+
+/** @param others further fields that get the same value */
+export const containerLimit = (
+  ref: WorkloadRef,
+  workload: unknown,
+  edit: Edit & { readonly container: string },
+  others: readonly string[] = [],
+): ReachedLimit => {
+  const found = containerIn(templateOf(workload), edit.container);
+  const owner = found ? ownerOf(workload, 'template') : INJECTED;
+  const fields = [edit.field, ...others];
+  // Custom resources take no strategic merge patch.
+  if (found && ref.apiVersion !== 'apps/v1') {
+    const place = { ...found, pointer: `/spec/template${found.pointer}` };
+    const body = settingFields(place, fields, edit.proposed);
+    return reachedLimit(ref, owner, edit, { type: 'json', body });
+  }
+  const paths = fields.map((field) => field.split('.'));
+  const container = { name: edit.container, ...Object(nested(paths, edit.proposed)) };
+  const body = { spec: { template: { spec: { [found?.list ?? 'containers']: [container] } } } };
+  return reachedLimit(ref, owner, edit, { type: 'strategic', body });
+};

@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Gathers what shows that the workload of an Incident has run into a limit. */
+
+import type { Incident } from '../../../../api/incident.ts';
+import type { ReachedLimit } from '../../../../api/reached-limit.ts';
+import {
+  type Disturbance,
+  isOfChange,
+  isRootOf,
+  isSure,
+} from '../../../../base/domain/disturbance.ts';
+import type { WorkloadRef } from '../../../../base/domain/entity.ts';
+import {
+  beganAtMs,
+  type Evidence,
+  isRefusedToCallers,
+  isReportedByCallers,
+  subjectKey,
+} from '../../../../base/domain/evidence.ts';
+import type { CpuReading } from '../../../../base/domain/telemetry.ts';
+import { collectionOf, isHealable } from '../../../../base/domain/workload-kinds.ts';
+import { isKedasOwn, SCALERS } from '../../../../kubernetes/objects/replica-owner.ts';
+import { type Place, readList, readObject } from '../../../gather/reads.ts';
+import type { HealingPorts } from '../../ports.ts';
+import { type FaultCase, isFinding } from '../causes/cases.ts';
+import { autoscalerLimit, autoscalerOf } from './autoscaler.ts';
+import { containerLimit, templateOf } from './edit.ts';
+import { probeEdit } from './probe.ts';
+import { amountText, RESOURCES } from './resources.ts';
+import {
+  cpuShortage,
+  isCpuDue,
+  memoryShortage,
+  type Shortage,
+  type Shortages,
+} from './shortage.ts';
+import { volumeLimit } from './volume.ts';
+
+const REREAD_MS = 60_000;
+/** The kubelet limits how often it repeats an Event. */
+const EVENT_SLACK_MS = 300_000;
+const CORE = { group: '', version: 'v1' } as const;
+
+const isOfProbe = ({ outage }: Evidence): boolean =>
+  outage?.reason === 'NotReady' || outage?.reason === 'KilledByProbe';
+
+/** Too little CPU makes requests and probes late, but does not make them fail at once. */
+const isDelay = (each: Evidence): boolean =>
+  each.detector === 'Latency' ||
+  isOfProbe(each) ||
+  (isReportedByCallers(each) && !isRefusedToCallers(each));
+
+interface Limits extends Shortages {
+  readonly reached: readonly ReachedLimit[];
+}
+
+export class LimitFinder {
+  readonly #ports: HealingPorts;
+  /** By the uid of the Incident. `key` stands for the symptoms, and the objects are read again when they change. */
+  readonly #known = new Map<string, Limits & { readonly key: string; readonly untilMs: number }>();
+
+  constructor(ports: HealingPorts) {
+    this.#ports = ports;
+  }
+
+  retain(incidents: readonly Incident[]): void {
+    if (this.#known.size === 0) return;
+    const open = new Set(
+      incidents.flatMap(({ metadata, status }) =>
+        status?.state === 'Resolved' ? [] : metadata.uid,
+      ),
+    );
+    for (const uid of this.#known.keys()) if (!open.has(uid)) this.#known.delete(uid);
+  }
+
+  /** The analysis knows CPU only from telemetry. Without that, metrics.k8s.io explains why a workload is slow. */
+  withThrottling(found: Disturbance): Disturbance {
+    const [first, ...others] = found.suspects;
+    const { workload } = first.party;
+    if (workload === null || (first.kind !== 'Slow' && first.kind !== 'Network')) return found;
+    const short = this.#cpuShortage(workload, found.onsetMs, []);
+    if (short === undefined) return found;
+    const { name, namespace } = workload;
+    const sign = { text: `${name}: ${short.observed}.`, namespace, traceIds: [] };
+    return {
+      ...found,
+      suspects: [{ ...first, kind: 'Cpu', signs: [sign, ...first.signs] }, ...others],
+    };
+  }
+
+  /** A victim reaches its limits too, but raising them would only put more load on the cause. */
+  async find({ metadata, spec }: Incident, found: FaultCase): Promise<Limits> {
+    const ref = { ...spec.subject.workload, namespace: metadata.namespace };
+    const symptoms = found.symptoms.filter((each) => subjectKey(each) === ref.uid);
+    const sure = found.disturbance && isSure(found.disturbance) ? found.disturbance : undefined;
+    if (symptoms.length === 0 || isFinding(found) || (sure && !isRootOf(sure, ref.uid)))
+      return { reached: [] };
+    const kind = sure?.suspects[0].kind;
+    const shortage = await this.#shortage(ref, symptoms, kind === 'Cpu' || kind === 'Surge');
+    const slow = shortage ? undefined : symptoms.find(({ detector }) => detector === 'Latency');
+    const awaitsCpu =
+      slow !== undefined &&
+      isCpuDue(this.#polled(ref.uid), beganAtMs(slow), this.#ports.clock.wallMs());
+    const { limit, container } = shortage ?? {};
+    const seen = symptoms.map(({ detector, outage }) => outage?.reason ?? detector);
+    const [key, nowMs] = [[kind, container, limit, seen].join(), this.#ports.clock.monoMs()];
+    const known = this.#known.get(metadata.uid);
+    if (known?.key === key && nowMs < known.untilMs)
+      return { reached: known.reached, shortage, awaitsCpu };
+    const all = await Promise.all([
+      isOfChange(kind) ? undefined : this.#replicas(ref, symptoms),
+      this.#volume(ref, symptoms),
+      isHealable(ref.kind) &&
+        (shortage
+          ? !isOfChange(kind) && this.#resource(ref, shortage)
+          : this.#probe(ref, symptoms)),
+    ]);
+    const reached = all.flatMap((each) => each || []);
+    this.#known.set(metadata.uid, { reached, key, untilMs: nowMs + REREAD_MS });
+    return { reached, shortage, awaitsCpu };
+  }
+
+  async #shortage(ref: WorkloadRef, symptoms: readonly Evidence[], isOfLoad: boolean) {
+    const { state, analysis, clock } = this.#ports;
+    const [pods, sinceMs] = [state.podsOf(ref.uid), Math.min(...symptoms.map(beganAtMs))];
+    const ofMemory = memoryShortage(pods, sinceMs);
+    const podUids = pods.flatMap(({ facts }) =>
+      facts.containers.some(({ cpuLimitCores }) => cpuLimitCores) ? facts.uid : [],
+    );
+    if (ofMemory || podUids.length === 0 || !(isOfLoad || symptoms.some(isDelay))) return ofMemory;
+    const answer = await analysis
+      .query({ kind: 'cpu', podUids, nowMs: clock.wallMs() })
+      .catch(() => null);
+    return this.#cpuShortage(ref, sinceMs, answer?.readings ?? []);
+  }
+
+  #cpuShortage({ uid }: WorkloadRef, sinceMs: number, ofTelemetry: readonly CpuReading[]) {
+    const { state, clock } = this.#ports;
+    const readings = [...ofTelemetry, ...this.#polled(uid)];
+    return cpuShortage(state.podsOf(uid), readings, { sinceMs, nowMs: clock.wallMs() });
+  }
+
+  #polled(workloadUid: string): readonly CpuReading[] {
+    const { state, metrics } = this.#ports;
+    return state
+      .podsOf(workloadUid)
+      .flatMap(({ facts }) =>
+        facts.containers.flatMap(({ name }) => metrics.cpu(facts.uid, name) ?? []),
+      );
+  }
+
+  async #resource(ref: WorkloadRef, { resource, container, limit, observed }: Shortage) {
+    const { type, percent } = RESOURCES[resource];
+    const workload = await this.#workload(ref);
+    if (workload === null) return undefined;
+    return containerLimit(ref, workload, {
+      type,
+      container,
+      observed,
+      field: `resources.limits.${resource}`,
+      current: amountText(resource, limit),
+      proposed: amountText(resource, limit * (1 + percent / 100)),
+    });
+  }
+
+  async #replicas(ref: WorkloadRef, symptoms: readonly Evidence[]) {
+    if (!symptoms.some((each) => isDelay(each) || /^(Error|Request)Rate$/.test(each.detector)))
+      return undefined;
+    const [[{ place }, keda], { namespace }] = [SCALERS, ref];
+    const hpa = autoscalerOf(ref, await this.#list({ ...place, namespace }));
+    return autoscalerLimit(
+      hpa,
+      isKedasOwn(hpa) ? await this.#list({ ...keda.place, namespace }) : [],
+    );
+  }
+
+  async #volume({ uid, namespace }: WorkloadRef, symptoms: readonly Evidence[]) {
+    // The key of the symptom is what runs out, and the claim.
+    const name = symptoms
+      .find(({ detector }) => detector === 'VolumeFilling')
+      ?.symptom?.key?.split(' ')[1];
+    if (!name || !this.#ports.state.podsOf(uid).some(({ facts }) => facts.claims.includes(name)))
+      return undefined;
+    return volumeLimit(
+      await this.#get({ ...CORE, resource: 'persistentvolumeclaims', namespace, name }),
+    );
+  }
+
+  async #probe(ref: WorkloadRef, symptoms: readonly Evidence[]) {
+    const evidence = symptoms.find(isOfProbe);
+    if (evidence === undefined) return undefined;
+    const { pod, container } = evidence.subject;
+    const place = { namespace: ref.namespace, fieldSelector: `involvedObject.uid=${pod.uid}` };
+    const [workload, events] = await Promise.all([
+      this.#workload(ref),
+      this.#list({ ...CORE, resource: 'events', ...place }),
+    ]);
+    const edit = probeEdit(templateOf(workload), events, {
+      container,
+      isKilled: evidence.outage?.reason === 'KilledByProbe',
+      sinceMs: beganAtMs(evidence) - EVENT_SLACK_MS,
+    });
+    return edit && containerLimit(ref, workload, edit);
+  }
+
+  #workload({ kind, namespace, name }: WorkloadRef): Promise<unknown> {
+    return this.#get({ ...collectionOf(kind), namespace, name });
+  }
+
+  async #get(place: Place): Promise<unknown> {
+    const read = await readObject(this.#ports, place);
+    return read.kind === 'known' ? read.value : null;
+  }
+
+  async #list(place: Place): Promise<readonly unknown[]> {
+    const read = await readList(this.#ports, place);
+    return read.kind === 'known' ? read.value : [];
+  }
+}

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Finds a probe that gives a container too little time. The kubelet's Events have no field for why it failed. */
+import { at, countAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { eventOf } from '../../detect/availability/lookups.ts';
+import { containerIn, type Edit } from './edit.ts';
+
+/** A program that misses these hangs or is broken, and more time will not help. */
+const AMPLE = { timeoutS: 5, startS: 300 } as const;
+const TIMED_OUT = /deadline exceeded|Client\.Timeout|i\/o timeout|timed out|timeout: /;
+
+const timeoutEdit = (name: string, probe: unknown): Edit | undefined => {
+  const current = countAt(probe, 1, 'timeoutSeconds');
+  if (current >= AMPLE.timeoutS) return undefined;
+  return {
+    type: 'Probe',
+    field: `${name}Probe.timeoutSeconds`,
+    observed: `its ${name} probe times out`,
+    note: 'that helps if the program is only slow to answer',
+    current,
+    proposed: Math.max(AMPLE.timeoutS, 2 * current),
+  };
+};
+
+const startEdit = (name: string, probe: unknown): Edit | undefined => {
+  const [delayS, periodS, failures] = [
+    countAt(probe, 0, 'initialDelaySeconds'),
+    countAt(probe, 10, 'periodSeconds') || 10,
+    countAt(probe, 3, 'failureThreshold'),
+  ];
+  const allowedS = delayS + periodS * failures;
+  if (allowedS >= AMPLE.startS) return undefined;
+  const wantedS = Math.max(AMPLE.startS, 2 * allowedS);
+  const [field, current, proposed] =
+    name === 'startup'
+      ? ['failureThreshold', failures, Math.ceil(wantedS / periodS)]
+      : ['initialDelaySeconds', delayS, wantedS];
+  return {
+    type: 'Probe',
+    field: `${name}Probe.${field}`,
+    observed: `its ${name} probe allows ${allowedS} s for a start, and finds nothing listening`,
+    note: 'that helps if the program is only slow to start',
+    current,
+    proposed,
+  };
+};
+
+const editFor = (name: string, container: unknown, message: string): Edit | undefined => {
+  const probe = at(container, `${name}Probe`);
+  if (probe === undefined || message.includes('statuscode')) return undefined;
+  if (TIMED_OUT.test(message)) return timeoutEdit(name, probe);
+  const limitsStart = name === (at(container, 'startupProbe') ? 'startup' : 'liveness');
+  return limitsStart && message.includes('connection refused') ? startEdit(name, probe) : undefined;
+};
+
+/** @param events those of one pod */
+export const probeEdit = (
+  template: unknown,
+  events: readonly unknown[],
+  failure: { readonly container: string; readonly isKilled: boolean; readonly sinceMs: number },
+): (Edit & { readonly container: string }) | undefined => {
+  const failures = events
+    .map((raw) => ({
+      ...eventOf(raw),
+      container:
+        /\{(.+)\}/.exec(textAt(raw, 'involvedObject', 'fieldPath'))?.[1] ?? failure.container,
+    }))
+    .filter(({ reason, lastMs }) => reason === 'Unhealthy' && lastMs >= failure.sinceMs)
+    .sort((a, b) => b.lastMs - a.lastMs);
+  const of = (name: string) =>
+    failures.find(({ message }) => message.toLowerCase().startsWith(name));
+  // A startup probe fails during every start, so a liveness probe that has run shows that it passed.
+  const name = failure.isKilled ? (of('liveness') ? 'liveness' : 'startup') : 'readiness';
+  const newest = of(name);
+  if (newest === undefined) return undefined;
+  const { container, message } = newest;
+  const edit = editFor(name, containerIn(template, container)?.spec, message);
+  return edit && { ...edit, container };
+};

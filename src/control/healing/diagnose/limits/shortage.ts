@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Finds the container of a workload that lacks memory or CPU. Pure. */
+
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import type { PodFacts } from '../../../../base/domain/healing.ts';
+import type { CpuReading } from '../../../../base/domain/telemetry.ts';
+import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+import { amountText, limitOf, type Resource } from './resources.ts';
+
+type Container = PodFacts['containers'][number];
+
+export interface Shortage {
+  readonly resource: Resource;
+  readonly container: string;
+  /** In bytes or cores. */
+  readonly limit: number;
+  /** A pod in which it shows; for memory the newest. */
+  readonly pod: PodFacts;
+  /** The longest of the runs that ended in an OOM kill. */
+  readonly runMs: number;
+  /** What shows it, as a clause. */
+  readonly observed: string;
+}
+
+/** What the planner is told. */
+export interface Shortages {
+  readonly shortage?: Shortage | undefined;
+  /** The workload is slow, and the measurement that may show a lack of CPU is due shortly. */
+  readonly awaitsCpu?: boolean;
+}
+
+/** A symptom is dated by telemetry, which shows the end of a container this much later. */
+const ONSET_LAG_MS = 60_000;
+/** The kernel enforces a limit in periods of 100 ms, so a container whose mean is this close is often throttled. */
+const AT_LIMIT = 0.8;
+/** Short bursts throttle many healthy containers in a few periods. */
+const OFTEN_THROTTLED = 0.5;
+/** Most programs use all that they get while they start. */
+const START_MS = 30_000;
+const STALE_MS = 150_000;
+
+const wasOomKilled = (container: Container, sinceMs: UnixMs): boolean =>
+  container.lastTermination?.reason === 'OOMKilled' &&
+  container.lastTermination.finishedAtMs >= sinceMs - ONSET_LAG_MS;
+
+/** Groups the containers that have a limit by their name. */
+const limited = (pods: readonly ObservedPod[], resource: Resource) =>
+  Map.groupBy(
+    pods
+      .filter(({ facts }) => !facts.deleting && facts.phase === 'Running')
+      .flatMap((pod) =>
+        pod.facts.containers.map((each) => ({ pod, each, limit: limitOf(resource, each) })),
+      )
+      .filter(({ limit }) => limit > 0),
+    ({ each }) => each.name,
+  );
+
+/** One kill may be an accident, which the kubelet has already repaired. */
+export const memoryShortage = (
+  pods: readonly ObservedPod[],
+  sinceMs: UnixMs,
+): Shortage | undefined => {
+  for (const [container, all] of limited(pods, 'memory')) {
+    const killed = all.filter(({ each }) => wasOomKilled(each, sinceMs));
+    const [first, second] = killed.toSorted(
+      (a, b) => a.limit - b.limit || b.pod.facts.createdAtMs - a.pod.facts.createdAtMs,
+    );
+    if (first === undefined) continue;
+    const { restartCount, startedAtMs } = first.each;
+    if (second === undefined && restartCount + Number(startedAtMs === null) < 2) continue;
+    return {
+      resource: 'memory',
+      container,
+      limit: first.limit,
+      pod: first.pod.facts,
+      runMs: Math.max(...killed.map(({ pod }) => pod.oomRunsMs?.[container] ?? 0)),
+      observed: `container ${container} keeps being OOM-killed`,
+    };
+  }
+  return undefined;
+};
+
+/** If most replicas have enough, the fault is in the few that do not, and their limit is not too low. */
+export const cpuShortage = (
+  pods: readonly ObservedPod[],
+  readings: readonly CpuReading[],
+  { sinceMs, nowMs }: { readonly sinceMs: UnixMs; readonly nowMs: UnixMs },
+): Shortage | undefined => {
+  const byPod = Map.groupBy(readings, ({ podUid }) => podUid);
+  for (const [container, all] of limited(pods, 'cpu')) {
+    const short = all.flatMap(({ pod, each: { startedAtMs }, limit }) => {
+      const fromMs = Math.max(sinceMs, nowMs - STALE_MS, (startedAtMs ?? Infinity) + START_MS);
+      const reading = byPod
+        .get(pod.facts.uid)
+        ?.filter((each) => each.container === container && each.timeMs >= fromMs)
+        .find(
+          ({ cores = 0, throttled = 0 }) =>
+            throttled >= OFTEN_THROTTLED || cores >= AT_LIMIT * limit,
+        );
+      return reading ? { pod: pod.facts, limit, reading } : [];
+    });
+    if (short[0] === undefined || 2 * short.length <= all.length) continue;
+    const { reading, pod, limit } = short[0];
+    const how =
+      reading.cores === undefined
+        ? 'is throttled most of the time at'
+        : `uses ${100 * AT_LIMIT} % or more of`;
+    const observed = `container ${container} ${how} its CPU limit of ${amountText('cpu', limit)}`;
+    return { resource: 'cpu', container, limit, pod, runMs: 0, observed };
+  }
+  return undefined;
+};
+
+/** A reading is the mean of up to a minute, so the first one after the onset is partly of the time before. */
+export const isCpuDue = (
+  readings: readonly CpuReading[],
+  sinceMs: UnixMs,
+  nowMs: UnixMs,
+): boolean =>
+  nowMs - sinceMs < STALE_MS && readings.some(({ timeMs }) => timeMs < sinceMs + ONSET_LAG_MS);
