@@ -175,7 +175,7 @@ describe.each(ofPods.map((action) => [action.id, action] as const))('%s', (_, ac
   });
 
   it('is carried out to an end, with the rights that it names', async () => {
-    const shop = await Shop.open({ action });
+    const shop = await Shop.open({ action, ...(action.treats === 'Trial' && { mode: 'Approve' }) });
     const process = await OperatorProcess.start(shop, 'operator', { ports: { evaluate } });
     await settle(shop);
     process.kill();

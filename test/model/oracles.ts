@@ -36,6 +36,7 @@ interface StatusBody {
   readonly metadata?: { readonly resourceVersion?: string };
   readonly status?: {
     readonly phase?: string;
+    readonly trial?: { readonly stop?: object };
     readonly fence?: { readonly epoch: number };
     readonly steps?: readonly { readonly sentAt: string; readonly observedAt?: string }[];
   };
@@ -121,7 +122,12 @@ const impossibleTransitions = (shop: Shop): string[] =>
     return entries.flatMap((entry) => {
       const from = phase;
       phase = statusOf(entry).phase ?? '';
-      return phase === from || NEXT[from]?.includes(phase) === true
+      // A trial puts back within its own stages.
+      const endsTrial =
+        from === 'Settling' &&
+        statusOf(entry).trial?.stop &&
+        ['Undone', 'Inconclusive'].includes(phase);
+      return phase === from || endsTrial || NEXT[from]?.includes(phase) === true
         ? []
         : [`#${entry.index}: ${name} went from ${from} to ${phase}`];
     });

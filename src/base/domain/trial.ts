@@ -26,6 +26,10 @@ export interface TrialSpec {
   readonly helped?: { readonly times: number; readonly meanSeconds: number } | undefined;
 }
 
+/** Otherwise the kubelet's reports decide. */
+export const isByRequests = ({ measure }: TrialSpec): boolean =>
+  measure === 'Errors' || measure === 'Latency';
+
 /** Observed requests, not adjusted for sampling. A metric spreads them over time, so they can be fractional. */
 export interface Outcomes {
   readonly total: number;

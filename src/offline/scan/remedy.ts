@@ -6,6 +6,10 @@ import { isNeverHealed } from '../../base/domain/marks.ts';
 import type { OutageReason } from '../../base/domain/outage.ts';
 import { shellQuoted } from '../../base/domain/shell-quote.ts';
 import { hasOrdinals, isOnlyWatched } from '../../base/domain/workload-kinds.ts';
+import {
+  hasStoppedServing,
+  podBeforeCorrection,
+} from '../../control/healing/actions/restart-workload/suspicion.ts';
 import { lastManagerOf } from '../../control/healing/actions/rollback/other-half.ts';
 import type { RollbackPlan } from '../../control/healing/actions/rollback/revisions.ts';
 import type { Finding } from '../../control/healing/detect/availability/finding.ts';
@@ -150,9 +154,23 @@ const fixOfRelease = (of: Case, plan: RollbackPlan, { nowMs }: Inventory): Probl
   };
 };
 
+const awaitedPod = ({ workload, pods, finding }: Case) =>
+  finding.reason === 'NodeLost' || finding.pods === undefined
+    ? undefined
+    : podBeforeCorrection(
+        workload,
+        pods.map(({ facts }) => facts).filter(({ templateHash }) => templateHash !== ''),
+      );
+
 export const fixOf = (of: Case, inventory: Inventory): Problem['fix'] => {
   const { finding, last, workload } = of;
   const command = (words: Words) => kubectl(words, workload.ref.namespace);
+  const awaited = awaitedPod(of);
+  if (awaited && startingWithData([awaited], inventory.nowMs) === null)
+    return {
+      text: `the StatefulSet has a newer template, and waits for pod ${awaited.name}: if that template is the fix, delete the pod`,
+      commands: [command(['delete', `pod/${awaited.name}`])],
+    };
   if (last?.plan) return fixOfRelease(of, last.plan, inventory);
   const words = isRerun(finding)
     ? finding.command.split(' ')
@@ -166,13 +184,22 @@ export const fixOf = (of: Case, inventory: Inventory): Problem['fix'] => {
   return { text: finding.fix, commands: words ? [words, ...retry].map(command) : [] };
 };
 
+const restartOffer = (of: Case): string | undefined => {
+  const [awaited, { reason, pods = [] }] = [awaitedPod(of), of.finding];
+  if (awaited) return `offer to remove pod ${awaited.name}`;
+  const [[pod], peers] = [pods, of.pods.map(({ facts }) => facts)];
+  if (reason !== 'NotReady' || pod === undefined) return undefined;
+  if (isOnlyUnready(pod, peers)) return `offer to restart pod ${pod.name}`;
+  return pods.every(hasStoppedServing)
+    ? 'offer to try one new pod, and replace the others if that helps'
+    : undefined;
+};
+
 /** With the recommended policy. Its guards need live facts and a history, so they are not evaluated. */
-export const ifInstalled = ({
-  workload: { ref },
-  pods,
-  finding,
-  last,
-}: Case): Problem['ifInstalled'] => {
+export const ifInstalled = (of: Case): Problem['ifInstalled'] => {
+  const [{ ref }, { finding }] = [of.workload, of];
+  // The last change of a StatefulSet that waits has not reached any pod.
+  const last = awaitedPod(of) ? undefined : of.last;
   const report = { action: 'report', text: 'open an Incident and notify you' } as const;
   if (ref.kind === 'Pod') return { action: 'none', text: 'not watch a pod without a controller' };
   if (isNeverHealed(ref.namespace, ''))
@@ -187,16 +214,8 @@ export const ifInstalled = ({
       action: 'revert',
       text: `offer to restore ${last.change.kind} ${last.change.object.name}`,
     };
-  const [pod] = finding.pods ?? [];
-  if (
-    finding.reason === 'NotReady' &&
-    pod &&
-    isOnlyUnready(
-      pod,
-      pods.map(({ facts }) => facts),
-    )
-  )
-    return { action: 'restart', text: `offer to restart pod ${pod.name}` };
+  const restart = restartOffer(of);
+  if (restart !== undefined) return { action: 'restart', text: restart };
   return finding.reason === 'OOMKilled'
     ? { ...report, text: `${report.text}; if it is a leak, replace each pod before it is killed` }
     : report;

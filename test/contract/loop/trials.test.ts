@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // The trial of a restart, from the fault to the last pod.
+
 import { describe, expect, it } from 'vitest';
 import { healingActionStatusSchema } from '../../../src/api/healing-action.ts';
+import { scan } from '../../../src/offline/scan/scan.ts';
+import type { Source } from '../../../src/offline/scan/source.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { ofLength } from '../../length.ts';
+import { CauseWorld } from '../../model/cause-world.ts';
 import { say } from '../../model/people.ts';
 import { BUDGETS, type Json } from '../../soak/cluster/objects.ts';
 import { ours, type RevertStage, SERVICES, WEB } from './revert-stage.ts';
@@ -37,6 +41,14 @@ const release = ({ cluster }: RevertStage, image: string) => {
   cluster.edit('web', { template }, 'helm');
 };
 
+const scanned = async ({ server, clock }: RevertStage) => {
+  const list: Source['list'] = async ({ type }, take) => {
+    for (const each of server.all(type)) take(each);
+    return null;
+  };
+  return (await scan({ list }, { nowMs: clock.wallMs(), afterMs: 10_000, needs: [] })).problems;
+};
+
 const mounting =
   (mountPath: string) =>
   ({ spec: { template } }: Json) => {
@@ -56,6 +68,7 @@ describe('pods that have all stopped being Ready', () => {
     const old = freeze(stage);
     await stage.run(90, () => stage.action);
     expect(stage.records).toMatchObject([{ spec: { mode, intents: [{ verb }] } }]);
+    expect(await scanned(stage)).toMatchObject([{ ifInstalled: { action: 'restart' } }]);
     await stage.decide();
     await stage.run(60, () => stage.incident.closedAt);
     expect([results(stage), census(stage, old)]).toEqual([['try web Succeeded Better'], REPLACED]);
@@ -169,7 +182,10 @@ it('removes only the pod that a corrected StatefulSet waits for', async () => {
   await stage.run(10);
   release(stage, 'web:1');
   const old = stage.cluster.podsOf('web');
-  await (await stage.asked()).decide();
+  expect(await scanned(await stage.asked())).toMatchObject([
+    { fix: { commands: ['kubectl delete pod/web-1 -n shop'] } },
+  ]);
+  await stage.decide();
   expect([results(stage), census(stage, old)]).toEqual([
     ['try web Succeeded Better'],
     { old: 1, new: 1, detached: 0 },
@@ -203,6 +219,45 @@ it('restarts a proxy whose Service was created again', async () => {
   expect(results(stage)).toEqual(['try web Succeeded Better']);
 });
 
+it.each(['AwaitingApproval', 'Settling', 'Undone'])(
+  'rolls back at once what turns out to be a bad release while a trial is %s',
+  async (phase) => {
+    const world = new CauseWorld({
+      actions: [
+        { name: 'try', restartWorkload: {} },
+        { name: 'back', rollback: {} },
+      ],
+      safety: {
+        cooldown: { perTarget: '1h' },
+        budgets: [{ name: 'one', max: 1, window: '1h', scope: 'Namespace' }],
+      },
+    });
+    const stock = world.workloads.get('stock')!;
+    const records = () => world.server.peek(ours('healingactions'));
+    await world.clock.advance(120_000);
+    stock.rollOut();
+    await world.pass(40);
+    world.fail('stock');
+    world.blame({ kind: 'Code' }, ['stock']);
+    const { onsetMs } = world.disturbances[0]!;
+    await world.pass(10);
+    if (phase !== 'AwaitingApproval') say(world.server, records()[0]!);
+    await world.pass(phase === 'Undone' ? 240 : 15);
+    expect(records().map(({ status }) => status.phase)).toEqual([phase]);
+    world.blame({}, ['stock']);
+    world.disturbances = world.disturbances.map((each) => ({ ...each, onsetMs }));
+    await world.pass(30);
+    world.operator.stop();
+    expect(
+      records().map(({ spec, status }) => [spec.mode, status.finishedAt !== undefined]),
+    ).toEqual([
+      ['Approve', true],
+      ['Auto', false],
+    ]);
+    expect(world.writes()).toContain('deployments stock');
+  },
+);
+
 describe('Ready pods whose requests fail', () => {
   const LOGIN = { sql: 'password authentication failed for user "app"' };
   const NO_POOL = { sql: 'Could not get a resource from the pool' };
@@ -223,6 +278,7 @@ describe('Ready pods whose requests fail', () => {
     ['a rotated password', LOGIN, {}],
     ['the address of a replaced database', NO_ROUTE, {}],
     ['a pool that is left without connections by that', NO_POOL, {}],
+    ['a Ready server that it cannot reach', { sql: 'connect ECONNREFUSED 10.0.0.7:5432' }, {}],
     ['a former primary', { sql: 'pg: cannot set transaction read write mode during recovery' }, {}],
     ['an expired certificate', { sql: 'x509: certificate has expired or is not yet valid' }, {}],
     ['a single replica', { fails: true }, { replicas: 1 }],
@@ -250,6 +306,14 @@ describe('Ready pods whose requests fail', () => {
       { ...KEPT, old: 1 },
     ]);
     expect(stage.incident).toMatchObject({ state: 'Open', reason: 'Ineffective' });
+  });
+
+  it('get a trial by readiness instead if they stop being Ready', async () => {
+    const { stage } = await failing({ fails: true });
+    freeze(await stage.asked());
+    await stage.run(90, () => stage.records[1]?.status?.trial?.verdict);
+    expect(stage.records.map(({ spec }) => spec.trial.measure)).toEqual(['Errors', 'Readiness']);
+    expect(stage.action.trial.verdict).toBe('Better');
   });
 
   it('stay if the new pod gets no traffic', async () => {

@@ -86,6 +86,31 @@ describe('backtest', () => {
     expect(code).toBe(0);
   });
 
+  it('shows the one trial that pods which all stop being Ready would have got', async () => {
+    const unready = [FIRST, SECOND, SOUND].map((name) => {
+      const ready = pod(name, -900);
+      const conditions = [
+        {
+          type: 'Ready',
+          status: 'False',
+          reason: 'ContainersNotReady',
+          lastTransitionTime: new Date(START_MS + 10_000).toISOString(),
+        },
+      ];
+      return {
+        ...ready,
+        spec: { ...ready.spec, nodeName: 'a' },
+        status: { ...ready.status, conditions },
+      };
+    });
+    const triggers = [{ name: 'outage', unavailable: {} }];
+    const { actions } = await report({
+      policy: file(policy({ triggers, actions: [{ name: 'try', restartWorkload: {} }] })),
+      objects: file(list(...OBJECTS.slice(0, 2), ...unready)),
+    });
+    expect(actions).toMatchObject([{ action: 'restartWorkload', needsApproval: true }]);
+  });
+
   it('asks a workload for request telemetry, unless it is called as a database', async () => {
     const attributes = (all: Record<string, string>) =>
       Object.entries(all).map(([key, stringValue]) => ({ key, value: { stringValue } }));

@@ -62,7 +62,11 @@ const approvalReason = (facts: ActionFacts): string | null => {
   const plan = isReplacementFirst(facts)
     ? 'one new pod starts first, and the old ones are replaced only if it does clearly better'
     : `pod ${target.name} is evicted before its replacement starts, and others follow only if that does clearly better`;
-  return [`${workload.ref.name} ${WHY[trial?.suspicion ?? 'Failing']}`, plan, risk]
+  return [
+    `${workload.ref.kind} ${workload.ref.name} ${WHY[trial?.suspicion ?? 'Failing']}`,
+    plan,
+    risk,
+  ]
     .filter(Boolean)
     .join('; ');
 };

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { isByRequests } from '../../../../base/domain/trial.ts';
 import type { Precondition } from '../../execute/action.ts';
 import { dataPreconditions } from '../../execute/shared/data-safety.ts';
 import { withinMaxUnavailable } from '../restart/node-agent.ts';
@@ -25,12 +26,24 @@ export const preconditions: readonly Precondition[] = [
     },
   },
   {
+    // It serves no requests to compare, so a trial by readiness takes the place of this one.
+    title: 'If requests decide the trial: is its first pod still Ready?',
+    reason: 'TargetChanged',
+    objection: ({ trial, target, record }) =>
+      trial && isByRequests(trial) && target.uid === record.spec?.target.uid && !target.ready
+        ? `pod ${target.name} has stopped being Ready`
+        : null,
+  },
+  {
     title: 'Does the workload still have the pod template that the request was made for?',
     reason: 'TargetChanged',
-    objection: ({ trial, record, workload: { ref, update, updatedReplicas } }) => {
+    objection: ({ trial, record, target, peers, workload: { ref, update } }) => {
       const isNew =
         update.revision === ''
-          ? updatedReplicas === 0 && update.mode === 'Rolling'
+          ? peers.some(
+              ({ uid, templateHash }) =>
+                !record.spec?.peersBefore.includes(uid) && templateHash !== target.templateHash,
+            )
           : update.revision !== trial?.revision;
       return record.spec && isNew ? `${ref.kind} ${ref.name} got another pod template` : null;
     },

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Replaces the pods of a workload one by one. Where it can, a pod stays until its replacement has done well. Pure. */
+
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import { durationMs } from '../../../../base/domain/duration.ts';
+import { isByRequests } from '../../../../base/domain/trial.ts';
 import { hasOrdinals } from '../../../../base/domain/workload-kinds.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { isLiving } from '../../../gather/population.ts';
@@ -25,7 +27,7 @@ const currentPod = (input: TrialInput) =>
 
 const untreated: TrialRemedy['untreated'] = (input) => {
   const { record, workload, pods } = input;
-  const { measure, suspicion } = record.spec.trial ?? {};
+  const { trial } = record.spec;
   const blocking =
     workload === null
       ? []
@@ -34,10 +36,9 @@ const untreated: TrialRemedy['untreated'] = (input) => {
           pods.map(({ facts }) => facts),
         );
   const hadFault = ({ facts, readySinceMs }: ObservedPod): boolean =>
-    suspicion === 'StuckUpdate'
+    trial?.suspicion === 'StuckUpdate'
       ? blocking.includes(facts)
-      : measure === 'Errors' ||
-        measure === 'Latency' ||
+      : (trial !== undefined && isByRequests(trial)) ||
         (readySinceMs ?? Infinity) >= beganAtMs(record);
   return living(input)
     .filter((pod) => isOld(input, pod) && hadFault(pod))

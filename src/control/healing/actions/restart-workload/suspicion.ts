@@ -177,7 +177,7 @@ const clientsOf = ({ disturbance, affected }: Input): readonly TrialSubject[] =>
       );
 };
 
-/** Returns whether what the client calls is well, and got a new address when the fault began. */
+/** Returns whether what the client calls is well, and has restarted or got a new address since the fault began. */
 const hasServerMoved = (input: Input, client: TrialSubject): boolean => {
   const { state, disturbance, onsetMs } = input;
   const { uid } = client.workload.ref;
@@ -189,25 +189,32 @@ const hasServerMoved = (input: Input, client: TrialSubject): boolean => {
       const hasNewService = state.changes
         .of(ref, onsetMs - TOGETHER_MS)
         .some((change) => change.kind === 'Service' && !isEdit(change));
-      const hasNewPod = pods.some((pod) => pod.createdAtMs >= onsetMs - DOUBT_MS / 2);
+      const hasRestarted = pods
+        .flatMap(({ containers }) => containers)
+        .some(({ startedAtMs }) => (startedAtMs ?? 0) >= onsetMs - DOUBT_MS / 2);
       const existed = (createdAtMs ?? 0) < onsetMs;
       return (
         existed &&
         pods.length > 0 &&
         pods.every(({ ready }) => ready) &&
-        (hasNewService || hasNewPod)
+        (hasNewService || hasRestarted)
       );
     });
 };
 
+/** Returns the pod that keeps a StatefulSet waiting. If a pod of the newest revision fails too, that is no correction. */
+export const podBeforeCorrection = (
+  workload: WorkloadFacts,
+  pods: readonly PodFacts[],
+): PodFacts | undefined =>
+  pods.every(({ ready, templateHash }) => ready || templateHash !== workload.update.revision)
+    ? blockingPods(workload, pods)[0]
+    : undefined;
+
 const ofStuckUpdate = ({ workload, pods, symptoms }: Input): Proposals => {
-  const [pod] = blockingPods(workload, pods);
+  const pod = podBeforeCorrection(workload, pods);
   const evidence: Evidence | undefined = symptoms.find(({ outage }) => outage) ?? symptoms[0];
-  // If a pod of the newest revision fails too, that is no correction.
-  const isCorrected = pods.every(
-    ({ ready, templateHash }) => ready || templateHash !== workload.update.revision,
-  );
-  return pod && evidence && isCorrected && evidence.outage?.reason !== 'NodeLost'
+  return pod && evidence && evidence.outage?.reason !== 'NodeLost'
     ? [{ evidence, pod, measure: 'Readiness', suspicion: 'StuckUpdate', followsFix: true }]
     : [];
 };
@@ -249,6 +256,21 @@ const ofOwnFault = (input: Input): Proposals => {
     : [];
 };
 
+/** Connections fail, and nothing shows that the server is down. One that is not observed gets more time to come back. */
+const ofUnreachable = (input: Input): Proposals => {
+  const { disturbance, onsetMs, nowMs } = input;
+  const { kind = 'Code', party } = disturbance?.suspects[0] ?? {};
+  if (!OF_CALLS.includes(kind) || !hasError(input, 'Unreachable')) return [];
+  return clientsOf(input).flatMap((client) => {
+    const { uid, namespace } = party?.workload ?? client.workload.ref;
+    const pods = namespace === client.workload.ref.namespace ? podsOf(input, uid) : [];
+    const isDue = nowMs - onsetMs >= (uid === client.workload.ref.uid ? 2 : 1) * DOUBT_MS;
+    return isDue && pods.length > 0 && pods.every(({ ready }) => ready)
+      ? trialOf(input, client, 'StaleConnection')
+      : [];
+  });
+};
+
 /** The first check that finds something decides. */
 export const restartsFor = (context: TrialContext, nowMs: UnixMs): Proposals => {
   const { disturbance, symptoms } = context;
@@ -260,7 +282,7 @@ export const restartsFor = (context: TrialContext, nowMs: UnixMs): Proposals => 
     onsetMs: disturbance?.onsetMs ?? Math.min(...symptoms.map(beganAtMs)),
   };
   return (
-    [ofStuckUpdate, ofClients, ofOwnFault]
+    [ofStuckUpdate, ofClients, ofOwnFault, ofUnreachable]
       .map((check) => check(input))
       .find((found) => found.length > 0) ?? []
   );

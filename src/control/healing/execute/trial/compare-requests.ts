@@ -145,7 +145,8 @@ const verdictOn = (
   // A pod that does harm is not given its full time.
   if (fails && design.basis === 'Others' && isBelow(control, trial, 2 / 3, EVIDENCE.hint))
     return 'NotBetter';
-  if (!isLongEnough(during, input)) return 'Unclear';
+  if (!isLongEnough(during, input) || (design.left > 0 && lengthMs(during) < BEFORE_MS))
+    return 'Unclear';
   const warm = during.slice(Math.floor(during.length / 2));
   if ([during, warm].some((steps) => isLongEnough(steps, input) && isBetter(steps, design)))
     return 'Better';

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Compares the trial pod with the others, by their requests or by what the kubelet reports. Pure. */
+
 import { MAX_TRIAL_POINTS, type TrialStatus } from '../../../../api/trial.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { humanDuration } from '../../../../base/domain/duration.ts';
@@ -9,6 +10,7 @@ import type {
   TrialSpec,
   TrialVerdict,
 } from '../../../../base/domain/trial.ts';
+import { isByRequests } from '../../../../base/domain/trial.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { compareRequests, type RequestResult, sumOf } from './compare-requests.ts';
 
@@ -39,9 +41,6 @@ export interface Comparison {
 export const hasFailedSince = ({ facts }: ObservedPod, sinceMs: UnixMs): boolean =>
   !facts.ready ||
   facts.containers.some(({ lastTermination: end }) => end !== null && end.finishedAtMs > sinceMs);
-
-const isByRequests = ({ measure }: TrialSpec): boolean =>
-  measure === 'Errors' || measure === 'Latency';
 
 const failingOthers = ({ spec, others, sinceMs }: Compared): number =>
   others.filter((pod) =>
