@@ -12,6 +12,10 @@ const CLASSES: readonly (readonly [ErrorClass, RegExp])[] = [
     /\bE(?:CONNREFUSED|HOSTUNREACH|NOTFOUND|AI_AGAIN|TIMEDOUT)\b|connection refused|no route to host|no such host|name not resolved|timeout expired|(?:connect(?:ion)?|read|command|i\/o) time(?:d )?out/i,
   ],
   ['CertificateExpired', /cert(?:ificate)?[ _]?(?:has[ _])?expired|expired certificate/i],
+  [
+    'BadStatement',
+    /\b(?:relation|column|table|function) \S{1,128} does(?: not|n't) exist|unknown column|no such (?:table|column)|invalid (?:object|column) name|syntax error at|SQL syntax|\b42(?:P01|703|601)\b/i,
+  ],
   ['Timeout', /time(?:d[ _]?)?out|deadline[ _]?exceeded/i],
   [
     'ServerState',

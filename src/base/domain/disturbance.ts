@@ -20,6 +20,7 @@ export type ErrorClass =
   | 'ServerState'
   /** A database that this caller used to reach refuses connections. */
   | 'StoppedListening'
+  | 'BadStatement'
   | 'CertificateExpired';
 
 /** Text that may quote telemetry or objects: log lines, span names, statements, names of ConfigMaps. */

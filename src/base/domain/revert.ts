@@ -20,6 +20,11 @@ export interface HealthyVersion {
   readonly isLoaded: boolean;
 }
 
+export interface Versions {
+  /** Returns the last healthy version of an object from before a time. */
+  before(object: ObjectName, atMs: UnixMs): HealthyVersion | undefined;
+}
+
 /** The changes to one object that are to be reverted. */
 export interface ChangedObject {
   readonly object: ObjectName;
@@ -57,6 +62,8 @@ export interface RevertProposal {
   readonly suspects?: readonly string[];
   /** The revert that made things worse, and whose stored values are written instead of `objects`. */
   readonly takesBack?: { readonly name: string; readonly actedMs: UnixMs };
+  /** What has to happen before it is submitted, as a clause. */
+  readonly waitsUntil?: string;
   /** Why there is no way back, as a clause. There are no objects then. */
   readonly refusal?: string;
 }

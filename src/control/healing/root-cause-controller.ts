@@ -63,7 +63,7 @@ const replicasOf = (incident: Incident, by: WatchedPolicy | undefined): number |
     : undefined;
 
 const ladderOf = (offer: Offer | undefined) =>
-  offer === undefined ? 'observed' : offer.plans.length === 0 ? 'none' : 'step';
+  offer === undefined ? 'observed' : offer.plans.length === 0 && !offer.wait ? 'none' : 'step';
 
 /** The case as the planner gets it. */
 const withSuspects = (found: FaultCase, weighing: Weighing | undefined): FaultCase => {
@@ -114,7 +114,7 @@ export class RootCauseController {
     this.#incidents = new IncidentWriter(ports);
     this.#submissions = new Submissions(ports, parts);
     this.#edits = changes;
-    this.#changes = new IncidentChanges(ports, changes);
+    this.#changes = new IncidentChanges(ports, changes, parts.versions);
     this.#shared = new SharedCauses(ports);
     this.#releases = new VerdictReader(ports);
     this.#limits = new LimitFinder(ports);
@@ -376,7 +376,7 @@ export class RootCauseController {
       containers: containersOf(state, incident),
       ending,
       workloadActions: actionsOn(state, namespace, incident.spec.subject.workload.uid),
-      refusal: refusals.of(name),
+      refusal: offer?.wait ?? refusals.of(name),
       nowMs: clock.wallMs(),
       verdict,
       weighing,

@@ -60,6 +60,8 @@ export interface Candidate {
     | undefined;
   /** Traces show who calls the workload, and no workload with the fault is among them. */
   readonly isUnrelated?: boolean;
+  /** The settings of the cause name one of its Services, which suggests calls that have no span. */
+  readonly isAddressed?: boolean;
   /** When the first pod that started with it became Ready. */
   readonly servingMs?: UnixMs | undefined;
   /** It was undone, and that had reached every pod by this time. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** How a release or a setting can make a program fail. Pure. */
+
 import { isEdit, isOwnChange, isRestartOnly, type ObservedChange } from '../change.ts';
+import { DEPLOY_MS, isSameDeploy } from '../deploy.ts';
 import {
   hasError,
   isKind,
@@ -87,16 +89,37 @@ export const isOneOfReleases = (asked: Question): boolean => {
 
 /** A changed response can break its caller, and still have the status 200. It would not spare the other replicas. */
 export const mayChangeResponses = (asked: Question): boolean => {
-  const { role, fault, recent } = asked;
+  const { change, role, fault, recent, servingMs = Infinity } = asked;
+  const isUntraced = role === 'other' && asked.isAddressed === true;
+  // A single pod stops before the next one starts, so its callers fail from then on.
+  const beganInRollout =
+    isUntraced &&
+    change.atMs <= fault.onsetMs + AFTER_MS.steps &&
+    fault.onsetMs <= servingMs &&
+    servingMs < Infinity;
   return (
-    role === 'callee' &&
+    (role === 'callee' || isUntraced) &&
     (isRelease(asked) || isConfigMapEdit(asked)) &&
     isKind(fault, 'Code') &&
     !fault.isOfOnePod &&
-    beganWithPods(asked, fault) &&
-    !recent.some((each) => each.role === 'cause' && beganWithPods(each, fault))
+    (beganWithPods(asked, fault) || beganInRollout) &&
+    !recent.some(
+      (each) =>
+        each.role === 'cause' &&
+        beganWithPods(each, fault) &&
+        !isSameDeploy(each.change, change, DEPLOY_MS.usual),
+    )
   );
 };
+
+/** The database answers, and finds fault with what the new pods ask of it. A hook may have changed the schema before. */
+export const sendsBadStatements = (asked: Question): boolean =>
+  asked.role === 'caller' &&
+  (isRelease(asked) || isConfigMapEdit(asked)) &&
+  isKind(asked.fault, 'Database') &&
+  hasError(asked.fault, 'BadStatement') &&
+  asked.fault.onsetMs <= (asked.servingMs ?? Infinity) + AFTER_MS.reported &&
+  Number.isFinite(asked.servingMs);
 
 export const isReleaseBeforeOutage = (asked: Question): boolean =>
   isOwnTemplate(asked) && isRelease(asked) && asked.fault.outage !== undefined;

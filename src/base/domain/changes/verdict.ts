@@ -30,6 +30,7 @@ import {
   mayBeBadRelease,
   mayBeBadSetting,
   mayChangeResponses,
+  sendsBadStatements,
 } from './program-fit.ts';
 import { canCauseSymptom } from './symptom-fit.ts';
 import { BEFORE_MS, earliestOf, isAfterOnset, isJustBefore, isSuperseded } from './timing.ts';
@@ -135,6 +136,7 @@ const CHECKS = [
   ['OneOfReleases', 'Likely', isOneOfReleases],
   ['OwnSetting', 'Likely', isOwnSetting],
   ['HoldsOwnFlag', 'Likely', holdsOwnFlag],
+  ['BadStatements', 'Likely', sendsBadStatements],
   ['CalleeChanged', 'Likely', mayChangeResponses],
   [
     'NotCalled',

@@ -45,7 +45,15 @@ export const historiesIn = (
   ).map(({ ref }) => ({
     uid: ref.uid,
     pods: state.podsOf(ref.uid).flatMap(({ facts }) => (facts.deleting ? [] : facts)),
-    actions: actionsOn(state, namespace, ref.uid),
+    actions: [
+      ...actionsOn(state, namespace, ref.uid),
+      ...state
+        .actions(namespace)
+        .filter(
+          ({ spec }) =>
+            spec.revert && spec.together?.some(({ workload }) => workload.uid === ref.uid),
+        ),
+    ],
     changes: state.changes.of(ref, 0),
     unknownSince: (fromMs) => state.changes.unknown(ref, fromMs, nowMs - UNREAD_MS),
   }));

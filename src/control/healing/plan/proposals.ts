@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Chooses the policy for an Incident about a workload, and gathers what the planner needs. */
 
+import type { Refusal } from '../../../api/container-decision.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
 import { type HealingPolicy, MODES } from '../../../api/healing-policy.ts';
 import { blockingWorkloads, type Deadlock, MAX_TOGETHER } from '../../../base/domain/deadlock.ts';
@@ -34,6 +35,8 @@ export type Policies = ReadonlyMap<string, WatchedPolicy>;
 export interface Offer {
   readonly policy: HealingPolicy;
   readonly plans: readonly Plan[];
+  /** Without plans: why the best step is not tried yet. */
+  readonly wait?: Refusal;
 }
 
 /** Joins the plans for the pods of a call cycle into one; none unless every stuck pod has its plan. */
@@ -54,6 +57,15 @@ const isOvertaken = (record: HealingAction, { releaseVerdict }: FaultCase): bool
   record.spec.revert.takesBack === undefined &&
   isAwaitingApproval(record) &&
   record.status?.approval?.approvedBy === undefined;
+
+/** What ranks after a revert waits with it, or someone would be asked about half of the deploy. */
+const due = (plans: readonly Plan[]): Omit<Offer, 'policy'> => {
+  const index = plans.findIndex(({ revert }) => revert?.waitsUntil);
+  const { summary, waitsUntil } = plans[index]?.revert ?? {};
+  if (index !== 0) return { plans: index < 0 ? plans : plans.slice(0, index) };
+  const message = `${summary}, which is not undone before ${waitsUntil}`;
+  return { plans: [], wait: { reason: 'NotCorroborated', message } };
+};
 
 export class Proposals {
   readonly #ports: HealingPorts;
@@ -124,7 +136,7 @@ export class Proposals {
         ? { state, targets, versions, symptoms: own, weighed: found.weighed ?? [] }
         : undefined;
     const pendingAction = pending.map(summarise)[0]?.action;
-    return { policy, plans: plansFor(remedies, { ...problem, changes, pendingAction }) };
+    return { policy, ...due(plansFor(remedies, { ...problem, changes, pendingAction })) };
   }
 
   #trialContext(watched: WatchedPolicy | undefined, found: FaultCase): Problem['trial'] {

@@ -9,7 +9,7 @@ import type { Evidence } from '../../../base/domain/evidence.ts';
 import type { ActionSummary, Diagnosis, Plan, PlanStep } from '../../../base/domain/healing.ts';
 import type { IncidentReason } from '../../../base/domain/reasons/status.ts';
 import type { CauseVerdict } from '../../../base/domain/release.ts';
-import type { ChangedObject } from '../../../base/domain/revert.ts';
+import type { Versions } from '../../../base/domain/revert.ts';
 import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import type { TrialContext } from './trial-context.ts';
@@ -25,9 +25,7 @@ export interface Blocker {
 export interface ChangeContext {
   readonly state: ClusterState;
   readonly targets: WatchedPolicy['targets'];
-  readonly versions: {
-    before(object: ChangedObject['object'], atMs: UnixMs): ChangedObject['healthy'] | undefined;
-  };
+  readonly versions: Versions;
   /** Those that the policy's triggers have found, in any workload of the Incident. */
   readonly symptoms: readonly Evidence[];
   /** The recent changes of the namespace, each with the part that its workload has in the fault. */

@@ -88,7 +88,8 @@ const otherReaders = (
     .filter((pod) => !own.has(pod.facts.uid) && configMapsOf([pod]).includes(object.name))
     .map(({ facts }) => facts.name);
   return (
-    others.length > 0 && `other pods read ${object.name} and are not restarted: ${nameList(others)}`
+    others.length > 0 &&
+    `other pods read ${object.name} and are not restarted, so they may fail at their next start if they need the new values: ${nameList(others)}`
   );
 };
 

@@ -18,7 +18,7 @@ import type { Candidate, ChangeContext, Problem, Remedy } from '../../plan/remed
 import { proposalFor } from './proposal.ts';
 import { Scope } from './scope.ts';
 import { takeBackFor } from './take-back.ts';
-import { isForRollback, isTooEarly, rulesOutRollback } from './timing.ts';
+import { awaitedBy, isForRollback, rulesOutRollback } from './timing.ts';
 
 /** A workload without pods is represented by a caller's, or else is its own target. */
 const targetFor = (
@@ -85,16 +85,15 @@ const candidatesFor = (problem: Problem, step: PlanStep, scope: Scope): readonly
   const rows =
     incident?.status?.changes?.filter((each) => each.suspect && each.type !== 'Flag') ?? [];
   const revert = proposalFor(scope, rows);
-  if (
-    revert === undefined ||
-    (isForRollback(scope, revert) && !isRecalled(problem, scope)) ||
-    isTooEarly(scope, revert, nowMs)
-  )
+  if (revert === undefined || (isForRollback(scope, revert) && !isRecalled(problem, scope)))
     return [];
-  return planFor(problem, step, revert, scope.first).map((plan) => ({
-    ...plan,
-    ...(rulesOutRollback(scope, revert, nowMs) && { needsNoVerdict: true }),
-  }));
+  const waitsUntil = awaitedBy(scope, revert, nowMs);
+  return planFor(problem, step, { ...revert, ...(waitsUntil && { waitsUntil }) }, scope.first).map(
+    (plan) => ({
+      ...plan,
+      ...(rulesOutRollback(scope, revert, nowMs) && { needsNoVerdict: true }),
+    }),
+  );
 };
 
 const takingBack = (

@@ -20,12 +20,11 @@ import {
 } from '../../../../base/domain/deploy.ts';
 import { subjectKey } from '../../../../base/domain/evidence.ts';
 import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
-import { selectorMatches } from '../../../../base/domain/label-selector.ts';
 import { oncePer } from '../../../../base/domain/once-per.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { configMapsOf } from '../../../../kubernetes/objects/configuration.ts';
+import { addressedBy, needsOf } from '../../diagnose/changes/addresses.ts';
 import type { ChangeContext } from '../../plan/remedy.ts';
-import { needsOf } from './addresses.ts';
 
 /** A deploy that is older than this has been lived with, even if it never counted as healthy. */
 export const IN_A_ROW_MS = 3_600_000;
@@ -204,17 +203,9 @@ export class Scope {
       this.log.some((each) => isOf(each, workload) && hasNewImage(each) && this.isDeployed(each))
     )
       return false;
-    const { hosts } = this.needs(this.first);
     return (
       weighed.some((each) => each.role === 'callee' && each.workload.uid === workload.ref.uid) ||
-      state
-        .services()
-        .some(
-          ({ namespace, name, selector }) =>
-            namespace === workload.ref.namespace &&
-            hosts.has(name) &&
-            selectorMatches({ matchLabels: selector }, pod?.facts.labels ?? workload.podLabels),
-        )
+      addressedBy(state, workload.ref.namespace, this.needs(this.first))(workload.ref.uid)
     );
   }
 

@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /** When it is too early to ask for a revert, and when a rollback is the better way back. No I/O. */
 import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { beganAtMs, isReportedByCallers, subjectKey } from '../../../../base/domain/evidence.ts';
+import {
+  beganAtMs,
+  isReportedByCallers,
+  outlastedMs,
+  subjectKey,
+} from '../../../../base/domain/evidence.ts';
 import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
 import type { RevertProposal } from '../../../../base/domain/revert.ts';
 import { RECOVERY_LAG_MS } from '../../diagnose/causes/cases.ts';
 import { MIN_CRASHES } from './approval.ts';
-import { harmsRequests, isOf, matters, type Scope } from './scope.ts';
+import { isOf, matters, type Scope } from './scope.ts';
 
 /** A poll of the ConfigMaps is due by then. */
 const POLL_MS = 90_000;
@@ -42,6 +47,12 @@ const servingSinceMs = (
     });
 };
 
+/** A detector fires for a while after its fault. Only failed requests say when they were last seen. */
+const outlasts = ({ context: { symptoms } }: Scope, sinceMs: UnixMs, nowMs: UnixMs): boolean => {
+  const knownMs = outlastedMs(symptoms);
+  return sinceMs < (Number.isFinite(knownMs) ? knownMs : nowMs - RECOVERY_LAG_MS - START_MS.margin);
+};
+
 /** A deploy that follows the failure may be its fix, until its pods fail too or the symptoms outlast it. */
 const mayBeFixed = (scope: Scope, onsetMs: UnixMs, nowMs: UnixMs): boolean => {
   const last = scope.deploys.at(-1) ?? scope.suspected;
@@ -53,13 +64,36 @@ const mayBeFixed = (scope: Scope, onsetMs: UnixMs, nowMs: UnixMs): boolean => {
   const times = [...scope.workloads].flatMap((each) =>
     servingSinceMs(scope, each, last.fromMs, nowMs),
   );
-  return (
-    !times.includes(-Infinity) &&
-    nowMs < Math.max(last.toMs, ...times) + RECOVERY_LAG_MS + START_MS.margin
-  );
+  return !times.includes(-Infinity) && !outlasts(scope, Math.max(last.toMs, ...times), nowMs);
 };
 
-export const isTooEarly = (scope: Scope, { deploy }: RevertProposal, nowMs: UnixMs): boolean => {
+/** Requests fail during any rollout that stops its pods first. */
+const mayBeRolloutGap = (scope: Scope, onsetMs: UnixMs, nowMs: UnixMs): boolean =>
+  [...scope.workloads].some((workload) => {
+    const { rollout, desiredReplicas } = workload;
+    const stopsFirst = rollout === null ? desiredReplicas === 1 : rollout.strategy === 'Recreate';
+    if (!stopsFirst || !scope.changes.some((each) => isOf(each, workload) && matters(each)))
+      return false;
+    const sinceMs = Math.min(...servingSinceMs(scope, workload, scope.suspected.fromMs, nowMs));
+    const isReleaseAtFault = scope.context.symptoms.some(
+      (each) =>
+        subjectKey(each) === workload.ref.uid &&
+        each.detector !== 'ErrorRate' &&
+        each.outage === undefined,
+    );
+    return (
+      !isReleaseAtFault &&
+      onsetMs <= sinceMs &&
+      !outlasts(scope, Math.min(sinceMs, lastMsOf(scope) + START_MS.unknown), nowMs)
+    );
+  });
+
+/** Returns what has to happen first, as a clause. */
+export const awaitedBy = (
+  scope: Scope,
+  { deploy }: RevertProposal,
+  nowMs: UnixMs,
+): string | undefined => {
   const { context, suspect, first } = scope;
   const onsetMs = Math.min(...context.symptoms.map(beganAtMs));
   const isUnread =
@@ -70,11 +104,13 @@ export const isTooEarly = (scope: Scope, { deploy }: RevertProposal, nowMs: Unix
         .configMapReads(ref)
         .some(({ readMs }) => readMs !== null && readMs < deploy.toMs),
     );
-  if (isUnread || mayBeFixed(scope, onsetMs, nowMs)) return true;
-  if (suspect.change.kind !== 'Template' || suspect.change.operation !== 'Updated') return false;
-  const isLikely = suspect.verdict === 'Certain' || suspect.verdict === 'Likely';
-  return (
-    (!isLikely && nowMs < onsetMs + DOUBT_MS) ||
+  if (isUnread) return 'its ConfigMaps have been read again';
+  if (mayBeFixed(scope, onsetMs, nowMs))
+    return 'it is clear that the last deploy has not fixed the fault';
+  if (suspect.change.kind !== 'Template' || suspect.change.operation !== 'Updated')
+    return undefined;
+  if (suspect.verdict === 'Certain') return undefined;
+  if (
     scope
       .podsOf(first)
       .some(
@@ -83,39 +119,53 @@ export const isTooEarly = (scope: Scope, { deploy }: RevertProposal, nowMs: Unix
           facts.createdAtMs < lastMsOf(scope) + DOUBT_MS &&
           nowMs < (facts.startsUntilMs ?? 0),
       )
-  );
+  )
+    return `the new pods of ${first.ref.name} have had their time to start`;
+  return mayBeRolloutGap(scope, onsetMs, nowMs) ||
+    (suspect.verdict !== 'Likely' && nowMs < onsetMs + DOUBT_MS)
+    ? 'it is clear that the symptoms outlast the rollout'
+    : undefined;
 };
 
-/** One new template is left to `rollback`, unless none of its triggers would fire: the pods are Ready, and only others fail. */
+/** A rollback needs a symptom in the workload itself, which the diagnosis puts down to it. */
+const mayBeRolledBack = ({ first, suspect, context: { symptoms } }: Scope): boolean =>
+  suspect.check !== 'BadStatements' &&
+  symptoms.every(({ outage }) => outage?.service === undefined) &&
+  (first.readyReplicas < first.presentReplicas ||
+    symptoms.some((each) => subjectKey(each) === first.ref.uid && !isReportedByCallers(each)));
+
+/** One new template alone is left to `rollback`, if that can see its fault. */
 export const isForRollback = (scope: Scope, { objects }: RevertProposal): boolean => {
-  const { first, context } = scope;
   const [only, ...others] = scope.changes.filter(matters);
-  const isAlone =
+  return (
     only?.kind === 'Template' &&
     only.operation === 'Updated' &&
     others.length === 0 &&
     objects.every(
-      (each) => isOf(each, first) && each.kinds.length === 1 && each.keptPaths.length === 0,
-    );
-  if (!isAlone || context.symptoms.some(({ outage }) => outage?.service !== undefined))
-    return false;
-  return (
-    first.readyReplicas < first.presentReplicas ||
-    context.symptoms.some(
-      (each) => subjectKey(each) === first.ref.uid && !isReportedByCallers(each),
-    )
+      (each) => isOf(each, scope.first) && each.kinds.length === 1 && each.keptPaths.length === 0,
+    ) &&
+    mayBeRolledBack(scope)
   );
 };
 
-/** No verdict on a release makes its rollback possible while its settings would stay, so none is waited for. */
+/** The verdict on a release is not waited for if none would lead to a rollback, as while its settings would stay. */
 export const rulesOutRollback = (
   scope: Scope,
   { objects }: RevertProposal,
   nowMs: UnixMs,
-): boolean =>
-  objects.some(
-    ({ object, mayBePruned, keptPaths }) =>
-      (object.kind === 'ConfigMap' && !mayBePruned) || keptPaths.length > 0,
-  ) &&
-  scope.changes.some((each) => isOf(each, scope.first) && matters(each)) &&
-  (harmsRequests(scope.context) || nowMs >= lastMsOf(scope) + DOUBT_MS);
+): boolean => {
+  const { first, context } = scope;
+  const hasSettings =
+    objects.some(({ object, keptPaths }) => object.kind === 'ConfigMap' || keptPaths.length > 0) &&
+    scope.changes.some((each) => isOf(each, first) && matters(each));
+  const isFailing = context.symptoms.some(({ detector }) => detector === 'ErrorRate');
+  const isCrashing = scope
+    .podsOf(first)
+    .some(
+      ({ facts }) =>
+        !facts.ready && facts.containers.some(({ restartCount }) => restartCount >= MIN_CRASHES),
+    );
+  return isFailing
+    ? hasSettings || !mayBeRolledBack(scope)
+    : hasSettings && isCrashing && nowMs >= lastMsOf(scope) + DOUBT_MS;
+};

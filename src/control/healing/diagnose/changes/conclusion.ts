@@ -75,7 +75,7 @@ const ofSuspects = ({ suspects, fault }: Input): Conclusion => {
   const isNamedByAnalysis = ({ change: { kind }, role }: WeighedChange): boolean =>
     kind === 'Flag' || (kind === 'Template' && role === 'cause' && isOfRelease);
   if (first === undefined || suspects.some(isNamedByAnalysis)) return {};
-  if (first.check === 'CalleeChanged' || first.check === 'OneOfReleases')
+  if (['CalleeChanged', 'OneOfReleases', 'BadStatements'].includes(first.check))
     return { ...ofChange(first, fault), overrules: true };
   const hasRival = suspects.some(
     (each) => each.workload.name !== first.workload.name || isTemplate(each),

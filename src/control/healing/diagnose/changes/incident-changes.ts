@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Brings the change log up to date for the fault of an Incident, and weighs its changes. */
+
 import type { Incident } from '../../../../api/incident.ts';
 import { FairMap } from '../../../../base/domain/bounded-cache.ts';
 import { visibleIn } from '../../../../base/domain/disturbance.ts';
 import type { CauseVerdict } from '../../../../base/domain/release.ts';
+import type { Versions } from '../../../../base/domain/revert.ts';
 import type { ControllerPorts } from '../../../../kubernetes/cache/ports.ts';
 import { occurredAtMs } from '../../../incidents/occurrences.ts';
 import { type FaultCase, isFinding } from '../causes/cases.ts';
 import { explainedByOutage } from '../causes/outages.ts';
+import { addressedBy, needsOf } from './addresses.ts';
 import { faultOf, type Observed } from './fault.ts';
-import { involvedIn } from './involved.ts';
+import { type Involved, involvedIn } from './involved.ts';
 import type { ChangeTracker } from './tracker.ts';
 import { type Weighing, weighingOf } from './weighing.ts';
 
@@ -28,9 +31,11 @@ interface Kept {
 export class IncidentChanges {
   readonly #ports: Ports;
   readonly #tracker: ChangeTracker;
+  readonly #versions: Versions | undefined;
   readonly #kept = new FairMap<Kept>(MAX_INCIDENTS);
 
-  constructor(ports: Ports, tracker: ChangeTracker) {
+  constructor(ports: Ports, tracker: ChangeTracker, versions?: Versions) {
+    this.#versions = versions;
     this.#ports = ports;
     this.#tracker = tracker;
   }
@@ -62,9 +67,20 @@ export class IncidentChanges {
         this.#tracker.calleesOf(each),
       );
     await this.#tracker.refresh(involved(), onsetMs, last?.weighing.suspects);
-    const weighing = weighingOf(state, observed, involved(), fault);
+    const weighing = weighingOf(state, observed, this.#withAddresses(involved(), onsetMs), fault);
     this.#kept.set(namespace, uid, { key, atMs: clock.monoMs(), weighing });
     return weighing;
+  }
+
+  #withAddresses(involved: readonly Involved[], onsetMs: number): readonly Involved[] {
+    const cause = involved.find(({ role }) => role === 'cause')?.workload;
+    if (cause === undefined || this.#versions === undefined) return involved;
+    const test = addressedBy(
+      this.#ports.state,
+      cause.namespace,
+      needsOf(this.#versions, cause, onsetMs),
+    );
+    return involved.map((each) => ({ ...each, isAddressed: test(each.workload.uid ?? '') }));
   }
 
   #observe(incident: Incident, found: FaultCase, verdict: CauseVerdict | undefined): Observed {

@@ -14,7 +14,7 @@ import { callersIn } from './fault.ts';
 const MAX_WORKLOADS = 48;
 const ROLES: readonly Role[] = ['cause', 'caller', 'callee', 'affected', 'other'];
 
-export type Involved = Pick<WeighedChange, 'workload' | 'role' | 'isUnrelated'>;
+export type Involved = Pick<WeighedChange, 'workload' | 'role' | 'isUnrelated' | 'isAddressed'>;
 
 type Uid = string | undefined;
 type CalleesOf = (workloadUid: string) => readonly Party[];

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What a workload depended on when it was healthy. Traces miss the calls of many clients, but their settings name the host. Pure. */
+/** What a workload depended on when it was healthy. Traces miss the calls of many clients, but their settings name the host. No I/O. */
+
 import type { ObjectName } from '../../../../base/domain/change.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { selectorMatches } from '../../../../base/domain/label-selector.ts';
+import type { Versions } from '../../../../base/domain/revert.ts';
+import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { configMapsOf, configurationOf } from '../../../../kubernetes/objects/configuration.ts';
 import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
-import type { ChangeContext } from '../../plan/remedy.ts';
 
 export interface Needs {
   readonly configMaps: readonly string[];
@@ -18,11 +21,7 @@ const settingsOf = (container: unknown): readonly unknown[] => [
   ...listAt(container, 'env').map((each) => textAt(each, 'value')),
 ];
 
-export const needsOf = (
-  versions: ChangeContext['versions'],
-  workload: ObjectName,
-  beforeMs: UnixMs,
-): Needs => {
+export const needsOf = (versions: Versions, workload: ObjectName, beforeMs: UnixMs): Needs => {
   const manifestOf = (object: ObjectName): unknown =>
     JSON.parse(versions.before(object, beforeMs)?.manifest ?? '{}');
   const template = at(manifestOf(workload), 'spec', 'template');
@@ -34,4 +33,21 @@ export const needsOf = (
     ),
   ];
   return { configMaps, hosts: new Set(settings.join(' ').split(/[^\w-]+/)) };
+};
+
+/** Returns the test for a workload behind one of the hosts. */
+export const addressedBy = (
+  state: Pick<ClusterState, 'services' | 'podsOf'>,
+  namespace: string,
+  { hosts }: Needs,
+): ((workloadUid: string) => boolean) => {
+  const services = state
+    .services()
+    .filter((each) => each.namespace === namespace && hosts.has(each.name));
+  return (uid) =>
+    services.some(({ selector }) =>
+      state
+        .podsOf(uid)
+        .some(({ facts }) => selectorMatches({ matchLabels: selector }, facts.labels)),
+    );
 };
