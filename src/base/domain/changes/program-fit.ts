@@ -90,6 +90,10 @@ export const isOneOfReleases = (asked: Question): boolean => {
 /** A changed response can break its caller, and still have the status 200. It would not spare the other replicas. */
 export const mayChangeResponses = (asked: Question): boolean => {
   const { change, role, fault, recent, servingMs = Infinity } = asked;
+  // The analysis has cleared the caller's part of the same deploy only if that is still its newest template.
+  const isReplaced = asked.all.some(
+    (each) => isOwnTemplate(each) && each.change.atMs > change.atMs + DEPLOY_MS.usual,
+  );
   const isUntraced = role === 'other' && asked.isAddressed === true;
   // A single pod stops before the next one starts, so its callers fail from then on.
   const beganInRollout =
@@ -107,7 +111,7 @@ export const mayChangeResponses = (asked: Question): boolean => {
       (each) =>
         each.role === 'cause' &&
         beganWithPods(each, fault) &&
-        !isSameDeploy(each.change, change, DEPLOY_MS.usual),
+        (isReplaced || !isSameDeploy(each.change, change, DEPLOY_MS.usual)),
     )
   );
 };

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { readyReplicasIn } from '../../../../base/domain/healing.ts';
+import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { SCALERS } from '../../../../kubernetes/objects/replica-owner.ts';
 import type { Action } from '../../execute/action.ts';
 import { dependencies } from '../../execute/shared/deploy/dependencies.ts';
@@ -53,7 +54,9 @@ export const revert: Action<'revert', RevertParams> = {
   intents,
   isIndependent: ({ verb }) => verb === 'restore',
   ownSpec: (facts) => {
-    const { kind = '', name = '' } = facts.revert?.edits[0]?.object ?? {};
+    const objects = editsOf(facts).map(({ object }) => object);
+    const { kind = '', name = '' } =
+      objects.find((each) => facts.revert?.suspects?.includes(keyOf(each))) ?? objects[0] ?? {};
     const readyReplicas = readyReplicasIn({ pods: facts.peers, desiredReplicas: 0 });
     const digest = facts.revert?.digest ?? '';
     const fields = writtenFields(editsOf(facts), facts.revert?.key ?? '');

@@ -56,11 +56,7 @@ const outlasts = ({ context: { symptoms } }: Scope, sinceMs: UnixMs, nowMs: Unix
 /** A deploy that follows the failure may be its fix, until its pods fail too or the symptoms outlast it. */
 const mayBeFixed = (scope: Scope, onsetMs: UnixMs, nowMs: UnixMs): boolean => {
   const last = scope.deploys.at(-1) ?? scope.suspected;
-  if (
-    scope.deploys.length === 1 ||
-    last.fromMs <= onsetMs + (last === scope.suspected ? START_MS.margin : 0)
-  )
-    return false;
+  if (scope.deploys.length === 1 || last.fromMs <= onsetMs) return false;
   const times = [...scope.workloads].flatMap((each) =>
     servingSinceMs(scope, each, last.fromMs, nowMs),
   );
@@ -166,6 +162,6 @@ export const rulesOutRollback = (
         !facts.ready && facts.containers.some(({ restartCount }) => restartCount >= MIN_CRASHES),
     );
   return isFailing
-    ? hasSettings || !mayBeRolledBack(scope)
+    ? hasSettings || scope.deploys.length > 1 || !mayBeRolledBack(scope)
     : hasSettings && isCrashing && nowMs >= lastMsOf(scope) + DOUBT_MS;
 };

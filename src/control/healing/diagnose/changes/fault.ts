@@ -37,6 +37,7 @@ export const faultOf = (observed: Observed): Fault => {
   const onsetMs = disturbance?.onsetMs ?? beganAtMs(symptoms[0]);
   const detectors = symptoms.map(({ detector }) => detector);
   const pods = observed.pods.filter(({ facts }) => !facts.deleting);
+  const faulty = pods.find(({ facts }) => facts.uid === cause?.podUid)?.facts;
   const template = cause?.release?.template;
   return {
     onsetMs,
@@ -47,7 +48,13 @@ export const faultOf = (observed: Observed): Fault => {
     release,
     isRolledOut:
       template !== undefined && pods.every(({ facts }) => facts.templateHash === template),
-    isOfOnePod: pods.length > 1 && pods.some(({ facts }) => facts.uid === cause?.podUid),
+    // The pod of a stuck release does not show that other replicas are well.
+    isOfOnePod:
+      faulty !== undefined &&
+      pods.some(
+        ({ facts }) =>
+          facts !== faulty && (facts.ready || facts.templateHash === faulty.templateHash),
+      ),
     hasLostPod: observed.pods.some(({ trouble }) => trouble?.state === 'NodeLost'),
     outage: outagesIn(namespace, observed).find(
       ({ subject }) => cause === undefined || subject.workload?.name === cause.party.name,
