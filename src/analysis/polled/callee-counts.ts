@@ -9,6 +9,7 @@ import type { Use } from '../core/stores.ts';
 import { GraphStore } from '../graph/graph-store.ts';
 import { RequestLedger } from '../requests/ledger.ts';
 import { WORKLOAD_KINDS } from '../signals/services.ts';
+import { isOfTwoReleases } from './service-requests.ts';
 
 const calleeOf = (series: MetricSeries, use: Use): WorkloadRef | null => {
   const pods = use(PodDirectory);
@@ -35,8 +36,13 @@ export const countForCallees = (points: readonly MetricPoint[], use: Use, nowMs:
       ? calleeOf(point.series, use)
       : (graph.workloadOfService(namespace, serviceName) ??
         graph.workloadOfDeleted(namespace, serviceName));
+    const isUncounted = () => !isCall && isOfTwoReleases(point, use, nowMs);
     // An ingress controller in the workload's own namespace reports the same requests in both forms.
     if (workload !== null)
-      ledger.callers.takePoint({ caller, workload, source: `${source} ${quantity}` }, point, nowMs);
+      ledger.callers.takePoint(
+        { caller, workload, isUncounted, source: `${source} ${quantity}` },
+        point,
+        nowMs,
+      );
   }
 };

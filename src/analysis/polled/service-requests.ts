@@ -27,7 +27,7 @@ const divided = ({ count, sum, buckets }: Distribution, by: number): Distributio
       : null,
 });
 
-/** Empty if the Service selects several workloads or releases, or its pods have a better source. */
+/** Empty if the Service selects several workloads, or its pods have a better source. */
 const podsBehind = (
   { claim: { namespace = '', serviceName = '' }, via }: MetricSeries,
   use: Use,
@@ -46,11 +46,20 @@ const podsBehind = (
       nowMs - sources.spans.lastMs < TRACED_MS || others.some((counts) => counts.isFresh(nowMs))
     );
   });
-  const serving = all.filter(({ podReady, podLeaving }) => podReady && podLeaving !== true);
-  // A pod that a restart has detached has lost its hash.
-  const releases = new Set(serving.map(({ templateHash }) => templateHash).filter(Boolean));
-  return isCounted || releases.size > 1 ? [] : serving;
+  return isCounted ? [] : all.filter(({ podReady, podLeaving }) => podReady && podLeaving !== true);
 };
+
+const isMixed = (point: MetricPoint, pods: readonly ContainerFacts[], use: Use): boolean => {
+  const history = use(WorkloadStore).historyOf(pods[0]?.ref.workload?.uid ?? '');
+  const fromMs = (point.kind === 'distribution' ? point.fromMs : null) ?? point.timeMs;
+  // A pod that a restart has detached has lost its hash.
+  const releases = new Set(pods.map(({ templateHash }) => templateHash).filter(Boolean));
+  return releases.size > 1 || fromMs < (history?.previousServedMs ?? 0);
+};
+
+/** Returns whether two releases served the requests of a point, so that they are counted for no pod. */
+export const isOfTwoReleases = (point: MetricPoint, use: Use, nowMs: UnixMs): boolean =>
+  isMixed(point, podsBehind(point.series, use, nowMs), use);
 
 /** Turns the points of Services into points of their pods. */
 export const sharesOfPods = (
@@ -63,11 +72,8 @@ export const sharesOfPods = (
     if (first === undefined) return [];
     const pods = podsBehind(first.series, use, nowMs);
     const { polled = '' } = first.series.claim;
-    const history = use(WorkloadStore).historyOf(pods[0]?.ref.workload?.uid ?? '');
     return ofService.flatMap((point) => {
-      if (point.kind !== 'distribution') return [];
-      // The previous release served some of these requests.
-      if ((point.fromMs ?? point.timeMs) < (history?.previousServedMs ?? 0)) return [];
+      if (point.kind !== 'distribution' || isMixed(point, pods, use)) return [];
       const distribution = divided(point.distribution, pods.length);
       return pods.map(({ ref }) => ({
         ...point,

@@ -53,12 +53,16 @@ export interface CountedCalls extends Totals {
   readonly fromMs: UnixMs;
   readonly toMs: UnixMs;
   readonly hung: number;
+  /** They did get a response, which no pod has counted. */
+  readonly isErrorResponse?: boolean;
 }
 
 const ringOf = (columns: number): Ring =>
   new Ring({ stepMs: SLICE_MS, buckets: KEPT_MS / SLICE_MS, columns });
 
 export class CallerCounts {
+  /** Until when the failures include error responses. */
+  errorResponsesMs: UnixMs = 0;
   readonly #traced = ringOf(5);
   readonly #awaited = new Map<number, { readonly timeMs: UnixMs; readonly weight: number }>();
   readonly #counted = new Map<string, { readonly ring: Ring; lastMs: UnixMs; lengthMs: number }>();
@@ -92,6 +96,7 @@ export class CallerCounts {
     const { fromMs, toMs, requests, errors, hung } = calls;
     const source = this.#counted.get(name) ?? { ring: ringOf(3), lastMs: 0, lengthMs: 0 };
     if (!this.#counted.has(name)) setNewest(this.#counted, name, source, MAX_SOURCES);
+    if (calls.isErrorResponse) this.errorResponsesMs = Math.max(this.errorResponsesMs, toMs);
     source.ring.spread(fromMs, toMs, [requests, errors, hung]);
     source.lengthMs = Math.max(
       toMs - fromMs,

@@ -10,7 +10,7 @@ import type { PodDirectory } from '../core/pod-directory.ts';
 import { WAITED_MS } from '../core/span.ts';
 import type { Account, AccountGroup } from './account.ts';
 import { CallerCounts, type CallerTotals, EXPORT_MS } from './caller-counts.ts';
-import { type Measured, noResponseOf } from './definition.ts';
+import { type Measured, noResponseOf, outcomeOf } from './definition.ts';
 import { countingStores } from './read-ledger.ts';
 import { KEPT_MS, noCounts } from './request-counts.ts';
 import { LONG_MS } from './routes.ts';
@@ -41,6 +41,15 @@ export interface CallerBatch extends CallerTotals {
   readonly toMs: UnixMs;
   /** The observations that its shares rest on. */
   readonly samples: number;
+}
+
+interface PointOrigin {
+  readonly caller: Caller;
+  readonly workload: WorkloadRef;
+  /** The same for all points that can be summed. */
+  readonly source: string;
+  /** Whether no pod counts these requests, so that only the caller shows their error responses. */
+  readonly isUncounted?: () => boolean;
 }
 
 const floorToStep = (ms: UnixMs): UnixMs => Math.floor(ms / SLICE_MS) * SLICE_MS;
@@ -94,9 +103,9 @@ export class Callers {
     return !callee.hasStreams || waitedMs < LONG_MS.read;
   }
 
-  /** Counts a point of a histogram of calls. @param source the same for all points that can be summed */
+  /** Counts a point of a histogram of calls. */
   takePoint(
-    { caller, workload, source }: { caller: Caller; workload: WorkloadRef; source: string },
+    { caller, workload, source, isUncounted }: PointOrigin,
     point: Measured,
     nowMs: UnixMs,
   ): void {
@@ -107,7 +116,8 @@ export class Callers {
     if (count === 0 || nowMs - toMs > MAX_AGE_MS || (isOld && point.isDelta !== true)) return;
     const callee = this.open(caller, workload, nowMs);
     if (callee === null) return;
-    const end = noResponseOf(new Map(point.series.attributes));
+    const attributes = new Map(point.series.attributes);
+    const end = noResponseOf(attributes);
     if (end === null && caller !== 'ingress') this.noteResponse(caller, workload);
     const meanMs = (1_000 * (sum ?? 0)) / count;
     const hasHung = meanMs >= WAITED_MS;
@@ -117,8 +127,20 @@ export class Callers {
       (end === 'proxy' || hasHung || callee.isDown) &&
       this.counts(caller, workload, callee, meanMs);
     const fromMs = isOld ? toMs - EXPORT_MS : Math.min(point.fromMs ?? toMs, toMs);
-    const [errors, hung] = [isFailed ? count : 0, isFailed && hasHung ? count : 0];
-    callee.counts.addCounted(source, { fromMs, toMs, requests: count, errors, hung });
+    const isErrorResponse =
+      end === null && outcomeOf(attributes) === 'failure' && isUncounted?.() === true;
+    const [errors, hung] = [
+      count * Number(isFailed || isErrorResponse),
+      count * Number(isFailed && hasHung),
+    ];
+    callee.counts.addCounted(source, {
+      fromMs,
+      toMs,
+      requests: count,
+      errors,
+      hung,
+      isErrorResponse,
+    });
   }
 
   /** What a workload's pods and callers counted in a time range; `null`: no caller has reported. */

@@ -345,3 +345,17 @@ it('does not say that nothing can be done just before it asks for a revert', asy
   await stage.asked();
   expect([stage.action.phase, reasons.has('NoRemedy')]).toEqual(['AwaitingApproval', false]);
 });
+
+it('drops a suspect whose undo by hand has not ended the failures', async () => {
+  const { world, server, expose, fail, status } = await shop();
+  server.remove(SERVICES, { namespace, name: 'stock' });
+  expect((await fail('Dns', 'DNS', NOT_FOUND)).suspects).toEqual(['Service/stock']);
+  await world.pass(20);
+  expose('stock');
+  await world.pass(55);
+  expect(status().diagnosis?.cause?.kind).toBe('Configuration');
+  world.keepsFailing = true;
+  await world.pass(5);
+  expect(status().diagnosis?.cause?.kind).toBe('Dns');
+  expect(status().changes?.filter(({ suspect }) => suspect)).toEqual([]);
+});

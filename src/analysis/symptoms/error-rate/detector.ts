@@ -59,7 +59,7 @@ class ErrorWatch implements Watch {
   look(view: WorkloadView, nowMs: UnixMs): Finding {
     const own = this.#lookAtPods(view, nowMs);
     if (own.state === 'firing') this.#unanswered.restart(nowMs);
-    const unanswered = this.#unanswered.look(view, own.seen !== undefined, nowMs);
+    const unanswered = this.#unanswered.look(view, own.seen !== undefined, this.#limit, nowMs);
     this.#hasFired ||= unanswered !== null;
     return unanswered ?? own;
   }

@@ -28,12 +28,15 @@ const SILENCE_MS = 180_000;
 const SUMMARIES = {
   unanswered: 'of requests get no response, as its callers report',
   hung: 'of requests hang until their callers give up',
+  answered: 'of requests fail while two releases serve, as the ingress controller reports',
 } as const;
 
 /** The test of one kind of failure against its usual share. */
 class CallerAlarm {
-  readonly kind: keyof typeof SUMMARIES;
+  readonly kind: 'unanswered' | 'hung';
   alarm = new ShareAlarm();
+  /** Error responses have a baseline of their own. */
+  leastLimit = 0;
   readonly #increase: number;
   #minutes: readonly number[] = [];
   #open = { minute: 0, requests: 0, bad: 0 };
@@ -47,7 +50,7 @@ class CallerAlarm {
   get limit(): number {
     const older = this.#minutes.slice(0, Math.floor(this.#minutes.length / 2));
     const usual = older.length === 0 ? 1 : older.reduce((a, b) => a + b) / older.length;
-    return 2 * Math.min(MAX_BASELINE, usual) + this.#increase;
+    return Math.max(this.leastLimit, 2 * Math.min(MAX_BASELINE, usual) + this.#increase);
   }
 
   /** @param batch `null`: nothing to test, but the workload is observed */
@@ -76,6 +79,8 @@ export class UnansweredRequests {
   #last: CallerBatch | null = null;
   /** Most of the last failures were timeouts. */
   #hangs = false;
+  /** Some of them were error responses. */
+  #isAnswered = false;
 
   /** @param increase the share of requests that may fail above twice the usual one */
   constructor(increase: number) {
@@ -92,37 +97,49 @@ export class UnansweredRequests {
     for (const each of this.#alarms) each.alarm = new ShareAlarm();
   }
 
-  #note(batch: CallerBatch): void {
+  #note(batch: CallerBatch, { use, workload }: WorkloadView, errorLimit: number): void {
     this.#last = batch;
-    if (batch.unanswered + batch.hung > 0) this.#hangs = 2 * batch.hung >= batch.unanswered;
+    if (batch.unanswered + batch.hung === 0) return;
+    this.#hangs = 2 * batch.hung >= batch.unanswered;
+    this.#isAnswered =
+      (use(RequestLedger).callers.find(workload.uid)?.errorResponsesMs ?? 0) > batch.fromMs;
+    for (const each of this.#alarms)
+      each.leastLimit = this.#isAnswered && each.kind !== 'hung' ? errorLimit : 0;
   }
 
   /** @returns `null`: no alarm is raised */
-  look(view: WorkloadView, isObserved: boolean, nowMs: UnixMs): Finding | null {
+  look(view: WorkloadView, isObserved: boolean, errorLimit: number, nowMs: UnixMs): Finding | null {
     if (this.#range === null || nowMs < this.#range.toMs) this.restart(nowMs);
     const range = this.#range as BatchRange;
     const next = view.use(RequestLedger).callers.batchAfter(view.workload.uid, range, nowMs);
     if (next !== null) this.#range = { ...range, fromMs: next.fromMs, toMs: next.toMs };
     const batch = next !== null && next.requests > 0 ? next : null;
-    if (batch !== null) this.#note(batch);
+    if (batch !== null) this.#note(batch, view, errorLimit);
     if (isObserved || batch !== null) for (const each of this.#alarms) each.observe(batch, nowMs);
     const raised = this.#alarms.find(({ alarm }) => alarm.state === 'firing');
     if (raised === undefined || this.#last === null) return null;
-    const { fromMs, toMs, samples } = this.#last;
+    const { fromMs, toMs } = this.#last;
     if (nowMs - toMs > SILENCE_MS + toMs - fromMs) {
       this.restart(nowMs);
       return null;
     }
-    const { kind, alarm, limit } = raised;
+    return this.#findingOf(raised, this.#last);
+  }
+
+  #findingOf({ kind, alarm, limit }: CallerAlarm, { fromMs, toMs, samples }: CallerBatch): Finding {
     return {
       state: 'firing',
       classification: UNANSWERED,
-      summary: `${percent(alarm.share)} ${SUMMARIES[kind]}; up to ${percent(limit)} would be normal`,
+      summary: `${percent(alarm.share)} ${SUMMARIES[this.#isAnswered && kind !== 'hung' ? 'answered' : kind]}; up to ${percent(limit)} would be normal`,
       sinceMs: alarm.sinceMs,
       failingMs: alarm.confirmedMs,
       key: kind,
       seen: { fromMs, toMs, samples, intervalMs: toMs - fromMs },
-      measures: { errorShare: alarm.share, limitShare: limit, ...(!this.#hangs && REFUSED) },
+      measures: {
+        errorShare: alarm.share,
+        limitShare: limit,
+        ...(!this.#hangs && !this.#isAnswered && REFUSED),
+      },
     };
   }
 }

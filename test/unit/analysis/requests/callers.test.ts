@@ -301,6 +301,40 @@ describe('calls, by a metric', () => {
     expect(shop.run(20).fired.at(-1)?.measures['errorShare']).toBeCloseTo(0.1, 1);
   });
 
+  const behindIngress = (change: (shop: Shop) => void, code: string, usual = 0, failed = 300) => {
+    const [shop, [claim, quantity]] = [new Shop(), SOURCES.ingress];
+    shop.put('api-1', { templateHash: 'old' });
+    for (let minute = 0; minute < 10; minute += 1) {
+      if (minute === 6) change(shop);
+      shop
+        .run(60)
+        .export(
+          claim,
+          quantity,
+          [600, 20, { [STATUS]: '200' }],
+          [minute < 6 ? usual : failed, 20, { [STATUS]: code }],
+        );
+    }
+    return shop.run(20).fired.at(-1);
+  };
+
+  it('show more error responses than usual while two releases serve behind an ingress', () => {
+    const canary = (shop: Shop) => shop.put('api-2', { templateHash: 'new' });
+    expect(behindIngress(canary, '500')?.measures['errorShare']).toBeCloseTo(1 / 3, 1);
+    expect(behindIngress(canary, '500', 30, 30)).toBeUndefined();
+  });
+
+  it('still count for the pods while a restart has detached one', () => {
+    const detach = (shop: Shop) => shop.put('api-2', { templateHash: '' });
+    expect(behindIngress(detach, '500')?.classification).toBe('errors');
+  });
+
+  it('still count for the workload of a deleted Service', () => {
+    const service = { namespace: 'shop', name: 'api' };
+    const remove = (shop: Shop) => shop.analysis.engine.apply([], [{ kind: 'delete', service }]);
+    expect(behindIngress(remove, '503')?.classification).toBe('unanswered');
+  });
+
   it('add nothing to the failures that the pod reports', () => {
     const shop = run(['ingress', 'sidecar'], ['503', 20], [[served({ status: 'error' })]]);
     expect(shop.counted).toEqual([420, 180]);
@@ -318,6 +352,15 @@ describe('errorRate', () => {
     return () => times(5, null).map(() => (random.uniform() < share ? bad : GOOD));
   };
   const learned = (requests = mixed(0, [])) => new Shop().run(240, requests);
+
+  it('dates the last failures, while its alarm goes on for longer', () => {
+    const shop = learned().run(90, mixed(0.3, [served({ parent: 0, status: 'error' })]));
+    const endMs = shop.analysis.nowMs;
+    const { symptom, newestSampleMs } = shop.run(90, mixed(0, [])).fired.at(-1)!;
+    expect(newestSampleMs).toBeGreaterThan(endMs);
+    expect(symptom?.failingMs).toBeGreaterThan(endMs - 15_000);
+    expect(symptom?.failingMs).toBeLessThanOrEqual(endMs);
+  });
 
   it('fires within a minute when all requests hang, and clears when they stop', () => {
     const shop = learned().run(60, mixed(1, [timedOut()]));

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+import { expect, it } from 'vitest';
+import type { Fault } from '../../../../../../src/base/domain/changes/facts.ts';
+import { verdictsOn } from '../../../../../../src/base/domain/changes/verdict.ts';
+import { conclusionOf } from '../../../../../../src/control/healing/diagnose/changes/conclusion.ts';
+import type { Observed } from '../../../../../../src/control/healing/diagnose/changes/fault.ts';
+
+const WEB = { namespace: 'shop', name: 'web' };
+const EDIT = {
+  kind: 'ConfigMap',
+  object: { kind: 'ConfigMap', ...WEB },
+  operation: 'Updated',
+  fields: [],
+  manager: '',
+  atMs: 0,
+  effectiveMs: 0,
+  lagMs: 0,
+} as const;
+
+it.each<[Partial<Fault>, { loadedMs?: number }, boolean]>([
+  [{}, {}, true],
+  [{ hasLostPod: true }, {}, false],
+  [{ isOfOnePod: true }, {}, false],
+  [{ isOfOnePod: true }, { loadedMs: 55_000 }, true],
+  [{ isOutOfMemory: true }, { loadedMs: 55_000 }, true],
+  [{ isOutOfMemory: true }, { loadedMs: 5_000 }, false],
+])('confirms the edit before a fault with %j and %j: %s', (more, loaded, isConfirmed) => {
+  const fault: Fault = {
+    onsetMs: 60_000,
+    untilMs: 65_000,
+    kind: 'Configuration',
+    isConfirmed: true,
+    ...more,
+  };
+  const workload = { kind: 'Deployment', ...WEB };
+  const weighed = verdictsOn(
+    [{ role: 'cause' as const, workload, change: { ...EDIT, ...loaded } }],
+    fault,
+  );
+  const { cause, doubt } = conclusionOf({
+    observed: {} as Observed,
+    fault,
+    weighed,
+    suspects: weighed,
+    secrets: undefined,
+  });
+  expect([cause?.kind, doubt === undefined]).toEqual(['Configuration', isConfirmed]);
+});
