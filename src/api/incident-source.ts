@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** `Incident.status.source`: where in Git a bad release came from, and the pull request that reverts it. */
+
 import { z } from 'zod';
+import { CHANGE_LIMITS } from './incident-changes.ts';
+import { MAX_WRITTEN } from './revert.ts';
 import { atomicList } from './rule.ts';
 import { objectNameSchema, timeSchema, uidSchema } from './scalars.ts';
 
@@ -30,6 +33,27 @@ const commitSchema = z
   .max(64)
   .regex(/^[0-9a-f]{12,64}$/);
 const digestSchema = z.string().max(160);
+
+const namedSchema = z.object({
+  kind: z.string().max(63).describe('Its kind.'),
+  name: objectNameSchema.describe('Its name, in the namespace of the Incident.'),
+});
+
+const gitDeploySchema = z.object({
+  workload: namedSchema.describe('The workload that the suspect change reaches.'),
+  time: timeSchema.describe('When the last of the objects was changed.'),
+  objects: atomicList(
+    namedSchema.extend({
+      keys: atomicList(z.string().max(253), { max: CHANGE_LIMITS.fields })
+        .optional()
+        .describe('Of a ConfigMap: the keys that are suspected; unset if any may be the cause.'),
+      replicas: z.boolean().optional().describe('True if its number of replicas is restored.'),
+    }),
+    { max: MAX_WRITTEN },
+  ).describe('The objects to restore.'),
+});
+
+export type GitDeploy = z.output<typeof gitDeploySchema>;
 
 /** Schema of a bad release as Git has it. It is recorded once, while the bad template is live. */
 export const gitReleaseSchema = z.object({
@@ -86,7 +110,13 @@ export const gitReleaseSchema = z.object({
     .max(1024)
     .optional()
     .describe('Why the revisions or the repository are not known.'),
-  templateHash: z.string().max(253).describe('Hash of the bad pod template.'),
+  deploy: gitDeploySchema
+    .optional()
+    .describe("Set if more than the workload's pod template is to be reverted, or something else."),
+  templateHash: z
+    .string()
+    .max(253)
+    .describe('Hash of the bad pod template; empty if only other objects are to be reverted.'),
   changes: atomicList(
     z.object({
       field: z.string().max(256).describe('Field of the pod template.'),

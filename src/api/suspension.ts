@@ -1,23 +1,45 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The parts of a HealingAction and an Incident about reconciliation by Argo CD or Flux that a rollback suspends. */
+/** The parts of a HealingAction and an Incident about reconciliation by Argo CD or Flux that a rollback or a revert suspends. */
+
 import { z } from 'zod';
 import { namesOf } from '../base/domain/reasons/actions.ts';
 import { RESUME_REASONS } from '../base/domain/reasons/status.ts';
+import { MAX_WRITTEN } from './revert.ts';
+import { atomicList } from './rule.ts';
 import { durationSchema, objectNameSchema, timeSchema, uidSchema } from './scalars.ts';
+
+/** The kinds that get a label, so that Flux skips them. */
+export const LABELLED_KINDS = [
+  'Deployment',
+  'StatefulSet',
+  'DaemonSet',
+  'Rollout',
+  'ConfigMap',
+  'Service',
+] as const;
+
+const suspendedObjectSchema = z.object({
+  kind: z
+    .enum(['Application', ...LABELLED_KINDS])
+    .describe('Application for Argo CD; the kind of the restored object for Flux.'),
+  namespace: objectNameSchema.describe('Namespace of the object.'),
+  name: objectNameSchema.describe('Name of the object.'),
+  uid: uidSchema.describe('UID of the object.'),
+});
 
 /** Schema of `HealingAction.spec.suspension`. */
 export const suspensionSchema = z
   .object({
-    object: z
-      .object({
-        kind: z
-          .enum(['Application', 'Deployment', 'StatefulSet'])
-          .describe('Application for Argo CD; the kind of the workload for Flux.'),
-        namespace: objectNameSchema.describe('Namespace of the object.'),
-        name: objectNameSchema.describe('Name of the object.'),
-        uid: uidSchema.describe('UID of the object.'),
-      })
-      .describe('The object whose reconciliation is suspended.'),
+    object: suspendedObjectSchema.describe('The object whose reconciliation is suspended.'),
+    others: atomicList(
+      z.object({
+        object: suspendedObjectSchema.describe('The object.'),
+        previous: z.string().max(63).optional().describe("The label's previous value."),
+      }),
+      { max: MAX_WRITTEN },
+    )
+      .optional()
+      .describe('Flux: further objects of a revert, which are suspended and resumed with it.'),
     label: z.string().max(317).optional().describe('Flux: the label that is set to `disabled`.'),
     previous: z
       .string()
@@ -26,11 +48,14 @@ export const suspensionSchema = z
       .describe(
         "What resuming restores: the label's previous value, or the Application's automated sync settings as JSON text.",
       ),
-    badTemplate: z.string().max(63).describe('Hash of the pod template that is rolled back.'),
+    badTemplate: z
+      .string()
+      .max(63)
+      .describe('Hash of the pod template that is rolled back; empty for a revert.'),
     escalateAfter: durationSchema.describe('How long to wait for Git before escalating.'),
   })
   .describe(
-    'Reconciliation that is suspended for the rollback, until Git no longer has the bad template.',
+    'Reconciliation that is suspended for a rollback or a revert, until Git no longer has the bad release.',
   );
 
 /** `HealingAction.spec.suspension`. */
@@ -66,6 +91,7 @@ export type SuspensionStatus = z.output<typeof suspensionStatusSchema>;
 export const gitBaselineSchema = z
   .object({
     templateHash: z.string().max(63).describe('Hash of the pod template that was live.'),
+    deployHash: z.string().max(63).optional().describe('Hash of `source.deploy`, if that is set.'),
     digest: z
       .string()
       .max(63)
@@ -105,4 +131,4 @@ export const incidentSuspensionSchema = z
       .max(4608)
       .describe('The command that resumes, which deploys whatever Git has.'),
   })
-  .describe('Set while a rollback of this Incident keeps Argo CD or Flux suspended.');
+  .describe('Set while a rollback or a revert of this Incident keeps Argo CD or Flux suspended.');

@@ -20,8 +20,12 @@ const home = mkdtempSync(join(tmpdir(), 'homeostat-helm-'));
 process.once('exit', () => rmSync(home, { recursive: true, force: true }));
 
 /** Runs helm to its end, whatever its exit code. */
-export const helm = async (args: readonly string[], kubeconfig = ''): Promise<CommandResult> => {
-  const { helm: program } = await ensureBinaries(['helm']);
+export const helm = async (
+  args: readonly string[],
+  kubeconfig = '',
+  name: 'helm' | 'helm3' = 'helm',
+): Promise<CommandResult> => {
+  const program = (await ensureBinaries([name]))[name];
   const env = {
     PATH: process.env['PATH'],
     HOME: home,
@@ -37,8 +41,8 @@ export const helm = async (args: readonly string[], kubeconfig = ''): Promise<Co
 };
 
 /** Runs helm and returns what it printed. Throws what it said when it fails. */
-export const mustHelm = async (args: readonly string[], kubeconfig = ''): Promise<string> => {
-  const { code, stdout, stderr } = await helm(args, kubeconfig);
+export const mustHelm = async (...[args, ...rest]: Parameters<typeof helm>): Promise<string> => {
+  const { code, stdout, stderr } = await helm(args, ...rest);
   if (code !== 0) throw new Error(`helm ${args.join(' ')} failed: ${stderr}`);
   return stdout;
 };

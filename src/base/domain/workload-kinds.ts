@@ -68,7 +68,7 @@ export const typeOf = (kind: string) => {
 export const PROGRESS_DEADLINE_MS = 600_000;
 
 /** The kinds whose reconciliation from Git a HealingAction can record as suspended. */
-export const SUSPENDABLE = [DEPLOYMENTS.kind, STATEFUL_SETS.kind] as const;
+const SUSPENDABLE = [DEPLOYMENTS.kind, STATEFUL_SETS.kind] as const;
 
 export const isSuspendable = (kind: string): kind is (typeof SUSPENDABLE)[number] =>
   SUSPENDABLE.some((each) => each === kind);

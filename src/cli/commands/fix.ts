@@ -7,6 +7,7 @@ import {
   changeText,
   commitText,
   locationText,
+  objectTexts,
   patchCommand,
   pullRequestText,
 } from '../../control/gitops/source-text.ts';
@@ -29,6 +30,7 @@ const printFacts = (page: Page, source: IncidentSource): void => {
     'Not known': [source.missing],
     Commits: commits.map((each) => `${commitText(each)}${each.isSuspect ? '' : ' (other files)'}`),
     Files: files.map(({ path, owner, note }) => `${path} (${note ?? OWNERS[owner]})`),
+    Objects: objectTexts(source),
     Template: source.changes.map(changeText),
     'Pull request': [pullRequest && pullRequestText(pullRequest), pullRequest?.url],
   };

@@ -13,6 +13,7 @@ import {
   changeText,
   commitText,
   locationText,
+  objectTexts,
   patchCommand,
   pullRequestText,
   shortCommit,
@@ -161,7 +162,7 @@ export const sourceView = (source: IncidentSource): SourceView => {
     badRevision: shortCommit(source.badRevision ?? ''),
     missing: source.missing ?? null,
     commits: (source.commits ?? []).map(commitText),
-    changes: source.changes.map(changeText),
+    changes: [...objectTexts(source), ...source.changes.map(changeText)],
     advice: adviceOf(source).concat(
       revert === undefined && source.goodTemplateHash
         ? 'Values of variables and arguments are masked. The subcommand `fix` prints the patch with them.'

@@ -107,7 +107,8 @@ const hasReleased = (helmRelease: unknown, object: unknown): boolean => {
   );
 };
 
-const lists = ({ kind }: Candidate, raw: unknown, object: unknown): boolean => {
+/** Returns whether an application has an object among its resources. */
+export const lists = ({ kind }: Candidate, raw: unknown, object: unknown): boolean => {
   if (kind === 'Application') return resourceEntry(raw, object) !== undefined;
   if (kind === 'HelmRelease' && at(raw, 'status', 'inventory') === undefined)
     return hasReleased(raw, object);

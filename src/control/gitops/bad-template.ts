@@ -7,10 +7,10 @@ import type { WorkloadRef } from '../../base/domain/entity.ts';
 import { collectionOf } from '../../base/domain/workload-kinds.ts';
 import { listAt, textAt, textsAt, timeAt } from '../../kubernetes/objects/raw-json.ts';
 import { readObject } from '../gather/reads.ts';
-import { nameOf, resourceEntry } from './application.ts';
+import { nameOf } from './application.ts';
 import { type GitOpsPorts, helmDigestsOf, problemOf } from './baseline.ts';
 import { conditionOf, isSameCommit, newestSnapshot, snapshotsOf } from './deploys.ts';
-import { type DesiredState, readDesiredState, sourcesAt } from './desired-state.ts';
+import { type DesiredState, isSynced, readDesiredState, sourcesAt } from './desired-state.ts';
 import { asSynced } from './hydrator.ts';
 import { readNamed } from './read-release.ts';
 import { readInputs } from './sources/application-inputs.ts';
@@ -51,6 +51,17 @@ const isRebuilt = ({ isArtifact, commit, raw }: DesiredState, baseline?: GitBase
   ['', baseline.revision].includes(commit) &&
   newestSnapshot(raw)?.digest !== baseline.manifestsDigest;
 
+const textsFor = ({ deploy }: GitRelease) =>
+  deploy
+    ? {
+        same: 'has the values of the bad deploy',
+        changed: 'changes the values of the bad deploy, or the pods that use them',
+      }
+    : {
+        same: 'has the pod template and the configuration of the bad release',
+        changed: 'changes the pod template or its configuration',
+      };
+
 const bySources = async (
   { git }: GitOpsPorts,
   release: GitRelease,
@@ -59,6 +70,7 @@ const bySources = async (
 ): Promise<BadTemplateAnswer> => {
   const { commit, sources, subject } = state;
   const { goodRevision, badRevision } = release;
+  const texts = textsFor(release);
   if (isRebuilt(state, baseline))
     return { answer: 'No', message: 'its OCI artifact has other manifests' };
   if (sources.length === 0)
@@ -80,13 +92,13 @@ const bySources = async (
     const what = commit === '' ? 'the application' : `commit ${commit.slice(0, 12)}`;
     const same = {
       answer: 'Yes',
-      message: `${what} has the pod template and the configuration of the bad release`,
+      message: `${what} ${texts.same}`,
     } as const;
     if (now === bad && baseline?.digest !== undefined) return same;
     const good = goodRevision && (await digestAt(goodRevision).catch(problemOf));
     if (now === bad)
       return good === bad ? unknown('the files in Git do not show the release') : same;
-    const message = `${what} changes the pod template or its configuration`;
+    const message = `${what} ${texts.changed}`;
     return { answer: 'No', message, ...(good && now === good && { revertedIn: commit }) };
   } catch (error) {
     return unknown(problemOf(error));
@@ -94,12 +106,10 @@ const bySources = async (
 };
 
 /** Returns whether the tool has found the workload equal to Git, or made it so, after a time. */
-const isInSync = (release: GitRelease, raw: unknown, workload: unknown, afterMs: UnixMs) => {
+const isInSync = (release: GitRelease, state: DesiredState, workload: unknown, afterMs: UnixMs) => {
+  const { raw } = state;
   if (release.application?.kind === 'Application')
-    return (
-      textAt(resourceEntry(raw, workload), 'status') === 'Synced' &&
-      (timeAt(raw, 'status', 'reconciledAt') ?? 0) > afterMs
-    );
+    return isSynced(state, workload) && (timeAt(raw, 'status', 'reconciledAt') ?? 0) > afterMs;
   const isSkipped = ['labels', 'annotations'].some((field) =>
     ['reconcile', 'ssa'].some(
       (name) => textsAt(workload, 'metadata', field)[`kustomize.toolkit.fluxcd.io/${name}`],
@@ -107,6 +117,8 @@ const isInSync = (release: GitRelease, raw: unknown, workload: unknown, afterMs:
   );
   return (
     release.application?.kind === 'Kustomization' &&
+    // The objects of a revert may be skipped although the workload is not.
+    release.deploy === undefined &&
     !isSkipped &&
     conditionOf(raw, 'Ready') === 'True' &&
     snapshotsOf(raw).some(({ lastMs }) => lastMs > afterMs)
@@ -162,7 +174,10 @@ export const holdsBadTemplate = async (
   if (goodSinceMs === null) return compared;
   const { kind, namespace, name } = workload;
   const live = await readObject(ports, { ...collectionOf(kind), namespace, name });
-  return live.kind === 'known' && isInSync(release, state.raw, live.value, goodSinceMs + SETTLE_MS)
-    ? { answer: 'No', message: `${nameOf(application)} is in sync with another template` }
+  return live.kind === 'known' && isInSync(release, state, live.value, goodSinceMs + SETTLE_MS)
+    ? {
+        answer: 'No',
+        message: `${nameOf(application)} is in sync with ${release.deploy ? 'other values' : 'another template'}`,
+      }
     : compared;
 };

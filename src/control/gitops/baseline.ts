@@ -9,10 +9,9 @@ import type { WorkloadRef } from '../../base/domain/entity.ts';
 import { hashName } from '../../base/domain/hash-name.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { ReadPorts } from '../gather/reads.ts';
-import { resourceEntry } from './application.ts';
 import { readRange } from './commit-range.ts';
 import { commitOf, conditionOf, newestSnapshot, snapshotsOf } from './deploys.ts';
-import { type DesiredState, readDesiredState, sourcesAt } from './desired-state.ts';
+import { type DesiredState, isSynced, readDesiredState, sourcesAt } from './desired-state.ts';
 import { GitHostError, type GitHosts } from './git-host.ts';
 import { asSynced } from './hydrator.ts';
 import { readGitRepository, readHelmChart, readNamed } from './read-release.ts';
@@ -83,9 +82,9 @@ const upgradedByOthers = async (
 };
 
 /** The commit that the live workload is known to come from; empty while the application is between two. */
-const appliedCommit = ({ raw, commit, isArtifact }: DesiredState, live: unknown): string => {
-  if (at(raw, 'status', 'sync') !== undefined)
-    return textAt(resourceEntry(raw, live), 'status') === 'Synced' ? commit : '';
+const appliedCommit = (state: DesiredState, live: unknown): string => {
+  const { raw, commit, isArtifact } = state;
+  if (at(raw, 'status', 'sync') !== undefined) return isSynced(state, live) ? commit : '';
   // Health checks follow the apply.
   const isApplied =
     conditionOf(raw, 'Ready') === 'True' ||
@@ -136,12 +135,13 @@ const hasImages = ({ text }: Inputs, live: unknown): boolean =>
 
 const showsRelease = async (trial: Trial, inputs: Inputs, path?: string): Promise<boolean> => {
   const { git, state, release, live, good, commit } = trial;
-  if (state.isArtifact && !hasImages(inputs, live)) return false;
+  if (state.isArtifact && release.templateHash !== '' && !hasImages(inputs, live)) return false;
   const isWritten = (value: string): boolean =>
     inputs.text.includes(value.startsWith('{') ? value : JSON.stringify(value));
-  if (release.changes.some(({ bad }) => bad !== undefined && isWritten(bad))) return true;
+  if (!release.deploy && release.changes.some(({ bad }) => bad !== undefined && isWritten(bad)))
+    return true;
   // Without a good commit, the release may have been a change of the Application itself.
-  if (!good) return textAt(resourceEntry(state.raw, live), 'status') === 'Synced';
+  if (!good) return isSynced(state, live);
   const before = await readInputs(git, sourcesAt(state, good, path), state.subject, commit);
   return before?.digest !== inputs.digest;
 };

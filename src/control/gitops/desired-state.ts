@@ -3,18 +3,21 @@
  * Reads from the cluster which sources an application would apply now. That is not always the newest commit on the
  * host: resuming before the application has fetched a revert would deploy the bad release again.
  */
+
 import type { GitRelease } from '../../api/incident-source.ts';
 import type { WorkloadRef } from '../../base/domain/entity.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { ReadPorts } from '../gather/reads.ts';
+import { resourceEntry } from './application.ts';
 import { commitOf, sourcesOf } from './deploys.ts';
 import { readGitRepository, readHelmChart, readNamed, readOciRepository } from './read-release.ts';
 import { repositoryKey, withoutCredentials } from './repository-url.ts';
 import type { Source, Subject } from './sources/application-inputs.ts';
 import { argoOverlay, fluxOverlay } from './sources/overlay.ts';
 import { resolvePath } from './sources/tree.ts';
+import { stubOf } from './suspension.ts';
 
-type Deployed = Pick<GitRelease, 'application' | 'parent' | 'repository' | 'path'>;
+type Deployed = Pick<GitRelease, 'application' | 'parent' | 'repository' | 'path' | 'deploy'>;
 
 /** What an application would apply. */
 export interface DesiredState {
@@ -115,11 +118,17 @@ export const readDesiredState = async (
     Kustomization: () => ofKustomization(ports, release, raw),
     HelmRelease: () => ofHelmRelease(ports, release, raw),
   };
-  const { kind, namespace, name } = (parent && application) ?? workload;
+  const { kind, namespace, name } = (parent && application) ?? {
+    ...workload,
+    ...release.deploy?.workload,
+  };
+  const objects = parent ? undefined : release.deploy?.objects;
   const neighbours = listAt(raw, 'status', 'resources')
-    .filter((each) => textAt(each, 'group') === 'apps' && textAt(each, 'name') !== name)
-    .map((each) => textAt(each, 'name'));
-  return { raw, subject: { kind, namespace, name, neighbours }, ...(await readers[ref.kind]()) };
+    .filter((each) => textAt(each, 'group') === 'apps')
+    .map((each) => textAt(each, 'name'))
+    .filter((each) => each !== name && !objects?.some((object) => object.name === each));
+  const subject = { kind, namespace, name, neighbours, ...(objects && { objects }) };
+  return { raw, subject, ...(await readers[ref.kind]()) };
 };
 
 /**
@@ -132,3 +141,12 @@ export const sourcesAt = (state: DesiredState, commit: string, path?: string): r
       ? { ...each, revision: commit, path: (state.isArtifact ? path : undefined) ?? each.path }
       : each,
   );
+
+/** Returns whether Argo CD finds the objects of a release equal to Git. A pruned one has no entry. */
+export const isSynced = ({ raw, subject }: DesiredState, workload: unknown): boolean => {
+  const { objects, namespace } = subject;
+  const entries = (objects?.map((each) => stubOf({ ...each, namespace })) ?? [workload]).flatMap(
+    (each) => resourceEntry(raw, each) ?? [],
+  );
+  return entries.length > 0 && entries.every((each) => textAt(each, 'status') === 'Synced');
+};

@@ -3,7 +3,7 @@
 import type { GitRelease } from '../../api/incident-source.ts';
 import { listAt, textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';
 
-interface RevertFacts {
+export interface RevertFacts {
   readonly release: GitRelease | undefined;
   readonly application: unknown;
   /** With the bad template. */

@@ -35,15 +35,20 @@ export const isMessageTemplate = (template: string): boolean =>
   /^[^\S\n]*\S/.test(template) &&
   !/\{(?!(kind|namespace|name|revision|incident|reverts)\})\w+\}/.test(template);
 
-/** Names the branch. A later Incident about the same release of a workload finds the same pull request. */
+/** Names the branch. A later Incident about the same release of a workload, or the same objects, finds the same pull request. */
 export const branchFor = (
   { metadata, spec }: Incident,
   source: IncidentSource,
   { branchName }: Naming = {},
 ): string => {
-  const { name, uid } = spec.subject.workload;
+  const { workload } = spec.subject;
   const { namespace } = metadata;
-  const release = [uid, asSynced(source).goodRevision ?? '', source.templateHash];
+  const { goodRevision = '', badRevision = '' } = asSynced(source);
+  const objects = source.deploy?.objects;
+  const { name } = objects?.[0] ?? workload;
+  const release = objects
+    ? [goodRevision, badRevision, ...objects.map((each) => `${each.kind}/${each.name}`)]
+    : [workload.uid, goodRevision, source.templateHash];
   const id = hashName(`${namespace}-${name}`, release);
   if (branchName === undefined) return `homeostat/revert-${id}`;
   const hash = id.slice(id.lastIndexOf('-') + 1);
@@ -53,11 +58,11 @@ export const branchFor = (
 /** Writes the message of the commit. @param reverts the lines that name the reverted commits */
 export const commitMessageFor = (
   { metadata, spec }: Incident,
-  { badRevision = '' }: IncidentSource,
+  { badRevision = '', deploy }: IncidentSource,
   reverts: string,
   { commitMessage = MESSAGE }: Naming = {},
 ): string => {
-  const { kind, name } = spec.subject.workload;
+  const { kind, name } = deploy?.objects[0] ?? spec.subject.workload;
   const { namespace, name: incident } = metadata;
   const values = { kind, namespace, name, incident, reverts, revision: shortCommit(badRevision) };
   return `${fill(commitMessage, values).trim()}\n`;

@@ -4,7 +4,13 @@ import type { Incident } from '../../api/incident.ts';
 import type { IncidentSource } from '../../api/incident-source.ts';
 import type { Naming } from './git-host.ts';
 import { commitMessageFor } from './pull-request-names.ts';
-import { applicationText, automationText, commitText, publicChangeText } from './source-text.ts';
+import {
+  applicationText,
+  automationText,
+  commitText,
+  objectTexts,
+  publicChangeText,
+} from './source-text.ts';
 
 /**
  * Sets foreign text as code on one line. Backslashes would not do: the hosts find mentions and references after
@@ -49,6 +55,7 @@ export const pullRequestTexts = (
     ...section('Evidence', evidence ?? []),
     ...section('Reverted commits', reverted.map(commitText)),
     ...section('Not reverted, because they belong to others', left),
+    ...section('Effect', objectTexts(source)),
     ...section('Effect on the pod template', source.changes.map(publicChangeText)),
     '',
     'Homeostat never merges this pull request. It closes it if the release is undone in another way.',

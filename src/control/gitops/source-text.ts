@@ -142,6 +142,12 @@ export const publicChangeText = (change: Change): string =>
     ? changeText(change)
     : `restore ${change.field}`;
 
+/** Describes how to undo the change of each object of a deploy. */
+export const objectTexts = ({ deploy }: Pick<GitRelease, 'deploy'>): readonly string[] =>
+  (deploy?.objects ?? []).map(
+    ({ kind, name, keys }) => `restore ${keys ? `${keys.join(', ')} of ` : ''}${kind} ${name}`,
+  );
+
 const STATES: Readonly<Record<PullRequestStatus['state'], string>> = {
   Pending: 'pending',
   Open: 'open',

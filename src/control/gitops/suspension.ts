@@ -8,11 +8,13 @@
  * An Application loses `spec.syncPolicy.automated`, which every version of Argo CD understands and which keeps its sync
  * status current. Each HealingAction adds an annotation of its own with the removed value, and the last restores it.
  */
+import type { GitDeploy } from '../../api/incident-source.ts';
 import type { Suspension } from '../../api/suspension.ts';
+import type { ObjectName } from '../../base/domain/change.ts';
 import { hashName } from '../../base/domain/hash-name.ts';
 import { parseJson } from '../../base/domain/json.ts';
 import { SUSPENDED_BY, SUSPENDED_PREFIX } from '../../base/domain/marks.ts';
-import { collectionOf } from '../../base/domain/workload-kinds.ts';
+import { collectionOf, workloadKind } from '../../base/domain/workload-kinds.ts';
 import { type PreviousManager, previousManagers } from '../../kubernetes/objects/field-managers.ts';
 import { at, listAt, textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Place } from '../gather/reads.ts';
@@ -30,16 +32,48 @@ export const DISABLED = 'disabled';
 export const AUTOMATED = ['spec', 'syncPolicy', 'automated'] as const;
 
 /** One HealingAction's share in a suspension. */
-export interface Hold extends Pick<Suspension, 'object' | 'label' | 'previous'> {
+export interface Hold extends Pick<Suspension, 'object' | 'label' | 'previous' | 'others'> {
   readonly action: { readonly namespace: string; readonly name: string };
 }
 
-/** Returns where the suspended object is. */
-export const placeOf = ({ kind, namespace, name }: Omit<Suspension['object'], 'uid'>): Place => ({
-  ...(kind === 'Application' ? GITOPS_KINDS.Application : collectionOf(kind)),
+/** The hold that a HealingAction has recorded. */
+export const holdOf = (
+  { metadata }: { readonly metadata: Hold['action'] },
+  suspension: Suspension,
+): Hold => ({
+  ...suspension,
+  action: { namespace: metadata.namespace, name: metadata.name },
+});
+
+/** Divides a hold into one for each object, in the order of the writes: configuration comes before its readers. */
+export const partsOf = ({ others = [], ...first }: Hold): readonly Hold[] => [
+  first,
+  ...others.map(({ object, previous }) => ({ ...first, object, previous })),
+];
+
+export const collectionFor = (kind: string) => {
+  if (kind === 'Application') return GITOPS_KINDS.Application;
+  return workloadKind(kind)
+    ? collectionOf(kind)
+    : { group: '', version: 'v1', resource: `${kind.toLowerCase()}s` };
+};
+
+/** Returns where an object is that may be suspended. */
+export const placeOf = ({ kind, namespace, name }: ObjectName): Place => ({
+  ...collectionFor(kind),
   namespace,
   name,
 });
+
+/** Returns as much of an object as is needed to find it among the resources of an application. */
+export const stubOf = ({ kind, namespace, name }: ObjectName): object => {
+  const { group, version } = collectionFor(kind);
+  return { apiVersion: `${group}/${version}`, kind, metadata: { namespace, name } };
+};
+
+export const deployHashOf = (deploy: GitDeploy | undefined): string | undefined =>
+  deploy &&
+  hashName('deploy', [deploy.time, ...deploy.objects.map(({ kind, name }) => `${kind}/${name}`)]);
 
 /** Identifies the pod template of a workload. */
 export const templateHashOf = (workload: unknown): string =>
@@ -157,32 +191,36 @@ export const resumePatch = (hold: Hold, raw: unknown): object | null => {
   return { ...patch, metadata: { ...patch.metadata, resourceVersion } };
 };
 
-/** Names what is suspended, for a message. */
-export const suspendedText = ({
+const objectsText = ({
   object: { kind, namespace, name },
-}: Pick<Hold, 'object'>): string =>
-  `${kind === 'Application' ? 'automated sync' : 'reconciliation by Flux'} of ${kind} ${namespace}/${name}`;
+  others = [],
+}: Omit<Hold, 'action'>): string =>
+  `${kind} ${namespace}/${name}${others.length === 0 ? '' : ` and ${others.length} more`}`;
+
+/** Names what is suspended, for a message. */
+export const suspendedText = (hold: Omit<Hold, 'action'>): string =>
+  `${hold.object.kind === 'Application' ? 'automated sync' : 'reconciliation by Flux'} of ${objectsText(hold)}`;
 
 /** Says what a suspension keeps from being deployed. */
-export const heldText = (
-  { object: { kind, namespace, name }, label }: Omit<Hold, 'action'>,
-  isRevertOnly: boolean,
-): string => {
+export const heldText = (hold: Omit<Hold, 'action'>, isRevertOnly: boolean): string => {
   const end = isRevertOnly
     ? 'a plain revert; after any other fix, resume by hand'
     : 'a revert or a fix';
-  const object = `${kind} ${namespace}/${name}`;
-  if (label === FLUX_SWITCHES.HelmRelease)
+  const object = objectsText(hold);
+  if (hold.label === FLUX_SWITCHES.HelmRelease)
     return `drift correction of ${object} is held until the next Helm upgrade, which deploys whatever Git has`;
-  return `${kind === 'Application' ? 'all automated deploys' : 'deploys'} of ${object} are held until Git has ${end}`;
+  return `${hold.object.kind === 'Application' ? 'all automated deploys' : 'deploys'} of ${object} are held until Git has ${end}`;
 };
 
 /** The command with which a user resumes. The operator then removes its own marker. */
-export const resumeCommand = ({ object, label, previous }: Omit<Hold, 'action'>): string => {
+export const resumeCommand = (hold: Hold): string => {
+  const { object, label, previous, others, action } = hold;
   const { kind, namespace, name } = object;
   if (kind !== 'Application') {
     const labels = [label, SUSPENDED_BY].flatMap((each) => (each === undefined ? [] : `${each}-`));
-    return `kubectl label ${kind.toLowerCase()}/${name} -n ${namespace} ${labels.join(' ')}`;
+    const kinds = [...new Set(partsOf(hold).map((each) => each.object.kind.toLowerCase()))].join();
+    const selection = others ? `${kinds} -l ${SUSPENDED_BY}=${action.name}` : `${kinds}/${name}`;
+    return `kubectl label ${selection} -n ${namespace} ${labels.join(' ')}`;
   }
   const automated = at(parseJson(previous), 'automated') ?? {};
   const patch = JSON.stringify({ spec: { syncPolicy: { automated } } }).replaceAll("'", '');

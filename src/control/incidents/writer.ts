@@ -206,7 +206,14 @@ export const recordGitBaseline = (
   metadata: Incident['metadata'],
   baseline: GitBaseline,
 ): Promise<ApiReply> => {
-  const empty = { digest: null, revision: null, path: null, manifestsDigest: null, refusal: null };
+  const empty = {
+    deployHash: null,
+    digest: null,
+    revision: null,
+    path: null,
+    manifestsDigest: null,
+    refusal: null,
+  };
   return mergeStatus(cluster, metadata, { gitBaseline: { ...empty, ...baseline } });
 };
 

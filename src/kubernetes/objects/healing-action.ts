@@ -77,6 +77,17 @@ export const isSuspending = ({ spec, status }: HealingAction): boolean =>
 export const revertedAtMs = ({ spec, status }: HealingAction): number | null =>
   timeOrNull(status?.doneAt?.[spec.intents.findIndex(({ verb }) => verb === 'revert')]);
 
+/** The same, or when a revert restored its last object. */
+export const restoredAtMs = (record: HealingAction): number | null =>
+  revertedAtMs(record) ??
+  timeOrNull(
+    record.status?.doneAt?.[record.spec.intents.findLastIndex(({ verb }) => verb === 'restore')],
+  );
+
+/** Returns whether a later revert has written the values again that this one replaced. */
+export const isTakenBack = ({ metadata }: HealingAction, all: readonly HealingAction[]): boolean =>
+  all.some((each) => each.spec.revert?.takesBack === metadata.name && restoredAtMs(each) !== null);
+
 /** Reduces a record to what budgets, breaker, recurrence and cooldown count. */
 export const summarise = (record: HealingAction): ActionSummary => {
   const { spec, status, metadata } = record;

@@ -3,7 +3,7 @@ import { GITOPS_KINDS } from '../../../src/control/gitops/application.ts';
 import { GitHistory } from '../../model/git-history.ts';
 import { memoryHosts } from '../../model/memory-hosts.ts';
 import { DEPLOYMENTS, type Json, timestamp } from '../../soak/cluster/objects.ts';
-import { type RevertStage, WEB } from '../loop/revert-stage.ts';
+import { MAPS, type RevertStage, SERVICES, WEB } from '../loop/revert-stage.ts';
 
 export const FLUX = 'kustomize-controller';
 
@@ -14,12 +14,25 @@ export const deployByFlux = (stage: RevertStage) => {
   server.put(GITOPS_KINDS.Kustomization, {
     metadata: WEB,
     spec: { sourceRef: { kind: 'GitRepository', name: WEB.name }, path: 'apps' },
-    status: { history: [], inventory: { entries: [{ id: 'shop_web_apps_Deployment' }] } },
+    status: {
+      history: [],
+      inventory: {
+        entries: ['apps_Deployment', '_ConfigMap', '_Service'].map((kind) => ({
+          id: `shop_web_${kind}`,
+        })),
+      },
+    },
   });
-  server.update(DEPLOYMENTS, WEB, ({ metadata }: Json) => {
-    for (const [key, value] of Object.entries(WEB))
-      metadata.labels = { ...metadata.labels, [`kustomize.toolkit.fluxcd.io/${key}`]: value };
-  });
+  for (const [kind, collection] of Object.entries({
+    Deployment: DEPLOYMENTS,
+    ConfigMap: MAPS,
+    Service: SERVICES,
+  }))
+    server.update(collection, WEB, (object: Json) => {
+      const { metadata } = Object.assign(object, { kind });
+      for (const [key, value] of Object.entries(WEB))
+        metadata.labels = { ...metadata.labels, [`kustomize.toolkit.fluxcd.io/${key}`]: value };
+    });
   stage.surroundings = { ...stage.surroundings, git: memoryHosts(new GitHistory(), () => false) };
   stage.kill();
   let count = 0;

@@ -5,7 +5,12 @@ import { describe, expect, it } from 'vitest';
 import { GITOPS_KINDS, nameOf } from '../../../src/control/gitops/application.ts';
 import { holdsBadTemplate } from '../../../src/control/gitops/bad-template.ts';
 import { whyRevertIsMissed } from '../../../src/control/gitops/plain-revert.ts';
-import { AUTOMATED, isInEffect, resumePatch } from '../../../src/control/gitops/suspension.ts';
+import {
+  AUTOMATED,
+  holdOf,
+  isInEffect,
+  resumePatch,
+} from '../../../src/control/gitops/suspension.ts';
 import type { RollbackParams } from '../../../src/control/healing/actions/rollback/preconditions.ts';
 import {
   cannotSuspend,
@@ -13,7 +18,6 @@ import {
 } from '../../../src/control/healing/actions/rollback/suspend.ts';
 import type { ActionFacts } from '../../../src/control/healing/execute/action.ts';
 import { withoutPurpose } from '../../../src/control/healing/suspension/decide.ts';
-import { holdOf } from '../../../src/control/healing/suspension/resume.ts';
 import { revertedAtMs } from '../../../src/kubernetes/objects/healing-action.ts';
 import { at, textsAt } from '../../../src/kubernetes/objects/raw-json.ts';
 import { ModelApiServer } from '../../../src/offline/simulate/api-server.ts';
@@ -85,9 +89,9 @@ describe.each(['flux', 'flux-wait', 'helm', 'argo', 'argo-ssa'])('the run %s', (
   });
 
   it('stays suspended while Git has the bad template', async () => {
-    const read = { object: objectIn(suspended), workload: suspended.deployments };
+    const read = { objects: [objectIn(suspended)], workload: suspended.deployments };
     const record = { ...action, status: { ...action.status, suspension: undefined } };
-    expect(isInEffect(hold, read.object)).toBe(true);
+    expect(isInEffect(hold, read.objects[0])).toBe(true);
     expect(
       withoutPurpose({ record, suspension: record.spec.suspension, ...read, nowMs: 0 }),
     ).toBeNull();

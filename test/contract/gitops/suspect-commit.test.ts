@@ -26,29 +26,36 @@ const afterGoodRelease = async () => {
   return { stage, commit, good, refused };
 };
 
-it('names no commit for a selector, and withdraws one that was named', async () => {
+it('names the commit of a selector, and withdraws another that was named', async () => {
   const { stage, commit, good, refused } = await afterGoodRelease();
-  commit();
+  const badRevision = commit();
   stage.server.update(SERVICES, WEB, (service: Json) => {
     service.spec.selector = { app: 'other' };
     noteWrite(service, { manager: FLUX, fieldsV1: { 'f:spec': {} } }, stage.clock.wallMs());
   });
-  expect(await refused()).toBeUndefined();
+  const source = await refused();
+  expect(source).toMatchObject({ goodRevision: good, badRevision });
+  // Only the rollback asks for one.
+  expect(source.pullRequest).toBeUndefined();
   stage.kill();
   const [incident] = stage.server.all(ours('incidents'));
   stage.server.update(ours('incidents'), incident!.metadata, ({ status }) => {
     const pullRequest = { state: 'Pending', branch: 'revert' };
     status.source = { badRevision: good, templateHash: 'a', changes: [], pullRequest };
   });
-  expect((await stage.run(20)).incident.source).toBeUndefined();
+  expect((await stage.run(20)).incident.source).toEqual(source);
 });
 
-it('names no commit for a ConfigMap without a checksum', async () => {
-  const { stage, commit, refused } = await afterGoodRelease();
-  commit();
+it('names the commit of a ConfigMap without a checksum', async () => {
+  const { stage, commit, good, refused } = await afterGoodRelease();
+  const badRevision = commit();
   stage.edit({ URL: BAD }, FLUX);
   for (const { metadata } of stage.server.all(PODS)) stage.server.remove(PODS, metadata);
-  expect(await refused()).toBeUndefined();
+  expect(await refused()).toMatchObject({
+    goodRevision: good,
+    badRevision,
+    deploy: { objects: [{ kind: 'ConfigMap', name: 'web', keys: ['URL'] }] },
+  });
 });
 
 it('names the commit of a ConfigMap and its checksum', async () => {

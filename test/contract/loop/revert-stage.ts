@@ -47,7 +47,14 @@ export class RevertStage {
   #epoch = 0;
 
   /** @param options `policy` goes over the spec of the policy, and `metadata` over that of the ConfigMap; `adjust` edits the workload */
-  static async healthy({ revert = {}, policy, metadata: more, strategy, adjust }: Json = {}) {
+  static async healthy({
+    revert = {},
+    policy,
+    metadata: more,
+    strategy,
+    adjust,
+    prepare,
+  }: Json = {}) {
     const stage = new RevertStage();
     const { server } = stage;
     const labels = { app: 'web' };
@@ -96,6 +103,7 @@ export class RevertStage {
       ...policy,
     });
     server.put(ours('healingpolicies'), { metadata: WEB, spec });
+    prepare?.(stage);
     await stage.run(90);
     return stage;
   }

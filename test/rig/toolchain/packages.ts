@@ -11,6 +11,8 @@ export interface PackageSources {
   readonly conda?: readonly CondaPackage[];
   /** Folder of the program in the conda environment; `bin` by default. */
   readonly condaFolder?: string;
+  /** Its file there, if that has another name. */
+  readonly condaFile?: string;
   /** Installed into that environment by its pip, without resolving: every dependency is listed. */
   readonly pypi?: readonly string[];
   /** Debian package that has the program in /usr/bin. */
@@ -87,6 +89,7 @@ export const packagesOf = ({ kubernetes, etcd }: Releases) =>
     // The newest kubelet runs beside the newest runtime, from Go modules.
     ...(kubernetes === 'newest' ? {} : packagedNode),
     helm: conda('kubernetes-helm', '4.2.0', 'h519d9b9_0'),
+    helm3: { ...conda('kubernetes-helm', '3.19.0', 'h519d9b9_0'), condaFile: 'helm' },
     gitea: conda('gitea', '1.25.5', 'h6950dcc_0'),
     'redis-server': conda('redis-server', '8.8.0', 'h9a70dda_0'),
     'valkey-server': conda('valkey-server', '9.1.0', 'h519b1b1_0'),

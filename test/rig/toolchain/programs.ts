@@ -20,7 +20,7 @@ export const binaryNames = Object.keys({
 /** Lists the programs that only `make test-long` runs; `make test-live` neither builds nor installs them. */
 export const gitopsBinaries: readonly BinaryName[] = [
   ...(['source-controller', 'kustomize-controller', 'helm-controller'] as const),
-  ...(['argo-cd', 'redis-server', 'valkey-server', 'keda', 'gitea'] as const),
+  ...(['argo-cd', 'redis-server', 'valkey-server', 'keda', 'gitea', 'helm3'] as const),
   ...(['patroni', 'postgres', 'java'] as const),
 ];
 
@@ -38,9 +38,9 @@ export interface Program {
 /** Returns the sources of a program in the selected releases. */
 export const programOf = (name: BinaryName, releases: Releases): Program => {
   const table: Partial<Record<BinaryName, PackageSources>> = packagesOf(releases);
-  const { conda, condaFolder = 'bin', pypi, debian } = table[name] ?? {};
+  const { conda, condaFolder = 'bin', condaFile = name, pypi, debian } = table[name] ?? {};
   const packages = [
-    ...(conda === undefined ? [] : [condaSource(conda, `${condaFolder}/${name}`, pypi)]),
+    ...(conda === undefined ? [] : [condaSource(conda, `${condaFolder}/${condaFile}`, pypi)]),
     ...(debian === undefined ? [] : [debianSource(debian, name)]),
   ];
   const go = name in binaries ? (name as GoBinaryName) : undefined;

@@ -697,6 +697,27 @@ spec:
                           automatic:
                             type: boolean
                             description: 'In mode Auto, needs no approval for a ConfigMap with the annotation `homeostat.dev/auto-revert: "true"` that only one Deployment reads, whose new pods crash beside Ready old ones. Defaults to false.'
+                          git:
+                            type: string
+                            enum:
+                              - Advise
+                              - Override
+                              - Suspend
+                            description: "What to do when Argo CD or Flux has made the change. Advise (the default): report the commit to revert. Override: revert anyway, which lasts until the next sync. Suspend: suspend reconciliation, revert, and resume when Git has a fix. Without a listed repository only a plain revert is recognized."
+                          suspendFor:
+                            type: string
+                            maxLength: 32
+                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('8760h')
+                                message: must be a duration from 1s to 8760h, such as 90s or 1h30m
+                            description: "With `git: Suspend`: the Incident is escalated if Git still has the bad values after this long. Reconciliation stays suspended. Defaults to 4h."
+                          requireRecognizableFix:
+                            type: boolean
+                            description: "With `git: Suspend`: refuses the revert where only a plain revert in Git would end the suspension, as without a listed repository. Defaults to false."
+                          pullRequest:
+                            type: boolean
+                            description: Opens a pull request that reverts the commits of the deploy, if the administrator has listed its repository for this namespace. Defaults to false.
                         description: Undoes a deploy, the change of a ConfigMap or Service, a scaling to zero or the recreation of a workload, after approval. It does nothing without the chart value `revert.enabled`.
                       rollback:
                         type: object

@@ -523,7 +523,11 @@ spec:
                             - Application
                             - Deployment
                             - StatefulSet
-                          description: Application for Argo CD; the kind of the workload for Flux.
+                            - DaemonSet
+                            - Rollout
+                            - ConfigMap
+                            - Service
+                          description: Application for Argo CD; the kind of the restored object for Flux.
                         namespace:
                           type: string
                           minLength: 1
@@ -547,6 +551,57 @@ spec:
                         - name
                         - uid
                       description: The object whose reconciliation is suspended.
+                    others:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          object:
+                            type: object
+                            properties:
+                              kind:
+                                type: string
+                                enum:
+                                  - Application
+                                  - Deployment
+                                  - StatefulSet
+                                  - DaemonSet
+                                  - Rollout
+                                  - ConfigMap
+                                  - Service
+                                description: Application for Argo CD; the kind of the restored object for Flux.
+                              namespace:
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                                pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                description: Namespace of the object.
+                              name:
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                                pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                description: Name of the object.
+                              uid:
+                                type: string
+                                minLength: 1
+                                maxLength: 128
+                                description: UID of the object.
+                            required:
+                              - kind
+                              - namespace
+                              - name
+                              - uid
+                            description: The object.
+                          previous:
+                            type: string
+                            maxLength: 63
+                            description: The label's previous value.
+                        required:
+                          - object
+                      maxItems: 16
+                      x-kubernetes-list-type: atomic
+                      description: "Flux: further objects of a revert, which are suspended and resumed with it."
                     label:
                       type: string
                       maxLength: 317
@@ -558,7 +613,7 @@ spec:
                     badTemplate:
                       type: string
                       maxLength: 63
-                      description: Hash of the pod template that is rolled back.
+                      description: Hash of the pod template that is rolled back; empty for a revert.
                     escalateAfter:
                       type: string
                       maxLength: 32
@@ -571,7 +626,7 @@ spec:
                     - object
                     - badTemplate
                     - escalateAfter
-                  description: Reconciliation that is suspended for the rollback, until Git no longer has the bad template.
+                  description: Reconciliation that is suspended for a rollback or a revert, until Git no longer has the bad release.
                 revert:
                   type: object
                   properties:
@@ -1147,6 +1202,27 @@ spec:
                         automatic:
                           type: boolean
                           description: 'In mode Auto, needs no approval for a ConfigMap with the annotation `homeostat.dev/auto-revert: "true"` that only one Deployment reads, whose new pods crash beside Ready old ones. Defaults to false.'
+                        git:
+                          type: string
+                          enum:
+                            - Advise
+                            - Override
+                            - Suspend
+                          description: "What to do when Argo CD or Flux has made the change. Advise (the default): report the commit to revert. Override: revert anyway, which lasts until the next sync. Suspend: suspend reconciliation, revert, and resume when Git has a fix. Without a listed repository only a plain revert is recognized."
+                        suspendFor:
+                          type: string
+                          maxLength: 32
+                          pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('8760h')
+                              message: must be a duration from 1s to 8760h, such as 90s or 1h30m
+                          description: "With `git: Suspend`: the Incident is escalated if Git still has the bad values after this long. Reconciliation stays suspended. Defaults to 4h."
+                        requireRecognizableFix:
+                          type: boolean
+                          description: "With `git: Suspend`: refuses the revert where only a plain revert in Git would end the suspension, as without a listed repository. Defaults to false."
+                        pullRequest:
+                          type: boolean
+                          description: Opens a pull request that reverts the commits of the deploy, if the administrator has listed its repository for this namespace. Defaults to false.
                       description: Undoes a deploy, the change of a ConfigMap or Service, a scaling to zero or the recreation of a workload, after approval. It does nothing without the chart value `revert.enabled`.
                     rollback:
                       type: object

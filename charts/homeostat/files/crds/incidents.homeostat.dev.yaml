@@ -1701,10 +1701,73 @@ spec:
                       type: string
                       maxLength: 1024
                       description: Why the revisions or the repository are not known.
+                    deploy:
+                      type: object
+                      properties:
+                        workload:
+                          type: object
+                          properties:
+                            kind:
+                              type: string
+                              maxLength: 63
+                              description: Its kind.
+                            name:
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                              pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                              description: Its name, in the namespace of the Incident.
+                          required:
+                            - kind
+                            - name
+                          description: The workload that the suspect change reaches.
+                        time:
+                          type: string
+                          maxLength: 40
+                          pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                          format: date-time
+                          description: When the last of the objects was changed.
+                        objects:
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              kind:
+                                type: string
+                                maxLength: 63
+                                description: Its kind.
+                              name:
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                                pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                description: Its name, in the namespace of the Incident.
+                              keys:
+                                type: array
+                                items:
+                                  type: string
+                                  maxLength: 253
+                                maxItems: 8
+                                x-kubernetes-list-type: atomic
+                                description: "Of a ConfigMap: the keys that are suspected; unset if any may be the cause."
+                              replicas:
+                                type: boolean
+                                description: True if its number of replicas is restored.
+                            required:
+                              - kind
+                              - name
+                          maxItems: 16
+                          x-kubernetes-list-type: atomic
+                          description: The objects to restore.
+                      required:
+                        - workload
+                        - time
+                        - objects
+                      description: Set if more than the workload's pod template is to be reverted, or something else.
                     templateHash:
                       type: string
                       maxLength: 253
-                      description: Hash of the bad pod template.
+                      description: Hash of the bad pod template; empty if only other objects are to be reverted.
                     changes:
                       type: array
                       items:
@@ -1844,6 +1907,10 @@ spec:
                       type: string
                       maxLength: 63
                       description: Hash of the pod template that was live.
+                    deployHash:
+                      type: string
+                      maxLength: 63
+                      description: Hash of `source.deploy`, if that is set.
                     digest:
                       type: string
                       maxLength: 63
@@ -1888,7 +1955,7 @@ spec:
                     - since
                     - held
                     - resumeCommand
-                  description: Set while a rollback of this Incident keeps Argo CD or Flux suspended.
+                  description: Set while a rollback or a revert of this Incident keeps Argo CD or Flux suspended.
                 plot:
                   type: object
                   properties:

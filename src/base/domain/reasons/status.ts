@@ -57,9 +57,9 @@ export const INCIDENT_REASONS = {
 /** `status.suspension.reason` of a HealingAction. */
 export const RESUME_REASONS = {
   FixedInGit:
-    'The revision that Argo CD or Flux would apply has another pod template, or other configuration for it.',
+    'The revision that Argo CD or Flux would apply has another pod template or other configuration for it, or changes a reverted object.',
   Redeployed: 'The workload has the bad template again, after a manual sync or a Helm upgrade.',
-  NotRolledBack: 'The action ended before it changed the template.',
+  NotRolledBack: 'The action ended before it restored anything, or was taken back.',
   ChangedByUser:
     "Somebody resumed reconciliation, removed the operator's marker, or deleted the object. Their change stays.",
   Uninstalled: 'The operator was uninstalled.',

@@ -15,7 +15,7 @@ import {
 } from './neighbours.ts';
 
 /** The workload, and what the release did to its template. */
-export interface Subject extends Neighbourhood, Pick<GitRelease, 'changes'> {}
+export interface Subject extends Neighbourhood, Pick<GitRelease, 'changes' | 'deploy'> {}
 
 /** What one file's change is about. */
 export interface Finding {
@@ -81,6 +81,11 @@ const ofEdit = (edit: Edit, subject: Subject): Finding => {
   if (neighbour !== undefined) return foreign(objectText(neighbour));
   if (wroteBadValue(edit, subject))
     return { ...NOTHING, isOwn: true, isCause: true, isCertain: named.length > 0 };
+  // The changes are those of one template, but a revert may restore several.
+  const isRestored =
+    subject.deploy && subject.own.length > 1 && (named.length > 0 || subject.others.length === 0);
+  if (isRestored)
+    return { ...NOTHING, isOwn: true, isCertain: named.length > 0, isStructural: isInclude(edit) };
   if (edit.isAdded && isImage(edit)) return foreign(`the image at ${edit.keys.join('.')}`);
   return { ...NOTHING, isStructural: isInclude(edit) };
 };
@@ -128,6 +133,8 @@ const ofDocument = (
   const isHome = subject.own.some((each) => each.namespace === namespace);
   if (!isHome && !isLeftOpen(namespace, subject))
     return foreign(name === '' ? `namespace ${namespace}` : objectText(document));
+  if (subject.deploy?.objects.some((each) => each.kind === kind && each.name === name))
+    return { ...NOTHING, isOwn: true, isCause: true, isCertain: isHome };
   if (name !== '' && isReleased(kind)) return ofWorkload(document, subject);
   const named = namedAfter(name, subject) ?? neighbour;
   if (named !== undefined && !subject.own.includes(named))

@@ -135,7 +135,8 @@ export const readSuspects = async (
   { commits }: CommitRange,
   neighbourhood: Neighbourhood,
 ): Promise<readonly Suspect[] | null> => {
-  const reading = { repository, release, subject: { ...neighbourhood, changes: release.changes } };
+  const { changes, deploy } = release;
+  const reading = { repository, release, subject: { ...neighbourhood, changes, deploy } };
   const paths = commits.flatMap(({ files }) => files ?? []);
   if (
     paths.filter((path) => isInPath(release, path) && !placed(reading, path).isElsewhere).length >

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads what a Flux or Argo CD application makes a workload from, with the application's own settings applied. */
+
 import { BoundedCache } from '../../../base/domain/bounded-cache.ts';
 import type { WorkloadRef } from '../../../base/domain/entity.ts';
 import { hashName } from '../../../base/domain/hash-name.ts';
 import { at, listAt, textAt, textsAt } from '../../../kubernetes/objects/raw-json.ts';
 import type { GitHosts, GitRepository } from '../git-host.ts';
 import { type ChartSubject, chartInputs, ownValues } from './chart.ts';
+import { deployInputsOf } from './deploy-inputs.ts';
 import { buildDirectory, customize, type Manifest } from './kustomize.ts';
 import { argoOverlay } from './overlay.ts';
 import { merge } from './patches.ts';
@@ -88,6 +90,25 @@ const manifestsOf = async (source: Source, tree: SourceTree): Promise<readonly M
   return postBuild === undefined ? all : JSON.parse(substituted(JSON.stringify(all), postBuild));
 };
 
+const pick = (
+  sources: readonly Source[],
+  subject: Subject,
+  manifests: readonly Manifest[],
+  charts: readonly unknown[],
+): unknown => {
+  const { objects } = subject;
+  const own = objects ? deployInputsOf(manifests, subject, objects) : inputsOf(manifests, subject);
+  const variable = /\$\{\w+/.exec(JSON.stringify(own?.own ?? ''))?.[0];
+  if (variable && sources.some(({ postBuild }) => listAt(postBuild, 'substituteFrom').length > 0))
+    throw new UnreadableSources(
+      'its manifest has a variable from `postBuild.substituteFrom`, whose values the operator does not read',
+    );
+  if (objects && own && charts.length > 0) return [own, charts];
+  return (
+    own ?? (charts.length === 0 ? null : [charts, configurationIn(manifests, subject.namespace)])
+  );
+};
+
 const gather = async (sources: readonly Opened[], subject: Subject): Promise<unknown> => {
   const [manifests, charts]: [Manifest[], unknown[]] = [[], []];
   for (const given of sources) {
@@ -101,15 +122,7 @@ const gather = async (sources: readonly Opened[], subject: Subject): Promise<unk
       charts.push(await chartInputs(tree, path, await valuesOf(source, sources), subject));
     else manifests.push(...(await manifestsOf(source, tree)));
   }
-  const own = inputsOf(manifests, subject);
-  const variable = /\$\{\w+/.exec(JSON.stringify(own?.own ?? ''))?.[0];
-  if (variable && sources.some(({ postBuild }) => listAt(postBuild, 'substituteFrom').length > 0))
-    throw new UnreadableSources(
-      'its pod template has a variable from `postBuild.substituteFrom`, whose values the operator does not read',
-    );
-  return (
-    own ?? (charts.length === 0 ? null : [charts, configurationIn(manifests, subject.namespace)])
-  );
+  return pick(sources, subject, manifests, charts);
 };
 
 type Result = { readonly inputs: Inputs | null } | { readonly problem: string };

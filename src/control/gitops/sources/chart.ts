@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a Helm chart makes a workload from. Templates are not rendered, so what may concern the workload counts. */
+import type { GitDeploy } from '../../../api/incident-source.ts';
 import { at, listAt, textAt } from '../../../kubernetes/objects/raw-json.ts';
 import { isMap, merge } from './patches.ts';
 import { resolvePath, type SourceTree } from './tree.ts';
@@ -9,6 +10,8 @@ export interface ChartSubject {
   readonly kind: string;
   readonly name: string;
   readonly neighbours: readonly string[];
+  /** What a revert restores. */
+  readonly objects?: GitDeploy['objects'];
 }
 
 const REPLICA_COUNT = /^(min|max)?_?replica(s|_?count)$/i;
@@ -25,12 +28,16 @@ const withoutReplicas = (values: unknown): unknown =>
     : values;
 
 /** Leaves out replica counts, and the sections that are named after another workload. */
-export const ownValues = (values: unknown, { name, neighbours }: ChartSubject): unknown => {
+export const ownValues = (
+  values: unknown,
+  { name, neighbours, objects }: ChartSubject,
+): unknown => {
   const isOf = (workload: string, key: string): boolean => `-${workload}`.endsWith(`-${key}`);
   const own = Object.entries(isMap(values) ? values : {}).filter(
     ([key]) => name.includes(key) || !neighbours.some((each) => isOf(each, key)),
   );
-  return withoutReplicas(Object.fromEntries(own));
+  const kept = Object.fromEntries(own);
+  return objects?.some(({ replicas }) => replicas) ? kept : withoutReplicas(kept);
 };
 
 const withoutTemplateComments = (text: string): string =>
@@ -49,14 +56,21 @@ const withoutComments = (text: string): string =>
     .filter((line) => !/^(|replicas:.*|helm\.sh\/chart:.*)$/.test(line.trimStart()))
     .join('\n');
 
-const mayConcern = (document: string, { kind, name }: ChartSubject): boolean => {
+/** No image or setting corrects a Service. */
+export const isOnlyServices = ({ objects }: Pick<ChartSubject, 'objects'>): boolean =>
+  objects?.every(({ kind }) => kind === 'Service') === true;
+
+const mayConcern = (document: string, subject: ChartSubject): boolean => {
   // A condition may choose between several.
   const written = [...document.matchAll(/^kind: *(\w+)$/gm)].map(([, each = '']) => each);
-  const literalName = /^metadata:\n +name: *([\w.-]+)$/m.exec(document)?.[1] ?? name;
-  const isConfiguration = written.some((each) => CONFIGURATION.includes(each));
+  const literalName = /^metadata:\n +name: *([\w.-]+)$/m.exec(document)?.[1];
+  const hasPods = !isOnlyServices(subject);
+  const isConfiguration = hasPods && written.some((each) => CONFIGURATION.includes(each));
   if (written.length === 0 || isConfiguration || document.includes('define "'))
     return document.trim() !== '';
-  return written.includes(kind) && literalName === name;
+  return [...(hasPods ? [subject] : []), ...(subject.objects ?? [])].some(
+    ({ kind, name }) => written.includes(kind) && (literalName ?? name) === name,
+  );
 };
 
 const templatesIn = async (tree: SourceTree, directory: string): Promise<readonly string[]> => {
@@ -132,6 +146,10 @@ export const chartInputs = async (
   const dependencies = await dependenciesOf(tree, directory, chart);
   const defaults = await tree.documents(resolvePath(directory, 'values.yaml'));
   const values = [...defaults, ...overrides].reduce((all, each) => merge(all, each), {});
+  // The templates are compared without their replica counts.
+  const mayReadAny =
+    dependencies.length + files.length > 0 ||
+    subject.objects?.some(({ replicas }) => replicas) === true;
   return {
     templates,
     files,
@@ -140,6 +158,6 @@ export const chartInputs = async (
       usesAppVersion(text, values) || dependencies.length > 0 ? at(chart, 'appVersion') : undefined,
     version: /image:.{0,200}\.Chart\.Version/.test(text) ? textAt(chart, 'version') : undefined,
     borrowed: borrowedValues(values, templates),
-    values: ownValues(usedValues(values, text, dependencies.length + files.length > 0), subject),
+    values: ownValues(usedValues(values, text, mayReadAny), subject),
   };
 };

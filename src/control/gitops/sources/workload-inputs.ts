@@ -86,15 +86,16 @@ const partsOf = (raw: unknown, { kind, name }: Name) => {
   return { own, references: referencesOf(required) };
 };
 
+export const manifestsNamed = (all: readonly Manifest[], { kind, namespace, name }: Name) =>
+  all.filter((each) => isIn(namespace, each) && kindOf(each) === kind && each.names[0] === name);
+
 /**
  * Returns the pod template of a workload, or the chart and the values of a HelmRelease, with the objects that these
  * refer to; `null` if the objects do not have it.
  */
 export const inputsOf = (all: readonly Manifest[], subject: Name) => {
   const near = all.filter((each) => isIn(subject.namespace, each));
-  const found = near.filter(
-    (each) => kindOf(each) === subject.kind && each.names[0] === subject.name,
-  );
+  const found = manifestsNamed(all, subject);
   if (found.length === 0) return null;
   const parts = found.map(({ raw }) => partsOf(raw, subject));
   const wanted = new Set(

@@ -6,10 +6,12 @@ import type { HealingPolicy } from '../../../api/healing-policy.ts';
 import { endText } from '../../../base/domain/clock.ts';
 import { changesWorkload, type Plan } from '../../../base/domain/healing.ts';
 import type { BlockReason } from '../../../base/domain/verdict.ts';
+import { plannedRevert } from '../plan/planned-revert.ts';
 import { type Refusals, refusalKey } from '../plan/refusals.ts';
 import type { HealingPorts } from '../ports.ts';
 import type { ActionRunner } from './action-runner.ts';
 import type { Submission } from './executor-ports.ts';
+import { policyParamsOf } from './gather/action-facts.ts';
 
 /** Reasons that are emitted as Warning Events, because they need attention even when nothing else is wrong. */
 const WARNINGS: ReadonlySet<string> = new Set([
@@ -56,6 +58,14 @@ const givesWay = (plan: Plan, reason: string, next: Plan): boolean => {
 type NotRecorded =
   | Exclude<Submission, { kind: 'recorded' }>
   | { readonly kind: 'inDoubt'; readonly message: string };
+
+/** The reason of a refusal by one of the action's own preconditions. `FactMissing` then means that its sources in Git are being read. */
+const objectionOf = (submission: Submission | NotRecorded): BlockReason | undefined => {
+  if (submission.kind !== 'refused' || submission.facts.objection.kind === 'unknown')
+    return undefined;
+  const reason = submission.facts.objection.value?.reason;
+  return reason === refusalOf(submission).reason ? reason : undefined;
+};
 
 interface SubmissionParts {
   readonly refusals: Refusals;
@@ -122,6 +132,7 @@ export class Submissions {
       reason: submission.kind,
       durationMs: Math.round(clock.monoMs() - startedAtMs),
     });
+    if (plan.revert !== undefined) this.#noteRevert(policy, plan, submission);
     if (submission.kind === 'recorded') {
       this.#ports.observer?.decided?.('recorded', '');
       this.#parts.refusals.clear(refusalKey(plan));
@@ -133,11 +144,25 @@ export class Submissions {
     span.end({ ok: submission.kind === 'observed', message: `${submission.kind} ${reason}` });
     const [next, ...rest] = later;
     // Why the whole deploy cannot be undone says more than why a part of it must not be.
-    const shown = before?.plan.revert && reason === 'NoWayBack' ? before : { plan, submission };
-    if (next !== undefined && givesWay(plan, reason, next))
+    const isForGit = reason === 'OwnedByGit' && this.#parts.refusals.reverts.get(plan.incident);
+    const shown =
+      before?.plan.revert && (reason === 'NoWayBack' || isForGit) ? before : { plan, submission };
+    const awaitsSources = objectionOf(submission) === 'FactMissing';
+    if (next !== undefined && !awaitsSources && givesWay(plan, reason, next))
       return this.#submit(policy, [next, ...rest], signal, shown);
     this.#notActed(policy, shown.plan, shown.submission);
     return false;
+  }
+
+  #noteRevert(policy: HealingPolicy, plan: Plan, submission: Submission | NotRecorded): void {
+    const reason = objectionOf(submission);
+    const isLeftToGit = reason === 'OwnedByGit';
+    const isPossible = isLeftToGit || reason === 'FactMissing' || submission.kind === 'recorded';
+    const { reverts } = this.#parts.refusals;
+    if (isPossible)
+      reverts.set(plan.incident, plannedRevert(plan, policyParamsOf(plan, policy), isLeftToGit));
+    else if (reason === 'NoWayBack') reverts.set(plan.incident, undefined);
+    else reverts.delete(plan.incident);
   }
 
   /** Warns early, once for each chain of replacements, that restarts only gain time and do not fix the cause. */

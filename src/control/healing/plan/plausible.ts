@@ -51,7 +51,10 @@ const failureAfterRelease = ({
     pods.every(({ templateHash }) => templateHash === pods[0]?.templateHash) &&
     (disturbance === null || !isSure(disturbance)) &&
     nowMs - occurredAtMs(incident) >= DOUBT_MS &&
-    !policy.spec.actions.some((step) => Object(actionOf(step).params).pullRequest === true);
+    !policy.spec.actions.some(
+      (step) =>
+        actionOf(step).type === 'rollback' && Object(actionOf(step).params).pullRequest === true,
+    );
   return isOnlySuspect ? symptoms.find(({ detector }) => detector === 'ErrorRate') : undefined;
 };
 

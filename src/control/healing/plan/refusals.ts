@@ -5,6 +5,7 @@ import { nextBackoffMs } from '../../../base/domain/backoff.ts';
 import type { MonoMs } from '../../../base/domain/clock.ts';
 import type { Evidence } from '../../../base/domain/evidence.ts';
 import { isStopgap, type Plan } from '../../../base/domain/healing.ts';
+import type { PlannedRevert } from './planned-revert.ts';
 import type { Blocker } from './remedy.ts';
 
 interface RefusalEntry extends Refusal {
@@ -39,6 +40,8 @@ export const refusalKey = ({ incident, step, diagnosis: { evidence } }: Plan): s
  */
 export class Refusals {
   readonly #byKey = new Map<string, RefusalEntry>();
+  /** By Incident; `undefined`: none will follow. It is kept apart, because the refusal of a later step replaces that of a revert. */
+  readonly reverts = new Map<string, PlannedRevert | undefined>();
 
   /** Returns the last refusal; `null` if there is none, or a HealingAction was created since. */
   of(key: string): Refusal | null {
@@ -113,5 +116,6 @@ export class Refusals {
   retain(keys: ReadonlySet<string>): void {
     for (const name of this.#byKey.keys())
       if (!keys.has(name.replace(OF_STOPGAP, ''))) this.#byKey.delete(name);
+    for (const name of this.reverts.keys()) if (!keys.has(name)) this.reverts.delete(name);
   }
 }

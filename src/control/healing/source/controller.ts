@@ -3,6 +3,7 @@
  * Keeps `Incident.status.source`. Recording a release reads only the cluster, and has a queue of its own: a rollback
  * that suspends reconciliation waits for it, and must not wait for a Git host.
  */
+
 import type { HealingAction } from '../../../api/healing-action.ts';
 import { isActingMode } from '../../../api/healing-policy.ts';
 import type { Incident } from '../../../api/incident.ts';
@@ -13,6 +14,7 @@ import type { Task } from '../../../base/domain/tasks.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import { healableIn } from '../../../kubernetes/cache/targets.ts';
 import { isSameStatus } from '../../../kubernetes/client/write-status.ts';
+import { isSuspending, isTakenBack } from '../../../kubernetes/objects/healing-action.ts';
 import { modeOf } from '../../change/watched-facts.ts';
 import { holdsBadTemplate } from '../../gitops/bad-template.ts';
 import { isKnown } from '../../gitops/commit-range.ts';
@@ -20,16 +22,20 @@ import { asSynced } from '../../gitops/hydrator.ts';
 import { advancePullRequest, type Objection } from '../../gitops/pull-request.ts';
 import { branchFor } from '../../gitops/pull-request-names.ts';
 import { pullRequestText } from '../../gitops/source-text.ts';
+import { deployHashOf } from '../../gitops/suspension.ts';
 import { recordSource } from '../../incidents/writer.ts';
 import { actionsByIncident } from '../diagnose/workload-history.ts';
 import type { Refusals } from '../plan/refusals.ts';
 import type { HealingOptions } from '../ports.ts';
-import { earlierRelease } from '../suspension/earlier.ts';
-import { findRelease } from './find-release.ts';
+import { afterReverts, earlierRelease } from '../suspension/earlier.ts';
+import { type DeployQuery, deployQuery, findSource } from './find-deploy.ts';
+import type { ReleaseQuery } from './find-release.ts';
 import {
+  actionFor,
+  actionsAbout,
   asksForPullRequest,
+  isBeingUndone,
   isLiveRollback,
-  isRevertDue,
   objectionToOpening,
   type SourcePorts,
   type Subject,
@@ -75,9 +81,19 @@ const replaces = (
   isRolledBack: boolean,
 ) => {
   if (before === undefined) return true;
-  if (found.templateHash !== before.templateHash) return !isRolledBack;
+  if (deployHashOf(found.deploy) !== deployHashOf(before.deploy)) return true;
+  if (!found.deploy && found.templateHash !== before.templateHash) return !isRolledBack;
   return before.missing !== undefined && found.missing !== before.missing;
 };
+
+/** The same commits get no second pull request when more of their objects turn out to be affected. */
+const withPullRequest = (
+  found: IncidentSource,
+  before: IncidentSource | undefined,
+): IncidentSource =>
+  before?.pullRequest?.url !== undefined && before.badRevision === found.badRevision
+    ? { ...found, pullRequest: before.pullRequest }
+    : found;
 
 const isUnfinished = (status: PullRequestStatus | undefined): status is PullRequestStatus =>
   status?.state === 'Pending' || status?.state === 'Open';
@@ -134,7 +150,8 @@ export class SourceController {
         if (source === undefined) return false;
         const { pullRequest } = source;
         return pullRequest === undefined
-          ? incident.status?.state !== 'Resolved' || this.#actionsOf(incident).some(isLiveRollback)
+          ? incident.status?.state !== 'Resolved' ||
+              isBeingUndone(source, this.#actionsOf(incident))
           : isUnfinished(pullRequest) && !(Date.parse(pullRequest.retryAt ?? '') > nowMs);
       })
       .map((incident) => ({
@@ -155,24 +172,73 @@ export class SourceController {
   }
 
   #isAboutRelease(incident: Incident): boolean {
-    return isAboutRelease(
-      incident,
-      this.#actionsOf(incident),
-      this.#refusals?.actionOf(incident.metadata.name),
+    return (
+      this.#changed(incident) !== undefined ||
+      isAboutRelease(
+        incident,
+        this.#actionsOf(incident),
+        this.#refusals?.actionOf(incident.metadata.name),
+      )
     );
+  }
+
+  #isForRollback(incident: Incident): boolean {
+    const refused = this.#refusals?.actionOf(incident.metadata.name);
+    return this.#actionsOf(incident).some(isLiveRollback) || isAwaited(incident.status, refused);
+  }
+
+  #changed(incident: Incident): DeployQuery | undefined {
+    const planned = this.#refusals?.reverts.get(incident.metadata.name);
+    // A revert may follow a rollback that has not helped.
+    const follows = planned?.isLeftToGit === false && !this.#actionsOf(incident).some(isSuspending);
+    return this.#isForRollback(incident) && !follows ? undefined : deployQuery(incident, planned);
   }
 
   /** The change that a release must have made to be named. A rollback or an opened pull request keeps its release. */
   #otherSuspect(incident: Incident) {
-    const { metadata, spec, status } = incident;
-    const suspect = suspectOf(status);
+    const suspect = suspectOf(incident.status);
     const isRelease =
-      suspect?.type === 'Template' && suspect.workload === spec.subject.workload.name;
+      suspect?.type === 'Template' && suspect.workload === incident.spec.subject.workload.name;
     const isInUse =
-      this.#actionsOf(incident).some(isLiveRollback) ||
-      isAwaited(status, this.#refusals?.actionOf(metadata.name)) ||
-      this.#sourceOf(incident)?.pullRequest?.url !== undefined;
+      this.#isForRollback(incident) || this.#sourceOf(incident)?.pullRequest?.url !== undefined;
     return isRelease || isInUse ? undefined : suspect;
+  }
+
+  /** A suspension depends on its deploy. Otherwise only another plan replaces one that is in use: a new leader has none. */
+  #keepsDeploy(incident: Incident, changed: DeployQuery | undefined): boolean {
+    const [source, actions] = [this.#sourceOf(incident), this.#actionsOf(incident)];
+    if (source?.deploy === undefined) return false;
+    const isInUse = source.pullRequest !== undefined || isBeingUndone(source, actions);
+    const hasPlan =
+      changed?.isPlanned ||
+      isAwaited(incident.status, this.#refusals?.actionOf(incident.metadata.name));
+    return actions.some(isSuspending) || (isInUse && !hasPlan);
+  }
+
+  #keepsRelease(incident: Incident, changed: DeployQuery | undefined): boolean {
+    const source = this.#sourceOf(incident);
+    if (!this.#isAboutRelease(incident)) return true;
+    if (source === undefined || source.missing !== undefined || source.deploy || changed?.isPlanned)
+      return false;
+    return source.pullRequest !== undefined || this.#actionsOf(incident).some(isLiveRollback);
+  }
+
+  /** Returns whether the guards have agreed that the release should be undone. */
+  #isRevertDue(incident: Incident, source: IncidentSource, { policy }: Subject): boolean {
+    const { metadata, status } = incident;
+    const changed = this.#changed(incident);
+    if (changed?.isPlanned && deployHashOf(changed.deploy) !== deployHashOf(source.deploy))
+      return false;
+    const { reverts } = this.#refusals ?? {};
+    // A rollback that would undo half of a deploy has the owner's command. The pull request of the revert undoes all of it.
+    const awaitsRevert =
+      status?.manualStep &&
+      !reverts?.has(metadata.name) &&
+      policy.spec.actions.some(asksForPullRequest('revert'));
+    const isLeftToGit = source.deploy
+      ? reverts?.get(metadata.name)?.isLeftToGit
+      : status?.reason === 'OwnedByGit' && !awaitsRevert;
+    return isLeftToGit || isBeingUndone(source, this.#actionsOf(incident));
   }
 
   #actionsOf({ metadata }: Incident): readonly HealingAction[] {
@@ -195,28 +261,38 @@ export class SourceController {
     const workload = this.#ports.state
       .workloads(metadata.namespace)
       .find(({ ref }) => ref.uid === spec.subject.workload.uid);
-    const isComplete = before !== undefined && before.missing === undefined;
-    const isKept =
-      !this.#isAboutRelease(incident) ||
-      (isComplete && (isRolledBack || before.pullRequest !== undefined));
+    const changed = this.#changed(incident);
+    if (this.#keepsDeploy(incident, changed)) return;
+    const isKept = this.#keepsRelease(incident, changed);
     const suspect = this.#otherSuspect(incident);
-    const key = [workload?.generation, suspect?.name, suspect?.time, isKept].join();
+    const key = JSON.stringify([
+      workload?.generation,
+      suspect?.name,
+      suspect?.time,
+      isKept,
+      changed,
+    ]);
     if (workload === undefined || tracked.settledFor === key || (isKept && !suspect)) return;
     const sinceMs = Date.parse(spec.since ?? '');
-    const found = await findRelease(this.#ports, {
+    const query: ReleaseQuery = {
       workload,
       sinceMs,
       isRolledBack,
       argocdNamespace,
       suspect,
+      corrected: (origin) => afterReverts(this.#ports, metadata.namespace, origin),
       earlier: earlierRelease(this.#ports, workload.ref, metadata.name),
-    });
-    const isNew = !isKept && typeof found !== 'string' && replaces(found, before, isRolledBack);
+    };
+    const found = await findSource(this.#ports, query, changed);
+    const isNew =
+      typeof found !== 'string' &&
+      (!isKept || found.deploy !== undefined) &&
+      replaces(found, before, isRolledBack);
     // The suspect may be found after the release was recorded.
     const isStored =
       found === 'unrelated'
         ? await this.#store(incident, before, undefined)
-        : !isNew || (await this.#store(incident, before, found));
+        : !isNew || (await this.#store(incident, before, withPullRequest(found, before)));
     const isFinal =
       typeof found === 'string'
         ? found !== 'unknown'
@@ -228,10 +304,14 @@ export class SourceController {
   }
 
   /** The policy that asks for a pull request in a mode that acts. */
-  #subjectOf({ metadata, spec }: Incident, watched: readonly WatchedPolicy[]) {
+  #subjectOf(
+    { metadata, spec }: Incident,
+    source: IncidentSource,
+    watched: readonly WatchedPolicy[],
+  ) {
     return watched
       .filter(({ policy }) => policy.metadata.namespace === metadata.namespace)
-      .filter(({ policy }) => policy.spec.actions.some(asksForPullRequest))
+      .filter(({ policy }) => policy.spec.actions.some(asksForPullRequest(actionFor(source))))
       .filter(({ policy }) => isActingMode(modeOf(this.#ports, this.#options, policy)))
       .toSorted((a, b) => b.policy.spec.priority - a.policy.spec.priority)
       .flatMap(({ policy, targets }) =>
@@ -257,11 +337,11 @@ export class SourceController {
     const { git } = this.#ports;
     const before = this.#sourceOf(incident);
     if (before === undefined) return;
-    const subject = this.#subjectOf(incident, watched);
+    const subject = this.#subjectOf(incident, before, watched);
     if (
       before.pullRequest === undefined &&
       subject &&
-      isRevertDue(incident, this.#actionsOf(incident))
+      this.#isRevertDue(incident, before, subject)
     ) {
       return this.#recordPullRequest(incident, before);
     }
@@ -299,15 +379,24 @@ export class SourceController {
     const { metadata, spec } = incident;
     const { clock, leadership } = this.#ports;
     const workload = { ...spec.subject.workload, namespace: metadata.namespace };
+    const all = this.#ports.state.actions(metadata.namespace);
+    const isHarmful = actionsAbout(source, this.#actionsOf(incident)).some((each) =>
+      isTakenBack(each, all),
+    );
+    const harm = 'more requests failed with the previous version, so the revert was taken back';
     return {
       nowMs: () => clock.wallMs(),
-      holdsBadTemplate: () => holdsBadTemplate(this.#ports, source, workload, null),
+      holdsBadTemplate: async () =>
+        isHarmful
+          ? ({ answer: 'No', message: harm } as const)
+          : holdsBadTemplate(this.#ports, source, workload, null),
       objection: async (write: 'open' | 'close'): Promise<Objection | null> => {
         // Closing undoes a change of ours, which no pause holds back.
         if (write === 'close')
           return leadership.mayWrite(metadata.namespace)
             ? null
             : { message: 'this replica is not the leader' };
+        if (isHarmful) return { message: harm, isFinal: true };
         return subject === undefined
           ? { message: 'no policy in mode Approve or Auto asks for it any more' }
           : objectionToOpening(this.#ports, this.#options, subject, {
@@ -339,7 +428,7 @@ export class SourceController {
       events.emit({
         type: pullRequest.state === 'NotOpened' ? 'Warning' : 'Normal',
         reason: 'PullRequestChanged',
-        action: 'rollback',
+        action: actionFor(source),
         note: `pull request ${pullRequest.url ?? 'to revert the release'}: ${pullRequestText(pullRequest)}`.slice(
           0,
           1024,

@@ -26,13 +26,16 @@ export interface ReleaseQuery {
   readonly isRolledBack: boolean;
   readonly argocdNamespace: string;
   readonly earlier?: EarlierRelease | undefined;
+  /** Corrects what the application's history says. */
+  readonly corrected?: (origin: Origin) => Origin;
   /** The suspect change, if it is not that of the pod template. */
   readonly suspect?: IncidentChange | undefined;
 }
 
 /** Returns the suspension that a release follows, with no sound release in between. */
 const precededBy = ({ earlier }: ReleaseQuery, { from, to }: Pick<RollbackPlan, 'from' | 'to'>) =>
-  earlier !== undefined && to.createdAtMs < Math.min(from.createdAtMs, earlier.rolledBackAtMs)
+  earlier?.release.templateHash &&
+  to.createdAtMs < Math.min(from.createdAtMs, earlier.rolledBackAtMs)
     ? earlier
     : undefined;
 
@@ -68,7 +71,7 @@ export const findRelease = async (
   ports: ReadPorts,
   query: ReleaseQuery,
 ): Promise<IncidentSource | 'none' | 'unrelated' | 'unknown'> => {
-  const { workload, argocdNamespace, suspect } = query;
+  const { workload, argocdNamespace, suspect, corrected = (origin) => origin } = query;
   const places = reads(workload) as Record<'workload' | 'revisions', Place> & { holder?: Place };
   const raw = await readObject(ports, places.holder ?? places.workload);
   if (raw.kind === 'unknown') return 'unknown';
@@ -95,7 +98,7 @@ export const findRelease = async (
           { previousMs: good.createdAtMs, firstMs: fromMs, lastMs },
           argocdNamespace,
         );
-  const origin = await originAt(firstMs, bad.createdAtMs);
+  const origin = corrected(await originAt(firstMs, bad.createdAtMs));
   if (suspect && !(await hasMade({ ...origin, atMs: bad.createdAtMs }, suspect, originAt)))
     return 'unrelated';
   const earlier = precededBy(query, { from: bad, to: good });

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Decides whether an Incident gets a pull request. It has no guards of its own for the diagnosis: it follows a rollback
- * that has passed them, or that only Git's ownership has stopped.
+ * or a revert that has passed them, or that only Git's ownership has stopped.
  */
 import type { HealingAction } from '../../../api/healing-action.ts';
 import {
@@ -9,7 +9,6 @@ import {
   type HealingPolicy,
   type PolicyActionStep,
 } from '../../../api/healing-policy.ts';
-import type { Incident } from '../../../api/incident.ts';
 import type { IncidentSource } from '../../../api/incident-source.ts';
 import { rivalPolicies } from '../../../api/policy-target.ts';
 import type { Leadership } from '../../../base/domain/cluster.ts';
@@ -44,21 +43,39 @@ export interface Subject {
   readonly workload: WorkloadFacts;
 }
 
-/** Returns whether a step of a policy asks for pull requests. */
-export const asksForPullRequest = (step: PolicyActionStep): boolean => {
-  const { type, params } = actionOf(step);
-  return type === 'rollback' && at(params, 'pullRequest') === true;
-};
+/** Returns the action that undoes a release in the cluster. Only the settings of its own step count for the release. */
+export const actionFor = (source: IncidentSource | undefined) =>
+  source?.deploy ? 'revert' : 'rollback';
+
+/** Returns whether a step of a policy is this action, and asks for pull requests. */
+export const asksForPullRequest =
+  (action: string) =>
+  (step: PolicyActionStep): boolean => {
+    const { type, params } = actionOf(step);
+    return type === action && at(params, 'pullRequest') === true;
+  };
+
+const isLive = (action: HealingAction): boolean =>
+  action.spec.mode !== 'DryRun' && !['Blocked', 'Rejected', 'Expired'].includes(phaseOf(action));
 
 /** Returns whether a HealingAction is a real rollback that nothing has stopped. */
 export const isLiveRollback = (action: HealingAction): boolean =>
-  actionIdOf(action) === 'rollback' &&
-  action.spec.mode !== 'DryRun' &&
-  !['Blocked', 'Rejected', 'Expired'].includes(phaseOf(action));
+  actionIdOf(action) === 'rollback' && isLive(action);
 
-/** Returns whether the guards have agreed that the release should be undone. */
-export const isRevertDue = ({ status }: Incident, actions: readonly HealingAction[]): boolean =>
-  status?.reason === 'OwnedByGit' || actions.some(isLiveRollback);
+/** One that is older than a deploy was about another. */
+export const actionsAbout = (source: IncidentSource, actions: readonly HealingAction[]) =>
+  actions.filter(
+    (each) =>
+      actionIdOf(each) === actionFor(source) &&
+      !(
+        Date.parse(each.metadata.creationTimestamp) + 1_000 <
+        Date.parse(source.deploy?.time ?? '')
+      ),
+  );
+
+/** Returns whether a real action that nothing has stopped undoes a release. */
+export const isBeingUndone = (source: IncidentSource, actions: readonly HealingAction[]): boolean =>
+  actionsAbout(source, actions).some(isLive);
 
 const marksOf = (object: unknown) => ({
   labels: textsAt(object, 'metadata', 'labels'),
@@ -77,8 +94,8 @@ export const objectionToOpening = async (
 ): Promise<Objection | null> => {
   const { kind, namespace, name } = workload.ref;
   const step = {
-    name: policy.spec.actions.find(asksForPullRequest)?.name ?? '',
-    action: 'rollback',
+    name: policy.spec.actions.find(asksForPullRequest(actionFor(source)))?.name ?? '',
+    action: actionFor(source),
   };
   const gather = (): ChangeFacts => {
     const policies = ports.state
@@ -95,9 +112,7 @@ export const objectionToOpening = async (
   const annotations = [raw.value, at(raw.value, 'spec', 'template')].map(
     (each) => marksOf(each).annotations,
   );
-  const rejected = actions.find(
-    (each) => actionIdOf(each) === 'rollback' && phaseOf(each) === 'Rejected',
-  );
+  const rejected = actionsAbout(source, actions).find((each) => phaseOf(each) === 'Rejected');
   const refusal =
     firstRefusal(pullRequestAction, {
       // Again, for the state of the Lease after the reads.
@@ -108,7 +123,7 @@ export const objectionToOpening = async (
       ],
       source,
       live: { uid: textAt(raw.value, 'metadata', 'uid'), annotations },
-      rejected: actions.some(isLiveRollback) ? undefined : rejected?.metadata.name,
+      rejected: isBeingUndone(source, actions) ? undefined : rejected?.metadata.name,
     }) ?? editedPolicy(watched, controls);
   return refusal && { message: refusal.message, isFinal: FINAL.includes(at(refusal, 'guard')) };
 };

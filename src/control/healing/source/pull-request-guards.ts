@@ -16,7 +16,9 @@ export interface PullRequestFacts extends ChangeFacts {
   readonly rejected: string | undefined;
 }
 
-const FOLLOWS = { exempt: 'because it follows a rollback that has passed this guard' } as const;
+const FOLLOWS = {
+  exempt: 'because it follows a rollback or a revert that has passed this guard',
+} as const;
 const NO_CHANGE = {
   exempt: 'because nothing in the cluster changes until a user merges it',
 } as const;
@@ -24,21 +26,21 @@ const NO_CHANGE = {
 const refuse = (reason: Refusal['reason'], message: string | false): Refusal | null =>
   message === false ? null : { reason, message };
 
-/** The pull request of a `rollback` step. */
+/** The pull request of a `rollback` or `revert` step. */
 export const pullRequestAction: GuardedAction<PullRequestFacts> = {
   id: 'pullRequest',
   title:
-    'Proposes to revert a bad release in Git, for a `rollback` step that asks for it. Its review is the approval.',
+    'Proposes to revert a bad release in Git, for a `rollback` or `revert` step that asks for it. Its review is the approval.',
   guards: {
     leader: 'applies',
     notPaused: 'applies',
     notRejected: {
-      applies: "No approver has rejected the Incident's rollback.",
-      check: ({ rejected }) =>
+      applies: "No approver has rejected the Incident's rollback or revert.",
+      check: ({ rejected, plan }) =>
         refuse(
           'Rejected',
           rejected !== undefined &&
-            `an approver has rejected the rollback, see HealingAction ${rejected}`,
+            `an approver has rejected the ${plan.step.action}, see HealingAction ${rejected}`,
         ),
     },
     protected: 'applies',
@@ -71,7 +73,8 @@ export const pullRequestAction: GuardedAction<PullRequestFacts> = {
     recurrence: FOLLOWS,
     cooldown: FOLLOWS,
     budget: {
-      exempt: 'because a release gets at most one, and its rollback has passed the budgets',
+      exempt:
+        'because a release gets at most one, and its rollback or revert has passed the budgets',
     },
     ownership: {
       applies:

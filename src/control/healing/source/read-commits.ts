@@ -10,7 +10,12 @@ import { isKnown, type KnownRelease, readRange } from '../../gitops/commit-range
 import { GitHostError, type GitRepository } from '../../gitops/git-host.ts';
 import { asSynced, readDryCommit } from '../../gitops/hydrator.ts';
 import { readNamed } from '../../gitops/read-release.ts';
-import { deployedBy, type Neighbourhood, type ObjectName } from '../../gitops/scope/neighbours.ts';
+import {
+  deployedBy,
+  isReleased,
+  type Neighbourhood,
+  type ObjectName,
+} from '../../gitops/scope/neighbours.ts';
 import { readSuspects, type Suspect } from '../../gitops/scope/release-scope.ts';
 import { revertCommand, revertOfSuspects } from '../../gitops/source-text.ts';
 import type { SourcePorts } from './pull-request-checks.ts';
@@ -33,13 +38,17 @@ const withDryCommits = async (
 
 const readNeighbourhood = async (
   ports: SourcePorts,
-  { application, parent }: IncidentSource,
+  { application, parent, deploy }: IncidentSource,
   workload: ObjectName,
 ): Promise<Neighbourhood | null> => {
   const deployer = parent ?? application;
   const raw = deployer && (await readNamed(ports, deployer));
   if (raw === undefined) return null;
-  const own = parent && application ? [workload, application] : [workload];
+  const first = { ...workload, ...deploy?.workload };
+  const restored = (deploy?.objects ?? [])
+    .filter(({ kind, name }) => isReleased(kind) && (kind !== first.kind || name !== first.name))
+    .map(({ kind, name }) => ({ kind, namespace: workload.namespace, name }));
+  const own = [first, ...restored, ...(parent && application ? [application] : [])];
   const isOwn = ({ kind, namespace, name }: ObjectName): boolean =>
     own.some((each) => each.kind === kind && each.namespace === namespace && each.name === name);
   return { own, others: deployedBy(raw).filter((each) => !isOwn(each)) };

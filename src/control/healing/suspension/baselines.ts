@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Keeps `Incident.status.gitBaseline` current until a rollback suspends, so that no guard waits for a Git host. */
+/** Keeps `Incident.status.gitBaseline` current until a rollback or a revert suspends, so that no guard waits for a Git host. */
 
 import { actionOf, type HealingPolicy } from '../../../api/healing-policy.ts';
 import type { Incident } from '../../../api/incident.ts';
@@ -7,10 +7,11 @@ import { SUSPENDED_BY } from '../../../base/domain/marks.ts';
 import type { Task } from '../../../base/domain/tasks.ts';
 import { collectionOf, isSuspendable } from '../../../base/domain/workload-kinds.ts';
 import { isSameStatus } from '../../../kubernetes/client/write-status.ts';
-import { isSuspending, revertedAtMs } from '../../../kubernetes/objects/healing-action.ts';
+import { isSuspending, restoredAtMs } from '../../../kubernetes/objects/healing-action.ts';
 import { at } from '../../../kubernetes/objects/raw-json.ts';
 import { readObject } from '../../gather/reads.ts';
 import { readBaseline } from '../../gitops/baseline.ts';
+import { deployHashOf } from '../../gitops/suspension.ts';
 import { recordGitBaseline } from '../../incidents/writer.ts';
 import { ofOccurrence } from '../diagnose/causes/recurrence.ts';
 import type { HealingPorts } from '../ports.ts';
@@ -18,12 +19,13 @@ import type { HealingPorts } from '../ports.ts';
 export const maySuspend = ({ spec }: HealingPolicy): boolean =>
   spec.actions.some((step) => at(actionOf(step).params, 'git') === 'Suspend');
 
-/** An occurrence gets one rollback, so its baseline is final from then on, also after the suspension. */
+/** An occurrence gets one rollback, and a deploy one revert, so its baseline is final from then on, also after the suspension. */
 const isFinal = ({ state }: HealingPorts, incident: Incident): boolean => {
   const { namespace, name } = incident.metadata;
   const own = state.actions(namespace).filter(({ spec }) => spec.incidentRef.name === name);
+  const deployedMs = Date.parse(incident.status?.source?.deploy?.time ?? '') || 0;
   return ofOccurrence(incident, own).some(
-    (each) => isSuspending(each) || revertedAtMs(each) !== null,
+    (each) => isSuspending(each) || (restoredAtMs(each) ?? 0) > deployedMs,
   );
 };
 
@@ -33,14 +35,19 @@ const refresh = async (ports: HealingPorts, incident: Incident): Promise<void> =
   const { kind, namespace, name } = workload;
   const live = await readObject(ports, { ...collectionOf(kind), namespace, name });
   if (live.kind === 'unknown' || live.value === null || status?.source === undefined) return;
+  const deployHash = deployHashOf(status.source.deploy);
   // The watch may not show the HealingAction yet.
-  if (at(live.value, 'metadata', 'labels', SUSPENDED_BY) !== undefined) return;
-  const next = await readBaseline(ports, status.source, workload, live.value);
+  if (!deployHash && at(live.value, 'metadata', 'labels', SUSPENDED_BY) !== undefined) return;
+  const next = {
+    ...(await readBaseline(ports, status.source, workload, live.value)),
+    ...(deployHash && { deployHash }),
+  };
   const before = status.gitBaseline;
   // What was read stays true while the host fails, or the application is between two commits.
   const isLoss =
     next.refusal !== undefined &&
     before?.templateHash === next.templateHash &&
+    before.deployHash === deployHash &&
     before.refusal === undefined;
   // The host may have taken so long that a rollback has begun.
   if (isLoss || isSameStatus(before, next) || isFinal(ports, incident)) return;
@@ -53,7 +60,10 @@ export const baselineTasks = (ports: HealingPorts): readonly Task[] => {
   return state
     .incidents()
     .filter(({ status }) => status?.source !== undefined && status.state !== 'Resolved')
-    .filter((each) => isSuspendable(each.spec.subject.workload.kind) && !isFinal(ports, each))
+    .filter(
+      ({ spec, status }) => status?.source?.deploy || isSuspendable(spec.subject.workload.kind),
+    )
+    .filter((each) => !isFinal(ports, each))
     .filter(({ metadata: { namespace } }) =>
       state.policies().some((each) => each.metadata.namespace === namespace && maySuspend(each)),
     )

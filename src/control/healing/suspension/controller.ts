@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Watches over the suspensions that rollbacks have made. All state is in the HealingActions, so a new leader continues
+ * Watches over the suspensions that rollbacks and reverts have made. All state is in the HealingActions, so a new leader continues
  * them, and they outlast their policy.
  *
  * ```
@@ -16,17 +16,23 @@ import type { Fact } from '../../../base/domain/fact.ts';
 import type { Task } from '../../../base/domain/tasks.ts';
 import { collectionOf } from '../../../base/domain/workload-kinds.ts';
 import { isSameStatus } from '../../../kubernetes/client/write-status.ts';
-import { isOpen, isSuspending, revertedAtMs } from '../../../kubernetes/objects/healing-action.ts';
+import {
+  actionIdOf,
+  isOpen,
+  isSuspending,
+  isTakenBack,
+  restoredAtMs,
+} from '../../../kubernetes/objects/healing-action.ts';
 import { readObject } from '../../gather/reads.ts';
 import { type BadTemplateAnswer, holdsBadTemplate } from '../../gitops/bad-template.ts';
-import { placeOf } from '../../gitops/suspension.ts';
+import { holdOf, partsOf, placeOf } from '../../gitops/suspension.ts';
 import { IncidentWriter } from '../../incidents/writer.ts';
 import type { HealingPorts } from '../ports.ts';
 import { baselineTasks } from './baselines.ts';
 import { afterAnswer, isOverdue, type SuspensionFacts, withoutPurpose } from './decide.ts';
 import type { SuspensionScope } from './holds.ts';
 import { reportOrphans } from './orphans.ts';
-import { holdOf, recordSuspension, resume, resumeFailure } from './resume.ts';
+import { recordSuspension, resume, resumeFailure } from './resume.ts';
 
 const INTERVAL_MS = 5_000;
 const ORPHANS_INTERVAL_MS = 300_000;
@@ -106,7 +112,7 @@ export class SuspensionController {
     if (release === undefined)
       return { answer: 'Unknown', message: 'the Incident with the bad revision was deleted' };
     const workload = { ...record.spec.workload, namespace: record.metadata.namespace };
-    return holdsBadTemplate(this.#ports, { ...release, baseline }, workload, revertedAtMs(record));
+    return holdsBadTemplate(this.#ports, { ...release, baseline }, workload, restoredAtMs(record));
   }
 
   async #reconcile(record: HealingAction, suspension: Suspension): Promise<void> {
@@ -114,18 +120,29 @@ export class SuspensionController {
     const { kind, name } = record.spec.workload;
     const { namespace } = record.metadata;
     // Read before Git is asked: if an Application fetches another revision meanwhile, the write conflicts.
-    const object = await readObject(ports, placeOf(suspension.object));
+    const hold = holdOf(record, suspension);
+    const objects = await Promise.all(
+      partsOf(hold).map(({ object }) => readObject(ports, placeOf(object))),
+    );
     const workload = await readObject(ports, { ...collectionOf(kind), namespace, name });
-    const read = { object: objectIn(object), workload: objectIn(workload) };
+    const read = { objects: objects.map(objectIn), workload: objectIn(workload) };
     const baseline = this.#incidentOf(record)?.status?.gitBaseline;
-    const facts = { record, suspension, baseline, ...read, nowMs: ports.clock.wallMs() };
+    const facts = {
+      record,
+      suspension,
+      baseline,
+      ...read,
+      isTakenBack: isTakenBack(record, ports.state.actions(namespace)),
+      nowMs: ports.clock.wallMs(),
+    };
     const before = record.status?.suspension;
-    if (object.kind === 'unknown') {
+    const unread = objects.find((each) => each.kind === 'unknown');
+    if (unread !== undefined) {
       await this.#store(
         record,
         before?.state === 'Resuming'
-          ? { ...before, error: resumeFailure(suspension, object.missing) }
-          : afterAnswer(facts, { answer: 'Unknown', message: object.missing }),
+          ? { ...before, error: resumeFailure(hold, unread.missing) }
+          : afterAnswer(facts, { answer: 'Unknown', message: unread.missing }),
       );
       return;
     }
@@ -135,16 +152,20 @@ export class SuspensionController {
   }
 
   async #resume(
-    { record, suspension, object }: SuspensionFacts,
+    { record, suspension, objects }: SuspensionFacts,
     { error: _, ...next }: SuspensionStatus,
   ): Promise<void> {
     const error = record.status?.suspension?.error;
     const stored = await this.#store(record, { ...next, ...(error && { error }) });
     if (stored === null) return;
-    const reply = await resume(this.#ports, holdOf(record, suspension), object);
-    if (reply.kind === 'ok') await this.#store(stored, { ...next, state: 'Resumed' });
-    else if (reply.kind === 'refused' && reply.status !== 409)
-      await this.#store(stored, { ...next, error: resumeFailure(suspension, reply.message) });
+    const hold = holdOf(record, suspension);
+    for (const [at, part] of partsOf(hold).entries()) {
+      const reply = await resume(this.#ports, part, objects[at]);
+      if (reply.kind === 'refused' && reply.status !== 409)
+        await this.#store(stored, { ...next, error: resumeFailure(hold, reply.message) });
+      if (reply.kind !== 'ok') return;
+    }
+    await this.#store(stored, { ...next, state: 'Resumed' });
   }
 
   async #store(record: HealingAction, next: SuspensionStatus): Promise<HealingAction | null> {
@@ -158,7 +179,7 @@ export class SuspensionController {
     this.#ports.events.emit({
       type: next.state === 'Overdue' ? 'Warning' : 'Normal',
       reason: 'SuspensionChanged',
-      action: 'rollback',
+      action: actionIdOf(record),
       note: detail.slice(0, 1024),
       regarding: { ...record.spec.workload, namespace },
     });

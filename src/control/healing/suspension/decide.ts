@@ -4,36 +4,38 @@ import type { HealingAction } from '../../../api/healing-action.ts';
 import type { GitBaseline, Suspension, SuspensionStatus } from '../../../api/suspension.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import { durationMs } from '../../../base/domain/duration.ts';
-import { revertedAtMs } from '../../../kubernetes/objects/healing-action.ts';
+import { actionIdOf, restoredAtMs } from '../../../kubernetes/objects/healing-action.ts';
 import type { BadTemplateAnswer } from '../../gitops/bad-template.ts';
 import {
+  holdOf,
   isInEffect,
   isShared,
+  partsOf,
   resumeCommand,
   suspendedText,
   templateHashOf,
   unlabelledHashOf,
 } from '../../gitops/suspension.ts';
 import { noticeOf } from '../diagnose/causes/suspension-text.ts';
-import { holdOf } from './resume.ts';
 
 /** What was read live about one suspension. */
 export interface SuspensionFacts {
   readonly record: HealingAction;
   readonly suspension: Suspension;
-  /** The suspended object and the workload; `null` if it is gone, `undefined` if it could not be read. */
-  readonly object: unknown;
+  /** The suspended objects and the workload; `null` if one is gone, `undefined` if it could not be read. */
+  readonly objects: readonly unknown[];
   readonly workload: unknown;
   readonly baseline?: GitBaseline | undefined;
+  readonly isTakenBack?: boolean;
   readonly nowMs: UnixMs;
 }
 
 const resuming = (
-  { record, suspension, object }: SuspensionFacts,
+  { record, suspension, objects }: SuspensionFacts,
   reason: NonNullable<SuspensionStatus['reason']>,
   why: string,
 ): SuspensionStatus => {
-  const outcome = isShared(holdOf(record, suspension), object)
+  const outcome = isShared(holdOf(record, suspension), objects[0])
     ? 'stays suspended only for another Incident'
     : 'is resumed';
   return { state: 'Resuming', reason, message: `${suspendedText(suspension)} ${outcome}: ${why}` };
@@ -41,16 +43,21 @@ const resuming = (
 
 /** Returns the end of a suspension that protects nothing any more; `null` if Git decides. */
 export const withoutPurpose = (facts: SuspensionFacts): SuspensionStatus | null => {
-  const { record, suspension, object, workload, baseline } = facts;
+  const { record, suspension, objects, workload, baseline } = facts;
   const before = record.status?.suspension;
-  const isHeld = isInEffect(holdOf(record, suspension), object);
+  const isHeld = partsOf(holdOf(record, suspension)).some((each, at) =>
+    isInEffect(each, objects[at]),
+  );
   if (!isHeld && before?.state === 'Resuming') return before;
-  if (revertedAtMs(record) === null)
-    return resuming(facts, 'NotRolledBack', 'the rollback was not carried out');
+  if (restoredAtMs(record) === null)
+    return resuming(facts, 'NotRolledBack', `the ${actionIdOf(record)} was not carried out`);
+  if (facts.isTakenBack) return resuming(facts, 'NotRolledBack', 'the revert was taken back');
   if (!isHeld) {
     const message = `${suspendedText(suspension)} is no longer the operator's to resume: somebody has changed or deleted it`;
     return { state: 'Resuming', reason: 'ChangedByUser', message };
   }
+  // A revert may leave the template as it is. If its values are deployed again, the next one joins this suspension.
+  if (record.spec.revert !== undefined) return null;
   return templateHashOf(workload) === suspension.badTemplate ||
     unlabelledHashOf(workload) === baseline?.templateHash
     ? resuming(
@@ -85,6 +92,6 @@ export const afterAnswer = (
     };
   return {
     state: 'Overdue',
-    message: `${what} has been suspended for more than ${escalateAfter}. Revert the bad release in Git. To resume regardless, which deploys what Git has: \`${resumeCommand(suspension)}\`. Now ${why}`,
+    message: `${what} has been suspended for more than ${escalateAfter}. Revert the bad release in Git. To resume regardless, which deploys what Git has: \`${resumeCommand(holdOf(record, suspension))}\`. Now ${why}`,
   };
 };

@@ -2,15 +2,24 @@
 /** Finds holds by their markers, for those whose HealingAction was deleted, and ends all of them at uninstall. */
 
 import type { HealingAction } from '../../../api/healing-action.ts';
+import { LABELLED_KINDS } from '../../../api/suspension.ts';
 import { SUSPENDED_BY } from '../../../base/domain/marks.ts';
-import { collectionOf, SUSPENDABLE } from '../../../base/domain/workload-kinds.ts';
+import { isSuspendable } from '../../../base/domain/workload-kinds.ts';
 import type { Log } from '../../../base/instrumentation/log.ts';
 import { isSuspending, RECORDS } from '../../../kubernetes/objects/healing-action.ts';
 import { parseHealingAction } from '../../../kubernetes/objects/parse-kinds.ts';
 import { listAt } from '../../../kubernetes/objects/raw-json.ts';
 import { type ReadPorts, readIfPermitted, readList, readObject } from '../../gather/reads.ts';
-import { type Hold, holdsOn, placeOf, suspendedText } from '../../gitops/suspension.ts';
-import { holdOf, recordSuspension, resume, resumeFailure } from './resume.ts';
+import {
+  collectionFor,
+  type Hold,
+  holdOf,
+  holdsOn,
+  partsOf,
+  placeOf,
+  suspendedText,
+} from '../../gitops/suspension.ts';
+import { recordSuspension, resume, resumeFailure } from './resume.ts';
 
 /** The part of the cluster that one installation is responsible for. */
 export interface SuspensionScope {
@@ -55,10 +64,12 @@ const release = async (ports: Ports, hold: Hold, record?: HealingAction): Promis
   // The suspension must end even if its record cannot be written.
   const announced =
     record && (await recordSuspension(ports, record, { ...status, state: 'Resuming' }));
-  const read = await readObject(ports, placeOf(hold.object));
-  if (read.kind === 'unknown') return [resumeFailure(hold, read.missing)];
-  const reply = await resume(ports, hold, read.value);
-  if (reply.kind !== 'ok') return [resumeFailure(hold, reply.message)];
+  for (const part of partsOf(hold)) {
+    const read = await readObject(ports, placeOf(part.object));
+    if (read.kind === 'unknown') return [resumeFailure(hold, read.missing)];
+    const reply = await resume(ports, part, read.value);
+    if (reply.kind !== 'ok') return [resumeFailure(hold, reply.message)];
+  }
   ports.log.warn('reconciliation was resumed, and deploys whatever Git has', { entity: what });
   if (announced) await recordSuspension(ports, announced, { ...status, state: 'Resumed' });
   return [];
@@ -78,8 +89,13 @@ export const releaseSuspensions = async (
   }
   const found = await readApplicationHolds(ports, scope);
   const holds = [...found.holds];
-  for (const kind of SUSPENDABLE) {
-    const list = await readList(ports, { ...collectionOf(kind), labelSelector: SUSPENDED_BY });
+  for (const kind of LABELLED_KINDS) {
+    // The other kinds may not be installed, or the operator may not list them.
+    const list = await readList(
+      ports,
+      { ...collectionFor(kind), labelSelector: SUSPENDED_BY },
+      !isSuspendable(kind),
+    );
     if (list.kind === 'unknown') left.push(list.missing);
     else holds.push(...list.value.flatMap((each) => holdsOn(kind, each)));
   }

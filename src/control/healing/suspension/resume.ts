@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Ends a suspension. As with every undo of the operator's own change, no guard and no pause holds it back. */
 import type { HealingAction } from '../../../api/healing-action.ts';
-import type { Suspension, SuspensionStatus } from '../../../api/suspension.ts';
+import type { SuspensionStatus } from '../../../api/suspension.ts';
 import type { ApiReply } from '../../../base/domain/cluster.ts';
 import { handBackPatch } from '../../../kubernetes/objects/field-managers.ts';
 import { RECORDS } from '../../../kubernetes/objects/healing-action.ts';
@@ -16,12 +16,6 @@ import {
   resumePatch,
   suspendedText,
 } from '../../gitops/suspension.ts';
-
-/** The hold that a HealingAction has recorded. */
-export const holdOf = ({ metadata }: HealingAction, suspension: Suspension): Hold => ({
-  ...suspension,
-  action: { namespace: metadata.namespace, name: metadata.name },
-});
 
 /** Stores the state of a suspension. @returns the new record; `null` if it was not stored, or the given one is outdated */
 export const recordSuspension = async (
@@ -62,5 +56,5 @@ export const resume = async (
 };
 
 /** Describes a resume that has failed. */
-export const resumeFailure = (hold: Omit<Hold, 'action'>, why: string): string =>
+export const resumeFailure = (hold: Hold, why: string): string =>
   `${suspendedText(hold)} could not be resumed (${why.slice(0, 300)}). Run: ${resumeCommand(hold)}`;

@@ -8,6 +8,7 @@ import { dependencies } from '../../execute/shared/deploy/dependencies.ts';
 import { placeOf } from './adapters.ts';
 import { approvalReason } from './approval.ts';
 import { writtenFields } from './fields.ts';
+import { underGit } from './git.ts';
 import { guards } from './guards.ts';
 import { settle, verify } from './outcome.ts';
 import { type RevertParams, revertParams } from './params.ts';
@@ -17,7 +18,7 @@ import { proposal } from './propose.ts';
 import { intents, requestsWith, undoIntents, writtenObjects } from './requests.ts';
 
 /** Writes only values that the operator has read itself, and only into fields that still have the changed ones. */
-export const revert: Action<'revert', RevertParams> = {
+export const revert: Action<'revert', RevertParams> = underGit({
   id: 'revert',
   ...proposal,
   title:
@@ -83,4 +84,4 @@ export const revert: Action<'revert', RevertParams> = {
       'It is taken back if its new pods fail, or after approval if more requests do. An object that it has created again stays.',
     intents: undoIntents,
   },
-};
+});

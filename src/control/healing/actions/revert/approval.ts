@@ -13,6 +13,7 @@ import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
 import { serves } from '../../execute/shared/rollout/progress.ts';
 import { addsSomething } from './edits.ts';
 import { fieldsText, writtenFields } from './fields.ts';
+import { gitNote } from './git.ts';
 import {
   editsOf,
   type Facts,
@@ -139,6 +140,7 @@ export const approvalReason = (facts: Facts): string | null => {
   // The end of a long text is cut, so the risks come first.
   const rest = [
     about(facts, isInterrupted, (names) => `no pod of ${names} is Ready meanwhile`),
+    gitNote(facts),
     ...new Set(doubts),
     ...(revert?.notes ?? []),
     ...consequencesOf(facts),

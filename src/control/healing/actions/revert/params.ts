@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { z } from 'zod';
 import { durationFrom } from '../../../../api/scalars.ts';
 import { AUTO_REVERT } from '../../../../base/domain/marks.ts';
+import { SUSPEND_FOR } from '../../execute/shared/suspend.ts';
 
 /** Longer than the kubelet takes to update a mounted ConfigMap, and a detector to notice the result. */
 export const HEALTHY_FOR = '3m';
@@ -31,6 +33,29 @@ export const revertParams = z
       .optional()
       .describe(
         `In mode Auto, needs no approval for a ConfigMap with the annotation \`${AUTO_REVERT}: "true"\` that only one Deployment reads, whose new pods crash beside Ready old ones. Defaults to false.`,
+      ),
+    git: z
+      .enum(['Advise', 'Override', 'Suspend'])
+      .optional()
+      .describe(
+        'What to do when Argo CD or Flux has made the change. Advise (the default): report the commit to revert. Override: revert anyway, which lasts until the next sync. Suspend: suspend reconciliation, revert, and resume when Git has a fix. Without a listed repository only a plain revert is recognized.',
+      ),
+    suspendFor: durationFrom('1s')
+      .optional()
+      .describe(
+        `With \`git: Suspend\`: the Incident is escalated if Git still has the bad values after this long. Reconciliation stays suspended. Defaults to ${SUSPEND_FOR}.`,
+      ),
+    requireRecognizableFix: z
+      .boolean()
+      .optional()
+      .describe(
+        'With `git: Suspend`: refuses the revert where only a plain revert in Git would end the suspension, as without a listed repository. Defaults to false.',
+      ),
+    pullRequest: z
+      .boolean()
+      .optional()
+      .describe(
+        'Opens a pull request that reverts the commits of the deploy, if the administrator has listed its repository for this namespace. Defaults to false.',
       ),
   })
   .describe(

@@ -22,6 +22,7 @@ import { autoscalerOf } from './adapters.ts';
 import { earlierReverts } from './approval.ts';
 import { type Edit, hasValues, isDeleted } from './edits.ts';
 import { pathsIn } from './fields.ts';
+import { ownedByGit, suspending } from './git.ts';
 import type { RevertParams } from './params.ts';
 import {
   editsOf,
@@ -64,15 +65,6 @@ const protectedBy = ({ kinds, checksums }: Edit, raw: unknown): string | null =>
   return mark && `has ${mark}`;
 };
 
-/** Undoing an edit by hand agrees with Git. But nothing records who has deleted an object or a field. */
-const fromGit = ({ manager }: Edit, raw: unknown): string | null => {
-  const all = listAt(raw, 'metadata', 'managedFields').map((each) => textAt(each, 'manager'));
-  const [tool] = (manager === '' ? all : [manager]).flatMap((each) => GIT_MANAGERS.get(each) ?? []);
-  return tool === undefined
-    ? null
-    : `comes from ${tool}, which would undo a revert: revert the commit in Git or, if Git is right, sync it`;
-};
-
 const controlled = ({ manager, kinds, fields }: Edit, raw: unknown): string | null => {
   const owner = controllerOf(raw);
   if (owner !== null)
@@ -86,7 +78,7 @@ const controlled = ({ manager, kinds, fields }: Edit, raw: unknown): string | nu
   )
     return 'has a selector that Argo Rollouts sets, and a revert could select a previous release: correct it yourself';
   const isDownscaled = kinds.includes('Replicas') && DOWNSCALER_SAVED in annotationsOf(raw);
-  return isDownscaled || CONTROLLERS.test(manager)
+  return isDownscaled || (CONTROLLERS.test(manager) && !GIT_MANAGERS.has(manager))
     ? 'was changed by a controller, which would change it again: check the settings of that controller'
     : null;
 };
@@ -109,7 +101,7 @@ const changedSince = (facts: Facts): string | null => {
   const requests = (all: readonly Intent[]) => all.map(({ verb, path }) => [verb, path]);
   return isDeepStrictEqual(
     [requests(record.spec.intents), record.spec.revert?.objects, record.spec.revert?.digest],
-    [requests(intents(facts)), writtenObjects(facts), revert?.digest],
+    [requests(suspending(facts, intents(facts))), writtenObjects(facts), revert?.digest],
   )
     ? null
     : 'the revert now needs other requests than those that were planned, so it is planned again';
@@ -237,12 +229,6 @@ export const preconditions: readonly Precondition<RevertParams>[] = [
   }),
   ...wayBack,
   {
-    title: 'Was the change made by someone other than Argo CD or Flux?',
-    reason: 'OwnedByGit',
-    objection: ofEach(fromGit),
-    manualStep: stepOfOwner,
-  },
-  {
     title: 'Is every object free of a controller that owns it or has made the change?',
     reason: 'OwnedByController',
     objection: (facts) =>
@@ -261,6 +247,14 @@ export const preconditions: readonly Precondition<RevertParams>[] = [
     title: 'Has no revert of the same change been rejected or taken back?',
     reason: 'Recurrence',
     objection: repeated,
+  },
+  // After the reasons not to go back at all, because this refusal leads to a pull request.
+  {
+    title:
+      'Would Argo CD or Flux keep the revert, or may they be suspended, and would a fix in Git be recognized?',
+    reason: 'OwnedByGit',
+    objection: ownedByGit,
+    manualStep: stepOfOwner,
   },
   ofEachWorkload({
     title: "Would the workload's controller roll out a restored template?",

@@ -19,6 +19,12 @@ import {
 } from '../../execute/shared/rollout/hand-back.ts';
 import { stuckPods } from '../../execute/shared/rollout/progress.ts';
 import {
+  probeSuspend,
+  suspendIntent,
+  suspendRequest,
+  suspensionReads,
+} from '../../execute/shared/suspend.ts';
+import {
   evict,
   evictedBy,
   eviction,
@@ -36,15 +42,7 @@ import { proposal } from './propose.ts';
 import { tooManyInARow } from './repeated.ts';
 import { planRollback, reads, undoCommand } from './revisions.ts';
 import { jobsOfRelease } from './slow-start.ts';
-import {
-  fluxChanges,
-  probeSuspend,
-  revertPreconditions,
-  suspendIntent,
-  suspendRequest,
-  suspension,
-  suspensionReads,
-} from './suspend.ts';
+import { fluxChanges, revertPreconditions, suspendable, suspension } from './suspend.ts';
 import { unreadConfigMaps } from './unread-config-maps.ts';
 import { verdictOn } from './verdict.ts';
 import { verify } from './verify.ts';
@@ -80,7 +78,7 @@ const intents = (facts: ActionFacts<RollbackParams>): readonly Intent[] => {
   const holder = { ...ref, ...argo?.workloadRef, uid: textAt(plan.holder, 'metadata', 'uid') };
   const patch = { ...writeTo(argo ? holder : ref, plan.holder), verb: 'revert', body };
   const patches = [
-    suspendIntent(facts),
+    suspendIntent(suspendable(facts)),
     patch,
     handBack(patch, plan.holder),
     argo ? { ...ofStatus, ...promotion(plan) } : null,
@@ -129,7 +127,7 @@ export const rollback: Action<'rollback', RollbackParams> = {
   reads,
   dependencies: (facts) => ({
     ...dependencies(neededByPrevious(facts), facts),
-    ...suspensionReads(facts),
+    ...suspensionReads(suspendable(facts)),
   }),
   jobs: jobsOfRelease,
   claims,

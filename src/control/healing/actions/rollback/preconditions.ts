@@ -13,6 +13,7 @@ import type { ActionFacts, Precondition } from '../../execute/action.ts';
 import { dataPreconditions } from '../../execute/shared/data-safety.ts';
 import { missingDependencies } from '../../execute/shared/deploy/dependencies.ts';
 import { criticalDaemonSets } from '../../execute/shared/node-at-risk.ts';
+import { baselineMissing, SUSPEND_FOR, suspensionChanged } from '../../execute/shared/suspend.ts';
 import { holderBlocked } from './argo.ts';
 import { maskedPatch } from './masked-patch.ts';
 import { migrationBefore, neededByPrevious, otherHalf, stepOfOwner } from './other-half.ts';
@@ -20,14 +21,7 @@ import { couldBeCause } from './relevance.ts';
 import { isReleasedAgain } from './repeated.ts';
 import { planRollback, type RollbackPlan, undoCommand, wasRolledBack } from './revisions.ts';
 import { manualRollback } from './slow-start.ts';
-import {
-  baselineMissing,
-  cannotSuspend,
-  fluxChanges,
-  SUSPEND_FOR,
-  suspensionChanged,
-  unrecognizable,
-} from './suspend.ts';
+import { cannotSuspend, fluxChanges, suspendable, unrecognizable } from './suspend.ts';
 import { WITHIN, whyMistimed } from './timing.ts';
 import { verdictOn } from './verdict.ts';
 
@@ -347,7 +341,7 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
   {
     title: 'Is what would be suspended still as it was when the rollback was planned?',
     reason: 'TargetChanged',
-    objection: (facts) => sentence(facts, suspensionChanged(facts)),
+    objection: (facts) => sentence(facts, suspensionChanged(suspendable(facts))),
   },
   {
     title: 'Does everything that only the previous template refers to still exist?',
@@ -375,6 +369,6 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
   {
     title: 'Before a suspension: has the Incident recorded what the release was made from?',
     reason: 'FactMissing',
-    objection: (facts) => sentence(facts, baselineMissing(facts)),
+    objection: (facts) => sentence(facts, baselineMissing(suspendable(facts))),
   },
 ];

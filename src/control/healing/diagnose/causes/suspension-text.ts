@@ -4,21 +4,21 @@ import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { IncidentStatus } from '../../../../api/incident.ts';
 import type { GitBaseline } from '../../../../api/suspension.ts';
 import { isSuspending } from '../../../../kubernetes/objects/healing-action.ts';
-import { heldText, resumeCommand } from '../../../gitops/suspension.ts';
+import { heldText, holdOf, resumeCommand } from '../../../gitops/suspension.ts';
 
 /** Builds `status.suspension` of an Incident. */
 export const suspensionOf = (
   actions: readonly HealingAction[],
   baseline: GitBaseline | undefined,
 ): IncidentStatus['suspension'] => {
-  const { spec, status } = actions.findLast(isSuspending) ?? {};
-  const since = status?.steps?.[0]?.sentAt;
-  return spec?.suspension === undefined || since === undefined
+  const record = actions.findLast(isSuspending);
+  const since = record?.status?.steps?.[0]?.sentAt;
+  return record?.spec.suspension === undefined || since === undefined
     ? undefined
     : {
         since,
-        held: heldText(spec.suspension, baseline?.refusal !== undefined),
-        resumeCommand: resumeCommand(spec.suspension),
+        held: heldText(record.spec.suspension, baseline?.refusal !== undefined),
+        resumeCommand: resumeCommand(holdOf(record, record.spec.suspension)),
       };
 };
 

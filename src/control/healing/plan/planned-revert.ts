@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What is remembered of a revert that only Git may keep from going ahead, so that its commits can be found. No values. */
+import type { Plan } from '../../../base/domain/healing.ts';
+import type { ChangedObject } from '../../../base/domain/revert.ts';
+
+export interface PlannedRevert {
+  readonly workload: Plan['target']['workload'];
+  readonly objects: readonly Pick<ChangedObject, 'object' | 'kinds' | 'manager' | 'atMs'>[];
+  /** When the deploys that it undoes began and ended; empty for an edit or a deletion alone. */
+  readonly timesMs: readonly number[];
+  /** It was refused with `OwnedByGit`. */
+  readonly isLeftToGit: boolean;
+}
+
+/** Returns `undefined` unless the step suspends, or opens pull requests. */
+export const plannedRevert = (
+  { revert, target }: Plan,
+  params: unknown,
+  isLeftToGit: boolean,
+): PlannedRevert | undefined => {
+  const { git, pullRequest } = Object(params);
+  if (revert === undefined || (git !== 'Suspend' && pullRequest !== true)) return undefined;
+  const objects = revert.objects.map(({ object, kinds, manager, atMs }) => ({
+    object,
+    kinds,
+    manager,
+    atMs,
+  }));
+  return {
+    workload: target.workload,
+    objects,
+    timesMs: revert.deploy ? [revert.deploy.fromMs, revert.deploy.toMs] : [],
+    isLeftToGit,
+  };
+};

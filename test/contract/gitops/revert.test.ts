@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+// `revert` beside a tool that heals drift. The oracle is what that tool has written: each bad value once.
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { releaseSuspensions } from '../../../src/control/healing/suspension/holds.ts';
+import { PODS } from '../../../src/offline/simulate/api-server.ts';
+import { silentLog } from '../../rig/silent-log.ts';
+import { BAD, GOOD, MAPS, ours, RevertStage } from '../loop/revert-stage.ts';
+import { type Change, GitTool } from './git-tool.ts';
+
+type Kind = ConstructorParameters<typeof GitTool>[1];
+
+const SUSPEND = { git: 'Suspend', pullRequest: true };
+const SELECTOR = { Service: { app: 'other' } };
+const SETTING = { ConfigMap: { URL: BAD } };
+const DEPLOY = { ...SETTING, Deployment: { image: 'web:2' } };
+const FIRST = { Service: { app: 'web' }, ConfigMap: { URL: GOOD }, Deployment: { image: 'web:1' } };
+
+const broken = async (kind: Kind, revert: object, change: Change, isListed = true) => {
+  let tool!: GitTool;
+  const prepare = (stage: RevertStage) => {
+    tool = Object.assign(new GitTool(stage, kind), { isListed });
+    stage.crashes = () => stage.get(MAPS).data.URL === BAD;
+  };
+  const policy = { safety: { cooldown: { perTarget: '10s', perAction: '1s' } } };
+  const stage = await RevertStage.healthy({ revert, prepare, policy });
+  onTestFinished(() => stage.kill());
+  const push = async (next: Change) => {
+    const revisions = { goodRevision: tool.head, badRevision: tool.commit(next) };
+    if (next === SETTING)
+      for (const { metadata } of stage.server.all(PODS)) stage.server.remove(PODS, metadata);
+    await stage.run(180, () => {
+      const { reason, source } = stage.incident ?? {};
+      return (
+        reason === 'AwaitingApproval' ||
+        (reason === 'OwnedByGit' && source?.deploy && next !== DEPLOY)
+      );
+    });
+    await stage.run(8);
+    return revisions;
+  };
+  const stateAfter = async (next: Change) => {
+    tool.commit(next);
+    const { state, reason = state } = (await stage.run(12)).action.suspension;
+    return reason;
+  };
+  return { stage, tool, push, stateAfter, revisions: await push(change) };
+};
+
+describe.each(['Kustomization', 'Application'] as const)('%s', (kind) => {
+  it('heals a Service and then a ConfigMap, each until its own commit is corrected', async () => {
+    const { stage, tool, push, stateAfter, revisions } = await broken(kind, SUSPEND, SELECTOR);
+    const sourceOf = (name: string) => ({
+      files: [{ path: `apps/${name}.yaml`, owner: 'Workload' }],
+      pullRequest: { state: 'Pending' },
+    });
+    expect(stage.incident.source).toMatchObject({ ...revisions, ...sourceOf('Service') });
+    expect(tool.suspended).toEqual([]);
+    await stage.decide();
+    expect([stage.action.phase, stage.incident.reason]).toEqual(['Succeeded', 'AwaitingRevert']);
+    expect(await stateAfter(FIRST)).toBe('FixedInGit');
+    await stage.run(60);
+
+    const next = await push(SETTING);
+    expect(stage.incident.source).toMatchObject({ ...next, ...sourceOf('ConfigMap') });
+    await stage.decide();
+    expect(await stateAfter({ ConfigMap: { LOG: 'b' } })).toBe('Suspended');
+    expect(tool.applied).toEqual(['Service', 'ConfigMap']);
+    expect(await stateAfter({ ConfigMap: { URL: 'third' } })).toBe('FixedInGit');
+    expect([tool.suspended, stage.get(MAPS).data]).toEqual([[], { URL: 'third', LOG: 'b' }]);
+    expect(JSON.stringify([stage.incident, stage.records, stage.messages])).not.toMatch(/hunter2/);
+  });
+
+  it('holds a whole deploy past `suspendFor`, without access to Git, and killed after each write', async () => {
+    const { stage, tool, stateAfter } = await broken(
+      kind,
+      { git: 'Suspend', suspendFor: '20s' },
+      DEPLOY,
+      false,
+    );
+    stage.afterWrite = ({ resource }) =>
+      void (/^(configmaps|deployments|applications)$/.test(resource) && stage.kill());
+    await stage.decide();
+    expect([stage.incident.reason, stage.incident.source.pullRequest]).toEqual([
+      'SuspensionOverdue',
+      undefined,
+    ]);
+    expect(await stateAfter(FIRST)).toBe('FixedInGit');
+    await stage.run(15);
+    expect([tool.suspended, tool.applied, stage.action.suspension.state]).toEqual([
+      [],
+      Object.keys(DEPLOY),
+      'Resumed',
+    ]);
+  });
+});
+
+it('resumes every object at an uninstall', async () => {
+  const { stage, tool } = await broken('Kustomization', SUSPEND, DEPLOY);
+  await stage.decide();
+  expect(tool.suspended).toEqual(Object.keys(DEPLOY));
+  expect(stage.incident.suspension.resumeCommand).toContain(
+    `configmap,deployment -l homeostat.dev/suspended-by=${stage.records[0].metadata.name} `,
+  );
+  const ports = { cluster: stage.server.portFor('homeostat'), clock: stage.clock, log: silentLog };
+  expect([await releaseSuspensions(ports, {}), tool.suspended]).toEqual([[], []]);
+});
+
+it('resumes when the revert is taken back', async () => {
+  const { stage, tool } = await broken('Kustomization', SUSPEND, SELECTOR);
+  await stage.decide();
+  const { metadata, spec, status } = stage.records[0];
+  stage.server.put(ours('healingactions'), {
+    metadata: { ...metadata, name: 'second', uid: 'second' },
+    spec: { ...spec, suspension: undefined, revert: { ...spec.revert, takesBack: metadata.name } },
+    status: { ...status, suspension: undefined },
+  });
+  await stage.run(12);
+  expect(stage.server.find(ours('healingactions'), metadata)?.status.suspension.reason).toBe(
+    'NotRolledBack',
+  );
+  expect(tool.suspended).toEqual([]);
+});
+
+it('resumes an Application when the revert is given up after its suspension', async () => {
+  const { stage, tool } = await broken('Application', SUSPEND, SELECTOR);
+  stage.afterWrite = ({ resource }) => void (resource === 'applications' && stage.select('third'));
+  await stage.decide();
+  expect([stage.action.phase, stage.action.suspension.reason, tool.suspended]).toEqual([
+    'Undone',
+    'NotRolledBack',
+    [],
+  ]);
+});
+
+it.each([
+  [{ pullRequest: true }, 'OwnedByGit', 'Pending'],
+  [{ git: 'Suspend', requireRecognizableFix: true }, 'OwnedByGit', undefined],
+  [{ git: 'Override' }, 'AwaitingApproval', undefined],
+])('names the commit and suspends nothing with %j', async (revert, ...expected) => {
+  const { stage, revisions } = await broken('Kustomization', revert, SELECTOR, false);
+  const { reason, source } = stage.incident;
+  expect(source).toMatchObject(revisions);
+  expect([reason, source.pullRequest?.state, stage.records[0]?.spec.suspension]).toEqual([
+    ...expected,
+    undefined,
+  ]);
+});
