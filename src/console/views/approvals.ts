@@ -80,6 +80,8 @@ const stepText = ({ spec }: HealingAction, verb: string, path: string): string =
     const { field, current, proposed } = spec.raisedLimit;
     return `raise ${field} from ${current} to ${proposed} in ${verb === 'resize' ? 'one running pod' : 'the pod template'}`;
   }
+  if (spec.trial && (verb === 'release' || verb === 'evict'))
+    return `${STEPS.get(verb)}; the other pods follow one by one, only if the new one does clearly better`;
   if (spec.revert === undefined) return STEPS.get(verb) ?? verb;
   const object = path.split('/').slice(-2).join('/');
   if (verb === 'handBack') return 'return its fields to their previous manager';

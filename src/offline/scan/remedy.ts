@@ -9,7 +9,7 @@ import { hasOrdinals, isOnlyWatched } from '../../base/domain/workload-kinds.ts'
 import {
   hasStoppedServing,
   podBeforeCorrection,
-} from '../../control/healing/actions/restart-workload/suspicion.ts';
+} from '../../control/healing/actions/restart-workload/pods.ts';
 import { lastManagerOf } from '../../control/healing/actions/rollback/other-half.ts';
 import type { RollbackPlan } from '../../control/healing/actions/rollback/revisions.ts';
 import type { Finding } from '../../control/healing/detect/availability/finding.ts';

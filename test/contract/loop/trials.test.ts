@@ -274,14 +274,29 @@ describe('Ready pods whose requests fail', () => {
     return { stage, traffic, old };
   };
 
-  it.each([
+  type Fault = [name: string, response: Response, options: object];
+
+  it.each<Fault>([
     ['a rotated password', LOGIN, {}],
     ['the address of a replaced database', NO_ROUTE, {}],
-    ['a pool that is left without connections by that', NO_POOL, {}],
-    ['a Ready server that it cannot reach', { sql: 'connect ECONNREFUSED 10.0.0.7:5432' }, {}],
-    ['a former primary', { sql: 'pg: cannot set transaction read write mode during recovery' }, {}],
-    ['an expired certificate', { sql: 'x509: certificate has expired or is not yet valid' }, {}],
-    ['a single replica', { fails: true }, { replicas: 1 }],
+    ...ofLength<Fault[]>(
+      [],
+      [
+        ['a pool that is left without connections by that', NO_POOL, {}],
+        ['a Ready server that it cannot reach', { sql: 'connect ECONNREFUSED 10.0.0.7:5432' }, {}],
+        [
+          'a former primary',
+          { sql: 'pg: cannot set transaction read write mode during recovery' },
+          {},
+        ],
+        [
+          'an expired certificate',
+          { sql: 'x509: certificate has expired or is not yet valid' },
+          {},
+        ],
+        ['a single replica', { fails: true }, { replicas: 1 }],
+      ],
+    ),
     ['slow pods', { ms: 900 }, {}],
     ['pods that hang', { hangs: true }, {}],
     ['one without telemetry', { hangs: true }, { replicas: 1, isTraced: false }],

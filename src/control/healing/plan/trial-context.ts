@@ -69,6 +69,7 @@ export const trialContextOf = (
       affected: [...byWorkload.keys()].flatMap((uid) => subjectOf(uid) ?? []),
       isOfChange:
         found.suspects?.some(isStrong) === true ||
+        all.some(({ detector }) => detector === 'RolloutRegression') ||
         cause?.kind === 'Rollout' ||
         cause?.flag !== undefined ||
         found.releaseVerdict === 'Pending' ||

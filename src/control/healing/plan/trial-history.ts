@@ -13,9 +13,10 @@ export const hasHelped = ({ trial, reason }: ActionSummary): boolean =>
 /** The callers of a workload that was cured show their symptoms for this long. */
 const RECOVERY_MS = 90_000;
 
-/** Returns whether a trial has helped, and may yet turn out to have cured other workloads too. */
-export const isTakingEffect = (record: ActionSummary, nowMs: UnixMs): boolean =>
-  hasHelped(record) && nowMs - (record.trial?.appliedMs ?? nowMs) < RECOVERY_MS;
+/** Returns whether the fault of a trial has just ended, by its help or before its approval. Other workloads may follow. */
+export const isRecovering = (record: ActionSummary, nowMs: UnixMs): boolean =>
+  (hasHelped(record) || record.reason === 'SignalCleared') &&
+  nowMs - (record.trial?.appliedMs ?? nowMs) < RECOVERY_MS;
 
 /** A request that ended unanswered is none. */
 export const isAttempt = ({ phase }: ActionSummary): boolean =>
@@ -34,7 +35,7 @@ export const rivalTrial = (
       record.action === step.action &&
       record.workloadUid !== target.workload.uid &&
       isAttempt(record) &&
-      (!hasHelped(record) || isTakingEffect(record, nowMs)) &&
+      (!hasHelped(record) || isRecovering(record, nowMs)) &&
       (Math.abs(record.trial.onsetMs - onsetMs) <= TOGETHER_MS ||
         (record.trial.incident === incident && (record.finishedAtMs ?? Infinity) > onsetMs)),
   );

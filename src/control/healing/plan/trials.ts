@@ -18,7 +18,7 @@ import { occurredAtMs } from '../../incidents/occurrences.ts';
 import type { Shortages } from '../diagnose/limits/shortage.ts';
 import { attemptsOf, planOn } from './candidates.ts';
 import type { Problem } from './remedy.ts';
-import { hadTrial, hasHelped, helpedBefore, isAttempt, isTakingEffect } from './trial-history.ts';
+import { hadTrial, hasHelped, helpedBefore, isAttempt, isRecovering } from './trial-history.ts';
 
 export interface TrialProposal extends Pick<TrialSpec, 'measure' | 'suspicion'> {
   readonly evidence: Evidence;
@@ -78,7 +78,7 @@ export const planTrial = (
   const onsetMs = Math.min(beganAtMs(evidence), occurredAtMs(incident));
   const isBusy =
     Object.hasOwn(pod.annotations, RELEASED) ||
-    problem.trials?.some((record) => isTakingEffect(record, problem.nowMs)) ||
+    problem.trials?.some((record) => isRecovering(record, problem.nowMs)) ||
     history.some(
       ({ finishedAtMs, phase, trial }) =>
         finishedAtMs === null && (phase !== 'Verifying' || trial?.incident === name),

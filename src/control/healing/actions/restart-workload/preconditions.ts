@@ -8,8 +8,8 @@ import { blockingBudget, surgeBlocker } from '../restart/order.ts';
 import { supportedOwner } from '../restart/preconditions.ts';
 import { blockingRollout } from '../restart/rollout.ts';
 import { dataAtRisk } from './data.ts';
+import { isCrashing } from './pods.ts';
 import { startsReplacementFirst } from './remedy.ts';
-import { isCrashing } from './suspicion.ts';
 
 /** What must hold before each pod is replaced. */
 export const preconditions: readonly Precondition[] = [

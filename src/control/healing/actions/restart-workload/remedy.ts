@@ -11,7 +11,7 @@ import { evict } from '../../execute/shared/writes.ts';
 import type { TrialInput, TrialRemedy } from '../../execute/trial/remedy.ts';
 import { giveBack, release, releaseAnnotationOf } from '../restart/release.ts';
 import { beganAtMs } from '../restart/settle.ts';
-import { blockingPods, inOrder } from './suspicion.ts';
+import { blockingPods, inOrder } from './pods.ts';
 
 export const startsReplacementFirst = ({ intents }: HealingAction['spec']): boolean =>
   intents[0]?.verb === 'release';

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which workload of a fault new pods may cure, and why. Pure. */
+
 import { isEdit } from '../../../../base/domain/change.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import {
@@ -11,22 +12,18 @@ import {
 import {
   beganAtMs,
   type Evidence,
+  isRefusedToCallers,
   isReportedByCallers,
   subjectKey,
 } from '../../../../base/domain/evidence.ts';
-import {
-  isNotReadyYet,
-  isOnlyUnready,
-  type PodFacts,
-  type WorkloadFacts,
-} from '../../../../base/domain/healing.ts';
-import { hasOrdinals, isHealable } from '../../../../base/domain/workload-kinds.ts';
+import { isOnlyUnready, type PodFacts } from '../../../../base/domain/healing.ts';
+import { isHealable } from '../../../../base/domain/workload-kinds.ts';
 import { isLiving } from '../../../gather/population.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
-import { stuckPods } from '../../execute/shared/rollout/progress.ts';
 import type { TrialContext, TrialSubject } from '../../plan/trial-context.ts';
 import { TOGETHER_MS } from '../../plan/trial-history.ts';
 import type { TrialProposal } from '../../plan/trials.ts';
+import { hasStoppedServing, inOrder, isCrashing, podBeforeCorrection } from './pods.ts';
 
 export type Suspicion =
   | 'StuckUpdate'
@@ -50,36 +47,6 @@ const DOUBT_MS = 60_000;
 const OF_A_PROCESS: readonly FaultKind[] = ['Code', 'PoolExhausted', 'Silent', 'Slow'];
 /** What a server looks like to a client that calls its old address. */
 const OF_CALLS: readonly FaultKind[] = ['Database', 'Network', 'Silent', 'SlowQuery', 'Upstream'];
-
-/** Returns whether a pod was Ready in the present run of its containers, and no longer is. */
-export const hasStoppedServing = (pod: PodFacts): boolean =>
-  !pod.ready &&
-  !isNotReadyYet(pod) &&
-  pod.containers.every(({ startedAtMs }) => startedAtMs !== null);
-
-/** Without a readiness probe, a pod in a crash loop is Ready for a moment after each start. */
-export const isCrashing = ({ ready, containers }: PodFacts, nowMs: UnixMs): boolean =>
-  containers.some(
-    ({ restartCount, startedAtMs, lastTermination: end }) =>
-      restartCount >= 2 &&
-      end?.reason !== 'OOMKilled' &&
-      (!ready || nowMs - (startedAtMs ?? nowMs) < DOUBT_MS),
-  );
-
-/** The pods of an earlier revision that a StatefulSet waits for. */
-export const blockingPods = (
-  workload: WorkloadFacts,
-  pods: readonly PodFacts[],
-): readonly PodFacts[] => {
-  const { mode, revision } = workload.update;
-  return hasOrdinals(workload.ref.kind) && mode === 'Rolling' && revision !== ''
-    ? stuckPods(workload, pods, revision)
-    : [];
-};
-
-/** A StatefulSet creates a pod only while those before it are Ready. */
-export const inOrder = (a: PodFacts, b: PodFacts): number =>
-  a.name.length - b.name.length || a.name.localeCompare(b.name);
 
 const isAround = (atMs: UnixMs | undefined, { onsetMs }: Input): boolean =>
   atMs !== undefined && Math.abs(atMs - onsetMs) <= TOGETHER_MS;
@@ -202,15 +169,6 @@ const hasServerMoved = (input: Input, client: TrialSubject): boolean => {
     });
 };
 
-/** Returns the pod that keeps a StatefulSet waiting. If a pod of the newest revision fails too, that is no correction. */
-export const podBeforeCorrection = (
-  workload: WorkloadFacts,
-  pods: readonly PodFacts[],
-): PodFacts | undefined =>
-  pods.every(({ ready, templateHash }) => ready || templateHash !== workload.update.revision)
-    ? blockingPods(workload, pods)[0]
-    : undefined;
-
 const ofStuckUpdate = ({ workload, pods, symptoms }: Input): Proposals => {
   const pod = podBeforeCorrection(workload, pods);
   const evidence: Evidence | undefined = symptoms.find(({ outage }) => outage) ?? symptoms[0];
@@ -249,9 +207,14 @@ const ofOwnFault = (input: Input): Proposals => {
   // To its callers, a database that is busy looks like one that hangs.
   const isStore =
     pods.some(whyStateful) && symptoms.every((each) => subjectKey(each) !== workload.ref.uid);
+  // Pods that answer the kubelet do not refuse connections, so their caller has another address.
+  const isMisaddressed =
+    kind === 'Silent' &&
+    symptoms.some(isRefusedToCallers) &&
+    input.state.podsOf(workload.ref.uid).every(({ probes }) => probes);
   const isOfOnePod = isConfirmed && Boolean(podUid) && pods.length > 1;
   const isDue = isConfirmed || (kind !== 'Slow' && nowMs - onsetMs >= DOUBT_MS);
-  return OF_A_PROCESS.includes(kind) && isDue && !isStore && !isOfOnePod
+  return OF_A_PROCESS.includes(kind) && isDue && !isStore && !isMisaddressed && !isOfOnePod
     ? trialOf(input, input, 'Failing')
     : [];
 };

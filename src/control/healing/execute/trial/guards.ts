@@ -37,17 +37,19 @@ const noBetterExplanation = (input: GuardInput): Verdict => {
     const name = workloadText(workload);
     const found = known.disturbance;
     const other = countedRecords(input, known.records).find(
-      ({ trial, workloadUid, phase }) =>
-        !trial && workloadUid === workload.uid && phase === 'AwaitingApproval',
+      ({ trial, workloadUid, phase, cause }) =>
+        !trial &&
+        cause !== 'MemoryLeak' &&
+        workloadUid === workload.uid &&
+        phase === 'AwaitingApproval',
     );
-    const kind =
-      found !== null && isSure(found) && !isRootOf(found, workload.uid) && found.suspects[0].kind;
+    const kind = found !== null && !isRootOf(found, workload.uid) && found.suspects[0].kind;
     const message = [
       livelockObjection(plan, known.livelocks),
       isDeadlockVictim && `the symptoms of ${name} come from a deadlock`,
       other && `a ${other.action} of ${name} is requested instead: see HealingAction ${other.name}`,
       kind &&
-        (isShared(kind) || kind === 'Rollout' || kind === 'Crash') &&
+        (kind === 'Rollout' || (isSure(found) && (isShared(kind) || kind === 'Crash'))) &&
         `${name} is affected by ${found.suspects[0].party.name} (${kind})`,
     ].find(Boolean);
     return message ? { kind: 'Refuse', reason: 'NotConfident', message } : PASS;

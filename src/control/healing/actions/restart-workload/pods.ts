@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The states of pods that a restart may end, as the kubelet and the controllers report them. Pure. */
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import {
+  isNotReadyYet,
+  type PodFacts,
+  type WorkloadFacts,
+} from '../../../../base/domain/healing.ts';
+import { hasOrdinals } from '../../../../base/domain/workload-kinds.ts';
+import { stuckPods } from '../../execute/shared/rollout/progress.ts';
+
+/** A container that has run for this long is out of its crash loop. */
+const STABLE_MS = 60_000;
+
+/** Returns whether a pod was Ready in the present run of its containers, and no longer is. */
+export const hasStoppedServing = (pod: PodFacts): boolean =>
+  !pod.ready &&
+  !isNotReadyYet(pod) &&
+  pod.containers.every(({ startedAtMs }) => startedAtMs !== null);
+
+/** Without a readiness probe, a pod in a crash loop is Ready for a moment after each start. */
+export const isCrashing = ({ ready, containers }: PodFacts, nowMs: UnixMs): boolean =>
+  containers.some(
+    ({ restartCount, startedAtMs, lastTermination: end }) =>
+      restartCount >= 2 &&
+      end?.reason !== 'OOMKilled' &&
+      (!ready || nowMs - (startedAtMs ?? nowMs) < STABLE_MS),
+  );
+
+/** The pods of an earlier revision that a StatefulSet waits for. */
+export const blockingPods = (
+  workload: WorkloadFacts,
+  pods: readonly PodFacts[],
+): readonly PodFacts[] => {
+  const { mode, revision } = workload.update;
+  return hasOrdinals(workload.ref.kind) && mode === 'Rolling' && revision !== ''
+    ? stuckPods(workload, pods, revision)
+    : [];
+};
+
+/** A StatefulSet creates a pod only while those before it are Ready. */
+export const inOrder = (a: PodFacts, b: PodFacts): number =>
+  a.name.length - b.name.length || a.name.localeCompare(b.name);
+
+/** Returns the pod that keeps a StatefulSet waiting. If a pod of the newest revision fails too, that is no correction. */
+export const podBeforeCorrection = (
+  workload: WorkloadFacts,
+  pods: readonly PodFacts[],
+): PodFacts | undefined =>
+  pods.every(({ ready, templateHash }) => ready || templateHash !== workload.update.revision)
+    ? blockingPods(workload, pods)[0]
+    : undefined;
