@@ -34,9 +34,11 @@ export const drawDeploys = (seed: number): Episode => {
   const beside = [operatorRestart, hpaStep, trafficPeak]
     .filter(() => dice.chance(0.25))
     .map((kind) => eventOf(kind, atS + dice.whole(-40, 90)));
+  // Its author deploys the correction also if the operator has undone the mistake.
+  const next = { ...eventOf(soundDeploy, atS + deploy.forS), service: deploy.service };
   return {
     ...base,
-    events: [...earlier, deploy, ...beside].sort((a, b) => a.atS - b.atS),
+    events: [...earlier, deploy, ...beside, next].sort((a, b) => a.atS - b.atS),
     seconds: atS + deploy.forS + LAST_S,
     mode: 'Auto',
     approverS: 20,

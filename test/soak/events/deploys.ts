@@ -55,14 +55,14 @@ const unselect = (world: World, { service: name, forS }: Event, event: number): 
   });
 };
 
-/** After `forS` its author deploys the correction, also if the operator has undone the mistake. */
+/** It lasts until a sound deploy of its service, which its episode has after `forS`. */
 export const badDeploy: EventKind = {
   ...COMMON,
   name: 'bad-deploy',
   variants: Object.keys(MISTAKES),
   draw: (dice) => ({ forS: dice.whole(360, 480), size: dice.between(0.5, 1) }),
   happen: (world, event, index) => {
-    const { service, variant, size, atS, forS } = event;
+    const { service, variant, size, atS } = event;
     const crash = { isBad: true, event: index, crashAfterS: 1 };
     const errors = { isBad: true, event: index, defect: { kind: 'errors', size } } as const;
     const values = MISTAKES[variant]!({ crash, errors });
@@ -72,7 +72,6 @@ export const badDeploy: EventKind = {
     const isPresent = () => chartIn(world).programOf(service)?.isBad === true;
     if (values.selector) unselect(world, event, index);
     else world.edits.push({ event: index, object: `deployments/${service}`, isPresent });
-    world.at(atS + forS, () => upgrade(world, event, { image: {}, settings: {} }));
   },
 };
 

@@ -13,10 +13,12 @@ import type { RevertProposal } from '../../../../base/domain/revert.ts';
 import type { ComparedStep, Outcomes } from '../../../../base/domain/trial.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
-import { at } from '../../../../kubernetes/objects/raw-json.ts';
+import { at, listAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { VerifyInput, VerifyResult } from '../../execute/action.ts';
 import type { Problem } from '../../plan/remedy.ts';
+import { placeOf } from './adapters.ts';
 import { type Edit, isDeleted, type Reversal } from './edits.ts';
+import { matters } from './scope.ts';
 
 /** The time before the first write that is compared, the least time afterwards, and the most: a later rise is another fault. */
 const WINDOW_MS = { before: 30_000, least: 20_000, most: 180_000 } as const;
@@ -28,6 +30,11 @@ const OFFERED_MS = 3_600_000;
 
 const workloadsIn = ({ spec }: HealingAction) =>
   [spec, ...(spec.together ?? [])].map(({ workload }) => workload);
+
+const objectsIn = (record: HealingAction) => [
+  ...workloadsIn(record),
+  ...(record.spec.revert?.fields ?? []),
+];
 
 const actedMsOf = ({ status }: HealingAction): UnixMs => Date.parse(status?.actedAt ?? '');
 
@@ -62,11 +69,42 @@ export const isComparisonDue = ({ record, nowMs }: VerifyInput): boolean => {
   return elapsedMs >= WINDOW_MS.least && elapsedMs <= WINDOW_MS.most;
 };
 
+/** The parts of an object, in `managedFields`, that a deploy writes and no controller does. */
+const DEPLOYED = [
+  ['f:data'],
+  ['f:binaryData'],
+  ['f:spec', 'f:template'],
+  ['f:spec', 'f:ports'],
+  ['f:spec', 'f:selector'],
+];
+
+/** After another deploy or edit, the failures say nothing about the revert. Fields that were handed back keep their time. */
+const unlessChangedSince = (
+  { record, answers }: VerifyInput,
+  result: VerifyResult,
+): VerifyResult | undefined => {
+  const { namespace } = record.metadata;
+  for (const object of objectsIn(record)) {
+    const as = keyOf(object);
+    const request = { ...placeOf({ ...object, namespace }), verb: 'get' } as const;
+    if (answers[as] === undefined) return { kind: 'ask', as, question: { kind: 'read', request } };
+    const isChanged = listAt(answers, as, 'object', 'metadata', 'managedFields').some(
+      (each) =>
+        at(each, 'manager') !== FIELD_MANAGER &&
+        (timeAt(each, 'time') ?? 0) > actedMsOf(record) &&
+        DEPLOYED.some((path) => at(each, 'fieldsV1', ...path)),
+    );
+    if (isChanged) return undefined;
+  }
+  return result;
+};
+
 /** Ends a revert after which more requests fail. `undefined`: they do not, or that is not known. */
 export const ifWorse = (
-  { record, answers, nowMs }: VerifyInput,
+  check: VerifyInput,
   problems: readonly IncidentProblem[],
 ): VerifyResult | undefined => {
+  const { record, answers, nowMs } = check;
   const [actedMs, fromMs] = [actedMsOf(record), effectiveMsOf(record)];
   const sinceMs = actedMs - WINDOW_MS.before;
   const uids = new Set([
@@ -102,13 +140,13 @@ export const ifWorse = (
     beforePercent: Math.round(100 * shareOf(before)),
     afterPercent: Math.round(100 * shareOf(after)),
   };
-  return {
+  return unlessChangedSince(check, {
     kind: 'end',
     phase: 'Failed',
     reason: 'Ineffective',
     message: `${worsened.afterPercent} % of the requests fail since the revert, and ${worsened.beforePercent} % did before`,
     measurements: { samples: Math.round(after.total), worsened },
-  };
+  });
 };
 
 /** The failures may have got an Incident of their own, so all reverts of the namespace are considered. */
@@ -126,6 +164,15 @@ export const takeBackFor = ({
         each.spec.revert?.takesBack === metadata.name &&
         !['Blocked', 'Expired'].includes(phaseOf(each)),
     );
+  const isReplaced = (record: HealingAction): boolean =>
+    (
+      changes?.state.changes.in(
+        record.metadata.namespace,
+        Date.parse(record.status?.finishedAt ?? ''),
+      ) ?? []
+    ).some(
+      (change) => matters(change) && objectsIn(record).map(keyOf).includes(keyOf(change.object)),
+    );
   const record = records.findLast(
     (each) =>
       each.status?.verification?.worsened &&
@@ -133,6 +180,7 @@ export const takeBackFor = ({
       (each.spec.incidentRef.name === incident?.metadata.name ||
         workloadsIn(each).some(({ uid }) => failing.has(uid))) &&
       suspects.every(({ change }) => isOwnChange(change) || change.atMs < actedMsOf(each)) &&
+      !isReplaced(each) &&
       !wasAsked(each),
   );
   if (record === undefined) return undefined;
