@@ -29,6 +29,12 @@ export const unavailable = {
         .describe(
           `How long a pod may wait for a node, if a node autoscaler has announced one, or if other replicas are Ready and one more node would help. Defaults to ${UNAVAILABLE_DEFAULTS.nodeWithin}.`,
         ),
+      platform: z
+        .boolean()
+        .optional()
+        .describe(
+          'Also reports a workload that is scaled to zero while an ingress controller keeps failing its requests. Defaults to false.',
+        ),
     })
     .describe(
       'Watches for workloads that lack Ready replicas, or whose Service no longer leads to them, and for Jobs that fail, hang or do not start. It needs no telemetry, and leads only to a `revert`, or to a request to restart the one pod that is no longer Ready.',

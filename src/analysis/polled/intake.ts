@@ -56,6 +56,7 @@ export class PolledIntake {
     for (const point of byKind.fault ?? []) this.#noteFault(point, nowMs);
     this.#calls.take(byKind.call ?? [], nowMs);
     countForCallees([...(byKind.call ?? []), ...(byKind.ofService ?? [])], this.#use, nowMs);
+    for (const point of byKind.ofService ?? []) this.#use(PolledStore).ingressFailures.take(point);
     const shares = sharesOfPods(byKind.ofService ?? [], this.#use, nowMs);
     const own = (byKind.ofPod ?? []).filter(({ series }) =>
       isNeeded(series.claim, series.quantity),

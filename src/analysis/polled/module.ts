@@ -33,6 +33,10 @@ export const polled: Module = {
             .find(Boolean);
           return { kind, request: { ...request, ...(cluster && { cluster }) } };
         },
+        'ingress-failures': ({ kind, namespace, name, sinceMs }) => ({
+          kind,
+          count: store.ingressFailures.count(namespace, name, sinceMs),
+        }),
         history: ({ kind, workloadUid, history, nowMs }) => {
           store.histories.take(workloadUid, history, nowMs);
           return { kind };

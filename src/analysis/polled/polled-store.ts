@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { Alert, AlertReading } from '../../base/domain/polled.ts';
 import { Histories } from './histories.ts';
+import { IngressFailures } from './ingress-failures.ts';
 
 /** How long a call is remembered. */
 const CALLED_MS = 180_000;
@@ -33,6 +35,7 @@ const isFresh = ({ readMs, intervalMs }: KnownAlerts, nowMs: UnixMs): boolean =>
 /** Histories, calls and alerts from Prometheus and Alertmanager. The writers enforce the size limits. */
 export class PolledStore {
   readonly histories = new Histories();
+  readonly ingressFailures = new IngressFailures();
   readonly #calledMs = new Map<string, UnixMs>();
   #alerts: ReadonlyMap<string, KnownAlerts> = new Map();
 

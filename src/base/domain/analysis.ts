@@ -246,6 +246,11 @@ export interface Queries {
     };
     readonly answer: unknown;
   };
+  /** How many requests to a Service an ingress controller has answered with a server error since a time. */
+  readonly 'ingress-failures': {
+    readonly asks: { readonly namespace: string; readonly name: string; readonly sinceMs: UnixMs };
+    readonly answer: { readonly count: number };
+  };
   /** Reports the reverts that the watches have just seen. */
   readonly reverted: {
     readonly asks: { readonly reverts: readonly FieldRevert[] };

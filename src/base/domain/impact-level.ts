@@ -33,7 +33,7 @@ export const outageLevel = (
   },
 ): ImpactLevel => {
   // A Job has no replicas, and serves no requests.
-  if (outage.desired === 0) return 'Degraded';
+  if (outage.desired === 0 && outage.service === undefined) return 'Degraded';
   if (isTotal(outage)) return outage.ready > 0 && outage.doubt !== undefined ? 'Unknown' : 'Outage';
   if (outage.reason === 'RouteBackend') return outage.doubt === undefined ? 'Failing' : 'Unknown';
   return outage.ready < outage.desired ? 'Degraded' : 'AtRisk';

@@ -27,6 +27,7 @@ export const OUTAGE_TITLES = {
   ServicePort: 'Service port does not match',
   ServiceProtocol: 'Service protocol does not match',
   RouteBackend: 'A route does not lead to',
+  ScaledToZero: 'Requests arrive for the stopped',
   KilledByProbe: 'A probe kills the containers of',
   OOMKilled: 'OOM kills in',
   Crashing: 'Crashes in',

@@ -69,6 +69,9 @@ const subjectsOf = oncePer(({ policy, targets }: WatchedPolicy) => ({
       desiredReplicas > 0 ? ref.uid : [],
     ),
   ]),
+  stopped: new Set(
+    targets.workloads.flatMap(({ ref, desiredReplicas }) => (desiredReplicas > 0 ? [] : ref.uid)),
+  ),
   triggers: new Set(policy.spec.triggers.map(({ name }) => name)),
 }));
 

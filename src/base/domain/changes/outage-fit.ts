@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which changes lead to which of the reasons that Kubernetes gives for an outage. Pure. */
-import { isEdit, type WorkloadChange } from '../change.ts';
+import { isEdit, isRemoval, type WorkloadChange } from '../change.ts';
 import { isOfProgram, type OutageReason } from '../outage.ts';
 import type { Fault, Question } from './facts.ts';
 
@@ -55,6 +55,7 @@ const OF_OUTAGES: Readonly<Record<string, readonly Explains[]>> = {
   VolumeUnavailable: [template(/volume/)],
   ServiceProtocol: [service, template(/ports/)],
   RouteBackend: [service, (change) => change.kind === 'Route' && touches(change, /backends/)],
+  ScaledToZero: [(change) => change.kind === 'Replicas' && isRemoval(change)],
   ImageUnavailable: [template(/image/)],
   ConfigMissing: [missingConfigMap, template(/\.env|volume/)],
   ContainerNotCreated: [missingConfigMap, template(/template\.spec/)],

@@ -6,6 +6,8 @@ import { sharingParts } from '../../../base/domain/shared-parts.ts';
 export interface WatchedSubjects {
   /** Keys of containers and workloads (see `subjectKey`). */
   readonly subjects: ReadonlySet<string>;
+  /** Uids of the workloads that are scaled to zero. Only that itself can be wrong with them. */
+  readonly stopped?: ReadonlySet<string>;
   readonly triggers: ReadonlySet<string>;
 }
 
@@ -28,7 +30,10 @@ export class EvidenceStore {
   add(evidence: readonly Evidence[]): void {
     let last: Evidence | undefined;
     for (const incoming of evidence) {
-      if (!this.#isWatched(incoming)) continue;
+      if (!this.#isWatched(incoming)) {
+        this.#drop(incoming);
+        continue;
+      }
       const { policyUid, trigger } = incoming.trigger;
       const stored = this.#byPolicy.get(policyUid) ?? {
         rows: new Map(),
@@ -56,12 +61,8 @@ export class EvidenceStore {
         continue;
       }
       if (before?.get(policyUid) === watched.get(policyUid)) continue;
-      for (const [row, evidence] of stored.rows) {
-        if (this.#isWatched(evidence)) continue;
-        stored.rows.delete(row);
-        stored.firing.delete(row);
-        stored.version += 1;
-      }
+      for (const evidence of stored.rows.values())
+        if (!this.#isWatched(evidence)) this.#drop(evidence);
     }
   }
 
@@ -92,10 +93,23 @@ export class EvidenceStore {
     return this.#byPolicy.get(policyUid)?.rows.get(`${trigger}/${key}`) ?? null;
   }
 
+  #drop(evidence: Evidence): void {
+    const stored = this.#byPolicy.get(evidence.trigger.policyUid);
+    const row = `${evidence.trigger.trigger}/${subjectKey(evidence)}`;
+    if (!stored?.rows.delete(row)) return;
+    stored.firing.delete(row);
+    stored.version += 1;
+  }
+
   #isWatched(evidence: Evidence): boolean {
     if (this.#watched === null) return true;
     const { policyUid, trigger } = evidence.trigger;
     const watched = this.#watched.get(policyUid);
-    return watched?.triggers.has(trigger) === true && watched.subjects.has(subjectKey(evidence));
+    if (!watched?.triggers.has(trigger)) return false;
+    const key = subjectKey(evidence);
+    return (
+      watched.subjects.has(key) ||
+      (evidence.outage?.reason === 'ScaledToZero' && watched.stopped?.has(key) === true)
+    );
   }
 }

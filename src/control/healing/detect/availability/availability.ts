@@ -14,6 +14,7 @@ import { isBatch } from '../../../../base/domain/workloads/batch.ts';
 import type { ControllerPorts } from '../../../../kubernetes/cache/ports.ts';
 import type { WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
+import type { HealingPorts } from '../../ports.ts';
 import type { EvidenceStore } from '../evidence-store.ts';
 import type { Finding } from './finding.ts';
 import { Lookups } from './lookups.ts';
@@ -40,7 +41,13 @@ const triggersOf = oncePer(({ metadata, spec, cluster }: HealingPolicy) =>
     };
     const afterChangeMs = parsed.afterChange ? durationMs(parsed.afterChange) : undefined;
     return [
-      { trigger, afterChangeMs, afterMs: durationMs(after), nodeWithinMs: durationMs(nodeWithin) },
+      {
+        trigger,
+        platform: parsed.platform === true,
+        afterChangeMs,
+        afterMs: durationMs(after),
+        nodeWithinMs: durationMs(nodeWithin),
+      },
     ];
   }),
 );
@@ -130,7 +137,7 @@ export class Availability {
   #watches = new Map<string, { readonly watch: WorkloadWatch; readonly verdict: Verdict }>();
   #dueAtMs: MonoMs = Number.NEGATIVE_INFINITY;
 
-  constructor(ports: ControllerPorts, store: EvidenceStore) {
+  constructor(ports: ControllerPorts & Pick<HealingPorts, 'analysis'>, store: EvidenceStore) {
     this.#ports = ports;
     this.#store = store;
     this.#lookups = new Lookups(ports);
@@ -142,14 +149,20 @@ export class Availability {
     if (clock.monoMs() < this.#dueAtMs) return;
     this.#dueAtMs = clock.monoMs() + INTERVAL_MS;
     const [nowMs, before] = [clock.wallMs(), this.#watches];
-    const { eventsOf, nodes } = this.#lookups;
+    const { eventsOf, nodes, failuresAt } = this.#lookups;
     this.#watches = new Map();
     for (const { policy, targets } of watched) {
       for (const { trigger, ...limits } of triggersOf(policy)) {
-        const evaluation = { ...limits, nowMs, eventsOf, nodes };
+        const evaluation = {
+          ...limits,
+          nowMs,
+          eventsOf,
+          nodes,
+          ...(limits.platform && { failuresAt }),
+        };
         const evidence = targets.workloads.map((workload) => {
           const { uid, namespace, name } = workload.ref;
-          const key = `${uid} ${limits.afterMs} ${limits.afterChangeMs} ${limits.nodeWithinMs}`;
+          const key = `${uid} ${limits.afterMs} ${limits.afterChangeMs} ${limits.nodeWithinMs} ${limits.platform}`;
           const recalled = recalledIn(state.incidents()).get(
             `${namespace}/${isBatch(workload.ref) ? uid : name}`,
           );
@@ -162,7 +175,7 @@ export class Availability {
                 workload,
                 recalled: recalled?.service,
                 changesSince: (fromMs) => state.changes.of(workload.ref, fromMs),
-                isOfRoute: recalled?.reason === 'RouteBackend',
+                recalledReason: recalled?.reason,
               },
               evaluation,
             );

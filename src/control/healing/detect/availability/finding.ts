@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { UnixMs } from '../../../../base/domain/clock.ts';
+import type { ServiceFacts } from '../../../../base/domain/entity.ts';
 import type { NodeFacts, PodFacts } from '../../../../base/domain/healing.ts';
 import type { Outage } from '../../../../base/domain/outage.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
@@ -53,6 +55,8 @@ export interface Evaluation {
   readonly nodeWithinMs: number;
   readonly eventsOf: EventsOf;
   readonly past?: Past;
+  /** The recent requests to a Service that failed at an ingress controller after a time; `null`: not read yet. */
+  readonly failuresAt?: ((service: ServiceFacts, fromMs: UnixMs) => number | null) | undefined;
   /** `null`: they were not read yet. Empty if they cannot be read. */
   readonly nodes: () => readonly NodeFacts[] | null;
 }

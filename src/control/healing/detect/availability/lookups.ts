@@ -2,24 +2,28 @@
 
 import type { MonoMs } from '../../../../base/domain/clock.ts';
 import type { NodeFacts } from '../../../../base/domain/healing.ts';
-import type { ControllerPorts } from '../../../../kubernetes/cache/ports.ts';
 import { messageOf } from '../../../../kubernetes/objects/message.ts';
 import { nodeFacts } from '../../../../kubernetes/objects/placement.ts';
 import { MAX_STATUS_MESSAGE } from '../../../../kubernetes/objects/pod-trouble.ts';
 import { textAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { type Place, readList } from '../../../gather/reads.ts';
-import type { EventsOf, ObjectEvent } from './finding.ts';
+import type { HealingPorts } from '../../ports.ts';
+import type { Evaluation, EventsOf, ObjectEvent } from './finding.ts';
 
 /** A list is read again after a quarter of the time for which it has been asked for, within these bounds. */
 const REREAD_MS = { least: 15_000, most: 300_000 } as const;
 /** The API server has no cache for Events, so each read goes to etcd. */
 const MAX_READS = 20;
 const MAX_EVENTS = 8;
+const FAILURES_MS = 120_000;
 const CORE = { group: '', version: 'v1' } as const;
 
+type Ports = Pick<HealingPorts, 'cluster' | 'clock' | 'analysis'>;
+
 interface Entry<T = unknown> {
-  readonly place: Place;
-  readonly parse: (items: readonly unknown[]) => readonly T[];
+  readonly namespace: string | undefined;
+  /** `null`: it has failed. */
+  readonly read: () => Promise<readonly T[] | null>;
   readonly firstMs: MonoMs;
   dueMs: MonoMs;
   items: readonly T[] | null;
@@ -40,17 +44,17 @@ export const eventOf = (raw: unknown): ObjectEvent => ({
  * receiving every failed probe and every heartbeat of the cluster.
  */
 export class Lookups {
-  readonly #ports: Pick<ControllerPorts, 'cluster' | 'clock'>;
+  readonly #ports: Ports;
   #entries = new Map<string, Entry>();
   #asked = new Map<string, Entry>();
   #reading = 0;
 
-  constructor(ports: Pick<ControllerPorts, 'cluster' | 'clock'>) {
+  constructor(ports: Ports) {
     this.#ports = ports;
   }
 
   readonly eventsOf: EventsOf = ({ namespace, uid }) =>
-    this.#ask(
+    this.#list(
       uid,
       { ...CORE, resource: 'events', namespace, fieldSelector: `involvedObject.uid=${uid}` },
       (items) =>
@@ -62,7 +66,14 @@ export class Lookups {
     );
 
   readonly nodes = (): readonly NodeFacts[] | null =>
-    this.#ask('nodes', { ...CORE, resource: 'nodes' }, (items) => items.map(nodeFacts));
+    this.#list('nodes', { ...CORE, resource: 'nodes' }, (items) => items.map(nodeFacts));
+
+  readonly failuresAt: Evaluation['failuresAt'] = ({ namespace, name }, fromMs) =>
+    this.#ask(`${namespace}/${name}`, namespace, async () => {
+      const { analysis, clock } = this.#ports;
+      const sinceMs = Math.max(fromMs, clock.wallMs() - FAILURES_MS);
+      return [(await analysis.query({ kind: 'ingress-failures', namespace, name, sinceMs })).count];
+    })?.[0] ?? null;
 
   /** Forgets what was not asked for since the last call, and starts the reads that are due. */
   refresh(mayRead: boolean): void {
@@ -73,16 +84,23 @@ export class Lookups {
       .filter(({ dueMs }) => dueMs <= nowMs)
       .sort((a, b) => a.dueMs - b.dueMs);
     // Namespaces take turns, so that one with many broken workloads does not delay the others.
-    const inTurn = [...Map.groupBy(due, ({ place }) => place.namespace).values()]
+    const inTurn = [...Map.groupBy(due, ({ namespace }) => namespace).values()]
       .flatMap((own) => own.map((entry, turn) => ({ entry, turn })))
       .sort((a, b) => a.turn - b.turn);
     for (const { entry } of inTurn.slice(0, MAX_READS - this.#reading)) void this.#read(entry);
   }
 
-  #ask<T>(key: string, place: Place, parse: Entry<T>['parse']): readonly T[] | null {
+  #list<T>(key: string, place: Place, parse: (items: readonly unknown[]) => readonly T[]) {
+    return this.#ask(key, place.namespace, async () => {
+      const read = await readList(this.#ports, place);
+      return read.kind === 'known' ? parse(read.value) : null;
+    });
+  }
+
+  #ask<T>(key: string, namespace: string | undefined, read: Entry<T>['read']): readonly T[] | null {
     const nowMs = this.#ports.clock.monoMs();
     const known = (this.#asked.get(key) ?? this.#entries.get(key)) as Entry<T> | undefined;
-    const entry = known ?? { place, parse, firstMs: nowMs, dueMs: nowMs, items: null };
+    const entry = known ?? { namespace, read, firstMs: nowMs, dueMs: nowMs, items: null };
     this.#asked.set(key, entry);
     return entry.items;
   }
@@ -90,12 +108,12 @@ export class Lookups {
   async #read(entry: Entry): Promise<void> {
     entry.dueMs = Number.POSITIVE_INFINITY;
     this.#reading += 1;
-    const read = await readList(this.#ports, entry.place).catch(() => null);
+    const items = await entry.read().catch(() => null);
     this.#reading -= 1;
     const nowMs = this.#ports.clock.monoMs();
     const pauseMs = Math.max(REREAD_MS.least, (nowMs - entry.firstMs) / 4);
     entry.dueMs = nowMs + Math.min(REREAD_MS.most, pauseMs);
     // Without them an outage is still reported, with fewer words.
-    entry.items = read?.kind === 'known' ? entry.parse(read.value) : (entry.items ?? []);
+    entry.items = items ?? entry.items ?? [];
   }
 }

@@ -74,7 +74,15 @@ export interface Served {
   readonly recalled: string | undefined;
 }
 
-const selectedBy = ({ namespace, selector }: ServiceFacts, { state }: Served) =>
+/** Without pods, only the selector of a workload shows their labels. */
+export const fitsLabels = ({ selector }: ServiceFacts, { podLabels }: WorkloadFacts): boolean =>
+  Object.keys(podLabels).length > 0 &&
+  (isPartOf(selector, podLabels) || isPartOf(podLabels, selector));
+
+export const selectedBy = (
+  { namespace, selector }: ServiceFacts,
+  { state }: { readonly state: Pick<ClusterState, 'pods'> },
+) =>
   state.pods(namespace).filter(({ facts }) => !hasEnded(facts) && isPartOf(selector, facts.labels));
 
 /** It selects other pods, or those that another workload would have if it were not scaled to zero. */
@@ -83,12 +91,11 @@ const leadsElsewhere = (service: ServiceFacts, served: Served): boolean =>
   served.state
     .workloads(service.namespace)
     .some(
-      ({ podLabels, readyReplicas, ref }) =>
-        ref.uid !== served.workload.ref.uid &&
-        ref.name !== served.workload.argo?.workloadRef?.name &&
-        readyReplicas === 0 &&
-        Object.keys(podLabels).length > 0 &&
-        (isPartOf(service.selector, podLabels) || isPartOf(podLabels, service.selector)),
+      (other) =>
+        other.ref.uid !== served.workload.ref.uid &&
+        other.ref.name !== served.workload.argo?.workloadRef?.name &&
+        other.readyReplicas === 0 &&
+        fitsLabels(service, other),
     );
 
 const selectorMismatch = ({ name, selector }: ServiceFacts, { facts }: ObservedPod): Mismatch => {

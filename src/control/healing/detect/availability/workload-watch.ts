@@ -21,6 +21,7 @@ import { type PodContext, podFinding, startedAtMs } from './pod-findings.ts';
 import { RouteWatch } from './routes.ts';
 import { evaluateRuns, type RunsResult } from './runs.ts';
 import { type Served, ServiceWatch } from './services.ts';
+import { stoppedFinding } from './stopped.ts';
 
 /** A pod that has been Ready for this long has started, and a workload that has been available has recovered. */
 const CALM_MS = 30_000;
@@ -28,6 +29,8 @@ const CALM_MS = 30_000;
 const CONFIRMATION_MS = 10_000;
 /** A pod that took longer has probably lost its readiness in between. */
 const LONGEST_START_MS = 1_800_000;
+
+const OF_ROUTES: readonly unknown[] = ['RouteBackend', 'ScaledToZero'];
 
 /** The result of one evaluation. */
 export interface Verdict {
@@ -47,7 +50,7 @@ export interface Recalled extends Pick<IncidentOutage, 'service' | 'reason'> {
 
 type Given = Omit<Served, 'pods'> & {
   readonly state: Pick<ClusterState, 'podsOf' | 'runsOf'>;
-  readonly isOfRoute?: boolean;
+  readonly recalledReason?: string | undefined;
   readonly changesSince?: (fromMs: UnixMs) => readonly WorkloadChange[];
 };
 
@@ -124,17 +127,13 @@ export class WorkloadWatch {
     );
     this.#learn(serving, evaluation.nowMs);
     const ready = serving.length;
-    if (workload.desiredReplicas === 0) {
-      [this.#outage, this.#vacancy, this.#overdueSinceMs] = [undefined, undefined, undefined];
-      [this.#hasServed, this.#downSinceMs] = [false, undefined];
-      return { state: 'available', ready };
-    }
+    if (workload.desiredReplicas === 0) return { ...this.#ofStopped(given, evaluation), ready };
     // A pod of a DaemonSet stays on a node that is tainted later, and makes up for no other.
     const counted = isOnEachNode(workload.ref.kind) ? workload.readyReplicas : ready;
     const isShort = Math.min(ready, counted) < workload.desiredReplicas;
     const route = this.#routes.look({ ...given, pods }, evaluation);
     // The Service that an Incident blames for its route is not thereby suspect itself.
-    const recalled = given.isOfRoute ? undefined : given.recalled;
+    const recalled = OF_ROUTES.includes(given.recalledReason) ? undefined : given.recalled;
     const service = this.#services.look({ ...given, recalled, pods: serving }, evaluation) ?? route;
     const isDown = ready === 0 || service !== null;
     const findings = [
@@ -151,6 +150,14 @@ export class WorkloadWatch {
     if (this.#outage && evaluation.nowMs - this.#outage.seenMs >= CALM_MS) this.#outage = undefined;
 
     return { ...this.#verdict(findings, isWell, evaluation.nowMs), ready };
+  }
+
+  #ofStopped(given: Given, evaluation: Evaluation): Omit<Verdict, 'ready'> {
+    [this.#vacancy, this.#hasServed, this.#downSinceMs] = [undefined, false, undefined];
+    const recalled = given.recalledReason === 'ScaledToZero' ? given.recalled : undefined;
+    const finding = stoppedFinding({ ...given, recalled }, evaluation);
+    if (finding === null) this.#outage = undefined;
+    return this.#verdict(finding ? [finding] : [], true, evaluation.nowMs);
   }
 
   /** Looks again with the shorter wait, if a total outage follows a change. */

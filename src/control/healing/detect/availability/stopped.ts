@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+/** A scaling to zero is taken as intended, unless requests keep arriving. No detector sees those: there is no pod. */
+import type { WorkloadChange } from '../../../../base/domain/change.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { DOWNSCALER_SAVED } from '../../../../base/domain/marks.ts';
+import type { Evaluation, Finding } from './finding.ts';
+import { fitsLabels, type Served, selectedBy } from './services.ts';
+
+/** Requests that begin later are those of somebody who has found a stopped service. */
+const WATCHED_MS = 900_000;
+/** Requests that were under way fail in any case. */
+const IN_FLIGHT_MS = 15_000;
+/** More than health checks and crawlers send. */
+const LEAST_FAILURES = 10;
+
+/** Once reported, it lasts until the Service has pods or is deleted: clients that give up are no recovery. */
+export const stoppedFinding = (
+  given: Omit<Served, 'pods'> & {
+    readonly changesSince?: (fromMs: UnixMs) => readonly WorkloadChange[];
+  },
+  { nowMs, afterMs, failuresAt }: Evaluation,
+): Finding | null => {
+  const { state, workload, recalled, changesSince } = given;
+  const { kind, namespace, name } = workload.ref;
+  if (failuresAt === undefined || DOWNSCALER_SAVED in workload.annotations) return null;
+  const scaling = changesSince?.(nowMs - WATCHED_MS).findLast((each) => each.kind === 'Replicas');
+  const sinceMs = scaling?.atMs ?? nowMs - WATCHED_MS;
+  if (!(scaling || recalled) || scaling?.manager === 'kube-green' || nowMs - sinceMs < afterMs)
+    return null;
+  const service = state
+    .services()
+    .filter((each) => each.namespace === namespace && fitsLabels(each, workload))
+    .filter((each) => selectedBy(each, given).every(({ facts }) => facts.deleting))
+    .find(
+      (each) =>
+        each.name === recalled || (failuresAt(each, sinceMs + IN_FLIGHT_MS) ?? 0) >= LEAST_FAILURES,
+    )?.name;
+  if (service === undefined) return null;
+  return {
+    reason: 'ScaledToZero',
+    message: `${kind} ${name} is scaled to zero, but requests for Service ${service} kept arriving at the ingress controller, and failed`,
+    fix: 'scale it up again or, if the stop is intended, delete its route and Service',
+    command: `describe ${kind.toLowerCase()}/${name}`,
+    service,
+    sinceMs,
+  };
+};
