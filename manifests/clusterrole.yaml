@@ -18,27 +18,27 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [list, watch]
-  # What changed before an Incident.
+  # What changed before an Incident. The raiseLimit action.
   - apiGroups: [""]
     resources: [limitranges]
     verbs: [list, watch]
-  # The PersistentVolumeClaims of the pod that a decision is about.
+  # Faults of the platform. The PersistentVolumeClaims of the pod that a decision is about.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
-    verbs: [get]
-  # Watched by the control loop. The steer action. Read live before each decision. The restart action.
+    verbs: [get, list]
+  # Watched by the control loop. The steer action. Read live before each decision. The restart action. The restartWorkload action.
   - apiGroups: [""]
     resources: [pods]
     verbs: [get, list, watch, patch]
-  # The restart action. The revert action. The rollback action.
+  # The raiseLimit action. The restart action. The restartWorkload action. The revert action. The rollback action.
   - apiGroups: [""]
     resources: [pods/eviction]
     verbs: [create]
-  # The resize action.
+  # The raiseLimit action. The resize action.
   - apiGroups: [""]
     resources: [pods/resize]
     verbs: [patch]
-  # What changed before an Incident.
+  # What changed before an Incident. The raiseLimit action.
   - apiGroups: [""]
     resources: [resourcequotas]
     verbs: [list, watch]
@@ -62,7 +62,7 @@ rules:
   - apiGroups: [apps]
     resources: [deployments/scale]
     verbs: [patch]
-  # Watched by the control loop. Read live before each decision. The restart action. The rollback action.
+  # Watched by the control loop. Read live before each decision. The restart action. The restartWorkload action. The rollback action.
   - apiGroups: [apps]
     resources: [replicasets]
     verbs: [get, list, watch]
@@ -82,7 +82,7 @@ rules:
   - apiGroups: [argoproj.io]
     resources: [rollouts]
     verbs: [get, list, watch]
-  # The autoscale action raises their minimum. Objects that InvariantSpecs bind; read only for those.
+  # Faults of the platform. The autoscale action raises their minimum. Objects that InvariantSpecs bind; read only for those.
   - apiGroups: [autoscaling]
     resources: [horizontalpodautoscalers]
     verbs: [get, list, patch]
@@ -194,7 +194,7 @@ rules:
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]
     verbs: [list, watch]
-  # Read live before each decision. Objects that InvariantSpecs bind; read only for those.
+  # Faults of the platform. Read live before each decision. Objects that InvariantSpecs bind; read only for those.
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [get, list]
@@ -210,6 +210,39 @@ rules:
   - apiGroups: [source.toolkit.fluxcd.io]
     resources: [ocirepositories]
     verbs: [get]
+  - apiGroups: ["cert-manager.io"]
+    resources: ["certificates"]
+    verbs: [list]
+  - apiGroups: ["cert-manager.io"]
+    resources: ["issuers"]
+    verbs: [list]
+  - apiGroups: ["cert-manager.io"]
+    resources: ["clusterissuers"]
+    verbs: [list]
+  - apiGroups: ["external-secrets.io"]
+    resources: ["externalsecrets"]
+    verbs: [list]
+  - apiGroups: ["external-secrets.io"]
+    resources: ["secretstores"]
+    verbs: [list]
+  - apiGroups: ["external-secrets.io"]
+    resources: ["clustersecretstores"]
+    verbs: [list]
+  - apiGroups: ["gateway.networking.k8s.io"]
+    resources: ["gateways"]
+    verbs: [list]
+  - apiGroups: ["gateway.networking.k8s.io"]
+    resources: ["httproutes"]
+    verbs: [list]
+  - apiGroups: ["helm.toolkit.fluxcd.io"]
+    resources: ["helmreleases"]
+    verbs: [list]
+  - apiGroups: ["kustomize.toolkit.fluxcd.io"]
+    resources: ["kustomizations"]
+    verbs: [list]
+  - apiGroups: ["keda.sh"]
+    resources: ["scaledobjects"]
+    verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -222,7 +255,7 @@ metadata:
     app.kubernetes.io/version: "0.1.0"
 rules:
   # Generated from src/operator/rbac.ts and the registered actions by `npm run gen`; do not edit.
-  # Watched by the control loop. Read live before each decision.
+  # Watched by the control loop. Faults of the platform. Read live before each decision.
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [get, list, watch]
@@ -230,6 +263,10 @@ rules:
   - apiGroups: [""]
     resources: [nodes]
     verbs: [get, list, watch]
+  # Faults of the platform.
+  - apiGroups: [admissionregistration.k8s.io]
+    resources: [mutatingwebhookconfigurations]
+    verbs: [list]
   # Approvals count only if the admission policy verifies the approver.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [validatingadmissionpolicies]
@@ -240,6 +277,14 @@ rules:
     resources: [validatingadmissionpolicybindings]
     resourceNames: [homeostat-system-homeostat-approvals]
     verbs: [get]
+  # Faults of the platform.
+  - apiGroups: [admissionregistration.k8s.io]
+    resources: [validatingwebhookconfigurations]
+    verbs: [list]
+  # Faults of the platform.
+  - apiGroups: [apiregistration.k8s.io]
+    resources: [apiservices]
+    verbs: [list]
   # Generated from src/operator/rbac.ts and the registered actions by `npm run gen`; do not edit.
   # Watched by the control loop. Read live before each decision.
   - apiGroups: [homeostat.dev]

@@ -53,6 +53,14 @@ rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
+  # Faults of the platform.
+  - apiGroups: [homeostat.dev]
+    resources: [incidents]
+    verbs: [list, watch, create, delete]
+  # Faults of the platform.
+  - apiGroups: [homeostat.dev]
+    resources: [incidents/status]
+    verbs: [patch]
   # Generated from src/operator/rbac.ts and the registered actions by `npm run gen`; do not edit.
   # The checkpoint of baselines and open faults, written with server-side apply.
   - apiGroups: [""]

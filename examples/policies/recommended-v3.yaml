@@ -24,7 +24,7 @@ spec:
     - name: outage # needs no telemetry
       unavailable:
         afterChange: 10s # reports a total outage that follows a change within 30 s
-        platform: true # also reports faults of nodes, DNS, webhooks, routes and other operators' objects
+        platform: true # also reports faults of nodes, DNS, webhooks and other operators' objects
     - { name: release, rolloutRegression: {} }
     - { name: stuck, deadlock: {} }
     - { name: loops, livelock: {} }

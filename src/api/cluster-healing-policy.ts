@@ -24,8 +24,14 @@ const forNamespaces = (policy: ReturnType<typeof policySpecSchema>) =>
   policy
     .safeExtend({
       namespaceSelector: labelSelectorSchema.describe(
-        "Selects namespaces by label; use `kubernetes.io/metadata.name` to select by name. Required: `{}` selects all. Kubernetes system namespaces, the operator's namespace and protected namespaces are never selected.",
+        "Selects namespaces by label; use `kubernetes.io/metadata.name` to select by name. Required: `{}` selects all. Kubernetes system namespaces, the operator's namespace and protected namespaces are not selected, but see `watchKubeSystem`.",
       ),
+      watchKubeSystem: z
+        .boolean()
+        .optional()
+        .describe(
+          'Lets `namespaceSelector` select `kube-system` too. Its workloads get Incidents, and never an action. Defaults to false.',
+        ),
       targets: policy.shape.targets.describe(
         'Workloads in each selected namespace. A HealingPolicy in the namespace that targets the same workload with the same detector takes precedence.',
       ),
@@ -134,7 +140,8 @@ export const selectsNamespace = (
   operatorNamespace: string,
 ): boolean =>
   namespace.deleting !== true &&
-  !isNeverHealed(namespace.name, operatorNamespace) &&
+  (!isNeverHealed(namespace.name, operatorNamespace) ||
+    (spec.watchKubeSystem === true && namespace.name === 'kube-system')) &&
   protectingMark(namespace) === null &&
   selectorMatches(spec.namespaceSelector, namespace.labels);
 
@@ -147,7 +154,7 @@ export const policyIn = (
   namespace: string,
   own: readonly HealingPolicy[],
 ): HealingPolicy => {
-  const { namespaceSelector: _, ...rest } = spec;
+  const { namespaceSelector: _, watchKubeSystem: ___, ...rest } = spec;
   const remembered = storedStorms(status).find((each) => each.namespace === namespace);
   const { namespace: __, ...storm } = remembered ?? { namespace };
   return {

@@ -17,6 +17,7 @@ import { incidentPlotSchema } from './incident-plot.ts';
 import { problemsSchema } from './incident-problems.ts';
 import { incidentSourceSchema } from './incident-source.ts';
 import { incidentTimelineSchema } from './incident-timeline.ts';
+import { incidentPlatformSchema, platformIncidentSpecSchema } from './platform-incident.ts';
 import { policyRefSchema } from './policy-ref.ts';
 import { groupIncidentSpecSchema, incidentQuorumSchema } from './quorum-incident.ts';
 import { reachedLimitSchema } from './reached-limit.ts';
@@ -126,15 +127,17 @@ export const anyIncidentSpecSchema = immutable(
       invariantRef: invariantRef.optional(),
       groupRef: groupIncidentSpecSchema.shape.groupRef.optional(),
       holdRef: holdIncidentSpecSchema.shape.holdRef.optional(),
+      objectRef: platformIncidentSpecSchema.shape.objectRef.optional(),
       subject: subject.describe(
         'The workload, and the container run in which its problem first showed, if there is one.',
       ),
     }),
     {
-      cel: 'has(self.invariantRef) ? !has(self.policyRef) : has(self.groupRef) || has(self.holdRef) ? has(self.policyRef) && has(self.detector) : has(self.policyRef) && has(self.detector) && has(self.trigger) && (self.detector == "Unavailable" || has(self.since) || has(self.subject.pod) && has(self.subject.container) && has(self.subject.restartCount))',
+      cel: 'has(self.invariantRef) ? !has(self.policyRef) : has(self.groupRef) || has(self.holdRef) || has(self.objectRef) ? has(self.policyRef) && has(self.detector) : has(self.policyRef) && has(self.detector) && has(self.trigger) && (self.detector == "Unavailable" || has(self.since) || has(self.subject.pod) && has(self.subject.container) && has(self.subject.restartCount))',
       holds: (spec) => {
         if (spec.invariantRef !== undefined) return spec.policyRef === undefined;
         if (spec.groupRef !== undefined) return groupIncidentSpecSchema.safeParse(spec).success;
+        if (spec.objectRef) return platformIncidentSpecSchema.safeParse(spec).success;
         return (spec.holdRef ? holdIncidentSpecSchema : incidentSpecSchema).safeParse(spec).success;
       },
       message:
@@ -393,6 +396,7 @@ export const incidentStatusSchema = z.object({
   actions: atomicList(objectNameSchema, { max: MAX_ACTIONS })
     .optional()
     .describe('The newest HealingActions created for this Incident.'),
+  platform: incidentPlatformSchema.optional(),
   quorum: incidentQuorumSchema.optional(),
   source: incidentSourceSchema.optional(),
   gitBaseline: gitBaselineSchema.optional(),
@@ -418,11 +422,14 @@ export interface Incident {
   readonly status?: IncidentStatus;
 }
 
-/** An Incident about an InvariantSpec that does not hold for a workload, a quorum or a ReplicaHold: no healing answers it. */
+/** An Incident about an InvariantSpec that does not hold for a workload, a quorum, a ReplicaHold or the platform: no healing answers it. */
 export interface Violation {
   readonly metadata: ObjectMeta;
   readonly spec: z.output<
-    typeof violationSpecSchema | typeof groupIncidentSpecSchema | typeof holdIncidentSpecSchema
+    | typeof violationSpecSchema
+    | typeof groupIncidentSpecSchema
+    | typeof holdIncidentSpecSchema
+    | typeof platformIncidentSpecSchema
   >;
   readonly status?: IncidentStatus;
 }

@@ -33,7 +33,7 @@ export const unavailable = {
         .boolean()
         .optional()
         .describe(
-          'Also reports a workload that is scaled to zero while an ingress controller keeps failing its requests. Defaults to false.',
+          'Also reports faults of nodes, DNS, webhooks and the objects of other operators, names them as the cause of the workloads that they harm, and neither restarts nor rolls back those. Defaults to false.',
         ),
     })
     .describe(
@@ -67,6 +67,16 @@ export const incidentOutageSchema = z.object({
     .optional()
     .describe('The latest changes of `ready` and `desired`, oldest first, including the recovery.'),
   nodes: atomicList(name, { max: OUTAGE_LIMITS.nodes }).describe('Nodes of the affected pods.'),
+  causedBy: z
+    .object({
+      kind: z.string().max(63).describe('Kind of the object.'),
+      name: name.describe('Name of the object.'),
+      shared: z
+        .boolean()
+        .describe("Its Incident is in the operator's namespace, and not in this one."),
+    })
+    .optional()
+    .describe('The object whose fault explains this one, such as a Node.'),
   service: name.optional().describe('The Service that no longer leads to the pods.'),
 });
 

@@ -71,7 +71,7 @@ export const readStates = async (cluster: Cluster, known: Known): Promise<States
     ...covered.filter(isWatched).map(({ workload }) => workload),
     ...holds.map(({ metadata, spec }) => ({ ...spec.workload, namespace: metadata.namespace })),
     ...incidents
-      .filter((each) => isFailure(each) && isUnresolved(each))
+      .filter((each) => isFailure(each) && isUnresolved(each) && !('objectRef' in each.spec))
       .map(({ metadata, spec }) => ({ ...spec.subject.workload, namespace: metadata.namespace })),
   ];
   const workloads = [...new Map(selected.map((each) => [each.uid, each])).values()]

@@ -7,6 +7,7 @@ import { REQUEST_CAUSES } from '../api/incident.ts';
 import type { Choices } from '../api/kinds.ts';
 import { GROUP_TRIGGERS } from '../api/quorum.ts';
 import { UNAVAILABLE } from '../base/domain/outage.ts';
+import { PLATFORM } from '../base/domain/platform.ts';
 import { actions } from './healing/actions/index.ts';
 import { pullRequestAction } from './healing/source/pull-request-guards.ts';
 import { fenceAction, reloadAction } from './quorum/decide/member-change-guards.ts';
@@ -25,6 +26,7 @@ export const problemKinds: readonly string[] = [
   ...new Set([
     ...[...DETECTORS, ...GROUP_TRIGGERS].map(({ id }) => id),
     UNAVAILABLE,
+    PLATFORM,
     'InvariantViolated',
     ...Object.values(REQUEST_CAUSES),
   ]),

@@ -196,8 +196,10 @@ const createObservedTransport = (
         (target !== null && isOnlyForChanges(target.verb, target.resource)) ||
         (target !== null && isForRevert(target.verb, target.resource)) ||
         rbac.gitops.some(({ resources }) => resources.includes(target?.resource ?? '')) ||
-        (target?.resource === 'configmaps' && target.namespace === config.namespace) ||
         (target?.resource === 'nodes' && target.group === 'metrics.k8s.io') ||
+        (['configmaps', 'incidents'].includes(target?.resource ?? '') &&
+          target?.namespace === config.namespace) ||
+        config.platformKinds.includes(`${target?.resource}.${target?.group}`) ||
         isAbsent(target?.resource ?? '') ||
         (target?.resource === EVENTS.resource && target.group === EVENTS.group);
       if (target !== null && !isOptional) denials.answered(target, entry.status, entry.message);
@@ -253,7 +255,7 @@ export const createClusterAccess = (options: ClusterAccessOptions): ClusterAcces
     log,
     namespaces: config.watchNamespaces,
     operatorNamespace: config.namespace,
-    isShard: config.shard !== '',
+    shard: shardOf(config),
   });
   const parts = { transport, cluster, election, watches, writeDeadlineMs };
   const shard = createOwnership(options, parts, origin);

@@ -28,6 +28,7 @@ import {
   baseUrl,
   bytes,
   connections,
+  customResources,
   duration,
   file,
   headerNames,
@@ -215,6 +216,11 @@ export const SETTINGS = {
     schema: applications,
     default: '',
     help: 'Argo CD Applications that a rollback may suspend, as NAMESPACE/NAME separated by commas; empty: none',
+  },
+  platformKinds: {
+    schema: customResources,
+    default: '',
+    help: 'kinds of other operators whose failed conditions are reported, as RESOURCE.GROUP separated by commas',
   },
   revertSecret: {
     schema: z

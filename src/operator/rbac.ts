@@ -28,6 +28,7 @@ import {
   WATCHED,
 } from '../kubernetes/cache/cluster-state.ts';
 import { EVENTS } from '../kubernetes/cache/watches/event-watch.ts';
+import { PLATFORM_KINDS } from '../kubernetes/objects/platform/kinds.ts';
 import { SCALERS } from '../kubernetes/objects/replica-owner.ts';
 import { checkpointNames } from './checkpoint/config-maps.ts';
 
@@ -46,6 +47,7 @@ export const OPERATOR_NAMESPACE = 'OPERATOR_NAMESPACE';
 
 const OWN = ['homeostat.dev'];
 const FOR_CHANGES = 'What changed before an Incident.';
+export const FOR_PLATFORM = 'Faults of the platform.';
 const FOR_TARGETS = 'Their changes, and policies that target them.';
 
 const watches = (isNamespaced: boolean): readonly Grant[] =>
@@ -57,6 +59,16 @@ const watches = (isNamespaced: boolean): readonly Grant[] =>
       verbs: ['list', 'watch'],
       why: 'isOnlyLogged' in type ? FOR_CHANGES : 'Watched by the control loop.',
     }));
+
+const platform = (isNamespaced: boolean): readonly Grant[] =>
+  PLATFORM_KINDS.filter(({ namespaced }) => namespaced === isNamespaced).map(
+    ({ group, resource }) => ({
+      apiGroups: [group],
+      resources: [resource],
+      verbs: ['list'],
+      why: FOR_PLATFORM,
+    }),
+  );
 
 const whileGathering = 'Read live before each decision.';
 
@@ -97,6 +109,7 @@ const gitops: readonly Grant[] = Object.values(GITOPS_KINDS).map(({ group, resou
 /** Granted in each watched namespace. */
 const watched: readonly Grant[] = [
   ...watches(true),
+  ...platform(true),
   ...scaling,
   ...gitops,
   {
@@ -269,6 +282,7 @@ const watched: readonly Grant[] = [
 /** Granted cluster-wide whatever is watched. */
 const cluster: readonly Grant[] = [
   ...watches(false),
+  ...platform(false),
   { apiGroups: [''], resources: ['namespaces'], verbs: ['get'], why: whileGathering },
   {
     apiGroups: ['admissionregistration.k8s.io'],
@@ -310,6 +324,13 @@ const everywhere: readonly Grant[] = [
 /** Granted in the operator's own namespace. */
 const own: readonly Grant[] = [
   {
+    apiGroups: OWN,
+    resources: ['incidents'],
+    verbs: ['list', 'watch', 'create', 'delete'],
+    why: FOR_PLATFORM,
+  },
+  { apiGroups: OWN, resources: ['incidents/status'], verbs: ['patch'], why: FOR_PLATFORM },
+  {
     apiGroups: ['coordination.k8s.io'],
     resources: ['leases'],
     resourceNames: [LEASE_NAME],
@@ -338,12 +359,15 @@ const own: readonly Grant[] = [
   },
 ];
 
-/** Returns whether only the change log or an optional kind of workload needs a permission. The roles of earlier versions lack these. */
+/** Returns whether only the change log, the platform's rules or an optional kind of workload needs a permission. The roles of earlier versions lack these. */
 export const isOnlyForChanges = (verb: string, resource: string): boolean => {
   const grants = [...watched, ...cluster].filter(
     ({ resources, verbs }) => resources.includes(resource) && verbs.includes(verb),
   );
-  return grants.length > 0 && grants.every(({ why }) => why === FOR_CHANGES || why === FOR_TARGETS);
+  return (
+    grants.length > 0 &&
+    grants.every(({ why }) => [FOR_CHANGES, FOR_TARGETS, FOR_PLATFORM].includes(why))
+  );
 };
 
 /** Returns whether a permission is one of those that are granted for `revert` by kind and namespace. */

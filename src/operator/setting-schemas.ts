@@ -90,6 +90,13 @@ export const applications = list.refine(
   'must be a comma-separated list of NAMESPACE/NAME',
 );
 
+export const customResources = list.refine(
+  (all) =>
+    all.length <= 100 &&
+    all.every((name) => /^[a-z][-a-z0-9]*(\.[a-z0-9][-a-z0-9]*){2,}$/.test(name)),
+  'must be at most 100 names of CRDs, such as certificates.cert-manager.io, separated by commas',
+);
+
 export const shardNames = list.refine(
   (all) =>
     all.length <= MAX_SHARDS &&

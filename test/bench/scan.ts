@@ -4,12 +4,16 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { bundlePlugin } from '../../tools/package/plugin.ts';
+import { conditions, customKind } from '../model/platform-objects.ts';
 import { startControlPlane } from '../rig/control-plane/start-control-plane.ts';
 import { store } from '../rig/control-plane/stored-objects.ts';
 import { runCommand } from '../rig/toolchain/run-command.ts';
 import { benchFlags } from './bench-flags.ts';
 
-const flags = benchFlags({ pods: { type: 'string', default: '200,10000', about: 'the sizes' } });
+const flags = benchFlags({
+  pods: { type: 'string', default: '200,10000', about: 'the sizes' },
+  crds: { type: 'string', default: '200', about: 'custom kinds, each with one object' },
+});
 const REPLICAS = 10;
 const USAGE =
   'data:text/javascript,process.on("exit",()=>console.error(JSON.stringify(process.resourceUsage())))';
@@ -106,7 +110,31 @@ const addWorkload = async (index: number): Promise<void> => {
   await store(cluster.etcdPort, copies);
 };
 
+const addKinds = async (count: number): Promise<void> => {
+  const all = Array.from({ length: count }, (_, at) =>
+    customKind(`group-${at % 40}.example.com`, `Widget${at}`),
+  );
+  for (const each of all)
+    await send('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', each);
+  await Promise.all(
+    all.map(({ spec: { group, names } }) => {
+      const object = {
+        apiVersion: `${group}/v1`,
+        kind: names.kind,
+        metadata: { name: 'one' },
+        status: conditions('Ready True', 0),
+      };
+      const path = `/apis/${group}/v1/namespaces/default/${names.plural}`;
+      return cluster.waitFor(
+        path,
+        async () => (await cluster.request('POST', path, object)).status === 201,
+      );
+    }),
+  );
+};
+
 try {
+  await addKinds(Number(flags.crds));
   const plugin = join(cluster.dir, 'kubectl-homeostat');
   await bundlePlugin(plugin);
   let workloads = 0;
@@ -128,6 +156,7 @@ try {
     const { scanned, problems } = JSON.parse(stdout);
     console.log({
       pods: scanned.pods,
+      otherObjects: scanned.otherObjects,
       problems: problems.length,
       ms: Math.round(performance.now() - startMs),
       cpuMs: Math.round((userCPUTime + systemCPUTime) / 1_000),

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // The chart on a real control plane: what is installed, what the account may do, what an upgrade keeps
 // and what stays when it is removed. The node is a simulated one, so no program runs.
+import { readFileSync } from 'node:fs';
 import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
 import { EPOCH_ANNOTATION } from '../../src/kubernetes/client/lease/lease-record.ts';
 import { rbac } from '../../src/operator/rbac.ts';
 import { textOf } from '../docs/markdown.ts';
@@ -22,6 +24,16 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.stop());
 
+const KINDS: readonly string[] = parse(
+  readFileSync(new URL('../../charts/homeostat/values.yaml', import.meta.url), 'utf8'),
+).platform.kinds;
+const WATCHED = [
+  ...rbac.watched,
+  ...KINDS.map((name) => {
+    const [resource = '', ...group] = name.split('.');
+    return { apiGroups: [group.join('.')], resources: [resource], verbs: ['list'], why: '' };
+  }),
+];
 const kubectl = async (args: readonly string[], input = ''): Promise<string> => {
   const { code, stdout, stderr } = await cluster.kubectl(args, { input });
   if (code !== 0) throw new Error(`kubectl ${args.join(' ')} failed: ${stderr}`);
@@ -95,7 +107,7 @@ describe('helm', () => {
 
   it('grants the account the calls that the operator makes, and no other', async () => {
     const account = { namespace: NAMESPACE, name: 'homeostat' };
-    const everywhere = [...rbac.watched, ...rbac.cluster, ...rbac.everywhere];
+    const everywhere = [...WATCHED, ...rbac.cluster, ...rbac.everywhere];
     expect(await rightsOf(cluster, account, 'shop')).toEqual(linesOf(everywhere, 'homeostat'));
     expect(await rightsOf(cluster, account, NAMESPACE)).toEqual(
       linesOf([...everywhere, ...rbac.own, ...rbac.checkpoint], 'homeostat'),
@@ -213,7 +225,7 @@ describe('helm', () => {
   it('grants rights on workloads only in the watched namespaces when they are named', async () => {
     await installed('upgrade', '--set', 'watchNamespaces={shop}');
     const account = { namespace: NAMESPACE, name: 'homeostat' };
-    const named = linesOf([...rbac.watched, ...rbac.cluster], 'homeostat');
+    const named = linesOf([...WATCHED, ...rbac.cluster], 'homeostat');
     await cluster.waitFor(
       'the rights are in force',
       async () =>
@@ -369,13 +381,7 @@ describe('kubectl apply -k manifests/', () => {
 
   it('grants the same rights as the chart', async () => {
     const account = { namespace: NAMESPACE, name: 'homeostat' };
-    const all = [
-      ...rbac.watched,
-      ...rbac.cluster,
-      ...rbac.everywhere,
-      ...rbac.own,
-      ...rbac.checkpoint,
-    ];
+    const all = [...WATCHED, ...rbac.cluster, ...rbac.everywhere, ...rbac.own, ...rbac.checkpoint];
     expect(await rightsOf(cluster, account, NAMESPACE)).toEqual(linesOf(all, 'homeostat'));
   });
 

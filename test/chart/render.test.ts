@@ -162,9 +162,10 @@ describe('the chart', () => {
         .filter(({ kind }) => kind.endsWith('HealingPolicy'))
         .map(({ kind, metadata, spec: own }) => [kind, metadata.annotations, own]);
     const enabled = `recommendedPolicy.enabled=true,recommendedPolicy.version=${version}`;
+    const scope = { namespaceSelector: {}, ...(version > 2 && { watchKubeSystem: true }) };
     expect(await policies('recommendedPolicy.mode=Auto')).toEqual([]);
     expect(await policies(enabled)).toEqual([
-      ['ClusterHealingPolicy', undefined, { ...spec, mode: 'DryRun', namespaceSelector: {} }],
+      ['ClusterHealingPolicy', undefined, { ...spec, mode: 'DryRun', ...scope }],
     ]);
     const values =
       'recommendedPolicy.mode=Approve,recommendedPolicy.excludeNamespaces={b},watchNamespaces={a,b}';

@@ -114,6 +114,7 @@ export class OperatorLife {
         approvalsChanged: options.approvalsChanged,
         group: (uid) => this.loop.group(uid),
         changes: state.changes,
+        platformCause: (uid) => this.loop.platformCause(uid),
         isDeadlockVictim: (uid) => this.loop.isDeadlockVictim(uid),
         inGit: (namespace, incident) => this.loop.inGit(namespace, incident),
       },

@@ -38,6 +38,11 @@ const flags = benchFlags({
     default: false,
     about: 'seeds give episodes with DaemonSets, Rollouts, Jobs and pods of other operators',
   },
+  platform: {
+    type: 'boolean',
+    default: false,
+    about: 'seeds give episodes in which DNS or a node fails, joins or leaves beside a release',
+  },
   'second-faults': {
     type: 'boolean',
     default: false,
@@ -66,9 +71,18 @@ const flags = benchFlags({
 });
 
 const suite =
-  (['gitops', 'days', 'changes', 'deploys', 'kinds', 'second-faults', 'trials'] as const).find(
-    (each) => flags[each],
-  ) ?? 'half-hours';
+  (
+    [
+      'gitops',
+      'days',
+      'changes',
+      'deploys',
+      'kinds',
+      'platform',
+      'second-faults',
+      'trials',
+    ] as const
+  ).find((each) => flags[each]) ?? 'half-hours';
 const draw = SUITES[suite];
 
 const numberOf = (

@@ -54,6 +54,7 @@ export interface Surroundings {
   readonly onOutput?: (...output: unknown[]) => void;
   /** Whether its Incidents get plots, which only the console needs. */
   readonly storesPlots: boolean;
+  readonly platformKinds?: readonly string[];
 }
 
 /**
@@ -135,6 +136,7 @@ export class Operator {
           ),
         group: (uid) => this.#loop.group(uid),
         changes: state.changes,
+        platformCause: (uid) => this.#loop.platformCause(uid),
         isDeadlockVictim: (uid) => this.#loop.isDeadlockVictim(uid),
         inGit: (namespace, incident) => this.#loop.inGit(namespace, incident),
       },
@@ -167,6 +169,7 @@ export class Operator {
         ...revertOption(server),
         storesPlots,
         comparesReleases: true,
+        platformKinds: around.platformKinds ?? [],
         ...(around.git && { argocdNamespace: 'argocd' }),
       },
     );

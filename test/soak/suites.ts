@@ -5,6 +5,7 @@ import { drawDay } from './draw-day.ts';
 import { drawDeploys } from './draw-deploys.ts';
 import { drawGitOps } from './draw-gitops.ts';
 import { drawKinds } from './draw-kinds.ts';
+import { drawPlatform } from './draw-platform.ts';
 import { drawSecondFault } from './draw-second-fault.ts';
 import { drawTrial } from './draw-trial.ts';
 
@@ -16,6 +17,7 @@ export const SUITES = {
   changes: drawChanges,
   deploys: drawDeploys,
   kinds: drawKinds,
+  platform: drawPlatform,
   'second-faults': drawSecondFault,
   trials: drawTrial,
 };

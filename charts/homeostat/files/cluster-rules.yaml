@@ -1,5 +1,5 @@
 # Generated from src/operator/rbac.ts and the registered actions by `npm run gen`; do not edit.
-# Watched by the control loop. Read live before each decision.
+# Watched by the control loop. Faults of the platform. Read live before each decision.
 - apiGroups: [""]
   resources: [namespaces]
   verbs: [get, list, watch]
@@ -7,6 +7,10 @@
 - apiGroups: [""]
   resources: [nodes]
   verbs: [get, list, watch]
+# Faults of the platform.
+- apiGroups: [admissionregistration.k8s.io]
+  resources: [mutatingwebhookconfigurations]
+  verbs: [list]
 # Approvals count only if the admission policy verifies the approver.
 - apiGroups: [admissionregistration.k8s.io]
   resources: [validatingadmissionpolicies]
@@ -17,3 +21,11 @@
   resources: [validatingadmissionpolicybindings]
   resourceNames: [OPERATOR_NAMESPACE-LEASE_NAME-approvals]
   verbs: [get]
+# Faults of the platform.
+- apiGroups: [admissionregistration.k8s.io]
+  resources: [validatingwebhookconfigurations]
+  verbs: [list]
+# Faults of the platform.
+- apiGroups: [apiregistration.k8s.io]
+  resources: [apiservices]
+  verbs: [list]

@@ -169,6 +169,19 @@ serviceAccount:
   create: true
   name: ""
   annotations: {}
+platform:
+  kinds:
+    - certificates.cert-manager.io
+    - issuers.cert-manager.io
+    - clusterissuers.cert-manager.io
+    - externalsecrets.external-secrets.io
+    - secretstores.external-secrets.io
+    - clustersecretstores.external-secrets.io
+    - gateways.gateway.networking.k8s.io
+    - httproutes.gateway.networking.k8s.io
+    - helmreleases.helm.toolkit.fluxcd.io
+    - kustomizations.kustomize.toolkit.fluxcd.io
+    - scaledobjects.keda.sh
 rbac:
   aggregate: true
   rollback: false

@@ -17,3 +17,11 @@
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [create, patch]
+# Faults of the platform.
+- apiGroups: [homeostat.dev]
+  resources: [incidents]
+  verbs: [list, watch, create, delete]
+# Faults of the platform.
+- apiGroups: [homeostat.dev]
+  resources: [incidents/status]
+  verbs: [patch]

@@ -38,6 +38,7 @@ triggers:
   - name: outage
     unavailable:
       afterChange: 10s
+      platform: true
   - name: release
     rolloutRegression: {}
   - name: stuck

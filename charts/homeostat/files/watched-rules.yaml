@@ -11,10 +11,10 @@
 - apiGroups: [""]
   resources: [limitranges]
   verbs: [list, watch]
-# The PersistentVolumeClaims of the pod that a decision is about.
+# Faults of the platform. The PersistentVolumeClaims of the pod that a decision is about.
 - apiGroups: [""]
   resources: [persistentvolumeclaims]
-  verbs: [get]
+  verbs: [get, list]
 # Watched by the control loop. The steer action. Read live before each decision. The restart action. The restartWorkload action.
 - apiGroups: [""]
   resources: [pods]
@@ -71,7 +71,7 @@
 - apiGroups: [argoproj.io]
   resources: [rollouts]
   verbs: [get, list, watch]
-# The autoscale action raises their minimum. Objects that InvariantSpecs bind; read only for those.
+# Faults of the platform. The autoscale action raises their minimum. Objects that InvariantSpecs bind; read only for those.
 - apiGroups: [autoscaling]
   resources: [horizontalpodautoscalers]
   verbs: [get, list, patch]
@@ -183,7 +183,7 @@
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
   verbs: [list, watch]
-# Read live before each decision. Objects that InvariantSpecs bind; read only for those.
+# Faults of the platform. Read live before each decision. Objects that InvariantSpecs bind; read only for those.
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
   verbs: [get, list]

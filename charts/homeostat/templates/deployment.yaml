@@ -110,6 +110,9 @@ spec:
             {{- with .Values.gitops.argocd.suspendable }}
             - --argocd-suspendable={{ join "," . }}
             {{- end }}
+            {{- with compact .Values.platform.kinds }}
+            - --platform-kinds={{ join "," . }}
+            {{- end }}
             {{- with .Values.otlp.cors }}
             {{- if .origins }}
             - {{ printf "--otlp-cors-origins=%s" (join "," .origins) | quote }}

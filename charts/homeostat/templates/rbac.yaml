@@ -11,6 +11,12 @@ metadata:
   labels: {{- $labels | nindent 4 }}
 rules:
   {{- .Files.Get "files/watched-rules.yaml" | trim | nindent 2 }}
+  {{- range compact .Values.platform.kinds }}
+  {{- $parts := splitn "." 2 . }}
+  - apiGroups: [{{ quote $parts._1 }}]
+    resources: [{{ quote $parts._0 }}]
+    verbs: [list]
+  {{- end }}
   {{- if .Values.rbac.configMaps }}
   {{- .Files.Get "files/config-map-rules.yaml" | trim | nindent 2 }}
   {{- end }}

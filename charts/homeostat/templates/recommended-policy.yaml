@@ -17,6 +17,9 @@
 {{- $_ := set $spec "priority" -1000 -}}
 {{- else -}}
 {{- $kind = "ClusterHealingPolicy" -}}
+{{- if ge (int $values.version) 3 -}}
+{{- $_ := set $spec "watchKubeSystem" true -}}
+{{- end -}}
 {{- $exclusion := dict "key" "kubernetes.io/metadata.name" "operator" "NotIn" "values" $excluded -}}
 {{- $_ := set $spec "namespaceSelector" (ternary dict (dict "matchExpressions" (list $exclusion)) (empty $excluded)) -}}
 {{- end -}}

@@ -69,6 +69,7 @@ export const crashesAtOneSight = (facts: ContainerFacts, ranMs: number, nowMs: U
   if (end === null || podLeaving || end.reason === 'Unknown') return 0;
   if (hasRun(facts, podReady ? calmAfter(ranMs) : CALM_MS.most, nowMs)) return 0;
   if (ranMs > WINDOW_MS) return 1;
+  if (ranMs < BACK_OFF_MS) return terminationsOf(facts);
   // A short run that ended recently began with a recent restart.
   return podReady && ranMs < CALM_MS.most
     ? recentAtFirstSight(facts, end.finishedAtMs, nowMs)

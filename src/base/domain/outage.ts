@@ -55,6 +55,8 @@ export interface Outage {
   readonly service?: string;
   /** The quota, ConfigMap or Secret that Kubernetes names as the obstacle. */
   readonly object?: { readonly kind: string; readonly name: string };
+  /** The object whose fault explains it. `shared`: that is not of the workload's namespace. */
+  readonly causedBy?: { readonly kind: string; readonly name: string; readonly shared: boolean };
   /** Why the workload may be available all the same. */
   readonly doubt?: string;
 }

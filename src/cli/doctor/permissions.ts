@@ -6,7 +6,7 @@ import { conditionOf, neededToAct } from '../../console/views/policy-state.ts';
 import { ApiError } from '../../kubernetes/client/api-error.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
-import { type Grant, isOnlyForChanges } from '../../operator/rbac.ts';
+import { FOR_PLATFORM, type Grant, isOnlyForChanges } from '../../operator/rbac.ts';
 import { grantsOf, type Installation, resourceNames } from '../manifests/permissions.ts';
 import type { Check, Patient } from './check.ts';
 import { applying, installationOf } from './installation.ts';
@@ -74,13 +74,14 @@ const watchesPatroni = (policy: KubeObject): boolean =>
 const isForJobs = ({ resources }: Grant): boolean => resources[0] === 'jobs';
 
 const isForChanges = ({ grant, verb }: Permission): boolean =>
-  isOnlyForChanges(verb, grant.resources[0] ?? '');
+  grant.why === FOR_PLATFORM || isOnlyForChanges(verb, grant.resources[0] ?? '');
 
 const effectOf = (missing: readonly Permission[]): string => {
   const effects = [
     missing.some(({ grant, verb }) => isForJobs(grant) && verb === 'list') &&
       'a rollback sees a migration Job only by its pods',
-    missing.some(isForChanges) && 'Incidents cannot name some kinds of changes',
+    missing.some(isForChanges) &&
+      'Incidents cannot name some kinds of changes, or faults of the platform',
     ...OPTIONAL_KINDS.map(
       ({ resource, kind }) =>
         missing.some(({ grant }) => grant.resources[0] === resource) &&

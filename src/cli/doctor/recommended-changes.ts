@@ -58,6 +58,13 @@ export const RECOMMENDED_CHANGES = `
   value: 10s
   comment: reports a total outage that follows a change within 30 s
 - path:
+    - triggers
+    - outage
+    - unavailable
+    - platform
+  value: true
+  comment: also reports faults of nodes, DNS, webhooks and other operators' objects
+- path:
     - actions
     - back
     - rollback

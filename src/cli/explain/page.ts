@@ -3,6 +3,7 @@
 
 import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
+import { objectText } from '../../base/domain/platform.ts';
 import { branchesOf } from '../../console/views/chain.ts';
 import { changesView } from '../../console/views/changes.ts';
 import { certainOutcome } from '../../control/incidents/outcome.ts';
@@ -76,11 +77,14 @@ export const printIncident = (
 ): void => {
   const { metadata, spec, status } = facts;
   const { diagnosis, quorum, concurrency = [] } = status;
-  const { kind, name } = spec.subject.workload;
+  const object =
+    'objectRef' in spec
+      ? spec.objectRef
+      : { ...spec.subject.workload, namespace: metadata.namespace };
   const summary = summaryOf(facts, { nowMs: now, medium: 'screen' }, program);
   const isOver = status.state === 'Resolved' && certainOutcome(status) !== 'NoLongerObserved';
   page.line(
-    { strong: `${summary.title} (${kind} ${metadata.namespace}/${name}): ` },
+    { strong: `${summary.title} (${objectText(object)}): ` },
     isOver ? { good: stateText(status) } : { bad: stateText(status) },
   );
   page.line();

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads for a scan from an API server. Every request is a GET. */
+
 import { countedWithCommas } from '../../base/domain/format.ts';
 import { ApiError, isNotFound } from '../../kubernetes/client/api-error.ts';
 import {
@@ -9,13 +10,16 @@ import {
   type ResourceType,
 } from '../../kubernetes/client/resource.ts';
 import { listPages } from '../../kubernetes/client/watch/list.ts';
+import { SCANNED } from '../../offline/scan/inventory.ts';
 import type { Source } from '../../offline/scan/source.ts';
 import type { Cluster } from '../cluster.ts';
 import { readLogEnd } from '../container-log.ts';
 import { EXIT, Failure } from '../exit.ts';
 import type { Asked } from '../subcommand.ts';
+import { customKinds } from './custom-kinds.ts';
 
 const FIRST_DEADLINE_MS = 10_000;
+const CUSTOM_DEADLINE_MS = 6_000;
 
 const isForbidden = (error: unknown): boolean => error instanceof ApiError && error.code === 403;
 
@@ -56,6 +60,7 @@ export const clusterSource = (cluster: Cluster, progress: Asked['progress']): So
       .then(() => false, isNotFound);
   return {
     list: async ({ name, ...query }, take) => {
+      const isKnown = SCANNED.includes(query.type);
       const onPage = (items: readonly object[]): void => {
         for (const each of items) take(each);
         count += items.length;
@@ -65,17 +70,19 @@ export const clusterSource = (cluster: Cluster, progress: Asked['progress']): So
         await listPages(
           cluster.transport,
           { ...query, fieldSelector: name && `metadata.name=${name}` },
-          { onPage },
+          // A dead conversion webhook makes the API server ask for one retry after the other.
+          { onPage, ...(!isKnown && { deadlineMs: CUSTOM_DEADLINE_MS }) },
         );
         return null;
       } catch (error) {
         if (query.type === BUILT_IN.pods) throw error;
-        const mayBeAbsent = isForbidden(error) && query.type.group.includes('.');
+        const mayBeAbsent = isKnown && isForbidden(error) && query.type.group.includes('.');
         return isNotFound(error) || (mayBeAbsent && (await isAbsent(query.type)))
           ? null
           : whyUnread(error);
       }
     },
+    customKinds: () => customKinds(cluster, whyUnread),
     log: (of) => readLogEnd(cluster, of).catch(whyUnread),
   };
 };

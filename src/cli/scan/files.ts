@@ -1,23 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
-import { constants } from 'node:buffer';
+
+import { stat } from 'node:fs/promises';
 import { gunzipSync } from 'node:zlib';
 import { decodeText } from '../../base/domain/decode-text.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { bytesOf, filesOf } from '../verify/documents.ts';
+import { logKeyOf, readLogFile } from './saved-logs.ts';
 import { SavedObjects } from './saved-objects.ts';
 import { HOW_TO_SAVE, parseSaved } from './saved-text.ts';
 
-const SAVED = /(?:\.(?:ya?ml|(?:nd)?jsonl?)|\blogs\.txt)(?:\.gz)?$/i;
+const SAVED = /(?:\.(?:ya?ml|(?:nd)?jsonl?)|\blogs\.txt)(?:\.gz)?$|\.log$/i;
+/** Close to the longest string of Node.js. */
+const MAX_BYTES = 500 * 2 ** 20;
+const TOO_LARGE = 'it is larger than 500 MiB; save one namespace or kind in each file';
 
 const shownName = (file: string): string => (file === '-' ? 'standard input' : file);
 
 const textOf = async (file: string): Promise<string> => {
-  const saved = await bytesOf(file);
+  const size = await stat(file).then(
+    (found) => found.size,
+    () => 0,
+  );
+  const saved = size > MAX_BYTES ? undefined : await bytesOf(file);
   try {
+    if (saved === undefined || saved.length > MAX_BYTES) throw new RangeError(TOO_LARGE);
     const isPacked = saved[0] === 0x1f && saved[1] === 0x8b;
-    const bytes = isPacked
-      ? gunzipSync(saved, { maxOutputLength: constants.MAX_STRING_LENGTH })
-      : saved;
+    const bytes = isPacked ? gunzipSync(saved, { maxOutputLength: MAX_BYTES }) : saved;
     if (
       bytes.toString('latin1', 257, 262) === 'ustar' ||
       bytes.toString('hex', 0, 4) === '504b0304'
@@ -25,7 +33,10 @@ const textOf = async (file: string): Promise<string> => {
       throw new Error('it is an archive; unpack it, and give the directory');
     return decodeText(bytes);
   } catch (error) {
-    throw new Failure(EXIT.usage, `${shownName(file)} cannot be read: ${(error as Error).message}`);
+    throw new Failure(
+      EXIT.usage,
+      `${shownName(file)} cannot be read: ${error instanceof RangeError ? TOO_LARGE : (error as Error).message}`,
+    );
   }
 };
 
@@ -45,14 +56,18 @@ export const readSaved = async (
     const { documents, logs } = parseSaved(shownName(file), await textOf(file));
     const before = saved.count;
     saved.add(documents);
-    for (const [key, log] of logs) saved.logs.set(key, log);
+    for (const [key, log] of logs) saved.logs.set(key, async () => log);
     return (
       saved.count > before || logs.size > 0 || documents.some((each) => 'items' in Object(each))
     );
   };
   for (const path of paths) {
     let hasObjects = false;
-    for (const file of await filesOf(path, SAVED)) {
+    const { logs = [], others = [] } = Object.groupBy(await filesOf(path, SAVED), (file) =>
+      file !== path && /\.log$/i.test(file) ? 'logs' : 'others',
+    );
+    for (const file of logs) saved.logs.set(logKeyOf(file) ?? file, () => readLogFile(file));
+    for (const file of others) {
       const isUsed = await read(file).catch((error: unknown) => {
         if (file === path || !(error instanceof Failure)) throw error;
         faults.push(error.message);

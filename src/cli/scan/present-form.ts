@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Converts objects of old Kubernetes versions, and those that a tool has stripped, to what an API server sends today. */
 import { podCondition } from '../../kubernetes/objects/pod-trouble.ts';
-import { at, listAt } from '../../kubernetes/objects/raw-json.ts';
+import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 
 /** A field that distinguishes each kind from the later ones. */
 const SIGNS = {
@@ -52,7 +52,24 @@ const ingress = (raw: object) => {
   return { ...raw, spec: { defaultBackend: spec.backend, ...spec } };
 };
 
-const FORMS: Readonly<Record<string, (raw: object) => object>> = { event, pod, ingress };
+/** `autoscaling/v1` has its conditions in an annotation. */
+const horizontalpodautoscaler = (raw: object) => {
+  try {
+    const conditions = JSON.parse(
+      textAt(raw, 'metadata', 'annotations', 'autoscaling.alpha.kubernetes.io/conditions'),
+    );
+    return { ...raw, status: { conditions } };
+  } catch {
+    return raw;
+  }
+};
+
+const FORMS: Readonly<Record<string, (raw: object) => object>> = {
+  event,
+  pod,
+  ingress,
+  horizontalpodautoscaler,
+};
 
 export const presentForm = (raw: object, kind: string): object =>
   FORMS[kind.toLowerCase()]?.(raw) ?? raw;

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { UNAVAILABLE_DEFAULTS } from '../../api/unavailable.ts';
 import { durationMs } from '../../base/domain/duration.ts';
 import { counted } from '../../base/domain/format.ts';
 import { WATCHED_KINDS } from '../../base/domain/workload-kinds.ts';
+import { HomeostatError } from '../../base/errors.ts';
 import { ApiError } from '../../kubernetes/client/api-error.ts';
 import type { ScanReport } from '../../offline/scan/report.ts';
 import { scan } from '../../offline/scan/scan.ts';
@@ -11,6 +13,7 @@ import { EXIT, Failure } from '../exit.ts';
 import type { Answer, Asked } from '../subcommand.ts';
 import { clusterSource, scopeOf } from './cluster-source.ts';
 import { readSaved } from './files.ts';
+import type { SavedObjects } from './saved-objects.ts';
 import { HOW_TO_SAVE } from './saved-text.ts';
 import { printReport } from './text.ts';
 
@@ -19,6 +22,7 @@ interface Options {
   readonly at?: string;
   readonly after?: string;
   readonly logs?: boolean;
+  readonly workloadsOnly?: boolean;
 }
 
 const CODES = { NoProblems: EXIT.fine, Problems: EXIT.finding, Inconclusive: EXIT.inconclusive };
@@ -35,6 +39,12 @@ const afterMsOf = ({ after }: Options, otherwise: string = UNAVAILABLE_DEFAULTS.
   }
 };
 
+/** A wait that the user has chosen also applies to the states that get a longer one by default. */
+const choicesOf = (options: Options) => ({
+  workloadsOnly: options.workloadsOnly,
+  settleMs: options.after === undefined ? undefined : afterMsOf(options),
+});
+
 const timeOf = (text: string, { now }: Asked): number => {
   if (text.toLowerCase() === 'now') return now;
   if (/^\d{4}-\d\d-\d\d[T ]\d/.test(text) && Date.parse(text) > 0) return Date.parse(text);
@@ -45,7 +55,7 @@ const timeOf = (text: string, { now }: Asked): number => {
 };
 
 const limited = (source: Source, { logs }: Options): Source =>
-  logs === false ? { list: source.list } : source;
+  logs === false ? { ...source, log: undefined } : source;
 
 /** @throws ApiError, Failure */
 export const scanCluster = async (asked: Asked): Promise<ScanReport> => {
@@ -56,9 +66,30 @@ export const scanCluster = async (asked: Asked): Promise<ScanReport> => {
   const builtIn = WATCHED_KINDS.filter(({ group }) => !group.includes('.'));
   const needs = ['services', ...builtIn.map(({ resource }) => resource)];
   const source = limited(clusterSource(cluster, asked.progress), asked.options);
-  const report = await scan(source, { ...scope, afterMs, needs });
+  const report = await scan(source, { ...scope, ...choicesOf(asked.options), afterMs, needs });
   const others = isNarrowed ? [{ what: 'other namespaces', why: 'no permission' }] : [];
   return { ...report, unseen: [...others, ...report.unseen] };
+};
+
+/** @throws Failure if the files had nothing to evaluate */
+const expectObjects = (
+  report: ScanReport,
+  saved: SavedObjects,
+  options: Options,
+  faults: readonly string[],
+): void => {
+  const { namespace } = report.scanned;
+  const others =
+    options.workloadsOnly || saved.manifests > 0
+      ? 0
+      : Math.min(saved.withStatus, report.scanned.otherObjects);
+  if (report.scanned.workloads + report.problems.length + report.notes.length + others === 0) {
+    const what =
+      saved.manifests > 0
+        ? 'manifests without a status, which do not say what runs'
+        : `no pods or workloads${namespace ? ` of namespace ${namespace}` : ''}`;
+    throw new Failure(EXIT.usage, faults[0] ?? `the input has ${what}: ${HOW_TO_SAVE}`);
+  }
 };
 
 const scanFiles = async (asked: Asked, paths: readonly string[]): Promise<ScanReport> => {
@@ -75,15 +106,10 @@ const scanFiles = async (asked: Asked, paths: readonly string[]): Promise<ScanRe
     nowMs,
     afterMs,
     mayBeLater,
+    ...choicesOf(options),
     needs: ['pods'],
   });
-  if (report.scanned.workloads + report.problems.length + report.notes.length === 0) {
-    const what =
-      saved.manifests > 0
-        ? 'manifests without a status, which do not say what runs'
-        : `no pods or workloads${namespace ? ` of namespace ${namespace}` : ''}`;
-    throw new Failure(EXIT.usage, faults[0] ?? `the input has ${what}: ${HOW_TO_SAVE}`);
-  }
+  expectObjects(report, saved, options, faults);
   const skipped = faults.map((why) => ({ what: 'a file', why }));
   if (saved.manifests > 0)
     skipped.push({ what: counted(saved.manifests, 'object'), why: 'no status' });
@@ -127,6 +153,12 @@ export const runScan = async (asked: Asked): Promise<Answer> => {
   if (filename) return answerOf(await scanFiles(asked, filename), null);
   if (at) throw new Failure(EXIT.usage, '--at says when files were saved: use it with -f');
   const report = await scanCluster(asked).catch((error: unknown) => {
+    if (error instanceof Failure && error.cause instanceof HomeostatError)
+      throw new Failure(
+        error.code,
+        `${error.message}. Without a cluster, use scan -f FILE, or try demo --ui`,
+        error.cause,
+      );
     if (!(error instanceof ApiError) || error.code === 0) throw error;
     // For a script, 1 must mean that something is broken.
     throw new Failure(

@@ -1,17 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Objects from files, made to look as the API server lists them. People remove uids, and save only some kinds. */
+
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { isRecord } from '../../base/domain/json.ts';
 import { maskedLines } from '../../base/domain/log-text.ts';
 import { WATCHED_KINDS } from '../../base/domain/workload-kinds.ts';
+import type { ResourceType } from '../../kubernetes/client/resource.ts';
+import { isCustomGroup } from '../../kubernetes/objects/platform/kinds.ts';
 import { at, listAt, textAt, timeAt } from '../../kubernetes/objects/raw-json.ts';
-import { keyOf, nameIn, SCANNED } from '../../offline/scan/inventory.ts';
+import { keyOf, nameIn, OF_PLATFORM, SCANNED } from '../../offline/scan/inventory.ts';
 import type { Source } from '../../offline/scan/source.ts';
 import { newestTimeMs } from '../../offline/scan/timestamps.ts';
 import { kindByFields, presentForm } from './present-form.ts';
 
 /** kubectl prints nothing for a kind without objects, so only the absence of these says that they were left out. */
 const IN_EVERY_CLUSTER = ['Pod', 'Deployment', 'ReplicaSet', 'Service', 'Event', 'Node'];
+/** What kubectl and the kubelet write in the place of a log. */
+const NO_LOG =
+  /^\s*(?:Request log error: |Error from server|unable to retrieve container logs|failed to try resolving symlinks)/;
 const ABSENT = 'not in the input';
 
 /** A placeholder such as `REDACTED` is the same for all objects. */
@@ -25,22 +31,44 @@ const typeOf = (raw: unknown, kind: string) => {
   return SCANNED.find((each) => each.kind === kind && (isBuiltIn || each.group === group));
 };
 
+const customType = (raw: unknown, kind: string): ResourceType | undefined => {
+  const [group = '', version = ''] = textAt(raw, 'apiVersion').split('/');
+  const namespaced = textAt(raw, 'metadata', 'namespace') !== '';
+  return isCustomGroup(group) && /^\w+$/.test(kind)
+    ? { group, version, kind, namespaced, resource: kind.toLowerCase() }
+    : undefined;
+};
+
+/** In an unknown kind, a field such as `startTime` may lie in the future. */
+const datedParts = (raw: object) => ({
+  metadata: at(raw, 'metadata'),
+  conditions: at(raw, 'status', 'conditions'),
+});
+
+/** Several groups may have a kind of one name. */
+const idOf = (type: ResourceType): string =>
+  SCANNED.includes(type) ? type.kind : `${type.kind}.${type.group}`;
+
 const isManifest = (raw: object, kind: string): boolean =>
   Object.keys(at(raw, 'status') ?? {}).length === 0 &&
   (kind === 'Pod' || (WATCHED_KINDS.some((each) => each.kind === kind) && newestTimeMs(raw) === 0));
 
 export class SavedObjects implements Source {
-  readonly logs = new Map<string, string>();
+  /** Each is read only if a problem needs it. */
+  readonly logs = new Map<string, () => Promise<string | undefined>>();
   newestMs: UnixMs = 0;
   /** Of any kind. */
   count = 0;
+  withStatus = 0;
+  readonly isPartial = true;
   /** Pods and workloads that have no status, as in a manifest. */
   manifests = 0;
-  /** By kind, then by `keyOf`. */
+  readonly #custom = new Map<string, ResourceType>();
+  /** By `idOf`, then by `keyOf`. */
   readonly #objects = new Map<string, Map<string, object>>();
   readonly #namespace: string;
   /** Also the kinds of the owners that objects name, and of those whose pods are refused. */
-  readonly #expected = new Set(IN_EVERY_CLUSTER);
+  readonly #expected = new Set([...IN_EVERY_CLUSTER, ...OF_PLATFORM.map(({ kind }) => kind)]);
 
   /** @param namespace of objects that name none */
   constructor(namespace = 'default') {
@@ -59,7 +87,7 @@ export class SavedObjects implements Source {
   }
 
   readonly list: Source['list'] = async ({ type, namespace, name }, take) => {
-    const all = this.#objects.get(type.kind);
+    const all = this.#objects.get(idOf(type));
     if (all === undefined) return this.#expected.has(type.kind) ? ABSENT : null;
     for (const raw of all.values()) {
       const own = nameIn(at(raw, 'metadata'));
@@ -69,23 +97,38 @@ export class SavedObjects implements Source {
     return null;
   };
 
-  readonly log: NonNullable<Source['log']> = async ({ namespace, pod, container }) => {
-    const log = this.logs.get(`${namespace}/${pod}/${container}`);
-    return log === undefined ? ABSENT : maskedLines(log);
+  readonly customKinds = async () => ({
+    kinds: [...this.#custom.values()],
+    unread: new Map(this.#custom.size === 0 ? [['custom kinds', ABSENT]] : []),
+  });
+
+  readonly log: NonNullable<Source['log']> = async ({ namespace, pod, container, previous }) => {
+    const key = `${namespace}/${pod}/${container}`;
+    const log =
+      (previous && (await this.logs.get(`${key} previous`)?.())) || (await this.logs.get(key)?.());
+    if (log === undefined) return ABSENT;
+    return NO_LOG.test(log) ? 'could not be read when the files were saved' : maskedLines(log);
   };
 
   #addObject(raw: object, kind: string, isDeleted = false): void {
-    const type = typeOf(raw, kind);
-    const { name, namespace: given } = nameIn(at(raw, 'metadata'));
-    if (name === '') return;
+    const type = typeOf(raw, kind) ?? customType(raw, kind);
+    if (textAt(raw, 'metadata', 'name') === '') return;
     this.count += 1;
-    const ownMs = newestTimeMs(raw);
+    const isCustom = type !== undefined && !SCANNED.includes(type);
+    const ownMs = newestTimeMs(isCustom ? datedParts(raw) : raw);
     if (type || kind === 'Lease') this.newestMs = Math.max(this.newestMs, ownMs);
     if (type === undefined) return;
-    if (isManifest(raw, kind)) {
+    if (isCustom) this.#custom.set(idOf(type), type);
+    else if (isManifest(raw, kind)) {
       this.manifests += 1;
       return;
     }
+    this.#store(raw, type, ownMs, isDeleted);
+  }
+
+  #store(raw: object, type: ResourceType, ownMs: UnixMs, isDeleted: boolean): void {
+    const { kind, name, namespace: given } = nameIn(at(raw, 'metadata'), type.kind);
+    this.withStatus += Number(at(raw, 'status') !== undefined);
     const namespace = type.namespaced ? given || this.#namespace : '';
     const key = keyOf({ kind, namespace, name });
     const createdMs =
@@ -97,13 +140,13 @@ export class SavedObjects implements Source {
       resourceVersion: '0',
       creationTimestamp: new Date(createdMs ?? ownMs).toISOString(),
     };
-    const same = this.#objects.get(kind) ?? new Map<string, object>();
-    this.#objects.set(kind, same);
+    const same = this.#objects.get(idOf(type)) ?? new Map<string, object>();
+    this.#objects.set(idOf(type), same);
     this.#expected.add(textAt(raw, 'metadata', 'ownerReferences', '0', 'kind'));
     if (at(raw, 'reason') === 'FailedCreate')
       this.#expected.add(textAt(raw, 'involvedObject', 'kind'));
     if (isDeleted) same.delete(key);
-    else same.set(key, { ...presentForm(raw, kind), metadata });
+    else same.set(key, { ...presentForm(raw, idOf(type)), metadata });
   }
 
   /** Where either side of a reference has no uid, the name decides. */

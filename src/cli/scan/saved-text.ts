@@ -15,15 +15,71 @@ const LOG =
 /** The parser of `verify` explains a mistake better, but is too slow for the objects of a cluster. */
 const MAX_EXPLAINED = 1_000_000;
 
-const fromJson = (text: string): readonly unknown[] | undefined => {
-  if (!/^\s*[{[]/.test(text)) return undefined;
-  try {
-    // Within one value, a comma would be between the two.
-    return text.split(/(?<=\})[ \t]*\n\s*(?=\{)/).map((each) => JSON.parse(each));
-  } catch {
-    return undefined;
-  }
+const MAX_DEPTH = 100;
+/** Without aliases a text has fewer values than characters. */
+const MAX_ALIASED = 1_000_000;
+
+const jsonFailure = (file: string, before: string, part: string, { message }: Error): Failure => {
+  // The other messages of the parser quote the text, which may be a secret.
+  const [, why = 'Unexpected token', position] =
+    /^([^"]*?)(?: in JSON)? at position (\d+)/.exec(message) ?? [];
+  const isCut = message.includes('end of JSON') || Number(position) >= part.trimEnd().length;
+  const end = isCut ? part.trimEnd().length : Number(position ?? faultIn(part));
+  const line = (before + part.slice(0, end)).split('\n').length;
+  return new Failure(
+    EXIT.usage,
+    `${file}:${line} is not valid JSON: ${isCut ? 'it is cut off, or a comma is missing' : why}; save it again`,
+  );
 };
+
+/** Returns the failure in place of throwing it, because YAML can begin like JSON. */
+const fromJson = (file: string, text: string): readonly unknown[] | Failure | undefined => {
+  if (!/^\s*[{[]/.test(text)) return undefined;
+  const values: unknown[] = [];
+  let offset = 0;
+  // Within one value, a comma would be between the two.
+  for (const part of text.split(/(?<=\})(?=[ \t]*\n\s*\{)/)) {
+    try {
+      values.push(JSON.parse(part));
+    } catch (error) {
+      return jsonFailure(file, text.slice(0, offset), part, error as Error);
+    }
+    offset += part.length;
+  }
+  return values;
+};
+
+/** Finds the first character that begins no token of JSON, or a comma that nothing follows. */
+const faultIn = (text: string): number => {
+  const token =
+    /\s+|"[^"\\]*(?:\\.[^"\\]*)*"|[,:](?!\s*[,\]}])|[[\]{}]|-?\d[\d.eE+-]*|true|false|null/y;
+  let end = 0;
+  while (token.test(text)) end = token.lastIndex;
+  return end;
+};
+
+/** Aliases can make a few lines stand for billions of values, or for a cycle. @throws Failure */
+const bounded = (file: string, text: string, documents: readonly unknown[]): readonly unknown[] => {
+  let left = text.length + MAX_ALIASED;
+  const visit = (value: unknown, depth: number): void => {
+    left -= 1;
+    if (depth > MAX_DEPTH || left < 0) {
+      const why =
+        left < 0
+          ? 'has aliases that add more than a million values'
+          : `is nested more than ${MAX_DEPTH} levels deep`;
+      throw new Failure(EXIT.usage, `${file} ${why}, which is the limit: ${HOW_TO_SAVE}`);
+    }
+    if (typeof value === 'object' && value !== null)
+      for (const each of Object.values(value)) visit(each, depth + 1);
+  };
+  visit(documents, 0);
+  return documents;
+};
+
+/** Such a character is damage in a key or in a value that the rules compare. Elsewhere it is somebody's text. */
+const PASTED =
+  /^[ -]*(?:[\u00a0\u2000-\u206f\u2212\u3000][\s\u00a0]*[\w-]+:|\w+(?:\uff1a|:[\u00a0\u2000-\u200f])|(?:apiVersion|kind|status|phase|\w+Time(?:stamp)?): [\u00ab\u2018-\u201e])/m;
 
 /** Appending with `>>` leaves no `---` between two outputs. */
 const separated = (text: string): string =>
@@ -41,7 +97,7 @@ const fromYaml = (file: string, text: string): readonly unknown[] => {
     new Failure(EXIT.usage, `${file}${line ? `:${line}` : ''} ${why}`);
   if (/^\s*(?:NAME(?:SPACE)? {2}|LAST SEEN {2}|Name: {2})/.test(text))
     throw failure(`is a table or a description, not YAML or JSON: ${HOW_TO_SAVE}`);
-  const pasted = /[\u00a0-\uffff]/.test(text)
+  const pasted = PASTED.test(text)
     ? explained()?.objects.find((each) => each.pasted)?.pasted
     : undefined;
   if (pasted) throw failure(pasted.message, pasted.line);
@@ -55,10 +111,24 @@ const fromYaml = (file: string, text: string): readonly unknown[] => {
     return documents;
   } catch (error) {
     if (!(error instanceof YAMLException)) throw error;
+    if (error.reason.includes('maxDepth'))
+      throw failure(
+        `is nested more than ${MAX_DEPTH} levels deep, which is the limit: ${HOW_TO_SAVE}`,
+      );
     const [fault] = explained()?.faults ?? [];
     throw fault
       ? failure(fault.message, fault.line)
       : failure(`is not valid YAML or JSON: ${error.reason}`, (error.mark?.line ?? 0) + 1);
+  }
+};
+
+const documentsIn = (file: string, text: string): readonly unknown[] => {
+  const json = fromJson(file, text);
+  if (!(json instanceof Failure)) return json ?? fromYaml(file, text);
+  try {
+    return loadAll(text);
+  } catch {
+    throw json;
   }
 };
 
@@ -68,10 +138,11 @@ export const parseSaved = (file: string, saved: string) => {
   const text = saved
     .replace(/\r+\n?/g, '\n')
     .replace(/^\ufeff/gm, '')
-    .replace(LOG, (_, container: string, pod: string, log: string) => {
+    .replace(LOG, (whole: string, container: string, pod: string, log: string) => {
       logs.set(`${pod}/${container}`, log.split('\n').slice(-200).join('\n'));
-      return '';
+      // Keeps the numbers of the lines that follow.
+      return whole.replace(/[^\n]+/g, '');
     })
     .replace(AROUND, '');
-  return { logs, documents: fromJson(text) ?? fromYaml(file, text) };
+  return { logs, documents: bounded(file, text, documentsIn(file, text)) };
 };

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { humanDuration } from '../../base/domain/duration.ts';
 import { countedWithCommas } from '../../base/domain/format.ts';
+import { objectText } from '../../base/domain/platform.ts';
 import type { Problem, ScanReport } from '../../offline/scan/report.ts';
 import type { Page } from '../page.ts';
 
 /** Of each list, without `-o wide`. */
-const SHOWN = { problems: 10, titles: 30, others: 5 } as const;
+const SHOWN = { problems: 3, titles: 12, others: 5, kinds: 12 } as const;
 const MARGIN = 10;
 const DAY_MS = 86_400_000;
 const LEVELS: Readonly<Record<string, string>> = { AtRisk: 'At risk', Unknown: 'Possible' };
@@ -46,7 +48,7 @@ const printProblem = (
     'Impact',
     since < report.at ? `${impact.text}, for at least ${ageOf(since, report)}` : impact.text,
   );
-  if (alike.length > 0) row('Also', alike.join(', '));
+  if (alike.length > 0) row('Affects', alike.join(', '));
   if (change)
     row(
       'Change',
@@ -58,22 +60,36 @@ const printProblem = (
   page.beside(2, [], { faint: `Homeostat would ${ifInstalled.text}.` });
 };
 
+/** The first few are shown in full, and the others by their titles. What follows from a problem is named with it. */
 const printProblems = (page: Page, report: ScanReport, isWide: boolean): void => {
   const faults = [
-    ...Map.groupBy(report.problems, (each) =>
-      each.reason === 'NodeLost' && !isWide ? each.nodes[0] : each,
-    ).values(),
+    ...Map.groupBy(report.problems, (each) => {
+      if (isWide) return each;
+      return each.reason === 'NodeLost' && !each.causedBy
+        ? each.nodes[0]
+        : objectText(each.causedBy ?? each.workload);
+    }).values(),
   ] as [Problem, ...Problem[]][];
-  const rest = isWide ? [] : faults.splice(SHOWN.problems).flat();
+  const rest = isWide ? [] : faults.splice(SHOWN.problems);
   for (const [first, ...others] of faults) {
-    const names = others.map(({ workload }) => `${workload.namespace}/${workload.name}`);
-    printProblem(page, first, some(names, SHOWN.others), report);
+    const names = [
+      ...new Set(
+        [...others.map(({ workload }) => workload), ...(first.victims ?? [])].map(objectText),
+      ),
+    ];
+    printProblem(page, first, isWide ? names : some(names, SHOWN.others), report);
   }
   if (rest.length === 0) return;
   page.line();
-  page.line(`${rest.length} more, which -o wide shows in full:`);
-  for (const each of rest.slice(0, SHOWN.titles)) printTitle(page, each);
-  if (rest.length > SHOWN.titles) page.line(`and ${rest.length - SHOWN.titles} more`);
+  page.line(`${rest.flat().length} more, which -o wide shows in full:`);
+  for (const [first, ...others] of rest.slice(0, SHOWN.titles))
+    printTitle(
+      page,
+      others.length > 0
+        ? { ...first, title: `${first.title}, with ${others.length} affected` }
+        : first,
+    );
+  if (rest.length > SHOWN.titles) page.line(`and ${rest.slice(SHOWN.titles).flat().length} more`);
 };
 
 const printVerdict = (
@@ -126,17 +142,27 @@ export const printReport = (
   section(
     'Too early to tell',
     waiting.map(
-      ({ workload: { kind, namespace, name }, ready, desired, state }) =>
-        `${kind} ${namespace}/${name}, ${ready} of ${desired} Ready: ${state}`,
+      ({ workload, ready, desired, state }) =>
+        `${objectText(workload)}${desired > 0 ? `, ${ready} of ${desired} Ready` : ''}: ${state}`,
     ),
   );
   for (const { what, names } of notes) section(`${what} (not counted as problems)`, names);
   const gaps = [...Map.groupBy(unseen, ({ why }) => why)].map(
-    ([why, same]) => `${same.map(({ what }) => what).join(', ')}: ${why}`,
+    ([why, same]) =>
+      `${some(
+        same
+          .map(({ what }) => what)
+          .sort((a, b) => Number(a.includes('.')) - Number(b.includes('.'))),
+        isWide ? Infinity : SHOWN.kinds,
+      ).join(', ')}: ${why}`,
   );
   section(
     'Not seen',
-    [...gaps, 'failing or slow requests, leaks and deadlocks: these need the operator'],
+    [
+      ...gaps,
+      'Secrets, and the certificates in them: never read',
+      'failing or slow requests, leaks and deadlocks: these need the operator',
+    ],
     SHOWN.titles,
   );
   printVerdict(page, report, context !== null);

@@ -83,6 +83,8 @@ export interface PauseState {
 /** One Incident in a list. */
 export interface IncidentRow extends ObjectId {
   readonly workload: WorkloadId;
+  /** Set if it is about an object without a screen of its own, such as `Node worker-1`. */
+  readonly object?: string;
   /** Such as `Memory leak in web`. */
   readonly title: string;
   /** The text is the Incident's state: Open, Mitigating, Resolved, Flapping or Escalated. */

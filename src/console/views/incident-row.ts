@@ -3,6 +3,7 @@
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { IncidentState } from '../../api/incident.ts';
 import { worstImpactFirst } from '../../base/domain/impact-level.ts';
+import { objectText } from '../../base/domain/platform.ts';
 import { impactLevelOf } from '../../control/incidents/impact-level.ts';
 import { certainOutcome } from '../../control/incidents/outcome.ts';
 import { detectorOf, factsOf } from '../../control/incidents/text/facts.ts';
@@ -51,6 +52,7 @@ export const incidentRow = (
     impact,
     impactLevel: impactLevelOf(incident, reading.nowMs),
     workload: { namespace, kind: spec.subject.workload.kind, name: spec.subject.workload.name },
+    ...('objectRef' in spec && { object: objectText(spec.objectRef) }),
     state: { health: incidentHealth(incident), text: status.state },
     standing: stateText(status),
     reason: status.reason ?? '',

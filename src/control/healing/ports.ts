@@ -54,6 +54,8 @@ export interface HealingPorts extends ControllerPorts {
 export interface HealingOptions extends OperatorSettings, StoreOptions {
   /** Time between two polls of metrics.k8s.io in ms. */
   readonly resourceMetricsIntervalMs: number;
+  /** The kinds of other operators whose conditions are read, as `RESOURCE.GROUP`. */
+  readonly platformKinds?: readonly string[];
   /** Where Argo CD runs. Absent in a replay, which does not look for the source of a release. */
   readonly argocdNamespace?: string;
   /** The Applications that a rollback may suspend, as `NAMESPACE/NAME`. */

@@ -21,7 +21,7 @@ const CAUSES: readonly EventReason[] = [
 
 /** Healing goes through many reasons, and each is worth an Event. */
 const onIncident = (
-  { metadata, status: before }: Incident,
+  { metadata, status: before }: Incident | Violation,
   status: IncidentStatus,
 ): Event | null => {
   if (before?.state === status.state && before.reason === status.reason) return null;
@@ -53,4 +53,6 @@ const onWorkload = (
 
 /** Returns the Event for a new status; `null`: the change is too small for one. */
 export const eventFor = (incident: Incident | Violation, status: IncidentStatus): Event | null =>
-  isOfTrigger(incident) ? onIncident(incident, status) : onWorkload(incident, status);
+  isOfTrigger(incident) || 'objectRef' in incident.spec
+    ? onIncident(incident, status)
+    : onWorkload(incident, status);

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Rates the present harm of an Incident from its stored status, and only from what its own namespace shows. Pure. */
+
 import type { Incident, IncidentStatus, Violation } from '../../api/incident.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { type ImpactLevel, outageLevel, worstLevel } from '../../base/domain/impact-level.ts';
 import { UNAVAILABLE } from '../../base/domain/outage.ts';
+import { PLATFORM } from '../../base/domain/platform.ts';
 import type { QuorumVerdict } from '../../base/domain/reasons/controllers.ts';
 import { detectorOf } from './text/facts.ts';
 
@@ -55,6 +57,7 @@ const OF_DETECTOR: ReadonlyMap<string, Rating> = new Map(
       concurrency?.every(({ kind }) => kind === 'DatabaseDeadlock') ? 'Degraded' : 'Failing',
     MemoryLeak: ofLeak,
     VolumeFilling: (status) => (shows(status, 'full') ? 'Failing' : 'AtRisk'),
+    [PLATFORM]: ({ platform }) => platform?.impactLevel ?? 'Unknown',
     Alert: () => 'Unknown',
     Race: () => 'AtRisk',
     AutoscaleApproval: () => 'None',

@@ -15,6 +15,8 @@ import type { WorkloadRef } from '../../base/domain/entity.ts';
 import { beganAtMs, subjectKey } from '../../base/domain/evidence.ts';
 import { hashName } from '../../base/domain/hash-name.ts';
 import type { Diagnosis, PodFacts } from '../../base/domain/healing.ts';
+import { PLATFORM } from '../../base/domain/platform.ts';
+import { SHARD_LABEL } from '../../base/domain/shards.ts';
 
 /** A trigger fires for one run of a container, or for a whole workload. */
 interface TriggerFired {
@@ -53,8 +55,25 @@ interface HoldAwaitsApproval {
   readonly previous: Violation | undefined;
 }
 
+/** An object of the platform, or of another operator, has a fault. */
+interface ObjectFault {
+  readonly kind: 'object';
+  readonly policy: HealingPolicy;
+  readonly object: WorkloadRef;
+  readonly namespace: string;
+  /** Each shard has its own Incident about a shared object. */
+  readonly shard: string | undefined;
+  /** The last Incident of the same object. */
+  readonly previous: Violation | undefined;
+}
+
 /** Something that needs an Incident. */
-export type Detection = TriggerFired | InvariantViolated | GroupProblem | HoldAwaitsApproval;
+export type Detection =
+  | TriggerFired
+  | InvariantViolated
+  | GroupProblem
+  | HoldAwaitsApproval
+  | ObjectFault;
 
 const labelsOf = (policyUid: string, detector: string) => ({
   'homeostat.dev/policy-uid': policyUid,
@@ -161,6 +180,22 @@ const forHold = ({ hold: { metadata, spec }, previous }: HoldAwaitsApproval) => 
   };
 };
 
+const forObject = ({ policy, object, namespace, shard, previous }: ObjectFault) => {
+  const policyRef = policyRefOf(policy);
+  const objectRef = { kind: object.kind, namespace: object.namespace, name: object.name };
+  const id = [object.apiVersion, ...Object.values(objectRef)];
+  // Not every finding has read its object.
+  const workload = workloadOf({ ...object, uid: object.uid || hashName('object', id) });
+  return {
+    metadata: {
+      name: hashName(PLATFORM, [...id, shard ?? '', previous?.metadata.uid ?? '']),
+      namespace,
+      labels: { ...labelsOf(policyRef.uid, PLATFORM), ...(shard && { [SHARD_LABEL]: shard }) },
+    },
+    spec: { objectRef, policyRef, detector: PLATFORM, subject: { workload } },
+  };
+};
+
 const contentOf = (detection: Detection, causePod?: PodFacts) => {
   switch (detection.kind) {
     case 'trigger':
@@ -169,6 +204,8 @@ const contentOf = (detection: Detection, causePod?: PodFacts) => {
       return forInvariant(detection);
     case 'group':
       return forGroup(detection);
+    case 'object':
+      return forObject(detection);
     case 'hold':
       return forHold(detection);
   }

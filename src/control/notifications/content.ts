@@ -55,6 +55,10 @@ const visibleStatus = (
     const cause = { type: 'Elsewhere', summary: 'The root cause is in another namespace.' };
     return { state, reason, openedAt, closedAt, outcome, outcomeDoubt, cause };
   }
+  if (status.platform) {
+    const workloads = status.platform.workloads.filter(({ namespace }) => covers(namespace));
+    return { ...status, platform: { ...status.platform, workloads } };
+  }
   if (diagnosis === undefined) return status;
   const chain = diagnosis.chain.filter(({ workloadUid }) => coversWorkload(workloadUid));
   const symptoms = diagnosis.symptoms.filter(({ workload }) =>

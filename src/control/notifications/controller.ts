@@ -27,13 +27,15 @@ const KEPT_ON_STANDBY_MS = 90_000;
  */
 export class NotificationController {
   readonly #ports: NotificationPorts;
+  readonly #operatorNamespace: string;
   readonly #tracker: IncidentTracker;
   readonly #sentLog: SentLog;
   readonly #deliveries = new Map<string, Delivery>();
   #dueAtMs: MonoMs = Number.NEGATIVE_INFINITY;
   #pass: Promise<void> | null = null;
 
-  constructor(ports: NotificationPorts) {
+  constructor(ports: NotificationPorts, operatorNamespace = '') {
+    this.#operatorNamespace = operatorNamespace;
     this.#ports = ports;
     this.#tracker = new IncidentTracker(ports);
     this.#sentLog = new SentLog(ports);
@@ -94,13 +96,20 @@ export class NotificationController {
     sentLog.retain(incidents);
     const { state } = this.#ports;
     const problems = problemsOf(incidents, pendingRequests(state), decidedRequests(state));
+    const namespace = this.#operatorNamespace;
+    const shared = {
+      namespace,
+      incidents: incidents.filter(
+        ({ metadata, status }) => metadata.namespace === namespace && status.platform,
+      ),
+    };
     for (const receiver of file.receivers) {
       const delivery =
         this.#deliveries.get(receiver.name) ??
         new Delivery(this.#ports, { notifier, sentLog }, receiver, file);
       this.#deliveries.set(receiver.name, delivery);
       delivery.configure(receiver, file);
-      delivery.round(problems, signal);
+      delivery.round(problems, signal, shared);
     }
   }
 }

@@ -33,6 +33,7 @@ import {
 import type { Receiver, Receivers } from './receivers.ts';
 import { coversNamespace, isRouted, severityOf } from './routing.ts';
 import type { SentLog } from './sent-log.ts';
+import { isPagedElsewhere, type SharedCauses } from './shared-causes.ts';
 import { ReceiverThrottle } from './throttle.ts';
 
 /** Messages for one namespace in one pass. An urgent message waits behind at most this many. */
@@ -62,6 +63,7 @@ export class Delivery {
   #throttle: ReceiverThrottle;
   #receiver: Receiver;
   #file: Receivers;
+  #shared: SharedCauses | undefined;
   /** The problems of its namespaces as last seen, by id and by labels. */
   #problems: ReadonlyMap<string, Problem> = new Map();
   #byLabels: ReadonlyMap<string, readonly Problem[]> = new Map();
@@ -100,7 +102,8 @@ export class Delivery {
   }
 
   /** Starts sending what is due, without waiting. */
-  round(all: readonly Problem[], signal: AbortSignal): void {
+  round(all: readonly Problem[], signal: AbortSignal, shared?: SharedCauses): void {
+    this.#shared = shared;
     // A pager gets the end of its open alerts even if their namespace is no longer listed. That message has only the key.
     const problems = all.filter((each) => this.#format.isPager || this.#covers(namespaceOf(each)));
     this.#problems = new Map(problems.map((each) => [each.id, each]));
@@ -147,9 +150,16 @@ export class Delivery {
       .map(({ problem }) => problem);
   }
 
-  #audienceOf({ incidents }: Problem): Audience {
+  #audienceOf(problem: Problem): Audience {
+    const { incidents } = problem;
     const [receiver, nowMs] = [this.#receiver, this.#ports.clock.wallMs()];
-    const routed = { ...subjectOf(incidents[0]), harm: harmOf(incidents, nowMs) };
+    // Alertmanager passes the alerts of each namespace to other people.
+    const shared = mediumOf(this.#format) === 'alerts' ? undefined : this.#shared;
+    const harm = {
+      ...harmOf(incidents, nowMs),
+      isPagedElsewhere: !!shared && isPagedElsewhere(problem, shared, receiver, nowMs),
+    };
+    const routed = { ...subjectOf(incidents[0]), harm };
     return {
       nowMs,
       quietMs: this.#file.quietMs,

@@ -22,12 +22,14 @@ export interface Harm {
   readonly level: ImpactLevel;
   /** Homeostat is not about to end it by itself. */
   readonly isUnattended: boolean;
+  /** The receiver is paged for its cause. */
+  readonly isPagedElsewhere?: boolean;
 }
 
 const isUnattended = (incident: Incident | Violation, nowMs: UnixMs): boolean => {
   const { state, reason = 'Detected' } = incident.status ?? {};
   const ageMs = nowMs - occurredAtMs(incident);
-  if (state === 'Escalated') return true;
+  if (state === 'Escalated' || 'objectRef' in incident.spec) return true;
   if (state === 'Mitigating' || reason === 'Detected') return ageMs >= PATIENCE_MS.acting;
   return !UNDECIDED.includes(reason) || ageMs >= PATIENCE_MS.undecided;
 };

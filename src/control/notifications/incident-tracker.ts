@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { Incident, Violation } from '../../api/incident.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { timeText } from '../../base/domain/clock.ts';
+import { SHARD_LABEL } from '../../base/domain/shards.ts';
 import { policyUidsOf } from '../incidents/unwatched.ts';
 import type { NotificationPorts } from './ports.ts';
 import { closedMs, type TrackedIncident } from './problems.ts';
@@ -58,7 +60,9 @@ export class IncidentTracker {
     this.#policies = policies;
     for (const [uid, { tracked, atMs }] of this.#deleted) {
       // The Incidents of a namespace that went to another shard are not resolved: that shard reports on them.
-      const hasMoved = shard?.namespaces().has(tracked.metadata.namespace) === false;
+      const hasMoved =
+        shard?.namespaces().has(tracked.metadata.namespace) === false &&
+        tracked.metadata.labels?.[SHARD_LABEL] !== shard.name;
       if (hasMoved || !isNeeded(tracked, nowMs - atMs)) this.#deleted.delete(uid);
     }
     return [...[...this.#deleted.values()].map(({ tracked }) => tracked), ...live.values()];

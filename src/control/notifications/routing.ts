@@ -31,7 +31,11 @@ interface Routed {
 export const isMoreSevere = (a: Severity, b: Severity): boolean =>
   SEVERITIES.indexOf(a) > SEVERITIES.indexOf(b);
 
-const severityOfHarm = ({ level, isUnattended }: Harm, stage: AlertKind): Severity => {
+const severityOfHarm = (
+  { level, isUnattended, isPagedElsewhere }: Harm,
+  stage: AlertKind,
+): Severity => {
+  if (isPagedElsewhere && stage === 'Found') return 'warning';
   if (level === 'Outage') return 'critical';
   if (stage === 'Escalated') return level === 'Failing' ? 'critical' : 'error';
   if (stage === 'Asked') return isAtLeast(level, 'Unknown') ? 'error' : 'warning';

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { REQUEST_CAUSES } from '../../api/incident.ts';
 import type { StoredFinding } from '../../api/incident-concurrency.ts';
+import { PLATFORM } from '../../base/domain/platform.ts';
 import { cutToBytes, escapeText } from '../../kubernetes/client/events/event-text.ts';
 import {
   adviceOf,
@@ -57,7 +59,12 @@ const headingOf = (notification: Notification): string => {
 /** Names the problem in one line. */
 export const titleOf = (notification: Notification): string => {
   const { cluster, headline, workload, namespace } = notification;
-  return `${cluster === '' ? '' : `[${cluster}] `}${headingOf(notification)}${headline} (${workload.kind} ${namespace}/${workload.name})`;
+  // Such a headline names its object, which may have no namespace.
+  const place =
+    notification.cause === PLATFORM
+      ? `Incident in ${namespace}`
+      : `${workload.kind} ${namespace}/${workload.name}`;
+  return `${cluster === '' ? '' : `[${cluster}] `}${headingOf(notification)}${headline} (${place})`;
 };
 
 const decisionLines = ({ decisions = [] }: Notification): readonly string[] => [

@@ -71,6 +71,8 @@ export interface GatheredFacts extends Omit<ChangeFacts, 'dryRun'> {
   readonly disturbance: Fact<Disturbance | null>;
   /** Of the plan's workload; none also where no trigger watches for them. */
   readonly livelocks: Fact<readonly Livelock[]>;
+  /** The fault of the platform that explains the symptoms of the workload, as a clause. */
+  readonly platformCause?: string | undefined;
   /** True if a deadlock explains the symptoms of the workload. */
   readonly isDeadlockVictim?: boolean;
   readonly invariantInputs: Fact<InvariantInputs>;

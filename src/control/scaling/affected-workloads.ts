@@ -31,6 +31,7 @@ const affectedWorkloadsOf = (state: ClusterState): readonly AffectedWorkload[] =
       status !== undefined &&
       status.closedAt === undefined &&
       !('holdRef' in spec) &&
+      !('objectRef' in spec) &&
       status.reason !== 'RecoveryUnconfirmed' &&
       !HARMLESS_TO_CALLERS.has(status.cause?.type ?? ''),
   );

@@ -51,7 +51,7 @@ import { ObjectStore } from './object-store.ts';
 import { PodIndex } from './pod-index.ts';
 import { PolicyExpansion } from './policy-expansion.ts';
 import { withinLimit } from './policy-limits.ts';
-import { type BrokenBackend, RouteIndex } from './route-index.ts';
+import { RouteIndex } from './route-index.ts';
 
 const namespaceFacts = (raw: object): NamespaceFacts => ({
   name: textAt(raw, 'metadata', 'name'),
@@ -127,7 +127,7 @@ export class ClusterIndex implements ClusterState {
   readonly #revisions = new RevisionIndex();
   readonly #namespaces = new ObjectStore<NamespaceFacts>();
   readonly #services = new ObjectStore<ServiceFacts>();
-  readonly #routes = new RouteIndex();
+  readonly routes = new RouteIndex();
   readonly #byKind = new Map<string, ObjectStore<WorkloadFacts>>(
     WORKLOAD_KINDS.map(({ kind }) => [kind, new ObjectStore()]),
   );
@@ -156,12 +156,12 @@ export class ClusterIndex implements ClusterState {
     },
     services: ({ namespace, name }, object) => {
       this.#services.set(namespace, name, object && serviceFacts(object));
-      this.#routes.seeService(namespace, name, object);
+      this.routes.seeService(namespace, name, object);
     },
     ingresses: ({ namespace, name }, object) =>
-      this.#routes.seeRoute('Ingress', namespace, name, object),
+      this.routes.seeRoute('Ingress', namespace, name, object),
     httproutes: ({ namespace, name }, object) =>
-      this.#routes.seeRoute('HTTPRoute', namespace, name, object),
+      this.routes.seeRoute('HTTPRoute', namespace, name, object),
     healingactions: ({ namespace, name }, object) => {
       this.#actions.set(namespace, name, object && parseHealingAction(object));
     },
@@ -340,10 +340,15 @@ export class ClusterIndex implements ClusterState {
   }
 
   runsOf(ref: WorkloadRef): readonly Run[] | null {
-    const isCurrent = [JOBS, ...(ref.kind === JOBS.kind ? [] : [CRON_JOBS])].every(
-      ({ resource }) => this.#observation.watchedSince(resource, ref.namespace) !== null,
+    const resources = [JOBS.resource, ...(ref.kind === JOBS.kind ? [] : [CRON_JOBS.resource])];
+    return this.isCurrent(resources, ref.namespace) ? this.#jobs.runsOf(ref) : null;
+  }
+
+  isCurrent(resources: readonly string[], namespace: string): boolean {
+    return (
+      this.#observation === UNOBSERVED ||
+      resources.every((each) => this.#observation.watchedSince(each, namespace) !== null)
     );
-    return isCurrent || this.#observation === UNOBSERVED ? this.#jobs.runsOf(ref) : null;
   }
 
   statefulSet(namespace: string, name: string): WorkloadFacts | undefined {
@@ -382,10 +387,6 @@ export class ClusterIndex implements ClusterState {
 
   services(): readonly ServiceFacts[] {
     return this.#services.list();
-  }
-
-  brokenBackends(namespace: string): readonly BrokenBackend[] {
-    return this.#routes.brokenIn(namespace);
   }
 
   takeChanges(): StateChanges {

@@ -26,7 +26,7 @@ import type { FaultyPolicy } from '../objects/parse-kinds.ts';
 import type { ObservedPod } from '../objects/pod-facts.ts';
 import type { ChangeLog } from './changes/change-log.ts';
 import type { PodChanges } from './pod-index.ts';
-import type { BrokenBackend } from './route-index.ts';
+import type { RouteIndex } from './route-index.ts';
 
 /** Watched only where all namespaces are, and where there are any: see `OptionalWatch`. */
 export const CLUSTER_POLICIES = {
@@ -199,8 +199,10 @@ export interface ClusterState {
   podsOf(workloadUid: string): readonly ObservedPod[];
   /** The Services of all namespaces that select pods; each the same object until it changes. */
   services(): readonly ServiceFacts[];
-  /** The backends of Ingresses and HTTPRoutes whose Service or port does not exist. */
-  brokenBackends(namespace: string): readonly BrokenBackend[];
+  /** Whether these resources of a namespace are being watched, so that what is missing does not exist. */
+  isCurrent(resources: readonly string[], namespace: string): boolean;
+  /** Ingresses and HTTPRoutes. */
+  readonly routes: Pick<RouteIndex, 'in' | 'brokenIn' | 'hasService'>;
   /** What changed since the last call. There can be only one caller, because the call clears the changes. */
   takeChanges(): StateChanges;
 }

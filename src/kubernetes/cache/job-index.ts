@@ -79,15 +79,17 @@ export class JobIndex {
 
   /** @param reported uids of the subjects of open Incidents, which must see their Job succeed */
   workloads(namespace: string, reported: ReadonlySet<string>): readonly WorkloadFacts[] {
-    const {
-      Failed = [],
-      Active = [],
-      ...rest
-    } = Object.groupBy(this.#owned.list(`${namespace}/`), ({ run }) => run.state);
+    const all = this.#owned.list(`${namespace}/`);
+    const { Failed = [], Active = [] } = Object.groupBy(all, ({ run }) => run.state);
     const jobs = [
-      ...Failed.sort((a, b) => b.run.endMs - a.run.endMs).slice(0, MAX_WATCHED),
-      ...Active.sort((a, b) => a.run.startMs - b.run.startMs).slice(0, MAX_WATCHED),
-      ...Object.values(rest).flatMap((all) => all.filter(({ run }) => reported.has(run.uid))),
+      ...new Set([
+        ...Failed.sort((a, b) => b.run.endMs - a.run.endMs).slice(0, MAX_WATCHED),
+        ...Active.sort((a, b) => a.run.startMs - b.run.startMs).slice(0, MAX_WATCHED),
+        ...all
+          .filter(({ run }) => reported.has(run.uid))
+          .sort((a, b) => a.run.startMs - b.run.startMs)
+          .slice(0, MAX_WATCHED),
+      ]),
     ];
     return [...this.#cronJobs.list(namespace), ...jobs.flatMap((each) => asWorkload(each))];
   }

@@ -66,6 +66,15 @@ export class RouteIndex {
     this.#broken.delete(namespace);
   }
 
+  in(namespace: string): readonly Route[] {
+    return this.#routes.list(namespace);
+  }
+
+  /** Also one without a selector. */
+  hasService(namespace: string, name: string): boolean {
+    return this.#services.get(namespace, name) !== undefined;
+  }
+
   brokenIn(namespace: string): readonly BrokenBackend[] {
     const routes = this.#routes.list(namespace);
     if (routes.length === 0) return [];

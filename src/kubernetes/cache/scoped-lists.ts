@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { ApiReply, ClusterPort } from '../../base/domain/cluster.ts';
+import { PLATFORM_KINDS } from '../objects/platform/kinds.ts';
 import { listAt } from '../objects/raw-json.ts';
 
 /** Cluster-scoped resources, whose lists are passed through. */
 const CLUSTER_SCOPED: ReadonlySet<string> = new Set([
-  'namespaces',
+  ...PLATFORM_KINDS.flatMap(({ resource, namespaced }) => (namespaced ? [] : resource)),
   'nodes',
   'clusterhealingpolicies',
 ]);

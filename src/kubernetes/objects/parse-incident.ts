@@ -9,6 +9,7 @@ import {
   type Violation,
   violationSpecSchema,
 } from '../../api/incident.ts';
+import { platformIncidentSpecSchema } from '../../api/platform-incident.ts';
 import { groupIncidentSpecSchema } from '../../api/quorum-incident.ts';
 import { parseMeta } from './parse-kinds.ts';
 import { at } from './raw-json.ts';
@@ -26,8 +27,9 @@ const parseAs = <S extends z.ZodType>(raw: unknown, specSchema: S) => {
 /** Reads an Incident about a container; `null` when it is none, or of a version with states unknown to us. */
 export const parseIncident = (raw: unknown): Incident | null => parseAs(raw, incidentSpecSchema);
 
-/** Reads an Incident about an InvariantSpec, a quorum or a ReplicaHold; `null` when it is none. */
+/** Reads an Incident about an InvariantSpec, a quorum, a ReplicaHold or the platform; `null` when it is none. */
 export const parseViolation = (raw: unknown): Violation | null =>
   parseAs(raw, violationSpecSchema) ??
   parseAs(raw, groupIncidentSpecSchema) ??
-  parseAs(raw, holdIncidentSpecSchema);
+  parseAs(raw, holdIncidentSpecSchema) ??
+  parseAs(raw, platformIncidentSpecSchema);

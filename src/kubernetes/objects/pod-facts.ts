@@ -91,7 +91,15 @@ const lastTermination = (status: unknown): PodFacts['containers'][number]['lastT
     if (finishedAtMs === null) continue;
     const reason = textAt(terminated, 'reason');
     const isStopped = reason === 'Error' && STOP_CODES.includes(countAt(terminated, 0, 'exitCode'));
-    return { reason, finishedAtMs, ...(isStopped && { isStopped }) };
+    // A container that could not be started has the year 1970.
+    const startedMs = timeAt(terminated, 'startedAt') ?? 0;
+    return {
+      reason,
+      finishedAtMs,
+      ...(isStopped && { isStopped }),
+      ...(at(terminated, 'exitCode') === 255 && { mayBeOfNode: true }),
+      ...(startedMs > 0 && { ranMs: finishedAtMs - startedMs }),
+    };
   }
   return null;
 };

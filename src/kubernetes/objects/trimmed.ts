@@ -216,10 +216,21 @@ const trimmedOwner = (raw: object): Fields => {
 
 /** A node without its images, addresses and heartbeats. */
 const trimmedNode = (raw: object): Fields => ({
-  metadata: pick(at(raw, 'metadata'), 'name', 'uid', 'resourceVersion', 'labels'),
+  metadata: pick(
+    at(raw, 'metadata'),
+    'name',
+    'uid',
+    'resourceVersion',
+    'labels',
+    'creationTimestamp',
+    'deletionTimestamp',
+    'finalizers',
+  ),
   spec: pick(at(raw, 'spec'), 'unschedulable', 'taints'),
   status: {
-    conditions: listAt(raw, 'status', 'conditions').map((each) => pick(each, 'type', 'status')),
+    conditions: listAt(raw, 'status', 'conditions').map((each) =>
+      pick(each, 'type', 'status', 'reason', 'message', 'lastTransitionTime'),
+    ),
   },
 });
 
@@ -287,6 +298,7 @@ const BULK: Readonly<Record<string, Unread>> = {
       ephemeralContainerStatuses: true,
     },
   },
+  '/nodes': { metadata: META, status: members('images') },
   ...ofWorkloads(OWNER),
   'apps/replicasets': OWNER,
   // Their managed fields tell whether Git owns the minimum.

@@ -130,6 +130,7 @@ export class Replay {
         evaluate: (action, input) => this.#decide(action, input),
         group: (uid) => this.#loop.group(uid),
         changes: state.changes,
+        platformCause: (uid) => this.#loop.platformCause(uid),
         isDeadlockVictim: (uid) => this.#loop.isDeadlockVictim(uid),
       },
       OPTIONS,

@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Runs the operator's evaluation of a workload once, with timestamps in place of its memory. Pure. */
+
 import { CRASHES, crashesAtOneSight, crashText } from '../../analysis/symptoms/crashes.ts';
 import { UNAVAILABLE_DEFAULTS } from '../../api/unavailable.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { durationMs } from '../../base/domain/duration.ts';
-import { getsTraffic } from '../../base/domain/healing.ts';
+import { getsTraffic, type PodFacts } from '../../base/domain/healing.ts';
+import { oncePer } from '../../base/domain/once-per.ts';
 import { isBatch } from '../../base/domain/workloads/batch.ts';
 import { hasEnded } from '../../control/healing/detect/availability/evictions.ts';
 import { type Finding, quoted } from '../../control/healing/detect/availability/finding.ts';
 import { CONTAINER_FIX } from '../../control/healing/detect/availability/pod-findings.ts';
 import { NEWS_MS } from '../../control/healing/detect/availability/runs.ts';
 import { WorkloadWatch } from '../../control/healing/detect/availability/workload-watch.ts';
+import { slowCrashLoop } from '../../control/healing/detect/platform/slow-crashes.ts';
 import { containerFacts } from '../../operator/manager/object-deltas.ts';
 import { type Inventory, keyOf } from './inventory.ts';
 import type { Waiting } from './report.ts';
@@ -35,14 +38,46 @@ const SCHEDULING_MS = 10_000;
 /** Longer than any start. */
 const LATER_MS = 86_400_000;
 
-const crashesOf = ({ runs }: Inventory, { pods }: Subject, nowMs: UnixMs) =>
+/** The containers of a node that is restarted end within this time. */
+const TOGETHER_MS = 5_000;
+
+const endsOfNodes = oncePer(({ namespaces, state }: Inventory) =>
+  [...namespaces]
+    .flatMap((each) => state.pods(each))
+    .flatMap(({ facts }) =>
+      facts.containers.flatMap(({ lastTermination: end }) =>
+        end?.mayBeOfNode ? { ...facts, endedMs: end.finishedAtMs } : [],
+      ),
+    ),
+);
+
+/** It is Ready again, and ended together with a pod of another workload. */
+const wasRestartedWithNode = (
+  inventory: Inventory,
+  { ready, containers, nodeName, uid, controller }: PodFacts,
+): boolean =>
+  ready &&
+  containers.every(
+    ({ lastTermination: end }) =>
+      end === null ||
+      (end.mayBeOfNode &&
+        endsOfNodes(inventory).some(
+          (other) =>
+            other.nodeName === nodeName &&
+            (other.controller?.uid ?? other.uid) !== (controller?.uid ?? uid) &&
+            Math.abs(other.endedMs - end.finishedAtMs) <= TOGETHER_MS,
+        )),
+  );
+
+const crashesOf = (inventory: Inventory, { pods }: Subject, nowMs: UnixMs) =>
   pods
     .filter(({ facts }) => facts.containers.some(({ lastTermination }) => lastTermination))
+    .filter(({ facts }) => !wasRestartedWithNode(inventory, facts))
     .flatMap((pod) => containerFacts({ pod, owner: null }))
     .flatMap((facts) => {
-      const { ref, lastTermination, podTrouble, restartCount, podCreatedAtMs } = facts;
+      const { lastTermination, podTrouble, restartCount, podCreatedAtMs } = facts;
       const endedMs = lastTermination?.finishedAtMs ?? nowMs;
-      const startedMs = runs.get(`${ref.pod.uid}/${ref.container}`)?.startedAtMs ?? endedMs;
+      const startedMs = endedMs - (lastTermination?.ranMs ?? 0);
       const count = crashesAtOneSight(facts, endedMs - startedMs, nowMs);
       // The kubelet waits 10 s before a restart, then twice as long each time, up to five minutes.
       const loopMs =
@@ -204,6 +239,24 @@ const finderOf = (
   };
 };
 
+const failureOf = (
+  { workload }: Subject,
+  find: ReturnType<typeof finderOf>,
+  timing: Timing,
+  isLooping: boolean,
+) => {
+  const { nowMs } = timing;
+  // The first seconds of a run must not hide that the previous one has failed.
+  const failure =
+    find({ nowMs, afterMs: 0 }) ?? (workload.cron && find({ nowMs, afterMs: SCHEDULING_MS }));
+  if (failure === undefined) return undefined;
+  // The trigger `crashLoop` counts crashes, and does not wait.
+  const finding = isLooping || failure.signature ? failure : find(timing);
+  return finding
+    ? { finding }
+    : { waiting: { reason: failure.reason, state: failure.message, isFailing: true } };
+};
+
 export const evaluate = (inventory: Inventory, subject: Subject, timing: Timing): Evaluated => {
   const { workload, pods } = subject;
   const { nowMs } = timing;
@@ -222,15 +275,15 @@ export const evaluate = (inventory: Inventory, subject: Subject, timing: Timing)
   const result = { ...subject, ready };
   const ended = ofFailedPod(inventory, subject, nowMs);
   if (ended) return { ...result, finding: ended };
-  const failure = find({ nowMs, afterMs: 0 });
-  if (failure) {
-    // The trigger `crashLoop` counts crashes, and does not wait.
-    const finding = loops.length > 0 ? failure : find(timing);
-    const waiting = { reason: failure.reason, state: failure.message, isFailing: true };
-    return finding ? { ...result, finding } : { ...result, waiting };
+  // The first seconds of a run must not hide that the previous one has failed.
+  const failure = failureOf(subject, find, timing, loops.length > 0);
+  if (failure) return { ...result, ...failure };
+  const slow = isBatch(workload.ref) ? undefined : slowCrashLoop(pods, nowMs);
+  if (slow) return { ...result, finding: slow };
+  if (crashes[0]) {
+    const state = crashText({ ...crashes[0], timesMs: [], calmMs: 0 });
+    return { ...result, waiting: { state, isFailing: crashes.some(({ count }) => count > 1) } };
   }
-  if (crashes[0])
-    return { ...result, waiting: { state: crashText({ ...crashes[0], timesMs: [], calmMs: 0 }) } };
   const isWell = ready >= workload.desiredReplicas && pods.every(({ trouble }) => !trouble);
   if (isWell || isBatch(workload.ref)) return result;
   return {

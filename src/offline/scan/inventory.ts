@@ -12,8 +12,14 @@ import { LOGGED, WATCHED, type WatchedResource } from '../../kubernetes/cache/cl
 import { BUILT_IN, type ResourceType } from '../../kubernetes/client/resource.ts';
 import { messageOf } from '../../kubernetes/objects/message.ts';
 import { nodeFacts } from '../../kubernetes/objects/placement.ts';
+import { PLATFORM_KINDS, SCAN_ONLY_KINDS } from '../../kubernetes/objects/platform/kinds.ts';
+import {
+  isTelling,
+  type PlatformObject,
+  platformObject,
+} from '../../kubernetes/objects/platform/platform-object.ts';
 import { podCondition } from '../../kubernetes/objects/pod-trouble.ts';
-import { at, listAt, textAt, timeAt } from '../../kubernetes/objects/raw-json.ts';
+import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { bulkOf, watchedForm } from '../../kubernetes/objects/trimmed.ts';
 import type { Source } from './source.ts';
 import { changedAtMs, deletedAtMs } from './timestamps.ts';
@@ -30,10 +36,17 @@ const AROUND_PODS: readonly ResourceType[] = [
   ...LOGGED,
 ];
 
-/** All kinds that a scan may read. */
+export const OF_PLATFORM: readonly ResourceType[] = [...PLATFORM_KINDS, ...SCAN_ONLY_KINDS];
+/** The watches leave out their status. */
+const WITH_STATUS = ['Service', 'Ingress', 'HTTPRoute'];
+/** Each list has a deadline, which must not pass while it waits for its turn. */
+const LISTS_AT_ONCE = 16;
+
+/** All kinds that a scan knows by name. */
 export const SCANNED: readonly ResourceType[] = [
   BUILT_IN.pods,
   ...AROUND_PODS,
+  ...OF_PLATFORM,
   EVENTS,
   BUILT_IN.configMaps,
   { ...BUILT_IN.replicaSets, resource: 'controllerrevisions', kind: 'ControllerRevision' },
@@ -41,7 +54,6 @@ export const SCANNED: readonly ResourceType[] = [
 
 /** The last run of a container that has ended. */
 interface Run {
-  readonly startedAtMs: UnixMs | null;
   readonly exitCode: unknown;
   readonly message: string;
   /** Its log is that of `--previous`. */
@@ -63,6 +75,9 @@ export class Inventory {
   readonly state: ClusterIndex;
   readonly namespaces = new Set<string>();
   readonly nodes: (NodeFacts & { readonly isLost: boolean })[] = [];
+  readonly objects: PlatformObject[] = [];
+  /** Objects that are neither pods nor workloads. */
+  otherCount = 0;
   /** Why a resource could not be read. */
   readonly unseen = new Map<string, string>();
   /** By `keyOf`. Of a pod, only its deletion. */
@@ -88,7 +103,7 @@ export class Inventory {
   /** Pods come first, so that the owner of each is known, and a change in between shows in the owner's timestamps. */
   async read(namespace: string | undefined): Promise<void> {
     const read = (type: ResourceType) => {
-      const { unread } = watchedForm(type);
+      const unread = WITH_STATUS.includes(type.kind) ? {} : watchedForm(type).unread;
       const place = type.namespaced ? { namespace, unread } : { unread: bulkOf(type) };
       return this.list({ type, ...place }, (raw) => this.add(type, raw));
     };
@@ -97,6 +112,36 @@ export class Inventory {
     const isRoute = ({ kind }: ResourceType) => kind === 'Ingress' || kind === 'HTTPRoute';
     await Promise.all(AROUND_PODS.filter((each) => !isRoute(each)).map(read));
     if (!this.unseen.has('services')) await Promise.all(AROUND_PODS.filter(isRoute).map(read));
+  }
+
+  /** Kinds without a namespace are read for one namespace too, because they may be the cause of its problems. */
+  async readPlatform(namespace: string | undefined): Promise<void> {
+    const { kinds = [], unread = [] } = (await this.source.customKinds?.()) ?? {};
+    for (const [group, why] of unread) this.unseen.set(group, why);
+    const others = kinds.filter(
+      ({ group, kind }) => !SCANNED.some((each) => each.group === group && each.kind === kind),
+    );
+    const queue = [...OF_PLATFORM, ...others].values();
+    const work = async (): Promise<void> => {
+      for (const type of queue) {
+        const query = { type, namespace: type.namespaced ? namespace : undefined };
+        const why = await this.source.list(query, (raw) => this.#keep(type, raw));
+        if (why !== null)
+          this.unseen.set(
+            OF_PLATFORM.includes(type) ? type.resource : `${type.resource}.${type.group}`,
+            why,
+          );
+      }
+    };
+    await Promise.all(Array.from({ length: LISTS_AT_ONCE }, work));
+    this.objects.sort((a, b) => (keyOf(a.ref) < keyOf(b.ref) ? -1 : 1));
+  }
+
+  #keep(type: ResourceType, raw: object): void {
+    const object = platformObject(type, raw);
+    if (isTelling(object)) this.objects.push(object);
+    if (type.kind !== 'Pod' && !WATCHED_KINDS.some(({ kind }) => kind === type.kind))
+      this.otherCount += 1;
   }
 
   isUnread(kind: string): boolean {
@@ -141,6 +186,7 @@ export class Inventory {
     const { namespace, name, kind } = id;
     const object = watchedForm(type).trim(raw);
     this.state.apply({ resource: type.resource as WatchedResource, namespace, name, object });
+    this.#keep(type, raw);
     if (type.namespaced) this.namespaces.add(namespace);
     const changedMs = kind === 'Pod' ? deletedAtMs(raw) : changedAtMs(raw);
     if (changedMs > 0) this.changedMs.set(keyOf(id), changedMs);
@@ -165,8 +211,6 @@ export class Inventory {
       const end = present ?? at(status, 'lastState', 'terminated');
       if (end === undefined) continue;
       this.runs.set(`${textAt(pod, 'metadata', 'uid')}/${textAt(status, 'name')}`, {
-        // A container that could not be started has the year 1970.
-        startedAtMs: timeAt(end, 'startedAt') || null,
         exitCode: at(end, 'exitCode'),
         message: messageOf(end),
         isPrevious: present === undefined,

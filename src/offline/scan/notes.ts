@@ -9,9 +9,9 @@ import { type Inventory, keyOf } from './inventory.ts';
 import type { ScanReport } from './report.ts';
 
 export const notesOf = (
-  { state, nodes, unseen, changedMs, failedConditions }: Inventory,
+  { state, nodes, unseen, changedMs, failedConditions, nowMs }: Inventory,
   all: readonly Evaluated[],
-  nowMs: number,
+  reported: ReadonlySet<string>,
 ): ScanReport['notes'] => {
   const byNamespace = Map.groupBy(all, ({ workload }) => workload.ref.namespace);
   const empty = (unseen.has('pods') ? [] : state.services()).flatMap(
@@ -38,6 +38,7 @@ export const notesOf = (
     });
   const stuck = all
     .flatMap(({ pods }) => pods)
+    .filter(({ facts }) => !reported.has(keyOf({ ...facts, kind: 'Pod' })))
     .filter(
       ({ facts, graceMs = 0 }) =>
         nowMs - (changedMs.get(keyOf({ ...facts, kind: 'Pod' })) ?? nowMs) >
@@ -52,7 +53,12 @@ export const notesOf = (
   return [
     {
       what: 'Nodes that are not Ready',
-      names: nodes.filter(({ isLost }) => isLost).map(({ name }) => name),
+      names: nodes
+        .filter(
+          ({ isLost, name }) =>
+            isLost && !reported.has(keyOf({ kind: 'Node', namespace: '', name })),
+        )
+        .map(({ name }) => name),
     },
     { what: 'Services that select no pod', names: empty },
     { what: 'Pods that have failed', names: failed },

@@ -13,7 +13,11 @@ import { readLastChange } from './last-change.ts';
 import { fixOf, ifInstalled, inspectCommand } from './remedy.ts';
 import type { Problem } from './report.ts';
 
-export type Broken = Evaluated & { readonly finding: Finding };
+export type Broken = Evaluated & {
+  readonly finding: Finding;
+  /** A pod without an owner that no Service selects, such as one for a test. */
+  readonly isLone?: boolean;
+};
 
 const MAX = { logLines: 5, events: 2, pods: 10 } as const;
 
@@ -33,7 +37,7 @@ const doubtOf = ({ unseen }: Inventory, { reason, message, doubt }: Finding): st
     ? 'only the Nodes, which were not read, show which of these reasons matters'
     : doubt;
 
-export const impactOf = ({ workload, ready, finding }: Broken): Problem['impact'] => {
+export const impactOf = ({ workload, ready, finding, isLone }: Broken): Problem['impact'] => {
   const { service, doubt, pods = [] } = finding;
   const desired = workload.desiredReplicas;
   if (isBatch(workload.ref) || workload.ref.kind === JOBS.kind || desired === 0) {
@@ -42,7 +46,7 @@ export const impactOf = ({ workload, ready, finding }: Broken): Problem['impact'
   }
   const crashing = pods.filter((each) => each.ready).length;
   const level =
-    crashing > 0 && ready - crashing < desired
+    isLone || (crashing > 0 && ready - crashing < desired)
       ? 'Degraded'
       : outageLevel({ ...finding, ready, desired });
   const count = `${ready} of ${desired} ${workload.isInferred ? 'pods' : 'replicas'} are Ready`;

@@ -4,7 +4,6 @@
 import { isOnlyUnready } from '../../base/domain/healing.ts';
 import { isNeverHealed } from '../../base/domain/marks.ts';
 import type { OutageReason } from '../../base/domain/outage.ts';
-import { shellQuoted } from '../../base/domain/shell-quote.ts';
 import { hasOrdinals, isOnlyWatched } from '../../base/domain/workload-kinds.ts';
 import {
   hasStoppedServing,
@@ -13,6 +12,7 @@ import {
 import { lastManagerOf } from '../../control/healing/actions/rollback/other-half.ts';
 import type { RollbackPlan } from '../../control/healing/actions/rollback/revisions.ts';
 import type { Finding } from '../../control/healing/detect/availability/finding.ts';
+import { kubectl as commandLine } from '../../control/healing/detect/platform/finding.ts';
 import { ownerStep } from '../../control/healing/diagnose/changes/owner-command.ts';
 import { startingWithData } from '../../control/safety/pod-data.ts';
 import { isSelectedNode } from '../../control/safety/spread.ts';
@@ -29,15 +29,8 @@ interface Case extends Subject {
 
 type Words = readonly string[];
 
-/** Names in a file can be anything, and the command is pasted into a shell. */
 export const kubectl = (words: Words, namespace: string): string =>
-  [
-    'kubectl',
-    ...words,
-    ...(/^(?:uncordon |\w+ node\/)/.test(words.join(' ')) ? [] : ['-n', namespace]),
-  ]
-    .map((word) => (/^[\w@:./=,-]+$/.test(word) ? word : shellQuoted(word)))
-    .join(' ');
+  commandLine(words, /^(?:uncordon |\w+ node\/)/.test(words.join(' ')) ? '' : namespace);
 
 const targetOf = ({ workload: { ref } }: Case): string => `${ref.kind.toLowerCase()}/${ref.name}`;
 
@@ -202,6 +195,8 @@ export const ifInstalled = (of: Case): Problem['ifInstalled'] => {
   const last = awaitedPod(of) ? undefined : of.last;
   const report = { action: 'report', text: 'open an Incident and notify you' } as const;
   if (ref.kind === 'Pod') return { action: 'none', text: 'not watch a pod without a controller' };
+  if (ref.namespace === 'kube-system')
+    return { action: 'none', text: 'report it, but never act in kube-system' };
   if (isNeverHealed(ref.namespace, ''))
     return { action: 'none', text: `leave ${ref.namespace} alone` };
   if (isOnlyWatched(ref)) return report;

@@ -1,12 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The result of a scan, as `-o json` prints it. */
+
 import type { ObjectName } from '../../base/domain/change.ts';
 import type { ImpactLevel } from '../../base/domain/impact-level.ts';
 import type { OutageReason } from '../../base/domain/outage.ts';
+import type { PlatformReason } from '../../base/domain/platform.ts';
 
 export interface Problem {
+  /** The object, which may be of any kind. The namespace is empty if it has none. */
   readonly workload: ObjectName;
-  readonly reason: OutageReason;
+  readonly reason: OutageReason | PlatformReason;
+  /** The object of the problem that explains this one, and comes before it. */
+  readonly causedBy?: ObjectName | undefined;
+  /** The workloads that it harms. */
+  readonly victims?: readonly ObjectName[] | undefined;
   readonly title: string;
   readonly cause: string;
   /** Why the workload may be available all the same. */
@@ -39,7 +46,7 @@ export interface Problem {
   };
 }
 
-/** A workload that is neither well nor overdue. */
+/** An object that is neither well nor overdue. */
 export interface Waiting {
   readonly workload: ObjectName;
   readonly ready: number;
@@ -58,6 +65,8 @@ export interface ScanReport {
     readonly namespace: string | null;
     readonly workloads: number;
     readonly pods: number;
+    /** Of any other kind. */
+    readonly otherObjects: number;
   };
   readonly problems: readonly Problem[];
   readonly waiting: readonly Waiting[];

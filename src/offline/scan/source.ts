@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import type { ResourceType } from '../../kubernetes/client/resource.ts';
 import type { ListQuery } from '../../kubernetes/client/watch/list.ts';
 
 /** Where a scan reads: an API server, or files. */
@@ -8,11 +9,20 @@ export interface Source {
     query: ListQuery & { readonly name?: string },
     take: (raw: object) => void,
   ): Promise<string | null>;
+  /** Finds the kinds of other operators. `unread`: why some cannot be found, by API group. */
+  customKinds?(): Promise<{
+    readonly kinds: readonly ResourceType[];
+    readonly unread: ReadonlyMap<string, string>;
+  }>;
+  /** It may lack whole namespaces. */
+  readonly isPartial?: boolean;
   /** Returns the masked end of a log, or why it cannot be read. Missing: logs are not wanted. */
-  log?(of: {
-    readonly namespace: string;
-    readonly pod: string;
-    readonly container: string;
-    readonly previous: boolean;
-  }): Promise<readonly string[] | string>;
+  readonly log?:
+    | ((of: {
+        readonly namespace: string;
+        readonly pod: string;
+        readonly container: string;
+        readonly previous: boolean;
+      }) => Promise<readonly string[] | string>)
+    | undefined;
 }

@@ -18,7 +18,7 @@ export const strayRoutes = (
   const problems: Problem[] = [];
   const others: string[] = [];
   const backends = [...namespaces].flatMap((namespace) =>
-    state.brokenBackends(namespace).map((each) => ({ ...each, namespace })),
+    state.routes.brokenIn(namespace).map((each) => ({ ...each, namespace })),
   );
   for (const backend of backends) {
     const { kind, namespace, name, service, isOnly, found } = backend;

@@ -23,9 +23,11 @@ import { valuePruning } from '../../control/healing/actions/revert/stored-values
 import { HealingController } from '../../control/healing/controller.ts';
 import { Availability } from '../../control/healing/detect/availability/availability.ts';
 import { EvidenceStore } from '../../control/healing/detect/evidence-store.ts';
+import { PlatformWatch } from '../../control/healing/detect/platform/platform-watch.ts';
 import { ResourceMetricsPoll } from '../../control/healing/detect/resource-metrics-poll.ts';
 import { Opener } from '../../control/healing/diagnose/causes/opener.ts';
 import { ChangeTracker } from '../../control/healing/diagnose/changes/tracker.ts';
+import { PlatformIncidents } from '../../control/healing/diagnose/platform/incidents.ts';
 import type { ActionFacts } from '../../control/healing/execute/action.ts';
 import { ActionRunner } from '../../control/healing/execute/action-runner.ts';
 import { OrphanedPods } from '../../control/healing/execute/orphaned-pods.ts';
@@ -125,6 +127,7 @@ export class Loop {
   readonly #versions: HealthyVersions | undefined;
   readonly #causes: RootCauseController;
   readonly #availability: Availability;
+  readonly #platform: PlatformWatch;
   readonly #scaling: ScalingController;
   readonly #groups: QuorumController;
   readonly #coverage: CoveragePoll;
@@ -141,6 +144,9 @@ export class Loop {
 
   /** Returns whether a deadlock explains the symptoms of a workload. */
   readonly isDeadlockVictim = (uid: string): boolean => this.#causes.isDeadlockVictim(uid);
+
+  /** Returns the fault of the platform that explains the symptoms of a workload. */
+  readonly platformCause = (uid: string): string | undefined => this.#platform.causeOf(uid);
 
   /** Returns what an Incident has recorded about its release in Git. */
   readonly inGit = (namespace: string, name: string): ActionFacts['inGit'] =>
@@ -164,7 +170,8 @@ export class Loop {
     };
     this.#changes = new ChangeTracker(ports, this.#versions !== undefined);
     this.#causes = new RootCauseController(ports, options, parts, this.#changes);
-    this.#availability = new Availability(ports, this.#evidenceStore);
+    this.#platform = new PlatformWatch(ports, options);
+    this.#availability = new Availability(ports, this.#evidenceStore, this.#platform);
     this.#decisions = new Decisions(ports.state, { ...parts, causes: this.#causes });
     this.#healing = new HealingController(ports, options, parts);
     this.#scaling = new ScalingController(ports, options);
@@ -174,7 +181,7 @@ export class Loop {
       ports.verifier && new Verifications(ports, ports.verifier, options.operatorNamespace);
     this.#releases = options.comparesReleases === true ? new ReleaseVerdicts(ports) : undefined;
     this.#background = this.#createBackgroundTasks();
-    this.#notices = new NotificationController(ports);
+    this.#notices = new NotificationController(ports, options.operatorNamespace);
     ports.analysis.onEvidence((evidence) => {
       this.#evidenceStore.add(evidence);
       if (evidence.some(({ firing }) => firing)) this.#healMeanwhile();
@@ -305,6 +312,11 @@ export class Loop {
     const orphanedPods = new OrphanedPods(ports);
     const suspensions = new SuspensionController(ports, this.#options);
     const holdIncidents = new HoldIncidents(ports);
+    const platformIncidents = new PlatformIncidents(
+      ports,
+      this.#platform,
+      this.#options.operatorNamespace,
+    );
     const historyCleaner = new HistoryCleaner(ports);
     const plots = this.#options.storesPlots === true ? new IncidentPlots(ports) : null;
     const sources = new SourceController(ports, this.#options, this.#refusals);
@@ -312,6 +324,7 @@ export class Loop {
     return new BackgroundTasks(ports, [
       (watched) => groups.incidentTasks(watched),
       () => holdIncidents.tasks(),
+      () => platformIncidents.tasks(),
       () => unwatchedTasks(ports),
       missingOutcomes(ports),
       () => plots?.tasks() ?? [],

@@ -71,8 +71,9 @@ const ONLY_TO_ASK = /healingapprovals|validatingadmission|watched events$/;
 /** No restart needs these: the policy that does tells what it lacks. */
 const ONLY_TO_SCALE =
   /quorumgroups|endpoints|releaseverdicts|replicaholds|podautoscalers|scaledobjects|resize|rollouts|controllerrevisions|fluxcd|applications|\/scale\./;
-/** Without these, an Incident says that their changes are unknown. */
-const ONLY_LOGGED = /httproutes|ingresses|limitranges|resourcequotas/;
+/** Without these, an Incident says that their changes are unknown, or the log that their faults are. */
+const ONLY_LOGGED =
+  /httproutes|ingresses|limitranges|resourcequotas|webhookconfigurations|apiservices|^own incidents/;
 const removed = ofLength(
   allGrants.filter((each) => TELLING.has(titleOf(each))),
   allGrants.filter(

@@ -193,3 +193,18 @@ it.each(['Cluster', 'StatefulSet', 'Job'])(
     ]);
   },
 );
+
+it('has a scan list a CronJob whose next run has just begun, and date it by its last success', async () => {
+  const owner = cron(
+    { schedule: '* * * * *' },
+    { lastSuccessfulTime: ago(60), lastScheduleTime: ago(0) },
+  );
+  job(owner, 1, 'Failed');
+  put('Pod', 'next', job(owner, 0), {
+    spec: { restartPolicy: 'Never' },
+    status: { phase: 'Pending' },
+    minutes: 0,
+  });
+  const { problems } = await stage.scan();
+  expect(problems).toMatchObject([{ reason: 'JobFailed', since: new Date(ago(59)).toISOString() }]);
+});

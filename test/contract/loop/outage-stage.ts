@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
 import type { Incident } from '../../../src/api/incident.ts';
-import type { ApiRequest } from '../../../src/base/domain/cluster.ts';
+import type { ApiReply, ApiRequest } from '../../../src/base/domain/cluster.ts';
 import { parseReceivers } from '../../../src/control/notifications/receivers.ts';
 import { healingPolicySpecSchema } from '../../../src/control/registered.ts';
 import { parseIncident } from '../../../src/kubernetes/objects/parse-incident.ts';
@@ -45,6 +45,8 @@ export class OutageStage {
   readonly complaints: string[] = [];
   /** Reads of Events are refused. */
   hidesEvents = false;
+  /** Answers a request in the place of the API server. */
+  intercept: (request: ApiRequest) => ApiReply | undefined = () => undefined;
   receivers = parseReceivers('receivers: []');
   readonly notified: unknown[] = [];
   #operator: Operator | undefined;
@@ -78,7 +80,7 @@ export class OutageStage {
             message: 'no',
             retryAfterMs: null,
           } as const)
-        : server.handle('homeostat', request);
+        : (this.intercept(request) ?? server.handle('homeostat', request));
     };
     const around = {
       cluster: { clock, server, onChange: server.onChange.bind(server) },
@@ -93,6 +95,7 @@ export class OutageStage {
       },
       complain: (message: string) => this.complaints.push(message),
       storesPlots: false,
+      platformKinds: ['certificates.cert-manager.io'],
     };
     this.#operator = new Operator(around, ++this.#serial);
   }

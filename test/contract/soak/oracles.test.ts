@@ -99,6 +99,10 @@ const PLANTED: Record<string, readonly [Episode, Bug]> = {
     episodeOf(220, event('outage', 'ServiceSelector', 90, { forS: 125 })),
     loses(({ body }) => JSON.stringify(body ?? '').includes('ServiceSelector')),
   ],
+  Platform: [
+    episodeOf(160, event('dns-outage', 'no-server', 30, { forS: 125 })),
+    loses(({ namespace }) => namespace === 'homeostat-system'),
+  ],
   Jobs: [
     {
       ...episodeOf(480, event('cron-job', 'failing', 0, { size: 60 })),
@@ -193,12 +197,28 @@ describe('the oracles of the soak', () => {
     },
   );
 
+  it.each([
+    [2, ['ScaledToZero']],
+    [0.02, []],
+  ])('a stopped entry service with %d requests a second has %j', async (rps, reasons) => {
+    const { recorder } = await examine({
+      ...episodeOf(490, event('scale-to-zero', '', 370)),
+      services: [{ ...WEB, rps, telemetry: 'ingress' }],
+    });
+    expect([
+      ...new Set(recorder.incidents.flatMap(({ object }) => object.status?.outage?.reason ?? [])),
+    ]).toEqual(reasons);
+  });
+
   it.each(Object.keys(PLANTED))('%s catches a planted bug', async (name) => {
     const [episode, tamper] = PLANTED[name]!;
     sound.set(episode, sound.get(episode) ?? examine(episode));
     const resultsOf = async (run: ReturnType<typeof examine>) =>
       (await run).findings.filter(({ oracle }) => oracle === name).map(({ result }) => result);
-    expect(await resultsOf(sound.get(episode)!)).toEqual(['passed']);
+    // Platform checks both that the fault is named and that its Incident is true.
+    expect(await resultsOf(sound.get(episode)!)).toEqual(
+      Array(name === 'Platform' ? 2 : 1).fill('passed'),
+    );
     expect(await resultsOf(examine(episode, { tamper }))).toContain('failed');
   });
 

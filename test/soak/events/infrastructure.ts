@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Events of nodes, replicas and processes. */
+import { PODS } from '../../../src/offline/simulate/api-server.ts';
+import { dns } from '../../model/platform-objects.ts';
 import type { Event } from '../episode.ts';
 import type { World } from '../world/world.ts';
 import { type EventKind, everyService } from './event-kind.ts';
@@ -41,8 +43,11 @@ const zoneLoss: EventKind = {
   },
 };
 
+/** A variant of `dns-outage` whose cause the objects show. */
+export const NO_DNS_SERVER = 'no-server';
+
 /** No name is resolved, so every call of every service fails. */
-const dnsOutage: EventKind = {
+export const dnsOutage: EventKind = {
   name: 'dns-outage',
   weight: 3.5,
   changes: 'requests',
@@ -50,8 +55,15 @@ const dnsOutage: EventKind = {
   touches: everyService,
   isUnseenFault: () => true,
   draw: (dice) => ({ forS: dice.whole(120, 360) }),
-  happen: (world, { variant: code, forS }) =>
-    world.during(world.conditions, { kind: 'dns', name: '', code }, forS),
+  happen: (world, { variant, atS, forS }) => {
+    const code = variant === NO_DNS_SERVER ? 'EAI_AGAIN' : variant;
+    world.during(world.conditions, { kind: 'dns', name: '', code }, forS);
+    if (variant !== NO_DNS_SERVER) return;
+    const put = (state: string) =>
+      world.cluster.server.put(PODS, dns([`system ${state}`], -atS)[1]);
+    put('unready');
+    world.at(atS + forS, () => put('well'));
+  },
 };
 
 /** Faults that many services share. They are drawn with dice of their own. */

@@ -11,6 +11,7 @@ import { jobs, otherKinds } from './kinds.ts';
 import { needed } from './needed.ts';
 import { type Oracle, timeOf } from './oracle.ts';
 import { outages } from './outages.ts';
+import { platform } from './platform.ts';
 import { reported } from './reported.ts';
 import { healedChanges, helpful } from './requests.ts';
 import { resumed } from './resumed.ts';
@@ -46,6 +47,7 @@ export const ORACLES: readonly Oracle[] = [
   reported,
   notHidden,
   outages,
+  platform,
   jobs,
   otherKinds,
   grouped,

@@ -176,6 +176,21 @@ describe('a snapshot', () => {
     });
   });
 
+  it('has the cause of the newest revision, if several fail', async () => {
+    const [pod] = only(/^image/, 'Pod');
+    const { labels, creationTimestamp } = pod.metadata;
+    const metadata = {
+      ...pod.metadata,
+      name: 'next',
+      uid: '1',
+      labels: { ...labels, 'pod-template-hash': 'next' },
+      creationTimestamp: new Date(Date.parse(creationTimestamp) + 9_000).toISOString(),
+    };
+    expect((await scan([...named(/^image/), { ...pod, metadata }])).problems).toMatchObject([
+      { pods: ['next'] },
+    ]);
+  });
+
   it('waits for --after', async () => {
     expect(await scan(named(/^image/), '--after', '1h')).toMatchObject({
       verdict: 'Inconclusive',
@@ -299,7 +314,11 @@ describe('a crash loop', () => {
     ['while it is Ready between crashes', true, running(-100), ended(-520, -400)],
     ['after it has recovered', false, running(-100), ended(-405, -400)],
     ['after a reboot', false, running(-5), ended(-200, -100, 'Unknown')],
-    ['in rare crashes', false, running(-5), ended(-9_000, -6)],
+    ['with hours between its crashes', true, running(-5), ended(-9_000, -6)],
+    ['if the other restarts were long before', false, running(-5), ended(-40_000, -6)],
+    ['if it has outlived that interval', false, running(-20_000), ended(-29_000, -20_001)],
+    ['in a worker that ends itself', false, running(-5), ended(-9_000, -6, 'Completed')],
+    ['in its first minute, without probes', true, running(-2), ended(-25, -22)],
   ])('is found %s: %s', async (_, isFound, state, lastState) => {
     const ready = {
       type: 'Ready',

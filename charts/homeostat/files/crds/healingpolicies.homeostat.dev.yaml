@@ -505,6 +505,9 @@ spec:
                               - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('10s') && duration(self) <= duration('24h')
                                 message: must be a duration from 10s to 24h, such as 90s or 1h30m
                             description: How long a pod may wait for a node, if a node autoscaler has announced one, or if other replicas are Ready and one more node would help. Defaults to 10m.
+                          platform:
+                            type: boolean
+                            description: Also reports faults of nodes, DNS, webhooks and the objects of other operators, names them as the cause of the workloads that they harm, and neither restarts nor rolls back those. Defaults to false.
                         description: Watches for workloads that lack Ready replicas, or whose Service no longer leads to them, and for Jobs that fail, hang or do not start. It needs no telemetry, and leads only to a `revert`, or to a request to restart the one pod that is no longer Ready.
                       detector:
                         type: object

@@ -168,6 +168,26 @@ spec:
                   required:
                     - name
                   description: The ReplicaHold that is waiting for approval. If set, there is no pod.
+                objectRef:
+                  type: object
+                  properties:
+                    kind:
+                      type: string
+                      maxLength: 63
+                      description: Kind of the object.
+                    namespace:
+                      type: string
+                      maxLength: 63
+                      description: Its namespace; empty if it has none.
+                    name:
+                      type: string
+                      maxLength: 253
+                      description: Its name.
+                  required:
+                    - kind
+                    - namespace
+                    - name
+                  description: The object at fault, such as a Node or a Certificate. If set, `subject.workload` names it too, and there is no pod.
                 subject:
                   type: object
                   properties:
@@ -234,7 +254,7 @@ spec:
               required:
                 - subject
               x-kubernetes-validations:
-                - rule: 'has(self.invariantRef) ? !has(self.policyRef) : has(self.groupRef) || has(self.holdRef) ? has(self.policyRef) && has(self.detector) : has(self.policyRef) && has(self.detector) && has(self.trigger) && (self.detector == "Unavailable" || has(self.since) || has(self.subject.pod) && has(self.subject.container) && has(self.subject.restartCount))'
+                - rule: 'has(self.invariantRef) ? !has(self.policyRef) : has(self.groupRef) || has(self.holdRef) || has(self.objectRef) ? has(self.policyRef) && has(self.detector) : has(self.policyRef) && has(self.detector) && has(self.trigger) && (self.detector == "Unavailable" || has(self.since) || has(self.subject.pod) && has(self.subject.container) && has(self.subject.restartCount))'
                   message: must be about a container that a policy watches, or about a workload for which an InvariantSpec does not hold
                 - rule: self == oldSelf
                   message: "must not change once written: delete the object and create another one"
@@ -1235,7 +1255,7 @@ spec:
                     reason:
                       type: string
                       maxLength: 63
-                      description: One of QuotaExceeded, ServiceAccountMissing, PodsNotCreated, ClaimUnbound, NoCapacity, NodesCordoned, AffinityUnmet, TaintNotTolerated, Unschedulable, NotScheduled, VolumeUnavailable, ImageUnavailable, ConfigMissing, ContainerNotCreated, ProbePort, Evicted, NodeLost, ServiceSelector, ServicePort, ServiceProtocol, RouteBackend, KilledByProbe, OOMKilled, Crashing, NotReady, JobFailed, RunTooLong, RunsPileUp, ScheduleMissed.
+                      description: One of QuotaExceeded, ServiceAccountMissing, PodsNotCreated, ClaimUnbound, NoCapacity, NodesCordoned, AffinityUnmet, TaintNotTolerated, Unschedulable, NotScheduled, VolumeUnavailable, ImageUnavailable, ConfigMissing, ContainerNotCreated, ProbePort, Evicted, NodeLost, ServiceSelector, ServicePort, ServiceProtocol, RouteBackend, ScaledToZero, KilledByProbe, OOMKilled, Crashing, NotReady, JobFailed, RunTooLong, RunsPileUp, ScheduleMissed.
                     message:
                       type: string
                       maxLength: 448
@@ -1286,6 +1306,25 @@ spec:
                       maxItems: 16
                       x-kubernetes-list-type: atomic
                       description: Nodes of the affected pods.
+                    causedBy:
+                      type: object
+                      properties:
+                        kind:
+                          type: string
+                          maxLength: 63
+                          description: Kind of the object.
+                        name:
+                          type: string
+                          maxLength: 253
+                          description: Name of the object.
+                        shared:
+                          type: boolean
+                          description: Its Incident is in the operator's namespace, and not in this one.
+                      required:
+                        - kind
+                        - name
+                        - shared
+                      description: The object whose fault explains this one, such as a Node.
                     service:
                       type: string
                       maxLength: 253
@@ -1368,6 +1407,99 @@ spec:
                   maxItems: 16
                   x-kubernetes-list-type: atomic
                   description: The newest HealingActions created for this Incident.
+                platform:
+                  type: object
+                  properties:
+                    reason:
+                      type: string
+                      maxLength: 63
+                      description: One of NodeNotReady, NodeUnhealthy, PodsFailOnNode, DrainBlocked, DnsUnavailable, WebhookUnavailable, ConditionFailed, ProgressOverdue, DeletionStuck, NoAddress, NoBackend, ClaimPending, CertificateNotRenewed, SlowCrashLoop.
+                    since:
+                      type: string
+                      maxLength: 40
+                      pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                      format: date-time
+                      description: When the fault began, or was first seen.
+                    impactLevel:
+                      type: string
+                      enum:
+                        - Outage
+                        - Failing
+                        - Degraded
+                        - Unknown
+                        - AtRisk
+                        - None
+                      description: The worst harm that it has done.
+                    impact:
+                      type: string
+                      maxLength: 1024
+                      description: What it means for users.
+                    advice:
+                      type: string
+                      maxLength: 1024
+                      description: What to do, and the danger of that.
+                    commands:
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 1024
+                      maxItems: 3
+                      x-kubernetes-list-type: atomic
+                      description: The next commands. Homeostat never runs them.
+                    victimCount:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      description: How many workloads it has harmed.
+                    workloads:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          kind:
+                            type: string
+                            maxLength: 63
+                            description: Kind of the object.
+                          namespace:
+                            type: string
+                            maxLength: 63
+                            description: Its namespace; empty if it has none.
+                          name:
+                            type: string
+                            maxLength: 253
+                            description: Its name.
+                          uid:
+                            type: string
+                            minLength: 1
+                            maxLength: 128
+                            description: Its UID.
+                          role:
+                            type: string
+                            enum:
+                              - Backend
+                              - Victim
+                              - PossibleVictim
+                              - FormerVictim
+                            description: "Backend: it should serve the object. PossibleVictim: it may have a fault of its own, and is still healed."
+                        required:
+                          - kind
+                          - namespace
+                          - name
+                          - uid
+                          - role
+                      maxItems: 100
+                      x-kubernetes-list-type: atomic
+                      description: The workloads involved.
+                  required:
+                    - reason
+                    - since
+                    - impactLevel
+                    - impact
+                    - advice
+                    - commands
+                    - victimCount
+                    - workloads
+                  description: What was last found about the object of `spec.objectRef`.
                 quorum:
                   type: object
                   properties:

@@ -54,7 +54,7 @@ const COLUMNS: readonly Column<IncidentRow>[] = [
   {
     title: 'Workload',
     onPhone: 'bare',
-    cell: ({ workload }) => <WorkloadLink workload={workload} />,
+    cell: ({ workload, object }) => object ?? <WorkloadLink workload={workload} />,
   },
   { title: 'Opened', kind: 'number', cell: ({ openedMs }) => <Time ms={openedMs} /> },
 ];

@@ -62,6 +62,8 @@ export interface ExecutionPorts {
   readonly group?: GroupLookup;
   /** What an Incident has recorded about its release in Git. Without it, reconciliation is never suspended. */
   readonly inGit?: (namespace: string, incident: string) => ActionFacts['inGit'];
+  /** The fault of the platform that explains the symptoms of a workload. */
+  readonly platformCause?: (workloadUid: string) => string | undefined;
   /** Whether a deadlock explains the symptoms of a workload. */
   readonly isDeadlockVictim?: (workloadUid: string) => boolean;
 }

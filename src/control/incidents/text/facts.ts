@@ -55,7 +55,11 @@ export const placeOf = ({
 
 /** Returns whether a trigger opened an Incident, for a container or a workload. */
 export const isOfTrigger = (incident: Pick<IncidentFacts, 'spec'>): incident is Incident =>
-  !['invariantRef', 'groupRef', 'holdRef'].some((field) => field in incident.spec);
+  !['invariantRef', 'groupRef', 'holdRef', 'objectRef'].some((field) => field in incident.spec);
+
+/** Returns the object whose fault explains an outage. The diagnosis has more to say about a lost node. */
+export const causingObject = ({ outage }: Pick<IncidentStatus, 'outage'>) =>
+  outage?.reason === 'NodeLost' ? undefined : outage?.causedBy;
 
 /** Returns the outage of an Incident while it is the confirmed cause. */
 export const causingOutage = ({ outage, diagnosis }: IncidentStatus) => {
@@ -65,7 +69,7 @@ export const causingOutage = ({ outage, diagnosis }: IncidentStatus) => {
     outage?.workload === cause?.name &&
     ['Unavailable', 'Memory', 'Crash'].includes(cause?.kind ?? '') &&
     (cause?.kind === 'Crash') === ['Crashing', 'KilledByProbe'].includes(outage?.reason ?? '');
-  return isCause ? outage : undefined;
+  return isCause || causingObject({ outage }) ? outage : undefined;
 };
 
 /** Returns whether the root cause is in the workload of the Incident itself. */
@@ -74,6 +78,7 @@ export const isOwnFault = ({ spec, status }: Pick<IncidentFacts, 'spec' | 'statu
 
 /** Returns whether the cause is a crash loop that `occurrences` counts. The evidence has the count of its own time. */
 export const isCountedCrash = (facts: Pick<IncidentFacts, 'spec' | 'status'>): boolean =>
+  causingObject(facts.status) === undefined &&
   isOwnFault(facts) &&
   detectorOf(facts) === 'CrashLoop' &&
   facts.status.diagnosis?.cause?.kind === 'Crash';

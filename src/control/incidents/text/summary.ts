@@ -23,6 +23,7 @@ import {
   isLeak,
   withoutOwnName,
 } from './facts.ts';
+import { platformLines, victimTitle } from './platform.ts';
 import { causeText, impactText } from './problem.ts';
 import { replicationTexts } from './replication.ts';
 import { responseText } from './response.ts';
@@ -107,11 +108,12 @@ const titleOf = (facts: Pick<IncidentFacts, 'spec' | 'status'>): string => {
 export const summaryOf = (facts: IncidentFacts, reading: Reading, program = PROGRAM): Summary => {
   const cause = causeText(facts, reading);
   return {
-    title: titleOf(facts),
+    title: victimTitle(facts) ?? titleOf(facts),
     cause,
     impact: impactText(facts, cause, reading),
     response: responseText(facts, reading),
     ...todoOf(facts, reading, program),
+    ...platformLines(facts, reading),
   };
 };
 

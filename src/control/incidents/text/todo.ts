@@ -12,7 +12,7 @@ import {
 import { certainOutcome } from '../outcome.ts';
 import { decisionText, dueMs, objectText } from './action.ts';
 import { adviceLines } from './diagnosis.ts';
-import { type IncidentFacts, isLeak, withoutOwnName } from './facts.ts';
+import { causingObject, type IncidentFacts, isLeak, withoutOwnName } from './facts.ts';
 import type { Reading } from './time.ts';
 import { covers, sentences } from './words.ts';
 
@@ -210,9 +210,11 @@ const stepsOf = (facts: IncidentFacts, reading: Reading, program: string) => {
     const command = `${program} explain incident/${name} -n ${namespace}`;
     return [{ text: 'follow the Incident that covers this problem', commands: [command] }];
   }
-  return facts.status.state === 'Resolved'
-    ? closedSteps(facts, program)
-    : openSteps(facts, reading, program);
+  if (facts.status.state === 'Resolved') return closedSteps(facts, program);
+  const cause = causingObject(facts.status);
+  if (cause === undefined) return openSteps(facts, reading, program);
+  const text = `no change of this workload helps: ${cause.shared ? 'whoever runs the cluster must repair' : 'follow the Incident of'} ${cause.kind} ${cause.name}`;
+  return [{ text }, decisionStep(facts, reading, program), suspensionStep(facts)];
 };
 
 /** Says what to do, and gives the commands apart, so that they can be copied. */

@@ -1,22 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { endText } from '../../../base/domain/clock.ts';
 import { blocksReplacement, DEADLOCK } from '../../../base/domain/deadlock.ts';
 import { isRootOf, isSure } from '../../../base/domain/disturbance.ts';
-import { PASS } from '../../../base/domain/verdict.ts';
+import { PASS, type Verdict } from '../../../base/domain/verdict.ts';
 import type { Guard } from '../guard.ts';
 import { isHarmlessLeakCure } from '../harmless-cure.ts';
 import { workloadText } from '../object-names.ts';
+import { platformRefusal } from '../platform-victim.ts';
 import { withFacts } from '../required-facts.ts';
 
 /** Memory that grows because of a fault elsewhere is given this long to stop by itself. */
 const LEAK_WAITS_MS = 600_000;
 
+const ofPlatform = (input: Parameters<typeof platformRefusal>[0]): Verdict | null => {
+  const refusal = platformRefusal(input);
+  return refusal && { kind: 'Refuse', ...refusal };
+};
+
 /** Refuses to act on a victim: its new pods would meet the same fault, with cold caches. */
 export const notInhibited: Guard<'notInhibited'> = {
   id: 'notInhibited',
   title:
-    'Is the workload free of a confidently diagnosed root cause elsewhere, and of a deadlock that explains its symptoms, or does the pod hold a lock or belong to a call cycle, or has a leak whose cure keeps every ready replica waited for ten minutes?',
+    'Is the workload free of a confidently diagnosed root cause elsewhere, and of a fault of the platform or a deadlock that explains its symptoms, or does the pod hold a lock or belong to a call cycle, or has a leak whose cure keeps every ready replica waited for ten minutes?',
   check: (input) =>
+    ofPlatform(input) ??
     withFacts({ disturbance: input.disturbance }, ({ disturbance: found }) => {
       const { plan, isDeadlockVictim, nowMs } = input;
       const { target, diagnosis, step } = plan;

@@ -2,10 +2,13 @@
 /** The reflectors of everything that the loop watches, and what the loop reads of them. */
 
 import type { Clock } from '../../../base/domain/clock.ts';
+import { isOfPlatform } from '../../../base/domain/platform.ts';
+import { type ShardIdentity, shardFor } from '../../../base/domain/shards.ts';
 import type { Log } from '../../../base/instrumentation/log.ts';
 import { hasResource } from '../../client/discovery.ts';
 import type { ObjectMeta } from '../../client/resource.ts';
 import type { Transport } from '../../client/transport/transport.ts';
+import { textsAt } from '../../objects/raw-json.ts';
 import { ClusterIndex } from '../cluster-index.ts';
 import type { Neighbours, WatchedChange } from '../cluster-state.ts';
 import {
@@ -33,8 +36,8 @@ export interface WatchesOptions {
   /** Namespaces to watch; empty: all. */
   readonly namespaces: readonly string[];
   readonly operatorNamespace: string;
-  /** True: no namespace is watched before it is added. */
-  readonly isShard?: boolean;
+  /** With one, no namespace is watched before it is added. */
+  readonly shard?: ShardIdentity | undefined;
 }
 
 /** Called when an object changes; `isRelevant` is false when no field changed that the loop reads. */
@@ -57,6 +60,8 @@ export class Watches {
   readonly #index: ClusterIndex;
   /** Namespaces, Nodes, and ClusterHealingPolicies unless only the namespaces of a fixed list are watched. */
   readonly #clusterScoped: CollectionWatches;
+  /** The Incidents of the platform, if the operator's own namespace may not be among the watched ones. */
+  readonly #shared: CollectionWatches | undefined;
   /** By namespace; empty: all. */
   readonly #places = new Map<string, CollectionWatches>();
   readonly #added = new Map<string, Added>();
@@ -64,7 +69,7 @@ export class Watches {
   #alongside: (namespace: string) => readonly OptionalWatch[] = () => [];
 
   constructor(options: WatchesOptions) {
-    const { namespaces, isShard = false } = options;
+    const { namespaces, shard } = options;
     this.#options = options;
     this.#index = new ClusterIndex(options.operatorNamespace, {
       nowMs: () => options.clock.wallMs(),
@@ -83,9 +88,33 @@ export class Watches {
         ({ namespaced }) => !namespaced,
       ),
     });
-    if (isShard) return;
+    if (shard || (namespaces.length > 0 && !namespaces.includes(options.operatorNamespace)))
+      this.#shared = this.#watchShared();
+    if (shard) return;
     for (const namespace of namespaces.length > 0 ? namespaces : [''])
       this.#watch(namespace, namespaces.length > 1 ? new NamespaceGate() : undefined);
+  }
+
+  #watchShared(): CollectionWatches {
+    const { operatorNamespace: namespace, shard } = this.#options;
+    const optional = WATCHED.filter(({ resource }) => resource === 'incidents').map((type) => ({
+      ...type,
+      mayLackWatch: true,
+    }));
+    return this.#collections({ namespace, required: [], optional }, (change) => {
+      const isOwn =
+        !shard || shardFor(textsAt(change.object, 'metadata', 'labels'), shard.all) === shard.name;
+      if (this.#isShared(change)) this.#apply(isOwn ? change : { ...change, object: null });
+    });
+  }
+
+  #isShared({ resource, namespace, name }: WatchedChange): boolean {
+    return (
+      this.#shared !== undefined &&
+      resource === 'incidents' &&
+      namespace === this.#options.operatorNamespace &&
+      isOfPlatform(name)
+    );
   }
 
   #watch(namespace: string, gate: NamespaceGate | undefined): CollectionWatches {
@@ -102,6 +131,9 @@ export class Watches {
 
   #collections(
     what: Pick<CollectionWatchesOptions, 'namespace' | 'required' | 'optional' | 'gate'>,
+    onChange = (change: WatchedChange): void => {
+      if (!this.#isShared(change)) this.#apply(change);
+    },
   ): CollectionWatches {
     const { transport, clock, log } = this.#options;
     return new CollectionWatches({
@@ -109,17 +141,17 @@ export class Watches {
       transport,
       clock,
       log,
-      onChange: (change) => this.#apply(change),
+      onChange,
       onRegression: () => this.#relistAll(),
     });
   }
 
   #apply(change: WatchedChange): void {
     const { resource, namespace, name } = change;
-    const { isShard = false, operatorNamespace } = this.#options;
+    const { shard, operatorNamespace } = this.#options;
     // A ClusterHealingPolicy applies to every Namespace in the index. The operator's own holds the pause for all.
     const isHidden =
-      isShard && resource === 'namespaces' && name !== operatorNamespace && !this.#shown.has(name);
+      shard && resource === 'namespaces' && name !== operatorNamespace && !this.#shown.has(name);
     const isRelevant = this.#index.apply(isHidden ? { ...change, object: null } : change);
     for (const listener of this.#listeners) listener(resource, { namespace, isRelevant });
   }
@@ -147,6 +179,7 @@ export class Watches {
     }
     await Promise.all([
       clusterScoped,
+      this.#shared?.start(),
       ...synced.map(({ gate, done }) =>
         gate === undefined ? done : Promise.race([done, gate.forbidden]),
       ),
@@ -218,7 +251,7 @@ export class Watches {
   /** The collections that healing needs and whose first list is not in yet. */
   missing(): readonly string[] {
     // A namespace that moves to a shard must not make its pods unready.
-    const places = this.#options.isShard === true ? [] : [...this.#places.values()];
+    const places = this.#options.shard ? [] : [...this.#places.values()];
     const isAnyOpen = places.some(({ gate }) => gate?.state === 'open');
     const awaited = places.filter(({ gate }) => !(isAnyOpen && gate?.state === 'forbidden'));
     const unlisted = new Set([this.#clusterScoped, ...awaited].flatMap((each) => each.missing()));
@@ -301,7 +334,7 @@ export class Watches {
   async stop(): Promise<void> {
     const others = [...this.#added.values()].flatMap((each) => each.others);
     this.#added.clear();
-    const all = [this.#clusterScoped, ...this.#places.values(), ...others];
-    await Promise.all(all.map((each) => each.stop()));
+    const all = [this.#clusterScoped, this.#shared, ...this.#places.values(), ...others];
+    await Promise.all(all.map((each) => each?.stop()));
   }
 }

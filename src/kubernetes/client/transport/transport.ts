@@ -45,6 +45,8 @@ export interface ApiRequest {
   readonly query?: Readonly<Record<string, string | undefined>> | undefined;
   /** Written as JSON. */
   readonly body?: unknown;
+  /** Another form of JSON than the plain one. */
+  readonly accept?: string | undefined;
   /** Default `application/json`. */
   readonly contentType?: string | undefined;
   /** Milliseconds for the whole call: waiting for the budget, all attempts and pauses. Default 30 000. */
@@ -370,14 +372,14 @@ class HttpTransport implements Transport, PortForwarding {
   }
 
   #exchange(
-    request: Pick<ApiRequest, 'method' | 'path' | 'query' | 'body' | 'contentType'>,
+    request: Pick<ApiRequest, 'method' | 'path' | 'query' | 'body' | 'contentType' | 'accept'>,
     credentials: Credentials['headers'],
     signal: AbortSignal,
   ): ExchangeRequest {
     const query = queryString(request.query);
     const headers: Record<string, string | string[]> = {
       // The second half is for paths that have a media type of their own, such as `/openid/v1/jwks`.
-      accept: 'application/json, */*',
+      accept: request.accept ?? 'application/json, */*',
       'user-agent': this.#options.userAgent(),
       ...credentials,
     };

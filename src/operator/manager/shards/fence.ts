@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Narrows what the leader of a shard may write to the namespaces that the shard owns. */
+
 import type { ApiRequest, EventSink, Leadership } from '../../../base/domain/cluster.ts';
+import { isOfPlatform } from '../../../base/domain/platform.ts';
 import type { Shard } from '../../../base/domain/shards.ts';
+import { textAt } from '../../../kubernetes/objects/raw-json.ts';
 import type { ShardOwnership } from './ownership.ts';
 
 type Ownership = Pick<ShardOwnership, 'mayAct' | 'epoch' | 'enter'>;
@@ -10,12 +13,16 @@ type Ownership = Pick<ShardOwnership, 'mayAct' | 'epoch' | 'enter'>;
 const isOfGitOpsTool = ({ group, resource }: ApiRequest): boolean =>
   group.endsWith('.toolkit.fluxcd.io') || (group === 'argoproj.io' && resource === 'applications');
 
+const isSharedIncident = ({ resource, name, body }: ApiRequest): boolean =>
+  resource === 'incidents' && isOfPlatform(name ?? textAt(body, 'metadata', 'name'));
+
 /** Returns the namespace that a shard must own to send a write; `undefined`: holding the Lease is enough. */
 export const namespaceToOwn = (
   request: ApiRequest,
   operatorNamespace: string,
 ): string | undefined => {
-  const isOwnState = request.namespace === operatorNamespace && request.group === '';
+  const isOwnState =
+    request.namespace === operatorNamespace && (request.group === '' || isSharedIncident(request));
   return isOwnState || isOfGitOpsTool(request) ? undefined : request.namespace;
 };
 

@@ -41,7 +41,8 @@ const download = ({ fileName, markdown }: IncidentDetail['postMortem']): void =>
 };
 
 const factsOf = (incident: IncidentDetail) => ({
-  Workload: <WorkloadLink workload={incident.workload} />,
+  Workload: incident.object ? null : <WorkloadLink workload={incident.workload} />,
+  Object: incident.object ?? null,
   Pod: incident.pod,
   Container: incident.container,
   Policy: incident.policy,
@@ -54,7 +55,8 @@ const factsOf = (incident: IncidentDetail) => ({
     incident.closedMs === null ? null : exactDurationText(incident.closedMs - incident.sinceMs),
 });
 
-const Proof = ({ plots, quorum, findings, diagnosis }: IncidentDetail) => {
+const Proof = ({ plots, quorum, findings, diagnosis, object }: IncidentDetail) => {
+  if (object) return null;
   // The matrix is the evidence of a quorum Incident, which has no plot.
   if (quorum)
     return (

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import { platformRefusal } from '../../../safety/platform-victim.ts';
 import type { Action } from '../../execute/action.ts';
 
 /** How `revert` answers each guard. */
@@ -16,8 +17,9 @@ export const guards: Action['guards'] = {
   warmedUp: 'applies',
   corroborated: 'applies',
   notInhibited: {
-    exempt:
-      'because the changed object may belong to another workload than the diagnosed one, such as a flag server',
+    applies:
+      'Only a fault of the platform blocks it: the changed object may belong to another workload than the diagnosed one, such as a flag server.',
+    check: platformRefusal,
   },
   confident: {
     exempt:

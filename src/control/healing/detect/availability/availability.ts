@@ -6,7 +6,12 @@ import type { Incident } from '../../../../api/incident.ts';
 import { OUTAGE_LIMITS, UNAVAILABLE_DEFAULTS, unavailable } from '../../../../api/unavailable.ts';
 import { type MonoMs, timeText, type UnixMs } from '../../../../base/domain/clock.ts';
 import { durationMs } from '../../../../base/domain/duration.ts';
-import type { Evidence, TriggerRef } from '../../../../base/domain/evidence.ts';
+import {
+  beganAtMs,
+  type Evidence,
+  subjectKey,
+  type TriggerRef,
+} from '../../../../base/domain/evidence.ts';
 import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
 import { oncePer } from '../../../../base/domain/once-per.ts';
 import { type Outage, UNAVAILABLE } from '../../../../base/domain/outage.ts';
@@ -16,6 +21,8 @@ import type { WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
 import type { HealingPorts } from '../../ports.ts';
 import type { EvidenceStore } from '../evidence-store.ts';
+import type { PlatformWatch } from '../platform/platform-watch.ts';
+import { foldAlikeJobs } from './alike-jobs.ts';
 import type { Finding } from './finding.ts';
 import { Lookups } from './lookups.ts';
 import { withCount } from './replica-history.ts';
@@ -77,16 +84,17 @@ const recalledIn = oncePer(
 );
 
 const outageOf = (found: Finding, ready: number, workload: WorkloadFacts): Outage => {
-  const { reason, message, fix, command, service, object, doubt, pods = [] } = found;
+  const { reason, message, fix, command, service, object, doubt, causedBy, pods = [] } = found;
   const nodes = new Set(pods.flatMap(({ nodeName }) => nodeName ?? []));
   return {
     reason,
-    message,
+    message: message.slice(0, OUTAGE_LIMITS.message).toWellFormed(),
     advice: `${fix}: kubectl ${command} -n ${workload.ref.namespace}`,
     ready,
     desired: isBatch(workload.ref) ? 0 : workload.desiredReplicas,
     nodes: [...nodes].slice(0, OUTAGE_LIMITS.nodes),
     ...(service !== undefined && { service }),
+    ...(causedBy && { causedBy }),
     ...(object && { object }),
     ...(doubt !== undefined && { doubt }),
   };
@@ -128,16 +136,31 @@ const evidenceOf = (
   };
 };
 
+const FOLDED: Verdict = {
+  state: 'waiting',
+  ready: 0,
+  note: 'it is reported with a Job that has failed alike',
+};
+
+type Limits = Omit<ReturnType<typeof triggersOf>[number], 'trigger'> & { readonly nowMs: UnixMs };
+type Watches = Map<string, { readonly watch: WorkloadWatch; readonly verdict: Verdict }>;
+
 /** Runs on every replica, so that a new leader knows which Services have led to a workload. */
 export class Availability {
   readonly #ports: ControllerPorts;
   readonly #store: EvidenceStore;
+  readonly #platform: PlatformWatch;
   readonly #lookups: Lookups;
   /** By workload and parameters. */
-  #watches = new Map<string, { readonly watch: WorkloadWatch; readonly verdict: Verdict }>();
+  #watches: Watches = new Map();
   #dueAtMs: MonoMs = Number.NEGATIVE_INFINITY;
 
-  constructor(ports: ControllerPorts & Pick<HealingPorts, 'analysis'>, store: EvidenceStore) {
+  constructor(
+    ports: ControllerPorts & Pick<HealingPorts, 'analysis'>,
+    store: EvidenceStore,
+    platform: PlatformWatch,
+  ) {
+    this.#platform = platform;
     this.#ports = ports;
     this.#store = store;
     this.#lookups = new Lookups(ports);
@@ -149,45 +172,78 @@ export class Availability {
     if (clock.monoMs() < this.#dueAtMs) return;
     this.#dueAtMs = clock.monoMs() + INTERVAL_MS;
     const [nowMs, before] = [clock.wallMs(), this.#watches];
-    const { eventsOf, nodes, failuresAt } = this.#lookups;
     this.#watches = new Map();
-    for (const { policy, targets } of watched) {
-      for (const { trigger, ...limits } of triggersOf(policy)) {
-        const evaluation = {
-          ...limits,
+    const watchers = watched.flatMap(({ policy, targets }) =>
+      triggersOf(policy).map(({ trigger, ...limits }) => {
+        const symptoms = this.#store
+          .firing(policy.metadata.uid)
+          .filter((each) => each.symptom && !each.outage);
+        const byWorkload = Map.groupBy(symptoms, subjectKey);
+        const subjects = targets.workloads.map((workload) => ({
+          ...this.#verdictOn(workload, { ...limits, nowMs }, before),
+          workload,
+          pods: isBatch(workload.ref) ? [] : state.podsOf(workload.ref.uid),
+          symptomMs: byWorkload
+            .get(workload.ref.uid)
+            ?.map(beganAtMs)
+            .sort((a, b) => a - b)[0],
+        }));
+        return { ...limits, policy, trigger, subjects };
+      }),
+    );
+    this.#platform.look(watchers, this.#lookups, isLeading);
+    for (const { trigger, subjects, platform } of watchers) {
+      const folded = foldAlikeJobs(
+        subjects,
+        (job) =>
+          this.#recalled(job) !== undefined ||
+          this.#store.get(trigger.policyUid, trigger.trigger, job.ref.uid)?.firing === true,
+      );
+      const evidence = subjects.map(({ workload, ...verdict }) => {
+        const { uid } = workload.ref;
+        const own = folded.has(uid) ? folded.get(uid) : verdict.finding;
+        const finding = own && platform ? this.#platform.explained(uid, own) : own;
+        return evidenceOf(
+          trigger,
+          workload,
+          own === null ? FOLDED : { ...verdict, ...(finding && { finding }) },
           nowMs,
-          eventsOf,
-          nodes,
-          ...(limits.platform && { failuresAt }),
-        };
-        const evidence = targets.workloads.map((workload) => {
-          const { uid, namespace, name } = workload.ref;
-          const key = `${uid} ${limits.afterMs} ${limits.afterChangeMs} ${limits.nodeWithinMs} ${limits.platform}`;
-          const recalled = recalledIn(state.incidents()).get(
-            `${namespace}/${isBatch(workload.ref) ? uid : name}`,
-          );
-          const watch = before.get(key)?.watch ?? new WorkloadWatch(recalled, nowMs);
-          const verdict =
-            this.#watches.get(key)?.verdict ??
-            watch.look(
-              {
-                state,
-                workload,
-                recalled: recalled?.service,
-                changesSince: (fromMs) => state.changes.of(workload.ref, fromMs),
-                recalledReason: recalled?.reason,
-              },
-              evaluation,
-            );
-          this.#watches.set(key, { watch, verdict });
-          return evidenceOf(trigger, workload, verdict, nowMs);
-        });
-        this.#store.add(
-          evidence.filter((each) => this.#isNews(each)).map((each) => this.#withReplicas(each)),
         );
-      }
+      });
+      this.#store.add(
+        evidence.filter((each) => this.#isNews(each)).map((each) => this.#withReplicas(each)),
+      );
     }
     this.#lookups.refresh(isLeading);
+  }
+
+  #recalled({ ref }: WorkloadFacts): Recalled | undefined {
+    return recalledIn(this.#ports.state.incidents()).get(
+      `${ref.namespace}/${isBatch(ref) ? ref.uid : ref.name}`,
+    );
+  }
+
+  #verdictOn(workload: WorkloadFacts, limits: Limits, before: Watches): Verdict {
+    const { state } = this.#ports;
+    const { eventsOf, nodes, failuresAt } = this.#lookups;
+    const key = `${workload.ref.uid} ${limits.afterMs} ${limits.afterChangeMs} ${limits.nodeWithinMs} ${limits.platform}`;
+    const recalled = this.#recalled(workload);
+    const known = this.#watches.get(key);
+    if (known !== undefined) return known.verdict;
+    const watch = before.get(key)?.watch ?? new WorkloadWatch(recalled, limits.nowMs);
+    const failingNodes = limits.platform ? this.#platform.failingNodes : undefined;
+    const verdict = watch.look(
+      {
+        state,
+        workload,
+        recalled: recalled?.service,
+        changesSince: (fromMs) => state.changes.of(workload.ref, fromMs),
+        recalledReason: recalled?.reason,
+      },
+      { ...limits, eventsOf, nodes, failuresAt, failingNodes },
+    );
+    this.#watches.set(key, { watch, verdict });
+    return verdict;
   }
 
   #withReplicas(evidence: Evidence): Evidence {

@@ -8,7 +8,7 @@ import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 
 /** One reason for which a workload is unavailable, and has been for long enough. */
 export interface Finding
-  extends Pick<Outage, 'reason' | 'message' | 'service' | 'object' | 'doubt'> {
+  extends Pick<Outage, 'reason' | 'message' | 'service' | 'object' | 'doubt' | 'causedBy'> {
   readonly sinceMs: UnixMs;
   /** What to do. */
   readonly fix: string;
@@ -17,6 +17,14 @@ export interface Finding
   /** The pods that have this reason; the message is about the first. */
   readonly pods?: readonly PodFacts[];
   readonly container?: string;
+  /** The admission webhook that could not be called. `isOfConnection`: a Ready backend ends that, unlike a bad certificate. */
+  readonly webhook?: {
+    readonly name: string;
+    readonly error: string;
+    readonly isOfConnection: boolean;
+  };
+  /** Of a failed Job: the same for all that have failed in the same way. */
+  readonly signature?: string;
   /** It is only expected to recur, so it must not hide what is wrong now. */
   readonly isLatent?: boolean;
   /** It has lasted for `afterChange`, and perhaps not yet for `after`. */
@@ -55,6 +63,8 @@ export interface Evaluation {
   readonly nodeWithinMs: number;
   readonly eventsOf: EventsOf;
   readonly past?: Past;
+  /** On these nodes a pod that has not started is not waited for. */
+  readonly failingNodes?: ReadonlySet<string | null> | undefined;
   /** The recent requests to a Service that failed at an ingress controller after a time; `null`: not read yet. */
   readonly failuresAt?: ((service: ServiceFacts, fromMs: UnixMs) => number | null) | undefined;
   /** `null`: they were not read yet. Empty if they cannot be read. */

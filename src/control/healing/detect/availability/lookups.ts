@@ -4,6 +4,7 @@ import type { MonoMs } from '../../../../base/domain/clock.ts';
 import type { NodeFacts } from '../../../../base/domain/healing.ts';
 import { messageOf } from '../../../../kubernetes/objects/message.ts';
 import { nodeFacts } from '../../../../kubernetes/objects/placement.ts';
+import { type ObservedPod, observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { MAX_STATUS_MESSAGE } from '../../../../kubernetes/objects/pod-trouble.ts';
 import { textAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { type Place, readList } from '../../../gather/reads.ts';
@@ -24,6 +25,8 @@ interface Entry<T = unknown> {
   readonly namespace: string | undefined;
   /** `null`: it has failed. */
   readonly read: () => Promise<readonly T[] | null>;
+  /** The longest time between two reads. */
+  readonly mostMs: number;
   readonly firstMs: MonoMs;
   dueMs: MonoMs;
   items: readonly T[] | null;
@@ -68,6 +71,17 @@ export class Lookups {
   readonly nodes = (): readonly NodeFacts[] | null =>
     this.#list('nodes', { ...CORE, resource: 'nodes' }, (items) => items.map(nodeFacts));
 
+  /** Of a namespace that another shard watches. */
+  pods(namespace: string, labelSelector: string): readonly ObservedPod[] | null {
+    const place = { ...CORE, resource: 'pods', namespace, labelSelector };
+    return this.#list(
+      labelSelector,
+      place,
+      (items) => items.flatMap((raw) => observedPod(raw) ?? []),
+      REREAD_MS.least,
+    );
+  }
+
   readonly failuresAt: Evaluation['failuresAt'] = ({ namespace, name }, fromMs) =>
     this.#ask(`${namespace}/${name}`, namespace, async () => {
       const { analysis, clock } = this.#ports;
@@ -90,17 +104,32 @@ export class Lookups {
     for (const { entry } of inTurn.slice(0, MAX_READS - this.#reading)) void this.#read(entry);
   }
 
-  #list<T>(key: string, place: Place, parse: (items: readonly unknown[]) => readonly T[]) {
-    return this.#ask(key, place.namespace, async () => {
-      const read = await readList(this.#ports, place);
-      return read.kind === 'known' ? parse(read.value) : null;
-    });
+  #list<T>(
+    key: string,
+    place: Place,
+    parse: (items: readonly unknown[]) => readonly T[],
+    mostMs?: number,
+  ) {
+    return this.#ask(
+      key,
+      place.namespace,
+      async () => {
+        const read = await readList(this.#ports, place);
+        return read.kind === 'known' ? parse(read.value) : null;
+      },
+      mostMs,
+    );
   }
 
-  #ask<T>(key: string, namespace: string | undefined, read: Entry<T>['read']): readonly T[] | null {
+  #ask<T>(
+    key: string,
+    namespace: string | undefined,
+    read: Entry<T>['read'],
+    mostMs: number = REREAD_MS.most,
+  ): readonly T[] | null {
     const nowMs = this.#ports.clock.monoMs();
     const known = (this.#asked.get(key) ?? this.#entries.get(key)) as Entry<T> | undefined;
-    const entry = known ?? { namespace, read, firstMs: nowMs, dueMs: nowMs, items: null };
+    const entry = known ?? { namespace, read, mostMs, firstMs: nowMs, dueMs: nowMs, items: null };
     this.#asked.set(key, entry);
     return entry.items;
   }
@@ -112,7 +141,7 @@ export class Lookups {
     this.#reading -= 1;
     const nowMs = this.#ports.clock.monoMs();
     const pauseMs = Math.max(REREAD_MS.least, (nowMs - entry.firstMs) / 4);
-    entry.dueMs = nowMs + Math.min(REREAD_MS.most, pauseMs);
+    entry.dueMs = nowMs + Math.min(entry.mostMs, pauseMs);
     // Without them an outage is still reported, with fewer words.
     entry.items = items ?? entry.items ?? [];
   }

@@ -33,6 +33,16 @@ export const ofRefusal = (refusal: string, describe: string): Omit<Finding, 'sin
     const fix = 'create the ServiceAccount, or correct serviceAccountName';
     return { reason: 'ServiceAccountMissing', message, fix, command: 'get serviceaccounts' };
   }
+  const [, name, error = ''] =
+    /failed calling (?:admission )?webhook "([^"]+)": (.*)/s.exec(words) ?? [];
+  if (name !== undefined)
+    return {
+      reason: 'PodsNotCreated',
+      message,
+      fix: 'have the backend of that webhook repaired; the pod template is not at fault',
+      command: describe,
+      webhook: { name, error, isOfConnection: !/x509|tls:/.test(error) },
+    };
   const fix = 'change the pod template, or the admission rule that refuses it';
   return { reason: 'PodsNotCreated', message, fix, command: describe };
 };

@@ -7,9 +7,16 @@ import { zoneOffsetMs } from '../../../../base/domain/time-zone.ts';
 import type { CronFacts } from '../../../../base/domain/workloads/batch.ts';
 
 const [MINUTE_MS, HOUR_MS, DAY_MS] = [60_000, 3_600_000, 86_400_000];
+const FIRST_VALUES = [0, 0, 1, 1, 0];
 const LAST_VALUES = [59, 23, 31, 12, 6];
 /** From UTC-12 to UTC+14. */
 const OFFSETS_MS = Array.from({ length: 53 }, (_, index) => (index / 2 - 12) * HOUR_MS);
+
+/** A step beyond the range of its field leaves the first value. */
+const withoutLongStep = (whole: string, first: string, step: number, index: number): string => {
+  if (step <= (LAST_VALUES[index] ?? 0)) return whole;
+  return first === '*' ? String(FIRST_VALUES[index]) : first;
+};
 
 /** Rewrites what Kubernetes reads differently from croner: `?`, a step of one, and `5/10`. */
 const parsed = (text: string): Schedule =>
@@ -21,7 +28,11 @@ const parsed = (text: string): Schedule =>
       .map((field, index) =>
         /(?:^|,)\*(?:\/1)?(?:,|$)/.test(field)
           ? '*'
-          : field.replaceAll(/(?<=^|,)(\w+)\//g, `$1-${LAST_VALUES[index]}/`),
+          : field
+              .replaceAll(/(?<=^|,)(\w+)\//g, `$1-${LAST_VALUES[index]}/`)
+              .replaceAll(/(\*|\w+)(?:-\w+)?\/(\d+)/g, (whole, first, step) =>
+                withoutLongStep(whole, first, Number(step), index),
+              ),
       )
       .join(' '),
   );

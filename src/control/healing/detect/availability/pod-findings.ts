@@ -147,7 +147,11 @@ const ofCrash = ({ facts }: ObservedPod): Reason => {
     return { reason: 'OOMKilled', message, fix, container };
   }
   const command = `logs --previous pod/${facts.name} -c ${container}`;
-  return { reason: 'Crashing', message, fix: 'find out why it terminates', command, container };
+  const fix =
+    lastTermination?.reason === 'Completed'
+      ? 'its command ends without an error: keep the process in the foreground, or run it as a Job'
+      : 'correct what the end of its previous log names, such as a setting or a dependency';
+  return { reason: 'Crashing', message, fix, command, container };
 };
 
 /** A pod of which no container runs. The status of one whose volume is missing says only `ContainerCreating`. */
@@ -231,7 +235,12 @@ const reasonOf = (pod: ObservedPod, context: PodContext, evaluation: Evaluation)
     return ofProbePort(pod, context, events) ?? ofProbeKill(pod, events) ?? ofCrash(pod);
   const startedMs = facts.phase === 'Pending' ? null : startedAtMs(pod);
   return startedMs === null
-    ? ofUnstarted(pod, nowMs - context.sinceMs >= context.deadlineMs, events)
+    ? ofUnstarted(
+        pod,
+        nowMs - context.sinceMs >= context.deadlineMs ||
+          evaluation.failingNodes?.has(facts.nodeName) === true,
+        events,
+      )
     : ofRunning(pod, context, { runMs: nowMs - startedMs - afterMs, events });
 };
 

@@ -46,8 +46,8 @@ export class RouteWatch {
 
   /** Returns a backend that has stayed broken; `pending`: there is only a new one. */
   look(served: Served, { nowMs, afterMs, past }: Evaluation): Finding | 'pending' | null {
-    const broken = served.state
-      .brokenBackends(served.workload.ref.namespace)
+    const broken = served.state.routes
+      .brokenIn(served.workload.ref.namespace)
       .find((each) => isMeant(each, served));
     const changedMs =
       broken &&

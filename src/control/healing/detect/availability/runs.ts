@@ -39,7 +39,17 @@ const rerun = ({ ref: { name } }: WorkloadFacts, sinceMs: UnixMs): string =>
 
 const IF_SAFE = 'then wait for the next run or, if that is safe, start one';
 
-const ofFailure = ({ state, workload, runs, succeededMs }: History): Finding | null => {
+/** Kubernetes keeps one failed Job, so to a scan the failure of a frequent run always looks new. */
+const failingSinceMs = (
+  { cron }: WorkloadFacts,
+  { startMs, endMs }: Run,
+  succeededMs: UnixMs,
+): UnixMs => {
+  const dueMs = cron ? nextRunMs(cron, Math.max(succeededMs, cron.editedMs)) : endMs;
+  return dueMs + LATE_MS <= startMs ? dueMs : endMs;
+};
+
+const ofFailure = ({ state, workload, runs, succeededMs, past }: History): Finding | null => {
   const failed = runs
     .slice(runs.findLastIndex((run) => run.state === 'Succeeded') + 1)
     .filter((run) => run.state === 'Failed' && run.endMs > succeededMs);
@@ -58,7 +68,8 @@ const ofFailure = ({ state, workload, runs, succeededMs }: History): Finding | n
   return {
     reason: 'JobFailed',
     message: `Job ${last.name} has failed: ${[quoted(last.failure), detail].filter(Boolean).join('; ')}`,
-    sinceMs: first.endMs,
+    sinceMs: past ? failingSinceMs(workload, first, succeededMs) : first.endMs,
+    signature: `${last.failure.reason} ${exit?.reason} ${exit?.code}`,
     ...(workload.cron
       ? { fix: `${cure}${hint}, ${IF_SAFE}`, command: rerun(workload, last.endMs) }
       : {
@@ -233,7 +244,8 @@ export const evaluateRuns = (
   const { cron, ref } = workload;
   if (cron?.isSuspended) return { finding: null, isWell: true, note: 'the CronJob is suspended' };
   // A replay shows each object from its creation on, with the status that it had later.
-  const isPast = (atMs: UnixMs): boolean => atMs <= evaluation.nowMs;
+  const isPast = (atMs: UnixMs): boolean =>
+    evaluation.past !== undefined || atMs <= evaluation.nowMs;
   const runs = state
     .runsOf(ref)
     ?.map((run): Run => (isPast(run.endMs) ? run : { ...run, state: 'Active', endMs: 0 }));

@@ -66,7 +66,7 @@ interface Match {
 
 /** What a Service is compared with. */
 export interface Served {
-  readonly state: Pick<ClusterState, 'services' | 'pods' | 'workloads' | 'brokenBackends'>;
+  readonly state: Pick<ClusterState, 'services' | 'pods' | 'workloads' | 'routes'>;
   readonly workload: WorkloadFacts;
   /** Its Ready pods. */
   readonly pods: readonly ObservedPod[];

@@ -299,20 +299,33 @@ export class WorkloadWatch {
       troubled,
       ({ pod, isCrashing }) => `${pod.facts.templateHash} ${isCrashing || pod.trouble?.state}`,
     );
-    return [...alike.values()].flatMap((same) => {
-      const { pod, ...oldest } = same[0] as (typeof same)[number];
-      const usual = this.#usualStart;
-      const context = {
-        ...oldest,
-        ...known,
-        deadlineMs: progressDeadlineMs,
-        usualStartMs: usual?.template === pod.facts.templateHash ? usual.ms : undefined,
-        provenPorts: this.#provenPorts,
-      };
-      const found = podFinding(pod, context, evaluation);
-      const affected = same.map((each) => each.pod.facts);
-      return found === null ? [] : this.#evictions.behind({ ...found, pods: affected }, evaluation);
-    });
+    // If several revisions fail, the newest is the one to fix.
+    const newestMs = (same: typeof troubled): number =>
+      pods.reduce(
+        (ms, { facts }) =>
+          facts.templateHash === same[0]?.pod.facts.templateHash
+            ? Math.max(ms, facts.createdAtMs)
+            : ms,
+        0,
+      );
+    return [...alike.values()]
+      .sort((a, b) => newestMs(b) - newestMs(a))
+      .flatMap((same) => {
+        const { pod, ...oldest } = same[0] as (typeof same)[number];
+        const usual = this.#usualStart;
+        const context = {
+          ...oldest,
+          ...known,
+          deadlineMs: progressDeadlineMs,
+          usualStartMs: usual?.template === pod.facts.templateHash ? usual.ms : undefined,
+          provenPorts: this.#provenPorts,
+        };
+        const found = podFinding(pod, context, evaluation);
+        const affected = same.map((each) => each.pod.facts);
+        return found === null
+          ? []
+          : this.#evictions.behind({ ...found, pods: affected }, evaluation);
+      });
   }
 
   /** A rollout whose pods are refused counts too: no pod exists that another trigger could evaluate. */

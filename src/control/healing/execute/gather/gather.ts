@@ -391,6 +391,7 @@ const gatherOne = async (
     records: mapFact(records, (all) => all.map(summarise)),
     charges: ports.ledger.charges(plan.target.pod.namespace),
     ...(ports.isDeadlockVictim?.(plan.target.workload.uid) && { isDeadlockVictim: true }),
+    platformCause: ports.platformCause?.(plan.target.workload.uid),
     predicted: preview.predicted,
     objection: preview.objection,
     ...(action?.approvalReason !== undefined && {

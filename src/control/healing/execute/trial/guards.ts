@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** How a trial answers each guard. It needs no known cause, so other rules take the place of those about the cause. */
+
 import { limitsFor } from '../../../../api/limits.ts';
 import { isRootOf, isShared, isSure } from '../../../../base/domain/disturbance.ts';
 import { durationMs } from '../../../../base/domain/duration.ts';
@@ -12,6 +13,7 @@ import type { GuardId } from '../../../safety/guards/index.ts';
 import { noStorm } from '../../../safety/guards/no-storm.ts';
 import { livelockObjection } from '../../../safety/livelock-rule.ts';
 import { workloadText } from '../../../safety/object-names.ts';
+import { platformRefusal } from '../../../safety/platform-victim.ts';
 import { withFacts } from '../../../safety/required-facts.ts';
 import { hasHelped, helpedText, rivalTrial } from '../../plan/trial-history.ts';
 import type { Action } from '../action.ts';
@@ -87,7 +89,9 @@ export const trialGuards: Action['guards'] = {
     exempt: 'because a trial asks for approval unless the kubelet reports the failure',
   },
   notInhibited: {
-    exempt: 'because a client with an old address or password looks like a victim of its server',
+    applies:
+      'Only a fault of the platform blocks it: a client with an old address or password looks like a victim of its server.',
+    check: platformRefusal,
   },
   confident: {
     applies:

@@ -67,7 +67,7 @@ describe('Watches', () => {
       log: silentLog,
       namespaces: [],
       operatorNamespace: 'own',
-      isShard: true,
+      shard: { name: 'a', all: ['a'] },
     });
     onTestFinished(() => watches.stop());
     await watches.start();

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+/** A scanner or a queue makes a Job for each item, and one cause fails them all. Pure. */
+
+import { counted } from '../../../../base/domain/format.ts';
+import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
+import { someOf } from '../../../../base/domain/platform.ts';
+import { JOBS } from '../../../../base/domain/workloads/batch.ts';
+import type { Finding } from './finding.ts';
+
+/** A number, or a suffix as Kubernetes generates them, without vowels. */
+const GENERATED = /\d|^[^aeiou]{5,}$/;
+/** Fewer Jobs whose names end in words, such as two migrations, may have nothing in common. */
+const LEAST_NAMED = 3;
+
+interface Failed {
+  readonly workload: WorkloadFacts;
+  readonly finding?: Finding | undefined;
+}
+
+const stemOf = (name: string): string => {
+  const [first, ...rest] = name.split('-');
+  return [first, ...rest.slice(0, -1).filter((each) => !GENERATED.test(each))].join('-');
+};
+
+/**
+ * Returns by uid the findings that change: one Job speaks for those that fail alike, and the others get `null`.
+ * @param isReported such a Job keeps its finding
+ */
+export const foldAlikeJobs = (
+  all: readonly Failed[],
+  isReported: (job: WorkloadFacts) => boolean = () => false,
+): ReadonlyMap<string, Finding | null> => {
+  const jobs = all
+    .flatMap(({ workload, finding }) =>
+      finding && workload.ref.kind === JOBS.kind
+        ? { ...workload.ref, finding, isKept: isReported(workload) }
+        : [],
+    )
+    .sort((a, b) => Number(b.isKept) - Number(a.isKept) || b.finding.sinceMs - a.finding.sinceMs);
+  const groups = Map.groupBy(jobs, ({ namespace, name, finding }) =>
+    [namespace, stemOf(name), finding.reason, finding.signature].join(),
+  );
+  const folded = new Map<string, Finding | null>();
+  for (const same of groups.values()) {
+    const isSeries =
+      same.length >= LEAST_NAMED ||
+      same.every(({ name }) => GENERATED.test(name.split('-').at(-1) ?? ''));
+    const [first, ...rest] = same;
+    const others = rest.filter(({ isKept }) => !isKept);
+    if (!first || others.length === 0 || !isSeries) continue;
+    const alike = `the same in at least ${counted(others.length, 'other Job')}: ${someOf(others.map(({ name }) => name))}`;
+    folded.set(first.uid, { ...first.finding, message: `${first.finding.message}; ${alike}` });
+    for (const { uid } of others) folded.set(uid, null);
+  }
+  return folded;
+};

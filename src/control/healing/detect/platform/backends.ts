@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Says whether a Service has a pod to answer, and which workloads should provide one. Pure. */
+import type { ObjectName } from '../../../../base/domain/change.ts';
+import type { ServiceFacts } from '../../../../base/domain/entity.ts';
+import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
+import { oncePer } from '../../../../base/domain/once-per.ts';
+import { objectText } from '../../../../base/domain/platform.ts';
+import { hasReplicas } from '../../../../base/domain/workload-kinds.ts';
+import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+import { fitsLabels, selectedBy } from '../availability/services.ts';
+import { describe, kubectl, type PlatformFinding, targetOf, type View } from './finding.ts';
+
+/** Why nothing answers. */
+export type Absence = Pick<
+  PlatformFinding,
+  'message' | 'sinceMs' | 'waitMs' | 'backends' | 'inspect' | 'commands'
+>;
+
+const byName = oncePer(
+  (all: readonly ServiceFacts[]) =>
+    new Map(all.map((each) => [`${each.namespace}/${each.name}`, each])),
+);
+
+/** `undefined`: it is missing, or has no selector. */
+export const serviceOf = (state: View['state'], namespace: string, name: string) =>
+  byName(state.services()).get(`${namespace}/${name}`);
+
+/** The status of a workload counts if its pods were not read. */
+const isServing = (pods: readonly ObservedPod[], workloads: readonly WorkloadFacts[]): boolean =>
+  pods.length > 0
+    ? pods.some(({ facts }) => facts.ready)
+    : workloads.some((each) => each.readyReplicas > 0);
+
+const troubleIn = (pods: readonly ObservedPod[]): string | undefined =>
+  pods.flatMap(({ facts, trouble }) => (trouble ? `pod ${facts.name} is ${trouble.text}` : []))[0];
+
+/** `undefined`: a pod is Ready. */
+export const absenceOf = (
+  service: ObjectName,
+  pods: readonly ObservedPod[],
+  workloads: readonly WorkloadFacts[],
+  { subjects, changedAtMs, afterMs, settleMs }: View,
+): Absence | undefined => {
+  if (isServing(pods, workloads)) return undefined;
+  const workload = workloads.find(({ desiredReplicas }) => desiredReplicas > 0) ?? workloads[0];
+  const finding = subjects.find((each) => each.workload.ref.uid === workload?.ref.uid)?.finding;
+  const backends = workloads.map(({ ref }) => ref);
+  const times = [
+    ...pods.flatMap(({ trouble }) => trouble?.sinceMs ?? []),
+    ...(changedAtMs && pods.length === 0 ? [service, ...backends].map(changedAtMs) : []),
+  ];
+  const isStopped = workload?.desiredReplicas === 0 && hasReplicas(workload.ref.kind);
+  const why = isStopped
+    ? `${objectText(workload.ref)} is scaled to zero`
+    : (finding?.message ?? troubleIn(pods));
+  const waitMs = pods.some(({ isStarting }) => isStarting) ? settleMs : afterMs;
+  return {
+    message: `has no Ready pod${why ? `: ${why}` : ''}`,
+    sinceMs: finding?.sinceMs ?? (times.length > 0 ? Math.max(...times) : null),
+    waitMs: finding ? 0 : waitMs,
+    backends,
+    inspect: describe(workload?.ref ?? { ...service, apiVersion: 'v1', uid: '' }),
+    ...(isStopped && {
+      commands: [kubectl(['scale', targetOf(workload.ref), '--replicas=1'], service.namespace)],
+    }),
+  };
+};
+
+/** Without `absence` it may answer: it has a Ready pod, or that is not known. */
+export const backendOf = (
+  service: ObjectName | undefined,
+  view: View,
+): {
+  readonly absence?: Absence | undefined;
+  readonly pods: readonly ObservedPod[];
+  readonly workloads: readonly WorkloadFacts[];
+} => {
+  const none = { pods: [], workloads: [] };
+  if (service === undefined || !view.sees(service.namespace)) return none;
+  const { namespace, name } = service;
+  if (!view.state.routes.hasService(namespace, name)) {
+    const inspect = kubectl(['get', 'services,pods'], namespace);
+    return {
+      ...none,
+      absence: { message: 'does not exist', sinceMs: null, waitMs: view.afterMs, inspect },
+    };
+  }
+  const facts = serviceOf(view.state, namespace, name);
+  if (facts === undefined) return none;
+  const pods = selectedBy(facts, view);
+  const workloads = view.state.workloads(namespace).filter((each) => fitsLabels(facts, each));
+  return { pods, workloads, absence: absenceOf(service, pods, workloads, view) };
+};

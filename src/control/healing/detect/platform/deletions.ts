@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Finds deletions that do not end, and says what holds each. Pure. */
+import { objectText, someOf } from '../../../../base/domain/platform.ts';
+import type { PlatformObject } from '../../../../kubernetes/objects/platform/platform-object.ts';
+import { describe, type PlatformFinding, PROGRESS_MS, type View } from './finding.ts';
+
+type Holder = Pick<PlatformFinding, 'message' | 'fix' | 'inspect'> & { readonly isSlow?: boolean };
+
+const OF_FINALIZER =
+  'repair the controller that owns the finalizer. Removing a finalizer by hand skips its clean-up, so volumes, load balancers or cloud resources may be left behind';
+
+const ofNamespace = ({ ref, deletion }: PlatformObject, { objects }: View): Holder => {
+  const { obstacles = [], finalizers = [] } = deletion ?? {};
+  const held = objects
+    .filter((each) => each.ref.namespace === ref.name && each.deletion?.finalizers.length)
+    .map((each) => each.ref);
+  const parts = [
+    ...obstacles.slice(0, 2),
+    ...(finalizers.length > 0 ? [`it waits for the finalizer ${someOf(finalizers)}`] : []),
+    ...(held.length > 0 ? [`it waits for ${someOf(held.map(objectText))}`] : []),
+  ];
+  return {
+    message: parts.join('; ') || 'its contents are still being deleted',
+    fix: `repair the API that does not answer, or ${OF_FINALIZER}`,
+    inspect: held[0] && describe(held[0]),
+    // Its pods may have a long grace period.
+    isSlow: parts.length === 0,
+  };
+};
+
+const holderOf = (object: PlatformObject, view: View): Holder => {
+  const { ref, deletion, trouble, node } = object;
+  if (ref.kind === 'Namespace') return ofNamespace(object, view);
+  const user =
+    ref.kind === 'PersistentVolumeClaim' &&
+    view.state.pods(ref.namespace).find(({ facts }) => facts.claims.includes(ref.name));
+  if (user)
+    return {
+      message: `pod ${user.facts.name} still uses it`,
+      fix: 'the claim goes as soon as that pod does, and with the reclaim policy Delete so does its data. To keep the data, first set the policy of its PersistentVolume to Retain',
+    };
+  if (!deletion?.finalizers.length)
+    return {
+      message: 'its grace period is over, and its end has not been confirmed',
+      fix: 'check the kubelet and the container runtime of its node. A forced deletion does not stop its processes, which may go on writing beside their replacement',
+    };
+  return {
+    message: `it waits for the finalizer ${someOf(deletion.finalizers)}${trouble ? `; ${trouble.text}` : ''}`,
+    fix: OF_FINALIZER,
+    isSlow: node !== undefined || trouble?.state === 'Progressing',
+  };
+};
+
+export const stuckDeletions = (view: View): readonly PlatformFinding[] => {
+  const deleted = view.objects.filter(({ deletion }) => deletion);
+  const namespaces = new Set(
+    deleted.flatMap(({ ref }) => (ref.kind === 'Namespace' ? ref.name : [])),
+  );
+  return deleted.flatMap((object) => {
+    const { ref, deletion, needs } = object;
+    // The pods of a lost node stay until the node goes.
+    const isOfNode = ref.kind === 'Pod' && view.state.pod(ref.uid)?.trouble?.state === 'NodeLost';
+    if (namespaces.has(ref.namespace) || isOfNode) return [];
+    const { isSlow, ...holder } = holderOf(object, view);
+    return {
+      ...holder,
+      object: ref,
+      reason: 'DeletionStuck',
+      level: 'AtRisk',
+      impact: 'it cannot be created again, and keeps what it holds',
+      sinceMs: deletion?.dueMs ?? null,
+      waitMs: isSlow ? PROGRESS_MS : view.settleMs,
+      needs,
+    };
+  });
+};

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { ObjectName } from '../../../../base/domain/change.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import type { ServiceFacts, WorkloadRef } from '../../../../base/domain/entity.ts';
+import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
+import type { ImpactLevel } from '../../../../base/domain/impact-level.ts';
+import type { PlatformReason } from '../../../../base/domain/platform.ts';
+import { shellQuoted } from '../../../../base/domain/shell-quote.ts';
+import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
+import type { PlatformObject } from '../../../../kubernetes/objects/platform/platform-object.ts';
+import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+import type { EventsOf, Finding } from '../availability/finding.ts';
+
+/** A workload, and what is wrong with it. */
+export interface Subject {
+  readonly workload: WorkloadFacts;
+  readonly pods: readonly ObservedPod[];
+  readonly ready: number;
+  readonly finding?: Finding | undefined;
+  /** Since when its requests fail or are slow. */
+  readonly symptomMs?: UnixMs | undefined;
+}
+
+/** How long a state may last that can be an ordinary step, and one of which a controller says that it is. */
+export const SETTLE_MS = 300_000;
+export const PROGRESS_MS = 3_600_000;
+
+/** All that the rules read. */
+export interface View {
+  readonly nowMs: UnixMs;
+  /** How long a failure must last, a state that may be one, and a node that is not Ready and has taken nothing down. */
+  readonly afterMs: number;
+  readonly settleMs: number;
+  readonly nodeMs: number;
+  readonly objects: readonly PlatformObject[];
+  readonly subjects: readonly Subject[];
+  readonly namespaces: ReadonlySet<string>;
+  readonly state: Pick<ClusterState, 'pod' | 'pods' | 'services' | 'workloads' | 'routes'>;
+  readonly eventsOf: EventsOf;
+  /** Whether the state has all pods and Services of a namespace. */
+  readonly sees: (namespace: string) => boolean;
+  /** The DNS servers, if their namespace is not seen. */
+  readonly dnsPods?: readonly ObservedPod[] | undefined;
+  readonly hasIngressClasses?: boolean;
+  /** Only a scan has it: the operator dates what it sees begin. */
+  readonly changedAtMs?: (object: ObjectName) => UnixMs;
+  /** Only the operator has it: when it first found fault with an object. */
+  readonly seenSinceMs?: (object: WorkloadRef) => UnixMs | undefined;
+  /** Only the operator has it: whether the workload that last served a Service was deleted. */
+  readonly isAbandoned?: (service: ServiceFacts, route: WorkloadRef) => boolean;
+}
+
+export interface Victim {
+  readonly workload: WorkloadRef;
+  /** The cause accounts for its whole fault, and that does not rest on the word of one other namespace. */
+  readonly isExplained: boolean;
+}
+
+export interface PlatformFinding {
+  readonly object: WorkloadRef;
+  readonly reason: PlatformReason;
+  readonly message: string;
+  readonly level: ImpactLevel;
+  /** What it means for users. */
+  readonly impact: string;
+  /** What to do, with the danger of each of the commands. */
+  readonly fix: string;
+  readonly commands?: readonly string[];
+  /** A command that only reads. Missing: the one that describes the object. */
+  readonly inspect?: string | undefined;
+  readonly doubt?: string | undefined;
+  /** `null`: no object says. */
+  readonly sinceMs: UnixMs | null;
+  /** `sinceMs` is only the earliest time at which it can have begun. */
+  readonly isUndated?: boolean;
+  readonly waitMs: number;
+  /** It may be intended, so `scan` only lists it under this heading. */
+  readonly note?: string | undefined;
+  readonly victims?: readonly Victim[];
+  /** What its victims are told. It names nothing of another namespace. */
+  readonly forVictims?: string;
+  /** The workloads that should serve it. */
+  readonly backends?: readonly WorkloadRef[] | undefined;
+  readonly needs?: readonly ObjectName[] | undefined;
+}
+
+/** Names in a file can be anything, and the command is pasted into a shell. */
+export const kubectl = (words: readonly string[], namespace = ''): string =>
+  ['kubectl', ...words, ...(namespace === '' ? [] : ['-n', namespace])]
+    .map((word) => (/^[\w@:./=,-]+$/.test(word) ? word : shellQuoted(word)))
+    .join(' ');
+
+/** Several operators have a kind such as Cluster, so its group is named. */
+export const targetOf = ({ apiVersion, kind, name }: WorkloadRef): string => {
+  const [, group] = /^(.*\..*)(?<!registration\.k8s\.io)\//.exec(apiVersion) ?? [];
+  return `${kind.toLowerCase()}${group ? `.${group}` : ''}/${name}`;
+};
+
+export const describe = (ref: WorkloadRef): string =>
+  kubectl(['describe', targetOf(ref)], ref.namespace);
+
+export const explained = ({ workload }: Subject): Victim => ({
+  workload: workload.ref,
+  isExplained: true,
+});
+
+export const namespacesOf = (subjects: readonly Pick<Subject, 'workload'>[]): ReadonlySet<string> =>
+  new Set(subjects.map(({ workload }) => workload.ref.namespace));

@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Lists the objects of the platform at intervals. Their faults count only after minutes, and watches would cost a
+ * connection for each kind and namespace of a shard.
+ */
+import type { MonoMs, UnixMs } from '../../../../base/domain/clock.ts';
+import type { ApiReply } from '../../../../base/domain/cluster.ts';
+import type { WorkloadRef } from '../../../../base/domain/entity.ts';
+import type { ControllerPorts } from '../../../../kubernetes/cache/ports.ts';
+import { BUILT_IN } from '../../../../kubernetes/client/resource.ts';
+import { PLATFORM_KINDS } from '../../../../kubernetes/objects/platform/kinds.ts';
+import {
+  isTelling,
+  type PlatformObject,
+  platformObject,
+} from '../../../../kubernetes/objects/platform/platform-object.ts';
+import { listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+
+/** A long list is read less often. Steady denials would fire the alert HomeostatRightMissing. */
+const PAUSE_MS = {
+  least: 30_000,
+  perObject: 100,
+  most: 300_000,
+  hurried: 10_000,
+  absent: 120_000,
+  denied: 1_800_000,
+} as const;
+/** Of one kind in one namespace. */
+const MAX_OBJECTS = 500;
+const FIELDS: Readonly<Record<string, string>> = {
+  services: 'spec.type=LoadBalancer',
+  namespaces: 'status.phase=Terminating',
+};
+
+interface Collection {
+  readonly group: string;
+  readonly resource: string;
+  readonly isCustom?: true;
+  /** Missing until discovery has found it. */
+  served?: { readonly version: string; readonly kind: string } | undefined;
+  /** `Unknown`: it was not read yet, or its last read has failed. */
+  state: 'Unknown' | 'Read' | 'Denied';
+  objects: readonly PlatformObject[];
+  readMs: UnixMs;
+  dueMs: MonoMs;
+}
+
+const UNREAD = { state: 'Unknown', objects: [], readMs: 0, dueMs: -Infinity } as const;
+
+const bounded = (all: readonly PlatformObject[]): readonly PlatformObject[] =>
+  [...Map.groupBy(all.filter(isTelling), ({ ref }) => ref.namespace)].flatMap(([namespace, own]) =>
+    namespace === ''
+      ? own
+      : own.sort((a, b) => Number(a.isWell) - Number(b.isWell)).slice(0, MAX_OBJECTS),
+  );
+
+export class ObjectPoll {
+  readonly #ports: Pick<ControllerPorts, 'cluster' | 'clock' | 'log'>;
+  readonly #collections: readonly Collection[];
+
+  /** @param kinds as `RESOURCE.GROUP` */
+  constructor(ports: Pick<ControllerPorts, 'cluster' | 'clock' | 'log'>, kinds: readonly string[]) {
+    this.#ports = ports;
+    this.#collections = [
+      ...[BUILT_IN.nodes, BUILT_IN.services, ...PLATFORM_KINDS].map((served) => ({
+        ...served,
+        served,
+        ...UNREAD,
+      })),
+      ...[...new Set(kinds)].map((each) => {
+        const [resource = '', ...group] = each.split('.');
+        return { resource, group: group.join('.'), isCustom: true, ...UNREAD } as const;
+      }),
+    ];
+  }
+
+  objects(): readonly PlatformObject[] {
+    return this.#collections.flatMap(({ objects }) => objects);
+  }
+
+  /** `undefined`: its kind is not polled. */
+  readingOf({
+    apiVersion,
+    kind,
+  }: Pick<WorkloadRef, 'apiVersion' | 'kind'>): Pick<Collection, 'state' | 'readMs'> | undefined {
+    const same = this.#collections.filter(
+      ({ group }) => group === apiVersion.replace(/\/?[^/]*$/, ''),
+    );
+    return (
+      same.find(({ served }) => served?.kind === kind) ??
+      same.find(({ served, state }) => !served && state === 'Unknown')
+    );
+  }
+
+  /** Has the kinds that match read soon, because workloads show that they may have changed. */
+  hurry(resources: RegExp): void {
+    const { clock } = this.#ports;
+    for (const each of this.#collections)
+      if (each.state === 'Read' && each.dueMs < Infinity && resources.test(each.resource))
+        each.dueMs = Math.min(
+          each.dueMs,
+          clock.monoMs() + each.readMs + PAUSE_MS.hurried - clock.wallMs(),
+        );
+  }
+
+  /** Starts the reads that are due. */
+  round(): void {
+    const { clock } = this.#ports;
+    for (const each of this.#collections.filter(({ dueMs }) => dueMs <= clock.monoMs())) {
+      each.dueMs = Infinity;
+      void this.#read(each)
+        .catch(() => PAUSE_MS.least)
+        .then((pauseMs) => {
+          each.dueMs = clock.monoMs() + pauseMs;
+        });
+    }
+  }
+
+  /** @returns the time until the next read */
+  async #read(collection: Collection): Promise<number> {
+    const { clock, log } = this.#ports;
+    const { group, resource, state } = collection;
+    const readMs = clock.wallMs();
+    const reply = await this.#list(collection);
+    const { served } = collection;
+    if (reply?.kind === 'ok' && served) {
+      const items = listAt(reply.body, 'items');
+      const objects = bounded(
+        items.map((raw) => platformObject({ ...served, group }, Object(raw))),
+      );
+      Object.assign(collection, { state: 'Read', objects, readMs });
+      return Math.min(PAUSE_MS.most, PAUSE_MS.least + PAUSE_MS.perObject * items.length);
+    }
+    const status = reply === null ? 404 : reply.kind === 'refused' && reply.status;
+    if (status === 404) {
+      Object.assign(
+        collection,
+        { state: 'Read', objects: [], readMs },
+        collection.isCustom && { served: undefined },
+      );
+      return PAUSE_MS.absent;
+    }
+    Object.assign(
+      collection,
+      status === 403 ? { state: 'Denied', objects: [] } : { state: 'Unknown' },
+    );
+    if (status !== 403) return PAUSE_MS.least;
+    // The roles of an upgrade may arrive just after its pods.
+    if (state === 'Denied') return PAUSE_MS.denied;
+    log.warn(`faults of ${resource} are not reported`, {
+      reason:
+        'the operator may not list them: upgrade its roles, or check the chart value platform.kinds',
+    });
+    return PAUSE_MS.absent;
+  }
+
+  /** `null`: the kind is not installed. */
+  async #list(collection: Collection): Promise<ApiReply | null> {
+    const { group, resource, isCustom } = collection;
+    const failure = collection.served ? null : await this.#discover(collection);
+    if (collection.served === undefined) return failure;
+    const fieldSelector = isCustom ? undefined : FIELDS[resource];
+    const { version } = collection.served;
+    return this.#ports.cluster.send({
+      verb: 'list',
+      group,
+      version,
+      resource,
+      ...(fieldSelector && { fieldSelector }),
+    });
+  }
+
+  /** Finds the most preferred version that has the kind. @returns the reply that kept it from that */
+  async #discover(collection: Collection): Promise<ApiReply | null> {
+    const { group, resource } = collection;
+    const read = (version: string) =>
+      this.#ports.cluster.send({ verb: 'get', group, version, resource: '' });
+    const versions = await read('');
+    if (versions.kind !== 'ok') return versions;
+    for (const version of listAt(versions.body, 'versions').map((each) =>
+      textAt(each, 'version'),
+    )) {
+      const reply = await read(version);
+      if (reply.kind !== 'ok') return reply;
+      const found = listAt(reply.body, 'resources').find(
+        (each) => textAt(each, 'name') === resource,
+      );
+      if (found === undefined) continue;
+      collection.served = { version, kind: textAt(found, 'kind') };
+      break;
+    }
+    return null;
+  }
+}

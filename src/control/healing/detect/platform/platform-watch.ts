@@ -1,0 +1,272 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Runs the rules of the platform in the operator, and remembers since when each finding has been there. */
+import type { HealingPolicy } from '../../../../api/healing-policy.ts';
+import type { Violation } from '../../../../api/incident.ts';
+import { UNAVAILABLE_DEFAULTS } from '../../../../api/unavailable.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { durationMs } from '../../../../base/domain/duration.ts';
+import type { ControllerPorts } from '../../../../kubernetes/cache/ports.ts';
+import { isUnresolved } from '../../../incidents/status.ts';
+import type { HealingOptions } from '../../ports.ts';
+import type { Finding } from '../availability/finding.ts';
+import type { Lookups } from '../availability/lookups.ts';
+import { DNS } from './dns.ts';
+import { kubectl, type PlatformFinding, SETTLE_MS, type Subject, type View } from './finding.ts';
+import { ObjectPoll } from './object-poll.ts';
+import { emptyRoutes } from './routes.ts';
+import { causesOfVictims, hasLasted, objectKey, platformFindings } from './rules.ts';
+import { ServiceOwners } from './service-owners.ts';
+import { slowCrashLoop } from './slow-crashes.ts';
+
+/** A fault that pauses for less, as a controller's retry or a crash loop does, is the same fault. */
+export const CALM_MS = 60_000;
+/** No tenant's `after` may decide when a shared fault counts. */
+const AFTER_MS = durationMs(UNAVAILABLE_DEFAULTS.after);
+
+/** These follow from pods, which are watched. */
+const OF_PODS = ['NoBackend', 'DnsUnavailable', 'SlowCrashLoop', 'PodsFailOnNode'];
+
+/** A trigger `unavailable`, with the workloads of its policy. */
+export interface Watcher {
+  readonly policy: HealingPolicy;
+  readonly platform: boolean;
+  readonly afterMs: number;
+  readonly subjects: readonly Subject[];
+}
+
+type Options = Pick<HealingOptions, 'operatorNamespace' | 'platformKinds'> & {
+  readonly watchNamespaces?: readonly string[];
+};
+
+export type DatedFinding = PlatformFinding & { readonly sinceMs: UnixMs };
+
+/** Empty if the Incident is of another sort. */
+export const keyOfIncident = ({ spec }: Violation): string =>
+  'objectRef' in spec ? objectKey({ ...spec.subject.workload, ...spec.objectRef }) : '';
+
+/** The DNS belongs to everyone, although its Service has a namespace. */
+export const isShared = ({ object, reason }: PlatformFinding): boolean =>
+  object.namespace === '' || reason === 'DnsUnavailable';
+
+const byUid = (watchers: readonly Watcher[]): ReadonlyMap<string, Subject> =>
+  new Map(
+    watchers.flatMap(({ subjects }) =>
+      subjects.map((each) => [each.workload.ref.uid, each] as const),
+    ),
+  );
+
+const namespacesIn = (watchers: readonly Watcher[]) =>
+  new Set(watchers.map(({ policy }) => policy.metadata.namespace));
+
+export class PlatformWatch {
+  readonly #poll: ObjectPoll;
+  /** What has lasted, and is there now. */
+  findings: readonly DatedFinding[] = [];
+  watchers: readonly Watcher[] = [];
+  failingNodes: ReadonlySet<string> = new Set();
+  readonly #ports: ControllerPorts;
+  readonly #options: Options;
+  readonly #owners = new ServiceOwners();
+  /** Also what has not lasted yet, or has paused. */
+  readonly #seen = new Map<
+    string,
+    { readonly finding: DatedFinding; readonly seenMs: UnixMs; readonly isDue: boolean }
+  >();
+  #subjects: ReadonlyMap<string, Subject> = new Map();
+  #causes: ReadonlyMap<string, PlatformFinding> = new Map();
+  #signs = { lost: 0, refused: 0 };
+
+  constructor(ports: ControllerPorts, options: Options) {
+    this.#ports = ports;
+    this.#options = options;
+    this.#poll = new ObjectPoll(ports, options.platformKinds ?? []);
+  }
+
+  /** Routes are followed for every trigger, and the rest for those with `platform`. Only the leader reads. */
+  look(watchers: readonly Watcher[], lookups: Lookups, isLeading: boolean): void {
+    const { state } = this.#ports;
+    const enabled = watchers.filter(({ platform }) => platform);
+    [this.watchers, this.#subjects] = [watchers, byUid(enabled)];
+    this.#owners.follow(state, namespacesIn(watchers), byUid(watchers));
+    if (!isLeading) return;
+    const open = this.#openKeys();
+    const view = this.#viewOf(namespacesIn(enabled), lookups, open);
+    if (enabled.length > 0) this.#read(view.subjects);
+    const found =
+      enabled.length > 0
+        ? [...platformFindings(view), ...this.#slowCrashes(view, open)]
+        : emptyRoutes(view);
+    this.#remember(
+      found.filter(({ note }) => !note),
+      open,
+      view.nowMs,
+    );
+  }
+
+  /** Says why no action on a workload can help. It does not wait until the cause has lasted, since a rollback would not. */
+  readonly causeOf = (uid: string): string | undefined => {
+    // The diagnosis knows lost nodes, and the pods elsewhere can still show a bad release.
+    const all = [...this.#seen.values()]
+      .map(({ finding }) => finding)
+      .filter(({ reason }) => reason !== 'NodeNotReady');
+    const subject = this.#subjects.get(uid);
+    // Its symptom is newer than the last evaluation.
+    const isNew = subject !== undefined && !subject.finding && subject.symptomMs === undefined;
+    return (
+      causesOfVictims(all).get(uid) ??
+      all.find(({ reason }) => isNew && reason === 'DnsUnavailable')
+    )?.forVictims;
+  };
+
+  /** Adds its cause to the finding of a victim. */
+  explained(uid: string, finding: Finding): Finding {
+    const cause = this.#causes.get(uid);
+    if (cause?.forVictims === undefined) {
+      const near = this.findings.find(({ victims }) =>
+        victims?.some(({ workload }) => workload.uid === uid),
+      );
+      return near?.forVictims
+        ? { ...finding, message: `${finding.message}; also, ${near.forVictims}` }
+        : finding;
+    }
+    const [{ kind, name }, shared] = [cause.object, isShared(cause)];
+    return {
+      ...finding,
+      causedBy: { kind, name, shared },
+      ...(finding.reason !== 'NodeLost' && { message: `${cause.forVictims}: ${finding.message}` }),
+    };
+  }
+
+  /** How current the knowledge of a fault is; `undefined`: its kind is not read. */
+  readingOf(
+    object: Parameters<ObjectPoll['readingOf']>[0],
+    reason = '',
+  ): ReturnType<ObjectPoll['readingOf']> {
+    return OF_PODS.includes(reason)
+      ? { state: 'Read', readMs: this.#ports.clock.wallMs() }
+      : this.#poll.readingOf(object);
+  }
+
+  /** A tenant can write any object into an Incident of its own namespace. */
+  #openKeys(): ReadonlySet<string> {
+    const isInPlace = ({ metadata, spec }: Violation): boolean =>
+      'objectRef' in spec &&
+      [this.#options.operatorNamespace, spec.objectRef.namespace].includes(metadata.namespace);
+    return new Set(
+      this.#ports.state.violations().filter(isUnresolved).filter(isInPlace).map(keyOfIncident),
+    );
+  }
+
+  #viewOf(enabled: ReadonlySet<string>, lookups: Lookups, open: ReadonlySet<string>): View {
+    const { state, clock, shard } = this.#ports;
+    const { watchNamespaces = [] } = this.#options;
+    const sees = (namespace: string): boolean =>
+      state.isCurrent(['pods', 'services'], namespace) &&
+      shard?.namespaces().has(namespace) !== false;
+    const readsDns =
+      enabled.size > 0 &&
+      shard !== undefined &&
+      watchNamespaces.length === 0 &&
+      !sees(DNS.namespace);
+    return {
+      state,
+      sees,
+      nowMs: clock.wallMs(),
+      afterMs: AFTER_MS,
+      settleMs: SETTLE_MS,
+      nodeMs: SETTLE_MS,
+      objects: this.#poll
+        .objects()
+        .filter(({ ref }) => ref.namespace === '' || enabled.has(ref.namespace)),
+      subjects: [...this.#subjects.values()],
+      namespaces: namespacesIn(this.watchers),
+      eventsOf: lookups.eventsOf,
+      dnsPods: readsDns
+        ? (lookups.pods(DNS.namespace, `${DNS.label}=${DNS.name}`) ?? [])
+        : undefined,
+      seenSinceMs: (object) => this.#seen.get(objectKey(object))?.finding.sinceMs,
+      isAbandoned: (service, route) =>
+        this.#owners.isOwnerDeleted(state, service) ?? open.has(objectKey(route)),
+    };
+  }
+
+  /** The cause should be known before its victims are reported. */
+  #read(subjects: readonly Subject[]): void {
+    const lost = subjects.filter(({ pods }) =>
+      pods.some(({ trouble }) => trouble?.state === 'NodeLost'),
+    ).length;
+    const refused = subjects.filter(({ workload }) => workload.createFailure !== undefined).length;
+    if (lost !== this.#signs.lost) this.#poll.hurry(/^nodes$/);
+    if (refused !== this.#signs.refused) this.#poll.hurry(/webhookconfigurations$/);
+    this.#signs = { lost, refused };
+    this.#poll.round();
+  }
+
+  /** A leak or a crash loop that has an Incident needs no second one. */
+  #slowCrashes({ subjects, nowMs }: View, open: ReadonlySet<string>): readonly PlatformFinding[] {
+    return subjects.flatMap(({ workload: { ref }, pods }) => {
+      const found = slowCrashLoop(pods, nowMs);
+      if (found === undefined) return [];
+      const { message, fix, command, sinceMs } = found;
+      const isKnown = this.#ports.state
+        .incidents(ref.namespace)
+        .some(
+          (each) =>
+            each.spec.subject.workload.uid === ref.uid &&
+            (isUnresolved(each) || Date.parse(each.status?.closedAt ?? '') > sinceMs),
+        );
+      if (isKnown && !open.has(objectKey(ref))) return [];
+      const [impact, inspect] = [
+        'each crash ends the requests under way',
+        kubectl(command.split(' '), ref.namespace),
+      ];
+      return {
+        object: ref,
+        reason: 'SlowCrashLoop',
+        level: 'Degraded',
+        message,
+        fix,
+        impact,
+        inspect,
+        sinceMs: null,
+        waitMs: SETTLE_MS,
+      };
+    });
+  }
+
+  #isDue(finding: DatedFinding): boolean {
+    if (finding.waitMs === 0) return true;
+    const { object, reason } = finding;
+    const waits = this.watchers.flatMap(({ policy, afterMs }) =>
+      policy.metadata.namespace === object.namespace ? afterMs : [],
+    );
+    const waitMs = isShared(finding)
+      ? finding.waitMs
+      : Math.max(finding.waitMs, Math.min(...waits));
+    // It may have ended since its list was read.
+    return hasLasted({ ...finding, waitMs }, this.readingOf(object, reason)?.readMs ?? 0);
+  }
+
+  #remember(found: readonly PlatformFinding[], open: ReadonlySet<string>, nowMs: UnixMs): void {
+    for (const each of found) {
+      const key = objectKey(each.object);
+      const known = this.#seen.get(key);
+      const before = known?.finding.reason === each.reason ? known : undefined;
+      const finding = {
+        ...each,
+        sinceMs: Math.min(before?.finding.sinceMs ?? nowMs, each.sinceMs ?? nowMs),
+      };
+      this.#seen.set(key, { finding, seenMs: nowMs, isDue: open.has(key) || this.#isDue(finding) });
+    }
+    for (const [key, { seenMs }] of this.#seen)
+      if (Math.abs(nowMs - seenMs) >= CALM_MS) this.#seen.delete(key);
+    const due = [...this.#seen.values()].filter(({ isDue }) => isDue);
+    this.findings = due.filter(({ seenMs }) => seenMs === nowMs).map(({ finding }) => finding);
+    this.#causes = causesOfVictims(due.map(({ finding }) => finding));
+    this.failingNodes = new Set(
+      this.findings.flatMap(({ reason, object, doubt }) =>
+        reason === 'PodsFailOnNode' && !doubt ? object.name : [],
+      ),
+    );
+  }
+}

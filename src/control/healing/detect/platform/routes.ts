@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Finds routes to a Service that no workload serves any more. One that is scaled to zero is taken to rest on purpose. Pure. */
+import type { ServiceFacts, WorkloadRef } from '../../../../base/domain/entity.ts';
+import { fitsLabels, selectedBy } from '../availability/services.ts';
+import { serviceOf } from './backends.ts';
+import { kubectl, type PlatformFinding, type View } from './finding.ts';
+
+const SEEN = {
+  words: 'whose last pods were deleted with their workload',
+  level: 'Failing',
+} as const;
+const INFERRED = {
+  words: 'which selects no pod of any workload',
+  level: 'Unknown',
+  doubt: 'the route may no longer be in use',
+} as const;
+
+const isEmpty = (service: ServiceFacts, route: WorkloadRef, view: View): boolean => {
+  const { namespace, name } = service;
+  const isAbandoned = view.isAbandoned?.(service, route);
+  return (
+    isAbandoned !== false &&
+    selectedBy(service, view).length === 0 &&
+    !view.state
+      .workloads(namespace)
+      .some((each) => fitsLabels(service, each) && (each.desiredReplicas > 0 || !isAbandoned)) &&
+    !view.subjects.some(
+      ({ workload, finding }) => workload.ref.namespace === namespace && finding?.service === name,
+    )
+  );
+};
+
+export const emptyRoutes = (view: View): readonly PlatformFinding[] =>
+  [...view.namespaces].filter(view.sees).flatMap((namespace) =>
+    view.state.routes.in(namespace).flatMap(({ kind, name, backends }) => {
+      const { changedAtMs, isAbandoned } = view;
+      const apiVersion = `${kind === 'Ingress' ? '' : 'gateway.'}networking.k8s.io/v1`;
+      const object = { apiVersion, kind, namespace, name, uid: '' };
+      const empty = backends
+        .flatMap(({ service }) => serviceOf(view.state, namespace, service) ?? [])
+        .filter((each) => isEmpty(each, object, view));
+      const [first] = empty;
+      // Charts have paths for components that are turned off, and only history tells those apart.
+      if (first === undefined || (!isAbandoned && empty.length < backends.length)) return [];
+      const { words, ...certainty } = isAbandoned ? SEEN : INFERRED;
+      return {
+        object,
+        reason: 'NoBackend',
+        message: `it sends requests to Service ${first.name}, ${words}`,
+        ...certainty,
+        impact: 'its requests reach no pod',
+        fix: 'deploy or scale up a workload that the Service selects or, if nobody needs the route any more, delete it',
+        inspect: kubectl(['describe', `service/${first.name}`], namespace),
+        sinceMs: changedAtMs
+          ? Math.max(changedAtMs(object), changedAtMs({ ...first, kind: 'Service' }))
+          : null,
+        isUndated: true,
+        waitMs: view.afterMs,
+      };
+    }),
+  );

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Finds a container that runs now, but keeps being killed at intervals that are too long for a back-off. Pure. */
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { humanDuration } from '../../../../base/domain/duration.ts';
+import type { PodFacts } from '../../../../base/domain/healing.ts';
+import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+import type { Finding } from '../availability/finding.ts';
+
+const LEAST_RESTARTS = 3;
+/** A shorter run is part of an ordinary crash loop. */
+const RUN_MS = { least: 300_000, most: 12 * 3_600_000 } as const;
+/** How far the last run may be from the average. Beyond that, the other restarts had another cause, such as a slow database at the start. */
+const SPREAD = 4;
+
+const isLooping = (
+  { restartCount, startedAtMs, lastTermination: end }: PodFacts['containers'][number],
+  { createdAtMs }: PodFacts,
+  nowMs: UnixMs,
+): boolean => {
+  if (restartCount < LEAST_RESTARTS || startedAtMs === null || end?.ranMs === undefined)
+    return false;
+  const { ranMs, reason, finishedAtMs } = end;
+  if (ranMs < RUN_MS.least || ranMs > RUN_MS.most || nowMs - startedAtMs > 2 * ranMs) return false;
+  const earlierMs = (finishedAtMs - ranMs - createdAtMs) / (restartCount - 1);
+  if (ranMs > SPREAD * earlierMs) return false;
+  // Workers end themselves with `Completed` to be restarted.
+  return (
+    reason === 'OOMKilled' ||
+    (reason === 'Error' && !end.mayBeOfNode && earlierMs <= SPREAD * ranMs)
+  );
+};
+
+export const slowCrashLoop = (pods: readonly ObservedPod[], nowMs: UnixMs): Finding | undefined => {
+  const looping = pods
+    .filter(
+      ({ facts }) =>
+        !facts.deleting && facts.containers.some((each) => isLooping(each, facts, nowMs)),
+    )
+    .map(({ facts }) => facts);
+  const [pod] = looping;
+  const { name: container = '', lastTermination: end } =
+    pod?.containers.find((each) => isLooping(each, pod, nowMs)) ?? {};
+  if (!pod || !end) return undefined;
+  const { reason, ranMs = 0, finishedAtMs } = end;
+  const isKilled = reason === 'OOMKilled';
+  return {
+    reason: isKilled ? 'OOMKilled' : 'Crashing',
+    message: `container ${container} of pod ${pod.name} keeps terminating, last after running for ${humanDuration(ranMs)}: ${reason}`,
+    fix: isKilled
+      ? 'look for a memory leak, or raise its memory limit'
+      : 'read the end of its previous log, and check its liveness probe',
+    command: `logs --previous pod/${pod.name} -c ${container}`,
+    sinceMs: finishedAtMs - ranMs,
+    pods: looping,
+    container,
+  };
+};

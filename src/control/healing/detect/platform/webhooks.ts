@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Finds admission webhooks that cannot answer: by their backend, or by the pods that the API server refuses. Pure. */
+import { objectText, someOf } from '../../../../base/domain/platform.ts';
+import type {
+  PlatformObject,
+  Webhook,
+} from '../../../../kubernetes/objects/platform/platform-object.ts';
+import { backendOf } from './backends.ts';
+import {
+  describe,
+  explained,
+  namespacesOf,
+  type PlatformFinding,
+  type Subject,
+  type View,
+} from './finding.ts';
+
+type Configured = Webhook & { readonly configuration: PlatformObject };
+
+const FIX =
+  'repair its backend. Delete the configuration only if its product was uninstalled: without it, or with failurePolicy Ignore, objects are admitted without its checks and changes';
+
+/** A controller keeps its last refusal for up to 17 minutes after the backend has returned. */
+const isOutdated = ({ finding }: Subject, { pods }: ReturnType<typeof backendOf>): boolean =>
+  finding?.webhook?.isOfConnection === true &&
+  pods.some(({ readySinceMs }) => (readySinceMs ?? 0) > finding.sinceMs);
+
+/** Victims come one by one, and must not each raise the level of what already blocks all new pods. */
+const levelOf = (
+  refused: readonly Subject[],
+  resources: readonly string[],
+): PlatformFinding['level'] =>
+  refused.length > 0 || resources.some((each) => /^(?:pods$|\*)/.test(each))
+    ? 'Outage'
+    : 'Degraded';
+
+const findingOf = (
+  all: readonly Configured[],
+  failing: readonly Subject[],
+  view: View,
+): readonly PlatformFinding[] => {
+  const enforced = all.filter(({ isIgnored }) => !isIgnored);
+  const { name, service, configuration } = (enforced[0] ?? all[0]) as Configured;
+  const backend = backendOf(service, view);
+  const { absence, workloads } = backend;
+  const refused = failing.filter(
+    (each) =>
+      enforced.some((hook) => hook.name === each.finding?.webhook?.name) &&
+      !isOutdated(each, backend),
+  );
+  const resources = [...new Set(enforced.flatMap((each) => each.resources))];
+  const common = {
+    object: configuration.ref,
+    reason: 'WebhookUnavailable',
+    level: levelOf(refused, resources),
+    impact: `the API server refuses the writes that it covers (${someOf(resources)})`,
+    fix: FIX,
+    needs: service && [service],
+    victims: refused.map(explained),
+    forVictims: 'an admission webhook does not answer',
+  } as const;
+  if (absence && service) {
+    const sinceMs = absence.sinceMs ?? (view.changedAtMs ? 0 : null);
+    return [
+      {
+        ...common,
+        ...absence,
+        message: `webhook ${name} calls ${objectText(service)}, which ${absence.message}`,
+        sinceMs: sinceMs === null ? null : Math.max(sinceMs, configuration.createdMs),
+        isUndated: absence.sinceMs === null,
+        ...(refused.length > 0 && { waitMs: 0 }),
+        note:
+          enforced.length > 0
+            ? undefined
+            : 'Webhooks that are skipped, because they have no backend',
+      },
+    ];
+  }
+  const [first] = refused
+    .flatMap(({ finding }) => finding ?? [])
+    .sort((a, b) => a.sinceMs - b.sinceMs);
+  if (first?.webhook === undefined) return [];
+  return [
+    {
+      ...common,
+      message: `calls to webhook ${first.webhook.name} fail: ${first.webhook.error}`,
+      sinceMs: first.sinceMs,
+      waitMs: 0,
+      backends: workloads.map(({ ref }) => ref),
+      inspect: workloads[0] && describe(workloads[0].ref),
+      // Anyone can write an Event in their own namespace.
+      ...(namespacesOf(refused).size < 2 && {
+        level: 'Degraded',
+        doubt: 'only one namespace shows it',
+      }),
+    },
+  ];
+};
+
+/** A product has several webhooks on one backend. */
+export const deadWebhooks = (view: View): readonly PlatformFinding[] => {
+  const all = view.objects
+    .flatMap(
+      (configuration) => configuration.webhooks?.map((each) => ({ ...each, configuration })) ?? [],
+    )
+    .filter(({ resources }) => resources.length > 0);
+  const failing = view.subjects.filter(({ finding }) => finding?.webhook);
+  const groups = Map.groupBy(all, ({ service, name }) => (service ? objectText(service) : name));
+  return [...groups.values()].flatMap((same) => findingOf(same, failing, view));
+};

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The text about an Incident of the platform. */
+
+import { counted } from '../../../base/domain/format.ts';
+import { objectText, PLATFORM_TITLES, someOf } from '../../../base/domain/platform.ts';
+import { causingObject, type IncidentFacts } from './facts.ts';
+import { clockText, type Reading } from './time.ts';
+import { sentence, sentences } from './words.ts';
+
+/** Returns the lines that differ from those about a workload; `undefined`: it is about one. */
+export const platformLines = (
+  { spec, status: { platform, state } }: IncidentFacts,
+  reading: Reading,
+) => {
+  if (platform === undefined) return undefined;
+  const { kind, name } = spec.subject.workload;
+  const [, title = 'Fault of'] =
+    Object.entries(PLATFORM_TITLES).find(([each]) => each === platform.reason) ?? [];
+  const { victimCount, workloads, impact, advice, commands } = platform;
+  const names = workloads.filter(({ role }) => role !== 'Backend').map(objectText);
+  const since = clockText(Date.parse(platform.since), reading);
+  const isOver = state === 'Resolved';
+  return {
+    title: `${title} ${kind} ${name}`,
+    impact: sentences(
+      isOver ? `it began at ${since}` : `${impact} (since ${since})`,
+      victimCount > 0 &&
+        `affected: ${names.length > 0 ? someOf(names, victimCount) : counted(victimCount, 'workload')}`,
+    ),
+    ...(!isOver && {
+      response: 'Nothing: Homeostat only reports this fault.',
+      todo: sentence(advice),
+      commands,
+    }),
+  };
+};
+
+export const victimTitle = ({ status }: IncidentFacts): string | undefined => {
+  const cause = causingObject(status);
+  return cause && `${status.outage?.workload} is affected by ${cause.kind} ${cause.name}`;
+};
