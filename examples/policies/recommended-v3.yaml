@@ -49,6 +49,6 @@ spec:
         criticalDaemonSets: RequireApproval # asks before it restarts a pod of a DaemonSet with a host port or a critical priority
     - name: undo # asks to undo the change behind a failure, with the chart value revert.enabled=true
       revert:
-        singleReplica: RequireApproval # while requests fail, also asks if the only pod of a workload has to stop first
+        fewReplicas: RequireApproval # while requests fail, also asks if a workload with one or two replicas has to stop a pod first
     - { name: try-more, raiseLimit: { maxMemory: 4Gi, maxCpu: 4000m } } # asks to try a higher limit after repeated OOM kills, or when CPU is throttled
     - { name: try-restart, restartWorkload: {} } # asks to try a new pod when all pods fail, and replaces the others if that helps

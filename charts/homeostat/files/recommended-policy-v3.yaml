@@ -62,7 +62,7 @@ actions:
       criticalDaemonSets: RequireApproval
   - name: undo
     revert:
-      singleReplica: RequireApproval
+      fewReplicas: RequireApproval
   - name: try-more
     raiseLimit:
       maxMemory: 4Gi

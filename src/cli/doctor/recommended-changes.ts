@@ -127,7 +127,7 @@ export const RECOMMENDED_CHANGES = `
   value:
     name: undo
     revert:
-      singleReplica: RequireApproval
+      fewReplicas: RequireApproval
   comment: ""
 - path:
     - actions

@@ -1190,12 +1190,12 @@ spec:
                             - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('1h')
                               message: must be a duration from 1s to 1h, such as 90s or 1h30m
                           description: How long a workload must be healthy with a version of an object before a revert may return to it. Defaults to 3m.
-                        singleReplica:
+                        fewReplicas:
                           type: string
                           enum:
                             - RequireApproval
                             - Refuse
-                          description: "What to do while requests fail, if a workload with one replica must stop its pod before the restored one starts, as a StatefulSet does. RequireApproval: it asks, whatever `minHealthy` says. Defaults to Refuse."
+                          description: "What to do while requests fail or during an outage, if a workload with one or two replicas must stop a pod before the restored one starts, as a StatefulSet does. RequireApproval: it asks, whatever `minHealthy` says. Defaults to Refuse."
                         restartPods:
                           type: boolean
                           description: Restarts the workload if one of its containers has started with the changed ConfigMap. Defaults to true.

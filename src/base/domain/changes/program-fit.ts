@@ -110,8 +110,9 @@ export const mayChangeResponses = (asked: Question): boolean => {
     !recent.some(
       (each) =>
         each.role === 'cause' &&
-        beganWithPods(each, fault) &&
-        (isReplaced || !isSameDeploy(each.change, change, DEPLOY_MS.usual)),
+        (isSameDeploy(each.change, change, DEPLOY_MS.usual)
+          ? isReplaced
+          : beganWithPods(each, fault)),
     )
   );
 };

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { actionOf, type HealingPolicy } from '../../../api/healing-policy.ts';
 import { blocksReplacement, isBlocker } from '../../../base/domain/deadlock.ts';
 import { type Plan, type PredictedState, readyReplicasIn } from '../../../base/domain/healing.ts';
+import { UNAVAILABLE } from '../../../base/domain/outage.ts';
 import { PASS } from '../../../base/domain/verdict.ts';
 import type { Guard } from '../guard.ts';
 import { healthyFloor } from '../healthy-floor.ts';
@@ -16,20 +18,24 @@ const servingIn = (state: PredictedState, { diagnosis }: Plan): number => {
   return readyReplicasIn({ ...state, pods });
 };
 
-/** The only pod of a StatefulSet cannot be replaced first, and with the bad deploy it is Ready to no avail. */
+/** A pod of a StatefulSet cannot be replaced first, and with the bad deploy it is Ready to no avail. */
 const mayInterrupt = (
   { step, diagnosis, needsApproval, live }: Plan,
   { spec }: HealingPolicy,
 ): boolean =>
-  diagnosis.cause === 'ErrorRate' &&
+  ['ErrorRate', UNAVAILABLE].includes(diagnosis.cause) &&
   (needsApproval === true || !live) &&
   spec.actions.some(
     (each) =>
-      each.name === step.name && Object(actionOf(each).params).singleReplica === 'RequireApproval',
+      each.name === step.name && Object(actionOf(each).params).fewReplicas === 'RequireApproval',
   );
 
-const limitFor = (plan: Plan, policy: HealingPolicy, { desiredReplicas }: PredictedState) =>
-  desiredReplicas === 1 && mayInterrupt(plan, policy) ? 0 : policy.spec.safety.minHealthy;
+const limitFor = (plan: Plan, policy: HealingPolicy, { desiredReplicas }: PredictedState) => {
+  const { minHealthy: limit } = policy.spec.safety;
+  return desiredReplicas > 0 && desiredReplicas <= 2 && mayInterrupt(plan, policy)
+    ? Math.min(desiredReplicas - 1, healthyFloor(limit, desiredReplicas))
+    : limit;
+};
 
 /** Says what ends the refusal: nothing does by itself if every pod is Ready. */
 const remedyFor = ({ pods }: PredictedState): string => {

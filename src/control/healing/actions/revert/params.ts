@@ -16,11 +16,11 @@ export const revertParams = z
       .describe(
         `How long a workload must be healthy with a version of an object before a revert may return to it. Defaults to ${HEALTHY_FOR}.`,
       ),
-    singleReplica: z
+    fewReplicas: z
       .enum(['RequireApproval', 'Refuse'])
       .optional()
       .describe(
-        'What to do while requests fail, if a workload with one replica must stop its pod before the restored one starts, as a StatefulSet does. RequireApproval: it asks, whatever `minHealthy` says. Defaults to Refuse.',
+        'What to do while requests fail or during an outage, if a workload with one or two replicas must stop a pod before the restored one starts, as a StatefulSet does. RequireApproval: it asks, whatever `minHealthy` says. Defaults to Refuse.',
       ),
     restartPods: z
       .boolean()

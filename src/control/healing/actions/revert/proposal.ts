@@ -197,7 +197,7 @@ export const proposalFor = (
   const left = scope.deploys
     .flatMap(({ changes }) => changes)
     .filter((each) => matters(each) && !keys.has(keyOf(each.object)));
-  const count = new Set([...keys, ...workloads.map(({ ref }) => keyOf(ref))]).size;
+  const count = new Set([...keys, ...workloads.slice(1).map(({ ref }) => keyOf(ref))]).size;
   const texts = described(scope);
   const refusal = decisions.find((each) => each.refusal)?.refusal;
   if (refusal === undefined && !causes.some(({ object }) => keys.has(keyOf(object))))

@@ -18,7 +18,7 @@ import {
   isOfSamePart,
   isSameDeployer,
 } from '../../../../base/domain/deploy.ts';
-import { subjectKey } from '../../../../base/domain/evidence.ts';
+import { type Evidence, subjectKey } from '../../../../base/domain/evidence.ts';
 import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
 import { oncePer } from '../../../../base/domain/once-per.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
@@ -46,12 +46,10 @@ export const isOf = ({ object }: Pick<ObservedChange, 'object'>, { ref }: Worklo
 export const hasNewImage = ({ fields }: ObservedChange): boolean =>
   fields.some(({ path }) => path.endsWith('].image'));
 
-export const harmsRequests = ({ symptoms }: ChangeContext): boolean =>
-  symptoms.some(({ detector, classification }) =>
-    detector === 'RolloutRegression'
-      ? ['errors', 'slow'].includes(classification)
-      : ['ErrorRate', 'Latency'].includes(detector),
-  );
+export const isOfRequests = ({ detector, classification }: Evidence): boolean =>
+  detector === 'RolloutRegression'
+    ? ['errors', 'slow'].includes(classification)
+    : ['ErrorRate', 'Latency'].includes(detector);
 
 export class Scope {
   readonly context: ChangeContext;
@@ -195,7 +193,8 @@ export class Scope {
   /** A callee that was deployed at the same moment may answer differently, and show no fault itself. */
   #mayBeCause(workload: WorkloadFacts): boolean {
     const { state, weighed } = this.context;
-    if (!harmsRequests(this.context) || this.suspect.change.kind === 'Service') return false;
+    if (!this.context.symptoms.some(isOfRequests) || this.suspect.change.kind === 'Service')
+      return false;
     const [pod] = this.podsOf(workload);
     // A database is not downgraded on a guess.
     if (

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** When it is too early to ask for a revert, and when a rollback is the better way back. No I/O. */
+
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import {
   beganAtMs,
@@ -9,9 +10,10 @@ import {
 } from '../../../../base/domain/evidence.ts';
 import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
 import type { RevertProposal } from '../../../../base/domain/revert.ts';
+import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { RECOVERY_LAG_MS } from '../../diagnose/causes/cases.ts';
 import { MIN_CRASHES } from './approval.ts';
-import { isOf, matters, type Scope } from './scope.ts';
+import { isOf, isOfRequests, matters, type Scope } from './scope.ts';
 
 /** A poll of the ConfigMaps is due by then. */
 const POLL_MS = 90_000;
@@ -64,25 +66,29 @@ const mayBeFixed = (scope: Scope, onsetMs: UnixMs, nowMs: UnixMs): boolean => {
 };
 
 /** Requests fail during any rollout that stops its pods first. */
-const mayBeRolloutGap = (scope: Scope, onsetMs: UnixMs, nowMs: UnixMs): boolean =>
-  [...scope.workloads].some((workload) => {
-    const { rollout, desiredReplicas } = workload;
+const mayBeRolloutGap = (scope: Scope, onsetMs: UnixMs, nowMs: UnixMs): boolean => {
+  const { state, symptoms } = scope.context;
+  const templates = scope.deploys
+    .flatMap(({ changes }) => changes)
+    .filter(({ kind }) => kind === 'Template');
+  return state.workloads(scope.first.ref.namespace).some((workload) => {
+    const { ref, rollout, desiredReplicas } = workload;
     const stopsFirst = rollout === null ? desiredReplicas === 1 : rollout.strategy === 'Recreate';
-    if (!stopsFirst || !scope.changes.some((each) => isOf(each, workload) && matters(each)))
-      return false;
-    const sinceMs = Math.min(...servingSinceMs(scope, workload, scope.suspected.fromMs, nowMs));
-    const isReleaseAtFault = scope.context.symptoms.some(
-      (each) =>
-        subjectKey(each) === workload.ref.uid &&
-        each.detector !== 'ErrorRate' &&
-        each.outage === undefined,
+    if (!stopsFirst || !templates.some((each) => isOf(each, workload))) return false;
+    const explainsAll = symptoms.every((each) =>
+      subjectKey(each) === ref.uid
+        ? isReportedByCallers(each) ||
+          (each.outage !== undefined && each.outage.service === undefined)
+        : isOfRequests(each),
     );
+    const sinceMs = Math.min(...servingSinceMs(scope, workload, scope.suspected.fromMs, nowMs));
     return (
-      !isReleaseAtFault &&
+      explainsAll &&
       onsetMs <= sinceMs &&
       !outlasts(scope, Math.min(sinceMs, lastMsOf(scope) + START_MS.unknown), nowMs)
     );
   });
+};
 
 /** Returns what has to happen first, as a clause. */
 export const awaitedBy = (
@@ -103,22 +109,16 @@ export const awaitedBy = (
   if (isUnread) return 'its ConfigMaps have been read again';
   if (mayBeFixed(scope, onsetMs, nowMs))
     return 'it is clear that the last deploy has not fixed the fault';
-  if (suspect.change.kind !== 'Template' || suspect.change.operation !== 'Updated')
-    return undefined;
   if (suspect.verdict === 'Certain') return undefined;
-  if (
-    scope
-      .podsOf(first)
-      .some(
-        ({ isStarting, facts }) =>
-          isStarting &&
-          facts.createdAtMs < lastMsOf(scope) + DOUBT_MS &&
-          nowMs < (facts.startsUntilMs ?? 0),
-      )
-  )
+  const isRelease = suspect.change.kind === 'Template' && suspect.change.operation === 'Updated';
+  const hasTime = ({ isStarting, facts }: ObservedPod) =>
+    isStarting &&
+    facts.createdAtMs < lastMsOf(scope) + DOUBT_MS &&
+    nowMs < (facts.startsUntilMs ?? 0);
+  if (isRelease && scope.podsOf(first).some(hasTime))
     return `the new pods of ${first.ref.name} have had their time to start`;
-  return mayBeRolloutGap(scope, onsetMs, nowMs) ||
-    (suspect.verdict !== 'Likely' && nowMs < onsetMs + DOUBT_MS)
+  const isDoubted = isRelease && suspect.verdict !== 'Likely' && nowMs < onsetMs + DOUBT_MS;
+  return isDoubted || mayBeRolloutGap(scope, onsetMs, nowMs)
     ? 'it is clear that the symptoms outlast the rollout'
     : undefined;
 };

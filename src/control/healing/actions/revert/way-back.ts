@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Whether the previous state can still run, and what its owner does if it cannot. Pure. */
+
 import type { ManualStep } from '../../../../api/replication.ts';
+import { MAX_REVERTED } from '../../../../base/domain/revert.ts';
 import { isUndoneByAbort } from '../../../../base/domain/workload-kinds.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import { workloadText } from '../../../safety/object-names.ts';
@@ -10,6 +12,7 @@ import { missingDependencies } from '../../execute/shared/deploy/dependencies.ts
 import { migrationOf } from '../../execute/shared/deploy/migration.ts';
 import type { RevertParams } from './params.ts';
 import { editsOf, type Facts, liveOf, neededByPrevious, templatesOf, workloadsOf } from './pods.ts';
+import { writtenObjects } from './requests.ts';
 
 type Check = Precondition<RevertParams>;
 
@@ -92,6 +95,15 @@ export const wayBack: readonly Check[] = [
     },
     manualStep: stepOfOwner,
   }),
+  {
+    title: `Does it write at most ${MAX_REVERTED} objects, with the workloads that it restarts?`,
+    reason: 'NoWayBack',
+    objection: (facts) =>
+      writtenObjects(facts).length > MAX_REVERTED
+        ? `${facts.revert?.summary}, but a revert writes at most ${MAX_REVERTED} objects. To go back, ${undoWhole(stepOfOwner(facts))}`
+        : null,
+    manualStep: stepOfOwner,
+  },
   {
     title: 'Is no ConfigMap immutable?',
     reason: 'NoWayBack',

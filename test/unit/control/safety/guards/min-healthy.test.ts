@@ -13,15 +13,16 @@ const through = (ready: readonly number[], desiredReplicas: number, minimum?: nu
 
 it.each([
   ['RequireApproval', 1, 'ErrorRate', true, 'Pass'],
-  ['RequireApproval', 2, 'ErrorRate', true, 'Refuse'],
+  ['RequireApproval', 2, 'Unavailable', true, 'Pass'],
+  ['RequireApproval', 3, 'ErrorRate', true, 'Refuse'],
   ['RequireApproval', 1, 'CrashLoop', true, 'Refuse'],
   ['RequireApproval', 1, 'ErrorRate', false, 'Refuse'],
   [undefined, 1, 'ErrorRate', true, 'Refuse'],
-] as const)('`singleReplica: %s` with %d replicas, %s and approval (%s)', (...row) => {
-  const [singleReplica, replicas, cause, needsApproval, kind] = row;
-  const actions = [{ name: 'undo', revert: { singleReplica } }];
+] as const)('`fewReplicas: %s` with %d replicas, %s and approval (%s)', (...row) => {
+  const [fewReplicas, replicas, cause, needsApproval, kind] = row;
+  const actions = [{ name: 'undo', revert: { fewReplicas } }];
   const input = having({
-    predicted: states([replicas, 0, replicas], replicas),
+    predicted: states([replicas, Math.min(1, replicas - 1), replicas], replicas),
     policy: policy({ actions }),
   });
   const step = { index: 0, name: 'undo', action: 'revert' };
