@@ -1,13 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Merges what the trigger `unavailable` finds with the other symptoms of the same fault. Pure. */
 import type { IncidentOutage } from '../../../../api/unavailable.ts';
+import { AFTER_MS } from '../../../../base/domain/changes/timing.ts';
 import {
   type Disturbance,
   type FaultKind,
   isRootOf,
   isSure,
 } from '../../../../base/domain/disturbance.ts';
-import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence.ts';
+import {
+  beganAtMs,
+  type Evidence,
+  isReportedByCallers,
+  subjectKey,
+} from '../../../../base/domain/evidence.ts';
 import { isOfProgram, isTotal, type Outage } from '../../../../base/domain/outage.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 
@@ -62,9 +68,21 @@ const settlesDoubt = ({ disturbance }: Group, each: OutageEvidence): boolean =>
     .slice(1)
     .some(({ party, kind }) => kind === 'Silent' && party.workload?.uid === subjectKey(each));
 
+/** No fault of its pods breaks the Service of a workload, so one that they had before must not hide that. */
+const brokeLater = ({ symptoms }: Group, each: OutageEvidence): boolean =>
+  each.outage.service !== undefined &&
+  symptoms
+    .filter((other) => subjectKey(other) === subjectKey(each) && !isReportedByCallers(other))
+    .some(
+      (other) =>
+        beganAtMs(each) - beganAtMs(other) >
+        (other.detector === 'CrashLoop' ? AFTER_MS.reported : AFTER_MS.counted),
+    );
+
 const belongsTo = (group: Group, each: OutageEvidence): boolean => {
   const { disturbance, symptoms } = group;
   const { outage } = each;
+  if (brokeLater(group, each)) return false;
   const hasSymptom = symptoms.some((other) => subjectKey(other) === subjectKey(each));
   const isVictim =
     hasSymptom ||
