@@ -12,7 +12,7 @@ import {
   liveContent,
   upgrade,
 } from './chart-stage.ts';
-import { BAD, GOOD, MAPS, ours, type RevertStage, WEB } from './revert-stage.ts';
+import { BAD, GOOD, MAPS, ours, RevertStage, WEB } from './revert-stage.ts';
 
 const ROLLBACK = 'helm rollback shop -n shop';
 const JOBS = { group: 'batch', resource: 'jobs' };
@@ -177,4 +177,15 @@ it('writes nothing once a further workload is no longer a target of the policy',
   stage.server.update(ours('healingpolicies'), WEB, ({ spec }) => Object.assign(spec, { targets }));
   await stage.decide();
   expect([phasesOf(stage), stage.changed]).toEqual([['undo Blocked'], []]);
+});
+
+it('takes a maintenance mode as intended, and says that the way back needs a restart', async () => {
+  const stage = await RevertStage.healthy({ strategy: { type: 'Recreate' } });
+  stage.startS = () => 9_999;
+  upgrade(stage, [configMap('web', { URL: GOOD, LOG: 'a', MAINTENANCE_MODE: 'on' })]).restartPods();
+  await stage.run(300, () => stage.incident?.reason === 'NoWayBack' || stage.action);
+  expect([stage.records, stage.incident.manualStep], stage.incident.message).toMatchObject([
+    [],
+    { command: ROLLBACK, purpose: expect.stringContaining('restart') },
+  ]);
 });

@@ -2,11 +2,17 @@
 /** Whether the previous state can still run, and what its owner does if it cannot. Pure. */
 
 import type { ManualStep } from '../../../../api/replication.ts';
+import { isDuring, isSameDeployer } from '../../../../base/domain/deploy.ts';
 import { MAX_REVERTED } from '../../../../base/domain/revert.ts';
 import { isUndoneByAbort } from '../../../../base/domain/workload-kinds.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import { workloadText } from '../../../safety/object-names.ts';
-import { afterMigration, undoStep, undoWhole } from '../../diagnose/changes/owner-command.ts';
+import {
+  afterMigration,
+  undoStep,
+  undoWhole,
+  withRestart,
+} from '../../diagnose/changes/owner-command.ts';
 import type { Precondition } from '../../execute/action.ts';
 import { missingDependencies } from '../../execute/shared/deploy/dependencies.ts';
 import { migrationOf } from '../../execute/shared/deploy/migration.ts';
@@ -16,8 +22,12 @@ import { writtenObjects } from './requests.ts';
 
 type Check = Precondition<RevertParams>;
 
-export const stepOfOwner = ({ revert, workload }: Facts): ManualStep | undefined =>
-  revert?.deploy && undoStep(revert.deploy, workload.ref.namespace, revert.deploy.count > 1);
+export const stepOfOwner = ({ revert, workload, deploy }: Facts): ManualStep | undefined => {
+  const span = revert?.deploy;
+  if (span === undefined) return undefined;
+  const own = deploy?.changes.filter((each) => isSameDeployer(each, span) && isDuring(each, span));
+  return withRestart(undoStep(span, workload.ref.namespace, span.count > 1), own ?? []);
+};
 
 /** Makes a check of one workload cover all of them. */
 export const ofEachWorkload = ({ objection, manualStep, ...check }: Check): Check => ({

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a user should do about a suspect change or a Secret. Pure. */
 
+import type { IncidentDeploy } from '../../../../api/deploy.ts';
 import { DIAGNOSIS_LIMITS as MAX } from '../../../../api/incident-diagnosis.ts';
 import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
 import { shellQuoted } from '../../../../base/domain/shell-quote.ts';
@@ -77,10 +78,17 @@ export const adviceOnCause = (conclusion: Conclusion): string | undefined => {
   );
 };
 
+/** Helm would write its stored values over an edit by hand. The advice on one template alone knows its pods. */
+const needsOwnTool = ({ objects, migration, origin }: IncidentDeploy): boolean =>
+  objects.length > 1 ||
+  migration !== undefined ||
+  (origin?.kind === 'Helm' &&
+    objects.every(({ kind }) => kind === 'ConfigMap' || kind === 'Service'));
+
 /** The usual advice is about one object. That may be half of a deploy, or the very fix that was refused. */
 export const withWholeAdvice = (report: IncidentReport): IncidentReport => {
   const { diagnosis, deploy, manualStep, reason, state } = report;
-  const isWhole = deploy && (deploy.objects.length > 1 || deploy.migration !== undefined);
+  const isWhole = deploy && needsOwnTool(deploy);
   const ofRefusal = ['TargetBusy', 'NoWayBack', 'OwnedByGit'].includes(reason ?? '') && manualStep;
   const step = ofRefusal || (isWhole && deploy.undo);
   if (!diagnosis || !step || state === 'Resolved') return report;

@@ -8,7 +8,7 @@ import { timeText } from '../../../../base/domain/clock.ts';
 import { type Deploy, isSameDeployer } from '../../../../base/domain/deploy.ts';
 import { migrationAmong, type SeenJob } from '../../../../base/domain/migration.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
-import { afterMigration, undoStep } from './owner-command.ts';
+import { afterMigration, undoStep, withRestart } from './owner-command.ts';
 import { isRowOf } from './rows.ts';
 
 /** What the log has of one namespace. */
@@ -62,7 +62,7 @@ export const deployOf = (
     fromMs: first.fromMs,
     release: origin?.name,
   })?.name;
-  const step = undoStep(first, namespace, isRepeated);
+  const step = withRestart(undoStep(first, namespace, isRepeated), changes);
   const undo = migration ? afterMigration(`Job ${migration}`, step, namespace) : step;
   return {
     manager: first.manager.slice(0, CHANGE_LIMITS.manager),

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The command with which the tool that made a deploy undoes all of it. Pure. */
+
 import type { ManualStep } from '../../../../api/replication.ts';
+import type { ChangeKind, ObservedChange } from '../../../../base/domain/change.ts';
 import { type Deployer, isDeployTool } from '../../../../base/domain/deploy.ts';
 import { shellQuoted } from '../../../../base/domain/shell-quote.ts';
 import { ARGOCD, originOf } from '../../../../kubernetes/objects/origin.ts';
@@ -45,6 +47,20 @@ export const undoStep = (
         'revert the whole commit in Git, then have Flux apply that',
         `flux reconcile ${kind.toLowerCase()} ${name} -n ${namespace} --with-source`,
       );
+};
+
+/** Without a checksum, the tool's own undo restarts no pod. @param changes those of the deploy */
+export const withRestart = (
+  own: ManualStep | undefined,
+  changes: readonly ObservedChange[],
+): ManualStep | undefined => {
+  const has = (wanted: ChangeKind): boolean => changes.some(({ kind }) => kind === wanted);
+  return own && has('ConfigMap') && !has('Template')
+    ? {
+        ...own,
+        purpose: own.purpose.replace(/;|$/, ', then restart the pods that read its ConfigMaps$&'),
+      }
+    : own;
 };
 
 /** After an edit by hand there is none: `helm rollback` would undo a good upgrade. @param manager it has made the change */

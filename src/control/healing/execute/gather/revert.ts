@@ -19,6 +19,11 @@ import type { GatherRequest } from './action-facts.ts';
 const isAsLogged = ({ object, snapshot, mayBePruned }: ChangedObject, live: unknown): boolean =>
   mayBePruned || snapshot === (live ? snapshotOf(placeOf(object).resource, live) : undefined);
 
+const isAutoscaled = (
+  { object, replicas }: ChangedObject,
+  autoscalers: readonly unknown[],
+): boolean => replicas !== undefined && autoscalerOf(object, autoscalers) !== undefined;
+
 /** Leaves out what is already as it was, and the replicas of an autoscaler. */
 const editsFor = (
   changed: ChangedObject,
@@ -26,9 +31,13 @@ const editsFor = (
   autoscalers: readonly unknown[],
 ): readonly Edit[] => {
   if (changed.mayBePruned && live !== null) return [];
-  const isAutoscaled = changed.replicas !== undefined && autoscalerOf(changed.object, autoscalers);
   const edit = editOf(
-    { ...changed, kinds: changed.kinds.filter((kind) => kind !== 'Replicas' || !isAutoscaled) },
+    {
+      ...changed,
+      kinds: changed.kinds.filter(
+        (kind) => kind !== 'Replicas' || !isAutoscaled(changed, autoscalers),
+      ),
+    },
     live,
   );
   return isDeleted(edit) || edit.fields.length > 0 ? [edit] : [];
@@ -47,6 +56,12 @@ const reversalOf = async (
     : known([], 0, 'the plan');
   return mapFact(autoscalers, (all) => ({
     ...texts,
+    doubts: [
+      ...texts.doubts,
+      ...objects
+        .filter((each) => isAutoscaled(each, all))
+        .map(({ object }) => `the replicas of ${object.name} are left to its autoscaler`),
+    ],
     edits: objects.flatMap((each, at) => editsFor(each, live[at], all)),
   }));
 };
