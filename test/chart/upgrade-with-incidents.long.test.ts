@@ -77,7 +77,7 @@ describe.skipIf(skip !== undefined).each(RELEASES)('an upgrade from %s', (releas
     const { cluster, shell } = tutorial;
     const old = `${cluster.dir}/released`;
     await shell(`mkdir ${old}
-      git -c safe.directory='*' archive ${release} -- ':!test' ':!docs' | tar -x -C ${old}
+      git -c safe.directory='*' archive ${release} -- ':!test/fixtures' ':!docs' | tar -x -C ${old}
       ln -s "$PWD/node_modules" ${old}/node_modules
       node -e 'await (await import("${old}/tools/image/build-image.ts")).packImageArchive()'`);
     await cluster.importImage(`${old}/dist/image.oci.tar`);
