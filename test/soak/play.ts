@@ -127,10 +127,14 @@ const isTrialOver = ({ episode, cluster, nowS }: World): boolean => {
   const actions = cluster.server.peek({ ...INCIDENTS, resource: 'healingactions' });
   return (
     episode.isAboutTrial === true &&
-    (actions.length > 0 || nowS > (episode.events[0]?.atS ?? 0) + CALM_S) &&
+    (actions.length > 0 || nowS > (episode.events[0]?.atS ?? 0) + 2 * CALM_S) &&
     actions.every(({ status }) => status?.finishedAt || status?.phase === 'Verifying')
   );
 };
+
+/** A second trial would mostly follow at once, so only some episodes wait for a late one. */
+const calmOf = ({ isAboutTrial, seed }: Episode): number =>
+  isAboutTrial && seed % 5 !== 0 ? 30 : CALM_S;
 
 const isOperatorDue = ({ episode, nowS }: World): boolean =>
   nowS % WARM_UP_STEP_S === 0 || nowS >= (episode.events[0]?.atS ?? 0) - 2 * WARM_UP_STEP_S;
@@ -186,7 +190,7 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
   // The Collector retries while the operator is away.
   const queue: Export[] = [];
   const last: Export[] = [];
-  for (let calmS = 0; world.nowS < episode.seconds && calmS < CALM_S; ) {
+  for (let calmS = 0; world.nowS < episode.seconds && calmS < calmOf(episode); ) {
     world.step();
     faults.step();
     neighborQueue(world, { first: queue, last }).push(...neighbor.step());

@@ -185,7 +185,7 @@ export class Recorder {
       growths: growths.map(({ event }) => event),
       memoryShare: world.memoryShare(pod, world.clock.wallMs()),
       freesPod:
-        (pod.process?.frozenMs ?? Infinity) < Infinity ||
+        ((pod.process?.frozenMs ?? Infinity) < Infinity && !world.episode.isAboutTrial) ||
         world.cluster.nodes.isLost(pod.nodeName) ||
         world.condition('node', pod.nodeName) !== undefined,
     };

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Faults that a restart or a higher limit cures, and faults that only look so. They are drawn by draw-trial.ts. */
+import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { type Event, START_MS } from '../episode.ts';
 import { chanceOf } from '../world/memory.ts';
 import type { Defect, Pod, World } from '../world/world.ts';
@@ -57,20 +58,24 @@ export const staleState: EventKind = {
   changes: 'requests',
   variants: ['login', 'address', 'errors', 'hang', 'unready'],
   draw: (dice, variant) => ({
-    size: variant === 'errors' ? dice.between(0.5, 1) : 1,
+    size: variant === 'errors' ? dice.between(0.2, 1) : 1,
     needs: { backend: 'postgres', ...(variant === 'unready' && { probes: 'readiness' }) },
   }),
-  happen: (world, event) =>
-    event.variant === 'unready'
-      ? freeze(world, event)
-      : harmRequests(world, event, event.variant as Defect['kind'], event.size),
+  happen: (world, event) => {
+    // What it calls gets a new address.
+    for (const callee of world.live(event.service).spec.calls)
+      for (const { object } of world.cluster.podsOf(callee))
+        world.cluster.server.remove(PODS, object.metadata);
+    if (event.variant === 'unready') freeze(world, event);
+    else harmRequests(world, event, event.variant as Defect['kind'], event.size);
+  },
 };
 
-/** The database has locked the account, or the readiness probe checks a database that is dead. New pods fare no better. */
+/** The database has locked the account, some of its rows are bad, or the readiness probe checks a database that is dead. New pods fare no better. */
 export const lockedOut: EventKind = {
   ...staleState,
   name: 'locked-out',
-  variants: ['login', 'unready'],
+  variants: ['login', 'errors', 'unready'],
 };
 
 /**

@@ -52,12 +52,12 @@ export const healedByTrial = oracle('Healed by a trial', 0.8, (run, fault) => {
 
 export const uselessTrials = oracle('Useless trials', 0.98, (run, fault) =>
   actionsOf(run)
-    .filter(({ spec }) => spec.trial)
+    .filter(({ status }) => status?.trial?.verdict)
     .filter(
       ({ spec }) => spec.workload.name !== fault.service || !(`${cureOf(fault)}` in spec.action),
     )
     .map(({ metadata, status }) => ({
-      ...resultOf(status?.trial?.verdict !== 'Better' && status?.reason !== 'Effective', null),
+      ...resultOf(status?.trial?.verdict !== 'Better', null),
       message: `trial ${metadata.name} could not help, and was judged better: ${status?.trial?.summary}`,
     })),
 );
