@@ -3,6 +3,8 @@
 import type { Clock } from '../../base/domain/clock.ts';
 import type { ApiReply, ApiRequest, ClusterPort } from '../../base/domain/cluster.ts';
 import { WORKLOAD_KINDS } from '../../base/domain/workload-kinds.ts';
+import { raiseLimit } from '../../control/healing/actions/raise-limit/action.ts';
+import type { Action } from '../../control/healing/execute/action.ts';
 import { WATCHED } from '../../kubernetes/cache/cluster-state.ts';
 import { refuse } from '../simulate/answers.ts';
 import { ModelApiServer, type ModelObject } from '../simulate/api-server.ts';
@@ -16,6 +18,7 @@ const MAY_BE_NONE = [
   ...[...WATCHED, ...WORKLOAD_KINDS].map(({ resource }) => resource),
   'poddisruptionbudgets',
   'networkpolicies',
+  'verticalpodautoscalers',
 ];
 
 /** Kinds that an operator does without if it may not read them: unless they are recorded, it is such an operator. */
@@ -70,6 +73,18 @@ export class PastCluster implements ClusterPort {
 
   knows(resource: string): boolean {
     return this.recorded.has(resource) || MAY_BE_NONE.includes(resource);
+  }
+
+  /** Recordings seldom have what bounds a higher limit. The action is shown all the same, with a note. */
+  withRecordedReads(action: Action): Action {
+    if (action.id !== raiseLimit.id) return action;
+    const recorded = (places: ReturnType<NonNullable<Action['reads']>> = {}) =>
+      Object.fromEntries(Object.entries(places).filter(([, { resource }]) => this.knows(resource)));
+    return {
+      ...action,
+      reads: (workload) => recorded(action.reads?.(workload)),
+      dependencies: (facts) => recorded(action.dependencies?.(facts)),
+    };
   }
 
   send(request: ApiRequest): Promise<ApiReply> {

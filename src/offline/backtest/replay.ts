@@ -134,6 +134,7 @@ export class Replay {
         isDeadlockVictim: (uid) => this.#loop.isDeadlockVictim(uid),
       },
       OPTIONS,
+      remedies.map((each) => cluster.withRecordedReads(each)),
     );
     this.#loop = new Loop(
       {

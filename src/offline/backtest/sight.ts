@@ -142,6 +142,10 @@ export class Sight {
       notes.push(
         `revert is not evaluated, because a replay keeps no values; it might be offered for ${changed}`,
       );
+    if (this.#state.actions(metadata.namespace).some((each) => each.spec.raisedLimit))
+      notes.push(
+        'raiseLimit is checked only against the quotas, LimitRanges, autoscalers and nodes among the objects',
+      );
     if (scalingStepOf(spec.actions)) notes.push('autoscale is not evaluated here: use `simulate`');
     if (spec.targets.some(({ quorum }) => quorum !== undefined)) {
       notes.push('quorum is not evaluated: the past state of its members cannot be probed');

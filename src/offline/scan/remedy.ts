@@ -211,7 +211,13 @@ export const ifInstalled = (of: Case): Problem['ifInstalled'] => {
     };
   const restart = restartOffer(of);
   if (restart !== undefined) return { action: 'restart', text: restart };
-  return finding.reason === 'OOMKilled'
-    ? { ...report, text: `${report.text}; if it is a leak, replace each pod before it is killed` }
+  const isLimited = finding.pods?.[0]?.containers.some(
+    ({ name, memoryLimitBytes }) => name === finding.container && memoryLimitBytes,
+  );
+  return finding.reason === 'OOMKilled' && isLimited
+    ? {
+        action: 'raiseLimit',
+        text: 'offer to try more memory; if it is a leak, replace each pod before it is killed',
+      }
     : report;
 };

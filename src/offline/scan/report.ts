@@ -41,7 +41,7 @@ export interface Problem {
   readonly fix: { readonly text: string; readonly commands: readonly string[] };
   readonly inspect: { readonly command: string };
   readonly ifInstalled: {
-    readonly action: 'rollback' | 'revert' | 'restart' | 'report' | 'none';
+    readonly action: 'rollback' | 'revert' | 'restart' | 'raiseLimit' | 'report' | 'none';
     readonly text: string;
   };
 }

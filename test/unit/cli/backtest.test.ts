@@ -111,6 +111,26 @@ describe('backtest', () => {
     expect(actions).toMatchObject([{ action: 'restartWorkload', needsApproval: true }]);
   });
 
+  it('shows the raiseLimit that OOM kills would have got', async () => {
+    const killed = pod(SECOND, -300, {
+      restartCount: 4,
+      state: { waiting: { reason: 'CrashLoopBackOff' } },
+      lastState: {
+        terminated: {
+          reason: 'OOMKilled',
+          exitCode: 137,
+          finishedAt: new Date(START_MS).toISOString(),
+        },
+      },
+    });
+    const triggers = [{ name: 'crashes', crashLoop: {} }];
+    const { actions } = await report({
+      policy: file(policy({ triggers, actions: [{ name: 'more', raiseLimit: {} }] })),
+      objects: file(list(...OBJECTS.slice(0, 2), killed, pod(FIRST, -900), pod(SOUND, -900))),
+    });
+    expect(actions).toMatchObject([{ action: 'raiseLimit', needsApproval: true }]);
+  });
+
   it('asks a workload for request telemetry, unless it is called as a database', async () => {
     const attributes = (all: Record<string, string>) =>
       Object.entries(all).map(([key, stringValue]) => ({ key, value: { stringValue } }));

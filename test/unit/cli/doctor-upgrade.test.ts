@@ -137,3 +137,15 @@ it.each([
     ]);
   },
 );
+
+it('says which triggers and permissions a `raiseLimit` step lacks', async () => {
+  const spec = {
+    triggers: [{ name: 'a', memoryLeak: {} }],
+    actions: [{ name: 'b', raiseLimit: {} }],
+  };
+  const all = await findings('raiseLimit', { metadata: { ...COPY, name: 'own' }, spec }, ['nodes']);
+  expect(all.map(({ state, says }) => [state, says.match(/rbac\.\w+/g)])).toEqual([
+    ['fine', ['rbac.nodeMetrics']],
+    ['warning', null],
+  ]);
+});

@@ -75,6 +75,9 @@ describe('a snapshot', () => {
     const report = await scan(readFileSync(FIXTURE));
     expect(reasons(report)).toEqual(INJECTED);
     expect(report.problems[0]?.impact.level).toBe('Outage');
+    expect(report.problems.find(({ reason }) => reason === 'OOMKilled')?.ifInstalled.action).toBe(
+      'raiseLimit',
+    );
     expect(report.problems.at(-1)).toMatchObject({
       impact: { level: 'AtRisk' },
       change: { suspect: true },

@@ -132,7 +132,8 @@ const lastingEdit = ({ actions }: IncidentFacts): Step | null => {
   return phase === 'Failed' ? null : { text: limit.message };
 };
 
-const limitSteps = (facts: IncidentFacts): readonly Step[] => {
+/** An exact edit replaces the general advice, unless a suspect change or a broken program may be behind the limit. */
+const withLimits = (facts: IncidentFacts, advice: Step | null): readonly (Step | null)[] => {
   const lasting = lastingEdit(facts);
   const tried = facts.actions.flatMap(({ spec, status }) =>
     status?.actedAt && (lasting || !status.finishedAt || status.reason === 'Ineffective')
@@ -140,7 +141,12 @@ const limitSteps = (facts: IncidentFacts): readonly Step[] => {
       : [],
   );
   const reached = (facts.status.reachedLimits ?? []).filter(({ type }) => !tried.includes(type));
-  return [...(lasting ? [lasting] : []), ...reached.map(limitStep)];
+  const edits = reached.map(limitStep);
+  if (lasting !== null) return [lasting, ...edits];
+  if (facts.status.changes?.some(({ suspect }) => suspect)) return [advice, ...edits];
+  return reached.some(({ type }) => type === 'Memory' || type === 'Cpu')
+    ? edits
+    : [...edits, advice];
 };
 
 const suspensionStep = ({ status: { suspension } }: IncidentFacts): Step | null =>
@@ -169,9 +175,10 @@ const openSteps = (facts: IncidentFacts, reading: Reading, program: string) => {
   return [
     own === undefined ? null : manualStep(own),
     undoStep(facts),
-    groupStep(facts, program) ??
-      (replacesAdvice(facts) || lastingEdit(facts) ? null : causeStep(facts, program)),
-    ...limitSteps(facts),
+    ...withLimits(
+      facts,
+      groupStep(facts, program) ?? (replacesAdvice(facts) ? null : causeStep(facts, program)),
+    ),
     first === undefined ? null : manualStep(first),
     further.length === 0
       ? null

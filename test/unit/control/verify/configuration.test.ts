@@ -352,3 +352,17 @@ describe('configuration that defeats healing', () => {
     expect(fields(manifests.slice(0, 2))).toEqual(['Violated', limit]);
   });
 });
+
+it.each([
+  [{ maxMemory: '1Gi' }, ['LimitAtCeiling']],
+  [{ maxMemory: '1Gi', resource: 'cpu' }, []],
+  [{}, []],
+])('compares a limit of 1Gi with the raiseLimit step %j', (raiseLimit, rules) => {
+  const own = {
+    ...policy(web),
+    spec: { ...policy(web).spec, actions: [{ name: 'more', raiseLimit }] },
+  };
+  expect(findingsOf(withPolicy([webWith(unrequested), own])).map(({ rule }) => rule)).toEqual(
+    rules,
+  );
+});
