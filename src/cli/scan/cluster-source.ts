@@ -75,7 +75,7 @@ export const clusterSource = (cluster: Cluster, progress: Asked['progress']): So
         );
         return null;
       } catch (error) {
-        if (query.type === BUILT_IN.pods) throw error;
+        if (query.type === BUILT_IN.pods && !query.labelSelector) throw error;
         const mayBeAbsent = isKnown && isForbidden(error) && query.type.group.includes('.');
         return isNotFound(error) || (mayBeAbsent && (await isAbsent(query.type)))
           ? null

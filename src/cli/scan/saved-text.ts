@@ -16,7 +16,7 @@ const LOG =
 const MAX_EXPLAINED = 1_000_000;
 
 const MAX_DEPTH = 100;
-/** Without aliases a text has fewer values than characters. */
+/** Without aliases, the values are no longer than their text. */
 const MAX_ALIASED = 1_000_000;
 
 const jsonFailure = (file: string, before: string, part: string, { message }: Error): Failure => {
@@ -58,20 +58,24 @@ const faultIn = (text: string): number => {
   return end;
 };
 
+const partsOf = (value: unknown): readonly unknown[] => {
+  if (typeof value !== 'object' || value === null) return [];
+  return Array.isArray(value) ? value : [...Object.keys(value), ...Object.values(value)];
+};
+
 /** Aliases can make a few lines stand for billions of values, or for a cycle. @throws Failure */
 const bounded = (file: string, text: string, documents: readonly unknown[]): readonly unknown[] => {
   let left = text.length + MAX_ALIASED;
   const visit = (value: unknown, depth: number): void => {
-    left -= 1;
+    left -= typeof value === 'string' ? value.length + 1 : 1;
     if (depth > MAX_DEPTH || left < 0) {
       const why =
         left < 0
-          ? 'has aliases that add more than a million values'
+          ? 'has aliases that add more than a million characters'
           : `is nested more than ${MAX_DEPTH} levels deep`;
       throw new Failure(EXIT.usage, `${file} ${why}, which is the limit: ${HOW_TO_SAVE}`);
     }
-    if (typeof value === 'object' && value !== null)
-      for (const each of Object.values(value)) visit(each, depth + 1);
+    for (const each of partsOf(value)) visit(each, depth + 1);
   };
   visit(documents, 0);
   return documents;

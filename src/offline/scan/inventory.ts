@@ -7,6 +7,7 @@ import type { NodeFacts } from '../../base/domain/healing.ts';
 import { isHealable, WATCHED_KINDS } from '../../base/domain/workload-kinds.ts';
 import type { ObjectEvent } from '../../control/healing/detect/availability/finding.ts';
 import { eventOf } from '../../control/healing/detect/availability/lookups.ts';
+import { DNS } from '../../control/healing/detect/platform/dns.ts';
 import { ClusterIndex } from '../../kubernetes/cache/cluster-index.ts';
 import { LOGGED, WATCHED, type WatchedResource } from '../../kubernetes/cache/cluster-state.ts';
 import { BUILT_IN, type ResourceType } from '../../kubernetes/client/resource.ts';
@@ -18,6 +19,7 @@ import {
   type PlatformObject,
   platformObject,
 } from '../../kubernetes/objects/platform/platform-object.ts';
+import { type ObservedPod, observedPod } from '../../kubernetes/objects/pod-facts.ts';
 import { podCondition } from '../../kubernetes/objects/pod-trouble.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { bulkOf, watchedForm } from '../../kubernetes/objects/trimmed.ts';
@@ -78,6 +80,8 @@ export class Inventory {
   readonly objects: PlatformObject[] = [];
   /** Objects that are neither pods nor workloads. */
   otherCount = 0;
+  /** Read apart for a scan of another namespace than theirs. */
+  dnsPods: ObservedPod[] | undefined;
   /** Why a resource could not be read. */
   readonly unseen = new Map<string, string>();
   /** By `keyOf`. Of a pod, only its deletion. */
@@ -134,7 +138,20 @@ export class Inventory {
       }
     };
     await Promise.all(Array.from({ length: LISTS_AT_ONCE }, work));
+    if ((namespace ?? DNS.namespace) !== DNS.namespace) await this.#readDns();
     this.objects.sort((a, b) => (keyOf(a.ref) < keyOf(b.ref) ? -1 : 1));
+  }
+
+  async #readDns(): Promise<void> {
+    const found: object[] = [];
+    const query = {
+      type: BUILT_IN.pods,
+      namespace: DNS.namespace,
+      labelSelector: `${DNS.label}=${DNS.name}`,
+    };
+    const why = await this.source.list(query, (raw) => found.push(raw));
+    if (why !== null) this.unseen.set("the cluster's DNS", why);
+    this.dnsPods = found.flatMap((raw) => observedPod(raw) ?? []);
   }
 
   #keep(type: ResourceType, raw: object): void {

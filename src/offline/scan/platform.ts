@@ -33,7 +33,9 @@ const viewOf = (inventory: Inventory, subjects: readonly Evaluated[], scope: Sco
     nodeMs: scope.afterMs,
     state,
     objects,
-    namespaces,
+    // Without its Deployments, a route to one that is scaled to zero would seem abandoned.
+    namespaces: unseen.has('deployments') ? new Set() : namespaces,
+    dnsPods: inventory.dnsPods,
     subjects,
     sees: (name) =>
       !unseen.has('pods') &&

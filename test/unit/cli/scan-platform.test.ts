@@ -212,6 +212,13 @@ const restarted = (id: string) => {
   ];
   return [owner, pod];
 };
+const autoscaler = (words: string, ageS: number) =>
+  custom(
+    'autoscaling HorizontalPodAutoscaler',
+    `ScalingActive False FailedGetResourceMetric ${words}`,
+    ageS,
+    { spec: { scaleTargetRef: { name: 'web' } } },
+  );
 const BAD_NODE = each((id) => app(id, ['n1 unready', 'n2']));
 
 it.each<[string, Json, string]>([
@@ -259,6 +266,8 @@ it.each<[string, Json, string]>([
   ['a drained node that is shut down', node('n1', 'Ready Unknown', 600, cordoned), ''],
   ['the restart of a node with Docker', each(restarted), ''],
   ['the same exit code in one pod', restarted('a/web'), 'Crashing'],
+  ['the HPA of pods that fail', [app('a/web', ['n1 unready']), autoscaler('', 600)], 'NotReady'],
+  ['the HPA of new pods', autoscaler('no metrics returned', 100), ''],
   ['a full disk', node('n1', 'Ready True, DiskPressure True'), 'NodeUnhealthy'],
   [
     'conditions of k3s and EKS (k8sgpt#1166, #1461)',
@@ -386,6 +395,12 @@ it('leaves out the platform on request, and what does not concern the scanned na
   const objects = [node('n3', 'Ready Unknown'), checker(), each(refused)];
   expect(await found(objects, { workloadsOnly: true })).toBe(thrice('PodsNotCreated'));
   expect(await found(objects, { namespace: 'a' })).toBe('WebhookUnavailable PodsNotCreated<policy');
+});
+
+it('finds the dead DNS behind the failures of one namespace', async () => {
+  expect(await found([dns(['n2 unready']), app('a/web', ['n1 unready'])], { namespace: 'a' })).toBe(
+    'DnsUnavailable NotReady<kube-dns',
+  );
 });
 
 it('reads the custom kinds that it may, and names the others', async () => {

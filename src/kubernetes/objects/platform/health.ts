@@ -25,6 +25,8 @@ const PROGRESSING =
   /progress|pending|wait|creating|deleting|provisioning|initiali[sz]ing|reconciling|starting|installing|updating|upgrading|deploying|scaling|restoring|issuing|scheduled|setting up|^DependencyNotReady$/i;
 const WORKING = /(?:Reconciling|Progressing|Issuing|Creating|Updating)$/;
 const RESTING = /(?:Paused|Suspended|Hibernated|Hibernating|hibernation|Stopped|^Ignored)$/;
+/** An HPA calls it a failure that new pods have no metrics yet. */
+const TOO_NEW = /no metrics returned|did not receive metrics/;
 const PAUSING = /\/(?:paused?|pause-reconciliation|hibernation)$/;
 
 const isResting = (raw: object, conditions: readonly Condition[]): boolean =>
@@ -54,6 +56,7 @@ const stateOf = (
   isWorking: boolean,
 ): Trouble['state'] => {
   if (status === 'Unknown' || at(raw, 'severity') === 'Info') return 'Progressing';
+  if (TOO_NEW.test(textAt(raw, 'message'))) return 'Unclear';
   if (type === 'Stalled' || FAILED.test(reason) || FAILED.test(type)) return 'Failed';
   return isWorking || PROGRESSING.test(reason) ? 'Progressing' : 'Unclear';
 };

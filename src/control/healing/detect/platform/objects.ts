@@ -148,9 +148,17 @@ const ofIngress = (
       }
     : undefined;
 
+/** Pods that are not Ready have no metrics, and their workload has its own finding. */
+const scalesNothingReady = ({ trouble, needs = [] }: PlatformObject, { subjects }: View): boolean =>
+  trouble?.type === 'ScalingActive' &&
+  subjects.some(
+    ({ workload, ready }) =>
+      ready === 0 && needs.map(objectText).includes(objectText(workload.ref)),
+  );
+
 const foundIn = (object: PlatformObject, view: View): Found | undefined => {
   const { ref, pending, deletion, node } = object;
-  if (deletion || node) return undefined;
+  if (deletion || node || scalesNothingReady(object, view)) return undefined;
   if (pending === undefined) return ofRenewal(object, view) ?? ofCondition(object, view);
   return (ref.kind === 'Service' ? ofBalancer : ref.kind === 'Ingress' ? ofIngress : ofClaim)(
     object,
