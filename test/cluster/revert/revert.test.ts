@@ -12,6 +12,7 @@ import { undoCommandOf } from '../../../src/control/healing/diagnose/changes/und
 import { ADAPTERS } from '../../../src/kubernetes/objects/changes/adapters.ts';
 import { changesBetween, snapshotOf } from '../../../src/kubernetes/objects/changes/snapshot.ts';
 import { CHART, mustHelm } from '../../chart/helm.ts';
+import { IS_LONG, ofLength } from '../../length.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
 import {
   apply,
@@ -28,9 +29,9 @@ import { sharedControlPlane } from '../shared-control-plane.ts';
 const OWN = 'op-revert';
 const [EDITED, DELETED, RECREATED] = ['revert-edited', 'revert-deleted', 'revert-recreated'];
 const LARGE = 'revert-large';
-const SHOPS = [EDITED, DELETED, RECREATED, LARGE];
-/** With the ConfigMap and the Service `web`, the most that a revert writes. */
-const MORE_MAPS = Array.from({ length: 14 }, (_, at) => `more-${at}`);
+const SHOPS = [EDITED, DELETED, RECREATED, ...ofLength([], [LARGE])];
+/** With the three objects named `web`, the most that a revert writes. */
+const MORE_MAPS = Array.from({ length: 13 }, (_, at) => `more-${at}`);
 const PASSWORD = 'hunter2';
 
 let cluster: ControlPlane;
@@ -48,6 +49,7 @@ const deploy = (namespace: string, version: string, selector: object = { app: 'w
   const maps = ['web', ...(namespace === LARGE ? MORE_MAPS : [])];
   Object.assign(web.spec.template.spec.containers[0]!, {
     envFrom: maps.map((name) => ({ configMapRef: { name } })),
+    ...(namespace === LARGE && { args: [version] }),
   });
   const common = { apiVersion: 'v1', metadata: { ...web.metadata, labels: { version } } };
   const objects = [
@@ -154,7 +156,7 @@ beforeAll(async () => {
     'the healthy version of every object was read',
     async () =>
       operator.log().filter((line) => JSON.stringify(line).includes('healthy version')).length >=
-      3 * SHOPS.length + MORE_MAPS.length,
+      3 * SHOPS.length + ofLength(0, MORE_MAPS.length),
   );
 }, 20 * 60_000);
 
@@ -208,6 +210,41 @@ it.concurrent('restores the template of a recreated Deployment', async () => {
   expect(await template()).toBe(before);
 });
 
+it.concurrent('refuses an approval of 16 objects if its author may not write any one of them', async () => {
+  const objects = Array.from({ length: 16 }, (_, at) => ({
+    verb: 'patch',
+    group: '',
+    resource: 'configmaps',
+    name: `own-${at}`,
+  }));
+  for (const [name, rule] of Object.entries({
+    approvers: '--verb=get,list,create --resource=healingapprovals,healingactions',
+    writers: `--verb=patch --resource=configmaps ${objects.map((each) => `--resource-name=${each.name}`).join(' ')}`,
+  })) {
+    await kubectl(OWN, `create role ${name} ${rule}`);
+    await kubectl(OWN, `create rolebinding ${name} --role=${name} --user=revert-fay`);
+  }
+  const approvals = objects.map((each, at) => ({
+    apiVersion: 'homeostat.dev/v1alpha1',
+    kind: 'HealingApproval',
+    metadata: { namespace: OWN, name: `with-${at}` },
+    spec: {
+      actionRef: { name: 'any', uid: 'any' },
+      decision: 'Approve',
+      approver: 'revert-fay',
+      objects: objects.with(at, { ...each, name: `theirs-${at}` }),
+    },
+  }));
+  const { stderr } = await cluster.kubectl(
+    ['create', '--as=revert-fay', '--validate=false', '-f', '-'],
+    {
+      input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items: approvals }),
+    },
+  );
+  for (const [at, { resource }] of objects.entries())
+    expect(stderr).toContain(`may not patch ${resource}/theirs-${at},`);
+});
+
 const backend = (name: string) => ({ defaultBackend: { service: { name, port: { number: 80 } } } });
 
 it.concurrent.each([
@@ -254,7 +291,7 @@ it('writes and logs no password', async () => {
   expect(JSON.stringify([written, operator.log()])).not.toContain(PASSWORD);
 });
 
-it('undoes 16 objects after a restart, for an approver who may write every one', async () => {
+it.runIf(IS_LONG)('undoes 16 objects after a restart of the operator', async () => {
   await deploy(LARGE, 'b', { app: 'wbe' });
   await cluster.waitFor('the previous values are saved', async () =>
     (await kubectl(OWN, 'get secret/homeostat-revert -o=jsonpath={.data}')).includes(
@@ -263,36 +300,9 @@ it('undoes 16 objects after a restart, for an approver who may write every one',
   );
   await operator.stop();
   operator = await start();
-  const { metadata, spec } = await actionIn(LARGE, 'AwaitingApproval');
-  const objects: { resource: string; name: string }[] = Object(spec).revert.objects;
-  expect(objects).toHaveLength(16);
-  for (const [name, rule] of Object.entries({
-    approvers: '--verb=get,list,create --resource=healingapprovals,healingactions',
-    writers: `--verb=patch --resource=services,configmaps ${objects.map((each) => `--resource-name=${each.name}`).join(' ')}`,
-  })) {
-    await kubectl(LARGE, `create role ${name} ${rule}`);
-    await kubectl(LARGE, `create rolebinding ${name} --role=${name} --user=revert-fay`);
-  }
-  const approvals = objects.map((each, at) => ({
-    apiVersion: 'homeostat.dev/v1alpha1',
-    kind: 'HealingApproval',
-    metadata: { namespace: LARGE, name: `with-${at}` },
-    spec: {
-      actionRef: { name: metadata.name, uid: metadata.uid },
-      decision: 'Approve',
-      approver: 'revert-fay',
-      objects: objects.with(at, { ...each, name: `theirs-${at}` }),
-    },
-  }));
-  const { stderr } = await cluster.kubectl(
-    ['create', '--as=revert-fay', '--validate=false', '-f', '-'],
-    {
-      input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items: approvals }),
-    },
-  );
-  for (const [at, { resource }] of objects.entries())
-    expect(stderr).toContain(`may not patch ${resource}/theirs-${at},`);
-  expect(await approve(LARGE, 'revert-fay')).toMatchObject({ code: 0 });
+  const { spec } = await actionIn(LARGE, 'AwaitingApproval');
+  expect(Object(spec).revert.objects).toHaveLength(16);
+  expect(await approve(LARGE, 'revert-gus', 'system:masters')).toMatchObject({ code: 0 });
   await actionIn(LARGE, 'Succeeded');
   const values = await kubectl(LARGE, 'get cm -o=jsonpath={..data.URL}');
   expect(values.split(' ')).toEqual(['web', ...MORE_MAPS].map(() => `${PASSWORD}-a`));

@@ -369,16 +369,6 @@ describe('a deploy of a chart', () => {
     expect(failuresOf(run).map(({ oracle }) => oracle)).toContain('Whole deploys');
   });
 
-  it('does not count against the revert that it follows', async () => {
-    const first = deploying(480, 'bad-deploy', 'failing-setting');
-    const next = event('bad-deploy', 'failing-image', 330, { size: 1 });
-    const run = await examine({ ...first, events: [...first.events, next] });
-    expect(run.recorder.actions[0]?.atS).toBeLessThan(next.atS);
-    expect(
-      run.recorder.records.filter(({ object }) => object.status?.verification?.worsened),
-    ).toEqual([]);
-  });
-
   it('is written again, after approval, if more requests fail without it', async () => {
     const run = await examine(deploying(600, 'one-way-deploy', ''));
     const [undo, back, ...others] = run.recorder.actions;

@@ -4,6 +4,10 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import type { Finding } from '../../../src/cli/doctor/check.ts';
+import {
+  admissionPlace,
+  permissionPolicies,
+} from '../../../src/control/change/approval/admission-policy.ts';
 import { healingPolicySpecSchema } from '../../../src/control/registered.ts';
 import type { ApiRequest } from '../../../src/kubernetes/client/transport/transport.ts';
 import { textAt } from '../../../src/kubernetes/objects/raw-json.ts';
@@ -69,6 +73,35 @@ it.each([
   expect(
     await findings('restartWorkload', { metadata: { ...COPY, name: 'own' }, spec }),
   ).toHaveLength(count);
+});
+
+it.each([
+  [1, 'warning'],
+  [2, 'fine'],
+])('says of reverts with %i of their two admission policies: %s', async (count, state) => {
+  const args = ['--revert-secret=homeostat-revert', '--lease-name=homeostat'];
+  const policies = Object.values(
+    permissionPolicies(admissionPlace('homeostat-system', 'homeostat')),
+  );
+  const cluster = new CannedTransport([
+    { in: 'healingpolicies', object: { metadata: COPY, spec: specOf(2) } },
+    {
+      in: 'pods',
+      object: {
+        metadata: { ...OF_CHART, namespace: 'homeostat-system' },
+        spec: { containers: [{ args }] },
+      },
+    },
+    ...policies.slice(0, count).flatMap(({ place: { name }, specs }) => {
+      const metadata = { name, creationTimestamp: '2026-01-01T00:00:00Z' };
+      return [
+        { in: 'validatingadmissionpolicies', object: { metadata, spec: specs.policy } },
+        { in: 'validatingadmissionpolicybindings', object: { metadata, spec: specs.binding } },
+      ];
+    }),
+  ]);
+  const all: Finding[] = JSON.parse((await say(cluster, ['doctor', '-ojson'])).out);
+  expect(all.filter(({ says }) => says.startsWith('reverts'))).toMatchObject([{ state }]);
 });
 
 it('names every field that version 3 of the recommended policy adds to a step', async () => {

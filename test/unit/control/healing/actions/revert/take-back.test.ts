@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+import { expect, it } from 'vitest';
+import { ifWorse } from '../../../../../../src/control/healing/actions/revert/take-back.ts';
+import { Dice } from '../../../../../soak/dice.ts';
+
+const timeOf = (second: number): string => new Date(1_000 * second).toISOString();
+const [ACTED_S, ROLLED_OUT_S, NOW_S] = [30, 40, 100];
+
+const record = {
+  metadata: { namespace: 'shop' },
+  spec: {
+    workload: { kind: 'Deployment', name: 'web', uid: 'web' },
+    revert: { objects: [{ group: 'apps' }] },
+  },
+  status: { actedAt: timeOf(ACTED_S), verification: { startedAt: timeOf(ROLLED_OUT_S) } },
+};
+
+/** @param shares of failed requests: before the revert, and in the first and second half minute after its rollout */
+const worseOf100 = (shares: readonly number[], total: number, deployedS: number): number => {
+  const dice = new Dice(1);
+  const write = {
+    manager: 'helm',
+    time: timeOf(deployedS),
+    fieldsV1: { 'f:spec': { 'f:template': {} } },
+  };
+  return Array.from({ length: 100 }).filter(() => {
+    const steps = Array.from({ length: NOW_S / 5 }, (_, at) => {
+      const share = shares[Math.max(0, 1 + Math.floor((5 * at - ROLLED_OUT_S) / 30))]!;
+      const bad = Array.from({ length: total }).filter(() => dice.chance(share)).length;
+      return {
+        fromMs: 5_000 * at,
+        toMs: 5_000 * (at + 1),
+        others: { total, bad },
+        unassigned: { total: 0, bad: 0 },
+      };
+    });
+    const answers = {
+      web: { kind: 'compared-requests', steps },
+      'Deployment/web': { kind: 'object', object: { metadata: { managedFields: [write] } } },
+    };
+    return ifWorse({ record, answers, nowMs: 1_000 * NOW_S } as never, [])?.kind === 'end';
+  }).length;
+};
+
+it.each([
+  ['more requests fail', [0.3, 0.8, 0.8], 20, 0, 100],
+  ['none failed before', [0, 0.4, 0.4], 20, 0, 100],
+  ['as many fail', [0.4, 0.4, 0.4], 20, 0, 0],
+  ['hardly more fail', [0.4, 0.43, 0.43], 500, 0, 0],
+  ['there are too few to tell', [0, 1, 1], 1, 0, 0],
+  ['the failures have passed', [0.1, 1, 0], 20, 0, 0],
+  ['they began after a recovery', [0.1, 0, 1], 20, 0, 0],
+  ['another deploy has followed', [0.3, 0.8, 0.8], 20, ACTED_S + 5, 0],
+])(
+  'decides whether a revert has made it worse when %s',
+  (_, shares, total, deployedS, expected) => {
+    expect(worseOf100(shares, total, deployedS)).toBe(expected);
+  },
+);
