@@ -79,6 +79,25 @@ describe('a deploy during which the operator is restarted', () => {
     expect(stage.cluster.templateOf('web').spec.containers[0].image).toBe('web:1');
   });
 
+  it('does not count as healthy because it has left no timestamp', async () => {
+    const stage = await RevertStage.healthy({
+      adjust: ({ spec }: Json) =>
+        Object.assign(spec.template.spec.containers[0], { ports: [{ containerPort: 80 }] }),
+    });
+    await away(stage, 60);
+    await stage.run(6);
+    stage.server.update(SERVICES, WEB, ({ spec }) =>
+      Object.assign(spec.ports[0], { targetPort: 'none' }),
+    );
+    await away(await stage.run(5), 1);
+    // The new operator reads the Service before its Secret.
+    stage.isDenied = ({ resource }) => resource === 'secrets';
+    await stage.run(3);
+    stage.isDenied = () => false;
+    await (await stage.asked()).decide();
+    expect(stage.get(SERVICES).spec.ports).toEqual([{ port: 80 }]);
+  });
+
   it('leaves no values to the next namespace of that name', async () => {
     const stage = await RevertStage.healthy();
     selector(stage);

@@ -50,8 +50,8 @@ export interface KnownVersions {
 interface Followed extends ObjectName {
   versions: readonly HealthyVersion[];
   read?: KnownVersions['read'];
-  /** Until it is set, only timestamps show for how long it has been healthy. */
-  isObserved?: true;
+  /** When it was first seen. For the time before, only timestamps show that it was healthy. */
+  observedMs?: UnixMs;
   /** Logs how it was changed while no replica was watching. False: it has not been seen yet. */
   catchUp?: (() => boolean) | undefined;
   /** The present version, since when it has been healthy, and when it is to be read. */
@@ -158,11 +158,12 @@ export class HealthyVersions {
       // A newer one did not fit.
       if (each.read && each.versions.length === 0) continue;
       followed.set(key, each);
+      this.#dropMisdated(each);
       const older = versions.filter(
         ({ sinceMs }) => sinceMs < (each.versions[0]?.sinceMs ?? Infinity),
       );
       each.versions = each.versions.reduce(withVersion, older);
-      each.read ??= read;
+      if (each.read === undefined || each.versions.at(-1) === versions.at(-1)) each.read = read;
       const { resource } = placeOf(object);
       const manifest = JSON.parse(versions.at(-1)?.manifest ?? '{}');
       const snapshot = snapshotOf(resource, {
@@ -263,12 +264,12 @@ export class HealthyVersions {
   /** Other workloads may not have read a shared ConfigMap yet, so one that is healthy with it suffices. */
   #observe(each: Followed, uses: readonly Use[], nowMs: UnixMs): void {
     const snapshot = this.#ports.state.changes.snapshot(each);
-    const [use, { present, isObserved }] = [uses.find(({ isHealthy }) => isHealthy), each];
+    const [use, { present, observedMs }] = [uses.find(({ isHealthy }) => isHealthy), each];
     if (snapshot === undefined) {
       each.present = undefined;
       return;
     }
-    each.isObserved = true;
+    each.observedMs ??= nowMs;
     // Otherwise an autoscaler could keep a sound release from ever counting as healthy.
     if (present && present.dueMs < Infinity && isScaledCopy(present.snapshot, snapshot))
       present.snapshot = snapshot;
@@ -279,18 +280,33 @@ export class HealthyVersions {
     } else if (!isSame || present.isLoaded !== use.isLoaded) {
       const sinceMs = Math.min(
         nowMs,
-        isObserved ? Infinity : this.#unchangedSinceMs(each, snapshot, use),
+        observedMs !== undefined ? Infinity : this.#unchangedSinceMs(each, snapshot, use),
       );
       each.present = { snapshot, isLoaded: use.isLoaded, sinceMs, dueMs: sinceMs + use.waitMs };
     }
   }
 
   /** Removing a field, or scaling, leaves no time in the object. */
-  #unchangedSinceMs(object: ObjectName, snapshot: string, use: Use): UnixMs {
-    const logged = this.#ports.state.changes
+  #changeTimes(object: ObjectName): readonly UnixMs[] {
+    return this.#ports.state.changes
       .in(object.namespace, 0)
       .flatMap((each) => (keyOf(each.object) === keyOf(object) ? each.atMs : []));
-    return Math.max(use.steadySinceMs(), lastWriteMs(snapshot), ...logged) + TIMESTAMP_MS;
+  }
+
+  #unchangedSinceMs(object: ObjectName, snapshot: string, use: Use): UnixMs {
+    return (
+      Math.max(use.steadySinceMs(), lastWriteMs(snapshot), ...this.#changeTimes(object)) +
+      TIMESTAMP_MS
+    );
+  }
+
+  /** A saved change may show that a version is newer than its timestamps. */
+  #dropMisdated(each: Followed): void {
+    const changedMs = Math.max(
+      ...this.#changeTimes(each).filter((ms) => ms < (each.observedMs ?? 0)),
+    );
+    each.versions = each.versions.filter(({ sinceMs }) => sinceMs >= changedMs);
+    if ((each.present?.sinceMs ?? Infinity) < changedMs) each.present = undefined;
   }
 
   async #readAll(due: readonly Followed[]): Promise<void> {
@@ -304,6 +320,7 @@ export class HealthyVersions {
       // It may have been changed a moment ago.
       if (
         reply.kind !== 'ok' ||
+        each.present !== present ||
         snapshotOf(place.resource, Object(reply.body)) !== present.snapshot
       )
         continue;
