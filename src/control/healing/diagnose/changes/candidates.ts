@@ -98,12 +98,17 @@ const undoes = (later: WorkloadChange, change: WorkloadChange): boolean =>
     : change.fields.length > 0 &&
       change.fields.every((field) => isInverse({ ...change, fields: [field] }, later)));
 
-const undoneAtMs = (change: WorkloadChange, { changes, pods }: Context): number | undefined => {
+const undoneAtMs = (
+  change: WorkloadChange,
+  { changes, pods, fault }: Context,
+): number | undefined => {
   const { kind, object, atMs } = change;
   const undo = changes.findLast(
     (each) => each.kind === kind && each.object.name === object.name && !isRestartOnly(each),
   );
   if (undo === undefined || undo.atMs <= atMs || !undoes(undo, change)) return undefined;
+  // The pods that came back have a fault of their own.
+  if (kind === 'Replicas' && fault.outage !== undefined) return undo.atMs;
   const stillHasIt = ({ facts: { createdAtMs, containers } }: ObservedPod): boolean =>
     (kind === 'Template'
       ? [createdAtMs]
