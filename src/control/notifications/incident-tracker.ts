@@ -60,9 +60,10 @@ export class IncidentTracker {
     this.#policies = policies;
     for (const [uid, { tracked, atMs }] of this.#deleted) {
       // The Incidents of a namespace that went to another shard are not resolved: that shard reports on them.
+      // Those of the platform have a label, and stay with their shard.
       const hasMoved =
         shard?.namespaces().has(tracked.metadata.namespace) === false &&
-        tracked.metadata.labels?.[SHARD_LABEL] !== shard.name;
+        tracked.metadata.labels?.[SHARD_LABEL] === undefined;
       if (hasMoved || !isNeeded(tracked, nowMs - atMs)) this.#deleted.delete(uid);
     }
     return [...[...this.#deleted.values()].map(({ tracked }) => tracked), ...live.values()];

@@ -124,6 +124,7 @@ it('is the only code that addresses Incidents, besides what reads or deletes the
     [
       // The watch.
       'kubernetes/cache/cluster-state.ts',
+      'kubernetes/cache/watches/watches.ts',
       // These two delete them when their retention ends.
       'control/healing/execute/shared/symptom-check.ts',
       'control/incidents/expiry.ts',
@@ -136,6 +137,8 @@ it('is the only code that addresses Incidents, besides what reads or deletes the
       // These name a permission.
       'control/healing/actions/revert/action.ts',
       'operator/rbac.ts',
+      'operator/cluster-access.ts',
+      'operator/manager/shards/fence.ts',
       'operator/tenant-queries/access-reviews.ts',
     ].sort(),
   );
