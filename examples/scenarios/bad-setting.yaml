@@ -1,4 +1,4 @@
-# Offer to undo the edit of a ConfigMap that makes requests fail: docs/howto/undo-a-change.md
+# Offer to undo the edit of a ConfigMap that makes requests fail: docs/howto/undo-a-deploy.md
 apiVersion: homeostat.dev/v1alpha1
 kind: HealingPolicy
 metadata: { name: shop, namespace: bad-setting }

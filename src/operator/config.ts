@@ -215,7 +215,7 @@ export const SETTINGS = {
   argocdSuspendable: {
     schema: applications,
     default: '',
-    help: 'Argo CD Applications that a rollback may suspend, as NAMESPACE/NAME separated by commas; empty: none',
+    help: 'Argo CD Applications that a rollback or a revert may suspend, as NAMESPACE/NAME separated by commas; empty: none',
   },
   platformKinds: {
     schema: customResources,

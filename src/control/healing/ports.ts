@@ -58,6 +58,6 @@ export interface HealingOptions extends OperatorSettings, StoreOptions {
   readonly platformKinds?: readonly string[];
   /** Where Argo CD runs. Absent in a replay, which does not look for the source of a release. */
   readonly argocdNamespace?: string;
-  /** The Applications that a rollback may suspend, as `NAMESPACE/NAME`. */
+  /** The Applications that a rollback or a revert may suspend, as `NAMESPACE/NAME`. */
   readonly argocdSuspendable?: readonly string[];
 }
