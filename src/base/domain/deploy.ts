@@ -75,8 +75,10 @@ export const deploysIn = (changes: readonly ObservedChange[]): readonly Deploy[]
   const sorted = changes.toSorted((a, b) => a.atMs - b.atMs);
   const writes = sorted.filter((each) => isDeployTool(each.manager) && !isOwnChange(each));
   const waves = joined(writes.map(alone), () => DEPLOY_MS.usual);
-  // Only a named release is known to be the same after a pause.
-  const deploys = joined(waves, (a, b) => (a.origin && b.origin ? DEPLOY_MS.slow : 0));
+  // Only a named release is known to be the same after a pause. A Kustomization has no hooks or waves.
+  const deploys = joined(waves, (a, b) =>
+    a.origin && b.origin && a.origin.kind !== 'Kustomization' ? DEPLOY_MS.slow : 0,
+  );
   // Kubernetes does not record who deletes an object or a field.
   const unsigned = Map.groupBy(
     sorted.filter(({ manager, kind }) => manager === '' && kind !== 'Flag'),

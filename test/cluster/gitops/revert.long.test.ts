@@ -32,6 +32,9 @@ let flux: Flux;
 let argo: ArgoCd;
 
 const setting = (mode: string): Files => ({ 'app/settings.yaml': settingsOf({ MODE: mode }) });
+const unused = (name: string): Files => ({
+  [`app/${name}.yaml`]: { ...settingsOf({ A: 'a' }), metadata: { name } },
+});
 const selector = (app: string): Files => ({
   'app/service.yaml': {
     apiVersion: 'v1',
@@ -119,14 +122,13 @@ it.concurrent.each(CASES)(
       return commit;
     };
     await shops.known(name, Object.keys(files).length);
-    const goodRevision = await deploy('Release a good image', images(options, 'two'));
     const before = await shops.healthy(name);
-    await shops.known(name, Object.keys(files).length + Object.keys(images(options, 'two')).length);
+    const goodRevision = await deploy('Add a good ConfigMap', unused('first'));
 
     const bad = {
       configmap: setting('bad'),
       service: selector('wbe'),
-      deploy: { ...setting('bad'), ...images(options, 'three') },
+      deploy: { ...setting('bad'), ...images(options, 'two') },
     }[broken];
     const badRevision = await deploy('Break it', bad);
     if (broken === 'configmap') await cluster.kubectl(['delete', 'pods', '--all', '-n', name]);
@@ -139,9 +141,7 @@ it.concurrent.each(CASES)(
     );
     expect(found.status?.source).toMatchObject({ goodRevision, badRevision });
 
-    const other = await repository.commit('Add a ConfigMap', {
-      'app/other.yaml': { ...settingsOf({}), metadata: { name: 'other' } },
-    });
+    const other = await repository.commit('Add a ConfigMap', unused('other'));
     await compare();
     await shops.until(name, 'the other commit is found to be no fix', (_, actions) =>
       actions.some(
@@ -172,9 +172,9 @@ it.concurrent.each(CASES)(
     await deploy('Change all of it', {
       ...setting('better'),
       ...selector('next'),
-      ...images(options, 'one'),
+      ...images(options, 'two'),
     });
-    expect(await shops.healthy(name)).toMatch(/^better (one )+next$/);
+    expect(await shops.healthy(name)).toMatch(/^better (two )+next$/);
   },
   900_000,
 );

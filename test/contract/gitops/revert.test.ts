@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // `revert` beside a tool that heals drift. The oracle is what that tool has written: each bad value once.
+
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { releaseSuspensions } from '../../../src/control/healing/suspension/holds.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { silentLog } from '../../rig/silent-log.ts';
-import { BAD, GOOD, MAPS, ours, RevertStage } from '../loop/revert-stage.ts';
+import { type Json, noteWrite } from '../../soak/cluster/objects.ts';
+import { BAD, GOOD, MAPS, ours, RevertStage, SERVICES } from '../loop/revert-stage.ts';
 import { type Change, GitTool } from './git-tool.ts';
 
 type Kind = ConstructorParameters<typeof GitTool>[1];
@@ -15,7 +17,7 @@ const SETTING = { ConfigMap: { URL: BAD } };
 const DEPLOY = { ...SETTING, Deployment: { image: 'web:2' } };
 const FIRST = { Service: { app: 'web' }, ConfigMap: { URL: GOOD }, Deployment: { image: 'web:1' } };
 
-const broken = async (kind: Kind, revert: object, change: Change, isListed = true) => {
+const deployed = async (kind: Kind, revert: object, isListed = true) => {
   let tool!: GitTool;
   const prepare = (stage: RevertStage) => {
     tool = Object.assign(new GitTool(stage, kind), { isListed });
@@ -43,7 +45,12 @@ const broken = async (kind: Kind, revert: object, change: Change, isListed = tru
     const { state, reason = state } = (await stage.run(12)).action.suspension;
     return reason;
   };
-  return { stage, tool, push, stateAfter, revisions: await push(change) };
+  return { stage, tool, push, stateAfter };
+};
+
+const broken = async (kind: Kind, revert: object, change: Change, isListed = true) => {
+  const all = await deployed(kind, revert, isListed);
+  return { ...all, revisions: await all.push(change) };
 };
 
 describe.each(['Kustomization', 'Application'] as const)('%s', (kind) => {
@@ -92,6 +99,24 @@ describe.each(['Kustomization', 'Application'] as const)('%s', (kind) => {
       'Resumed',
     ]);
   });
+});
+
+it('finds the commit by the restored changes, and not by an earlier write of the same tool', async () => {
+  const { stage, tool, push } = await deployed('Application', SUSPEND);
+  const other: Json = {
+    metadata: { ...stage.get(SERVICES).metadata, name: 'other', uid: 'other' },
+    spec: {},
+  };
+  noteWrite(
+    other,
+    { manager: 'argocd-controller', fieldsV1: { 'f:spec': {} } },
+    stage.clock.wallMs(),
+  );
+  stage.server.put(SERVICES, other);
+  await stage.run(25);
+  const revisions = await push(SELECTOR);
+  expect([tool.applied, stage.incident.deploy.objects.length]).toEqual([['Service'], 2]);
+  expect(stage.incident.source).toMatchObject(revisions);
 });
 
 it('resumes every object at an uninstall', async () => {

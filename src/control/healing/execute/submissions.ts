@@ -132,7 +132,7 @@ export class Submissions {
       reason: submission.kind,
       durationMs: Math.round(clock.monoMs() - startedAtMs),
     });
-    if (plan.revert !== undefined) this.#noteRevert(policy, plan, submission);
+    if (changesWorkload(plan.step.action)) this.#noteRevert(policy, plan, submission);
     if (submission.kind === 'recorded') {
       this.#ports.observer?.decided?.('recorded', '');
       this.#parts.refusals.clear(refusalKey(plan));
@@ -157,9 +157,12 @@ export class Submissions {
   #noteRevert(policy: HealingPolicy, plan: Plan, submission: Submission | NotRecorded): void {
     const reason = objectionOf(submission);
     const isLeftToGit = reason === 'OwnedByGit';
-    const isPossible = isLeftToGit || reason === 'FactMissing' || submission.kind === 'recorded';
+    const goesAhead = reason === 'FactMissing' || submission.kind === 'recorded';
     const { reverts } = this.#parts.refusals;
-    if (isPossible)
+    if (plan.revert === undefined) {
+      // A rollback needs the commits of its own release.
+      if (goesAhead) reverts.delete(plan.incident);
+    } else if (goesAhead || isLeftToGit)
       reverts.set(plan.incident, plannedRevert(plan, policyParamsOf(plan, policy), isLeftToGit));
     else if (reason === 'NoWayBack') reverts.set(plan.incident, undefined);
     else reverts.delete(plan.incident);

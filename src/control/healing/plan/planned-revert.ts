@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What is remembered of a revert that only Git may keep from going ahead, so that its commits can be found. No values. */
+import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { Plan } from '../../../base/domain/healing.ts';
 import type { ChangedObject } from '../../../base/domain/revert.ts';
 
 export interface PlannedRevert {
   readonly workload: Plan['target']['workload'];
   readonly objects: readonly Pick<ChangedObject, 'object' | 'kinds' | 'manager' | 'atMs'>[];
-  /** When the deploys that it undoes began and ended; empty for an edit or a deletion alone. */
-  readonly timesMs: readonly number[];
+  /** When the last deploy that it undoes ended; missing for an edit or a deletion alone. */
+  readonly lastMs: UnixMs | undefined;
   /** It was refused with `OwnedByGit`. */
   readonly isLeftToGit: boolean;
 }
@@ -29,7 +30,7 @@ export const plannedRevert = (
   return {
     workload: target.workload,
     objects,
-    timesMs: revert.deploy ? [revert.deploy.fromMs, revert.deploy.toMs] : [],
+    lastMs: revert.deploy?.toMs,
     isLeftToGit,
   };
 };

@@ -128,6 +128,9 @@ export class SourceController {
       const present = new Set(incidents.map(({ metadata }) => metadata.uid));
       for (const uid of this.#tracked.keys()) if (!present.has(uid)) this.#tracked.delete(uid);
     }
+    // It may be opened again, for another deploy.
+    for (const { metadata, status } of incidents)
+      if (status?.state === 'Resolved') this.#refusals?.reverts.delete(metadata.name);
     const nowMs = this.#ports.clock.wallMs();
     return incidents
       .filter(({ status }) => status?.state !== 'Resolved')

@@ -60,13 +60,17 @@ export const deployQuery = (
     })) ?? rows.map(({ kind, name }) => ({ kind, name }));
   if (objects.length === 0) return undefined;
   // Of a deletion that a poll has found, the revert has the earliest possible time, and the suspect the latest.
+  const suspectedMs = suspects
+    .filter((each) => objects.map(keyOf).includes(keyOf(each)))
+    .map(({ time = '' }) => Date.parse(time) || 0);
   const lastMs = Math.max(
+    planned?.lastMs ?? Math.max(...suspectedMs),
     ...(changed ?? []).map(({ atMs }) => atMs),
-    ...(planned?.timesMs.length
-      ? planned.timesMs
-      : suspects
-          .filter((each) => objects.map(keyOf).includes(keyOf(each)))
-          .map(({ time = '' }) => Date.parse(time) || 0)),
+  );
+  // Commits in quick succession look like one deploy. Those before the first restored change are good.
+  const firstMs = Math.min(
+    lastMs,
+    ...(changed ?? []).flatMap(({ manager, atMs }) => (manager === '' ? [] : atMs)),
   );
   const { kind, name } = planned?.workload ?? spec.subject.workload;
   const deploy = {
@@ -76,7 +80,7 @@ export const deployQuery = (
       .map((each) => ({ ...each, ...keysOf(each, suspects) }))
       .sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1)),
   };
-  return { deploy, firstMs: planned?.timesMs[0] ?? lastMs, isPlanned: planned !== undefined };
+  return { deploy, firstMs, isPlanned: planned !== undefined };
 };
 
 /** An object that is gone names no application, so that of the workload is taken. */
