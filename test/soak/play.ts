@@ -63,10 +63,10 @@ const installPolicies = ({ cluster: { server }, episode }: World): void => {
   const spec = healingPolicySpecSchema.parse({
     ...RECOMMENDED.spec,
     mode: episode.mode,
-    actions: RECOMMENDED.spec.actions.map((step: { rollback?: object }) => ({
+    actions: RECOMMENDED.spec.actions.map((step: { rollback?: object; revert?: object }) => ({
       ...step,
       ...(episode.gitops && 'rollback' in step && { rollback: { ...step.rollback, ...UNDER_GIT } }),
-      ...(episode.reverts && 'revert' in step && { revert: { automatic: true } }),
+      ...(episode.reverts && 'revert' in step && { revert: { ...step.revert, automatic: true } }),
     })),
   });
   for (const namespace of [NAMESPACE, UNTRUSTED_NAMESPACE]) {
