@@ -22,7 +22,7 @@ const polling = (send: (request: ApiRequest) => Promise<ApiReply>) => {
     clock,
     state: {
       pods: (namespace: string) => [
-        { facts: { name: 'web-1', uid: `pod-${namespace}`, createdAtMs: 0 } },
+        { facts: { name: 'web-1', uid: `pod-${namespace}`, createdAtMs: 0, containers: [] } },
       ],
     },
     cluster: {
