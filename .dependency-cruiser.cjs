@@ -91,7 +91,7 @@ const MAY_IMPORT = {
     'control/incidents',
   ],
   'control/gitops': ['base/domain', 'api', 'kubernetes/objects', 'control/gather'],
-  'control/healing': [...BELOW_CONTROLLERS, 'control/gitops', 'analysis'],
+  'control/healing': [...BELOW_CONTROLLERS, 'control/gitops', 'theory', 'analysis'],
   'control/scaling': [...BELOW_CONTROLLERS, 'control/gitops', 'theory'],
   'control/quorum': ['base/credential-file.ts', ...BELOW_CONTROLLERS, 'theory', 'analysis'],
   'control/notifications': [

@@ -17,8 +17,8 @@ import { systemClock } from '../../base/instrumentation/system-clock.ts';
 import { VERSION } from '../../base/version.ts';
 import { readList } from '../../control/gather/reads.ts';
 import { actions } from '../../control/healing/actions/index.ts';
-import { HASH } from '../../control/healing/actions/restart/order.ts';
 import { recoverPod } from '../../control/healing/execute/recover.ts';
+import { HASH } from '../../control/healing/execute/shared/replacement/surge.ts';
 import {
   releaseSuspensions,
   type SuspensionScope,

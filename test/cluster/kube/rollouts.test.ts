@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, describe, type ExpectStatic, expect, it } from 'vitest';
 import { systemClock } from '../../../src/base/instrumentation/system-clock.ts';
 import { readPods, readWorkload } from '../../../src/control/gather/workloads.ts';
-import { blockingRollout } from '../../../src/control/healing/actions/restart/rollout.ts';
+import { blockingRollout } from '../../../src/control/healing/execute/shared/replacement/preconditions.ts';
 import { createClusterPort } from '../../../src/kubernetes/client/cluster-port.ts';
 import {
   BUILT_IN,

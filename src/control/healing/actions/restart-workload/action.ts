@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { z } from 'zod';
-import { claimsOfPod } from '../../../../kubernetes/objects/claims.ts';
 import { at, listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { refusalOf } from '../../../safety/guard-table.ts';
 import { minHealthy } from '../../../safety/guards/min-healthy.ts';
 import type { Action, ActionFacts } from '../../execute/action.ts';
 import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
+import { release } from '../../execute/shared/replacement/release.ts';
+import { predictReplacement, replacesPods } from '../../execute/shared/replacement/replace.ts';
+import { surgeBlocker } from '../../execute/shared/replacement/surge.ts';
+import { evict } from '../../execute/shared/writes.ts';
 import { trialGuards } from '../../execute/trial/guards.ts';
 import { asTrial } from '../../execute/trial/trial.ts';
 import { planTrial } from '../../plan/trials.ts';
-import { restart } from '../restart/action.ts';
-import { type RestartParams, surgeBlocker } from '../restart/order.ts';
 import { dataAtRisk } from './data.ts';
 import { preconditions } from './preconditions.ts';
 import { restartRemedy, startsReplacementFirst } from './remedy.ts';
@@ -35,11 +36,6 @@ const FAILS_ALL = 0.9;
 
 const isReplacementFirst = (facts: ActionFacts): boolean =>
   facts.record.spec ? startsReplacementFirst(facts.record.spec) : surgeBlocker(facts) === null;
-
-const asRestart = (facts: ActionFacts): ActionFacts<RestartParams> => ({
-  ...facts,
-  params: { order: isReplacementFirst(facts) ? 'ReplacementFirst' : 'EvictFirst' },
-});
 
 const WHY: Readonly<Record<string, string>> = {
   StuckUpdate:
@@ -89,7 +85,7 @@ export const restartWorkload: Action<'restartWorkload', z.output<typeof params>>
       .flatMap((proposal) => planTrial(problem, step, proposal))
       .slice(0, 1),
   params,
-  rbac: restart.rbac,
+  ...replacesPods,
   ...asTrial(restartRemedy),
   guards: {
     ...trialGuards,
@@ -102,7 +98,6 @@ export const restartWorkload: Action<'restartWorkload', z.output<typeof params>>
     },
   },
   preconditions,
-  claims: ({ rawTarget }) => claimsOfPod(rawTarget),
   approvalReason,
   resolve: (facts) => {
     // A failed read must not decide that a pod is evicted first.
@@ -114,14 +109,12 @@ export const restartWorkload: Action<'restartWorkload', z.output<typeof params>>
       fallbackReason: blocker && `the replacement cannot start first: ${blocker}`,
     };
   },
-  predict: (facts) => restart.predict(asRestart(facts)),
-  intents: (facts) => restart.intents(asRestart(facts)).slice(0, 1),
+  predict: (facts) => predictReplacement(facts, [facts.target], isReplacementFirst(facts)),
+  intents: (facts) => [isReplacementFirst(facts) ? release(facts) : evict(facts, 0)],
   ownSpec: ({ trial, rawTarget }) =>
     trial?.measure === 'Readiness'
       ? { trial: { ...trial, minSeconds: Math.max(trial.minSeconds, probeSeconds(rawTarget)) } }
       : {},
-  request: restart.request,
-  probe: restart.probe,
   undo: {
     reason:
       'An eviction cannot be undone. A pod that is only detached is given back if the trial does not help.',

@@ -3,10 +3,13 @@
 import { isByRequests } from '../../../../base/domain/trial.ts';
 import type { Precondition } from '../../execute/action.ts';
 import { dataPreconditions } from '../../execute/shared/data-safety.ts';
-import { withinMaxUnavailable } from '../restart/node-agent.ts';
-import { blockingBudget, surgeBlocker } from '../restart/order.ts';
-import { supportedOwner } from '../restart/preconditions.ts';
-import { blockingRollout } from '../restart/rollout.ts';
+import {
+  blockingBudget,
+  blockingRollout,
+  supportedOwner,
+  withinMaxUnavailable,
+} from '../../execute/shared/replacement/preconditions.ts';
+import { surgeBlocker } from '../../execute/shared/replacement/surge.ts';
 import { dataAtRisk } from './data.ts';
 import { isCrashing } from './pods.ts';
 import { startsReplacementFirst } from './remedy.ts';

@@ -7,10 +7,14 @@ import { isByRequests } from '../../../../base/domain/trial.ts';
 import { hasOrdinals } from '../../../../base/domain/workload-kinds.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { isLiving } from '../../../gather/population.ts';
+import {
+  giveBack,
+  release,
+  releaseAnnotationOf,
+} from '../../execute/shared/replacement/release.ts';
+import { beganAtMs } from '../../execute/shared/replacement/replace.ts';
 import { evict } from '../../execute/shared/writes.ts';
 import type { TrialInput, TrialRemedy } from '../../execute/trial/remedy.ts';
-import { giveBack, release, releaseAnnotationOf } from '../restart/release.ts';
-import { beganAtMs } from '../restart/settle.ts';
 import { blockingPods, inOrder } from './pods.ts';
 
 export const startsReplacementFirst = ({ intents }: HealingAction['spec']): boolean =>

@@ -2,23 +2,20 @@
 
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { DEADLOCK } from '../../../../base/domain/deadlock.ts';
-import type { PodFacts, PredictedState } from '../../../../base/domain/healing.ts';
+import type { PodFacts } from '../../../../base/domain/healing.ts';
 import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
-import { claimsOfPod } from '../../../../kubernetes/objects/claims.ts';
-import { isLiving } from '../../../gather/population.ts';
 import type { SeenWorkload } from '../../../gather/workloads.ts';
 import type { Action, ActionFacts, Intent } from '../../execute/action.ts';
 import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
+import {
+  giveBack,
+  release,
+  releaseAnnotationOf,
+} from '../../execute/shared/replacement/release.ts';
+import { predictReplacement, replacesPods } from '../../execute/shared/replacement/replace.ts';
 import { stateAtRisk } from '../../execute/shared/state-at-risk.ts';
 import { checkSymptom, unlessSuperseded } from '../../execute/shared/symptom-check.ts';
-import {
-  evict,
-  evictedBy,
-  eviction,
-  guardedPatch,
-  probeEviction,
-  replacementOf,
-} from '../../execute/shared/writes.ts';
+import { evict } from '../../execute/shared/writes.ts';
 import { check } from './check.ts';
 import { checkDeadlock } from './check-deadlock.ts';
 import { evictedPods, unconfirmedDeadlock } from './deadlock.ts';
@@ -26,7 +23,6 @@ import { guards } from './guards.ts';
 import { type RestartParams, resolveOrder, restartParams } from './order.ts';
 import { preconditions } from './preconditions.ts';
 import { proposal } from './propose.ts';
-import { giveBack, probeRelease, release, releaseAnnotationOf } from './release.ts';
 import { argoNotAllowed } from './rollout.ts';
 import { settleRelease, settleRestart } from './settle.ts';
 import { unconfirmedLeak, unconfirmedSymptom } from './single-source.ts';
@@ -34,23 +30,6 @@ import { checkReady, unreadyOnPurpose } from './unready.ts';
 
 const isReplacementFirst = ({ params }: ActionFacts<RestartParams>): boolean =>
   params.order === 'ReplacementFirst';
-
-const predict = (facts: ActionFacts<RestartParams>): readonly PredictedState[] => {
-  const { peers, workload } = facts;
-  const { desiredReplicas } = workload;
-  const evicted = evictedPods(facts);
-  const others = peers.filter(({ uid }) => evicted.every((pod) => pod.uid !== uid));
-  const missing = Math.max(0, desiredReplicas - others.filter(isLiving).length);
-  const replacement = evicted.slice(0, missing).map(replacementOf);
-  const after = [...others, ...replacement];
-  const between = isReplacementFirst(facts)
-    ? [
-        [...peers, ...replacement.map((pod) => ({ ...pod, ready: false }))],
-        [...peers, ...replacement],
-      ]
-    : [others];
-  return [peers, ...between, after].map((pods) => ({ pods, desiredReplicas }));
-};
 
 const undo = (facts: ActionFacts<RestartParams>): readonly Intent[] => {
   const { target } = facts;
@@ -88,16 +67,9 @@ export const restart: Action<'restart', RestartParams> = {
   ...proposal,
   title: 'Evicts one pod, so that its workload replaces it.',
   params: restartParams,
-  rbac: [
-    { apiGroups: [''], resources: ['pods'], verbs: ['patch'] },
-    { apiGroups: [''], resources: ['pods/eviction'], verbs: ['create'] },
-    // The probe, the verification and the search for the replacement.
-    { apiGroups: [''], resources: ['pods'], verbs: ['get', 'list'] },
-    { apiGroups: ['apps'], resources: ['replicasets'], verbs: ['list'] },
-  ],
+  ...replacesPods,
   guards,
   preconditions,
-  claims: ({ rawTarget }) => claimsOfPod(rawTarget),
   approvalReason: (facts) =>
     [
       unconfirmedDeadlock,
@@ -112,27 +84,11 @@ export const restart: Action<'restart', RestartParams> = {
       .filter(Boolean)
       .join('; ') || null,
   resolve: resolveOrder,
-  predict,
+  predict: (facts) => predictReplacement(facts, evictedPods(facts), isReplacementFirst(facts)),
   intents: (facts) =>
     isReplacementFirst(facts)
       ? [release(facts), evict(facts, 1)]
       : [facts.target, ...(facts.together ?? [])].map((target, seq) => evict({ target }, seq)),
-  request: (intent, { namespace }, sending) =>
-    intent.verb === 'evict'
-      ? eviction({ namespace, name: evictedBy(intent) }, sending)
-      : guardedPatch(
-          {
-            group: '',
-            version: 'v1',
-            resource: 'pods',
-            namespace,
-            name: intent.path.split('/').at(-1) ?? '',
-          },
-          intent,
-          sending,
-        ),
-  probe: (intent, pod) =>
-    intent.verb === 'evict' ? probeEviction(intent, pod) : probeRelease(intent, pod),
   settle: settleRestart,
   recover,
   verify: (input) => {

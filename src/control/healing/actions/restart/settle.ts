@@ -10,21 +10,8 @@ import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { SeenWorkload } from '../../../gather/workloads.ts';
 import { startingWithData } from '../../../safety/pod-data.ts';
 import type { SettleInput, SettleResult } from '../../execute/action.ts';
-import { releaseAnnotationOf } from './release.ts';
-
-/** How far our clock may be ahead of the API server's, in ms. */
-const MAX_CLOCK_SKEW_MS = 15_000;
-
-/**
- * The earliest creation time of a replacement. The API server stamps both the record and the pod, in whole
- * seconds. In mode Approve, other pods may have been created during the wait, and only our clock has the time of
- * admission.
- */
-export const beganAtMs = ({ metadata, spec, status }: HealingAction): UnixMs => {
-  const createdAtMs = Date.parse(metadata.creationTimestamp);
-  if (spec.mode !== 'Approve' || status?.admittedAt === undefined) return createdAtMs;
-  return Math.max(createdAtMs, Date.parse(status.admittedAt) - MAX_CLOCK_SKEW_MS);
-};
+import { releaseAnnotationOf } from '../../execute/shared/replacement/release.ts';
+import { beganAtMs } from '../../execute/shared/replacement/replace.ts';
 
 /**
  * Finds the replacement: a pod of the same workload that was created after the record, and for a StatefulSet has

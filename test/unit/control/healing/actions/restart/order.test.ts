@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { describe, expect, it } from 'vitest';
 import { known, unknown } from '../../../../../../src/base/domain/fact.ts';
 import type { Surroundings } from '../../../../../../src/base/domain/healing.ts';
 import {
-  blockingBudget,
   type RestartParams,
   resolveOrder,
 } from '../../../../../../src/control/healing/actions/restart/order.ts';
 import type { ActionFacts } from '../../../../../../src/control/healing/execute/action.ts';
+import { blockingBudget } from '../../../../../../src/control/healing/execute/shared/replacement/preconditions.ts';
 import { actFacts, MINUTE, NOW, recordAged } from '../../../safety/valid-input.ts';
 
 type Facts = ActionFacts<RestartParams>;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import type { UpdateFacts, WorkloadFacts } from '../../../../../../src/base/domain/healing.ts';
-import { blockingRollout } from '../../../../../../src/control/healing/actions/restart/rollout.ts';
+import { blockingRollout } from '../../../../../../src/control/healing/execute/shared/replacement/preconditions.ts';
 import { pod, workload } from '../../../safety/valid-input.ts';
 
 const says = (change: Partial<WorkloadFacts>, update: Partial<UpdateFacts> = {}, labels = {}) =>

@@ -9,13 +9,13 @@
  *
  * A pod of an Argo Rollout keeps its labels, because its Services select by the hash. The new owner is enough.
  */
-import type { Controller, PodFacts } from '../../../../base/domain/healing.ts';
-import { parseJson } from '../../../../base/domain/json.ts';
-import { RELEASED } from '../../../../base/domain/marks.ts';
-import { ARGO_HASH } from '../../../../kubernetes/objects/argo-rollout.ts';
-import { at, textAt } from '../../../../kubernetes/objects/raw-json.ts';
-import type { ActionFacts, Intent, ProbeResult } from '../../execute/action.ts';
-import { HASH } from './order.ts';
+import type { Controller, PodFacts } from '../../../../../base/domain/healing.ts';
+import { parseJson } from '../../../../../base/domain/json.ts';
+import { RELEASED } from '../../../../../base/domain/marks.ts';
+import { ARGO_HASH } from '../../../../../kubernetes/objects/argo-rollout.ts';
+import { at, textAt } from '../../../../../kubernetes/objects/raw-json.ts';
+import type { ActionFacts, Intent, ProbeResult } from '../../action.ts';
+import { HASH } from './surge.ts';
 
 const LABEL = `/metadata/labels/${HASH}`;
 const OWNER = '/metadata/ownerReferences/0';

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The parts that all actions share which replace pods. */
+import type { HealingAction } from '../../../../../api/healing-action.ts';
+import type { UnixMs } from '../../../../../base/domain/clock.ts';
+import type { PodFacts, PredictedState } from '../../../../../base/domain/healing.ts';
+import { claimsOfPod } from '../../../../../kubernetes/objects/claims.ts';
+import { isLiving } from '../../../../gather/population.ts';
+import type { Action, ActionFacts } from '../../action.ts';
+import { evictedBy, eviction, guardedPatch, probeEviction, replacementOf } from '../writes.ts';
+import { probeRelease } from './release.ts';
+
+/** How far our clock may be ahead of the API server's, in ms. */
+const MAX_CLOCK_SKEW_MS = 15_000;
+
+/**
+ * The earliest creation time of a replacement. The API server stamps both the record and the pod, in whole
+ * seconds. In mode Approve, other pods may have been created during the wait, and only our clock has the time of
+ * admission.
+ */
+export const beganAtMs = ({ metadata, spec, status }: HealingAction): UnixMs => {
+  const createdAtMs = Date.parse(metadata.creationTimestamp);
+  if (spec.mode !== 'Approve' || status?.admittedAt === undefined) return createdAtMs;
+  return Math.max(createdAtMs, Date.parse(status.admittedAt) - MAX_CLOCK_SKEW_MS);
+};
+
+export const predictReplacement = (
+  { peers, workload }: ActionFacts,
+  evicted: readonly PodFacts[],
+  isReplacementFirst: boolean,
+): readonly PredictedState[] => {
+  const { desiredReplicas } = workload;
+  const others = peers.filter(({ uid }) => evicted.every((pod) => pod.uid !== uid));
+  const missing = Math.max(0, desiredReplicas - others.filter(isLiving).length);
+  const replacement = evicted.slice(0, missing).map(replacementOf);
+  const after = [...others, ...replacement];
+  const between = isReplacementFirst
+    ? [
+        [...peers, ...replacement.map((pod) => ({ ...pod, ready: false }))],
+        [...peers, ...replacement],
+      ]
+    : [others];
+  return [peers, ...between, after].map((pods) => ({ pods, desiredReplicas }));
+};
+
+export const replacesPods: Pick<Action, 'rbac' | 'claims' | 'request' | 'probe'> = {
+  rbac: [
+    { apiGroups: [''], resources: ['pods'], verbs: ['patch'] },
+    { apiGroups: [''], resources: ['pods/eviction'], verbs: ['create'] },
+    // The probe, the verification and the search for the replacement.
+    { apiGroups: [''], resources: ['pods'], verbs: ['get', 'list'] },
+    { apiGroups: ['apps'], resources: ['replicasets'], verbs: ['list'] },
+  ],
+  claims: ({ rawTarget }) => claimsOfPod(rawTarget),
+  request: (intent, { namespace }, sending) =>
+    intent.verb === 'evict'
+      ? eviction({ namespace, name: evictedBy(intent) }, sending)
+      : guardedPatch(
+          {
+            group: '',
+            version: 'v1',
+            resource: 'pods',
+            namespace,
+            name: intent.path.split('/').at(-1) ?? '',
+          },
+          intent,
+          sending,
+        ),
+  probe: (intent, pod) =>
+    intent.verb === 'evict' ? probeEviction(intent, pod) : probeRelease(intent, pod),
+};
