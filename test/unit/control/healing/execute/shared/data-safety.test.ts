@@ -91,7 +91,9 @@ it.each([restart, rollback, revert] as Action[])(
         ...usual,
         target,
         peers: [target],
-        revert: reverting('Template', ['a'], 1, 2, { a: 1 }),
+        revert: reverting('Template', ['spec', 'template', 'a'], 1, 2, {
+          spec: { template: { a: 1 } },
+        }),
       });
     };
     expect(
