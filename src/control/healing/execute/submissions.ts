@@ -147,7 +147,8 @@ export class Submissions {
     const isForGit = reason === 'OwnedByGit' && this.#parts.refusals.reverts.get(plan.incident);
     const shown =
       before?.plan.revert && (reason === 'NoWayBack' || isForGit) ? before : { plan, submission };
-    const awaitsSources = objectionOf(submission) === 'FactMissing';
+    const awaitsSources =
+      changesWorkload(plan.step.action) && objectionOf(submission) === 'FactMissing';
     if (next !== undefined && !awaitsSources && givesWay(plan, reason, next))
       return this.#submit(policy, [next, ...rest], signal, shown);
     this.#notActed(policy, shown.plan, shown.submission);

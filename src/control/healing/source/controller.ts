@@ -14,7 +14,7 @@ import type { Task } from '../../../base/domain/tasks.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import { healableIn } from '../../../kubernetes/cache/targets.ts';
 import { isSameStatus } from '../../../kubernetes/client/write-status.ts';
-import { isSuspending, isTakenBack } from '../../../kubernetes/objects/healing-action.ts';
+import { isTakenBack } from '../../../kubernetes/objects/healing-action.ts';
 import { modeOf } from '../../change/watched-facts.ts';
 import { holdsBadTemplate } from '../../gitops/bad-template.ts';
 import { isKnown } from '../../gitops/commit-range.ts';
@@ -22,13 +22,23 @@ import { asSynced } from '../../gitops/hydrator.ts';
 import { advancePullRequest, type Objection } from '../../gitops/pull-request.ts';
 import { branchFor } from '../../gitops/pull-request-names.ts';
 import { pullRequestText } from '../../gitops/source-text.ts';
-import { deployHashOf } from '../../gitops/suspension.ts';
 import { recordSource } from '../../incidents/writer.ts';
 import { actionsByIncident } from '../diagnose/workload-history.ts';
 import type { Refusals } from '../plan/refusals.ts';
 import type { HealingOptions } from '../ports.ts';
 import { afterReverts, earlierRelease } from '../suspension/earlier.ts';
-import { type DeployQuery, deployQuery, findSource } from './find-deploy.ts';
+import {
+  deployOf,
+  isAboutRelease,
+  isRevertDue,
+  keepsDeploy,
+  keepsRelease,
+  otherSuspect,
+  replaces,
+  type SourceFacts,
+  withPullRequest,
+} from './decide.ts';
+import { findSource } from './find-deploy.ts';
 import type { ReleaseQuery } from './find-release.ts';
 import {
   actionFor,
@@ -53,47 +63,6 @@ interface Tracked {
   recordAtMs: UnixMs;
   hostAtMs: UnixMs;
 }
-
-const suspectOf = (status: Incident['status']) => status?.changes?.find(({ suspect }) => suspect);
-
-/** A rollback that suspends reconciliation waits for its release to be recorded. */
-const isAwaited = (status: Incident['status'], refusedAction: string | undefined): boolean =>
-  status?.reason === 'FactMissing' && refusedAction === 'rollback';
-
-/** A rollback may also be proposed for another cause, such as an outage or a deadlock, and then waits for the release. */
-const isAboutRelease = (
-  { spec, status }: Incident,
-  actions: readonly HealingAction[],
-  refusedAction: string | undefined,
-): boolean =>
-  spec.since !== undefined &&
-  (status?.cause?.type === 'Rollout' ||
-    (status?.diagnosis?.cause?.kind === 'Rollout' && status.diagnosis.release !== undefined) ||
-    (status?.reason === 'OwnedByGit' &&
-      (refusedAction !== 'revert' || suspectOf(status) !== undefined)) ||
-    isAwaited(status, refusedAction) ||
-    actions.some(isLiveRollback));
-
-/** An application's history moves on, so what is complete stays, unless a second step of the release follows it. */
-const replaces = (
-  found: IncidentSource,
-  before: IncidentSource | undefined,
-  isRolledBack: boolean,
-) => {
-  if (before === undefined) return true;
-  if (deployHashOf(found.deploy) !== deployHashOf(before.deploy)) return true;
-  if (!found.deploy && found.templateHash !== before.templateHash) return !isRolledBack;
-  return before.missing !== undefined && found.missing !== before.missing;
-};
-
-/** The same commits get no second pull request when more of their objects turn out to be affected. */
-const withPullRequest = (
-  found: IncidentSource,
-  before: IncidentSource | undefined,
-): IncidentSource =>
-  before?.pullRequest?.url !== undefined && before.badRevision === found.badRevision
-    ? { ...found, pullRequest: before.pullRequest }
-    : found;
 
 const isUnfinished = (status: PullRequestStatus | undefined): status is PullRequestStatus =>
   status?.state === 'Pending' || status?.state === 'Open';
@@ -134,7 +103,7 @@ export class SourceController {
     const nowMs = this.#ports.clock.wallMs();
     return incidents
       .filter(({ status }) => status?.state !== 'Resolved')
-      .filter((each) => this.#isAboutRelease(each) || this.#sourceOf(each) !== undefined)
+      .filter((each) => isAboutRelease(this.#factsOf(each)) || this.#sourceOf(each) !== undefined)
       .filter((each) => this.#track(each).recordAtMs <= nowMs)
       .map((incident) => ({
         namespace: incident.metadata.namespace,
@@ -174,74 +143,16 @@ export class SourceController {
     return source ?? undefined;
   }
 
-  #isAboutRelease(incident: Incident): boolean {
-    return (
-      this.#changed(incident) !== undefined ||
-      isAboutRelease(
-        incident,
-        this.#actionsOf(incident),
-        this.#refusals?.actionOf(incident.metadata.name),
-      )
-    );
-  }
-
-  #isForRollback(incident: Incident): boolean {
-    const refused = this.#refusals?.actionOf(incident.metadata.name);
-    return this.#actionsOf(incident).some(isLiveRollback) || isAwaited(incident.status, refused);
-  }
-
-  #changed(incident: Incident): DeployQuery | undefined {
-    const planned = this.#refusals?.reverts.get(incident.metadata.name);
-    // A revert may follow a rollback that has not helped.
-    const follows = planned?.isLeftToGit === false && !this.#actionsOf(incident).some(isSuspending);
-    return this.#isForRollback(incident) && !follows ? undefined : deployQuery(incident, planned);
-  }
-
-  /** The change that a release must have made to be named. A rollback or an opened pull request keeps its release. */
-  #otherSuspect(incident: Incident) {
-    const suspect = suspectOf(incident.status);
-    const isRelease =
-      suspect?.type === 'Template' && suspect.workload === incident.spec.subject.workload.name;
-    const isInUse =
-      this.#isForRollback(incident) || this.#sourceOf(incident)?.pullRequest?.url !== undefined;
-    return isRelease || isInUse ? undefined : suspect;
-  }
-
-  /** A suspension depends on its deploy. Otherwise only another plan replaces one that is in use: a new leader has none. */
-  #keepsDeploy(incident: Incident, changed: DeployQuery | undefined): boolean {
-    const [source, actions] = [this.#sourceOf(incident), this.#actionsOf(incident)];
-    if (source?.deploy === undefined) return false;
-    const isInUse = source.pullRequest !== undefined || isBeingUndone(source, actions);
-    const hasPlan =
-      changed?.isPlanned ||
-      isAwaited(incident.status, this.#refusals?.actionOf(incident.metadata.name));
-    return actions.some(isSuspending) || (isInUse && !hasPlan);
-  }
-
-  #keepsRelease(incident: Incident, changed: DeployQuery | undefined): boolean {
-    const source = this.#sourceOf(incident);
-    if (!this.#isAboutRelease(incident)) return true;
-    if (source === undefined || source.missing !== undefined || source.deploy || changed?.isPlanned)
-      return false;
-    return source.pullRequest !== undefined || this.#actionsOf(incident).some(isLiveRollback);
-  }
-
-  /** Returns whether the guards have agreed that the release should be undone. */
-  #isRevertDue(incident: Incident, source: IncidentSource, { policy }: Subject): boolean {
-    const { metadata, status } = incident;
-    const changed = this.#changed(incident);
-    if (changed?.isPlanned && deployHashOf(changed.deploy) !== deployHashOf(source.deploy))
-      return false;
-    const { reverts } = this.#refusals ?? {};
-    // A rollback that would undo half of a deploy has the owner's command. The pull request of the revert undoes all of it.
-    const awaitsRevert =
-      status?.manualStep &&
-      !reverts?.has(metadata.name) &&
-      policy.spec.actions.some(asksForPullRequest('revert'));
-    const isLeftToGit = source.deploy
-      ? reverts?.get(metadata.name)?.isLeftToGit
-      : status?.reason === 'OwnedByGit' && !awaitsRevert;
-    return isLeftToGit || isBeingUndone(source, this.#actionsOf(incident));
+  #factsOf(incident: Incident): SourceFacts {
+    const { name } = incident.metadata;
+    return {
+      incident,
+      source: this.#sourceOf(incident),
+      actions: this.#actionsOf(incident),
+      refusedAction: this.#refusals?.actionOf(name),
+      planned: this.#refusals?.reverts.get(name),
+      isRevertDecided: this.#refusals?.reverts.has(name) === true,
+    };
   }
 
   #actionsOf({ metadata }: Incident): readonly HealingAction[] {
@@ -264,10 +175,9 @@ export class SourceController {
     const workload = this.#ports.state
       .workloads(metadata.namespace)
       .find(({ ref }) => ref.uid === spec.subject.workload.uid);
-    const changed = this.#changed(incident);
-    if (this.#keepsDeploy(incident, changed)) return;
-    const isKept = this.#keepsRelease(incident, changed);
-    const suspect = this.#otherSuspect(incident);
+    const facts = this.#factsOf(incident);
+    if (keepsDeploy(facts)) return;
+    const [changed, isKept, suspect] = [deployOf(facts), keepsRelease(facts), otherSuspect(facts)];
     const key = JSON.stringify([
       workload?.generation,
       suspect?.name,
@@ -344,7 +254,7 @@ export class SourceController {
     if (
       before.pullRequest === undefined &&
       subject &&
-      this.#isRevertDue(incident, before, subject)
+      isRevertDue(this.#factsOf(incident), subject.policy)
     ) {
       return this.#recordPullRequest(incident, before);
     }
