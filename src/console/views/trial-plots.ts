@@ -3,6 +3,7 @@
 
 import type { HealingAction } from '../../api/healing-action.ts';
 import { gridOver, timesOf } from '../../base/domain/series.ts';
+import type { Outcomes } from '../../base/domain/trial.ts';
 import { sentences } from '../../control/incidents/text/words.ts';
 import type { Plot } from '../model/plot.ts';
 import { annotationsOf, knownValues, rangeText } from './plots.ts';
@@ -19,6 +20,9 @@ const RESULTS: Readonly<Record<string, 'Effective' | 'Ineffective'>> = {
   NotBetter: 'Ineffective',
 };
 
+const shareOf = (one: Outcomes, other: Outcomes = { total: 0, bad: 0 }): number | null =>
+  one.total + other.total > 0 ? (one.bad + other.bad) / (one.total + other.total) : null;
+
 const trialPlot = (action: HealingAction): readonly Plot[] => {
   const { spec, status } = action;
   const { points = [], pod, verdict, summary } = status?.trial ?? {};
@@ -33,8 +37,12 @@ const trialPlot = (action: HealingAction): readonly Plot[] => {
   const timesMs = timesOf({ ...grid, points: grid.points + 1 });
   const shares = (side: 'trial' | 'others') =>
     timesMs.map((ms) => {
-      const tally = points[starts.findLastIndex((start) => start <= ms)]?.[side];
-      return tally?.total ? tally.bad / tally.total : null;
+      const point = points[starts.findLastIndex((start) => start <= ms)];
+      if (point === undefined) return null;
+      // Until it was resized, the trial pod was one of the others.
+      if (ms < Date.parse(status?.actedAt ?? ''))
+        return side === 'trial' ? null : shareOf(point.trial, point.others);
+      return shareOf(point[side]);
     });
   const series = (
     [

@@ -186,6 +186,8 @@ describe('the oracles of the soak', () => {
 
   // Isolated needs two runs, and has a file of its own. The other two need reverts, and are tested below.
   const apart = ['Isolated', 'Healed changes', 'Helpful requests'];
+  // These have their planted bugs in trials.test.ts.
+  apart.push('Healed by a trial', 'Useless trials', 'Harmless trials');
   it.each(ORACLES.filter(({ name }) => !(name in PLANTED) && !apart.includes(name)))(
     '$name catches a wrong record',
     async ({ name, check }) => {
