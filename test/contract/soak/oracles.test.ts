@@ -184,8 +184,8 @@ const MISWRITTEN: Record<string, (run: Run) => Run> = {
 describe('the oracles of the soak', () => {
   const sound = new Map<Episode, ReturnType<typeof examine>>();
 
-  // Isolated needs two runs, and has a file of its own. The other two need reverts, and are tested below.
-  const apart = ['Isolated', 'Healed changes', 'Helpful requests'];
+  // Isolated needs two runs, and has a file of its own. The others need reverts, and are tested below.
+  const apart = ['Isolated', 'Healed changes', 'Whole deploys', 'Helpful requests'];
   // These have their planted bugs in trials.test.ts.
   apart.push('Healed by a trial', 'Useless trials', 'Harmless trials');
   it.each(ORACLES.filter(({ name }) => !(name in PLANTED) && !apart.includes(name)))(
