@@ -39,6 +39,7 @@ export const trialStage = ({
         { name: 'outage', unavailable: { after: '10s' } },
         { name: 'crashes', crashLoop: {} },
         { name: 'errors', errorRate: {} },
+        { name: 'queries', slowQuery: {} },
         { name: 'slow', latency: {} },
       ],
       actions: [
@@ -70,7 +71,7 @@ export interface Response {
   readonly fails?: boolean;
   readonly hangs?: boolean;
   readonly ms?: number;
-  /** The error of its statement. */
+  /** Why it gets no connection. As with pg, only the span of the request has the message. */
   readonly sql?: string;
 }
 
@@ -96,7 +97,7 @@ export const withTraffic = async (stage: RevertStage, isWebTraced = true) => {
       parentSpanId: depth === 0 ? '' : `${depth}`.repeat(16),
       name: 'GET /orders',
       kind: depth % 2 === 1 ? SPAN_KIND.client : SPAN_KIND.server,
-      startMs: endMs - (depth === 3 ? 2 : ms),
+      startMs: endMs - (depth === 3 && sql === '' ? 2 : ms),
       endMs,
       isFailed: depth === 3 ? sql !== '' : fails,
     });
@@ -106,8 +107,13 @@ export const withTraffic = async (stage: RevertStage, isWebTraced = true) => {
       ? { attributes: HTTP, error: 'request timed out' }
       : { attributes: { ...HTTP, 'http.response.status_code': fails ? '500' : '200' } };
     const own = [
-      span(web, at(2)),
-      span(web, { ...at(3), name: 'SELECT', attributes: SQL, error: sql }),
+      span(web, { ...at(2), error: sql }),
+      span(web, {
+        ...at(3),
+        name: 'pg-pool.connect',
+        attributes: SQL,
+        error: sql && 'PostgreSQL error',
+      }),
     ];
     return [
       span(front, at(0)),

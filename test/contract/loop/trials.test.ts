@@ -297,6 +297,7 @@ describe('Ready pods whose requests fail', () => {
         ['a single replica', { fails: true }, { replicas: 1 }],
       ],
     ),
+    ['a leaked pool', { sql: 'timeout exceeded when trying to connect', ms: 3_000 }, {}],
     ['slow pods', { ms: 900 }, {}],
     ['pods that hang', { hangs: true }, {}],
     ['one without telemetry', { hangs: true }, { replicas: 1, isTraced: false }],
@@ -323,12 +324,14 @@ describe('Ready pods whose requests fail', () => {
     expect(stage.incident).toMatchObject({ state: 'Open', reason: 'Ineffective' });
   });
 
-  it('get a trial by readiness instead if they stop being Ready', async () => {
+  it('need no second approval if they stop being Ready meanwhile', async () => {
     const { stage } = await failing({ fails: true });
     freeze(await stage.asked());
-    await stage.run(90, () => stage.records[1]?.status?.trial?.verdict);
-    expect(stage.records.map(({ spec }) => spec.trial.measure)).toEqual(['Errors', 'Readiness']);
-    expect(stage.action.trial.verdict).toBe('Better');
+    const { telemetry } = stage;
+    stage.telemetry = () =>
+      stage.cluster.podsOf('web').some(({ isEndpoint }) => isEndpoint) ? telemetry() : [];
+    await (await stage.run(90)).decide();
+    expect(results(stage)).toEqual(['try web Succeeded Better']);
   });
 
   it('stay if the new pod gets no traffic', async () => {
@@ -345,10 +348,15 @@ describe('Ready pods whose requests fail', () => {
     expect(census(await stage.run(60), old)).toEqual(KEPT);
   });
 
-  it('get no trial while their database is down', async () => {
-    const { stage } = await failing(NO_ROUTE, { isShared: true });
+  it('get no trial while their database is down, or has just come back', async () => {
+    const { stage, traffic } = await failing(NO_ROUTE, { isShared: true });
     stage.crashes = () => true;
     stage.server.remove(PODS, stage.cluster.podsOf('db')[0]!.object.metadata);
-    expect(results(await stage.run(120))).toEqual([]);
+    await stage.run(120);
+    stage.crashes = () => false;
+    stage.server.remove(PODS, stage.cluster.podsOf('db')[0]!.object.metadata);
+    await stage.run(10);
+    traffic.respond = () => ({});
+    expect(results(await stage.run(90))).toEqual([]);
   });
 });

@@ -40,7 +40,7 @@ import { type DriverPorts, driveRecord } from './protocol/driver.ts';
 import { hasMaskedValues, withMaskedValues } from './protocol/masked-values.ts';
 import { planOfRecord, symptomUidOf, triggerOf } from './protocol/plan-of-record.ts';
 import { recoverPod } from './recover.ts';
-import { NEXT_POD_GUARDS } from './trial/guards.ts';
+import { isTargetDown, NEXT_POD_GUARDS } from './trial/guards.ts';
 
 const unknownVerdict = (missing: string): Verdict => ({ kind: 'Unknown', missing });
 
@@ -268,7 +268,8 @@ export class Executor {
     const ofGuards = refusal === null ? PASS : verdictOf(refusal);
     const decided = { target: first?.preconditions ?? null, gathered };
     const isFinal = ofGuards.kind === 'Refuse' && !needsTelemetry(ofGuards);
-    if (ifFiring(newest) !== null || isFinal || needsNoTelemetry(record))
+    const isConfirmed = ifFiring(newest) !== null || (isTrial(record) && isTargetDown(facts));
+    if (isConfirmed || isFinal || needsNoTelemetry(record))
       return { ...decided, verdict: ofGuards, decideByMs: decideByMs(record, newest) };
     const verdict =
       isAwaitingApproval(record) && isLeakPlan(plan)

@@ -46,6 +46,8 @@ const WHY: Readonly<Record<string, string>> = {
   CertificateExpired: 'reports an expired certificate, and a new pod would load a renewed one',
   LeftoverFiles:
     'keeps crashing, and may be finding a lock file or a socket of its last run in an emptyDir',
+  PoolExhausted:
+    'gets no connection from its pool although no statement is slow, so it may have leaked them',
   Failing: 'fails, and no change or dependency is known to explain it',
 } satisfies Record<Suspicion, string>;
 

@@ -11,7 +11,7 @@ import {
 } from '../../execute/shared/replacement/preconditions.ts';
 import { surgeBlocker } from '../../execute/shared/replacement/surge.ts';
 import { dataAtRisk } from './data.ts';
-import { isCrashing } from './pods.ts';
+import { hasStoppedServing, isCrashing } from './pods.ts';
 import { startsReplacementFirst } from './remedy.ts';
 
 /** What must hold before each pod is replaced. */
@@ -29,12 +29,16 @@ export const preconditions: readonly Precondition[] = [
     },
   },
   {
-    // It serves no requests to compare, so a trial by readiness takes the place of this one.
-    title: 'If requests decide the trial: is its first pod still Ready?',
+    title:
+      'If requests showed the failure: is the first pod still running, and not starting again?',
     reason: 'TargetChanged',
     objection: ({ trial, target, record }) =>
-      trial && isByRequests(trial) && target.uid === record.spec?.target.uid && !target.ready
-        ? `pod ${target.name} has stopped being Ready`
+      trial &&
+      isByRequests(trial) &&
+      target.uid === record.spec?.target.uid &&
+      !target.ready &&
+      !hasStoppedServing(target)
+        ? `pod ${target.name} has restarted`
         : null,
   },
   {

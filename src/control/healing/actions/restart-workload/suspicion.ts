@@ -20,6 +20,7 @@ import { isOnlyUnready, type PodFacts } from '../../../../base/domain/healing.ts
 import { isHealable } from '../../../../base/domain/workload-kinds.ts';
 import { isLiving } from '../../../gather/population.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
+import { callersIn } from '../../diagnose/changes/fault.ts';
 import type { TrialContext, TrialSubject } from '../../plan/trial-context.ts';
 import { TOGETHER_MS } from '../../plan/trial-history.ts';
 import type { TrialProposal } from '../../plan/trials.ts';
@@ -32,6 +33,7 @@ export type Suspicion =
   | 'StaleConnection'
   | 'CertificateExpired'
   | 'LeftoverFiles'
+  | 'PoolExhausted'
   | 'Failing';
 
 type Proposals = readonly (TrialProposal & { readonly suspicion: Suspicion })[];
@@ -43,6 +45,8 @@ interface Input extends TrialContext {
 
 /** Most doubts about a cause end within this time of the onset, and asking is not free. */
 const DOUBT_MS = 60_000;
+/** A sound client finds its server again within this time. */
+const RECONNECT_MS = 20_000;
 /** Faults that may be the state of a process. Too little memory or CPU is not. */
 const OF_A_PROCESS: readonly FaultKind[] = ['Code', 'PoolExhausted', 'Silent', 'Slow'];
 /** What a server looks like to a client that calls its old address. */
@@ -75,6 +79,15 @@ const followsOutage = (input: Input, subject: TrialSubject, sinceMs: UnixMs): bo
     const mayBeVictim = pods.every(hasStoppedServing) && downMs >= sinceMs;
     return pods.every(({ ready }) => !ready) && isAround(downMs, input) && !mayBeVictim;
   });
+
+/** A workload that may be its server has come back, and no request is known to have failed well after that. */
+const mayBeRecovering = (input: Input, subject: TrialSubject, { symptom }: Evidence): boolean => {
+  const failingMs = Math.max(symptom?.failingMs ?? 0, input.nowMs - DOUBT_MS);
+  return neighborsOf(input, subject).some(({ ref }) => {
+    const times = input.state.podsOf(ref.uid).flatMap(({ readySinceMs }) => readySinceMs ?? []);
+    return times.length > 0 && times.every((ms) => ms > failingMs - RECONNECT_MS);
+  });
+};
 
 const forUnready = (input: Input, subject: TrialSubject): Proposals => {
   const { workload, pods, symptoms } = subject;
@@ -115,6 +128,7 @@ const trialOf = (input: Input, subject: TrialSubject, suspicion: Suspicion): Pro
     errors ??
     symptoms.find(({ detector, measures }) => detector === 'Latency' && 'boundMs' in measures);
   if (evidence === undefined || followsOutage(input, subject, beganAtMs(evidence))) return [];
+  if (mayBeRecovering(input, subject, evidence)) return [];
   // A process that started after the fault began has been tried already.
   const pod = pods
     .toSorted(inOrder)
@@ -126,15 +140,16 @@ const trialOf = (input: Input, subject: TrialSubject, suspicion: Suspicion): Pro
     : [];
 };
 
+/** The span of a driver may have only a code, and the request that made the call the message. */
 const hasError = ({ disturbance }: Input, ...classes: readonly ErrorClass[]): boolean =>
-  disturbance?.suspects[0].signs.some(({ errors }) =>
+  [...(disturbance?.suspects[0].signs ?? []), ...callersIn(disturbance)].some(({ errors }) =>
     errors?.some((each) => classes.includes(each)),
-  ) === true;
+  );
 
 /** The workloads whose calls fail: the suspect itself if the failure is seen as its own, and its direct callers. */
 const clientsOf = ({ disturbance, affected }: Input): readonly TrialSubject[] => {
   const cause = disturbance?.suspects[0].party;
-  const callers = disturbance?.victims.filter(({ through }) => through === cause?.name) ?? [];
+  const callers = callersIn(disturbance);
   const reporting = affected.filter(({ symptoms }) => !symptoms.every(isReportedByCallers));
   const own = reporting.filter(({ workload }) => workload.ref.uid === cause?.workload?.uid);
   return own.length > 0
@@ -219,6 +234,22 @@ const ofOwnFault = (input: Input): Proposals => {
     : [];
 };
 
+/** It waits in vain for connections of its pool, and no slow statement has them. That looks like a fault of the database. */
+const ofPool = (input: Input): Proposals => {
+  const { kind, party } = input.disturbance?.suspects[0] ?? {};
+  const server = party?.workload;
+  const isUp =
+    !server ||
+    (server.namespace === input.workload.ref.namespace &&
+      podsOf(input, server.uid).some(({ ready }) => ready));
+  if (kind !== 'Database' || !isUp || hasError(input, 'Unreachable', 'ServerState')) return [];
+  return clientsOf(input)
+    .filter(({ symptoms }) =>
+      symptoms.some(({ classification }) => classification === 'pool-exhausted'),
+    )
+    .flatMap((client) => trialOf(input, client, 'PoolExhausted'));
+};
+
 /** Connections fail, and nothing shows that the server is down. One that is not observed gets more time to come back. */
 const ofUnreachable = (input: Input): Proposals => {
   const { disturbance, onsetMs, nowMs } = input;
@@ -245,7 +276,7 @@ export const restartsFor = (context: TrialContext, nowMs: UnixMs): Proposals => 
     onsetMs: disturbance?.onsetMs ?? Math.min(...symptoms.map(beganAtMs)),
   };
   return (
-    [ofStuckUpdate, ofClients, ofOwnFault, ofUnreachable]
+    [ofStuckUpdate, ofClients, ofOwnFault, ofPool, ofUnreachable]
       .map((check) => check(input))
       .find((found) => found.length > 0) ?? []
   );

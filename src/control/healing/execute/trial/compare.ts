@@ -42,6 +42,12 @@ export const hasFailedSince = ({ facts }: ObservedPod, sinceMs: UnixMs): boolean
   !facts.ready ||
   facts.containers.some(({ lastTermination: end }) => end !== null && end.finishedAtMs > sinceMs);
 
+/** Pods often fail their requests first and then their probes, after which they get no requests to compare. */
+const comparesRequests = ({ spec, others, sinceMs }: Compared): boolean =>
+  isByRequests(spec) &&
+  (others.length === 0 ||
+    others.some(({ facts }) => (facts.notReadySinceMs ?? Infinity) > sinceMs));
+
 const failingOthers = ({ spec, others, sinceMs }: Compared): number =>
   others.filter((pod) =>
     spec.measure === 'Survival' ? hasFailedSince(pod, sinceMs) : !pod.facts.ready,
@@ -124,7 +130,7 @@ export const compare = (input: Compared): Comparison => {
     const summary = `pod ${input.pod.facts.name} restarted or stopped being Ready`;
     return { verdict: 'NotBetter', summary, isFinal: true };
   }
-  return isByRequests(input.spec) ? byRequests(input) : byKubelet(input);
+  return comparesRequests(input) ? byRequests(input) : byKubelet(input);
 };
 
 /** The sender chooses its interval, so that must not extend a trial without limit. */
@@ -137,8 +143,8 @@ type Points = NonNullable<TrialStatus['points']>;
 const pointTime = (ms: UnixMs): string => new Date(ms - (ms % POINT_MS)).toISOString();
 
 const pointsOf = (input: Compared): Points => {
-  const { spec, pod, others, requests, sinceMs, nowMs } = input;
-  if (!isByRequests(spec)) {
+  const { pod, others, requests, sinceMs, nowMs } = input;
+  if (!comparesRequests(input)) {
     const trial = { total: 1, bad: Number(hasFailedSince(pod, sinceMs)) };
     return [
       {

@@ -9,6 +9,7 @@ import { PASS, type Verdict } from '../../../../base/domain/verdict.ts';
 import { countedRecords } from '../../../safety/counted-records.ts';
 import type { GuardInput } from '../../../safety/guard.ts';
 import { refusalOf } from '../../../safety/guard-table.ts';
+import { fresh } from '../../../safety/guards/fresh.ts';
 import type { GuardId } from '../../../safety/guards/index.ts';
 import { noStorm } from '../../../safety/guards/no-storm.ts';
 import { livelockObjection } from '../../../safety/livelock-rule.ts';
@@ -17,6 +18,10 @@ import { platformRefusal } from '../../../safety/platform-victim.ts';
 import { withFacts } from '../../../safety/required-facts.ts';
 import { hasHelped, helpedText, rivalTrial } from '../../plan/trial-history.ts';
 import type { Action } from '../action.ts';
+
+/** The kubelet then confirms the failure, and telemetry no longer can. */
+export const isTargetDown = ({ target }: Pick<GuardInput, 'target'>): boolean =>
+  target.kind === 'known' && target.value?.ready === false;
 
 const oneForEachFault = (input: GuardInput): Verdict =>
   withFacts({ records: input.records }, ({ records }) => {
@@ -83,7 +88,10 @@ export const trialGuards: Action['guards'] = {
   othersWishes: 'applies',
   maintenanceWindow: 'applies',
   sameTarget: 'applies',
-  fresh: 'applies',
+  fresh: {
+    applies: 'Unless the pod is not Ready, and so gets no requests.',
+    check: (input) => (isTargetDown(input) ? null : refusalOf(fresh.check(input))),
+  },
   warmedUp: 'applies',
   corroborated: {
     exempt: 'because a trial asks for approval unless the kubelet reports the failure',
