@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which workload of a fault new pods may cure, and why. Pure. */
 
-import { isEdit } from '../../../../base/domain/change.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import {
   type ErrorClass,
@@ -16,14 +15,19 @@ import {
   isReportedByCallers,
   subjectKey,
 } from '../../../../base/domain/evidence.ts';
-import { isOnlyUnready, type PodFacts } from '../../../../base/domain/healing.ts';
-import { isHealable } from '../../../../base/domain/workload-kinds.ts';
-import { isLiving } from '../../../gather/population.ts';
+import { isOnlyUnready } from '../../../../base/domain/healing.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import { callersIn } from '../../diagnose/changes/fault.ts';
 import type { TrialContext, TrialSubject } from '../../plan/trial-context.ts';
-import { TOGETHER_MS } from '../../plan/trial-history.ts';
 import type { TrialProposal } from '../../plan/trials.ts';
+import {
+  DOUBT_MS,
+  followsOutage,
+  hasServerMoved,
+  type Input,
+  mayBeRecovering,
+  podsOf,
+} from './neighbors.ts';
 import { hasStoppedServing, inOrder, isCrashing, podBeforeCorrection } from './pods.ts';
 
 export type Suspicion =
@@ -38,56 +42,10 @@ export type Suspicion =
 
 type Proposals = readonly (TrialProposal & { readonly suspicion: Suspicion })[];
 
-interface Input extends TrialContext {
-  readonly onsetMs: UnixMs;
-  readonly nowMs: UnixMs;
-}
-
-/** Most doubts about a cause end within this time of the onset, and asking is not free. */
-const DOUBT_MS = 60_000;
-/** A sound client finds its server again within this time. */
-const RECONNECT_MS = 20_000;
 /** Faults that may be the state of a process. Too little memory or CPU is not. */
 const OF_A_PROCESS: readonly FaultKind[] = ['Code', 'PoolExhausted', 'Silent', 'Slow'];
 /** What a server looks like to a client that calls its old address. */
 const OF_CALLS: readonly FaultKind[] = ['Database', 'Network', 'Silent', 'SlowQuery', 'Upstream'];
-
-const isAround = (atMs: UnixMs | undefined, { onsetMs }: Input): boolean =>
-  atMs !== undefined && Math.abs(atMs - onsetMs) <= TOGETHER_MS;
-
-const podsOf = ({ state }: Input, uid: string): readonly PodFacts[] =>
-  state
-    .podsOf(uid)
-    .map(({ facts }) => facts)
-    .filter(isLiving);
-
-const neighborsOf = ({ state }: Input, { workload: { ref } }: TrialSubject) =>
-  state
-    .workloads(ref.namespace)
-    .filter(
-      (each) => each.ref.uid !== ref.uid && each.desiredReplicas > 0 && isHealable(each.ref.kind),
-    );
-
-/** Not every call has a span, so a workload that went down just before may be a dependency. */
-const followsOutage = (input: Input, subject: TrialSubject, sinceMs: UnixMs): boolean =>
-  neighborsOf(input, subject).some(({ ref }) => {
-    const pods = podsOf(input, ref.uid);
-    const downMs = pods.reduce(
-      (ms, pod) => Math.max(ms, pod.notReadySinceMs ?? pod.createdAtMs),
-      0,
-    );
-    const mayBeVictim = pods.every(hasStoppedServing) && downMs >= sinceMs;
-    return pods.every(({ ready }) => !ready) && isAround(downMs, input) && !mayBeVictim;
-  });
-
-/** A workload that may be its server has come back, and no request is known to have failed well after that. */
-const mayBeRecovering = (input: Input, subject: TrialSubject, { symptom }: Evidence): boolean => {
-  const failingMs = Math.max(symptom?.failingMs ?? 0, input.nowMs - DOUBT_MS);
-  return neighborsOf(input, subject).some(({ ref }) => {
-    const times = input.state.podsOf(ref.uid).flatMap(({ readySinceMs }) => readySinceMs ?? []);
-    return times.length > 0 && times.every((ms) => ms > failingMs - RECONNECT_MS);
-  });
-};
 
 const forUnready = (input: Input, subject: TrialSubject): Proposals => {
   const { workload, pods, symptoms } = subject;
@@ -157,31 +115,6 @@ const clientsOf = ({ disturbance, affected }: Input): readonly TrialSubject[] =>
     : reporting.filter(({ workload }) =>
         callers.some(({ party }) => party.workload?.uid === workload.ref.uid),
       );
-};
-
-/** Returns whether what the client calls is well, and has restarted or got a new address since the fault began. */
-const hasServerMoved = (input: Input, client: TrialSubject): boolean => {
-  const { state, disturbance, onsetMs } = input;
-  const { uid } = client.workload.ref;
-  const serverUid = disturbance?.suspects[0].party.workload?.uid ?? uid;
-  return neighborsOf(input, client)
-    .filter(({ ref }) => serverUid === uid || serverUid === ref.uid)
-    .some(({ ref, createdAtMs }) => {
-      const pods = podsOf(input, ref.uid);
-      const hasNewService = state.changes
-        .of(ref, onsetMs - TOGETHER_MS)
-        .some((change) => change.kind === 'Service' && !isEdit(change));
-      const hasRestarted = pods
-        .flatMap(({ containers }) => containers)
-        .some(({ startedAtMs }) => (startedAtMs ?? 0) >= onsetMs - DOUBT_MS / 2);
-      const existed = (createdAtMs ?? 0) < onsetMs;
-      return (
-        existed &&
-        pods.length > 0 &&
-        pods.every(({ ready }) => ready) &&
-        (hasNewService || hasRestarted)
-      );
-    });
 };
 
 const ofStuckUpdate = ({ workload, pods, symptoms }: Input): Proposals => {
