@@ -22,6 +22,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   handovers: { files: /^cluster\/quorum\/.*(at-stake|-status)/, tools: 'cluster' },
   cluster: { files: /^cluster\//, tools: 'cluster' },
   'gitops-install': { files: /^chart\/(argocd|flux)/, tools: 'gitops' },
+  'upgrade-incidents': { files: /^chart\/upgrade-with-incidents/, tools: 'cluster' },
   upgrade: { files: /^chart\/.*upgrade/, tools: 'cluster' },
   packaging: { files: /^chart\/(release|packages|image)\./, tools: 'cluster' },
   console: { files: /^chart\/console-(pods|outage)\./, tools: 'cluster' },

@@ -62,6 +62,7 @@ jobs:
           - handovers
           - cluster
           - gitops-install
+          - upgrade-incidents
           - upgrade
           - packaging
           - console
