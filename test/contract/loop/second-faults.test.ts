@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { parseReceivers } from '../../../src/control/notifications/receivers.ts';
 import { CauseWorld, CHAIN } from '../../model/cause-world.ts';
 import { say } from '../../model/people.ts';
-import { ours, RevertStage } from './revert-stage.ts';
+import { MAPS, ours, RevertStage, WEB } from './revert-stage.ts';
 
 const verify = { initialDelay: '5s', window: '90s', interval: '5s' };
 
@@ -121,14 +121,17 @@ it.each([
   },
 );
 
-it('the fading errors of a victim open no Incident for a slowdown there', async () => {
-  const { world } = await verifying('rollback');
-  const { onsetMs } = world.disturbances[0]!;
-  world.blame({ kind: 'Slow' }, CHAIN.slice(1));
-  world.disturbances = [{ ...world.disturbances[0]!, onsetMs }];
-  await world.pass(30);
-  expect(incidents(world)).toEqual(['stock open']);
-});
+it.each(['Slow', 'Configuration'] as const)(
+  'the fading errors of a victim open no Incident if it looks %s',
+  async (kind) => {
+    const { world } = await verifying('rollback');
+    const { onsetMs } = world.disturbances[0]!;
+    world.blame({ kind }, CHAIN.slice(1));
+    world.disturbances = [{ ...world.disturbances[0]!, onsetMs }];
+    await world.pass(30);
+    expect(incidents(world)).toEqual(['stock open']);
+  },
+);
 
 it.each([
   [true, ['stock open', 'cart open']],
@@ -183,4 +186,29 @@ it('a selector that is broken again after its revert gets a second request', asy
   ]);
   expect(stage.records[0].status.reason).toBe('Effective');
   stage.kill();
+});
+
+it('a revert that only removed a key is no suspect of the next fault', async () => {
+  const stage = await RevertStage.healthy();
+  stage.crashes = () => 'EXTRA' in stage.get(MAPS).data;
+  stage.edit({ EXTRA: 'x' });
+  stage.restartPods();
+  await stage.asked();
+  stage.afterWrite = ({ resource }) => {
+    if (resource === MAPS.resource)
+      stage.server.update(MAPS, WEB, ({ metadata }) =>
+        Object.assign(metadata, { managedFields: [] }),
+      );
+  };
+  await stage.decide();
+  stage.crashes = () => true;
+  stage.restartPods();
+  await stage.run(60);
+  expect(stage.incident.state).toBe('Open');
+  expect(stage.incident.changes).toContainEqual(
+    expect.objectContaining({ kind: 'ConfigMap', manager: 'homeostat' }),
+  );
+  expect(stage.incident.changes).not.toContainEqual(
+    expect.objectContaining({ kind: 'ConfigMap', suspect: true }),
+  );
 });

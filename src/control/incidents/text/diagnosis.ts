@@ -7,7 +7,7 @@ import { isOfChange } from '../../../base/domain/disturbance.ts';
 type Suspect = Pick<IncidentDiagnosis['others'][number], 'name' | 'kind' | 'percent' | 'fact'>;
 
 /** These kinds are what is left when nothing explains a fault. They say where it begins, and not why. */
-const isLeftOver = (kind: string): boolean => kind === 'Code' || kind === 'Slow';
+export const isLeftOver = (kind: string): boolean => kind === 'Code' || kind === 'Slow';
 
 /** What Kubernetes reports has no probability. That of a place would be read as that of its unknown reason. */
 const hasProbability = ({ kind, percent, fact }: Suspect): boolean =>

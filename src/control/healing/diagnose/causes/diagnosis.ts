@@ -19,7 +19,7 @@ import {
 import { beganAtMs, type Evidence } from '../../../../base/domain/evidence.ts';
 import type { CauseVerdict } from '../../../../base/domain/release.ts';
 import { withoutNumbers } from '../../../../kubernetes/client/write-status.ts';
-import { withoutSubject } from '../../../incidents/text/diagnosis.ts';
+import { isLeftOver, withoutSubject } from '../../../incidents/text/diagnosis.ts';
 import { isReplicated } from '../../../incidents/text/replication.ts';
 import { adviceOnCause, firstCheck } from '../changes/advice.ts';
 import { concluded } from '../changes/concluded.ts';
@@ -231,6 +231,9 @@ const replacesByChanges = (
 ): boolean | undefined => {
   if (weighing === undefined) return undefined;
   if (hasNews(weighing, { diagnosis, changes })) return true;
+  // The pods that pointed to a change go as it is undone, and only the place is left.
+  if (stage === 'settled' && isOfChange(diagnosis) && isLeftOver(now.cause?.kind ?? ''))
+    return false;
   const isProven = stage === 'acting' || now.release?.verdict === 'Cause';
   return !isProven && isCauseUnseen(weighing, { diagnosis, changes }) ? false : undefined;
 };

@@ -137,16 +137,29 @@ export const outlastsCause = (incident: Incident, found: Fault, history: History
   );
 };
 
-/** The error alarm of a victim ends late. A slowdown that shows there meanwhile does not explain those errors. */
+/**
+ * While a cause is being removed, and until their alarms end, its victims look like causes themselves. That takes
+ * failures after the fix, or a comparison of their own pods.
+ */
 export const areErrorsFading = (incident: Incident, found: Fault, history: History): boolean => {
-  if (found.disturbance?.suspects[0].kind !== 'Slow' || !isUnresolved(incident)) return false;
+  const { release } = found.disturbance?.suspects[0] ?? {};
+  if (
+    !isUnresolved(incident) ||
+    (release?.kind === 'Contrast' && release.alternatives.length === 0)
+  )
+    return false;
   const fix = fixOf(incident, history);
-  if (fix === undefined || history.nowMs - fix.atMs >= FADING_MS + RECOVERY_LAG_MS) return false;
+  const undo = history
+    .actionsOf(incident)
+    .findLast((each) => isOpen(each) && changesWorkload(actionIdOf(each)));
+  const sinceMs = fix?.atMs ?? Date.parse(undo?.status?.actedAt ?? '');
   return (
-    !failsAfter(fix.atMs, incident, found) &&
+    history.nowMs - sinceMs < FADING_MS + RECOVERY_LAG_MS &&
+    !failsAfter(fix?.atMs ?? Infinity, incident, found) &&
     found.symptoms.every(
       (each) =>
-        each.detector === 'ErrorRate' && storedAs(incident, problemKey(each))?.state === 'Firing',
+        (each.detector === 'ErrorRate' || each.classification === 'errors') &&
+        storedAs(incident, problemKey(each))?.state === 'Firing',
     )
   );
 };

@@ -10,6 +10,7 @@ import {
 import type { Candidate, Fault } from '../../../../base/domain/changes/facts.ts';
 import { isInverse } from '../../../../base/domain/changes/program-fit.ts';
 import { AT_ONCE_MS, BEFORE_MS, POD_CLOCK_MS } from '../../../../base/domain/changes/timing.ts';
+import { FIELD_MANAGER } from '../../../../base/domain/cluster.ts';
 import type { Suspect } from '../../../../base/domain/disturbance.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { configMapsOf } from '../../../../kubernetes/objects/configuration.ts';
@@ -24,7 +25,7 @@ const INSTALLED_MS = 10_000;
 /** Without a probe, a pod is Ready before its program has read anything. */
 const PROVEN_MS = 30_000;
 
-export type LoggedState = Pick<ClusterState, 'changes' | 'podsOf' | 'workloads'>;
+export type LoggedState = Pick<ClusterState, 'actions' | 'changes' | 'podsOf' | 'workloads'>;
 
 interface Context extends Involved {
   readonly fault: Fault;
@@ -126,6 +127,22 @@ const undoneAtMs = (
   );
 };
 
+/** Kubernetes does not record who removes a key, so a revert that only does that is known by its HealingAction. */
+const withOwnManager = (change: WorkloadChange, state: LoggedState): WorkloadChange => {
+  const { kind, manager, object, atMs, earliestMs = atMs } = change;
+  if (kind !== 'ConfigMap' || manager !== '' || change.operation !== 'Updated') return change;
+  const isOwn = state
+    .actions(object.namespace)
+    .filter(({ spec }) =>
+      spec.revert?.objects.some(
+        ({ resource, name }) => resource === 'configmaps' && name === object.name,
+      ),
+    )
+    .map(({ status }) => Date.parse(status?.actedAt ?? ''))
+    .some((actedMs) => actedMs >= earliestMs - AT_ONCE_MS && actedMs <= atMs + AT_ONCE_MS);
+  return isOwn ? { ...change, manager: FIELD_MANAGER } : change;
+};
+
 export const candidatesOf = (
   state: LoggedState,
   involved: readonly Involved[],
@@ -138,6 +155,7 @@ export const candidatesOf = (
       state.workloads(workload.namespace).find(({ ref }) => ref.uid === workload.uid) ?? {};
     const changes = state.changes
       .of(workload, fault.onsetMs - (role === 'cause' ? DAY_MS : BEFORE_MS.listed))
+      .map((change) => withOwnManager(change, state))
       .filter(
         ({ kind, operation, atMs }) =>
           operation !== 'Created' ||
