@@ -30,7 +30,7 @@ export interface Fault {
   readonly isOfOnePod?: boolean;
   /** A pod of its cause is on a node that is not Ready. */
   readonly hasLostPod?: boolean;
-  /** A container of its cause was OOM-killed. */
+  /** Every pod of its cause was OOM-killed, so none is left to compare with. */
   readonly isOutOfMemory?: boolean;
   /** Why Kubernetes says that its cause is unavailable. */
   readonly outage?: Pick<Outage, 'reason' | 'service' | 'object'> | undefined;

@@ -4,7 +4,6 @@
 import { hasError } from '../../../../base/domain/changes/call-fit.ts';
 import type { Fault } from '../../../../base/domain/changes/facts.ts';
 import { hasExactReason } from '../../../../base/domain/changes/outage-fit.ts';
-import { AT_ONCE_MS } from '../../../../base/domain/changes/timing.ts';
 import {
   isRefuted,
   isUndone,
@@ -56,8 +55,7 @@ const doubtOf = (
   if (check === 'CalleeChanged' || check === 'OneOfReleases') return check;
   if (!fault.isConfirmed || role !== 'cause') return 'OnlyTime';
   // Memory also fills up with more data or more requests.
-  if (fault.isOutOfMemory && (change.loadedMs ?? Infinity) < fault.onsetMs - AT_ONCE_MS)
-    return 'OnlyTime';
+  if (fault.isOutOfMemory && change.kind === 'ConfigMap') return 'OnlyTime';
   // Nothing shows when a mounted file is read, so there are no pods to compare.
   const isUncompared = change.kind === 'ConfigMap' && change.loadedMs === undefined;
   if (isUncompared && (fault.hasLostPod || fault.isOfOnePod)) return 'OnlyTime';

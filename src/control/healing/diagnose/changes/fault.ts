@@ -56,9 +56,11 @@ export const faultOf = (observed: Observed): Fault => {
           facts !== faulty && (facts.ready || facts.templateHash === faulty.templateHash),
       ),
     hasLostPod: observed.pods.some(({ trouble }) => trouble?.state === 'NodeLost'),
-    isOutOfMemory: pods
-      .flatMap(({ facts }) => facts.containers)
-      .some(({ lastTermination }) => lastTermination?.reason === 'OOMKilled'),
+    isOutOfMemory:
+      pods.length > 0 &&
+      pods.every(({ facts }) =>
+        facts.containers.some(({ lastTermination }) => lastTermination?.reason === 'OOMKilled'),
+      ),
     outage: outagesIn(namespace, observed).find(
       ({ subject }) => cause === undefined || subject.workload?.name === cause.party.name,
     )?.outage,

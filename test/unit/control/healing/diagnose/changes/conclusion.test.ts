@@ -22,7 +22,6 @@ it.each<[Partial<Fault>, { loadedMs?: number }, boolean]>([
   [{ hasLostPod: true }, {}, false],
   [{ isOfOnePod: true }, {}, false],
   [{ isOfOnePod: true }, { loadedMs: 55_000 }, true],
-  [{ isOutOfMemory: true }, { loadedMs: 55_000 }, true],
   [{ isOutOfMemory: true }, { loadedMs: 5_000 }, false],
 ])('confirms the edit before a fault with %j and %j: %s', (more, loaded, isConfirmed) => {
   const fault: Fault = {
