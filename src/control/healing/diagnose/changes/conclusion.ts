@@ -58,7 +58,7 @@ const doubtOf = (
   if (fault.isOutOfMemory && change.kind === 'ConfigMap') return 'OnlyTime';
   // Nothing shows when a mounted file is read, so there are no pods to compare.
   const isUncompared = change.kind === 'ConfigMap' && change.loadedMs === undefined;
-  if (isUncompared && (fault.hasLostPod || fault.isOfOnePod)) return 'OnlyTime';
+  if (isUncompared && fault.hasLostPod) return 'OnlyTime';
   return isUncompared && hasError(fault, 'Unreachable') ? 'CalleeMayHaveFailed' : undefined;
 };
 

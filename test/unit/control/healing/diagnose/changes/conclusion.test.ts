@@ -20,8 +20,7 @@ const EDIT = {
 it.each<[Partial<Fault>, { loadedMs?: number }, boolean]>([
   [{}, {}, true],
   [{ hasLostPod: true }, {}, false],
-  [{ isOfOnePod: true }, {}, false],
-  [{ isOfOnePod: true }, { loadedMs: 55_000 }, true],
+  [{ hasLostPod: true }, { loadedMs: 55_000 }, true],
   [{ isOutOfMemory: true }, { loadedMs: 5_000 }, false],
 ])('confirms the edit before a fault with %j and %j: %s', (more, loaded, isConfirmed) => {
   const fault: Fault = {
