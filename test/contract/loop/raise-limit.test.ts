@@ -47,6 +47,10 @@ const outgrown = async ({
   };
   await stage.asked();
   expect(stage.changed).toEqual([]);
+  const { spec, status } = stage.records[0];
+  expect(status.message.includes('in the pod template')).toBe(
+    spec.intents[0].verb === 'raiseLimit',
+  );
   return stage;
 };
 

@@ -205,11 +205,17 @@ const invariantsOf = ({
       };
 
 const approvalReasonOf = ({
-  approvalReason: reason,
-  plan,
-}: GatheredFacts): Pick<HealingActionSpec, 'approvalReason'> => {
+  facts: { approvalReason: reason, plan },
+  action,
+  actFacts,
+}: RecordParts): Pick<HealingActionSpec, 'approvalReason'> => {
   const helped = plan.needsApproval && plan.trial?.helped;
-  const text = [reason?.kind === 'known' && reason.value, helped && helpedText(helped)]
+  const why = reason?.kind === 'known' && reason.value;
+  // The reason of a trial says what will be done, and the variant has been chosen since.
+  const text = [
+    (why && plan.trial && action.approvalReason?.(actFacts)) || why,
+    helped && helpedText(helped),
+  ]
     .filter(Boolean)
     .join('; ');
   return text === '' ? {} : { approvalReason: text.slice(0, MAX_SUMMARY) };
@@ -275,7 +281,7 @@ const specOf = (parts: RecordParts): HealingActionSpec | null => {
     step: { index: plan.step.index, name: plan.step.name, attempt: parts.attempt },
     action: { [action.id]: params },
     mode: modeOfPlan(plan),
-    ...approvalReasonOf(facts),
+    ...approvalReasonOf(parts),
     cause: {
       type: plan.diagnosis.cause,
       trigger: evidence.trigger.trigger,
