@@ -211,6 +211,11 @@ export class Proposals {
       visibleIn(namespace, disturbance),
       state.podsOf(workloadUidOf(found)).map(({ facts }) => facts),
     );
+    // The only pod does worse than the previous release did, and so would its replacement.
+    const isOfRelease =
+      state.podsOf(workloadUidOf(found)).length === 1 &&
+      symptoms.some(({ detector }) => detector === 'RolloutRegression');
+    if (fault.kind === 'Code' && isOfRelease) return plain;
     // The detector reports the pod with the strongest symptom, but the diagnosis knows which replica is at fault.
     const faulty = state.pod(fault.podUid ?? '')?.facts;
     const pod = faulty && {

@@ -54,3 +54,7 @@ it('takes a workload without pods for a fault only if calls to it fail', () => {
   expect(findingsOf([])).toEqual([]);
   expect(findingsOf([], 5_000)).toMatchObject([{ family: 'unavailable', onsetMs: 5_000 }]);
 });
+
+it('words missing pods in the past, since an Incident keeps that after a pod has started', () => {
+  expect(podFindings(web, [], 0, 60_000)[0]?.text).toContain('had no pods');
+});

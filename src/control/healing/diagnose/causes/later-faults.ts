@@ -180,9 +180,12 @@ const hasNewCause = (incident: Incident, found: Fault, fix: Fix, history: Histor
   const isLater = isSure(disturbance) && disturbance.onsetMs > fix.atMs;
   if (isLater && isConfirmedElsewhere(incident, found)) return true;
   if (party.workload?.namespace !== incident.metadata.namespace) return false;
+  // After a restart the suspected release still runs, and the change may be its fix.
+  const isOtherRelease =
+    fix.removesCause || release?.template !== incident.status?.diagnosis?.release?.template;
   return (
     (isLater ||
-      release?.kind === 'Contrast' ||
+      (release?.kind === 'Contrast' && isOtherRelease) ||
       (isOfChange(kind) && beganAtMs(symptoms[0]) > fix.atMs)) &&
     history
       .changesOf(party.workload, fix.atMs)
