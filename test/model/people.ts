@@ -30,9 +30,12 @@ export const installAdmission = (server: ModelApiServer, change: object = {}): v
 export const SECRETS = { group: '', resource: 'secrets' } as const;
 export const REVERT_SECRET = { namespace: 'homeostat-system', name: 'homeostat-revert' } as const;
 
-/** Installs what the chart does with `revert.enabled`. */
-export const installRevert = (server: ModelApiServer): void => {
-  for (const { place, specs } of Object.values(permissionPolicies(PLACE))) {
+/** Installs what the chart does with `revert.enabled`. That of 81d9290 had only the first of the admission policies. */
+export const installRevert = (server: ModelApiServer, admissionPolicies = 2): void => {
+  for (const { place, specs } of Object.values(permissionPolicies(PLACE)).slice(
+    0,
+    admissionPolicies,
+  )) {
     server.put(ADMISSION, { metadata: { name: place.name }, spec: specs.policy });
     server.put(BINDINGS, { metadata: { name: place.name }, spec: specs.binding });
   }

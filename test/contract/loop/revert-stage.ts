@@ -53,6 +53,7 @@ export class RevertStage {
     metadata: more,
     strategy,
     adjust,
+    admissionPolicies,
     prepare,
   }: Json = {}) {
     const stage = new RevertStage();
@@ -61,7 +62,7 @@ export class RevertStage {
     const metadata = { ...WEB, labels };
     server.put({ group: '', resource: 'namespaces' }, { metadata: { name: WEB.namespace } });
     installAdmission(server);
-    installRevert(server);
+    installRevert(server, admissionPolicies);
     server.put(MAPS, { metadata: { ...metadata, ...more }, data: { URL: GOOD, LOG: 'a' } } as Json);
     server.put(SERVICES, { metadata, spec: { selector: labels, ports: [{ port: 80 }] } });
     const container = {

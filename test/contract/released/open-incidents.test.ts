@@ -78,7 +78,8 @@ it('a leak of 81d9290 keeps its Incident, its counts and its request, and is hea
 
 it('a revert that 81d9290 asked for is made once it is approved', async () => {
   const { items, savedAt } = releasedSnapshot('81d9290', 'simulated/revert');
-  const stage = await RevertStage.healthy();
+  // The uids in the snapshot are those of a stage with exactly the objects of that release.
+  const stage = await RevertStage.healthy({ admissionPolicies: 1 });
   stage.kill();
   stage.select('wbe');
   await stage.clock.advance(Date.parse(savedAt) - stage.clock.wallMs());
