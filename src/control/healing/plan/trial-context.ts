@@ -29,9 +29,11 @@ export interface TrialContext extends TrialSubject, Shortages {
   readonly affected: readonly TrialSubject[];
   /** A release, a setting or a flag probably explains the fault. */
   readonly isOfChange: boolean;
+  /** The Incident names another cause, which it keeps while the evidence fades. */
+  readonly isShownAsVictim: boolean;
   /** The trials in the namespace. */
   readonly history: readonly ActionSummary[];
-  readonly state: Pick<ClusterState, 'podsOf' | 'workloads' | 'changes'>;
+  readonly state: Pick<ClusterState, 'podsOf' | 'workloads' | 'changes' | 'incidents'>;
   readonly isWatched: (pod: PodFacts, container: string) => boolean;
 }
 
@@ -50,6 +52,7 @@ export const trialContextOf = (
   const cause = disturbance?.suspects[0];
   const all = found.symptoms.filter(({ trigger }) => trigger.policyUid === metadata.uid);
   const byWorkload = Map.groupBy(all, subjectKey);
+  const shown = found.incident.status?.diagnosis;
   const healable = healableIn(targets);
   const subjectOf = (uid = ''): TrialSubject | undefined => {
     const workload = healable.find(({ ref }) => ref.uid === uid);
@@ -74,6 +77,10 @@ export const trialContextOf = (
         cause?.flag !== undefined ||
         found.releaseVerdict === 'Pending' ||
         found.releaseVerdict === 'Cause',
+      isShownAsVictim:
+        shown?.cause !== undefined &&
+        shown.doubt === undefined &&
+        shown.cause.workloadUid !== subject.workload.ref.uid,
       history: state.actions(metadata.namespace).filter(isTrial).map(summarise),
       state,
       isWatched: ({ uid }, container) => targets.containers.includes(containerKey(uid, container)),

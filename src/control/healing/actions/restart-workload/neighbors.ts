@@ -48,6 +48,24 @@ export const followsOutage = (input: Input, subject: TrialSubject, sinceMs: Unix
     return pods.every(({ ready }) => !ready) && isAround(downMs, input) && !mayBeVictim;
   });
 
+/** A server that only its callers report on may pass on a fault that began elsewhere at that time, or is not reported yet. */
+export const mayPassOnFault = (input: Input): boolean => {
+  const { state, workload, affected, onsetMs, nowMs } = input;
+  const own = [workload, ...affected.map((each) => each.workload)].map(({ ref }) => ref.uid);
+  return (
+    nowMs - onsetMs < DOUBT_MS ||
+    state
+      .incidents(workload.ref.namespace)
+      .filter(
+        ({ spec, status }) =>
+          status?.state !== 'Resolved' && !own.includes(spec.subject.workload.uid),
+      )
+      .some(({ spec, status }) =>
+        isAround(Date.parse(status?.diagnosis?.since ?? spec.since ?? ''), input),
+      )
+  );
+};
+
 /** A workload that may be its server has come back, and no request is known to have failed well after that. */
 export const mayBeRecovering = (
   input: Input,

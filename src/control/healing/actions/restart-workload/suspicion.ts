@@ -26,6 +26,7 @@ import {
   hasServerMoved,
   type Input,
   mayBeRecovering,
+  mayPassOnFault,
   podsOf,
 } from './neighbors.ts';
 import { hasStoppedServing, inOrder, isCrashing, podBeforeCorrection } from './pods.ts';
@@ -152,17 +153,18 @@ const ofOwnFault = (input: Input): Proposals => {
     return [];
   if (pods.some(({ ready }) => !ready)) return [...forUnready(input, input), ...forCrashes(input)];
   const isConfirmed = disturbance !== null && isSure(disturbance);
+  const isUnobserved = symptoms.every((each) => subjectKey(each) !== workload.ref.uid);
   // To its callers, a database that is busy looks like one that hangs.
-  const isStore =
-    pods.some(whyStateful) && symptoms.every((each) => subjectKey(each) !== workload.ref.uid);
+  if (isUnobserved && (pods.some(whyStateful) || mayPassOnFault(input))) return [];
   // Pods that answer the kubelet do not refuse connections, so their caller has another address.
   const isMisaddressed =
     kind === 'Silent' &&
     symptoms.some(isRefusedToCallers) &&
     input.state.podsOf(workload.ref.uid).every(({ probes }) => probes);
   const isOfOnePod = isConfirmed && Boolean(podUid) && pods.length > 1;
-  const isDue = isConfirmed || (kind !== 'Slow' && nowMs - onsetMs >= DOUBT_MS);
-  return OF_A_PROCESS.includes(kind) && isDue && !isStore && !isMisaddressed && !isOfOnePod
+  const isDue =
+    isConfirmed || (kind !== 'Slow' && !input.isShownAsVictim && nowMs - onsetMs >= DOUBT_MS);
+  return OF_A_PROCESS.includes(kind) && isDue && !isMisaddressed && !isOfOnePod
     ? trialOf(input, input, 'Failing')
     : [];
 };
@@ -187,7 +189,8 @@ const ofPool = (input: Input): Proposals => {
 const ofUnreachable = (input: Input): Proposals => {
   const { disturbance, onsetMs, nowMs } = input;
   const { kind = 'Code', party } = disturbance?.suspects[0] ?? {};
-  if (!OF_CALLS.includes(kind) || !hasError(input, 'Unreachable')) return [];
+  if (!OF_CALLS.includes(kind) || !hasError(input, 'Unreachable') || mayPassOnFault(input))
+    return [];
   return clientsOf(input).flatMap((client) => {
     const { uid, namespace } = party?.workload ?? client.workload.ref;
     const pods = namespace === client.workload.ref.namespace ? podsOf(input, uid) : [];

@@ -77,7 +77,7 @@ const byKubelet = (input: Compared): Comparison => {
     };
   const failing = failingOthers(input);
   if (others.length === 0) return { verdict: 'Better', summary: stayed, isFinal: isDue };
-  const summary = `${stayed}, and so did ${others.length - failing} of the ${others.length} without the remedy`;
+  const summary = `${stayed}, while ${failing} of ${others.length} without the remedy kept failing`;
   // A pod that is Ready again shows that the fault has ended. One that has not been killed yet may still be.
   const isBetter =
     spec.measure === 'Survival' ? 2 * failing >= others.length : failing === others.length;
