@@ -10,7 +10,8 @@ import { GitHostError } from '../git-host.ts';
 import { MAX_WAIT_MS, type RateLimit } from './rate-limit.ts';
 import { RateLimitError, refusalOf } from './refusals.ts';
 
-const TIMEOUT_MS = 10_000;
+/** Gitea stops a push when its client gives up, and may then keep a branch that its API neither shows nor creates again. */
+const TIMEOUT_MS = { read: 10_000, write: 60_000 } as const;
 const MAX_RESPONSE_BYTES = 4 * 2 ** 20;
 const MAX_REFUSAL_BYTES = 2 ** 16;
 const BACKOFF = { firstMs: 5_000, maxMs: 300_000 };
@@ -114,13 +115,13 @@ export class Connection {
   }
 
   async #exchange(method: string, path: string, body: unknown, absent: readonly number[]) {
-    const { base, token: source, clock, share, timeoutMs = TIMEOUT_MS } = this.#options;
+    const { base, token: source, clock, share, timeoutMs } = this.#options;
     const token = typeof source === 'object' ? await source.get() : source;
     const response = await fetch(`${base}${path}`, {
       method,
       // A redirect may lead to another host.
       redirect: 'manual',
-      signal: AbortSignal.timeout(timeoutMs),
+      signal: AbortSignal.timeout(timeoutMs ?? TIMEOUT_MS[method === 'GET' ? 'read' : 'write']),
       headers: {
         accept: 'application/json',
         'user-agent': 'homeostat',
