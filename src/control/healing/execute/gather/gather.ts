@@ -339,12 +339,13 @@ const readAll = async (
 
 const gatherOne = async (
   request: GatherRequest,
-  together: readonly GatheredPlan[],
+  others: readonly Promise<GatheredPlan>[],
   ports: ExecutionPorts,
   options: ExecutionOptions,
 ): Promise<GatheredPlan> => {
   const { plan, recordName, action } = request;
   const { rawTarget, surroundings, records, ...read } = await readAll(request, ports, options);
+  const together = await Promise.all(others);
   const nowMs = ports.clock.wallMs();
   const common = gatherActionFacts(request, { ...read, rawTarget, surroundings, records, nowMs });
   const more = {
@@ -415,11 +416,9 @@ export const gather = async (
   const { together: others = [], ...first } = plan;
   // The workloads of a revert need the same objects.
   const reading = action?.withValues && others.length > 0 ? sharingReads(ports) : ports;
-  const together = await Promise.all(
-    others.map((other) => {
-      const own = { ...other, together: [first, ...others.filter((each) => each !== other)] };
-      return gatherOne({ plan: own, recordName, action }, [], reading, options);
-    }),
-  );
+  const together = others.map((other) => {
+    const own = { ...other, together: [first, ...others.filter((each) => each !== other)] };
+    return gatherOne({ plan: own, recordName, action }, [], reading, options);
+  });
   return gatherOne(request, together, reading, options);
 };

@@ -93,6 +93,13 @@ const mayBecomeAutomatic = (state: ProtocolState, now: ClockReading): boolean =>
   return isDoubtedRestart(state.record) || (spec.approvalReason !== undefined && isEarly);
 };
 
+/** The guards have just run. For a whole deploy or a trial they read much, and a quick approval would wait behind that. */
+const restAfterAskingMs = (state: ProtocolState, now: ClockReading): number => {
+  const { record, waitReportedAtMs } = state;
+  if (waitReportedAtMs === null || !(record.spec.revert || record.spec.trial)) return 0;
+  return Math.min(waitReportedAtMs + RETRY_EVERY_MS - now.monoMs, leftMs(state, now));
+};
+
 const stateOf = (
   state: ProtocolState,
   answer: ApprovalDecision | null,
@@ -133,7 +140,12 @@ export const onApprovalsRead = (
   const deciding = { ...state, awaiting: { for: 'approvalDecision', answer } } as const;
   const next = stateOf(state, answer, now);
   if (next.kind === 'overdue') return expire(state, now);
-  if (next.kind === 'pending') return { state: deciding, request: { kind: 'decide' } };
+  if (next.kind === 'pending') {
+    const restMs = restAfterAskingMs(state, now);
+    return restMs > 0
+      ? waitFor(state, restMs, 'approvals')
+      : { state: deciding, request: { kind: 'decide' } };
+  }
   const { name, approver, reason } = next;
   const approval = { deadline, name, approver };
   if (next.kind === 'rejected') {
