@@ -80,12 +80,26 @@ const isRecalled = (
   releaseVerdict === undefined &&
   context.state.changes.unknown(first.ref, suspect.change.atMs, nowMs).includes('Template');
 
+/** The revert may belong to another Incident, and a poll may not show who restored a ConfigMap. */
+const isUndone = ({ context: { state }, suspect: { change }, deploys }: Scope): boolean =>
+  state
+    .actions(change.object.namespace)
+    .some(
+      ({ spec, status }) =>
+        Date.parse(status?.doneAt?.[0] ?? '') > (deploys.at(-1)?.toMs ?? change.atMs) &&
+        spec.revert?.fields?.some((each) => keyOf(each) === keyOf(change.object)),
+    );
+
 const candidatesFor = (problem: Problem, step: PlanStep, scope: Scope): readonly Candidate[] => {
   const { incident, nowMs } = problem;
   const rows =
     incident?.status?.changes?.filter((each) => each.suspect && each.type !== 'Flag') ?? [];
   const revert = proposalFor(scope, rows);
-  if (revert === undefined || (isForRollback(scope, revert) && !isRecalled(problem, scope)))
+  if (
+    revert === undefined ||
+    isUndone(scope) ||
+    (isForRollback(scope, revert) && !isRecalled(problem, scope))
+  )
     return [];
   const waitsUntil = awaitedBy(scope, revert, nowMs);
   return planFor(problem, step, { ...revert, ...(waitsUntil && { waitsUntil }) }, scope.first).map(

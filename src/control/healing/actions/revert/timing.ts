@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** When it is too early to ask for a revert, and when a rollback is the better way back. No I/O. */
 
+import { BEFORE_MS } from '../../../../base/domain/changes/timing.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import {
   beganAtMs,
@@ -130,7 +131,12 @@ const mayBeRolledBack = ({ first, suspect, context: { symptoms } }: Scope): bool
   (first.readyReplicas < first.presentReplicas ||
     symptoms.some((each) => subjectKey(each) === first.ref.uid && !isReportedByCallers(each)));
 
-/** One new template alone is left to `rollback`, if that can see its fault. */
+const isLongAfter = ({ context: { symptoms } }: Scope, releasedMs: UnixMs): boolean =>
+  symptoms.every(
+    (each) => each.outage === undefined && beganAtMs(each) > releasedMs + BEFORE_MS.usual,
+  );
+
+/** One new template alone is left to `rollback`, unless that cannot see a fault that came with it. */
 export const isForRollback = (scope: Scope, { objects }: RevertProposal): boolean => {
   const [only, ...others] = scope.changes.filter(matters);
   return (
@@ -140,7 +146,7 @@ export const isForRollback = (scope: Scope, { objects }: RevertProposal): boolea
     objects.every(
       (each) => isOf(each, scope.first) && each.kinds.length === 1 && each.keptPaths.length === 0,
     ) &&
-    mayBeRolledBack(scope)
+    (mayBeRolledBack(scope) || isLongAfter(scope, only.atMs))
   );
 };
 

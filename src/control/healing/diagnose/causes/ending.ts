@@ -84,12 +84,21 @@ const leakedIn = ({ status }: Incident, { pods }: WorkloadHistory) =>
     ({ podUid, run }) => run !== undefined && pods.some(({ uid }) => uid === podUid),
   );
 
+const restoresImage = ({ spec }: HealingAction, { uid }: WorkloadHistory): boolean => {
+  const own = [spec, ...(spec.together ?? [])].find(({ workload }) => workload.uid === uid);
+  return (
+    spec.revert?.fields?.some(
+      ({ name, path }) => name === own?.workload.name && path.endsWith('.image'),
+    ) === true
+  );
+};
+
 /** A leak is in single pods, so a restart ends it only if it takes the last one that leaks. */
 const mayCure = (incident: Incident, history: WorkloadHistory, record: HealingAction): boolean => {
   if (!hasActed(record) || isStopgapRecord(record)) return false;
   if (record.status?.trial?.stop?.putsBack && record.status.trial.verdict !== 'Better')
     return false;
-  if (!isLeak(incident) || hasRolledBack(record)) return true;
+  if (!isLeak(incident) || hasRolledBack(record) || restoresImage(record, history)) return true;
   const { removedBy, lastKilledAt = '' } = incident.status?.occurrences ?? {};
   return (
     removedBy === 'Homeostat' &&
@@ -112,9 +121,10 @@ const ours = (incident: Incident, history: WorkloadHistory, clearedMs: UnixMs): 
       if (isOutlasted || finishedMs(each) < occurredAtMs(incident)) return [];
       // A restart for a leak is no reason why an unrelated fault has ended.
       const fits = isOwn || isOfCrashes || OF_LEAKS.includes(status?.diagnosis?.cause?.kind ?? '');
-      const helped = hasRolledBack(each)
-        ? each.status?.reason !== 'Ineffective'
-        : fits && phaseOf(each) !== 'Failed' && each.status?.trial?.stop === undefined;
+      const helped =
+        hasRolledBack(each) || (isLeak(incident) && restoresImage(each, history))
+          ? each.status?.reason !== 'Ineffective'
+          : fits && phaseOf(each) !== 'Failed' && each.status?.trial?.stop === undefined;
       return {
         outcome: helped ? 'Healed' : undefined,
         cause: `the ${describeAction(each)} helped`,
