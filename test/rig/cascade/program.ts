@@ -19,9 +19,7 @@ const http: typeof import('node:http') = load('http');
 const { timeoutMs, routes } = SERVICES[process.env['OTEL_SERVICE_NAME'] as ServiceName];
 const callsOf = new Map<string, readonly string[]>(Object.entries(routes));
 let defect: Defect = JSON.parse(process.env['DEFECT'] ?? '{}');
-const headers = process.env['PASSWORD']
-  ? { authorization: process.env['PASSWORD'], connection: 'close' }
-  : {};
+const headers = process.env['PASSWORD'] ? { authorization: process.env['PASSWORD'] } : {};
 let isEnding = false;
 
 watchFile(`${SETTINGS}/defect`, { interval: 1_000 }, ({ size }) => {
@@ -95,7 +93,10 @@ const server = http.createServer({ keepAliveTimeout: 60_000 }, async (request, r
   trace.getActiveSpan()?.updateName(`${method} ${url}`).setAttribute('http.route', url);
   const isRefused = defect.password && request.headers.authorization !== defect.password;
   const status = isRefused ? 401 : calls === undefined ? 404 : await serve(calls);
-  response.writeHead(status, isEnding ? { connection: 'close' } : {}).end();
+  // A caller that kept its connections would send nothing to the pod with the new password.
+  response
+    .writeHead(status, isEnding || headers.authorization ? { connection: 'close' } : {})
+    .end();
 });
 
 // The span of a request begins in `emit`: what waits before it looks like the network.

@@ -106,7 +106,9 @@ export const harmlessTrials = oracle('Harmless trials', 1, (run, fault) => {
     fault.variant !== 'runaway' &&
       failsMore(run, fault.atS, first) &&
       'more requests failed during the trial',
-    first.status?.trial?.verdict !== 'Better' &&
+    // A changed template stays, like a rollback.
+    first.status?.trial &&
+      first.status.trial.verdict !== 'Better' &&
       isLeftOver(run, first.spec.workload.name) &&
       'a pod is still detached or resized',
   ].filter(Boolean);

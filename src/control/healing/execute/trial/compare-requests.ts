@@ -21,6 +21,8 @@ const EVIDENCE = { hint: 3.5, proof: 7 } as const;
 const LEAST = 5;
 /** How much of the time before the trial is compared. */
 export const BEFORE_MS = 60_000;
+/** Without other pods to compare with, a recovery that begins later than this may have any cause. */
+export const PROMPT_MS = 45_000;
 
 export interface RequestComparison extends ComparedRequests {
   /** When the remedy was applied, and since when the trial pod is Ready with it. */
@@ -148,7 +150,12 @@ const verdictOn = (
   if (!isLongEnough(during, input) || (design.left > 0 && lengthMs(during) < BEFORE_MS))
     return 'Unclear';
   const warm = during.slice(Math.floor(during.length / 2));
-  if ([during, warm].some((steps) => isLongEnough(steps, input) && isBetter(steps, design)))
+  const early = design.trial(during.filter(({ toMs }) => toMs <= input.sinceMs + PROMPT_MS));
+  const isLate = design.basis === 'Before' && share(early) >= (3 / 4) * share(control);
+  if (
+    !isLate &&
+    [during, warm].some((steps) => isLongEnough(steps, input) && isBetter(steps, design))
+  )
     return 'Better';
   if (isBelow(design.untreated(warm), allOf(before), 1 / 10, EVIDENCE.proof))
     return 'OthersRecovered';

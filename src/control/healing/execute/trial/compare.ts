@@ -12,7 +12,7 @@ import type {
 } from '../../../../base/domain/trial.ts';
 import { isByRequests } from '../../../../base/domain/trial.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
-import { compareRequests, type RequestResult, sumOf } from './compare-requests.ts';
+import { compareRequests, PROMPT_MS, type RequestResult, sumOf } from './compare-requests.ts';
 
 /** How long a comparison may stay undecided after its minimum time. */
 const PATIENCE_MS = 150_000;
@@ -60,6 +60,11 @@ const rounded = ({ total, bad }: Outcomes): Outcomes => ({
 
 const ratio = ({ total, bad }: Outcomes): string => `${Math.round(bad)} of ${Math.round(total)}`;
 
+/** Without another pod, only the time links a recovery to the restart. */
+const wasReadyLate = ({ spec, pod: { facts, readySinceMs } }: Compared): boolean =>
+  spec.suspicion === 'NotReady' &&
+  facts.containers.every(({ startedAtMs }) => (readySinceMs ?? 0) - (startedAtMs ?? 0) > PROMPT_MS);
+
 const byKubelet = (input: Compared): Comparison => {
   const { spec, pod, others, requests, sinceMs, nowMs } = input;
   const isDue = nowMs - sinceMs >= 1_000 * spec.minSeconds;
@@ -76,6 +81,12 @@ const byKubelet = (input: Compared): Comparison => {
       isFinal: isDue,
     };
   const failing = failingOthers(input);
+  if (others.length === 0 && wasReadyLate(input))
+    return {
+      verdict: 'Unclear',
+      summary: `${stayed}, but took so long that the fault may have ended by itself`,
+      isFinal: isDue,
+    };
   if (others.length === 0) return { verdict: 'Better', summary: stayed, isFinal: isDue };
   const summary = `${stayed}, while ${failing} of ${others.length} without the remedy kept failing`;
   // A pod that is Ready again shows that the fault has ended. One that has not been killed yet may still be.
