@@ -76,7 +76,7 @@ const play = async (stage: Stage, shop: Shop, narrator: Narrator): Promise<Outco
         detail: `audit log: ${unapproved.length} writes`,
       },
       {
-        claim: `one new pod of ${CLIENT} did better than the old ones`,
+        claim: `one new pod of ${CLIENT} did better`,
         hasPassed: verdict === 'Better' && spec.workload.name === CLIENT,
         detail: summary,
       },

@@ -6,7 +6,7 @@ import type { Objection } from '../../../safety/gathered-facts.ts';
 import { ownerOf } from '../../diagnose/limits/edit.ts';
 import type { ActionVariant } from '../../execute/action.ts';
 import type { Facts, Params } from './params.ts';
-import { containerText, inPod, inTemplate, oomRunMs, resourceOf, runOf } from './target.ts';
+import { containerText, inPod, inTemplate, oomRunMs, resourceOf } from './target.ts';
 
 /** A resize has to reach the container while it runs. */
 const BRIEF_RUN_MS = 30_000;
@@ -23,8 +23,7 @@ export const whyNotInPlace = (facts: Facts): string | null => {
       textAt(each, 'resourceName') === resourceOf(facts) &&
       textAt(each, 'restartPolicy') !== 'NotRequired',
   );
-  if (wouldRestart && runOf(facts)?.lastTermination?.reason !== 'OOMKilled')
-    return 'its `resizePolicy` would restart it without a replacement';
+  if (wouldRestart) return 'its `resizePolicy` would restart it without a replacement';
   const refused = history.find(
     ({ action, reason, createdAtMs, actedAtMs }) =>
       action === 'raiseLimit' &&

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
 import { parseQuantity } from '../../../../base/domain/quantity-text.ts';
 import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
@@ -7,6 +8,7 @@ import { autoscalerOf } from '../../diagnose/limits/autoscaler.ts';
 import { RESOURCES, stepsIn } from '../../diagnose/limits/resources.ts';
 import type { Precondition } from '../../execute/action.ts';
 import { dataPreconditions } from '../../execute/shared/data-safety.ts';
+import { unavailable } from '../../execute/shared/rollout/progress.ts';
 import { whyNotInPlace, whyNotTemplate } from './method.ts';
 import type { Facts, Params } from './params.ts';
 import { raisedLimit, tightestBound } from './size.ts';
@@ -111,6 +113,21 @@ const recovered = ({
     : null;
 };
 
+/** Only the scheduler knows whether a node has room for a higher request. A pod that keeps being killed has little to lose. */
+const mayNotBeScheduled = (facts: Facts): string | null => {
+  const stopsFirst =
+    isOfTemplate(facts) && unavailable(facts.workload, facts.read?.['workload']) > 0;
+  const isServing = facts.peers.some(
+    ({ ready, containers }) =>
+      ready &&
+      (resourceOf(facts) === 'cpu' ||
+        containers.every(({ lastTermination }) => lastTermination?.reason !== 'OOMKilled')),
+  );
+  return stopsFirst && isServing && raisesRequest(facts)
+    ? 'its update strategy stops a Ready pod first, and no node may have room for the higher request of the replacement'
+    : null;
+};
+
 const lacksRoom = (facts: Facts): string | null => {
   const { current, proposed } = raisedLimit(facts);
   const [resource, to] = [resourceOf(facts), parseQuantity(proposed) ?? 0];
@@ -156,6 +173,11 @@ export const preconditions: readonly Precondition<Params>[] = [
     "Do the ceiling, the ResourceQuotas, the LimitRanges and the pod's node leave room for all pods?",
     'NotResizable',
     lacksRoom,
+  ),
+  check(
+    'If the template gets a higher request: does a replacement start before a working pod stops?',
+    'NotResizable',
+    mayNotBeScheduled,
   ),
   ...dataPreconditions((facts: Facts) => (isOfTemplate(facts) ? facts.peers : [])),
 ];

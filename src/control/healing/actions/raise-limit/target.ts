@@ -39,9 +39,6 @@ export const dependencies = (facts: Facts) => {
 export const amountAt = (object: unknown, ...path: readonly string[]): number | null =>
   parseQuantity(String(at(object, ...path)));
 
-export const runOf = ({ target, container }: Facts) =>
-  target.containers.find(({ name }) => name === container);
-
 export const resourceOf = ({ params, trial }: Facts): Resource =>
   params.resource ?? (trial?.suspicion === RESOURCES.cpu.type ? 'cpu' : 'memory');
 

@@ -132,6 +132,34 @@ it.each([
     { metadata: { ownerReferences: [{ controller: true, uid: 'u' }] }, status: OLD_KUBELET },
     'NotResizable',
   ],
+  ['a higher request with a surge', { ...GUARANTEED, denied: 'no' }, 'Template'],
+  [
+    'a higher request with Recreate',
+    {
+      ...GUARANTEED,
+      denied: 'no',
+      workload: { ...actFacts.workload, rollout: { strategy: 'Recreate' } },
+    },
+    'NotResizable',
+  ],
+  [
+    'a resize that restarts',
+    {
+      rawTarget: {
+        spec: {
+          containers: [
+            {
+              name: 'app',
+              resources,
+              resizePolicy: [{ resourceName: 'memory', restartPolicy: 'RestartContainer' }],
+            },
+          ],
+        },
+        status: { containerStatuses: [{ name: 'app', resources }] },
+      },
+    },
+    'Template',
+  ],
   ['a VPA', vpa({}), 'OwnedByController'],
   ['a VPA for new pods', vpa({ updatePolicy: { updateMode: 'Initial' } }), 'OwnedByController'],
   ['VPAs that cannot be listed', { around: { vpas: undefined } }, 'OwnedByController'],
