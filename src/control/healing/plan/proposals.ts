@@ -133,7 +133,14 @@ export class Proposals {
     const own = found.symptoms.filter(({ trigger }) => trigger.policyUid === uid);
     const changes =
       targets && versions && !isFinding(found) && found.incident?.metadata.namespace === namespace
-        ? { state, targets, versions, symptoms: own, weighed: found.weighed ?? [] }
+        ? {
+            state,
+            targets,
+            versions,
+            symptoms: own,
+            weighed: found.weighed ?? [],
+            disturbance: found.disturbance,
+          }
         : undefined;
     const pendingAction = pending.map(summarise)[0]?.action;
     return { policy, ...due(plansFor(remedies, { ...problem, changes, pendingAction })) };

@@ -5,6 +5,7 @@ import type { HealingPolicy, Mode } from '../../../api/healing-policy.ts';
 import type { Incident } from '../../../api/incident.ts';
 import type { WeighedChange } from '../../../base/domain/changes/verdict.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { Disturbance } from '../../../base/domain/disturbance.ts';
 import type { Evidence } from '../../../base/domain/evidence.ts';
 import type { ActionSummary, Diagnosis, Plan, PlanStep } from '../../../base/domain/healing.ts';
 import type { IncidentReason } from '../../../base/domain/reasons/status.ts';
@@ -30,6 +31,7 @@ export interface ChangeContext {
   readonly symptoms: readonly Evidence[];
   /** The recent changes of the namespace, each with the part that its workload has in the fault. */
   readonly weighed: readonly WeighedChange[];
+  readonly disturbance?: Disturbance | null;
 }
 
 export interface Problem {

@@ -8,6 +8,7 @@ import type { Problem as IncidentProblem } from '../../../../api/incident-proble
 import { isOwnChange, MOUNT_DELAY_MS } from '../../../../base/domain/change.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { FIELD_MANAGER } from '../../../../base/domain/cluster.ts';
+import { type Disturbance, isSure } from '../../../../base/domain/disturbance.ts';
 import { subjectKey } from '../../../../base/domain/evidence.ts';
 import type { RevertProposal } from '../../../../base/domain/revert.ts';
 import type { ComparedStep, Outcomes } from '../../../../base/domain/trial.ts';
@@ -149,6 +150,19 @@ export const ifWorse = (
   });
 };
 
+/** A node or a dependency may have failed during the rollout. A caller's own errors may well come from the revert. */
+const hasOtherCause = (record: HealingAction, found?: Disturbance | null): boolean => {
+  if (!found || !isSure(found)) return false;
+  const [{ kind, party }] = found.suspects;
+  const isOutside = workloadsIn(record).every(({ uid }) => uid !== party.workload?.uid);
+  return (
+    kind === 'Node' ||
+    kind === 'Zone' ||
+    kind === 'Dns' ||
+    (isOutside && (kind === 'Unavailable' || kind === 'Crash'))
+  );
+};
+
 /** The failures may have got an Incident of their own, so all reverts of the namespace are considered. */
 export const takeBackFor = ({
   changes,
@@ -181,6 +195,7 @@ export const takeBackFor = ({
         workloadsIn(each).some(({ uid }) => failing.has(uid))) &&
       suspects.every(({ change }) => isOwnChange(change) || change.atMs < actedMsOf(each)) &&
       !isReplaced(each) &&
+      !hasOtherCause(each, changes?.disturbance) &&
       !wasAsked(each),
   );
   if (record === undefined) return undefined;

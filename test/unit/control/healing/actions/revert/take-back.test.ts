@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import { ifWorse } from '../../../../../../src/control/healing/actions/revert/take-back.ts';
+import {
+  ifWorse,
+  takeBackFor,
+} from '../../../../../../src/control/healing/actions/revert/take-back.ts';
 import { Dice } from '../../../../../soak/dice.ts';
 
 const timeOf = (second: number): string => new Date(1_000 * second).toISOString();
@@ -57,3 +60,30 @@ it.each([
     expect(worseOf100(shares, total, deployedS)).toBe(expected);
   },
 );
+
+it.each([
+  ['Crash', 'web', true],
+  ['Code', 'caller', true],
+  ['Crash', 'database', false],
+  ['Node', 'web', false],
+])('with the cause %s in %s, asks to take a revert back: %s', (kind, uid, expected) => {
+  const failed = {
+    ...record,
+    metadata: { namespace: 'shop', name: 'undo' },
+    spec: { ...record.spec, incidentRef: { name: 'errors' } },
+    status: {
+      ...record.status,
+      verification: { worsened: { beforePercent: 30, afterPercent: 100 } },
+    },
+  };
+  const changes = {
+    state: { actions: () => [failed], changes: { in: () => [] } },
+    symptoms: [],
+    disturbance: {
+      doubt: null,
+      suspects: [{ kind, probability: 1, party: { workload: { uid } } }],
+    },
+  };
+  const problem = { changes, incident: { metadata: { name: 'errors' } }, nowMs: 1_000 * NOW_S };
+  expect(takeBackFor(problem as never) !== undefined).toBe(expected);
+});
