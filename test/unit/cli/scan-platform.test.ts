@@ -314,6 +314,11 @@ it.each<[string, Json, string]>([
     ],
     'DnsUnavailable NotReady<kube-dns NotReady',
   ],
+  [
+    'a fault long after the DNS servers',
+    [dns(['n2 unready'], 9_000), app('a/web', ['n1 unready'])],
+    'DnsUnavailable NotReady NotReady',
+  ],
   ['one of two DNS servers', dns(['n1 unready', 'n2']), 'NotReady'],
   [
     'the issuer behind a missing Secret',

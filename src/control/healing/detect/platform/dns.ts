@@ -17,6 +17,9 @@ const SERVICE = {
 /** A server fails before its probe says so. */
 const PROBE_MS = 60_000;
 
+/** What has worked for this long without these servers does not need them: they may be left over from another DNS. */
+export const DNS_HARMS_WITHIN_MS = 1_800_000;
+
 export const deadDns = (view: View): readonly PlatformFinding[] => {
   const { state, subjects, nowMs, dnsPods = state.pods(DNS.namespace) } = view;
   const pods = dnsPods.filter(
@@ -32,16 +35,17 @@ export const deadDns = (view: View): readonly PlatformFinding[] => {
   const absence = pods.length + workloads.length > 0 && absenceOf(SERVICE, pods, workloads, view);
   if (!absence || backendOf(SERVICE, view).pods.some(({ facts }) => facts.ready)) return [];
   const fromMs = (absence.sinceMs ?? view.seenSinceMs?.(SERVICE) ?? nowMs) - PROBE_MS;
+  const follows = (atMs: number): boolean => atMs >= fromMs && atMs - fromMs <= DNS_HARMS_WITHIN_MS;
   const harmed = subjects.filter(({ workload, finding, symptomMs = 0 }) => {
     if (
       workload.podLabels[DNS.label] === DNS.name ||
       pods.some(({ facts }) => facts.uid === finding?.pods?.[0]?.uid)
     )
       return false;
-    if (finding === undefined) return symptomMs >= fromMs;
+    if (finding === undefined) return follows(symptomMs);
     const { reason, sinceMs } = finding;
     return (
-      sinceMs >= fromMs &&
+      follows(sinceMs) &&
       (reason === 'JobFailed' || (isOfProgram(reason) && reason !== 'OOMKilled'))
     );
   });

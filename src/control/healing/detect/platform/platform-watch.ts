@@ -10,7 +10,7 @@ import { isUnresolved } from '../../../incidents/status.ts';
 import type { HealingOptions } from '../../ports.ts';
 import type { Finding } from '../availability/finding.ts';
 import type { Lookups } from '../availability/lookups.ts';
-import { DNS } from './dns.ts';
+import { DNS, DNS_HARMS_WITHIN_MS } from './dns.ts';
 import { kubectl, type PlatformFinding, SETTLE_MS, type Subject, type View } from './finding.ts';
 import { ObjectPoll } from './object-poll.ts';
 import { emptyRoutes } from './routes.ts';
@@ -114,7 +114,12 @@ export class PlatformWatch {
     const isNew = subject !== undefined && !subject.finding && subject.symptomMs === undefined;
     return (
       causesOfVictims(all).get(uid) ??
-      all.find(({ reason }) => isNew && reason === 'DnsUnavailable')
+      all.find(
+        ({ reason, sinceMs }) =>
+          isNew &&
+          reason === 'DnsUnavailable' &&
+          this.#ports.clock.wallMs() - sinceMs <= DNS_HARMS_WITHIN_MS,
+      )
     )?.forVictims;
   };
 
