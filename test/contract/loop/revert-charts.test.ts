@@ -50,7 +50,11 @@ it('restores the workloads that share a setting, and their replicas unless an HP
     { group: 'autoscaling', resource: 'horizontalpodautoscalers' },
     { metadata: WEB, spec },
   );
-  await approve(upgrade(stage, chart('2', BAD)));
+  const harden = ({ settings, worker }: Json) => {
+    settings.data.DB_PASSWORD = 'rotated';
+    worker.spec.template.spec.securityContext = { runAsNonRoot: true };
+  };
+  await approve(upgrade(stage, chart('2', BAD, harden)));
   expect([phasesOf(stage), imagesOf(stage)]).toEqual([
     ['undo Verifying'],
     ['api:1', 'worker:1', 'blog:2'],
@@ -58,7 +62,8 @@ it('restores the workloads that share a setting, and their replicas unless an HP
   expect(['api', 'worker'].map((name) => stage.cluster.workload(name).spec.replicas)).toEqual([
     2, 1,
   ]);
-  expect(stage.records[0].spec.approvalReason).toContain('Deployment blog');
+  for (const risk of ['Deployment blog', 'rotated credential', 'security settings of worker'])
+    expect(stage.records[0].spec.approvalReason).toContain(risk);
   expect(stage.incident.deploy.objects).toHaveLength(4);
   expect(stage.incident.deploy).toMatchObject({
     origin: { kind: 'Helm', name: 'shop' },
@@ -143,6 +148,12 @@ const freeze = ({ server }: RevertStage) =>
   server.update(MAPS, { ...WEB, name: 'settings' }, (map) =>
     Object.assign(map, { immutable: true }),
   );
+const withData = ({ api, worker }: Json) => {
+  for (const { spec, metadata } of [api, worker])
+    spec.template.spec.volumes = [
+      { name: 'data', persistentVolumeClaim: { claimName: metadata.name } },
+    ];
+};
 const withAccount = ({ worker }: Json) =>
   Object.assign(worker.spec.template.spec, { serviceAccountName: 'pruned' });
 
@@ -150,6 +161,7 @@ it.each<[string, Json]>([
   ['Job hook', { before: hook }],
   ['immutable', { before: freeze, command: 'kubectl delete configmap/settings' }],
   ['ServiceAccount pruned', { good: chart('1', GOOD, withAccount) }],
+  ['converted', { good: chart('1', GOOD, withData), bad: chart('2', BAD, withData) }],
   ['at most 16', { good: chartOf(8, 1), bad: chartOf(8, 2) }],
 ])('offers nothing, and says why: %s', async (why, row) => {
   const { good = chart('1', GOOD), bad = chart('2', BAD), before, command = ROLLBACK } = row;

@@ -16,6 +16,8 @@ import { checksumAt } from './fields.ts';
 import { IN_A_ROW_MS, isOf, matters, type Scope } from './scope.ts';
 
 const CREDENTIAL = /passw|pass$|pwd|secret|token|credential|key$/i;
+const SECURITY =
+  /\.(securityContext|serviceAccountName|automountServiceAccountToken|host(Network|PID|IPC|Users))$/;
 /** Without a healthy version a checksum is removed, which the next deploy notices as well. */
 const NO_VERSION = { manifest: '{}', sinceMs: 0, isLoaded: true } as const;
 
@@ -134,6 +136,10 @@ const ofConfigMap = (scope: Scope, own: Changes): Decision => {
   const { changed, ...rest } = restoring(scope, own);
   if (changed === undefined) return staysInUse ? rest : {};
   const { kept, undone } = earlierEdits(scope, changed, own);
+  // If nothing else changed, the new value is the fault.
+  const credentials = (
+    pathsOf(scope.changes.filter(matters)).length > 1 ? pathsOf(own) : []
+  ).filter((path) => CREDENTIAL.test(path) && !kept.includes(path));
   return {
     changed: {
       ...changed,
@@ -141,6 +147,8 @@ const ofConfigMap = (scope: Scope, own: Changes): Decision => {
       readers: readers.map(({ ref }) => keyOf(ref)),
     },
     doubts: [
+      credentials.length > 0 &&
+        `${nameList(credentials)} may be a rotated credential: check that the previous value is still valid`,
       undone.length > 0 && `an earlier edit of ${nameList(undone)} is undone too`,
       kept.length > 0 && `an earlier edit of ${nameList(kept)} stays`,
       !changed.healthy.isLoaded &&
@@ -213,6 +221,8 @@ const ofWorkload = (scope: Scope, workload: WorkloadFacts, own: Changes): Decisi
   const doubts = [
     unknown.length > 0 &&
       `the checksum of a Secret or an unreadable ConfigMap of ${name} changed too: that is not restored, and may be the cause`,
+    pathsOf(templates).some((path) => SECURITY.test(path)) &&
+      `the security settings of ${name} go back too, which may loosen them`,
     scalings.length > 0 && !isScaled && `the changed replicas of ${name} stay`,
     earlier !== undefined && `an earlier change to the template of ${name} is undone too`,
   ];

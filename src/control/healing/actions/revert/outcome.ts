@@ -10,6 +10,7 @@ import { durationMs } from '../../../../base/domain/duration.ts';
 import { phaseOf, RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import type { SeenWorkload } from '../../../gather/workloads.ts';
+import { nameList } from '../../../safety/object-names.ts';
 import { startingWithData } from '../../../safety/pod-data.ts';
 import type { SettleInput, SettleResult, VerifyInput, VerifyResult } from '../../execute/action.ts';
 import { serves, settleRollout } from '../../execute/shared/rollout/progress.ts';
@@ -77,6 +78,18 @@ export const settle = (input: SettleInput): SettleResult => {
   );
 };
 
+/** Taking a revert back restarts only its first workload again. */
+const restartAdvice = ({ spec }: SettleInput['record']): string => {
+  const names = (spec.together ?? []).flatMap(({ workload: { uid, name } }) =>
+    spec.intents.some(({ verb, preconditions }) => verb === 'restart' && preconditions.uid === uid)
+      ? name
+      : [],
+  );
+  return names.length === 0
+    ? ''
+    : `; ${nameList(names)} keeps running with the previous values until you restart it`;
+};
+
 const settleWorkload = (input: SettleInput): SettleResult => {
   const { record, workload, nowMs } = input;
   const { spec, status } = record;
@@ -98,7 +111,7 @@ const settleWorkload = (input: SettleInput): SettleResult => {
       : 0;
   const ready = pods.filter(serves).length;
   if (ready < before && (crashes || (isLate && failing.length > 0))) {
-    const what = `the new pods of ${spec.workload.name} fail, and ${ready} replicas are Ready instead of ${before}`;
+    const what = `the new pods of ${spec.workload.name} fail, and ${ready} replicas are Ready instead of ${before}${restartAdvice(record)}`;
     return { kind: 'obsolete', reason: 'Ineffective', what };
   }
   return isLate ? { kind: 'settled' } : { ...rollout, keepWaiting: true };

@@ -111,7 +111,7 @@ const obstacleIn = (
         .some(
           ({ facts }) =>
             facts.writableVolume &&
-            facts.ready &&
+            facts.phase !== 'Pending' &&
             facts.createdAtMs > scope.suspected.fromMs - 1_000,
         ),
   );
