@@ -93,7 +93,9 @@ export const restartWorkload: Action<'restartWorkload', z.output<typeof params>>
     ...trialGuards,
     minHealthy: {
       applies: `Unless ${100 * FAILS_ALL} % of the requests fail already.`,
+      // The share of one caller says nothing about the others.
       check: (input) =>
+        input.plan.trial?.callerUid === undefined &&
         (input.plan.diagnosis.evidence.measures['errorShare'] ?? 0) >= FAILS_ALL
           ? null
           : refusalOf(minHealthy.check(input)),
