@@ -134,6 +134,8 @@ it('is the only code that addresses Incidents, besides what reads or deletes the
       'kubernetes/client/write-status.ts',
       // It reads one, to verify a revert.
       'control/healing/actions/revert/outcome.ts',
+      // A trial reads the watched ones.
+      'control/healing/plan/trial-context.ts',
       // These name a permission.
       'control/healing/actions/revert/action.ts',
       'operator/rbac.ts',
