@@ -201,3 +201,17 @@ it('takes a maintenance mode as intended, and says that the way back needs a res
     { command: ROLLBACK, purpose: expect.stringContaining('restart') },
   ]);
 });
+
+it('does not take a new key away from a workload that came with it', async () => {
+  const [before, after] = [{ URL: GOOD }, { URL: GOOD, QUEUE: 'mail' }].map((data) =>
+    configMap('settings', data),
+  );
+  const stage = await installed([before, deployment('api', '1', [before])]);
+  await stage.run(60);
+  upgrade(stage, [after, deployment('api', BAD, [after]), deployment('mailer', '1', [after])]);
+  await stage.run(300, () => stage.incident?.reason === 'NoWayBack' || stage.action);
+  expect([phasesOf(stage), stage.incident.manualStep], stage.incident.message).toMatchObject([
+    [],
+    { command: ROLLBACK },
+  ]);
+});

@@ -93,6 +93,25 @@ const otherReaders = (
   );
 };
 
+/** A workload that came with a new key has never run without it, and has no version to go back to. */
+const newReaderIn = (scope: Scope): string | undefined => {
+  const working = scope.context.state
+    .workloads(scope.first.ref.namespace)
+    .filter((each) => each.readyReplicas > 0 && !scope.isAtFault(each));
+  for (const change of scope.changes) {
+    if (change.kind !== 'ConfigMap' || change.operation !== 'Updated') continue;
+    const added = change.fields.find(({ how }) => how === 'added');
+    const reader = working.find(
+      (each) =>
+        (each.createdAtMs ?? 0) >= (change.earliestMs ?? change.atMs) - 1_000 &&
+        scope.reads(each).includes(change.object.name),
+    );
+    if (added && reader)
+      return `the new ${reader.ref.kind} ${reader.ref.name} may need ${added.path} of ${nameOf(change)}, which the revert would remove`;
+  }
+  return undefined;
+};
+
 /** What stands in the way of the whole, although each object could be restored. */
 const obstacleIn = (
   scope: Scope,
@@ -205,7 +224,7 @@ export const proposalFor = (
   const obstacle =
     count > MAX_REVERTED
       ? `${count} objects would have to go back, and a revert writes at most ${MAX_REVERTED}`
-      : (obstacleIn(scope, workloads, left) ?? refusal);
+      : (obstacleIn(scope, workloads, left) ?? newReaderIn(scope) ?? refusal);
   if (obstacle !== undefined) return { ...texts, objects: [], doubts: [], refusal: obstacle };
   const secrets = usesOf(workloads.flatMap((each) => scope.podsOf(each))).flatMap(
     ({ kind, name }) => (kind === 'Secret' ? name : []),
