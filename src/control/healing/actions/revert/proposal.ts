@@ -112,7 +112,7 @@ const newReaderIn = (scope: Scope): string | undefined => {
   return undefined;
 };
 
-/** What stands in the way of the whole, although each object could be restored. */
+/** Why the revert is refused, although each object could be restored. */
 const obstacleIn = (
   scope: Scope,
   workloads: readonly WorkloadFacts[],

@@ -22,7 +22,7 @@ export interface Shortage {
   readonly observed: string;
 }
 
-/** What the planner is told. */
+/** The input for the planner. */
 export interface Shortages {
   readonly shortage?: Shortage | undefined;
   /** The workload is slow, and the measurement that may show a lack of CPU is due shortly. */
