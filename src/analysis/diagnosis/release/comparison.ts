@@ -206,6 +206,7 @@ const clearestFault = (all: readonly FaultSeries[]) => {
       ({ contrast }) => contrast?.kind === 'shared' && shareOf(contrast.compared) > 1 / 2,
     ),
     wasSlowAtOnce: durations.some(({ contrast }) => contrast?.kind === 'fromStart'),
+    isSlowThroughout: slow?.contrast?.kind === 'fromStart' && shareOf(slow.contrast.faulty) > 1 / 2,
   };
 };
 
@@ -257,7 +258,7 @@ const confirmed = (
 };
 
 const ofRequests = (facts: ReleaseFacts): Comparison | null => {
-  const { series, contrast, slowMs, isStrained, wasSlowAtOnce } = clearestFault(
+  const { series, contrast, slowMs, isStrained, wasSlowAtOnce, isSlowThroughout } = clearestFault(
     facts.requests?.series() ?? [],
   );
   if (series === undefined || !contrast) return null;
@@ -276,9 +277,9 @@ const ofRequests = (facts: ReleaseFacts): Comparison | null => {
   if (kind === 'shared') return found;
   if (facts.buildsUp)
     return { ...found, kind: 'buildsUp', text: `the ${fault} of each new pod rose with its age` };
-  // Pods that were a little slow from the start have not served well.
-  if (kind === 'later' && fault === 'latency' && wasSlowAtOnce)
-    return { ...found, kind: 'unclear' };
+  // Pods that were slow from the start have not served well: their queue grows until requests time out.
+  const wasSlow = fault === 'latency' ? wasSlowAtOnce : isSlowThroughout && !isWarmingUp(facts);
+  if (kind === 'later' && wasSlow) return { ...found, kind: 'unclear' };
   if (kind !== 'fromStart' && kind !== 'sideBySide') return found;
   // A cold pod is the first to suffer from a fault that all pods have.
   return isStrained

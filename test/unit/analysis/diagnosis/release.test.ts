@@ -83,6 +83,17 @@ describe.each([FAILS, { ms: 900 }])('a release with %o', (fault) => {
   });
 });
 
+describe('a release whose requests begin to fail later', () => {
+  it('stays a suspect if they were slow from the start, since the failures may be timeouts', () => {
+    const web = replaced().run(60, { ms: 900 });
+    expect(verdictOn(web.run(60, { ms: 900, ...FAILS }))).toBe('None');
+  });
+
+  it('is cleared if only its first ones were slow', () => {
+    expect(verdictOn(replaced().run(10, { ms: 900 }).run(50).run(60, FAILS))).toBe('cleared');
+  });
+});
+
 describe('a release that fails beside previous pods', () => {
   it('is not blamed if those have become slow', () => {
     const web = settled('RolloutRegression').run(20, { ms: 300 }).put('c', V2);
