@@ -77,17 +77,17 @@ known-part:
 soak: $(INSTALLED) ## Simulate the saved episodes and new seeds; fails if something got worse (FROM=seed repeats a run)
 	@from=$${FROM:-$$((1000000 + (RANDOM << 15 | RANDOM)))}; status=0; \
 	  echo "To repeat this run: make soak FROM=$$from. One episode: npm run soak -- [--days|--gitops|--changes|--deploys|--kinds|--second-faults|--trials|--platform] --seed N"; \
-	  soak() { npm run -s soak -- --from "$$from" "$$@" || status=$$?; }; \
-	  soak --saved; \
-	  soak --episodes "$${EPISODES:-200}" --save dist/soak; \
-	  soak --gitops --episodes "$${GITOPS:-30}" --save dist/soak/gitops; \
-	  soak --changes --episodes "$${CHANGES:-100}" --save dist/soak/changes; \
-	  soak --deploys --episodes "$${DEPLOYS:-50}" --save dist/soak/deploys; \
-	  soak --kinds --episodes "$${KINDS:-100}" --save dist/soak/kinds; \
-	  soak --second-faults --episodes "$${SECOND_FAULTS:-50}" --save dist/soak/second-faults; \
-	  soak --trials --episodes "$${TRIALS:-300}" --no-shrink --save dist/soak/trials; \
-	  soak --platform --episodes "$${PLATFORM:-50}" --save dist/soak/platform; \
-	  soak --days --episodes "$${DAYS:-12}" --no-shrink --save dist/soak/days; \
+	  soak() { mkdir -p "$$1"; npm run -s soak -- --from "$$from" --json "$$1/results.json" --save "$$@" || status=$$?; }; \
+	  npm run -s soak -- --saved || status=$$?; \
+	  soak dist/soak --episodes "$${EPISODES:-200}"; \
+	  soak dist/soak/gitops --gitops --episodes "$${GITOPS:-30}"; \
+	  soak dist/soak/changes --changes --episodes "$${CHANGES:-100}"; \
+	  soak dist/soak/deploys --deploys --episodes "$${DEPLOYS:-50}"; \
+	  soak dist/soak/kinds --kinds --episodes "$${KINDS:-100}"; \
+	  soak dist/soak/second-faults --second-faults --episodes "$${SECOND_FAULTS:-50}"; \
+	  soak dist/soak/trials --trials --episodes "$${TRIALS:-300}" --no-shrink; \
+	  soak dist/soak/platform --platform --episodes "$${PLATFORM:-50}"; \
+	  soak dist/soak/days --days --episodes "$${DAYS:-12}" --no-shrink; \
 	  exit $$status
 
 .PHONY: test-fast
