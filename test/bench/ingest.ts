@@ -2,7 +2,7 @@
 /**
  * Ingestion of OTLP beside the Collector, in CPU time and in one interleaved run; memory and the main
  * thread under more load than it takes. `node test/bench/ingest.ts [--quick] [--json FILE] [--svg FILE]
- * [--only decode,servers,end-to-end,limits,memory,main-thread] [--node-flags="--cpu-prof ..."]`.
+ * [--only decode,servers,end-to-end,mix,limits,memory,main-thread] [--node-flags="--cpu-prof ..."]`.
  * How it measures, and the figures: docs/performance.md.
  */
 import { mkdtempSync, writeFileSync } from 'node:fs';
@@ -19,7 +19,7 @@ import { benchMainThread } from './ingest/main-thread.ts';
 import { benchMemory } from './ingest/memory.ts';
 import { buildProgram } from './ingest/program.ts';
 import { type Row, tableLines, verdictLines } from './ingest/rows.ts';
-import { benchEndToEnd, benchServers } from './ingest/servers.ts';
+import { benchEndToEnd, benchMix, benchServers } from './ingest/servers.ts';
 import type { Setting } from './ingest/setting.ts';
 import { benchSpanLimits } from './ingest/span-limits.ts';
 import { SPANS_PER_BODY, traceBodies } from './ingest/trace-bodies.ts';
@@ -30,7 +30,7 @@ const flags = benchFlags({
   only: {
     type: 'string',
     default: '',
-    about: 'decode, servers, end-to-end, limits, memory, main-thread',
+    about: 'decode, servers, end-to-end, mix, limits, memory, main-thread',
   },
   'node-flags': { type: 'string', default: '', about: 'for our server, such as --cpu-prof' },
 });
@@ -61,6 +61,7 @@ const SECTIONS: Readonly<Record<string, (setting: Setting) => Promise<readonly R
   decode,
   servers: benchServers,
   'end-to-end': benchEndToEnd,
+  mix: benchMix,
   limits: benchSpanLimits,
   memory: benchMemory,
   'main-thread': benchMainThread,
@@ -80,7 +81,7 @@ const conditions = (isQuick: boolean): string[] => [
   `  Node ${process.versions.node}, V8 ${process.versions.v8}, bundled as in the image; flags: ${flags['node-flags'] || 'none'}; ` +
     '--max-semi-space-size: the default, 16 MiB',
   `  Go otlpreceiver ${binaries['otlp-bench'].version} and Collector ${binaries.otelcol.version}, GOMAXPROCS 1 and 2; the one that costs less counts`,
-  `  bodies of ${SPANS_PER_BODY} spans with 15 attributes, ${traceBodies({ bodies: 1 })[0]?.length} bytes; 8 connections x 4 requests in flight`,
+  `  bodies of ${SPANS_PER_BODY} spans with 15 attributes, ${traceBodies({ bodies: 1 })[0]?.length} bytes (except in the mix); 8 connections x 4 requests in flight`,
   `  CPU time (user and system, all threads) from /proc, medians over ${isQuick ? 5 : 9} interleaved rounds; a ratio is how many times as much the other one costs`,
 ];
 

@@ -20,12 +20,20 @@ import { acceptOldSamples } from './scale/memory-figures.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const ALLOWED = { cpu: 1.1, memory: 1.05 } as const;
+const PARTS = Object.keys(ALLOWED);
 
 const flags = benchFlags({
   ...COMMON_FLAGS,
   quick: { ...COMMON_FLAGS.quick, about: 'fewer rounds, and a tenth of the pods' },
   release: { type: 'string', default: RELEASES.at(-1)!, about: 'the commit to compare with' },
+  only: { type: 'string', default: PARTS.join(), about: 'parts to run' },
 });
+
+const parts = flags.only.split(',');
+if (!parts.every((part) => PARTS.includes(part))) {
+  console.error(`--only knows ${PARTS.join(', ')}; not ${flags.only}`);
+  process.exit(2);
+}
 
 const common = {
   isQuick: flags.quick,
@@ -69,15 +77,18 @@ const watchdog = startWatchdog(mkdtempSync(join(tmpdir(), 'homeostat-release-'))
 try {
   const released = await buildRelease(flags.release, join(watchdog.folder, 'release'));
   const program = await buildProgram(join(watchdog.folder, 'program'));
-  const binaries = { load: tools['otlp-bench'] };
-  const cpu = await costRelativeTo(released, { ...common, program, watchdog, binaries });
-  common.progress('memory of this checkout, then of the release');
-  const memory = (await memoryMib(program)) / (await memoryMib(released));
   const relative = { unit: `x ${flags.release}`, better: 'lower' } as const;
-  const rows = [
-    { ...relative, id: 'release.ingest-cpu', value: cpu, goal: ALLOWED.cpu },
-    { ...relative, id: 'release.memory', value: memory, goal: ALLOWED.memory },
-  ];
+  const rows: Row[] = [];
+  if (parts.includes('cpu')) {
+    const binaries = { load: tools['otlp-bench'] };
+    const value = await costRelativeTo(released, { ...common, program, watchdog, binaries });
+    rows.push({ ...relative, id: 'release.ingest-cpu', value, goal: ALLOWED.cpu });
+  }
+  if (parts.includes('memory')) {
+    common.progress('memory of this checkout, then of the release');
+    const value = (await memoryMib(program)) / (await memoryMib(released));
+    rows.push({ ...relative, id: 'release.memory', value, goal: ALLOWED.memory });
+  }
   console.log(['', ...verdictLines(rows)].join('\n'));
   if (flags.json !== undefined) writeFileSync(flags.json, `${JSON.stringify(rows, null, 2)}\n`);
   if (rows.some((row) => verdict(row) === 'missed')) {

@@ -10,12 +10,13 @@ import { MALLOC_ENV } from '../../../tools/image/operator-image.ts';
 import { parseFigures } from '../../rig/collector/figures.ts';
 import { freePort } from '../../rig/control-plane/ports.ts';
 import type { Watchdog } from '../../rig/control-plane/watchdog.ts';
+import { recommendedTriggers } from './recommended.ts';
 
 const START_TRIES = 300;
 const TRY_MS = 100;
 
 /** What a server of ours is: see `server-process.ts`. */
-export type Variant = 'product' | 'concurrency' | 'wanted' | 'all';
+export type Variant = 'product' | 'concurrency' | 'recommended' | 'wanted' | 'all';
 
 /** A server under load. */
 export interface Contender {
@@ -99,6 +100,7 @@ export interface OursOptions {
 export const startOurs = async (options: OursOptions): Promise<Contender> => {
   const { variant, program, watchdog, nodeFlags = [], connections = 1_024 } = options;
   const flags = [`--variant=${variant}`, `--connections=${connections}`];
+  if (variant === 'recommended') flags.push(`--triggers=${JSON.stringify(recommendedTriggers())}`);
   const server = join(program, 'server-process.mjs');
   const dialogue = new Dialogue(
     [process.execPath, ...nodeFlags, server, ...flags],

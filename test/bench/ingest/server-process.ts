@@ -4,6 +4,7 @@
  *
  * - `product`: the telemetry threads as the operator starts them, with everything behind them;
  * - `concurrency`: the same, with the four concurrency triggers on every workload;
+ * - `recommended`: the same, with those of `--triggers`, a JSON list;
  * - `wanted`, `all`: the same receiver thread before a worker that only decompresses, decodes (the
  *   attributes that the product wants, or every one) and counts: what a counting consumer in Go does.
  *
@@ -21,6 +22,7 @@ import { systemClock } from '../../../src/base/instrumentation/system-clock.ts';
 import { START_FLAGS } from '../../../src/operator/threads/gc-tuning.ts';
 import { startTelemetryThreads } from '../../../src/operator/threads/telemetry-threads.ts';
 import type { CountingWorkerData } from './counting-worker.ts';
+import type { Trigger } from './recommended.ts';
 import { NAMESPACE, objectDeltas } from './shop.ts';
 
 const MIB = 2 ** 20;
@@ -29,6 +31,7 @@ const LOCAL = { host: '127.0.0.1', port: 0 };
 const { values } = parseArgs({
   options: {
     variant: { type: 'string', default: 'product' },
+    triggers: { type: 'string', default: '[]' },
     connections: { type: 'string', default: '1024' },
   },
 });
@@ -61,14 +64,21 @@ const threads = await startTelemetryThreads({
 });
 const deltas = objectDeltas(Date.now());
 threads.analysis.apply(deltas);
-if (variant === 'concurrency') {
+const triggers: readonly Trigger[] =
+  variant === 'concurrency'
+    ? DETECTORS.filter(({ id }) => isConcurrencyDetector(id)).map(({ id }) => ({
+        type: id,
+        params: {},
+      }))
+    : JSON.parse(values.triggers);
+if (triggers.length > 0) {
   const containers = deltas.map(({ podUid }) => containerKey(podUid, 'app'));
   const policy = { policyUid: 'p', policyNamespace: NAMESPACE, policyName: 'p' };
   threads.analysis.bind(
-    DETECTORS.filter(({ id }) => isConcurrencyDetector(id)).map(({ id }) => ({
-      trigger: { ...policy, trigger: id },
-      detector: id,
-      params: {},
+    triggers.map(({ type, params }) => ({
+      trigger: { ...policy, trigger: type },
+      detector: type,
+      params,
       containers,
     })),
   );
@@ -79,6 +89,9 @@ const print = (line: object): void => void process.stdout.write(`${JSON.stringif
 print(threads.ports);
 for await (const line of createInterface({ input: process.stdin })) {
   if (line === 'end') break;
+  // A trigger that does not run is cheap.
+  const { failures } = threads.analysis.status();
+  if (failures.length > 0) throw new Error(`triggers failed: ${JSON.stringify(failures)}`);
   print({ ...(await threads.counters()), counted: Number(Atomics.load(counted, 0)) });
 }
 await threads.stop();

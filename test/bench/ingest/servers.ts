@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { interleave, type Series } from './compare.ts';
 import { type Contender, startConnectors, startGoReceiver, startOurs } from './contender.ts';
 import { writeBodies } from './load.ts';
+import { mixBodies } from './mix-bodies.ts';
 import { residentMemory } from './process-figures.ts';
 import { median, medianRatio, type Row, shown, tableLines } from './rows.ts';
 import type { Setting } from './setting.ts';
@@ -149,6 +150,47 @@ export const benchEndToEnd = async (setting: Setting): Promise<readonly Row[]> =
         value: (1_000 * SPANS_PER_BODY) / median(ours.cpuMs),
         unit: 'spans per CPU s',
         goal: SPANS_PER_CPU_SECOND_GOAL,
+        better: 'higher',
+      },
+    ];
+  });
+};
+
+/** The same comparison on spans like those of real programs, with the recommended policy. */
+export const benchMix = async (setting: Setting): Promise<readonly Row[]> => {
+  const { binaries, watchdog, program, nodeFlags } = setting;
+  const write = (seed: number): string =>
+    writeBodies(join(watchdog.folder, 'mix'), mixBodies({ seed }), { isRenewed: true });
+  const bodies = write(1);
+  const contenders = [
+    await startOurs({ variant: 'recommended', program, watchdog, nodeFlags }),
+    await startConnectors(binaries.otelcol, 1, watchdog),
+    await startConnectors(binaries.otelcol, 2, watchdog),
+  ];
+  return withAll(contenders, async () => {
+    const [ours, ...connectors] = (await interleave(contenders, {
+      ...plan(setting, bodies, 250),
+      load: { binary: binaries.load, protocol: 'grpc', bodies },
+      onRound: (round) => {
+        setting.progress(`mix: round ${round + 1}`);
+        // New bodies keep the spans recent, and their texts unknown to any cache.
+        write(round + 2);
+      },
+    })) as [Series, ...Series[]];
+    report(setting, 'mix of SQL, URLs, user agents and stack traces, grpc', [ours, ...connectors]);
+    return [
+      {
+        id: 'ingest.mix',
+        value: ratioToBest(ours, connectors),
+        unit: 'x Collector with connectors',
+        goal: END_TO_END_GOAL,
+        better: 'higher',
+      },
+      {
+        id: 'ingest.mix.spans',
+        value: (1_000 * SPANS_PER_BODY) / median(ours.cpuMs),
+        unit: 'spans per CPU s',
+        goal: null,
         better: 'higher',
       },
     ];

@@ -23,13 +23,16 @@ const SPANS_PER_TRACE = 16;
 const USER_AGENT =
   'Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/126.0.0.0 Safari/537.36';
 
-const text = (key: string, stringValue: string): Message => ({ key, value: { stringValue } });
-const whole = (key: string, intValue: number): Message => ({
+export const text = (key: string, stringValue: string): Message => ({
+  key,
+  value: { stringValue },
+});
+export const whole = (key: string, intValue: number): Message => ({
   key,
   value: { intValue: String(intValue) },
 });
 
-const resource = (pod: ShopPod, service: number, replica: number): Message[] => [
+export const resource = (pod: ShopPod, service: number, replica: number): Message[] => [
   text('service.name', SERVICES[service] as string),
   text('service.namespace', NAMESPACE),
   text('service.version', '1.14.2'),
@@ -62,16 +65,16 @@ export interface BodyOptions {
   readonly pods?: (service: number, replica: number) => ShopPod;
 }
 
-interface Draw {
+export interface Draw {
   readonly random: () => number;
   readonly isUnique: boolean;
   readonly nowMs: number;
 }
 
-const pick = <T>({ random }: Draw, from: readonly T[]): T =>
+export const pick = <T>({ random }: Draw, from: readonly T[]): T =>
   from[Math.floor(random() * from.length)] as T;
 
-const idOf = ({ random }: Draw, words: number): Buffer => {
+export const idOf = ({ random }: Draw, words: number): Buffer => {
   const id = Buffer.alloc(4 * words);
   for (let word = 0; word < words; word += 1) {
     id.writeUInt32BE(Math.floor(random() * 4_294_967_295) + 1, 4 * word);
