@@ -18,6 +18,7 @@ import { histogram, point } from '../fixtures/otlp/feed.ts';
 import { type Input, nextInput, Random, type Valid } from '../fixtures/otlp/mutations.ts';
 import { encode, forgetField, REQUEST_TYPES, requests, SIGNALS } from '../fixtures/otlp/oracle.ts';
 import { jsonOf } from '../fixtures/otlp/otlp-json.ts';
+import { inCollectorOrder } from '../fixtures/otlp/rewrite-wire.ts';
 import { gauge, metricsRequest } from '../fixtures/otlp/samples.ts';
 import { benchFlags, COMMON_FLAGS } from './bench-flags.ts';
 import { Judge, RECEIVED_AT_MS } from './fuzz/judge.ts';
@@ -78,8 +79,9 @@ const pools = SIGNALS.map((signal) => {
   if (signal === 'metrics') {
     for (let index = 0; index < POOL; index += 1 + random.below(3)) messages[index] = meaningful();
   }
-  const valid = messages.map((message): Valid => {
-    const protobuf = encode(REQUEST_TYPES[signal], { ...message });
+  const valid = messages.map((message, index): Valid => {
+    const body = encode(REQUEST_TYPES[signal], { ...message });
+    const protobuf = index % 2 === 0 ? body : inCollectorOrder(REQUEST_TYPES[signal], body);
     return { protobuf, json: jsonOf(message) };
   });
   return { signal, valid };

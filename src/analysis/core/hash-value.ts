@@ -25,7 +25,8 @@ export const hex = (words: Uint32Array, first: number, count: number): string =>
 export const valueHasher =
   (seed: number): HashValue =>
   (value) => {
-    let [high, low] = [seed ^ 0x9e3779b1, ~seed];
+    let high = seed ^ 0x9e3779b1;
+    let low = ~seed;
     for (let at = 0; at < value.length; at += 1) {
       const unit = value.charCodeAt(at);
       high = Math.imul(high ^ unit, 0x01000193) ^ (low >>> 15);
@@ -33,3 +34,20 @@ export const valueHasher =
     }
     return fold(mix(high), mix(low));
   };
+
+/** Continues a 53-bit hash over bytes, four at a time. */
+export const hashBytes = (hash: number, bytes: DataView): number => {
+  const length = bytes.byteLength;
+  let high = (hash / 2 ** 32) ^ mix(length);
+  let low = hash | 0;
+  for (let at = 0; at < length; ) {
+    const isWhole = at + 4 <= length;
+    const word = isWhole ? bytes.getInt32(at, true) : bytes.getUint8(at);
+    at += isWhole ? 4 : 1;
+    const left = Math.imul(high ^ word, 0xcc9e2d51);
+    const right = Math.imul(low + word, 0x5bd1e995);
+    high = (((left << 15) | (left >>> 17)) + right) | 0;
+    low = ((right << 13) | (right >>> 19)) ^ high;
+  }
+  return fold(mix(high), mix(low));
+};

@@ -14,7 +14,7 @@ import {
   SPAN_TRAIT,
   type SpanRows,
 } from '../../base/domain/telemetry.ts';
-import { fold, type HashValue, hex, valueHasher } from './hash-value.ts';
+import { fold, type HashValue, hashBytes, hex, valueHasher } from './hash-value.ts';
 import type { Tenant } from './quota.ts';
 
 /**
@@ -61,6 +61,8 @@ type StatementReader<Value> = (text: string, spanName: string) => Value;
 /** Bits 8 and 9 of OTLP's flags: whether the parent's location is known, and whether the parent is remote. */
 const PARENT = { mask: 0x300, local: 0x100, remote: 0x300 } as const;
 const KEPT_STATEMENTS = 2_048;
+const NO_STATEMENT = new DataView(new ArrayBuffer(0));
+const UTF8 = new TextDecoder('utf-8', { ignoreBOM: true });
 
 /** The 11 bits that do not fit are mixed in: ids that are not random may differ only there. */
 const idAt = (ids: Uint32Array, row: number): number =>
@@ -231,17 +233,17 @@ export class Span implements SpanIds {
     return this.#text(this.#rows.peerHost);
   }
 
-  /** Includes values; empty: not sent, or not among the wanted attributes. */
-  get statementText(): string {
-    return this.#rows.statementText?.(this.#row) ?? '';
+  /** False if it is empty, was not sent, or is not among the wanted attributes. */
+  get hasStatement(): boolean {
+    return Boolean(this.#rows.statement?.(this.#row)?.byteLength);
   }
 
-  /** Applies a pure function, such as `fingerprint`, to the statement. Parsing is slow, so results are cached. */
-  readStatement<Value>(read: StatementReader<Value>, text = this.statementText): Value {
+  /** Applies a pure function, such as `fingerprint`, to the statement. Decoding and parsing are slow, so results are cached. */
+  readStatement<Value>(read: StatementReader<Value>): Value {
     const { name } = this;
-    const key = this.#hash(`${name.length} ${name}${text}`);
-    const results = this.#statements.get(key, () => new Map());
-    if (!results.has(read)) results.set(read, read(text, name));
+    const bytes = this.#rows.statement?.(this.#row) ?? NO_STATEMENT;
+    const results = this.#statements.get(hashBytes(this.#hash(name), bytes), () => new Map());
+    if (!results.has(read)) results.set(read, read(UTF8.decode(bytes), name));
     return results.get(read) as Value;
   }
 

@@ -44,7 +44,8 @@ const shortened = (form: string): string =>
  * of the span name, by convention the operation and its target.
  */
 export const fingerprint = (text: string, spanName = ''): string => {
-  const bare = withoutTexts(text);
+  // Commands with keys rarely repeat, and their first word shows that the rest need not be read.
+  const bare = /^\w+ /.test(text) && !SQL.test(text) ? '' : withoutTexts(text);
   const form = SQL.test(bare) ? bare : withoutTexts(spanName).split(' ', 2).join(' ');
   return shortened(
     form

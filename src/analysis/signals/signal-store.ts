@@ -67,8 +67,8 @@ const NO_LINES: VisitContext['lines'] = new Map();
 /** A span's error message, or its statement if that was slow. */
 const detailOf = (span: Span): string | undefined => {
   if (span.isFailed) return span.errorText() || undefined;
-  const text = span.isDatabaseCall && span.durationNs >= SLOW_STATEMENT_NS && span.statementText;
-  return text ? span.readStatement(fingerprint, text) : undefined;
+  const isSlow = span.isDatabaseCall && span.durationNs >= SLOW_STATEMENT_NS;
+  return isSlow && span.hasStatement ? span.readStatement(fingerprint) : undefined;
 };
 
 type ReleasedOrigin = Origin & { readonly release: Release | undefined };
@@ -154,7 +154,8 @@ export class SignalStore {
     this.#nowMs = nowMs;
     this.#firstBatchMs ??= nowMs;
     this.#origins.clear();
-    for (const { claim, timeMs, ...change } of batch.changes ?? []) {
+    for (const change of batch.changes ?? []) {
+      const { claim, timeMs } = change;
       const service = this.#originOf(claim)?.service;
       if (service !== undefined) this.changes.noteEvent(service, change, Math.min(timeMs, nowMs));
     }

@@ -180,8 +180,8 @@ export interface SpanRows {
   name(symbol: number): string;
   /** Text of a row's operation, also when its symbol is 0. */
   operationText(row: number): string;
-  /** The statement that a row sends to a database, values and all; empty: not said, or no detector wants it. */
-  statementText?(row: number): string;
+  /** The statement that a row sends to a database, in UTF-8 and with its values; `null`: not sent, or no detector wants it. */
+  statement?(row: number): DataView | null;
   /** Returns whether a row's request went to this URL path, whatever its query. */
   hasPath?(row: number, path: string): boolean;
   /** Why a row failed, in its own words with values masked: `HTTP 500, KeyError`. Slow: for failed and rejected spans only. */

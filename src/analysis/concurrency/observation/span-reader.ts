@@ -151,7 +151,8 @@ export class SpanReader {
   readonly #routes = new BoundedCache<Pick<RequestHead, 'method' | 'route'>>(CACHED);
   readonly #names = new BoundedCache<SpanName>(CACHED);
   readonly #readSql = (text: string): Statement => this.#hashValues(parseSql(text));
-  readonly #readRedis = (text: string): Statement => this.#hashValues(parseRedis(text));
+  readonly #readRedis = (text: string, spanName: string): Statement =>
+    this.#hashValues(parseRedis(text || spanName));
 
   constructor(hash: HashValue, calleeOf: CalleeOf) {
     this.#hash = hash;
@@ -259,8 +260,8 @@ export class SpanReader {
   }
 
   #statement(span: Span, isRedis: boolean): Statement | null {
-    const text = span.statementText || (isRedis ? span.name : '');
-    return text === '' ? null : span.readStatement(isRedis ? this.#readRedis : this.#readSql, text);
+    if (!span.hasStatement && (!isRedis || span.name === '')) return null;
+    return span.readStatement(isRedis ? this.#readRedis : this.#readSql);
   }
 
   #hashValues(parsed: ReturnType<typeof parseSql>): Statement {

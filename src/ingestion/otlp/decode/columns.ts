@@ -179,7 +179,7 @@ export class Columns {
   readonly #utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
   /** Names of spans and values of wanted keys, each text once; kept between batches. */
   readonly symbols: SymbolTable;
-  /** Reads {@link bytes}; for the decoder only. */
+  /** Reads {@link bytes}; only the decoder may move it. */
   readonly reader = new WireReader();
   /** What JSON is turned into; for the decoder only. */
   readonly transcoded = new ProtobufWriter(0, 0);
@@ -194,6 +194,12 @@ export class Columns {
   /** The keys that {@link want} set. */
   get wanted(): WantedKeys | null {
     return this.#wanted;
+  }
+
+  /** The keys that become rows of a table in this request; `null`: all. */
+  wantedIn(table: AttributeTable): WantedKeys | null {
+    const isOfItems = table === this.attributes || table === this.detailAttributes;
+    return isOfItems && this.signal !== 'metrics' ? this.#wanted : null;
   }
 
   /**

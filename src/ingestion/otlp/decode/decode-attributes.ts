@@ -3,22 +3,21 @@ import type { AttributeTable, Columns } from './columns.ts';
 import { VALUE } from './columns.ts';
 import { readAnyValue } from './decode-values.ts';
 
-/**
- * Rows that a table is given room for before a run of attributes: its columns are locals meanwhile, and
- * a resize would replace them.
- */
+/** Rows that a table is given room for before a run of attributes. */
 const RUN = 32;
 const KEY = 10;
 const VALUE_FIELD = 18;
+const KEY_FIRST = (KEY << 8) | VALUE_FIELD;
+const VALUE_FIRST = (VALUE_FIELD << 8) | KEY;
 const STRING = 10;
 const INT = 24;
 
 /**
- * Reads one or more attributes that follow each other under the same tag, the first tag of which is
- * read already: each becomes a row.
+ * Reads one or more attributes that follow each other under the same tag, the first tag of which is read already. Of those
+ * that are not wanted (see {@link Columns.want}), the frame alone is checked, not what is inside the value.
  *
- * Nearly all are of one shape: key before value, each length in one byte and filled to the end. Only
- * that is handled here, and whatever differs by {@link readKeyValue}.
+ * The loop handles the shape that nearly all have: one key and one value, with each length in one byte. SDKs write the key
+ * first, and the Collector the value.
  */
 export const readAttributes = (
   columns: Columns,
@@ -26,107 +25,49 @@ export const readAttributes = (
   tag: number,
   end: number,
 ): void => {
-  const { reader } = columns;
-  const { bytes } = reader;
-  const room = table.reserve(RUN);
-  const { keyOffset, keyLength, key, symbol, kind, offset, length, intLo, intHi } = table;
-  const lastRow = table.rows + room;
-  let row = table.rows;
-  let { pos } = reader;
-  while (row < lastRow && pos + 3 < end) {
-    const stop = pos + 1 + bytes[pos]!;
-    const keyStart = pos + 3;
-    const keyStop = keyStart + bytes[pos + 2]!;
-    // Bytes of 128 and more are parts of longer lengths; these conditions hold for none of them.
-    if (bytes[pos]! > 0x7f || bytes[pos + 1] !== KEY || stop > end || keyStop + 4 > stop) break;
-    if (bytes[keyStop] !== VALUE_FIELD || keyStop + 2 + bytes[keyStop + 1]! !== stop) break;
-    const start = keyStop + 4;
-    const int = bytes[keyStop + 2] === INT ? shortVarint(bytes, start - 1, stop) : -1;
-    if (bytes[keyStop + 2] === STRING && start + bytes[keyStop + 3]! === stop) {
-      kind[row] = VALUE.string;
-      offset[row] = start;
-      length[row] = stop - start;
-    } else {
-      kind[row] = int < 0 ? VALUE.none : VALUE.int;
-      offset[row] = 0;
-      length[row] = 0;
-      if (int < 0) {
-        reader.pos = keyStop + 2;
-        readAnyValue(columns, table, row, stop);
-      } else {
-        intLo[row] = int;
-        intHi[row] = 0;
-      }
-    }
-    keyOffset[row] = keyStart;
-    keyLength[row] = keyStop - keyStart;
-    key[row] = 0;
-    symbol[row] = 0;
-    row += 1;
-    pos = stop;
-    if (pos >= end || bytes[pos] !== tag) {
-      table.rows = row;
-      reader.pos = pos;
-      return;
-    }
-    pos += 1;
-  }
-  table.rows = row;
-  reader.pos = pos;
-  readKeyValue(columns, table, reader.delimited(end));
-};
-
-/**
- * Reads one or more attributes as {@link readAttributes} does, but only those whose key is wanted
- * become rows. Of the others the frame alone is checked, not what is inside the value.
- */
-export const readWantedAttributes = (
-  columns: Columns,
-  table: AttributeTable,
-  tag: number,
-  end: number,
-): void => {
-  const { reader, wanted, symbols } = columns;
-  if (wanted === null) {
-    readAttributes(columns, table, tag, end);
-    return;
-  }
-  const { bytes, view } = reader;
-  const { lastSymbolic } = wanted;
-  const room = table.reserve(RUN);
-  const { keyOffset, keyLength, key, symbol, kind, offset, length, intLo, intHi } = table;
-  const lastRow = table.rows + room;
+  const { reader, symbols } = columns;
+  const wanted = columns.wantedIn(table);
+  const { view } = reader;
+  const lastSymbolic = wanted === null ? -1 : wanted.lastSymbolic;
+  const lastRow = table.rows + table.reserve(RUN);
   let row = table.rows;
   let { pos } = reader;
   while (row < lastRow && pos + 4 < end) {
-    // Each read has its checks, so the bytes before the key and those after it are read as one word each.
-    const before = view.getInt32(pos, true);
-    const stop = pos + 1 + (before & 0x7f);
-    const keyBytes = (before >> 16) & 0x7f;
-    const start = pos + 7 + keyBytes;
-    if ((before & 0x80ff80) !== KEY << 8 || stop > end || start > stop) break;
-    const after = view.getInt32(start - 4, true);
-    if ((after & 0xffff) !== (VALUE_FIELD | ((stop - start + 2) << 8))) break;
-    const id = wanted.find(view, pos + 3, keyBytes);
-    if (id !== 0) {
-      if (after >> 16 === (STRING | ((stop - start) << 8))) {
-        kind[row] = VALUE.string;
-        offset[row] = start;
-        length[row] = stop - start;
-        symbol[row] = id > lastSymbolic ? 0 : symbols.id(start, stop - start, id);
+    // Each read has its checks, so the attribute's length and the first field's tag and length are read as one word.
+    const head = view.getInt32(pos, true);
+    const stop = pos + 1 + (head & 0x7f);
+    const second = pos + 5 + ((head >> 16) & 0x7f);
+    if ((head & 0x800080) !== 0 || stop > end || second > stop) break;
+    const next = view.getUint16(second - 2, true);
+    if (next >> 8 !== stop - second) break;
+    const tags = (head & 0xff00) | (next & 0xff);
+    let keyStart = pos + 3;
+    let keyStop = second - 2;
+    let start = second;
+    let valueStop = stop;
+    if (tags === VALUE_FIRST) {
+      start = keyStart;
+      valueStop = keyStop;
+      keyStart = second;
+      keyStop = stop;
+    } else if (tags !== KEY_FIRST) break;
+    const id = wanted === null ? 0 : wanted.find(view, keyStart, keyStop - keyStart);
+    if (id !== 0 || wanted === null) {
+      const textBytes = valueStop - start - 2;
+      if (textBytes >= 0 && view.getUint16(start, true) === (STRING | (textBytes << 8))) {
+        table.kind[row] = VALUE.string;
+        table.offset[row] = start + 2;
+        table.length[row] = textBytes;
+        table.symbol[row] = id > lastSymbolic ? 0 : symbols.id(start + 2, textBytes, id);
       } else {
-        const int = ((after >> 16) & 0xff) === INT ? shortVarint(bytes, start - 1, stop) : -1;
-        if (int < 0) break;
-        kind[row] = VALUE.int;
-        offset[row] = 0;
-        length[row] = 0;
-        symbol[row] = 0;
-        intLo[row] = int;
-        intHi[row] = 0;
+        reader.pos = start;
+        readOtherValue(columns, table, row, valueStop);
+        const hasSymbol = id <= lastSymbolic && table.kind[row] === VALUE.string;
+        table.symbol[row] = hasSymbol ? symbols.id(table.offset[row]!, table.length[row]!, id) : 0;
       }
-      keyOffset[row] = pos + 3;
-      keyLength[row] = keyBytes;
-      key[row] = id;
+      table.keyOffset[row] = keyStart;
+      table.keyLength[row] = keyStop - keyStart;
+      table.key[row] = id;
       row += 1;
     }
     if (stop === end || view.getUint8(stop) !== tag) {
@@ -138,7 +79,27 @@ export const readWantedAttributes = (
   }
   table.rows = row;
   reader.pos = pos;
-  readWantedKeyValue(columns, table, reader.delimited(end));
+  if (wanted === null) readKeyValue(columns, table, reader.delimited(end));
+  else readWantedKeyValue(columns, table, reader.delimited(end));
+};
+
+/** Reads any value into a row. Most are small integers. */
+const readOtherValue = (
+  columns: Columns,
+  table: AttributeTable,
+  row: number,
+  end: number,
+): void => {
+  const { bytes, pos } = columns.reader;
+  const int = pos + 1 < end && bytes[pos] === INT ? shortVarint(bytes, pos + 1, end) : -1;
+  table.kind[row] = int < 0 ? VALUE.none : VALUE.int;
+  table.offset[row] = 0;
+  table.length[row] = 0;
+  if (int < 0) readAnyValue(columns, table, row, end);
+  else {
+    table.intLo[row] = int;
+    table.intHi[row] = 0;
+  }
 };
 
 /** Reads a varint of up to four bytes that ends at `stop`, all of it inside. @returns -1: another one */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Columns } from './columns.ts';
-import { readWantedAttributes } from './decode-attributes.ts';
+import { readAttributes } from './decode-attributes.ts';
 import { readSpanId, readTraceId } from './decode-envelope.ts';
 import { readAnyValue } from './decode-values.ts';
 
@@ -38,7 +38,7 @@ const readLogField = (columns: Columns, end: number, row: number): void => {
       readAnyValue(columns, bodies, logs.body[row]! - 1, reader.delimited(end));
       break;
     case 50:
-      readWantedAttributes(columns, columns.attributes, tag, end);
+      readAttributes(columns, columns.attributes, tag, end);
       break;
     case 69:
       logs.flags[row] = reader.fixed32(end);

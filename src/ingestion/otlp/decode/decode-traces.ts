@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Columns } from './columns.ts';
-import { readWantedAttributes } from './decode-attributes.ts';
+import { readAttributes } from './decode-attributes.ts';
 import { readSpanId, readTraceId } from './decode-envelope.ts';
 
 /** A tag, and the length that is right. */
@@ -118,7 +118,7 @@ const readSpanField = (columns: Columns, end: number, row: number): void => {
       spans.endHi[row] = reader.hi;
       break;
     case 74:
-      readWantedAttributes(columns, columns.attributes, tag, end);
+      readAttributes(columns, columns.attributes, tag, end);
       break;
     case 80:
       spans.droppedAttributes[row] = reader.uint32(end);
@@ -177,7 +177,7 @@ const readEvent = (columns: Columns, end: number, span: number): void => {
       events.nameLength[row] = stop - reader.pos;
       reader.pos = stop;
     } else if (tag === 26) {
-      readWantedAttributes(columns, detailAttributes, tag, end);
+      readAttributes(columns, detailAttributes, tag, end);
     } else reader.skip(tag, end);
   }
   events.attributeCount[row] = detailAttributes.rows - events.firstAttribute[row]!;
@@ -195,7 +195,7 @@ const readLink = (columns: Columns, end: number, span: number): void => {
     } else if (tag === 18) {
       links.spanIdLength[row] = readSpanId(columns, links.spanId, row, end);
     } else if (tag === 34) {
-      readWantedAttributes(columns, detailAttributes, tag, end);
+      readAttributes(columns, detailAttributes, tag, end);
     } else if (tag === 53) links.flags[row] = reader.fixed32(end);
     else reader.skip(tag, end);
   }

@@ -50,6 +50,11 @@ export class WireReader {
       this.lo = bytes[pos]!;
       this.hi = 0;
       this.pos = pos + 1;
+    } else if (pos + 1 < end && bytes[pos + 1]! < 0x80) {
+      // The length of nearly every span, statement and stack trace.
+      this.lo = (bytes[pos]! & 0x7f) | (bytes[pos + 1]! << 7);
+      this.hi = 0;
+      this.pos = pos + 2;
     } else this.#longVarint(end);
   }
 

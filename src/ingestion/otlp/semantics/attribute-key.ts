@@ -101,11 +101,14 @@ export class AttributeKey {
     this.#view.setUint32(this.length, length, true);
     this.length += 4;
     if (length === 0) return;
-    const own = columns.bytes;
-    if (offset + length <= own.length) {
-      const bytes = this.#bytes;
+    const from = columns.reader.view;
+    if (offset + length <= columns.bytes.length) {
+      const to = this.#view;
       const start = this.length;
-      for (let index = 0; index < length; index += 1) bytes[start + index] = own[offset + index]!;
+      let at = 0;
+      for (; at + 4 <= length; at += 4)
+        to.setInt32(start + at, from.getInt32(offset + at, true), true);
+      for (; at < length; at += 1) to.setUint8(start + at, from.getUint8(offset + at));
     } else this.#bytes.set(columns.slice(offset, length), this.length);
     this.length += length;
   }

@@ -18,8 +18,21 @@ export const boundedText = (
 ): string | undefined =>
   length === 0 || length > MAX_TEXT_BYTES ? undefined : compactKey(columns.text(offset, length));
 
+/** Reads one byte of a request. */
+export const byteAt = (columns: Columns, offset: number): number =>
+  columns.bytes[offset] ?? columns.slice(offset, 1)[0]!;
+
+/** Returns whether some ASCII characters are at an offset; the caller has checked the length. */
+export const isAt = (columns: Columns, offset: number, text: string): boolean => {
+  for (let at = 0; at < text.length; at += 1) {
+    if (byteAt(columns, offset + at) !== text.charCodeAt(at)) return false;
+  }
+  return true;
+};
+
+/** @param text ASCII */
 export const isText = (columns: Columns, offset: number, length: number, text: string): boolean =>
-  length === text.length && columns.text(offset, length) === text;
+  length === text.length && isAt(columns, offset, text);
 
 /** The row of an attribute; of duplicates the last. -1: none. */
 export const attributeRow = (
@@ -28,8 +41,15 @@ export const attributeRow = (
   range: AttributeRange,
   key: string,
 ): number => {
-  for (let row = range.first + range.count - 1; row >= range.first; row -= 1)
-    if (isText(columns, table.keyOffset[row]!, table.keyLength[row]!, key)) return row;
+  const id = columns.wanted?.id(key);
+  for (let row = range.first + range.count - 1; row >= range.first; row -= 1) {
+    if (
+      id
+        ? table.key[row] === id
+        : isText(columns, table.keyOffset[row]!, table.keyLength[row]!, key)
+    )
+      return row;
+  }
   return -1;
 };
 
@@ -41,7 +61,10 @@ export const attributeText = (
   key: string,
 ): string | undefined => {
   const row = attributeRow(columns, table, range, key);
-  return row >= 0 && table.kind[row] === VALUE.string
-    ? boundedText(columns, table.offset[row]!, table.length[row]!)
-    : undefined;
+  if (row < 0 || table.kind[row] !== VALUE.string) return undefined;
+  const symbol = table.symbol[row]!;
+  const length = table.length[row]!;
+  return symbol !== 0 && length > 0
+    ? compactKey(columns.symbols.text(symbol))
+    : boundedText(columns, table.offset[row]!, length);
 };

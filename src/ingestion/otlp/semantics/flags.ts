@@ -62,24 +62,37 @@ export const normaliseSpanFlags = ({ draft }: Context): void => {
   const mayHave = ({ key, rows }: AttributeTable): boolean =>
     id === undefined || key.subarray(0, rows).includes(id);
   const seen = new Set<string>();
-  const take = (change: ToldChange | undefined, span: number, lo: number, hi: number): void => {
-    if (change === undefined || draft.refusedTime(lo, hi) !== undefined) return;
+  const take = (change: ToldChange, span: number, lo: number, hi: number): void => {
+    if (draft.refusedTime(lo, hi) !== undefined) return;
     const scope = spans.scope[span]!;
     const key = `${scope} ${change.flag} ${change.variant}`;
     if (seen.has(key)) return;
     seen.add(key);
-    draft.changes.push({ ...change, claim: draft.source(scope).claim, timeMs: nanoToMs(lo, hi) });
+    draft.changes.push({ claim: draft.source(scope).claim, timeMs: nanoToMs(lo, hi), ...change });
+  };
+  const changeAt = (
+    table: AttributeTable,
+    first: number,
+    count: number,
+  ): ToldChange | undefined => {
+    for (let row = first; row < first + count; row += 1)
+      if (id === undefined || table.key[row] === id)
+        return changeOf(columns, table, { first, count });
+    return undefined;
   };
   if (mayHave(detailAttributes)) {
     for (let row = 0; row < events.rows; row += 1) {
-      const range = { first: events.firstAttribute[row]!, count: events.attributeCount[row]! };
-      const change = changeOf(columns, detailAttributes, range);
-      take(change, events.span[row]!, events.timeLo[row]!, events.timeHi[row]!);
+      const change = changeAt(
+        detailAttributes,
+        events.firstAttribute[row]!,
+        events.attributeCount[row]!,
+      );
+      if (change) take(change, events.span[row]!, events.timeLo[row]!, events.timeHi[row]!);
     }
   }
   if (!mayHave(attributes)) return;
   for (let row = 0; row < spans.rows; row += 1) {
-    const range = { first: spans.firstAttribute[row]!, count: spans.attributeCount[row]! };
-    take(changeOf(columns, attributes, range), row, spans.startLo[row]!, spans.startHi[row]!);
+    const change = changeAt(attributes, spans.firstAttribute[row]!, spans.attributeCount[row]!);
+    if (change) take(change, row, spans.startLo[row]!, spans.startHi[row]!);
   }
 };

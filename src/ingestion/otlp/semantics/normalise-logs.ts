@@ -18,6 +18,7 @@ import { changeOf } from './flags.ts';
 import { compactKey, isNameless, type Source } from './identity-claim.ts';
 import type { Context } from './normaliser-state.ts';
 import { resentResources } from './resent-logs.ts';
+import { isZero } from './spans/normalise-traces.ts';
 
 /** Different texts of one quantity that one source may have; all others are one series. */
 const MAX_TEXTS = 128;
@@ -130,7 +131,6 @@ const countLog = (
   const { logs } = columns;
   const { row, source, timeMs } = record;
   const severity = severityOf(columns, row);
-  const link = linkOf(logs, row);
   const of = (quantity: LogCount, text: string) => seriesOf(source, quantity, text);
   bins.add(of('log.records', severity), timeMs);
   const range = { first: logs.firstAttribute[row]!, count: logs.attributeCount[row]! };
@@ -148,11 +148,11 @@ const countLog = (
     claim: source.claim,
     timeMs,
     level: LEVELS[severity] ?? 'info',
-    ids: link === undefined ? null : logs,
+    ids: namesSpan(logs, row) ? logs : null,
     row,
     text: () => bodyOf(columns, row) || (type ?? ''),
   });
-  if (type === undefined || !isFirst(context, link, type)) return;
+  if (type === undefined || !isFirst(context, logs, row, type)) return;
   bins.add(of('exceptions', type), timeMs);
 };
 
@@ -179,19 +179,28 @@ export const normaliseSpanExceptions = (context: Context): void => {
     const span = events.span[row]!;
     const source = draft.source(spans.scope[span]!);
     const timeMs = nanoToMs(lo, hi);
-    const link = linkOf(spans, span);
     if (isNameless(source)) counters.unidentified += 1;
-    else if (isFirst(context, link, type)) {
+    else if (isFirst(context, spans, span, type)) {
       bins.add(seriesOf(source, 'exceptions', type), timeMs);
     }
   }
   bins.emit(draft);
 };
 
+/** A trace id and a span id. */
+const IDS = Buffer.alloc(24);
+
 /** False when an exception of this type was counted for the same span before. */
-const isFirst = ({ state, counters }: Context, link: string | undefined, type: string): boolean => {
-  if (link === undefined) return true;
-  const key = compactKey(`${link}${type}`);
+const isFirst = (
+  { state, counters }: Context,
+  table: Identified,
+  row: number,
+  type: string,
+): boolean => {
+  if (!namesSpan(table, row)) return true;
+  for (let at = 0; at < 4; at += 1) IDS.writeUInt32BE(table.traceId[4 * row + at]!, 4 * at);
+  for (let at = 0; at < 2; at += 1) IDS.writeUInt32BE(table.spanId[2 * row + at]!, 16 + 4 * at);
+  const key = compactKey(`${IDS.toString('base64')}${type}`);
   if (state.exceptions.get(key) === true) {
     counters.repeatedExceptions += 1;
     return false;
@@ -207,15 +216,14 @@ interface Identified {
   readonly spanIdLength: Uint8Array;
 }
 
-/** The ids of the span that a row belongs to, if it names one. */
-const linkOf = (table: Identified, row: number): string | undefined => {
-  if (table.traceIdLength[row] !== 16 || table.spanIdLength[row] !== 8) return undefined;
-  const ids = [
-    table.traceId.subarray(4 * row, 4 * row + 4),
-    table.spanId.subarray(2 * row, 2 * row + 2),
-  ];
-  return ids.every((words) => words.some(Boolean)) ? `${ids.join()} ` : undefined;
-};
+const namesSpan = (
+  { traceId, traceIdLength, spanId, spanIdLength }: Identified,
+  row: number,
+): boolean =>
+  traceIdLength[row] === 16 &&
+  spanIdLength[row] === 8 &&
+  !isZero(traceId, row, 4) &&
+  !isZero(spanId, row, 2);
 
 const severityOf = (columns: Columns, row: number): string => {
   const { logs } = columns;

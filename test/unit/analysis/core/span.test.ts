@@ -49,6 +49,19 @@ describe('the view of a span', () => {
     expect(new Set(ids.slice(24, 32)).size).toBe(8);
   });
 
+  it('tells apart statements that differ in one byte, their length or the name of their span', () => {
+    const statements = [0, 1, 2, 3, 4, 5, 7, 8, 9, 127, 128, 129].flatMap((length) => {
+      const text = '\0'.repeat(length);
+      const changed = (unit: string) =>
+        Array.from(text, (_, at) => text.slice(0, at) + unit + text.slice(at + 1));
+      return [text, ...['@', '\ufeff'].flatMap(changed)];
+    });
+    const all = statements.flatMap((statement) => ['a', 'b'].map((name) => ({ statement, name })));
+    const both = (statement: string, name: string) => ({ statement, name });
+    const spans = all.map((each, at) => ({ ...each, trace: 1, id: at + 1 }));
+    expect(read(spans, (span) => span.readStatement(both))).toEqual(all);
+  });
+
   it('parses a statement once for each reader', () => {
     let calls = 0;
     const length = (text: string): number => {

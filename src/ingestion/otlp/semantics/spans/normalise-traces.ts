@@ -40,7 +40,7 @@ const refusedSpan = (draft: BatchDraft, row: number): Rejection | undefined => {
   return draft.refusedTime(spans.endLo[row]!, spans.endHi[row]!);
 };
 
-const isZero = (words: Uint32Array, row: number, size: number): boolean => {
+export const isZero = (words: Uint32Array, row: number, size: number): boolean => {
   for (let word = row * size; word < (row + 1) * size; word += 1) {
     if (words[word] !== 0) return false;
   }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { type Columns, VALUE } from '../../decode/columns.ts';
+import { byteAt, isAt } from '../attribute-text.ts';
 import { rolesOf, SPAN_ROLE } from './wanted-attributes.ts';
 
 /** The roles are the bits of one word. */
@@ -114,15 +115,3 @@ export class SpanAttributes {
     return length[row]! >= prefix.length && isAt(this.#columns, offset[row]!, prefix);
   }
 }
-
-/** Reads one byte of a request. */
-export const byteAt = (columns: Columns, offset: number): number =>
-  columns.bytes[offset] ?? columns.slice(offset, 1)[0]!;
-
-/** Returns whether some ASCII characters are at an offset; the caller has checked the length. */
-export const isAt = (columns: Columns, offset: number, text: string): boolean => {
-  for (let at = 0; at < text.length; at += 1) {
-    if (byteAt(columns, offset + at) !== text.charCodeAt(at)) return false;
-  }
-  return true;
-};

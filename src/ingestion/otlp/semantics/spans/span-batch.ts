@@ -6,10 +6,11 @@ import {
   STATEMENT_ATTRIBUTES,
 } from '../../../../base/domain/telemetry.ts';
 import { type Columns, VALUE } from '../../decode/columns.ts';
+import { byteAt, isAt } from '../attribute-text.ts';
 import type { BatchDraft } from '../batch-draft.ts';
 import type { Source } from '../identity-claim.ts';
 import { errorTextOf, exceptionTextOf } from './error-text.ts';
-import { byteAt, isAt, SpanAttributes } from './span-attributes.ts';
+import { SpanAttributes } from './span-attributes.ts';
 import { attributeText, parametersOf } from './span-details.ts';
 import { SpanOutcomeReader } from './span-outcome.ts';
 import { SpanPeerReader } from './span-peer.ts';
@@ -165,19 +166,24 @@ export class SpanBatch implements SpanRows {
     return columns.text(nameOffset[row]!, Math.min(MAX_NAME_BYTES, nameLength[row]!));
   }
 
-  statementText(row: number): string {
+  statement(row: number): DataView | null {
     const columns = this.#columns;
-    if (columns === null) return '';
+    if (columns === null) return null;
     const { key, kind, offset, length } = columns.attributes;
     const first = columns.spans.firstAttribute[row]!;
     for (const name of STATEMENT_ATTRIBUTES) {
       const id = columns.wanted?.id(name) || -1;
       for (let at = first; at < first + columns.spans.attributeCount[row]!; at += 1) {
         if (key[at] !== id || kind[at] !== VALUE.string) continue;
-        return columns.text(offset[at]!, Math.min(MAX_STATEMENT_BYTES, length[at]!));
+        const { buffer, byteOffset } = columns.bytes;
+        return new DataView(
+          buffer,
+          byteOffset + offset[at]!,
+          Math.min(MAX_STATEMENT_BYTES, length[at]!),
+        );
       }
     }
-    return '';
+    return null;
   }
 
   hasPath(row: number, path: string): boolean {

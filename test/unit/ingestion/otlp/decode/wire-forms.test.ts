@@ -6,6 +6,7 @@ import { Columns } from '../../../../../src/ingestion/otlp/decode/columns.ts';
 import { decodeRequest } from '../../../../../src/ingestion/otlp/decode/decode.ts';
 import { wantedKeys } from '../../../../../src/ingestion/otlp/decode/wanted-keys.ts';
 import { logBodies, metricBodies, spanBodies } from '../../../../bench/ingest/bodies.ts';
+import { mixBodies } from '../../../../bench/ingest/mix-bodies.ts';
 import {
   decode,
   encode,
@@ -15,7 +16,7 @@ import {
   SIGNALS,
 } from '../../../../fixtures/otlp/oracle.ts';
 import { expected, keepWanted, rebuild } from '../../../../fixtures/otlp/rebuild.ts';
-import { rewriteWire } from '../../../../fixtures/otlp/rewrite-wire.ts';
+import { inCollectorOrder, rewriteWire } from '../../../../fixtures/otlp/rewrite-wire.ts';
 import { ofLength } from '../../../../length.ts';
 import { seededRandom } from '../../../../rig/seeded-random.ts';
 
@@ -60,6 +61,37 @@ const BODIES = { traces: spanBodies, metrics: metricBodies, logs: logBodies } as
 const FLIPS = ofLength(200, 600);
 
 describe('decodeRequest over wire forms', () => {
+  it('reads spans like those of real programs as the oracle does', () => {
+    for (const body of mixBodies({ bodies: 2, nowMs: 1_800_000_000_000 })) check('traces', body);
+  });
+
+  // Three nested lengths each take another byte near the last two.
+  it.each([0, 128, 16_384])(
+    'reads keys and texts of every length around %i in both orders',
+    (boundary) => {
+      const lengths = Array.from({ length: 36 }, (_, at) => Math.max(0, boundary - 32) + at);
+      // The first two are also the tags of a key and of a value.
+      for (const unit of ['\n', '\u0012', '望']) {
+        const spans = lengths.map((length) => {
+          const size = Buffer.byteLength(unit);
+          const text = unit.repeat(length / size) + 'x'.repeat(length % size);
+          const attributes = [
+            ...['', 'a', 'db.query.text', 'unwanted'].map((key) => ({
+              key,
+              value: { stringValue: text },
+            })),
+            { key: text, value: { intValue: length } },
+            { key: 'a', value: {} },
+          ];
+          return { name: text, attributes };
+        });
+        const body = encode(REQUEST_TYPES.traces, { resourceSpans: [{ scopeSpans: [{ spans }] }] });
+        check('traces', body);
+        check('traces', inCollectorOrder(REQUEST_TYPES.traces, body));
+      }
+    },
+  );
+
   for (const signal of SIGNALS) {
     it(`reads a usual body of ${signal} as the oracle does, in its own form and in others`, () => {
       const [body] = BODIES[signal](1, { seed: 7 });
@@ -76,6 +108,7 @@ describe('decodeRequest over wire forms', () => {
         fc.property(requests[signal], fc.nat(), (message, seed) => {
           const body = encode(REQUEST_TYPES[signal], message);
           check(signal, rewriteWire(REQUEST_TYPES[signal], body, drawOf(seed)));
+          check(signal, inCollectorOrder(REQUEST_TYPES[signal], body));
         }),
         { numRuns: ofLength(100, 400), seed: SEED },
       );
