@@ -140,6 +140,7 @@ const createLoop = (
       changes: watches.state.changes,
       platformCause: (uid) => loop.platformCause(uid),
       isDeadlockVictim: (uid) => loop.isDeadlockVictim(uid),
+      sharedFault: (uid) => loop.sharedFault(uid),
       inGit: (namespace, incident) => loop.inGit(namespace, incident),
     },
     {

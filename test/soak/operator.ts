@@ -138,6 +138,7 @@ export class Operator {
         changes: state.changes,
         platformCause: (uid) => this.#loop.platformCause(uid),
         isDeadlockVictim: (uid) => this.#loop.isDeadlockVictim(uid),
+        sharedFault: (uid) => this.#loop.sharedFault(uid),
         inGit: (namespace, incident) => this.#loop.inGit(namespace, incident),
       },
       {

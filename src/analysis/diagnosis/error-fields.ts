@@ -20,6 +20,11 @@ const CLASSES: readonly (readonly [ErrorClass, RegExp])[] = [
     'BadStatement',
     /\b(?:relation|column|table|function) \S{1,128} does(?: not|n't) exist|unknown column|no such (?:table|column)|invalid (?:object|column) name|syntax error at|SQL syntax|\b42(?:P01|703|601)\b/i,
   ],
+  [
+    'ProgramBug',
+    // Node's fetch reports a failed connection as a TypeError.
+    /\bTypeError:? (?!fetch failed|terminated)|\b(?:Reference|Name|Attribute|NoMethod|ZeroDivision)Error\b|\b(?:NullPointer|NullReference|ClassCast)Exception\b|nil pointer dereference/,
+  ],
   ['Timeout', /time(?:d[ _]?)?out|deadline[ _]?exceeded/i],
   [
     'ServerState',

@@ -23,6 +23,8 @@ export type ErrorClass =
   /** A database that this caller used to reach refuses connections. */
   | 'StoppedListening'
   | 'BadStatement'
+  /** The runtime reports a mistake in the code, such as a null reference. */
+  | 'ProgramBug'
   | 'CertificateExpired';
 
 /** Text that may quote telemetry or objects: log lines, span names, statements, names of ConfigMaps. */

@@ -27,7 +27,7 @@ export interface TrialSpec {
 }
 
 /** Otherwise the kubelet's reports decide. */
-export const isByRequests = ({ measure }: TrialSpec): boolean =>
+export const isByRequests = ({ measure }: Pick<TrialSpec, 'measure'>): boolean =>
   measure === 'Errors' || measure === 'Latency';
 
 /** Observed requests, not adjusted for sampling. A metric spreads them over time, so they can be fractional. */

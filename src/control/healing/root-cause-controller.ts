@@ -7,7 +7,7 @@ import type { Incident, Violation } from '../../api/incident.ts';
 import { policyUidOf } from '../../api/policy-ref.ts';
 import type { MonoMs } from '../../base/domain/clock.ts';
 import { isConcurrencyDetector } from '../../base/domain/deadlock.ts';
-import { type Disturbance, isRootOf, isSure } from '../../base/domain/disturbance.ts';
+import { type Disturbance, isRootOf, isShared, isSure } from '../../base/domain/disturbance.ts';
 import { type Evidence, subjectKey } from '../../base/domain/evidence.ts';
 import type { NamespaceQueue } from '../../base/domain/namespace-queue.ts';
 import { oncePer } from '../../base/domain/once-per.ts';
@@ -174,6 +174,17 @@ export class RootCauseController {
     return [...this.#cases.values()].some(
       (found) =>
         found.causedBy && isOfTrigger(found.causedBy) && workloadUidOf(found) === workloadUid,
+    );
+  }
+
+  /** Finds the fault of a node, a zone or DNS that the symptoms of a workload belong to. */
+  sharedFault(workloadUid: string): Disturbance | undefined {
+    return (
+      [...this.#cases.values()].find(
+        ({ disturbance, symptoms }) =>
+          isShared(disturbance?.suspects[0].kind) &&
+          symptoms.some((each) => subjectKey(each) === workloadUid),
+      )?.disturbance ?? undefined
     );
   }
 

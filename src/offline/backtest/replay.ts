@@ -134,6 +134,7 @@ export class Replay {
         changes: state.changes,
         platformCause: (uid) => this.#loop.platformCause(uid),
         isDeadlockVictim: (uid) => this.#loop.isDeadlockVictim(uid),
+        sharedFault: (uid) => this.#loop.sharedFault(uid),
       },
       OPTIONS,
       remedies.map((each) => cluster.withRecordedReads(each)),

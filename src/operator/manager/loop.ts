@@ -145,6 +145,8 @@ export class Loop {
   /** Returns whether a deadlock explains the symptoms of a workload. */
   readonly isDeadlockVictim = (uid: string): boolean => this.#causes.isDeadlockVictim(uid);
 
+  readonly sharedFault = (uid: string) => this.#causes.sharedFault(uid);
+
   /** Returns the fault of the platform that explains the symptoms of a workload. */
   readonly platformCause = (uid: string): string | undefined => this.#platform.causeOf(uid);
 

@@ -72,6 +72,8 @@ export interface Response {
   readonly hangs?: boolean;
   /** What the caller reports if there is no response. */
   readonly error?: string;
+  /** The message of an error in its own code. */
+  readonly thrown?: string;
   readonly ms?: number;
   /** Why it gets no connection. As with pg, only the span of the request has the message. */
   readonly sql?: string;
@@ -91,7 +93,8 @@ export const withTraffic = async (stage: RevertStage, isWebTraced = true) => {
       hangs,
       error = 'request timed out',
       sql = '',
-      fails = hangs || sql !== '',
+      thrown = sql,
+      fails = hangs || thrown !== '',
       ms = hangs ? 4_000 : 20,
     }: Response = pod ? traffic.respond(pod) : { hangs: true };
     const at = (depth: number) => ({
@@ -110,7 +113,7 @@ export const withTraffic = async (stage: RevertStage, isWebTraced = true) => {
       ? { attributes: HTTP, error }
       : { attributes: { ...HTTP, 'http.response.status_code': fails ? '500' : '200' } };
     const own = [
-      span(web, { ...at(2), error: sql }),
+      span(web, { ...at(2), error: thrown }),
       span(web, {
         ...at(3),
         name: 'pg-pool.connect',

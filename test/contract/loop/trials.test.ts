@@ -338,6 +338,26 @@ describe('Ready pods whose requests fail', () => {
     expect(results(stage)).toEqual(['try web Succeeded Better']);
   });
 
+  it('get no trial at first if all run into the same bug', async () => {
+    const { stage } = await failing({ thrown: 'TypeError: price is undefined' });
+    await stage.run(100);
+    expect([stage.incident.diagnosis.cause.kind, results(stage)]).toEqual(['Code', []]);
+  });
+
+  it('lose their request once a node is named as the cause', async () => {
+    const stage = await trialStage({ others: ['front', 'db'] });
+    stage.cluster.edit('db', { replicas: 3 }, 'helm');
+    (await withTraffic(stage)).respond = () => ({ fails: true });
+    const { target } = (await stage.asked()).records[0].spec;
+    const other = stage.cluster.podsOf('web').find(({ name }) => name !== target.name)!;
+    stage.cluster.nodes.lose(other.nodeName!);
+    await stage.run(120, () => stage.action.finishedAt);
+    expect([stage.incident.diagnosis.cause.kind, results(stage)]).toEqual([
+      'Node',
+      ['try web Blocked NotConfident'],
+    ]);
+  });
+
   it('stay if the new pod gets no traffic', async () => {
     const { stage, traffic, old } = await failing(LOGIN);
     traffic.reaches = (pod) => old.includes(pod);

@@ -2,7 +2,9 @@
 /** Throttling that only metrics-server shows, the oracles of the suite, and the console's plot. */
 import { expect, it } from 'vitest';
 import { trialPlots } from '../../../src/console/views/trial-plots.ts';
+import { IS_LONG } from '../../length.ts';
 import type { Json } from '../../soak/cluster/objects.ts';
+import { drawEpisode } from '../../soak/draw.ts';
 import { trialEpisode } from '../../soak/draw-trial.ts';
 import { shortage } from '../../soak/events/trials.ts';
 import { examine, failuresOf } from '../../soak/examine.ts';
@@ -43,4 +45,9 @@ it('sets it back for a program that uses whatever it gets', async () => {
   second.object.status.trial.verdict = 'Better';
   run.recorder.records.push(second);
   expect(results()).toEqual(['passed', 'failed', 'failed']);
+});
+
+it.runIf(IS_LONG)('offers no more memory for a leak beside an older symptom', async () => {
+  const { recorder } = await examine({ ...drawEpisode(41000222), seconds: 900 });
+  expect(recorder.records.filter(({ object }) => object.spec.raisedLimit)).toEqual([]);
 });

@@ -7,6 +7,7 @@ import type { Mode } from '../../../api/healing-policy.ts';
 import type { Analysis } from '../../../base/domain/analysis.ts';
 import type { Clock, UnixMs } from '../../../base/domain/clock.ts';
 import type { ApiReply, ClusterPort, Leadership } from '../../../base/domain/cluster.ts';
+import type { Disturbance } from '../../../base/domain/disturbance.ts';
 import type { GroupLookup } from '../../../base/domain/group-standing.ts';
 import type { Verdict } from '../../../base/domain/verdict.ts';
 import type { ClusterState, Neighbours } from '../../../kubernetes/cache/cluster-state.ts';
@@ -64,6 +65,8 @@ export interface ExecutionPorts {
   readonly inGit?: (namespace: string, incident: string) => ActionFacts['inGit'];
   /** The fault of the platform that explains the symptoms of a workload. */
   readonly platformCause?: (workloadUid: string) => string | undefined;
+  /** The node or zone behind the symptoms of a workload. The analysis does not know where pods run. */
+  readonly sharedFault?: (workloadUid: string) => Disturbance | undefined;
   /** Whether a deadlock explains the symptoms of a workload. */
   readonly isDeadlockVictim?: (workloadUid: string) => boolean;
 }

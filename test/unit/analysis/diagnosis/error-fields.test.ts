@@ -9,6 +9,9 @@ it.each([
   ['cannot execute UPDATE in a read-only transaction', ['ServerState'], undefined],
   ["READONLY You can't write against a read only replica", ['ServerState'], undefined],
   ['NotWritablePrimary', ['ServerState'], undefined],
+  ['TypeError: Cannot read properties of undefined', ['ProgramBug'], undefined],
+  ['java.lang.NullPointerException', ['ProgramBug'], undefined],
+  ['TypeError: fetch failed', undefined, undefined],
   ['read-only file system', undefined, undefined],
   ['the api (orders) has no such item', undefined, undefined],
 ])('classifies "%s"', (message, errors, hosts) => {

@@ -3,9 +3,11 @@ import { actionOf } from '../../../../api/healing-policy.ts';
 import { isRestartOnly } from '../../../../base/domain/change.ts';
 import type { Evidence } from '../../../../base/domain/evidence.ts';
 import type { Plan, PlanStep } from '../../../../base/domain/healing.ts';
+import { isLeak } from '../../diagnose/causes/problems.ts';
 import { RESOURCES } from '../../diagnose/limits/resources.ts';
 import type { Shortage } from '../../diagnose/limits/shortage.ts';
 import type { Problem, Remedy } from '../../plan/remedy.ts';
+import type { TrialContext, TrialSubject } from '../../plan/trial-context.ts';
 import { OUTGROWN, planTrial, type TrialProposal } from '../../plan/trials.ts';
 import { type Params, raiseLimitParams } from './params.ts';
 
@@ -62,6 +64,17 @@ const suspicionOf = (problem: Problem, shortage: Shortage): string => {
     : RESOURCES[shortage.resource].type;
 };
 
+/** A symptom that began before a leak has an Incident of its own, but the kills are those of the leak. */
+const isLeaking = ({ state }: TrialContext, { workload: { ref } }: TrialSubject): boolean =>
+  state
+    .incidents(ref.namespace)
+    .some(
+      (each) =>
+        isLeak(each) &&
+        each.status?.state !== 'Resolved' &&
+        each.spec.subject.workload.uid === ref.uid,
+    );
+
 const planFor = (problem: Problem, step: PlanStep): readonly Plan[] => {
   const { trial, policy, incident } = problem;
   const [shortage, stated] = [trial?.shortage ?? trial?.suspected, policy.spec.actions[step.index]];
@@ -71,7 +84,7 @@ const planFor = (problem: Problem, step: PlanStep): readonly Plan[] => {
   const subject = [trial, ...trial.affected].find(({ pods }) =>
     pods.some(({ uid }) => uid === pod.uid),
   );
-  if (subject === undefined) return [];
+  if (subject === undefined || (resource === 'memory' && isLeaking(trial, subject))) return [];
   const ofResource = resource === 'memory' ? bySurvival : bySpeed;
   const comparison = (trial.shortage ? ofResource : byErrors)(subject.symptoms, shortage, params);
   if (comparison === undefined || (params.resource ?? resource) !== resource) return [];

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the other workloads of a namespace say about a fault, since any of them may be a dependency. Pure. */
+import type { Incident } from '../../../../api/incident.ts';
 import { isEdit } from '../../../../base/domain/change.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
+import type { ErrorClass } from '../../../../base/domain/disturbance.ts';
 import type { Evidence } from '../../../../base/domain/evidence.ts';
 import type { PodFacts } from '../../../../base/domain/healing.ts';
 import { isHealable } from '../../../../base/domain/workload-kinds.ts';
 import { isLiving } from '../../../gather/population.ts';
+import { errorsIn } from '../../diagnose/changes/fault.ts';
 import type { TrialContext, TrialSubject } from '../../plan/trial-context.ts';
 import { TOGETHER_MS } from '../../plan/trial-history.ts';
 import { hasStoppedServing } from './pods.ts';
@@ -23,7 +26,10 @@ const RECONNECT_MS = 20_000;
 const isAround = (atMs: UnixMs | undefined, { onsetMs }: Input): boolean =>
   atMs !== undefined && Math.abs(atMs - onsetMs) <= TOGETHER_MS;
 
-export const podsOf = ({ state }: Input, uid: string): readonly PodFacts[] =>
+export const hasError = ({ disturbance }: Input, ...classes: readonly ErrorClass[]): boolean =>
+  errorsIn(disturbance).some((each) => classes.includes(each));
+
+const podsOf = ({ state }: Input, uid: string): readonly PodFacts[] =>
   state
     .podsOf(uid)
     .map(({ facts }) => facts)
@@ -48,39 +54,36 @@ export const followsOutage = (input: Input, subject: TrialSubject, sinceMs: Unix
     return pods.every(({ ready }) => !ready) && isAround(downMs, input) && !mayBeVictim;
   });
 
-/** A server that only its callers report on may pass on a fault that began elsewhere at that time, or is not reported yet. */
-export const mayPassOnFault = (input: Input): boolean => {
-  const { state, workload, affected, onsetMs, nowMs } = input;
+/** The open Incidents of other workloads that began at the same time. */
+export const simultaneousIncidents = (input: Input): readonly Incident[] => {
+  const { state, workload, affected } = input;
   const own = [workload, ...affected.map((each) => each.workload)].map(({ ref }) => ref.uid);
-  return (
-    nowMs - onsetMs < DOUBT_MS ||
-    state
-      .incidents(workload.ref.namespace)
-      .filter(
-        ({ spec, status }) =>
-          status?.state !== 'Resolved' && !own.includes(spec.subject.workload.uid),
-      )
-      .some(({ spec, status }) =>
+  return state
+    .incidents(workload.ref.namespace)
+    .filter(
+      ({ spec, status }) =>
+        status?.state !== 'Resolved' &&
+        !own.includes(spec.subject.workload.uid) &&
         isAround(Date.parse(status?.diagnosis?.since ?? spec.since ?? ''), input),
-      )
-  );
+    );
 };
 
-/** A workload that may be its server has come back, and no request is known to have failed well after that. */
+/** It, or a workload that may be its server, has come back, and no request is known to have failed well after that. */
 export const mayBeRecovering = (
   input: Input,
   subject: TrialSubject,
   { symptom }: Evidence,
 ): boolean => {
   const failingMs = Math.max(symptom?.failingMs ?? 0, input.nowMs - DOUBT_MS);
-  return neighborsOf(input, subject).some(({ ref }) => {
+  const own = symptom?.failingMs ? [subject.workload] : [];
+  return [...own, ...neighborsOf(input, subject)].some(({ ref }) => {
     const times = input.state.podsOf(ref.uid).flatMap(({ readySinceMs }) => readySinceMs ?? []);
     return times.length > 0 && times.every((ms) => ms > failingMs - RECONNECT_MS);
   });
 };
 
 /** Returns whether what the client calls is well, and has restarted or got a new address since the fault began. */
-export const hasServerMoved = (input: Input, client: TrialSubject): boolean => {
+const hasServerMoved = (input: Input, client: TrialSubject): boolean => {
   const { state, disturbance, onsetMs } = input;
   const { uid } = client.workload.ref;
   const serverUid = disturbance?.suspects[0].party.workload?.uid ?? uid;
@@ -105,4 +108,32 @@ export const hasServerMoved = (input: Input, client: TrialSubject): boolean => {
         (hasNewService || hasRestarted)
       );
     });
+};
+
+/**
+ * What a client's failing calls go to.
+ * - `Moved`: it is Ready, and has restarted or got a new address.
+ * - `Unclear`: only some of its pods are Ready, or they are another tenant's, and not for this one to know about.
+ * - `Unknown`: the calls identify no workload, so any neighbor may be it.
+ */
+export type Server = 'Down' | 'Ready' | 'Moved' | 'Unclear' | 'Outside' | 'Unknown';
+
+/** Unlike `db.shop`, `db-0.db.shop`, `db.shop.svc` or an IP address. */
+const isOutside = (host: string, namespace: string): boolean => {
+  const labels = host.replace(/:\d+$/, '').split('.');
+  const last = labels.at(-1) ?? '';
+  return labels.length > 2 && !labels.includes('svc') && last !== namespace && /\D/.test(last);
+};
+
+export const serverOf = (input: Input, client: TrialSubject): Server => {
+  const { uid, namespace } = client.workload.ref;
+  const party = input.disturbance?.suspects[0].party;
+  const server = party?.workload;
+  if (party?.workload === null && isOutside(party.name, namespace)) return 'Outside';
+  if (!server || server.uid === uid) return hasServerMoved(input, client) ? 'Moved' : 'Unknown';
+  if (server.namespace !== namespace) return 'Unclear';
+  const pods = podsOf(input, server.uid);
+  if (!pods.some(({ ready }) => ready)) return 'Down';
+  if (!pods.every(({ ready }) => ready)) return 'Unclear';
+  return hasServerMoved(input, client) ? 'Moved' : 'Ready';
 };

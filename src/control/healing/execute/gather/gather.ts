@@ -223,13 +223,15 @@ const startOwnerReads = (ports: ExecutionPorts, plan: Plan): ExecutionPorts => {
 
 /** Finds the disturbance in the latest diagnosis that the plan's failure belongs to. */
 const gatherDisturbance = async (
-  { analysis, clock }: Pick<ExecutionPorts, 'analysis' | 'clock'>,
-  { target, diagnosis }: Plan,
+  { analysis, clock, sharedFault }: Pick<ExecutionPorts, 'analysis' | 'clock' | 'sharedFault'>,
+  { target, diagnosis, trial }: Plan,
 ): Promise<Fact<Disturbance | null>> => {
   const nowMs = clock.wallMs();
   try {
     const { disturbances } = await analysis.query({ kind: 'disturbances', nowMs });
-    const found = disturbanceOf(disturbances, target.workload.uid, beganAtMs(diagnosis.evidence));
+    const found =
+      (trial && sharedFault?.(trial.callerUid ?? target.workload.uid)) ??
+      disturbanceOf(disturbances, target.workload.uid, beganAtMs(diagnosis.evidence));
     return known(found && visibleIn(target.workload.namespace, found), nowMs, 'the diagnosis');
   } catch (error) {
     return unknown(`the diagnosis: ${error instanceof Error ? error.message : 'lost'}`);

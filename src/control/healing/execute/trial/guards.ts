@@ -2,9 +2,16 @@
 /** How a trial answers each guard. It needs no known cause, so other rules take the place of those about the cause. */
 
 import { limitsFor } from '../../../../api/limits.ts';
-import { isRootOf, isShared, isSure } from '../../../../base/domain/disturbance.ts';
+import {
+  type Disturbance,
+  isRootOf,
+  isShared,
+  isSure,
+} from '../../../../base/domain/disturbance.ts';
 import { durationMs } from '../../../../base/domain/duration.ts';
 import { beganAtMs } from '../../../../base/domain/evidence.ts';
+import type { Plan } from '../../../../base/domain/healing.ts';
+import { isByRequests } from '../../../../base/domain/trial.ts';
 import { PASS, type Verdict } from '../../../../base/domain/verdict.ts';
 import { countedRecords } from '../../../safety/counted-records.ts';
 import type { GuardInput } from '../../../safety/guard.ts';
@@ -38,6 +45,19 @@ const oneForEachFault = (input: GuardInput): Verdict =>
     return { kind: 'Refuse', reason: 'StormActive', message };
   });
 
+/** A request is withdrawn once such a cause is known. A higher limit may help against load, but new pods do not. */
+const isBeyondRemedy = (found: Disturbance, { step, target, trial }: Plan): boolean => {
+  const [{ kind, flag }] = found.suspects;
+  const isVictim = !isRootOf(found, target.workload.uid);
+  if (isVictim && kind === 'Rollout') return true;
+  return (
+    isSure(found) &&
+    ((isVictim && (isShared(kind) || kind === 'Crash')) ||
+      (kind === 'Surge' && step.action === 'restartWorkload') ||
+      (flag !== undefined && trial !== undefined && isByRequests(trial)))
+  );
+};
+
 const noBetterExplanation = (input: GuardInput): Verdict => {
   const { plan, disturbance, livelocks, records, isDeadlockVictim } = input;
   return withFacts({ disturbance, livelocks, records }, (known) => {
@@ -51,14 +71,13 @@ const noBetterExplanation = (input: GuardInput): Verdict => {
         workloadUid === workload.uid &&
         phase === 'AwaitingApproval',
     );
-    const kind = found !== null && !isRootOf(found, workload.uid) && found.suspects[0].kind;
     const message = [
       livelockObjection(plan, known.livelocks),
       isDeadlockVictim && `the symptoms of ${name} come from a deadlock`,
       other && `a ${other.action} of ${name} is requested instead: see HealingAction ${other.name}`,
-      kind &&
-        (kind === 'Rollout' || (isSure(found) && (isShared(kind) || kind === 'Crash'))) &&
-        `${name} is affected by ${found.suspects[0].party.name} (${kind})`,
+      found &&
+        isBeyondRemedy(found, plan) &&
+        `the symptoms of ${name} have a cause that this remedy does not end: ${found.suspects[0].party.name} (${found.suspects[0].kind})`,
     ].find(Boolean);
     return message ? { kind: 'Refuse', reason: 'NotConfident', message } : PASS;
   });
@@ -97,7 +116,7 @@ export const trialGuards: Action['guards'] = {
   },
   confident: {
     applies:
-      'No deadlock, livelock, fault of the platform, or crash or release of a dependency explains the symptom, and no other action on the workload awaits approval.',
+      'No deadlock, livelock, feature flag, fault of the platform, crash or release of a dependency or, for a restart, load explains the symptom, and no other action on the workload awaits approval.',
     check: (input) => refusalOf(noBetterExplanation(input)),
   },
   noStorm: {

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * What else explains a fault that new pods might cure. An explanation that is observed rules the trial out while it is.
+ * One that is only likely delays it, until it has had the time to show or to be fixed. Pure.
+ */
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { isShared, isSure } from '../../../../base/domain/disturbance.ts';
+import {
+  beganAtMs,
+  isRefusedToCallers,
+  outlastedMs,
+  subjectKey,
+} from '../../../../base/domain/evidence.ts';
+import { isByRequests } from '../../../../base/domain/trial.ts';
+import { whyStateful } from '../../../safety/pod-data.ts';
+import { RESOURCES } from '../../diagnose/limits/resources.ts';
+import type { TrialSubject } from '../../plan/trial-context.ts';
+import type { TrialProposal } from '../../plan/trials.ts';
+import {
+  DOUBT_MS,
+  followsOutage,
+  hasError,
+  type Input,
+  mayBeRecovering,
+  type Server,
+  simultaneousIncidents,
+} from './neighbors.ts';
+
+/** What points to the state of a workload's pods. */
+export interface Lead {
+  readonly subject: TrialSubject;
+  readonly proposal: TrialProposal;
+  /** Present if nothing but failed connections to this server does. */
+  readonly unreached?: Server | undefined;
+}
+
+/** For how long after the onset it keeps the trial back, and whether it applies. */
+type Explanation = readonly [forMs: number, applies: (input: Input, lead: Lead) => boolean];
+
+/** The time that its author gets to undo a mistake, or a provider to end an outage. */
+const REPAIR_MS = 600_000;
+
+const isConfirmed = ({ disturbance }: Input): boolean =>
+  disturbance !== null && isSure(disturbance);
+
+const isSilent = ({ disturbance }: Input): boolean => disturbance?.suspects[0].kind === 'Silent';
+
+const isUnobserved = ({ symptoms, workload }: Input): boolean =>
+  symptoms.every((each) => subjectKey(each) !== workload.ref.uid);
+
+const answersOnlyProbes = (input: Input): boolean =>
+  isSilent(input) && input.state.podsOf(input.workload.ref.uid).every(({ probes }) => probes);
+
+const coincides = (input: Input): boolean => simultaneousIncidents(input).length > 0;
+
+export const isOfEnvironment = (kind: string | undefined): boolean =>
+  isShared(kind) || kind === 'Surge';
+
+/** As such a fault ends, its symptom outlasts the measurement that has explained it. */
+export const isOfLimit = ({ shortage, history, workload, onsetMs }: Input): boolean =>
+  shortage !== undefined ||
+  history.some(
+    ({ workloadUid, trial, actedAtMs }) =>
+      workloadUid === workload.ref.uid &&
+      (actedAtMs ?? 0) >= onsetMs &&
+      Object.values(RESOURCES).some(({ type }) => type === trial?.suspicion),
+  );
+
+const downSinceMs = (input: Input, { measure, evidence }: TrialProposal): UnixMs =>
+  measure === 'Survival' ? input.onsetMs : beganAtMs(evidence);
+
+const OF_ANY_FAULT = {
+  dependencyDown: [
+    Infinity,
+    (input, { subject, proposal }) => followsOutage(input, subject, downSinceMs(input, proposal)),
+  ],
+} satisfies Record<string, Explanation>;
+
+/** An alarm fires for longer than its fault lasts. */
+const OF_REQUESTS = {
+  recovering: [
+    Infinity,
+    (input, { subject, proposal }) => mayBeRecovering(input, subject, proposal.evidence),
+  ],
+  // Pods without a readiness probe fail requests while they start.
+  starting: [
+    Infinity,
+    (_, { subject, proposal: { evidence } }) =>
+      Boolean(evidence.symptom?.failingMs) &&
+      subject.pods.some(({ createdAtMs }) => createdAtMs > outlastedMs([evidence])),
+  ],
+} satisfies Record<string, Explanation>;
+
+/** The less is known of a server, the likelier it is down. */
+const OF_FAILED_CONNECTIONS = {
+  sharedFault: [Infinity, coincides],
+  notReportedYet: [DOUBT_MS, () => true],
+  serverDown: [2 * DOUBT_MS, (_, { unreached }) => unreached !== 'Ready'],
+  providerDown: [
+    REPAIR_MS,
+    (input, { unreached }) => unreached === 'Outside' && hasError(input, 'Unreachable'),
+  ],
+} satisfies Record<string, Explanation>;
+
+/** For a workload that fails without an error that points to its state. */
+const OF_PLAIN_FAILURE = {
+  // To its callers, a database that is busy looks like one that hangs.
+  busyDatabase: [Infinity, (input) => isUnobserved(input) && input.pods.some(whyStateful)],
+  sharedFault: [Infinity, (input) => isUnobserved(input) && coincides(input)],
+  // Pods that answer the kubelet do not refuse connections.
+  wrongAddress: [
+    Infinity,
+    (input) => answersOnlyProbes(input) && input.symptoms.some(isRefusedToCallers),
+  ],
+  otherCause: [Infinity, (input) => !isConfirmed(input) && input.isShownAsVictim],
+  // A fault of a callee, of DNS or of the network takes a while to show.
+  notReportedYet: [
+    DOUBT_MS,
+    (input) => !isConfirmed(input) || isUnobserved(input) || answersOnlyProbes(input),
+  ],
+  recentEdit: [REPAIR_MS, (input) => !isConfirmed(input) && input.followsEdit],
+  // Only its own spans can show that a workload does not pass on the fault of another.
+  failingCallee: [
+    REPAIR_MS,
+    (input) =>
+      (!isConfirmed(input) || isSilent(input)) &&
+      simultaneousIncidents(input)
+        .map(({ status }) => status?.diagnosis?.cause?.kind)
+        .some((kind) => kind === 'Rollout' || isOfEnvironment(kind)),
+  ],
+  // Replicas that run into a bug together share what sets it off: a flag, data or a request.
+  sharedInput: [REPAIR_MS, (input) => input.pods.length > 1 && hasError(input, 'ProgramBug')],
+} satisfies Record<string, Explanation>;
+
+export const isExplained = (input: Input, lead: Lead): boolean =>
+  [
+    OF_ANY_FAULT,
+    isByRequests(lead.proposal) && OF_REQUESTS,
+    lead.unreached && OF_FAILED_CONNECTIONS,
+    lead.proposal.suspicion === 'Failing' && OF_PLAIN_FAILURE,
+  ]
+    .flatMap((each) => Object.values<Explanation>(each || {}))
+    .some(([forMs, applies]) => input.nowMs - input.onsetMs < forMs && applies(input, lead));
