@@ -58,10 +58,17 @@ it.each([
   expect(await phasesAfter(world, 80)).toEqual(phases);
 });
 
+it.each([
+  [0.1, []],
+  [0.5, ['AwaitingApproval']],
+])('weighs how likely it is that the fault is its own: %d', async (probability, phases) => {
+  expect(await phasesAfter(await failing({ kind: 'Code', probability }), 70)).toEqual(phases);
+});
+
 it.each<[Partial<Suspect>, string]>([
-  [{ kind: 'Surge' }, 'Blocked'],
+  [{ kind: 'Surge' }, 'AwaitingApproval'],
   [{ kind: 'Configuration', flag: { key: 'checkout' } }, 'Blocked'],
-  [{ kind: 'Surge', probability: 0.6 }, 'AwaitingApproval'],
+  [{ kind: 'Configuration', flag: { key: 'checkout' }, probability: 0.6 }, 'AwaitingApproval'],
 ])('withdraws a request only for a confirmed cause: %j', async (cause, phase) => {
   const world = await failing({ kind: 'Code' });
   expect(await phasesAfter(world, 15)).toEqual(['AwaitingApproval']);

@@ -40,6 +40,9 @@ type Explanation = readonly [forMs: number, applies: (input: Input, lead: Lead) 
 /** The time that its author gets to undo a mistake, or a provider to end an outage. */
 const REPAIR_MS = 600_000;
 
+/** Below this probability, the first suspect is only where the fault shows most. */
+const UNLIKELY = 0.2;
+
 const isConfirmed = ({ disturbance }: Input): boolean =>
   disturbance !== null && isSure(disturbance);
 
@@ -117,6 +120,10 @@ const OF_PLAIN_FAILURE = {
   notReportedYet: [
     DOUBT_MS,
     (input) => !isConfirmed(input) || isUnobserved(input) || answersOnlyProbes(input),
+  ],
+  likelierElsewhere: [
+    REPAIR_MS,
+    ({ disturbance }) => (disturbance?.suspects[0].probability ?? 1) < UNLIKELY,
   ],
   recentEdit: [REPAIR_MS, (input) => !isConfirmed(input) && input.followsEdit],
   // Only its own spans can show that a workload does not pass on the fault of another.

@@ -45,15 +45,14 @@ const oneForEachFault = (input: GuardInput): Verdict =>
     return { kind: 'Refuse', reason: 'StormActive', message };
   });
 
-/** A request is withdrawn once such a cause is known. A higher limit may help against load, but new pods do not. */
-const isBeyondRemedy = (found: Disturbance, { step, target, trial }: Plan): boolean => {
+/** A request is withdrawn once such a cause is known. Load is none: the retries of failed requests look like it. */
+const isBeyondRemedy = (found: Disturbance, { target, trial }: Plan): boolean => {
   const [{ kind, flag }] = found.suspects;
   const isVictim = !isRootOf(found, target.workload.uid);
   if (isVictim && kind === 'Rollout') return true;
   return (
     isSure(found) &&
     ((isVictim && (isShared(kind) || kind === 'Crash')) ||
-      (kind === 'Surge' && step.action === 'restartWorkload') ||
       (flag !== undefined && trial !== undefined && isByRequests(trial)))
   );
 };
@@ -116,7 +115,7 @@ export const trialGuards: Action['guards'] = {
   },
   confident: {
     applies:
-      'No deadlock, livelock, feature flag, fault of the platform, crash or release of a dependency or, for a restart, load explains the symptom, and no other action on the workload awaits approval.',
+      'No deadlock, livelock, feature flag, fault of the platform, or crash or release of a dependency explains the symptom, and no other action on the workload awaits approval.',
     check: (input) => refusalOf(noBetterExplanation(input)),
   },
   noStorm: {
