@@ -40,9 +40,9 @@ it('does not blame a restarted neighbor for statements that are only slow', asyn
   expect(await phasesAfter(world, 55)).toEqual([]);
 });
 
-it('gives a host outside the cluster ten minutes to come back', async () => {
+it('gives a host outside the cluster two minutes to come back', async () => {
   const world = await failing({ kind: 'Upstream' }, 'api.example.com', 'Unreachable');
-  expect(await phasesAfter(world, 590)).toEqual([]);
+  expect(await phasesAfter(world, 110)).toEqual([]);
   expect(await phasesAfter(world, 20)).toEqual(['AwaitingApproval']);
 });
 

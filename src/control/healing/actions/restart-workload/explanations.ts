@@ -37,7 +37,7 @@ export interface Lead {
 /** For how long after the onset it keeps the trial back, and whether it applies. */
 type Explanation = readonly [forMs: number, applies: (input: Input, lead: Lead) => boolean];
 
-/** The time that its author gets to undo a mistake, or a provider to end an outage. */
+/** The time that its author gets to undo a mistake. */
 const REPAIR_MS = 600_000;
 
 /** Below this probability, the first suspect is only where the fault shows most. */
@@ -99,10 +99,6 @@ const OF_FAILED_CONNECTIONS = {
   sharedFault: [Infinity, coincides],
   notReportedYet: [DOUBT_MS, () => true],
   serverDown: [2 * DOUBT_MS, (_, { unreached }) => unreached !== 'Ready'],
-  providerDown: [
-    REPAIR_MS,
-    (input, { unreached }) => unreached === 'Outside' && hasError(input, 'Unreachable'),
-  ],
 } satisfies Record<string, Explanation>;
 
 /** For a workload that fails without an error that points to its state. */
