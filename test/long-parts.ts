@@ -38,7 +38,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   sentinel: { files: /^scenario\/sentinel\./, tools: 'cluster' },
   'sentinel-charts': { files: /^scenario\/sentinel-charts\./, tools: 'cluster' },
   'sentinel-events': { files: /^scenario\/sentinel-events\./, tools: 'cluster' },
-  surge: { files: /^scenario\/(surge|spike|prometheus)\./, tools: 'cluster' },
+  surge: { files: /^scenario\/(surge|spike|worker-pool|prometheus)\./, tools: 'cluster' },
   growth: { files: /^scenario\/growth\./ },
   scenario: { files: /^scenario\//, tools: 'cluster' },
   rig: { files: /^rig\//, tools: 'cluster' },

@@ -76,7 +76,7 @@ const params = ruled(
       .boolean()
       .optional()
       .describe(
-        'Adds pods at once while requests queue because more arrive, and removes them when the queue is gone. They are exempt from the cost limit and from the defaults of `behavior`, but not from what you set there. Also shortens the default scale-down window, and adds no pods while a dependency is slow. Defaults to false.',
+        'Adds pods at once while requests queue because more arrive, and removes them when the queue is gone. They have a cost limit of their own, and are exempt from the defaults of `behavior`, but not from what you set there. Also shortens the default scale-down window once a queue has been seen, and adds no pods while a dependency is slow. Defaults to false.',
       ),
     behavior: z
       .object({

@@ -120,9 +120,18 @@ export const replicaHoldStatusSchema = z.object({
           'WorkersBlocked',
           'TelemetryTooLate',
           'Unknown',
+          'WorkersBusy',
+          'ShortBursts',
+          'CostLimited',
         ])
         .describe(
           'NoQueue: ready for a surge. Surging: pods are added for a queue. Every other state prevents a surge.',
+        ),
+      queueSource: z
+        .enum(['Server', 'Callers', 'Proxy', 'None'])
+        .optional()
+        .describe(
+          "What shows a queue: the pods' own durations, those of callers or an ingress, or a proxy's gauge. None: it cannot be seen, and a surge is estimated when all workers are busy.",
         ),
       message: sentence('Human-readable explanation.'),
     })

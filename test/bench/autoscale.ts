@@ -15,7 +15,7 @@ import { type Demand, demandOfFile, demandsFor } from './autoscale/demands.ts';
 import { demandsInFolder } from './autoscale/folder.ts';
 import { FUZZ_STEPS, fuzzRun } from './autoscale/fuzz.ts';
 import { spikyDemands } from './autoscale/spikes.ts';
-import { compareSurges } from './autoscale/surges.ts';
+import { compareEachSurge, compareSurges } from './autoscale/surges.ts';
 import { benchFlags, COMMON_FLAGS } from './bench-flags.ts';
 import { type Row, tableLines, verdictLines } from './ingest/rows.ts';
 
@@ -184,13 +184,13 @@ const generated =
   (flags.trace ?? flags.only) === undefined
     ? [...seeds.flatMap(burstyDemands), ...seeds.flatMap(spikyDemands)]
     : [];
-const surgeSeeds = flags.tuning ? seeds : seeds.map((seed) => seed + 1_000);
+const surgeSeeds = flags.tuning ? seeds : seeds.map((seed) => seed + 2_000);
 const surges = generated.length > 0 ? compareSurges(surgeSeeds) : { lines: [], rows: [] };
 rows.push(...surges.rows);
 const inFolder =
   flags.folder === undefined
     ? []
-    : demandsInFolder(flags.folder, (file, why) => console.log(`${file} is left out: ${why}`));
+    : [...demandsInFolder(flags.folder, (file, why) => console.log(`${file} is left out: ${why}`))];
 for (const further of [generated, inFolder]) {
   for (const demand of further) {
     progress(demand.name);
@@ -202,6 +202,14 @@ for (const further of [generated, inFolder]) {
     });
   }
 }
+
+const eachSurge = compareEachSurge([
+  ...(generated.length > 0
+    ? [...surgeSeeds.flatMap(burstyDemands), ...surgeSeeds.flatMap(spikyDemands)]
+    : demands),
+  ...inFolder,
+]);
+rows.push(...eachSurge.rows);
 
 const WAYS = ['floor', 'alone'] as const;
 const costOf = (one: Compared, way: (typeof WAYS)[number]): number =>
@@ -245,7 +253,8 @@ console.log(
 );
 for (const line of tableOf(totals)) console.log(line);
 console.log('');
-for (const line of [...comparedLines, '', ...surges.lines]) console.log(line);
+for (const line of [...comparedLines, '', ...surges.lines, '', ...eachSurge.lines])
+  console.log(line);
 if (flags.parts) {
   console.log('');
   const found = Object.entries(parts).map(([name, part]) => [name, totalOf(name, part)] as const);

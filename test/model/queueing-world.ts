@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A scaling world in which each request is simulated: it arrives at one pod, and waits there for a worker. */
-import type { MetricPoint } from '../../src/base/domain/metrics.ts';
+import { CALL_METRIC, type MetricPoint } from '../../src/base/domain/metrics.ts';
 import type { ModelObject } from '../../src/offline/simulate/api-server.ts';
 import { Random } from '../../src/theory/series/random.ts';
 import type { TestSpan } from '../fixtures/traces/span-rows.ts';
 import { type ScalingOptions, ScalingWorld, WEB } from './scaling-world.ts';
+import { ModelWorkload } from './workload.ts';
 
 /** A pod serves ten requests a second. */
 const [WORKERS, WORK_MS, EXPORT_MS] = [4, 400, 5_000];
@@ -17,6 +18,35 @@ interface Request {
   /** 0: it was refused. */
   readonly workMs: number;
 }
+
+const HOST = 'web.shop.svc.cluster.local';
+
+const callSeries = (podUid: string) => ({
+  metrics: {
+    claim: { podUid },
+    quantity: 'http.client.request.duration',
+    labels: { 'server.address': HOST },
+  },
+  mesh: {
+    claim: { podUid, polled: 'Istio' },
+    quantity: CALL_METRIC,
+    labels: { 'callee.namespace': WEB.namespace, 'callee.name': WEB.name },
+  },
+  ingress: {
+    claim: { namespace: WEB.namespace, serviceName: WEB.name, polled: 'ingress-nginx' },
+    quantity: 'http.server.request.duration',
+    via: 'ingress-nginx',
+    labels: {},
+  },
+});
+
+const distributionOf = (ms: readonly number[]) => ({
+  count: ms.length,
+  sum: ms.reduce((sum, each) => sum + each / 1_000, 0),
+  min: null,
+  max: null,
+  buckets: null,
+});
 
 export class QueueingWorld extends ScalingWorld {
   /** By how much the work of a request takes longer, and whether that work is a traced call. */
@@ -34,10 +64,20 @@ export class QueueingWorld extends ScalingWorld {
   gauge = 'http.server.active_requests';
   /** The service name under which each request is reported a second time, as a sidecar proxy does. */
   repeatedBy: string | null = null;
+  /** Like gunicorn, the pods report neither the wait for a worker nor the requests that found the backlog full. */
+  isPool = false;
+  /** Who else reports the requests; see {@link addCaller}. */
+  outside: 'spans' | 'metrics' | 'mesh' | 'ingress' | null = null;
+  networkMs = 2;
+  /** The caller gives up after this time, and sends one of so many spans. */
+  timeoutMs = Number.POSITIVE_INFINITY;
+  sampledOneIn = 1;
+  callerClockMs = 0;
   readonly #random: Random;
   readonly #freeMs = new Map<string, number[]>();
   #open: Request[] = [];
   #requests = 0;
+  #callerUid = '';
 
   constructor({ autoscale, ...options }: ScalingOptions = {}, seed = 1) {
     const slo = { latency: '2s', concurrency: WORKERS };
@@ -45,6 +85,32 @@ export class QueueingWorld extends ScalingWorld {
     super({ owner: 'nobody', ...options, autoscale: { ...params, ...autoscale } });
     this.#random = new Random(seed);
     this.pipeline = () => this.#export();
+  }
+
+  /** Runs the world, and returns the most replicas that it had. */
+  async peak(seconds: number, rate: number): Promise<number> {
+    let most = 0;
+    for (let passed = 0; passed < seconds; passed += 5) {
+      await this.run(5, rate);
+      most = Math.max(most, this.replicas);
+    }
+    return most;
+  }
+
+  /** Adds the Service of the workload, and a pod that calls it. */
+  async addCaller(namespace: string = WEB.namespace): Promise<void> {
+    const spec = { selector: { app: WEB.name }, ports: [{ port: 80 }] };
+    this.server.put({ group: '', resource: 'services' }, { metadata: WEB, spec });
+    const caller = new ModelWorkload(this.server, this.clock, {
+      namespace,
+      name: 'caller',
+      kind: 'Deployment',
+      replicas: 1,
+      readyDelayMs: 0,
+      createDelayMs: 0,
+    });
+    await this.run(5, 10);
+    this.#callerUid = caller.pods()[0]!.metadata.uid;
   }
 
   #export(): readonly TestSpan[] {
@@ -64,8 +130,13 @@ export class QueueingWorld extends ScalingWorld {
       this.#arrive(connected[this.#requests % connected.length]!.metadata.uid, Math.round(atMs));
     const ended = this.#open.filter(({ endMs }) => endMs <= nowMs - this.delayMs);
     this.#open = this.#open.filter(({ endMs }) => endMs > nowMs - this.delayMs);
-    return ready.flatMap((pod, index) => {
-      const own = ended.filter(({ podUid }) => podUid === pod.metadata.uid);
+    const reported = this.isPool
+      ? ended.flatMap((each) =>
+          each.workMs > 0 ? { ...each, startMs: each.endMs - each.workMs } : [],
+        )
+      : ended;
+    const spans = ready.flatMap((pod, index) => {
+      const own = reported.filter(({ podUid }) => podUid === pod.metadata.uid);
       const { name, labels = {} } = pod.metadata;
       const cpu = `${10 + 10 * own.filter(({ workMs }) => workMs > 0).length}m`;
       const usage = { metadata: { ...WEB, name, labels }, containers: [{ usage: { cpu } }] };
@@ -75,6 +146,56 @@ export class QueueingWorld extends ScalingWorld {
       if (points.length > 0) this.operator.hear([], points);
       return this.source === 'spans' ? own.flatMap((each) => this.#spansOf(each)) : [];
     });
+    return [...spans, ...this.#reportCalls(ended)];
+  }
+
+  /** Sends the metrics of the calls that have ended, or returns their spans. */
+  #reportCalls(ended: readonly Request[]): TestSpan[] {
+    if (this.outside === null) return [];
+    const timeMs = this.clock.wallMs();
+    const calls = [...ended, ...this.#open].flatMap(({ trace, startMs, endMs, workMs }) => {
+      const leftMs = Math.min(endMs, startMs + this.timeoutMs);
+      if (leftMs <= timeMs - EXPORT_MS || leftMs > timeMs) return [];
+      return {
+        trace,
+        startMs: startMs - this.networkMs + this.callerClockMs,
+        durationMs: leftMs - startMs + this.networkMs,
+        status: workMs === 0 || leftMs < endMs ? ('error' as const) : ('ok' as const),
+      };
+    });
+    const podUid = this.#callerUid;
+    if (this.outside === 'spans') {
+      const span = {
+        id: 8,
+        kind: 'client',
+        service: 'caller',
+        podUid,
+        peerKind: 'address',
+        peer: HOST,
+        host: HOST,
+      } as const;
+      return calls
+        .filter(({ trace }) => trace % this.sampledOneIn === 0)
+        .map((each) => ({ ...each, ...span }));
+    }
+    const { labels, ...series } = callSeries(podUid)[this.outside];
+    const points = [...Map.groupBy(calls, ({ status }) => (status === 'ok' ? '200' : '504'))].map(
+      ([code, all]): MetricPoint => ({
+        kind: 'distribution',
+        fromMs: timeMs - EXPORT_MS,
+        timeMs,
+        series: {
+          ...series,
+          scope: 'container',
+          sender: podUid,
+          instance: '',
+          attributes: Object.entries({ ...labels, 'http.response.status_code': code }),
+        },
+        distribution: distributionOf(all.map(({ durationMs }) => durationMs)),
+      }),
+    );
+    this.operator.hear([], points);
+    return [];
   }
 
   #arrive(podUid: string, startMs: number): void {
@@ -137,13 +258,7 @@ export class QueueingWorld extends ScalingWorld {
       fromMs: timeMs - EXPORT_MS,
       timeMs,
       series: { ...series, quantity, attributes: [['http.response.status_code', code]] },
-      distribution: {
-        count: ms.length,
-        sum: ms.reduce((sum, each) => sum + each / 1_000, 0),
-        min: null,
-        max: null,
-        buckets: null,
-      },
+      distribution: distributionOf(ms),
     });
     const served = ended.filter(({ workMs }) => workMs > 0);
     const histograms = [

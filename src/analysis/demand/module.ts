@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Module } from '../core/module.ts';
+import { RequestLedger } from '../requests/ledger.ts';
 import { QueueStore } from './queue-store.ts';
 import { readDemand } from './read-demand.ts';
 
@@ -7,6 +8,8 @@ import { readDemand } from './read-demand.ts';
 export const demand: Module = {
   start: (use) => {
     const queues = new QueueStore(use);
+    use(RequestLedger).callers.onPoint = (origin, point, nowMs) =>
+      queues.takeCalls(origin, point, nowMs);
     return {
       stores: [queues],
       senders: (_, nowMs) => queues.beginSpans(nowMs),

@@ -43,7 +43,7 @@ export interface CallerBatch extends CallerTotals {
   readonly samples: number;
 }
 
-interface PointOrigin {
+export interface PointOrigin {
   readonly caller: Caller;
   readonly workload: WorkloadRef;
   /** The same for all points that can be summed. */
@@ -55,6 +55,8 @@ interface PointOrigin {
 const floorToStep = (ms: UnixMs): UnixMs => Math.floor(ms / SLICE_MS) * SLICE_MS;
 
 export class Callers {
+  /** Gets each point whose caller may report on the workload. */
+  onPoint: ((origin: PointOrigin, point: Measured, nowMs: UnixMs) => void) | null = null;
   readonly #pods: Pods;
   readonly #groups: ReadonlyMap<string, AccountGroup>;
   readonly #callees = new Map<string, Callee>();
@@ -116,6 +118,7 @@ export class Callers {
     if (count === 0 || nowMs - toMs > MAX_AGE_MS || (isOld && point.isDelta !== true)) return;
     const callee = this.open(caller, workload, nowMs);
     if (callee === null) return;
+    this.onPoint?.({ caller, workload, source }, point, nowMs);
     const attributes = new Map(point.series.attributes);
     const end = noResponseOf(attributes);
     if (end === null && caller !== 'ingress') this.noteResponse(caller, workload);

@@ -51,6 +51,12 @@ export interface QueueSample {
   readonly weight: number;
   /** The gauges of active requests of all pods; `null`: not sent, or too late. */
   readonly active: number | null;
+  /** They are those of proxies, which also count the requests that wait for the application. */
+  readonly isProxied: boolean;
+  /** The most requests that one pod had in progress, on average, in both periods. */
+  readonly busiest: number;
+  /** The requests as callers in the namespace, or a trusted ingress, report them; `null`: none does. */
+  readonly callers: Pick<QueueSample, 'newest' | 'previous' | 'seconds' | 'delaySeconds'> | null;
 }
 
 /** What a workload served in the newest step that is fully reported. */

@@ -8,7 +8,7 @@ import { oncePer } from '../../base/domain/once-per.ts';
 import type { DemandFigure, ReplicaOwner } from '../../base/domain/scaling.ts';
 import type { ObservedPod } from '../../kubernetes/objects/pod-facts.ts';
 import { ownersByTarget, targetKey } from '../../kubernetes/objects/replica-owner.ts';
-import { sampleSecondsFor } from '../../theory/control/surge.ts';
+import { sampleSecondsFor } from '../../theory/control/queue-sample.ts';
 import { modeOf, watchedFacts } from '../change/watched-facts.ts';
 import { gatherWatchedInvariantInputs } from '../gather/invariants.ts';
 import { bothFacts, mapFact } from '../gather/reads.ts';

@@ -8,7 +8,7 @@ import type { ApiReply } from '../../base/domain/cluster.ts';
 import type { Fact } from '../../base/domain/fact.ts';
 import type { Why } from '../../base/domain/reasons/controllers.ts';
 import { DEMAND_STEP_MS, type ReplicaOwner, undoCommand } from '../../base/domain/scaling.ts';
-import { NEW_QUEUE } from '../../theory/control/surge.ts';
+import { dueSurge, NEW_QUEUE } from '../../theory/control/surge.ts';
 import { EMPTY_MODEL } from '../../theory/control/workload-model.ts';
 import { requestApproval } from '../change/approval/request.ts';
 import { dryRun } from '../change/dry-run.ts';
@@ -176,7 +176,7 @@ export class WorkloadScaler {
     const sampleMs = demand.kind === 'known' ? demand.value.atMs : 0;
     const inputs = [
       sampleMs,
-      this.#queue.surge?.pods,
+      dueSurge(this.#queue)?.pods,
       claim.policy.metadata.generation,
       reader.approvals,
     ].join();
@@ -226,6 +226,7 @@ export class WorkloadScaler {
             this.#queue,
             { nowMs, step, demand, pods: runningPods(found.value) },
             this.#learned,
+            this.#memory.scale.allowance,
           )
         : NEW_QUEUE;
     return demand;

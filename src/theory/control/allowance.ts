@@ -13,17 +13,28 @@ import {
   type Reactive,
   react,
   reactiveWith,
+  UTILIZATION,
 } from './reactive.ts';
 
 /** Below the 1.5 that is aimed at, because the model is approximate and a burst may end in debt. */
 const ALLOWED = 1.35;
+/** Surges may add to that cost until it reaches this multiple. The forecast does not repay them. */
+const ALLOWED_WITH_SURGES = 1.4;
 /** Savings and debts fall to 1/e in this time. */
 const MEMORY_SECONDS = 86_400;
 /** Savings are spent, and debts repaid, over this time. */
 const SPEND_SECONDS = 600;
-/** A surge may overdraw the account up to this multiple of its need, unless it has recently been overdrawn for this long. */
+/** A sudden rise may overdraw the account up to this multiple of its need, unless it has recently been overdrawn for this long. */
 const OVERDRAFT = 1.5;
 const OVERDRAFT_SECONDS = 300;
+/**
+ * About how long the pods of a surge run, and its size without savings, as a multiple of the pods that its arrivals keep
+ * busy: in a new account, and later. An HPA keeps them for its own window, so above one they cost three times as much.
+ */
+const SURGES = {
+  alone: { seconds: 150, first: 3, later: 2 },
+  floor: { seconds: 500, first: 2, later: 1 / UTILIZATION },
+} as const;
 /** Nothing is known of the load within a longer step, so it is not accounted for. */
 const LONGEST_STEP_SECONDS = 60;
 
@@ -35,6 +46,10 @@ export interface Allowance {
   readonly above: Reactive;
   /** Pod-seconds; negative: overdrawn. */
   readonly balance: number;
+  /** The same with the pods of surges, and when such pods last ran. */
+  readonly surgeBalance: number;
+  readonly surgedAt: number | null;
+  readonly isFloor?: boolean;
   /** How long it has recently been overdrawn. */
   readonly overdrawnSeconds: number;
 }
@@ -45,6 +60,10 @@ export interface Usage extends Omit<Load, 'seconds'> {
   readonly held: number;
   /** The replicas of the workload; an autoscaler may run more than a floor. */
   readonly running: number;
+  /** `held` is the minimum of an autoscaler. */
+  readonly isFloor?: boolean | undefined;
+  /** Further pods, of a surge. */
+  readonly surging?: number | undefined;
 }
 
 /** Books the time since the last call. @param known `null`: opens an account */
@@ -53,12 +72,21 @@ export const account = (
   usage: Usage,
   { min, max }: { readonly min: number; readonly max: number },
 ): Allowance => {
-  const { now, held, running } = usage;
+  const { now, held, running, surging = 0, isFloor = false } = usage;
   const seconds = now - (known?.at ?? Number.NEGATIVE_INFINITY);
   if (known !== null && seconds === 0) return known;
   if (known === null || seconds < 0 || seconds > LONGEST_STEP_SECONDS) {
     const start = reactiveWith(Math.max(1, held, running), now);
-    return { balance: 0, overdrawnSeconds: 0, ...known, at: now, alone: start, above: start };
+    return {
+      balance: 0,
+      surgeBalance: 0,
+      surgedAt: null,
+      overdrawnSeconds: 0,
+      ...known,
+      at: now,
+      alone: start,
+      above: start,
+    };
   }
   const load = { ...usage, seconds };
   const alone = react(known.alone, load, { min, max });
@@ -68,7 +96,13 @@ export const account = (
   const kept = Math.exp(-seconds / MEMORY_SECONDS);
   const balance = kept * known.balance + (ALLOWED * alone.pods - spent) * seconds;
   const overdrawnSeconds = kept * known.overdrawnSeconds + (balance < 0 ? seconds : 0);
-  return { at: now, alone, above, balance, overdrawnSeconds };
+  const surgedAt = surging > 0 ? now : known.surgedAt;
+  const isKept =
+    isFloor && surgedAt !== null && now - surgedAt < REACTIVE_WINDOW_SECONDS + usage.horizonSeconds;
+  const all = Math.max(spent + surging, isKept ? running : 0);
+  const surgeBalance =
+    kept * known.surgeBalance + (ALLOWED_WITH_SURGES * alone.pods - all) * seconds;
+  return { at: now, alone, above, balance, surgeBalance, surgedAt, isFloor, overdrawnSeconds };
 };
 
 /**
@@ -83,6 +117,17 @@ export const affordablePods = (
   const least = Math.min(needed, Math.max(current, alone.pods));
   const overdraft = overdrawnSeconds < OVERDRAFT_SECONDS ? Math.ceil(OVERDRAFT * due) : 0;
   return Math.floor(Math.max(least, overdraft, alone.pods + balance / SPEND_SECONDS));
+};
+
+/** A surge may have the pods that savings pay for, or this multiple of those that its arrivals keep busy. */
+export type SurgeBudget = Readonly<Record<'pods' | 'factor', number>>;
+
+/** `null`: earlier surges have not been paid for yet. */
+export const surgeBudget = (allowance: Allowance | null): SurgeBudget | null => {
+  const { seconds, first, later } = allowance?.isFloor ? SURGES.floor : SURGES.alone;
+  const pods = (allowance?.surgeBalance ?? 0) / seconds;
+  if (allowance === null || allowance.surgedAt === null) return { pods, factor: first };
+  return pods < 0 ? null : { pods, factor: later };
 };
 
 /** Returns whether the account is overdrawn, or would be if so many pods stayed for another scale-down window of an HPA. */

@@ -71,6 +71,10 @@ export interface ScaleFacts {
   readonly current: number;
   /** The replicas of the workload; an autoscaler may run more than a floor. */
   readonly running: number;
+  /** Pods of a surge, which those two leave out. */
+  readonly surging?: number;
+  /** `current` is the minimum of an autoscaler. */
+  readonly isFloor?: boolean;
   /** The pods that are no longer starting. */
   readonly started: number;
   readonly demand: DemandForecast | null;
@@ -180,7 +184,7 @@ const heldOf = ({ needs }: ScaleState, current: number, { tolerance, min }: Scal
 /** Turns the demand into pods, and books the time since the last decision. */
 const afford = (
   state: ScaleState,
-  { now, current, running, started }: ScaleFacts,
+  { now, current, running, started, surging, isFloor }: ScaleFacts,
   { demand, capacity }: { readonly demand: DemandForecast; readonly capacity: PodCapacity },
   rules: ScaleRules,
 ): Pick<ScaleState, 'needs' | 'allowance'> & { asked: Asked; afforded: Afforded } => {
@@ -190,7 +194,7 @@ const afford = (
   const busy = (demand.present * capacity.serviceSeconds) / capacity.concurrency;
   const load = { now, busy, needed, horizonSeconds: demand.horizonSeconds };
   const held = heldOf(state, current, rules);
-  const allowance = account(state.allowance, { ...load, held, running }, rules);
+  const allowance = account(state.allowance, { ...load, held, running, surging, isFloor }, rules);
   const isOverloaded = needed > Math.max(current, running);
   const catchUp = CATCH_UP * demand.present;
   // Where savings are short, a steady number of pods is the better use of them.

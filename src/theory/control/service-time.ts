@@ -49,12 +49,19 @@ const serviceSecondsOf = ({ perSecond, meanSeconds, servers }: Answered): number
 };
 
 /** Takes in one step, weighted by its requests: a night of quick health checks unlearns little. */
-export const learnServiceTime = (known: ServiceTime, step: Answered): ServiceTime => {
+export const learnServiceTime = (
+  known: ServiceTime,
+  step: Answered,
+  omitsWait = false,
+): ServiceTime => {
   if (!(step.perSecond > 0 && step.meanSeconds > 0 && step.servers > 0)) return known;
   const added = step.perSecond * (isQueued(step) ? QUEUED_WEIGHT : 1);
   const kept = Math.max(MEMORY * known.weight, known.weight - step.perSecond);
   const weight = kept + added;
-  return { seconds: (kept * known.seconds + added * serviceSecondsOf(step)) / weight, weight };
+  const seconds = omitsWait
+    ? Math.min(step.meanSeconds, step.servers / step.perSecond)
+    : serviceSecondsOf(step);
+  return { seconds: (kept * known.seconds + added * seconds) / weight, weight };
 };
 
 /**

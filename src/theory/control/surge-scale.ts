@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Puts a surge on top of the forecast's decision. Meanwhile the forecast decides as if only the pods ran that the demand
- * needs: the others are not charged to its allowance, and go with the queue instead of staying for its window.
+ * needs: the others are charged to a balance of their own, and go with the queue instead of staying for its window.
  */
 import { withChange } from './pace.ts';
 import { UTILIZATION } from './reactive.ts';
@@ -13,7 +13,7 @@ import {
   type ScaleRules,
   type ScaleState,
 } from './scale.ts';
-import { canSurge, type QueueState } from './surge.ts';
+import { canSurge, dueSurge, type QueueState } from './surge.ts';
 
 const AT_ONCE = {
   stabilizationWindowSeconds: 0,
@@ -33,13 +33,27 @@ const withWindow = (rules: ScaleRules, stabilizationWindowSeconds: number): Scal
   scaleDown: { ...rules.scaleDown, stabilizationWindowSeconds },
 });
 
-const withoutSurge = (facts: ScaleFacts, before: number): ScaleFacts => {
+const withoutSurge = (facts: ScaleFacts, before: number, queue: QueueState): ScaleFacts => {
   const { demand, capacity, current, running } = facts;
   if (demand === null || capacity === null) return facts;
-  const busy = (demand.present * capacity.serviceSeconds) / capacity.concurrency;
+  // The forecast's last step may be from before the new pods served, when a pool of workers showed only its capacity.
+  const served = queue.surge === null && queue.proven !== 'server' ? queue.servedPerSecond : 0;
+  const busy = (Math.max(demand.present, served) * capacity.serviceSeconds) / capacity.concurrency;
   const kept = Math.min(current, Math.max(before, Math.ceil(busy / UTILIZATION)));
-  return { ...facts, current: kept, running: running > current ? running : kept };
+  return {
+    ...facts,
+    current: kept,
+    surging: current - kept,
+    running: running > current ? running : kept,
+  };
 };
+
+/** What the forecast adds during a surge that is only an estimate stays, as it would without one. */
+const keptAfter = (
+  { surge, recent }: QueueState,
+  { replicas }: ScaleDecision,
+  { current }: ScaleFacts,
+): number | null => ((surge ?? recent)?.isAssumed && replicas > current ? replicas : null);
 
 const reasonOf = (isDue: boolean, isOver: boolean): ScaleDecision['by'] => {
   if (isDue) return 'queue';
@@ -54,13 +68,13 @@ export const decideWithSurge = (
   queue: QueueState,
 ): ScaleDecision => {
   if (plain.surge === undefined) return decideScale(state, facts, plain);
-  const [{ now, current }, { surge }] = [facts, queue];
+  const [{ now, current }, surge] = [facts, dueSurge(queue)];
   const { scaleUp, scaleDown, windowSeconds } = plain.surge;
   const rules = canSurge(queue) ? withWindow(plain, windowSeconds) : plain;
   const surged = surge ? { from: current, since: now, ...state.surged, last: now } : state.surged;
   const overSeconds = now - (surged?.last ?? now) - scaleDown.stabilizationWindowSeconds;
   if (surged === undefined || overSeconds > RETURN_SECONDS) return decideScale(state, facts, rules);
-  const below = withoutSurge(facts, surged.from);
+  const below = withoutSurge(facts, surged.from, queue);
   const forecast = decideScale(state, below, rules);
   const isDue = surge !== null && now - surged.since >= scaleUp.stabilizationWindowSeconds;
   const isOver = surge === null && overSeconds >= 0;
@@ -75,5 +89,6 @@ export const decideWithSurge = (
   if (isOver && wish >= current) return next;
   const reason = reasonOf(isDue, isOver);
   const by = replicas === current ? (limit ?? reason) : reason;
-  return { ...next, state: { ...next.state, surged }, by };
+  const from = keptAfter(queue, forecast, below) ?? surged.from;
+  return { ...next, state: { ...next.state, surged: { ...surged, from } }, by };
 };

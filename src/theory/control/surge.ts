@@ -7,18 +7,26 @@
  * the queue, workers that complete about as many as they can, and calls that take no longer than they did.
  *
  * Only finished requests prove a queue. A gauge of active requests also counts streams, and drifts in some
- * libraries, so it only tells how long a proven queue has become since.
+ * libraries, so it only tells how long a proven queue has become since. Where the server's durations leave out
+ * the wait, `worker-pool.ts` finds the queue.
  */
-import type { LatencyGoal, PodCapacity } from './queue.ts';
+import { type Allowance, type SurgeBudget, surgeBudget } from './allowance.ts';
+import type { PodCapacity } from './queue.ts';
+import {
+  isReported,
+  learnUsual,
+  type Measured,
+  measure,
+  type QueueSource,
+  type Sampled,
+  type Usual,
+  withPool,
+} from './queue-measure.ts';
+import { isInTime, type QueueSample } from './queue-sample.ts';
 import { UTILIZATION } from './reactive.ts';
+import { type Bursts, expectsBurst, NO_BURSTS, observeBursts } from './short-bursts.ts';
+import { BUSY, type BusyPeriod, busyPeriod, NO_GAP } from './worker-pool.ts';
 
-/** With later telemetry, a surge comes no sooner than the forecast's pods. */
-export const MAX_DELAY_SECONDS = 20;
-/** Requests queue from this multiple of the workers on, and arrivals have risen from this multiple of the usual rate on. */
-const QUEUED = 1.2;
-const RISEN = 1.15;
-/** Where few requests are counted, both must also exceed chance by so many standard deviations. */
-const DEVIATIONS = 2;
 /**
  * The most pods, as a multiple of those that the arrivals keep busy. The queue grows until new pods serve, and is then
  * worked off by those that happen to start first.
@@ -29,59 +37,25 @@ const GROWTH = 1.2;
 /** A surge ends when more than one export has shown no queue. The forecast reads those requests a little later. */
 const QUIET_SECONDS = 6;
 const RECENT_SECONDS = 30;
-/** Workers that complete less than this share of what they can are waiting for something else. */
-const FULL_SPEED = 0.8;
-/** No more than five times the completed requests are believed to arrive. */
-const STEEPEST_GROWTH = 0.8;
-/** Calls are slow when they take this share longer, and make the work of a request half of this share longer. */
-const SLOWER = 0.5;
+/** A pod that reports this multiple of its workers in progress counts the wait in its durations. */
+const SHOWS_WAIT = 3;
 /** The requests that a dependency held up end all at once, and look like a rising demand for this long. */
 const RECOVERY_SECONDS = 75;
-const USUAL_MEMORY_SECONDS = 120;
-/** Nothing ends in a deadlock either, so silence becomes usual more slowly. */
-const IDLE_MEMORY_SECONDS = 600;
 const LEARNING_SECONDS = 20;
-
-/** Seconds of requests in a sample: long requests end too seldom for a short one. */
-export const sampleSecondsFor = ({ seconds }: LatencyGoal): number =>
-  Math.min(10, Math.max(3, Math.round(2 * seconds)));
-
-/** Counts of the requests that ended, and the summed durations of those that were served and of their calls. */
-type Ended = Readonly<Record<'served' | 'failed' | 'seconds' | 'callSeconds', number>>;
-
-/** Two adjacent periods of `seconds`. */
-interface QueueSample {
-  readonly newest: Ended;
-  readonly previous: Ended;
-  readonly seconds: number;
-  readonly delaySeconds: number;
-  /** Requests represented by each one reported. */
-  readonly weight: number;
-  /** The gauge of active requests. */
-  readonly active: number | null;
-}
-
-/** Means over the recent time without a queue. */
-interface Usual {
-  readonly observedSeconds: number;
-  readonly perSecond: number;
-  readonly serviceSeconds: number;
-  /** Calls in progress. */
-  readonly calls: number;
-  /** What the gauge last counted beyond the requests that end: streams, and its drift. `null`: it was not sent. */
-  readonly heldOpen: number | null;
-}
 
 export type QueueVerdict =
   | 'unknown'
   | 'too late'
   | 'no queue'
+  | 'all busy'
   | 'overload'
   | 'no rise'
   | 'slow calls'
   | 'slow workers';
 
 export interface Surge {
+  /** Nothing has reported the queue, so `inFlight` and `perSecond` are assumptions. */
+  readonly isAssumed: boolean;
   readonly pods: number;
   readonly inFlight: number;
   /** The highest rate of arrivals. */
@@ -95,6 +69,16 @@ export interface QueueState {
   readonly at: number;
   readonly verdict: QueueVerdict;
   readonly usual: Usual;
+  /** What would show a queue now, and what has shown one. */
+  readonly source: QueueSource;
+  readonly proven: QueueSource | null;
+  readonly busy: BusyPeriod | null;
+  readonly bursts: Bursts;
+  /** Once granted, it stays the same for the present overload. */
+  readonly budget: SurgeBudget | null;
+  readonly servedPerSecond: number;
+  /** The arrivals of the present overload, if only callers or a proxy show them. */
+  readonly reportedPerSecond?: number | undefined;
   /** Until then, a slow dependency keeps pods from being added. */
   readonly heldUntil: number;
   readonly surge: Surge | null;
@@ -105,15 +89,47 @@ export interface QueueState {
 export const NEW_QUEUE: QueueState = {
   at: Number.NEGATIVE_INFINITY,
   verdict: 'unknown',
-  usual: { observedSeconds: 0, perSecond: 0, serviceSeconds: 0, calls: 0, heldOpen: null },
+  usual: {
+    observedSeconds: 0,
+    perSecond: 0,
+    serviceSeconds: 0,
+    duration: 0,
+    gap: NO_GAP,
+    calls: 0,
+    heldOpen: null,
+  },
+  source: 'workers',
+  proven: null,
+  busy: null,
+  bursts: NO_BURSTS,
+  servedPerSecond: 0,
+  budget: surgeBudget(null),
   heldUntil: Number.NEGATIVE_INFINITY,
   surge: null,
   recent: null,
 };
 
-/** Whether telemetry would show a queue in time. Only then may the forecast keep less in reserve. */
-export const canSurge = ({ verdict }: QueueState): boolean =>
-  verdict !== 'unknown' && verdict !== 'too late';
+const isWithheld = ({ bursts, budget }: QueueState): boolean =>
+  budget === null || expectsBurst(bursts);
+
+/** The surge that should get its pods now. */
+export const dueSurge = (queue: QueueState): Surge | null =>
+  isWithheld(queue) ? null : queue.surge;
+
+/** Whether telemetry has shown a queue, and a surge would answer the next. Only then may the forecast keep less in reserve. */
+export const canSurge = (queue: QueueState): boolean => {
+  const { verdict, source, proven } = queue;
+  const isSeen = verdict !== 'unknown' && verdict !== 'too late' && source !== 'workers';
+  return isSeen && source === proven && !isWithheld(queue) && !queue.bursts.areFrequent;
+};
+
+/** How the forecast should read the requests of a step. */
+export const forecastHints = (queue: QueueState) => ({
+  canSurge: canSurge(queue),
+  omitsWait: queue.proven !== null && queue.proven !== 'server',
+  maxPerSecond: isWithheld(queue) ? undefined : queue.recent?.perSecond,
+  reportedPerSecond: queue.reportedPerSecond,
+});
 
 export interface QueueFacts {
   readonly now: number;
@@ -124,92 +140,55 @@ export interface QueueFacts {
   readonly capacity: PodCapacity | null;
   /** Seconds until a new pod serves. */
   readonly horizonSeconds: number;
+  readonly allowance: Allowance | null;
 }
 
-type Known = QueueFacts & { readonly sample: QueueSample; readonly capacity: PodCapacity };
+type Known = QueueFacts & Sampled;
 
-const measure = (usual: Usual, { sample, ready, capacity }: Known) => {
-  const { newest, previous, seconds, weight, active } = sample;
-  const serviceSeconds = usual.serviceSeconds || capacity.serviceSeconds;
-  const servers = ready * capacity.concurrency;
-  const served = newest.served / seconds;
-  const duration = newest.served > 0 ? newest.seconds / newest.served : 0;
-  const longer = previous.served > 0 ? duration - previous.seconds / previous.served : 0;
-  // Overloaded pods complete as many as they can, however many come; the rest shows in how fast the wait grows.
-  const admitted = served / (1 - Math.min(longer / seconds, STEEPEST_GROWTH));
-  const refused = newest.failed / seconds;
-  /** Relative standard deviation of a count, or of a mean duration. */
-  const noise = Math.sqrt(weight / Math.max(weight, newest.served));
-  const usualCalls = usual.perSecond > 0 ? usual.calls / usual.perSecond : 0;
-  const slowCalls =
-    usualCalls +
-    Math.max((SLOWER * serviceSeconds) / 2, usualCalls * Math.max(SLOWER, 2 * DEVIATIONS * noise));
-  const areCallsSlow = newest.callSeconds > slowCalls * Math.max(1, newest.served);
-  const isAtFullSpeed = served * serviceSeconds >= FULL_SPEED * servers;
-  const isWaiting = areCallsSlow && !isAtFullSpeed && newest.callSeconds / seconds > servers / 2;
-  const gauged = active === null || usual.heldOpen === null ? 0 : active - usual.heldOpen;
-  const occupied = served * duration + refused * serviceSeconds;
-  const arrivals = admitted + refused;
-  return {
-    arrivals,
-    busyPods: (arrivals * serviceSeconds) / capacity.concurrency,
-    // A full queue shows how many may wait, so those that it has just refused count too.
-    inFlight: Math.max(admitted * duration, gauged) + newest.failed,
-    isQueued: occupied > servers * Math.max(QUEUED, 1 + DEVIATIONS * noise),
-    hasRisen: arrivals > usual.perSecond * Math.max(RISEN, 1 + DEVIATIONS * noise),
-    isAtFullSpeed,
-    areCallsSlow,
-    /** Most workers wait for slow calls. */
-    isWaiting,
-    /** Almost no worker is free, and it is more than one slow query. */
-    isStalled:
-      isWaiting &&
-      Math.max(occupied, newest.callSeconds / seconds) > FULL_SPEED * servers &&
-      previous.callSeconds >= slowCalls * previous.served,
-  };
+const sourceOf = (proven: QueueSource | null, { callers, isProxied }: QueueSample): QueueSource => {
+  if (proven === 'server' || (proven === 'proxy' && isProxied)) return proven;
+  if (callers !== null && isInTime(callers)) return 'callers';
+  return isProxied ? 'proxy' : 'workers';
 };
 
-type Measured = ReturnType<typeof measure>;
+const provenBy = ({ shownBy }: Measured, { sample, capacity }: Known): QueueSource | null => {
+  const reportsRefusals = shownBy === 'server' && sample.newest.failed > sample.newest.served / 2;
+  if (reportsRefusals || sample.busiest >= SHOWS_WAIT * capacity.concurrency) return 'server';
+  return isReported({ shownBy }) ? shownBy : null;
+};
+
+/** A server that measured its queue would have shown one by now. */
+const provenPool = (own: Measured, busy: BusyPeriod | null): QueueSource | null =>
+  !own.isQueued && (busy?.fullSeconds ?? 0) >= RECENT_SECONDS ? 'workers' : null;
 
 const verdictOf = (
   found: Measured,
-  { delaySeconds }: QueueSample,
+  sample: QueueSample,
   { isLearned, isHeld }: Readonly<Record<'isLearned' | 'isHeld', boolean>>,
 ): QueueVerdict => {
-  if (delaySeconds > MAX_DELAY_SECONDS) return 'too late';
+  if (!isInTime(sample)) return 'too late';
   if (!isLearned) return 'unknown';
   if (isHeld || (found.isQueued && found.areCallsSlow)) return 'slow calls';
-  if (!found.isQueued) return 'no queue';
+  if (!found.isQueued) return found.mayBeQueued ? 'all busy' : 'no queue';
   if (!found.isAtFullSpeed) return 'slow workers';
-  return found.hasRisen ? 'overload' : 'no rise';
+  return found.arrivals > found.usualLimit ? 'overload' : 'no rise';
 };
 
-const learnUsual = ({ usual, at }: QueueState, { now, sample, capacity }: Known): Usual => {
-  const { newest, seconds, active } = sample;
-  const passed = Math.min(now - at, seconds);
-  if (!(passed > 0)) return usual;
-  if (newest.served === 0) {
-    const kept = Math.exp(-passed / IDLE_MEMORY_SECONDS);
-    return { ...usual, perSecond: kept * usual.perSecond, calls: kept * usual.calls };
-  }
-  const observedSeconds = Math.min(USUAL_MEMORY_SECONDS, usual.observedSeconds + passed);
-  const mean = (known: number, value: number): number =>
-    known + ((value - known) * passed) / observedSeconds;
-  return {
-    observedSeconds,
-    serviceSeconds: capacity.serviceSeconds,
-    perSecond: mean(usual.perSecond, (newest.served + newest.failed) / seconds),
-    calls: mean(usual.calls, newest.callSeconds / seconds),
-    heldOpen: active === null ? null : active - newest.seconds / seconds,
-  };
-};
-
-const raised = (surge: Surge | null, found: Measured, { now, capacity }: Known): Surge => {
-  const { inFlight, arrivals, busyPods } = found;
+const raised = (
+  { surge, budget }: QueueState,
+  found: Measured,
+  { now, capacity }: Known,
+): Surge => {
+  const { inFlight, arrivals, serviceSeconds, shownBy } = found;
+  const busyPods = (arrivals * serviceSeconds) / capacity.concurrency;
+  const affordable = budget ? Math.max(budget.factor * busyPods, budget.pods) : busyPods;
   const pods = Math.ceil(
-    Math.min(inFlight / capacity.concurrency / UTILIZATION, MAX_FACTOR * busyPods),
+    Math.min(inFlight / capacity.concurrency / UTILIZATION, MAX_FACTOR * busyPods, affordable),
   );
-  const size = surge === null || pods >= GROWTH * surge.pods ? { pods, inFlight } : surge;
+  const size =
+    surge === null || pods >= GROWTH * surge.pods
+      ? { pods, inFlight, isAssumed: shownBy === 'workers' }
+      : surge;
   const perSecond = Math.max(arrivals, surge?.perSecond ?? 0);
   return { ...size, perSecond, overloadedAt: now, queuedAt: now };
 };
@@ -222,32 +201,76 @@ const continued = (surge: Surge | null, isQueued: boolean, facts: QueueFacts): S
   return now - surge.queuedAt < QUIET_SECONDS ? surge : null;
 };
 
+const heldAfter = (
+  { heldUntil }: QueueState,
+  { isWaiting, isStalled }: Measured,
+  now: number,
+): number =>
+  isWaiting ? Math.max(heldUntil, now + (isStalled ? RECOVERY_SECONDS : QUIET_SECONDS)) : heldUntil;
+
+const withSample = (state: QueueState, facts: Known): QueueState => {
+  const [{ now, sample, capacity, ready, horizonSeconds }, { usual, recent }] = [facts, state];
+  const passed = Math.max(0, Math.min(now - state.at, sample.seconds));
+  const isLearned = usual.observedSeconds >= LEARNING_SECONDS;
+  const pool = { sample, usual, passed, servers: ready * capacity.concurrency };
+  const busy = isLearned ? busyPeriod(state.busy, pool) : null;
+  const own = measure(usual, facts);
+  const found = withPool(own, busy, pool);
+  const heldUntil = isLearned ? heldAfter(state, found, now) : state.heldUntil;
+  const verdict = verdictOf(found, sample, { isLearned, isHeld: now < heldUntil });
+  const isOverloaded = verdict === 'overload';
+  const isNewlyBusy = busy !== null && busy.seconds < RECENT_SECONDS;
+  const isUsual =
+    !found.isQueued && !isNewlyBusy && recent === null && heldUntil <= now + QUIET_SECONDS;
+  // Requests stay in the backlog of the pod that accepted them, however idle the new pods are.
+  const hasBacklog = state.proven !== 'server' && sample.busiest >= BUSY * capacity.concurrency;
+  const proven =
+    (isOverloaded ? provenBy(found, facts) : null) ?? state.proven ?? provenPool(own, busy);
+  const servedPerSecond = sample.newest.served / sample.seconds;
+  const bursts = observeBursts(state.bursts, {
+    now,
+    passed,
+    horizonSeconds,
+    isOverloaded,
+    isOver: recent === null,
+    served: servedPerSecond,
+    capacity: pool.servers / found.serviceSeconds,
+  });
+  return {
+    at: now,
+    verdict,
+    usual: isUsual ? learnUsual(usual, passed, facts) : usual,
+    source: sourceOf(proven, sample),
+    proven,
+    busy,
+    bursts,
+    budget: state.budget,
+    servedPerSecond,
+    reportedPerSecond: isOverloaded && isReported(found) ? found.arrivals : undefined,
+    heldUntil,
+    surge: isOverloaded
+      ? raised(state, found, facts)
+      : continued(state.surge, found.isQueued || hasBacklog, facts),
+    recent,
+  };
+};
+
 /** Takes in the newest sample; call it every few seconds. */
 export const observeQueue = (state: QueueState, facts: QueueFacts): QueueState => {
   const { now, sample, capacity, ready } = facts;
   const last = state.surge ?? state.recent;
   const recent = last !== null && now - last.queuedAt < RECENT_SECONDS ? last : null;
-  if (sample === null || capacity === null || ready === 0) {
-    const surge = continued(state.surge, true, facts);
-    return { ...state, at: now, verdict: 'unknown', surge, recent };
-  }
-  const known = { ...facts, sample, capacity };
-  const found = measure(state.usual, known);
-  const isLearned = state.usual.observedSeconds >= LEARNING_SECONDS;
-  const until = now + (found.isStalled ? RECOVERY_SECONDS : QUIET_SECONDS);
-  const heldUntil =
-    isLearned && found.isWaiting ? Math.max(state.heldUntil, until) : state.heldUntil;
-  const verdict = verdictOf(found, sample, { isLearned, isHeld: now < heldUntil });
-  const isUsual = !found.isQueued && recent === null && heldUntil <= now + QUIET_SECONDS;
+  const budget = (recent && state.budget) ?? surgeBudget(facts.allowance);
+  if (sample !== null && capacity !== null && ready > 0)
+    return withSample({ ...state, recent, budget }, { ...facts, sample, capacity });
+  const surge = continued(state.surge, true, facts);
   return {
+    ...state,
     at: now,
-    verdict,
-    usual: isUsual ? learnUsual(state, known) : state.usual,
-    heldUntil,
-    surge:
-      verdict === 'overload'
-        ? raised(state.surge, found, known)
-        : continued(state.surge, found.isQueued, facts),
+    verdict: 'unknown',
+    busy: null,
+    reportedPerSecond: undefined,
+    surge,
     recent,
   };
 };

@@ -37,10 +37,16 @@ interface Step {
   readonly isSound: boolean;
   /** The most that can have arrived. While a queue is worked off, more requests end than arrive. */
   readonly maxPerSecond?: number | undefined;
+  /** The arrivals at an overloaded pool of workers, as reported from outside. They may include retries. */
+  readonly reportedPerSecond?: number | undefined;
   /** True: a surge answers a sudden rise, so the forecast need not follow what may be chance. */
   readonly canSurge: boolean;
+  /** True: the durations are known to leave out the wait for a worker. */
+  readonly omitsWait: boolean;
 }
 
+/** The forecast believes callers up to this multiple of the requests that were served. */
+const MAX_REPORTED = 2;
 const CHANCE_DEVIATIONS = 4;
 const CHANCE_WEIGHT = 0.25;
 
@@ -69,12 +75,15 @@ export const learnStep = (
   const seen = isOwnWork
     ? arrivalRate(step, longer / (at - known.demand.at), { errorShare, lastPerSecond })
     : perSecond;
-  const rate = canSurge ? withoutNoise(seen, known.demand, settings) : seen;
+  const reported = Math.min(ended.reportedPerSecond ?? 0, MAX_REPORTED * perSecond);
+  const rate = Math.max(reported, canSurge ? withoutNoise(seen, known.demand, settings) : seen);
   const isRepresentative =
     isOwnWork && ((isSound && maxPerSecond === undefined) || known.service.weight === 0);
   return {
     demand: observeDemand(known.demand, at, Math.min(rate, maxPerSecond ?? rate), settings),
-    service: isRepresentative ? learnServiceTime(known.service, step) : known.service,
+    service: isRepresentative
+      ? learnServiceTime(known.service, step, ended.omitsWait)
+      : known.service,
     meanSeconds: served,
   };
 };

@@ -7,6 +7,7 @@ import {
   kpaScaler,
   type Scaler,
 } from '../../../src/offline/simulate/scaling/scalers.ts';
+import { type Delivery, STOCK_DELIVERY } from '../../../src/offline/simulate/scaling/telemetry.ts';
 import { podsFor } from '../../../src/theory/control/queue.ts';
 import { USUAL_RULES } from '../../../src/theory/control/scale.ts';
 import { USUAL_SURGE } from '../../../src/theory/control/surge-scale.ts';
@@ -29,6 +30,12 @@ export interface OwnKnobs {
 
 export const USUAL = { coverage: 0.9, windowSeconds: 600 } as const;
 export const SURGING = { ...USUAL, surge: USUAL_SURGE } as const;
+
+/** The server is a pool of workers, whose queue only `pool` reports. */
+export const inPool = (knobs: OwnKnobs, pool: NonNullable<Delivery['pool']>): OwnKnobs => ({
+  ...knobs,
+  delivery: { ...STOCK_DELIVERY, pool },
+});
 
 /** Seconds from a decision until its pod serves: its start, and how old the figures are. */
 const horizonOf = ({ pod }: Demand): number => pod.startSeconds + 40;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** `surge` beside Knative, on spikes that nothing announces. */
+/** `surge` beside Knative, on spikes that nothing announces, and its cost beside the HPA. */
 import { STOCK_DELIVERY } from '../../../src/offline/simulate/scaling/telemetry.ts';
 import { type Row, tableLines } from '../ingest/rows.ts';
-import { type Contender, kpa, own, SURGING, score, USUAL } from './contenders.ts';
+import { type Contender, hpa, inPool, kpa, own, SURGING, score, USUAL } from './contenders.ts';
+import type { Demand } from './demands.ts';
 import { spikyDemand } from './spikes.ts';
 
 const FAMILIES = ['sudden spikes', 'rising spikes', 'spikes, few slow pods'] as const;
@@ -17,6 +18,61 @@ const CONTENDERS = {
   'surge, with the gauge': own({ ...SURGING, delivery: { ...STOCK_DELIVERY, hasGauge: true } }),
   'surge, 10 s later': own({ ...SURGING, delivery: { ...STOCK_DELIVERY, transitSeconds: 11 } }),
   'no surge': own(USUAL),
+  'surge, on the HPA': hpa(70, own(SURGING)),
+  'pool, caller': own(inPool(SURGING, 'caller')),
+  'pool, proxy': own(inPool(SURGING, 'proxy')),
+  'pool, scraped ingress': own(inPool(SURGING, 'ingress')),
+  'pool, no report': own(inPool(SURGING, 'nothing')),
+  'pool, no surge': own(inPool(USUAL, 'nothing')),
+  'pool, caller, on the HPA': hpa(70, own(inPool(SURGING, 'caller'))),
+};
+
+type Name = keyof typeof CONTENDERS;
+
+const REPORTED: readonly Name[] = ['pool, caller', 'pool, proxy', 'pool, scraped ingress'];
+const COSTED: readonly Name[] = [
+  'surge',
+  ...REPORTED,
+  'pool, no report',
+  'surge, on the HPA',
+  'pool, caller, on the HPA',
+];
+
+const rowOf = (id: string, value: number, goal: number, unit = 'ratio'): Row => ({
+  id: id.replaceAll(', ', '.').replaceAll(' ', '-'),
+  value,
+  unit,
+  goal,
+  better: 'lower',
+});
+
+/** Plays each demand with surges, and compares it with the HPA at 70 % and with a pool without them. */
+export const compareEachSurge = (demands: Iterable<Demand>): { lines: string[]; rows: Row[] } => {
+  const played = Array.from(demands, (demand) => {
+    const { podHours } = score(demand, hpa(70));
+    const of = (name: Name) => {
+      const found = score(demand, CONTENDERS[name]);
+      return { late: found.violatedSeconds, cost: found.podHours / podHours };
+    };
+    return { name: demand.name, off: of('pool, no surge'), each: COSTED.map(of) };
+  });
+  const unreported = COSTED.indexOf('pool, no report');
+  const later = played.filter(({ off, each }) => each[unreported]!.late > off.late);
+  return {
+    lines: tableLines(
+      ["s late / cost, the HPA's is 1", 'pool, no surge', ...COSTED],
+      played.map(({ name, off, each }) => [
+        name,
+        ...[off, ...each].map(({ late, cost }) => `${late} / ${cost.toFixed(2)}`),
+      ]),
+    ),
+    rows: [
+      ...COSTED.map((name, i) =>
+        rowOf(`each.${name}.podHours`, Math.max(...played.map(({ each }) => each[i]!.cost)), 1.5),
+      ),
+      rowOf('each.pool, no report.later', later.length, 0, 'demands'),
+    ],
+  };
 };
 
 export const compareSurges = (seeds: readonly number[]): { lines: string[]; rows: Row[] } => {
@@ -31,11 +87,12 @@ export const compareSurges = (seeds: readonly number[]): { lines: string[]; rows
   const cells = Object.entries(CONTENDERS).map(([name, contender]) => {
     const ours = played(contender);
     const ratios = (family: string) =>
-      GOALS.map(([measure, goal]): Row => {
-        const value = ours(family, measure) / rival(family, measure);
-        return { id: `spikes.${measure}`, value, unit: 'ratio', goal, better: 'lower' };
-      });
+      GOALS.map(([measure, goal]) =>
+        rowOf(`spikes.${measure}`, ours(family, measure) / rival(family, measure), goal),
+      );
     if (name === 'surge') rows.push(...ratios(''));
+    if (REPORTED.includes(name as Name))
+      rows.push(rowOf(`${name}.violatedSeconds`, ratios('')[0]!.value, 1.2));
     return [
       name,
       ...['', ...FAMILIES].map((family) =>

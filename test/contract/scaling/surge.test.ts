@@ -8,16 +8,6 @@ import type { ScalingOptions } from '../../model/scaling-world.ts';
 
 type Setup = Partial<QueueingWorld>;
 
-/** Runs the world, and returns the most replicas that it had. */
-const peak = async (world: QueueingWorld, seconds: number, rate: number): Promise<number> => {
-  let most = 0;
-  for (let passed = 0; passed < seconds; passed += 5) {
-    await world.run(5, rate);
-    most = Math.max(most, world.replicas);
-  }
-  return most;
-};
-
 describe.each(ofLength([1], [1, 2, 3]))('`surge`, seed %d', (seed) => {
   const calm = async (setup: Setup = {}, options: ScalingOptions = {}) => {
     const world = Object.assign(new QueueingWorld(options, seed), setup);
@@ -35,26 +25,55 @@ describe.each(ofLength([1], [1, 2, 3]))('`surge`, seed %d', (seed) => {
     ['an HPA', {}, { owner: 'HPA' }],
   ])('answers a spike and gives the pods back, with %s', async (_, setup, options) => {
     const world = await calm(setup, options);
-    expect(await peak(world, 15, 80)).toBeGreaterThan(16);
+    // An HPA keeps the pods for longer, so the cost limit pays for fewer.
+    expect(await world.peak(15, 80)).toBeGreaterThan(options?.owner ? 12 : 16);
     expect(world.status).toMatchObject({ reason: 'RequestsQueued', surge: { state: 'Surging' } });
     await world.run(80);
     expect(world.replicas).toBeGreaterThan(8);
     expect(world.replicas).toBeLessThanOrEqual(16);
   });
 
+  it('stops chasing bursts that end before a pod starts', async () => {
+    const world = await calm({}, { autoscale: { maxReplicas: 12 } });
+    await world.run(180);
+    const burst = async (): Promise<boolean> => {
+      await world.run(10, 30 * world.replicas);
+      const hasSurged = world.status.surge?.state === 'Surging';
+      await world.run(290, 20);
+      return hasSurged;
+    };
+    expect(await burst()).toBe(true);
+    await burst();
+    expect(await burst()).toBe(false);
+    expect(world.status.surge?.state).toBe('ShortBursts');
+  });
+
+  it('leaves the next spike to the forecast while the last surge has not been paid for', async () => {
+    const world = await calm();
+    await world.run(40, 120);
+    await world.run(120, 20);
+    await world.run(15, 400);
+    expect(world.status.surge).toMatchObject({ state: 'CostLimited', queueSource: 'Server' });
+    expect(world.status.reason).not.toBe('RequestsQueued');
+  });
+
   it('does nothing without the option', async () => {
     const world = await calm({}, { autoscale: { surge: undefined } });
-    expect(await peak(world, 15, 80)).toBeLessThanOrEqual(8);
+    expect(await world.peak(15, 80)).toBeLessThanOrEqual(8);
     expect(world.status.surge).toBeUndefined();
   });
 
   it('takes the length of the queue from a gauge, less the streams that were open before', async () => {
-    const resultOf = async (heldOpen: number | null) => peak(await calm({ heldOpen }), 10, 55);
+    // Without savings, the cost limit gives them all the same pods.
+    const resultOf = async (heldOpen: number | null, setup: Setup = {}) => {
+      const world = await calm({ heldOpen, ...setup });
+      await world.run(10, 55);
+      return Number(/(\d+) are in flight/.exec(world.status.message)?.[1]);
+    };
     const gauged = await resultOf(0);
     expect(gauged).toBeGreaterThan(await resultOf(null));
     expect(await resultOf(1_000)).toBe(gauged);
-    const meshed = await calm({ heldOpen: 0, gauge: 'proxy.server.active_requests' });
-    expect(await peak(meshed, 10, 55)).toBe(gauged);
+    expect(await resultOf(0, { gauge: 'proxy.server.active_requests' })).toBe(gauged);
   });
 
   it.each<[string, Setup]>([
@@ -67,7 +86,7 @@ describe.each(ofLength([1], [1, 2, 3]))('`surge`, seed %d', (seed) => {
       await world.run(5, 30);
       expect(world.status.surge?.state).toBe('NoQueue');
     }
-    expect(await peak(world, 15, 120)).toBeGreaterThan(16);
+    expect(await world.peak(15, 120)).toBeGreaterThan(16);
   });
 
   it.each([
@@ -76,13 +95,13 @@ describe.each(ofLength([1], [1, 2, 3]))('`surge`, seed %d', (seed) => {
     [{ behavior: { scaleUp: { stabilizationWindowSeconds: 60 } } }, 4],
     [{ behavior: { scaleUp: { policies: [{ type: 'Pods', value: 2, periodSeconds: 60 }] } } }, 6],
   ])('obeys %j', async (autoscale, replicas) => {
-    expect(await peak(await calm({}, { autoscale }), 30, 80)).toBe(replicas);
+    expect(await (await calm({}, { autoscale })).peak(30, 80)).toBe(replicas);
   });
 
   it('keeps its pods for a scale-down window that a user has set', async () => {
     const behavior = { scaleDown: { stabilizationWindowSeconds: 120 } };
     const world = await calm({}, { autoscale: { behavior } });
-    const most = await peak(world, 40, 80);
+    const most = await world.peak(40, 80);
     await world.run(90, 20);
     expect(world.replicas).toBe(most);
     await world.run(90);
@@ -95,11 +114,11 @@ describe.each(ofLength([1], [1, 2, 3]))('`surge`, seed %d', (seed) => {
     ['while clients retry', {}, 60],
   ])('adds no pod for a slow database or its recovery, %s', async (_, setup, rate) => {
     const world = Object.assign(await calm(setup), { slowdown: 4 });
-    expect(await peak(world, ofLength(100, 400), rate)).toBe(4);
+    expect(await world.peak(ofLength(100, 400), rate)).toBe(4);
     expect(world.status.surge?.state).toBe('SlowDependency');
     world.slowdown = 1;
-    expect(await peak(world, 100, 20)).toBe(4);
-    expect(await peak(world, 15, 80)).toBeGreaterThan(16);
+    expect(await world.peak(100, 20)).toBe(4);
+    expect(await world.peak(15, 80)).toBeGreaterThan(16);
   });
 
   it.each<[string, Setup, number]>([
@@ -126,7 +145,7 @@ describe.each(ofLength([1], [1, 2, 3]))('`surge`, seed %d', (seed) => {
       return [...all, { ...all[0]!, id: 3, startMs, durationMs: 60_000 }];
     };
     await world.run(15);
-    expect(await peak(world, 15, 80)).toBeGreaterThan(16);
+    expect(await world.peak(15, 80)).toBeGreaterThan(16);
   });
 
   it('does not take long polls for a queue', async () => {
@@ -144,7 +163,7 @@ describe.each(ofLength([1], [1, 2, 3]))('`surge`, seed %d', (seed) => {
         },
       ]);
     await world.run(60, 10);
-    expect(await peak(world, 90, 20)).toBe(4);
+    expect(await world.peak(90, 20)).toBe(4);
     expect(world.status.surge?.state).toBe('NoQueue');
   });
 
@@ -153,7 +172,7 @@ describe.each(ofLength([1], [1, 2, 3]))('`surge`, seed %d', (seed) => {
     ['have lost their telemetry stay', { reportingPods: 4 }, false],
   ])('pods that %s', async (_, setup, areRemoved) => {
     const world = await calm(setup);
-    const most = await peak(world, 30, 80);
+    const most = await world.peak(30, 80);
     await world.run(90, areRemoved ? 20 : 80);
     expect(most).toBeGreaterThan(16);
     expect(world.replicas < most).toBe(areRemoved);
@@ -165,7 +184,7 @@ describe.each(ofLength([1], [1, 2, 3]))('`surge`, seed %d', (seed) => {
     world.heldOpen = 500;
     await world.run(80);
     for (let step = 0; step < ofLength(2, 90); step += 1) {
-      expect(await peak(world, 10, 80)).toBeLessThanOrEqual(16);
+      expect(await world.peak(10, 80)).toBeLessThanOrEqual(16);
       expect(world.replicas).toBeGreaterThan(8);
     }
   });
@@ -208,7 +227,7 @@ describe.each(ofLength([1], [1, 2, 3]))('`surge`, seed %d', (seed) => {
     const world = await calm({ delayMs: 30_000 });
     expect(world.status.surge?.state).toBe('TelemetryTooLate');
     expect(world.condition('Scaling').message).toContain(world.status.surge?.message);
-    expect(await peak(world, 45, 80)).toBeLessThanOrEqual(8);
-    expect(await peak(world, 45, 80)).toBeGreaterThan(4);
+    expect(await world.peak(45, 80)).toBeLessThanOrEqual(8);
+    expect(await world.peak(45, 80)).toBeGreaterThan(4);
   });
 });

@@ -66,12 +66,17 @@ const java = async (temporary: string): Promise<Program> => {
   };
 };
 
-const python = async (temporary: string): Promise<Program> => {
+/** @returns a folder whose `venv` has gunicorn, Flask and their instrumentation */
+export const installPython = async (): Promise<string> => {
   await need('python3-venv', ['python3', '-c', 'import ensurepip']);
-  const folder = await install('python', [
+  return install('python', [
     ['python3', '-m', 'venv', 'venv'],
     ['venv/bin/pip', 'install', '-q', '-r', 'requirements.txt'],
   ]);
+};
+
+const python = async (temporary: string): Promise<Program> => {
+  const folder = await installPython();
   const start = `HOME="$1" exec "$0/venv/bin/opentelemetry-instrument" "$0/venv/bin/gunicorn" --chdir "$0" --bind "$POD_IP:8080" --threads "$THREADS" orders:app`;
   return { command: '/bin/sh', args: ['-c', start, folder, temporary] };
 };

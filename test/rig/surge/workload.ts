@@ -27,11 +27,25 @@ interface Workload {
   readonly startSeconds: number;
   /** A server that the workers wait for, in a client span, instead of sleeping. */
   readonly databaseUrl?: string;
+  /** Another server than the usual one. */
+  readonly program?: {
+    readonly image: string;
+    readonly args: readonly string[];
+    readonly env: object;
+  };
 }
 
-const containerOf = ({ namespace, name, endpoint, startSeconds, databaseUrl = '' }: Workload) => ({
+const containerOf = ({
+  namespace,
+  name,
+  endpoint,
+  startSeconds,
+  databaseUrl = '',
+  program,
+}: Workload) => ({
   name: 'web',
-  image: SURGE_IMAGE,
+  image: program?.image ?? SURGE_IMAGE,
+  ...(program && { args: program.args }),
   imagePullPolicy: 'Never',
   resources: { requests: { cpu: `${REQUEST_MILLI_CPU}m` } },
   readinessProbe: {
@@ -43,6 +57,7 @@ const containerOf = ({ namespace, name, endpoint, startSeconds, databaseUrl = ''
   env: [
     { name: 'POD_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
     { name: 'POD_UID', valueFrom: { fieldRef: { fieldPath: 'metadata.uid' } } },
+    ...Object.entries(program?.env ?? {}).map(([name, value]) => ({ name, value })),
     { name: 'DATABASE_URL', value: databaseUrl },
     { name: 'OTEL_EXPORTER_OTLP_ENDPOINT', value: endpoint },
     {

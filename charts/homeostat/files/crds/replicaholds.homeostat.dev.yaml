@@ -275,7 +275,18 @@ spec:
                         - WorkersBlocked
                         - TelemetryTooLate
                         - Unknown
+                        - WorkersBusy
+                        - ShortBursts
+                        - CostLimited
                       description: "NoQueue: ready for a surge. Surging: pods are added for a queue. Every other state prevents a surge."
+                    queueSource:
+                      type: string
+                      enum:
+                        - Server
+                        - Callers
+                        - Proxy
+                        - None
+                      description: "What shows a queue: the pods' own durations, those of callers or an ingress, or a proxy's gauge. None: it cannot be seen, and a surge is estimated when all workers are busy."
                     message:
                       type: string
                       maxLength: 1024

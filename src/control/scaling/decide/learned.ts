@@ -6,7 +6,7 @@ import {
   EMPTY_DEMAND,
   withYesterday,
 } from '../../../theory/control/demand.ts';
-import { canSurge } from '../../../theory/control/surge.ts';
+import { forecastHints, NEW_QUEUE } from '../../../theory/control/surge.ts';
 import {
   EMPTY_MODEL,
   learnStep,
@@ -72,8 +72,7 @@ export const learn = (before: LearnedModel, facts: ScalingFacts): LearnedModel =
     servers: serving.length * facts.step.params.slo.concurrency,
     isOwnWork: dependencyProblem(facts) === null,
     isSound: !isFailing(facts) && doubt === null,
-    canSurge: facts.queue !== undefined && canSurge(facts.queue),
-    maxPerSecond: facts.queue?.recent?.perSecond,
+    ...forecastHints(facts.queue ?? NEW_QUEUE),
   };
   const past = lastDay?.map(([ms, value]) => [ms / 1_000, value] as const);
   const demand = past ? withYesterday(known.demand, past) : known.demand;

@@ -94,9 +94,11 @@ const explain = (
   }
 };
 
-const explainSurge = ({ inFlight, perSecond }: Surge): Why => ({
+const explainSurge = ({ inFlight, perSecond, isAssumed }: Surge): Why => ({
   reason: 'RequestsQueued',
-  message: `requests queue: about ${significant(inFlight, 2)} are in flight, and up to ${significant(perSecond, 2)} arrive a second`,
+  message: isAssumed
+    ? 'all workers are busy with more requests than usual; nothing reports how many wait, so the replicas are an estimate'
+    : `requests queue: about ${significant(inFlight, 2)} are in flight, and up to ${significant(perSecond, 2)} arrive a second`,
 });
 
 const explainWithoutDemand = (
@@ -148,7 +150,14 @@ export const propose = (
     ({ ready, createdAtMs }) => ready || nowMs - createdAtMs > 1_000 * settings.horizonSeconds,
   ).length;
   const counts = { current: Math.max(1, from), running: workload.desiredReplicas, started };
-  const known = { now: nowMs / 1_000, ...counts, demand, capacity, holds: [] };
+  const known = {
+    now: nowMs / 1_000,
+    ...counts,
+    isFloor: owner.bounds !== null,
+    demand,
+    capacity,
+    holds: [],
+  };
   const { state: scale, replicas, by, asked } = decideWithSurge(state, known, rules, queue);
   // If the autoscaler can scale to zero, it chooses between one pod and none.
   const isOwnersChoice =

@@ -6,17 +6,13 @@ import {
   forecastDemand,
 } from '../../../theory/control/demand.ts';
 import type { PodCapacity } from '../../../theory/control/queue.ts';
+import { sampleSecondsFor } from '../../../theory/control/queue-sample.ts';
 import {
   NEW_SCALE,
   SCALE_DOWN_DELAY_SECONDS,
   type ScaleRules,
 } from '../../../theory/control/scale.ts';
-import {
-  canSurge,
-  NEW_QUEUE,
-  observeQueue,
-  sampleSecondsFor,
-} from '../../../theory/control/surge.ts';
+import { dueSurge, forecastHints, NEW_QUEUE, observeQueue } from '../../../theory/control/surge.ts';
 import { decideWithSurge } from '../../../theory/control/surge-scale.ts';
 import { capacityOf, EMPTY_MODEL, learnStep } from '../../../theory/control/workload-model.ts';
 import type { Scaler } from './scalers.ts';
@@ -46,15 +42,14 @@ export const ownScaler = (
   let missesGoal = false;
 
   const watchQueue = (now: number, ready: number): void => {
-    const [to, seconds] = [telemetry.reportedUntil, sampleSecondsFor(goal)];
-    const newest = telemetry.ended(to - seconds, to);
-    const previous = telemetry.ended(to - 2 * seconds, to - seconds);
+    const seconds = sampleSecondsFor(goal);
     queue = observeQueue(queue, {
       now,
-      sample: { newest, previous, seconds, delaySeconds, weight: 1, active: telemetry.active },
+      sample: telemetry.sample(seconds),
       ready: Math.min(ready, telemetry.readyAt(now - seconds)),
       capacity: capacityOf(model, concurrency),
       horizonSeconds,
+      allowance: state.allowance,
     });
   };
 
@@ -69,19 +64,19 @@ export const ownScaler = (
       servers: Math.min(ready, telemetry.readyAt(at - 1)) * concurrency,
       isOwnWork: true,
       isSound: failed <= ERROR_SHARE * count,
-      canSurge: canSurge(queue),
-      maxPerSecond: queue.recent?.perSecond,
+      ...forecastHints(queue),
     };
     const next = learnStep(model, step, demand);
     model = { ...next, demand: without(next.demand) };
     missesGoal = !step.isSound || seconds > goal.seconds * count;
   };
 
-  const decide = (now: number, ready: number, replicas: number): void => {
+  const decide = (now: number, ready: number, replicas: number, isFloor: boolean): void => {
     const facts = {
       now,
       current: held,
       running: replicas,
+      isFloor,
       started: ready,
       demand: forecastDemand(model.demand, demand),
       capacity: capacityOf(model, concurrency),
@@ -95,16 +90,16 @@ export const ownScaler = (
     if (!isTooSoon) held = decision.replicas;
   };
 
-  return (now, service, replicas) => {
+  return (now, service, replicas, isFloor = false) => {
     if (Number.isNaN(held)) held = replicas;
     telemetry.record(now, service);
     if (now % POLL_SECONDS !== 0) return held;
-    const [{ ready }, surgePods] = [service, queue.surge?.pods];
+    const [{ ready }, surgePods] = [service, dueSurge(queue)?.pods];
     if (rules.surge !== undefined) watchQueue(now, ready);
     const at = Math.floor((now + 1 - delaySeconds) / stepSeconds) * stepSeconds;
     const isNew = at > Math.max(0, model.demand.at);
     if (isNew) learn(at, ready);
-    if (isNew || queue.surge?.pods !== surgePods) decide(now, ready, replicas);
+    if (isNew || dueSurge(queue)?.pods !== surgePods) decide(now, ready, replicas, isFloor);
     return held;
   };
 };

@@ -6,7 +6,12 @@ import { KPA_TICK, Kpa } from './kpa.ts';
 import type { SimulatedService } from './service.ts';
 
 /** Called after every second. @returns the replicas that it sets */
-export type Scaler = (now: number, service: SimulatedService, replicas: number) => number;
+export type Scaler = (
+  now: number,
+  service: SimulatedService,
+  replicas: number,
+  isFloor?: boolean,
+) => number;
 
 /** Fewest and most replicas. */
 export interface ReplicaBounds {
@@ -33,7 +38,7 @@ export const hpaScaler = (
   let busySeconds = 0;
   let sample: CpuSample | null = null;
   return (now, service, replicas) => {
-    const held = Math.min(max, Math.max(min, floor(now, service, replicas)));
+    const held = Math.min(max, Math.max(min, floor(now, service, replicas, true)));
     busySeconds += service.ready === 0 ? 0 : service.busy / service.ready / capacity.concurrency;
     if (now % SCRAPE === 0) {
       const milliCpu = Math.round((busySeconds / SCRAPE) * REQUEST_MILLI_CPU);

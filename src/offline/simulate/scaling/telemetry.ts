@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * What the pods of a simulated service report: a request only when it has ended, with a duration that includes its wait,
- * and only with the next export. A request that finds the queue full is reported as failed.
+ * and only with the next export. A request that finds the queue full is reported as failed. A pool of workers reports
+ * neither the wait nor those requests.
  */
 import { type PodCapacity, waitingShare } from '../../../theory/control/queue.ts';
+import type { QueueSample } from '../../../theory/control/queue-sample.ts';
 import { Random } from '../../../theory/series/random.ts';
 import type { SimulatedService } from './service.ts';
 
@@ -13,6 +15,8 @@ export interface Delivery {
   readonly transitSeconds: number;
   /** Whether the pods export `http.server.active_requests` too. */
   readonly hasGauge: boolean;
+  /** The server is a pool of workers, and this reports from outside: spans, a gauge, or a scraped histogram. */
+  readonly pool?: 'nothing' | 'caller' | 'proxy' | 'ingress';
 }
 
 /** Spans alone, with the defaults of the SDKs. */
@@ -20,6 +24,9 @@ export const STOCK_DELIVERY: Delivery = { intervalSeconds: 5, transitSeconds: 1,
 
 /** Seconds that are kept: more than the longest request and delay together. */
 const KEPT = 4_096;
+const NETWORK_SECONDS = 0.005;
+/** Prometheus scrapes an ingress at this interval, and is polled half an interval later. */
+const SCRAPE_SECONDS = 15;
 
 export class SimulatedTelemetry {
   readonly #pod: PodCapacity;
@@ -28,6 +35,7 @@ export class SimulatedTelemetry {
   readonly #served = new Float64Array(KEPT);
   readonly #failed = new Float64Array(KEPT);
   readonly #seconds = new Float64Array(KEPT);
+  readonly #waited = new Float64Array(KEPT);
   readonly #active = new Float64Array(KEPT);
   readonly #ready = new Float64Array(KEPT);
   /** The requests that wait, by the second of their arrival. */
@@ -36,7 +44,7 @@ export class SimulatedTelemetry {
   #byChance = 0;
   #open = 0;
   /** Everything before this second has arrived. */
-  reportedUntil = 0;
+  #reportedUntil = 0;
 
   constructor(pod: PodCapacity, delivery: Delivery) {
     this.#pod = pod;
@@ -55,29 +63,74 @@ export class SimulatedTelemetry {
     const work = begun * Math.exp(Math.sqrt(variance) * this.#random.normal() - variance / 2);
     const [here, end] = [now % KEPT, (now + Math.round(serviceSeconds)) % KEPT];
     this.#served[end] = begun;
-    this.#seconds[end] = waited + work * serviceSeconds;
+    this.#seconds[end] = work * serviceSeconds;
+    this.#waited[end] = waited;
     this.#failed[here] = lost;
     this.#ready[here] = ready;
     this.#open += arrivals - lost - (this.#served[here] ?? 0);
     this.#active[here] = this.#open + (here === end ? busy : 0);
     if ((now + 1 - transitSeconds) % intervalSeconds === 0)
-      this.reportedUntil = Math.max(0, now + 1 - transitSeconds);
+      this.#reportedUntil = Math.max(0, now + 1 - transitSeconds);
   }
 
   /** Sums what has been reported of the seconds from `from` until before `to`. */
-  ended(from: number, to: number) {
+  ended(from: number, to: number, seesQueue = this.#delivery.pool === undefined) {
     const sum = { served: 0, failed: 0, seconds: 0, callSeconds: 0 };
-    for (let at = Math.max(0, from); at < Math.min(to, this.reportedUntil); at += 1) {
+    for (let at = Math.max(0, from); at < Math.min(to, this.#reportedUntil); at += 1) {
       sum.served += this.#served[at % KEPT] ?? 0;
-      sum.failed += this.#failed[at % KEPT] ?? 0;
       sum.seconds += this.#seconds[at % KEPT] ?? 0;
+      if (!seesQueue) continue;
+      sum.failed += this.#failed[at % KEPT] ?? 0;
+      sum.seconds += this.#waited[at % KEPT] ?? 0;
     }
     return sum;
   }
 
-  /** The gauge of the last export. */
-  get active(): number | null {
-    return this.#delivery.hasGauge ? (this.#active[(this.reportedUntil - 1) % KEPT] ?? null) : null;
+  /** The last export, as the analysis returns it. */
+  sample(seconds: number): QueueSample {
+    const { intervalSeconds, transitSeconds, hasGauge, pool } = this.#delivery;
+    const [to, delaySeconds] = [this.#reportedUntil, intervalSeconds + transitSeconds];
+    const newest = this.ended(to - seconds, to);
+    const previous = this.ended(to - 2 * seconds, to - seconds);
+    const isProxied = pool === 'proxy';
+    return {
+      newest,
+      previous,
+      seconds,
+      delaySeconds,
+      weight: 1,
+      busiest:
+        Math.min(newest.seconds, previous.seconds) /
+        seconds /
+        Math.max(1, this.readyAt(to - 1), this.readyAt(to - seconds)),
+      active: hasGauge || isProxied ? (this.#active[(to - 1) % KEPT] ?? null) : null,
+      isProxied,
+      callers: this.#callers(seconds, delaySeconds),
+    };
+  }
+
+  #callers(seconds: number, delaySeconds: number): QueueSample['callers'] {
+    const [{ pool }, to] = [this.#delivery, this.#reportedUntil];
+    const calls = (end: number, length: number) => {
+      const [all, share] = [this.ended(end - length, end, true), seconds / length];
+      const waited = all.seconds + NETWORK_SECONDS * all.served;
+      return {
+        served: share * all.served,
+        failed: share * all.failed,
+        seconds: share * waited,
+        callSeconds: 0,
+      };
+    };
+    if (pool === 'caller')
+      return {
+        newest: calls(to, seconds),
+        previous: calls(to - seconds, seconds),
+        seconds,
+        delaySeconds,
+      };
+    if (pool !== 'ingress') return null;
+    const scraped = calls(SCRAPE_SECONDS * Math.floor(to / SCRAPE_SECONDS - 0.5), SCRAPE_SECONDS);
+    return { newest: scraped, previous: scraped, seconds, delaySeconds: 1.5 * SCRAPE_SECONDS };
   }
 
   readyAt(second: number): number {

@@ -1,6 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { hpa, kpa, own, SURGING, score, USUAL } from '../../../bench/autoscale/contenders.ts';
+import {
+  type Contender,
+  hpa,
+  inPool,
+  kpa,
+  own,
+  SURGING,
+  score,
+  USUAL,
+} from '../../../bench/autoscale/contenders.ts';
 import { spikyDemand } from '../../../bench/autoscale/spikes.ts';
 
 const ours = own(USUAL);
@@ -27,6 +36,14 @@ describe('repeated spikes', () => {
     expect(found.violatedSeconds / rival.violatedSeconds).toBeLessThan(1.2);
     expect(found.podHours / rival.podHours).toBeLessThan(1.1);
     expect(found.flaps / rival.flaps).toBeLessThan(0.1);
+  });
+
+  it('at a pool of workers are late for less time with a surge, and least with a report from outside', () => {
+    const demand = { ...spikyDemand('sudden spikes', 100, 0.4), warmUpSeconds: 7_200 };
+    const late = (contender: Contender): number => score(demand, contender).violatedSeconds;
+    const alone = late(own(inPool(SURGING, 'nothing')));
+    expect(alone).toBeLessThan(0.8 * late(own(inPool(USUAL, 'nothing'))));
+    expect(late(own(inPool(SURGING, 'caller')))).toBeLessThan(0.8 * alone);
   });
 
   it('are met as without `surge` when telemetry is too late for one', () => {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { NEW_QUEUE, observeQueue } from '../../../../src/theory/control/surge.ts';
+import { canSurge, NEW_QUEUE, observeQueue } from '../../../../src/theory/control/surge.ts';
 
 /** Ten pods serve 400 requests a second. */
 const capacity = { serviceSeconds: 0.1, concurrency: 4 };
@@ -26,7 +26,10 @@ const resultOf = ({ rate = 300, ready = 10, slowdown = 1, callSeconds = 0.02 }) 
       seconds: 3,
       delaySeconds: 6,
       weight: 1,
+      busiest: ended(now - 3).seconds / 3 / ready,
       active: null,
+      isProxied: false,
+      callers: null,
     };
     state = observeQueue(state, {
       now,
@@ -34,6 +37,7 @@ const resultOf = ({ rate = 300, ready = 10, slowdown = 1, callSeconds = 0.02 }) 
       ready: now > 0 ? ready : 10,
       capacity,
       horizonSeconds: 100,
+      allowance: null,
     });
   }
   return state;
@@ -46,8 +50,16 @@ describe('a queue', () => {
     expect(surge?.pods).toBeGreaterThan(rate / 40);
   });
 
+  it('is assumed when a rise keeps all workers busy, which does not let the forecast keep less in reserve', () => {
+    const state = resultOf({ rate: 400 });
+    expect(state).toMatchObject({ source: 'workers', surge: { isAssumed: true } });
+    expect(canSurge(state)).toBe(false);
+    expect(canSurge(resultOf({}))).toBe(false);
+    expect(canSurge(resultOf({ rate: 800 }))).toBe(true);
+  });
+
   it.each([
-    ['no queue', { rate: 390 }],
+    ['no queue', { rate: 350 }],
     ['no rise', { ready: 5 }],
     ['slow workers', { rate: 1_200, slowdown: 2 }],
     ['slow calls', { rate: 1_200, callSeconds: 0.08 }],
