@@ -179,7 +179,7 @@ export class Ceilings implements BoundDetector {
   readonly analysisIntervalMs: number;
   readonly #trend: BoundDetector;
   readonly #runs = new Map<string, CeilingRun>();
-  /** Consecutive OOM kills, each within a day of the previous one, and the last run's growth rate (0: unknown). */
+  /** Consecutive OOM kills, each within a day of the previous one, and the last known growth rate (0: none). */
   readonly #kills = new TemplateHistory<{ count: number; bytesPerSecond: number }>();
   /** The memory at which a container crashed with a full heap. */
   readonly #crashes = new TemplateHistory<{ bytes: number; isProven: boolean }>();
@@ -261,8 +261,10 @@ export class Ceilings implements BoundDetector {
     const end = facts.lastTermination;
     if (known?.facts.restartCount === facts.restartCount) return known;
     if (end?.reason === 'OOMKilled') {
-      const count = (this.#kills.of(facts)?.count ?? 0) + 1;
-      const bytesPerSecond = known?.bytesPerSecond ?? 0;
+      const earlier = this.#kills.of(facts);
+      const count = (earlier?.count ?? 0) + 1;
+      // A run that died before its growth had a verdict does not erase the rate of earlier ones.
+      const bytesPerSecond = known?.bytesPerSecond || (earlier?.bytesPerSecond ?? 0);
       this.#kills.note(facts, { count, bytesPerSecond }, end.finishedAtMs);
     }
     if (known !== undefined && diedOfFullHeap(known, end))

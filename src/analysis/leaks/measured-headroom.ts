@@ -13,22 +13,39 @@ const ENOUGH = 0.88;
 /** Memory that has fallen by this fraction of the limit has peaks, which the samples may miss. */
 const DROP_SHARE = 0.02;
 
-/** Returns the time to the limit at the fastest rise over a replacement time; 0 if the samples cannot tell. */
-const measuredLeftMs = ({ source, fine: { facts }, neededMs }: ContainerSnapshot): number => {
+interface MeasuredRise {
+  /** From the newest sample to the limit, at the fastest rise over a replacement time. */
+  readonly leftMs: number;
+  /** The most by which memory outran that rise between two samples, as a fraction of the limit. */
+  readonly jumpShare: number;
+}
+
+/** Ignores the first `skipMs` of the run. Returns `null` if the samples cannot tell. */
+export const measureRise = (
+  { source, fine: { facts }, neededMs }: Pick<ContainerSnapshot, 'source' | 'fine' | 'neededMs'>,
+  skipMs = 0,
+): MeasuredRise | null => {
   const { startedAtMs, memoryLimitBytes: limit } = facts;
-  if (source === null || startedAtMs === null || limit === null) return 0;
+  if (source === null || startedAtMs === null || limit === null) return null;
   const { buckets, newestValue, newestSampleMs } = source.gauge;
-  const { x, y } = samplesSince(buckets, Math.max(startedAtMs, newestSampleMs - 3 * neededMs));
-  let [high, fastest] = [0, 0];
+  const { x, y } = samplesSince(
+    buckets,
+    Math.max(startedAtMs + skipMs, newestSampleMs - 3 * neededMs),
+  );
+  let [high, fastest, jump] = [0, 0, 0];
   for (const [index, bytes] of y.entries()) {
     high = Math.max(high, bytes);
-    if (high - bytes > DROP_SHARE * limit) return 0;
+    if (high - bytes > DROP_SHARE * limit) return null;
     const from = x.findLastIndex((ms) => ms <= at(x, index) - neededMs / 2);
     if (from >= 0)
       fastest = Math.max(fastest, (bytes - at(y, from)) / (at(x, index) - at(x, from)));
   }
+  for (let i = 1; i < x.length; i += 1)
+    jump = Math.max(jump, at(y, i) - at(y, i - 1) - fastest * (at(x, i) - at(x, i - 1)));
   const headroom = limit - Math.max(high, newestValue);
-  return fastest > 0 && headroom > 2 * SPARE_SHARE * limit ? headroom / fastest : 0;
+  return fastest > 0 && headroom > 2 * SPARE_SHARE * limit
+    ? { leftMs: headroom / fastest, jumpShare: jump / limit }
+    : null;
 };
 
 /** Postpones an action that is due by one step of the countdown, if the samples leave the needed time. */
@@ -44,6 +61,6 @@ export const unlessSamplesLeaveTime = (
     evidence.classification !== 'staircase' &&
     // A longer horizon allows for peaks from before these samples.
     measureOf(evidence, 'horizonMs') <= subject.neededMs &&
-    measuredLeftMs(subject) > ENOUGH * subject.neededMs;
+    (measureRise(subject)?.leftMs ?? 0) > ENOUGH * subject.neededMs;
   return canWait ? { evidence, atMs: atMs - dueInMs + COUNTDOWN_STEP_MS } : evaluation;
 };

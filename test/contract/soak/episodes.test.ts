@@ -48,6 +48,16 @@ describe('the soak', () => {
     expect(run.recorder.actions, storyOf(run)).toEqual([]);
   });
 
+  // Hard cases too. The first pod is replaced before anything can tell a cache from a leak.
+  it.each([
+    'cache-fills-in-four-pods',
+    ...(IS_LONG ? ['cache-fills-after-a-leaking-release'] : []),
+  ])('restarts at most one healthy pod in %s', async (name) => {
+    const run = await examine(savedEpisode(`long/${name}.json`));
+    const needless = run.recorder.actions.filter(({ ends }) => ends.length === 0);
+    expect(needless.length, storyOf(run)).toBeLessThanOrEqual(1);
+  });
+
   it.each(savedFiles(IS_LONG))('passes %s', async (file) => {
     const run = await examine(savedEpisode(file));
     expect(surprisesOf(file, failuresOf(run)), storyOf(run)).toEqual([]);

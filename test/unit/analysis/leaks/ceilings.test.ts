@@ -87,6 +87,11 @@ describe('a declared heap ceiling', () => {
     expect(timesLeft({ ...leaking(6), ...TIGHT }, sound)).toEqual([null, null]);
   });
 
+  it('remembers the rate of a leak when a later run is killed before it has a verdict', () => {
+    const runs = [leaking(6), leaking(1), filling(0.95, 15)].map((run) => ({ ...run, ...TIGHT }));
+    expect(timesLeft(...runs)).toEqual([null, null, null]);
+  });
+
   it('is where the next run is expected to end, after a run crashed while growing there', () => {
     const crashing = {
       lengthMs: 15 * MINUTE_MS,

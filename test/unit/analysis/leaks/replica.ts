@@ -11,8 +11,13 @@ import { factsOf } from '../view-of.ts';
 
 export const LIMIT_BYTES = 2 ** 30;
 export const MINUTE_MS = 60_000;
-const TICK_MS = 10_000;
-const TRIGGER = { policyUid: 'p', policyNamespace: 'shop', policyName: 'p', trigger: 'leak' };
+export const TICK_MS = 10_000;
+export const TRIGGER = {
+  policyUid: 'p',
+  policyNamespace: 'shop',
+  policyName: 'p',
+  trigger: 'leak',
+};
 
 /** One run of the container. Memory is a fraction of the limit, by age in ms. */
 export interface Run {
@@ -42,10 +47,10 @@ interface Options {
   readonly params?: object;
 }
 
-const isDue = ({ firing, measures }: Evidence): boolean =>
+export const isDue = ({ firing, measures }: Evidence): boolean =>
   firing && (measures['lower80TimeToOomMs'] ?? NaN) < (measures['horizonMs'] ?? NaN);
 
-const batchOf = (
+export const batchOf = (
   run: Run,
   podUid: string,
   [timeMs, ageMs]: [number, number],
