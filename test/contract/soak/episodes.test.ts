@@ -50,12 +50,12 @@ describe('the soak', () => {
 
   // Hard cases too. The first pod is replaced before anything can tell a cache from a leak.
   it.each([
-    'cache-fills-in-four-pods',
-    ...(IS_LONG ? ['cache-fills-after-a-leaking-release'] : []),
-  ])('restarts at most one healthy pod in %s', async (name) => {
+    { name: 'cache-fills-in-four-pods', most: 1 },
+    ...(IS_LONG ? [{ name: 'cache-fills-after-a-leaking-release', most: 2 }] : []),
+  ])('restarts at most $most of four healthy pods in $name', async ({ name, most }) => {
     const run = await examine(savedEpisode(`long/${name}.json`));
     const needless = run.recorder.actions.filter(({ ends }) => ends.length === 0);
-    expect(needless.length, storyOf(run)).toBeLessThanOrEqual(1);
+    expect(needless.length, storyOf(run)).toBeLessThanOrEqual(most);
   });
 
   it.each(savedFiles(IS_LONG))('passes %s', async (file) => {
