@@ -122,6 +122,8 @@ export const affordablePods = (
 /** A surge may have the pods that savings pay for, or this multiple of those that its arrivals keep busy. */
 export type SurgeBudget = Readonly<Record<'pods' | 'factor', number>>;
 
+export const UNLIMITED: SurgeBudget = { pods: Number.POSITIVE_INFINITY, factor: 1 };
+
 /** `null`: earlier surges have not been paid for yet. */
 export const surgeBudget = (allowance: Allowance | null): SurgeBudget | null => {
   const { seconds, first, later } = allowance?.isFloor ? SURGES.floor : SURGES.alone;

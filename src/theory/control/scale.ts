@@ -34,6 +34,7 @@ export interface ScaleRules {
     readonly scaleUp: Pace;
     readonly scaleDown: Pace;
     readonly windowSeconds: number;
+    readonly isCostLimited?: boolean | undefined;
   };
 }
 

@@ -10,7 +10,7 @@
  * libraries, so it only tells how long a proven queue has become since. Where the server's durations leave out
  * the wait, `worker-pool.ts` finds the queue.
  */
-import { type Allowance, type SurgeBudget, surgeBudget } from './allowance.ts';
+import { type SurgeBudget, UNLIMITED } from './allowance.ts';
 import type { PodCapacity } from './queue.ts';
 import {
   isReported,
@@ -103,7 +103,7 @@ export const NEW_QUEUE: QueueState = {
   busy: null,
   bursts: NO_BURSTS,
   servedPerSecond: 0,
-  budget: surgeBudget(null),
+  budget: UNLIMITED,
   heldUntil: Number.NEGATIVE_INFINITY,
   surge: null,
   recent: null,
@@ -140,7 +140,8 @@ export interface QueueFacts {
   readonly capacity: PodCapacity | null;
   /** Seconds until a new pod serves. */
   readonly horizonSeconds: number;
-  readonly allowance: Allowance | null;
+  /** What a new surge may cost; `null`: nothing. */
+  readonly budget: SurgeBudget | null;
 }
 
 type Known = QueueFacts & Sampled;
@@ -260,7 +261,7 @@ export const observeQueue = (state: QueueState, facts: QueueFacts): QueueState =
   const { now, sample, capacity, ready } = facts;
   const last = state.surge ?? state.recent;
   const recent = last !== null && now - last.queuedAt < RECENT_SECONDS ? last : null;
-  const budget = (recent && state.budget) ?? surgeBudget(facts.allowance);
+  const budget = (recent && state.budget) ?? facts.budget;
   if (sample !== null && capacity !== null && ready > 0)
     return withSample({ ...state, recent, budget }, { ...facts, sample, capacity });
   const surge = continued(state.surge, true, facts);

@@ -29,7 +29,9 @@ export interface OwnKnobs {
 }
 
 export const USUAL = { coverage: 0.9, windowSeconds: 600 } as const;
-export const SURGING = { ...USUAL, surge: USUAL_SURGE } as const;
+/** As in the examples, with `surgeCostLimit`. */
+export const SURGING = { ...USUAL, surge: { ...USUAL_SURGE, isCostLimited: true } } as const;
+export const SURGING_FREELY = { ...USUAL, surge: USUAL_SURGE } as const;
 
 /** The server is a pool of workers, whose queue only `pool` reports. */
 export const inPool = (knobs: OwnKnobs, pool: NonNullable<Delivery['pool']>): OwnKnobs => ({

@@ -2,7 +2,17 @@
 /** `surge` beside Knative, on spikes that nothing announces, and its cost beside the HPA. */
 import { STOCK_DELIVERY } from '../../../src/offline/simulate/scaling/telemetry.ts';
 import { type Row, tableLines } from '../ingest/rows.ts';
-import { type Contender, hpa, inPool, kpa, own, SURGING, score, USUAL } from './contenders.ts';
+import {
+  type Contender,
+  hpa,
+  inPool,
+  kpa,
+  own,
+  SURGING,
+  SURGING_FREELY,
+  score,
+  USUAL,
+} from './contenders.ts';
 import type { Demand } from './demands.ts';
 import { spikyDemand } from './spikes.ts';
 
@@ -25,6 +35,9 @@ const CONTENDERS = {
   'pool, no report': own(inPool(SURGING, 'nothing')),
   'pool, no surge': own(inPool(USUAL, 'nothing')),
   'pool, caller, on the HPA': hpa(70, own(inPool(SURGING, 'caller'))),
+  'no limit': own(SURGING_FREELY),
+  'no limit, pool, caller': own(inPool(SURGING_FREELY, 'caller')),
+  'no limit, on the HPA': hpa(70, own(SURGING_FREELY)),
 };
 
 type Name = keyof typeof CONTENDERS;
@@ -36,6 +49,8 @@ const COSTED: readonly Name[] = [
   'pool, no report',
   'surge, on the HPA',
   'pool, caller, on the HPA',
+  'no limit',
+  'no limit, on the HPA',
 ];
 
 const rowOf = (id: string, value: number, goal: number, unit = 'ratio'): Row => ({

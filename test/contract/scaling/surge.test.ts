@@ -25,8 +25,7 @@ describe.each(ofLength([1], [1, 2, 3]))('`surge`, seed %d', (seed) => {
     ['an HPA', {}, { owner: 'HPA' }],
   ])('answers a spike and gives the pods back, with %s', async (_, setup, options) => {
     const world = await calm(setup, options);
-    // An HPA keeps the pods for longer, so the cost limit pays for fewer.
-    expect(await world.peak(15, 80)).toBeGreaterThan(options?.owner ? 12 : 16);
+    expect(await world.peak(15, 80)).toBeGreaterThan(16);
     expect(world.status).toMatchObject({ reason: 'RequestsQueued', surge: { state: 'Surging' } });
     await world.run(80);
     expect(world.replicas).toBeGreaterThan(8);
@@ -48,13 +47,24 @@ describe.each(ofLength([1], [1, 2, 3]))('`surge`, seed %d', (seed) => {
     expect(world.status.surge?.state).toBe('ShortBursts');
   });
 
-  it('leaves the next spike to the forecast while the last surge has not been paid for', async () => {
-    const world = await calm();
-    await world.run(40, 120);
-    await world.run(120, 20);
-    await world.run(15, 400);
-    expect(world.status.surge).toMatchObject({ state: 'CostLimited', queueSource: 'Server' });
-    expect(world.status.reason).not.toBe('RequestsQueued');
+  it.each([
+    [true, 'CostLimited'],
+    [undefined, 'Surging'],
+  ])(
+    'after a costly surge, with surgeCostLimit %s, the next spike finds it %s',
+    async (surgeCostLimit, state) => {
+      const world = await calm({}, { autoscale: { surgeCostLimit } });
+      await world.run(40, 120);
+      await world.run(120, 20);
+      await world.run(15, 400);
+      expect(world.status.surge).toMatchObject({ state, queueSource: 'Server' });
+    },
+  );
+
+  it('starts fewer pods with surgeCostLimit', async () => {
+    const peakWith = async (surgeCostLimit: boolean) =>
+      (await calm({}, { owner: 'HPA', autoscale: { surgeCostLimit } })).peak(15, 80);
+    expect(await peakWith(true)).toBeLessThan(await peakWith(false));
   });
 
   it('does nothing without the option', async () => {
@@ -64,12 +74,8 @@ describe.each(ofLength([1], [1, 2, 3]))('`surge`, seed %d', (seed) => {
   });
 
   it('takes the length of the queue from a gauge, less the streams that were open before', async () => {
-    // Without savings, the cost limit gives them all the same pods.
-    const resultOf = async (heldOpen: number | null, setup: Setup = {}) => {
-      const world = await calm({ heldOpen, ...setup });
-      await world.run(10, 55);
-      return Number(/(\d+) are in flight/.exec(world.status.message)?.[1]);
-    };
+    const resultOf = async (heldOpen: number | null, setup: Setup = {}) =>
+      (await calm({ heldOpen, ...setup })).peak(10, 55);
     const gauged = await resultOf(0);
     expect(gauged).toBeGreaterThan(await resultOf(null));
     expect(await resultOf(1_000)).toBe(gauged);

@@ -845,7 +845,10 @@ spec:
                             description: A raised minimum that is not renewed for this long is restored to its original value. Defaults to 5m.
                           surge:
                             type: boolean
-                            description: Adds pods at once while requests queue because more arrive, and removes them when the queue is gone. They have a cost limit of their own, and are exempt from the defaults of `behavior`, but not from what you set there. Also shortens the default scale-down window once a queue has been seen, and adds no pods while a dependency is slow. Defaults to false.
+                            description: Adds pods at once while requests queue because more arrive, and removes them when the queue is gone. They are exempt from the cost limit, unless you set `surgeCostLimit`, and from the defaults of `behavior`, but not from what you set there. Also shortens the default scale-down window once a queue has been seen, and adds no pods while a dependency is slow. Defaults to false.
+                          surgeCostLimit:
+                            type: boolean
+                            description: With `surge`, makes surges smaller, or leaves them out, to stay near 1.4 times the pod-hours of an HPA at 70 %. Defaults to false.
                           behavior:
                             type: object
                             properties:

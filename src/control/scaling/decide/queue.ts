@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Watches the queue of a workload whose policy sets `surge`, and says what a surge would find. */
 import type { ReplicaHoldStatus } from '../../../api/replica-hold.ts';
-import type { Allowance } from '../../../theory/control/allowance.ts';
+import { type Allowance, surgeBudget, UNLIMITED } from '../../../theory/control/allowance.ts';
 import type { QueueSource } from '../../../theory/control/queue-measure.ts';
 import { MAX_DELAY_SECONDS } from '../../../theory/control/queue-sample.ts';
 import { expectsBurst } from '../../../theory/control/short-bursts.ts';
@@ -28,7 +28,7 @@ export const watchQueue = (
   return observeQueue(before, {
     now: nowMs / 1_000,
     sample,
-    allowance,
+    budget: step.params.surgeCostLimit ? surgeBudget(allowance) : UNLIMITED,
     ready: pods.filter(({ ready, readySinceMs }) => ready && (readySinceMs ?? 0) <= sinceMs).length,
     capacity: capacityOf(learned, step.params.slo.concurrency),
     horizonSeconds: settingsOf(facts).horizonSeconds,
@@ -75,7 +75,7 @@ const SHORT_BURSTS: SurgeStatus = {
 const COST_LIMITED: SurgeStatus = {
   state: 'CostLimited',
   message:
-    'recent surges have cost too much more than an HPA at 70 %, so only the forecast adds pods for now: raise the minimum to be ready for frequent bursts',
+    'recent surges have cost too much more than an HPA at 70 %, so only the forecast adds pods for now: raise the minimum to be ready for frequent bursts, or remove surgeCostLimit',
 };
 
 const SOURCES = {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Homeostat in a simulation. Like the operator, it knows the Ready pods and their concurrency, and the rest from telemetry. */
+import { surgeBudget, UNLIMITED } from '../../../theory/control/allowance.ts';
 import {
   type DemandSettings,
   type DemandState,
@@ -49,7 +50,7 @@ export const ownScaler = (
       ready: Math.min(ready, telemetry.readyAt(now - seconds)),
       capacity: capacityOf(model, concurrency),
       horizonSeconds,
-      allowance: state.allowance,
+      budget: rules.surge?.isCostLimited ? surgeBudget(state.allowance) : UNLIMITED,
     });
   };
 

@@ -37,7 +37,7 @@ const resultOf = ({ rate = 300, ready = 10, slowdown = 1, callSeconds = 0.02 }) 
       ready: now > 0 ? ready : 10,
       capacity,
       horizonSeconds: 100,
-      allowance: null,
+      budget: NEW_QUEUE.budget,
     });
   }
   return state;
