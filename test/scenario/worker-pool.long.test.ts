@@ -44,7 +44,12 @@ const deploy = async (name: string, endpoint: string, upstream?: string): Promis
 /** @returns the address that gets the load */
 const deployScaled = async (name: Name, endpoint: string): Promise<string> => {
   await apply(cluster, [
-    scalingPolicy(name, { minReplicas: REPLICAS, maxReplicas: 10, surge: name !== 'plain' }),
+    scalingPolicy(name, {
+      minReplicas: REPLICAS,
+      maxReplicas: 10,
+      surge: name !== 'plain',
+      surgeCostLimit: true,
+    }),
   ]);
   const address = await deploy(name, endpoint);
   await cluster.waitFor(`${name} has its pods`, async () => {

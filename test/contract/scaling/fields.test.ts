@@ -62,11 +62,11 @@ it.each(Object.keys(OTHERS))('%s', async (field) => {
 });
 
 // The story's `behavior` leaves a surge no room.
-it('only `surge` is left to surge.test.ts', () => {
+it('only the fields of surges are left to surge.test.ts', () => {
   const all = fieldRows(structuralSchema(autoscale.params, 'a'), 'a').map(({ path }) =>
     path.slice(2),
   );
   expect(
     all.filter((path) => !Object.keys(OTHERS).some((field) => field.startsWith(path))),
-  ).toEqual(['surge']);
+  ).toEqual(['surge', 'surgeCostLimit']);
 });
