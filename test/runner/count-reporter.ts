@@ -2,6 +2,7 @@
 import type { Reporter, TestCase, TestModule } from 'vitest/node';
 import { IS_BACKGROUND } from './background.ts';
 import { type FileTime, recordDurations } from './durations.ts';
+import { logFailures } from './failure-log.ts';
 
 /** One failed test, or a file that could not be run. */
 export interface Failure {
@@ -101,7 +102,9 @@ export class CountReporter implements Reporter {
     const { state, errors } = test.result();
     if (state !== 'failed') return;
     const why = errors.map(({ message, diff = '' }) => `${message}\n${diff}`).join('\n');
-    process.stdout.write(`Failed: ${test.module.relativeModuleId} > ${test.fullName}\n${why}\n`);
+    const title = `Failed: ${test.module.relativeModuleId} > ${test.fullName}`;
+    process.stdout.write(`${title}\n${why}\n`);
+    logFailures([title]);
   }
 
   onTestRunEnd(
@@ -115,6 +118,7 @@ export class CountReporter implements Reporter {
       ...unhandled.map(({ message }) => ({ file: 'outside of any test', message })),
       ...modules.flatMap(failuresOf),
     ];
+    logFailures(summaryOf(failures));
     const times = modules.map(timeOf);
     // In the background a file mostly waits for the CPU.
     if (process.env['HOMEOSTAT_RECORD_DURATIONS'] === '1' && !IS_BACKGROUND) recordDurations(times);

@@ -6,6 +6,7 @@ import { inMinutes } from '../rig/toolchain/progress.ts';
 import { canRunInBackground, startInBackground } from './background.ts';
 import { changedFiles, filesBelow, readImports } from './checkout.ts';
 import { expectedSeconds } from './durations.ts';
+import { collectFailures } from './failure-log.ts';
 import { planQuickRun } from './quick-plan.ts';
 import { filesOfSuite, onlyComputes } from './suites.ts';
 
@@ -52,6 +53,7 @@ const testLoop = (files: readonly string[]): boolean =>
   step(SLOW, [...VITEST, ...files], WITHOUT_PROGRAMS);
 
 const testLive = async (): Promise<boolean> => {
+  const failures = collectFailures();
   const slow = filesOfSuite('test-loop');
   const beside = canRunInBackground() ? slow.filter(onlyComputes) : [];
   const finish = beside.length > 0 && startInBackground([...VITEST, ...beside], WITHOUT_PROGRAMS);
@@ -64,6 +66,7 @@ const testLive = async (): Promise<boolean> => {
     console.log(`\n${BACKGROUND} ...`);
     if (!(await finish())) failed.push(BACKGROUND);
   }
+  process.stderr.write(failures());
   for (const title of failed) console.error(`${title}: FAILED, see above.`);
   return failed.length === 0;
 };
