@@ -9,6 +9,7 @@ import { examine, failuresOf } from '../../soak/examine.ts';
 import { ORACLES } from '../../soak/oracles/index.ts';
 import { savedEpisode, savedFiles, surprisesOf } from '../../soak/saved.ts';
 import { labelOf, storyOf } from '../../soak/story.ts';
+import { SUITES } from '../../soak/suites.ts';
 
 const seeds = (count: number): number[] => Array.from({ length: count }, (_, index) => index + 1);
 /** An episode takes a few seconds. */
@@ -46,6 +47,14 @@ describe('the soak', () => {
   it('does not roll back a canary whose start an ingress has hidden', async () => {
     const run = await examine(savedEpisode('long/flag-during-a-canary-behind-an-ingress.json'));
     expect(run.recorder.actions, storyOf(run)).toEqual([]);
+  });
+
+  it('does not ask to take back a sound revert when other faults began just before it', async () => {
+    const run = await examine(SUITES.changes(1025797445));
+    expect(
+      run.recorder.actions.map(({ ends }) => ends.length),
+      storyOf(run),
+    ).toEqual([1]);
   });
 
   // Hard cases too. The first pod is replaced before anything can tell a cache from a leak.

@@ -12,7 +12,7 @@ import {
 } from '../../../../base/domain/change.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { FIELD_MANAGER } from '../../../../base/domain/cluster.ts';
-import { DEPLOY_MS } from '../../../../base/domain/deploy.ts';
+import { deploysIn } from '../../../../base/domain/deploy.ts';
 import { type Disturbance, isSure } from '../../../../base/domain/disturbance.ts';
 import { subjectKey } from '../../../../base/domain/evidence.ts';
 import type { RevertProposal } from '../../../../base/domain/revert.ts';
@@ -44,27 +44,26 @@ const objectsIn = (record: HealingAction) => [
 
 const actedMsOf = ({ status }: HealingAction): UnixMs => Date.parse(status?.actedAt ?? '');
 
-/** Whatever else was changed since the undone deploy may be what fails. Its own writes may lack a field manager. */
+/** A recent change that is no part of the undone deploy may be what fails. The revert's own writes may lack a field manager. */
 const isBesideOtherChange = (
   record: HealingAction,
   changes: readonly ObservedChange[],
 ): boolean => {
   const own = objectsIn(record).map(keyOf);
   const plannedMs = Date.parse(record.metadata.creationTimestamp);
-  const undoneMs = changes
-    .filter(({ object, atMs }) => own.includes(keyOf(object)) && atMs < plannedMs)
-    .map(({ atMs }) => atMs);
-  // The comparison is sound if a change had its whole effect before it.
-  const fromMs = Math.max(
-    plannedMs - MOUNT_DELAY_MS - WINDOW_MS.before,
-    undoneMs.length > 0 ? Math.max(...undoneMs) + DEPLOY_MS.slow : plannedMs,
+  const isUndone = ({ object, atMs }: ObservedChange): boolean =>
+    own.includes(keyOf(object)) && atMs < plannedMs;
+  const deployed = deploysIn(changes).flatMap((each) =>
+    each.changes.some(isUndone) ? each.changes : [],
   );
+  const sinceMsOf = (change: ObservedChange): UnixMs => {
+    if (own.includes(keyOf(change.object))) return Date.parse(record.status?.finishedAt ?? '');
+    // The comparison is sound if an unrelated change had its whole effect before it.
+    return deployed.includes(change) ? plannedMs : plannedMs - MOUNT_DELAY_MS - WINDOW_MS.before;
+  };
   return changes.some((change) => {
-    const { kind, object, atMs, earliestMs = atMs } = change;
-    const sinceMs = own.includes(keyOf(object))
-      ? Date.parse(record.status?.finishedAt ?? '')
-      : Math.min(plannedMs, fromMs);
-    return (matters(change) || kind === 'Flag') && earliestMs >= sinceMs;
+    const { kind, atMs, earliestMs = atMs } = change;
+    return (matters(change) || kind === 'Flag') && earliestMs >= sinceMsOf(change);
   });
 };
 
@@ -166,6 +165,10 @@ export const ifWorse = (
   const isSteady = [fromMs, untilMs - WINDOW_MS.least / 2].every(
     (ms) => shareOf(sumOf(steps, ms, ms + WINDOW_MS.least)) > shareOf(before),
   );
+  // After a quick revert, the time before it includes requests from before the fault.
+  const last = sumOf(steps, actedMs - WINDOW_MS.least / 2, actedMs);
+  if (last.total >= MIN_REQUESTS && shareOf(after) - shareOf(last) < MIN_RISE.share)
+    return undefined;
   const first = sumOf(steps, fromMs, fromMs + WINDOW_MS.least / 2);
   if (first.total >= MIN_REQUESTS && first.bad === 0) return undefined;
   if (untilMs - fromMs < WINDOW_MS.least || !isSteady || !isWorse(before, after)) return undefined;

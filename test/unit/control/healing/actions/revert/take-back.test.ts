@@ -24,6 +24,7 @@ const worseOf100 = (
   total: number,
   deployedS: number,
   log: readonly object[] = [],
+  faultS = 0,
 ): number => {
   const dice = new Dice(1);
   const write = {
@@ -33,7 +34,8 @@ const worseOf100 = (
   };
   return Array.from({ length: 100 }).filter(() => {
     const steps = Array.from({ length: NOW_S / 5 }, (_, at) => {
-      const share = shares[Math.max(0, 1 + Math.floor((5 * at - ROLLED_OUT_S) / 30))]!;
+      const share =
+        5 * at < faultS ? 0 : shares[Math.max(0, 1 + Math.floor((5 * at - ROLLED_OUT_S) / 30))]!;
       const bad = Array.from({ length: total }).filter(() => dice.chance(share)).length;
       return {
         fromMs: 5_000 * at,
@@ -70,18 +72,27 @@ it.each([
 );
 
 it.each([
-  [0, 100],
+  [-200, 100],
+  [0, 0],
   [ROLLED_OUT_S, 0],
 ])('weighs the deletion of another Service at %d s', (second, expected) => {
   const object = { kind: 'Service', name: 'stock' };
-  const deletion = { kind: 'Service', object, operation: 'Deleted', atMs: 1_000 * second };
+  const deletion = {
+    kind: 'Service',
+    object,
+    operation: 'Deleted',
+    manager: '',
+    atMs: 1_000 * second,
+  };
   expect(worseOf100([0, 1, 1], 20, 0, [deletion])).toBe(expected);
 });
 
 it.each([
-  ['with the undone deploy', -5, 100],
-  ['between that deploy and the revert', -120, 0],
-])('weighs a deletion %s', (_, deployedS, expected) => {
+  ['with the undone deploy', -5, 'helm', 100],
+  ['between that deploy and the revert', -120, 'helm', 0],
+  ['shortly before that deploy', 20, 'helm', 0],
+  ['at the time of an undone edit by hand', -5, 'kubectl-edit', 0],
+])('weighs a deletion %s', (_, deployedS, manager, expected) => {
   const object = { kind: 'Service', name: 'stock' };
   const log = [
     {
@@ -89,12 +100,23 @@ it.each([
       object: record.spec.workload,
       operation: 'Updated',
       fields: [],
+      manager,
       atMs: 1_000 * deployedS,
     },
-    { kind: 'Service', object, operation: 'Deleted', atMs: 0 },
+    { kind: 'Service', object, operation: 'Deleted', manager: '', atMs: 0 },
   ];
   expect(worseOf100([0.5, 1, 1], 20, 0, log)).toBe(expected);
 });
+
+it.each([
+  ['as many', [1, 1, 1], 0],
+  ['more', [0.3, 1, 1], 100],
+])(
+  'compares with a fault that had only just begun, when %s requests fail',
+  (_, shares, expected) => {
+    expect(worseOf100(shares, 20, 0, [], ACTED_S - 15)).toBe(expected);
+  },
+);
 
 it.each([
   ['Crash', 'web', true],
