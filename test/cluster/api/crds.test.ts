@@ -31,11 +31,13 @@ import {
 } from '../../fixtures/api/records.ts';
 import { ofLength } from '../../length.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
+import { apply, namespaceObject } from '../../rig/operator/objects.ts';
 import { releasesOf } from '../../rig/toolchain/releases.ts';
 import { sharedControlPlane } from '../shared-control-plane.ts';
 
 const CRDS = join(import.meta.dirname, '../../../crds');
-const BASE = '/apis/homeostat.dev/v1alpha1/namespaces/default';
+const NAMESPACE = 'crds';
+const BASE = `/apis/homeostat.dev/v1alpha1/namespaces/${NAMESPACE}`;
 
 interface Answer {
   readonly message?: string;
@@ -52,13 +54,14 @@ beforeAll(async () => {
   const { code, stderr } = await cluster.kubectl(['apply', '-f', CRDS]);
   expect(stderr).toBe('');
   expect(code).toBe(0);
+  await apply(cluster, [namespaceObject(NAMESPACE)]);
 }, 20 * 60_000);
 
 const create = (plural: string, object: unknown, query: string) =>
   cluster.request<Answer>('POST', `${BASE}/${plural}${query}`, object);
 const judge = (policy: unknown) => create('healingpolicies', policy, '?dryRun=All');
 const kubectl = async (...args: readonly string[]): Promise<string> => {
-  const { stdout, stderr, code } = await cluster.kubectl(args);
+  const { stdout, stderr, code } = await cluster.kubectl([...args, '-n', NAMESPACE]);
   expect(`${code} ${stderr}`).toBe('0 ');
   return stdout;
 };

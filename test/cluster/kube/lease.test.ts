@@ -264,7 +264,11 @@ describe('EventRecorder on a real API server', () => {
     expect(recorder.counters).toMatchObject({ failed: 0, droppedFull: 0, droppedSpam: 0 });
     const query = { type: BUILT_IN.events, namespace: 'default' };
     const items = await listObjects(admin, query);
-    const ours = items.filter((each) => each['reportingController'] === 'homeostat.dev/operator');
+    // Events about nodes always go to `default`, also those of other files' operators.
+    const ours = items.filter((each) => each['reportingInstance'] === 'host_1');
+    expect(ours.map((each) => each['reportingController'])).toEqual(
+      Array(2).fill('homeostat.dev/operator'),
+    );
     expect(ours.map((each) => (each['regarding'] as { kind: string }).kind).sort()).toEqual([
       'Node',
       'Pod',

@@ -28,6 +28,7 @@ export interface AuditEvent {
   /** Path and query, so `dryRun=All` is seen here. */
   readonly requestURI: string;
   readonly verb: string;
+  /** The name is empty if the request was not authenticated; the log has none then. */
   readonly user: { readonly username: string; readonly groups?: readonly string[] };
   readonly userAgent?: string;
   readonly objectRef?: {
@@ -59,7 +60,8 @@ export const parseAudit = (text: string): readonly AuditEvent[] => {
   return complete
     .split('\n')
     .filter((line) => line !== '')
-    .map((line) => JSON.parse(line) as AuditEvent);
+    .map((line) => JSON.parse(line) as AuditEvent)
+    .map((event) => ({ ...event, user: { ...event.user, username: event.user?.username ?? '' } }));
 };
 
 /** Reads an audit log; a file that does not exist yet holds no events. */

@@ -9,6 +9,13 @@ describe('parseAudit', () => {
     expect(events.map(({ verb }) => verb)).toEqual(['create', 'patch']);
   });
 
+  it('gives an empty name to the sender of a write that was not authenticated', () => {
+    const events = parseAudit(
+      '{"user":{},"responseStatus":{"code":401}}\n{"user":{"username":"ann"}}\n',
+    );
+    expect(events.map(({ user }) => user.username)).toEqual(['', 'ann']);
+  });
+
   it('finds nothing in an empty log', () => {
     expect(parseAudit('')).toEqual([]);
   });
