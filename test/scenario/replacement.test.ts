@@ -15,7 +15,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Driver } from '../../demo/driver.ts';
 import { Narrator } from '../../demo/narrator.ts';
 import { OPERATOR_NAMESPACE, type Stage, setStage } from '../../demo/stage.ts';
-import { TERMINAL_PHASES } from '../../src/api/healing-action.ts';
+import { type HealingActionStatus, TERMINAL_PHASES } from '../../src/api/healing-action.ts';
 import { RELEASED } from '../../src/base/domain/marks.ts';
 import { IS_LONG, ofLength } from '../length.ts';
 import { PATIENCE_MS } from '../patience.ts';
@@ -90,6 +90,8 @@ spec:
   ${VERIFY}
 `;
 
+const POLICY_PATH = `/apis/homeostat.dev/v1alpha1/namespaces/${SHOP}/healingpolicies/leaks`;
+
 const ENDED: ReadonlySet<string | undefined> = new Set(TERMINAL_PHASES);
 
 interface SeenPod {
@@ -112,6 +114,7 @@ interface SeenAction {
     readonly reason?: string;
     readonly message?: string;
     readonly replacement?: object;
+    readonly steps?: HealingActionStatus['steps'];
   };
 }
 
@@ -140,7 +143,6 @@ describe.skipIf(skip !== undefined)('ten lines for a namespace full of leaks', (
   /** What the policy says before anybody tells the memory. */
   let first = '';
   let covered: readonly { readonly workload: string; readonly resources: string }[] = [];
-  let evictedInDryRun: readonly unknown[] | null = null;
   let podsBefore: readonly SeenPod[] = [];
   let pods: readonly SeenPod[] = [];
   let records: readonly SeenAction[] = [];
@@ -230,9 +232,11 @@ describe.skipIf(skip !== undefined)('ten lines for a namespace full of leaks', (
       },
       PATIENCE_MS + PACE.lifeSeconds * 1000,
     );
-    evictedInDryRun = evictions(await stage.cluster.audit.read(), SHOP);
-    const patch = JSON.stringify({ spec: { mode: 'Auto' } });
-    await kubectl(['patch', 'healingpolicy', 'leaks', '-n', SHOP, '--type=merge', '-p', patch]);
+    // The programs go on leaking, and kubectl takes seconds to start on a busy machine.
+    const { status } = await stage.cluster.request('PATCH', POLICY_PATH, {
+      spec: { mode: 'Auto' },
+    });
+    if (status !== 200) throw new Error(`PATCH ${POLICY_PATH}: ${status}`);
     tell(records);
   };
 
@@ -317,7 +321,11 @@ describe.skipIf(skip !== undefined)('ten lines for a namespace full of leaks', (
   });
 
   it('rehearses in DryRun, and evicts nobody', () => {
-    expect(evictedInDryRun).toEqual([]);
+    const toAuto = audit.findIndex(
+      ({ verb, requestURI }) => verb === 'patch' && requestURI === POLICY_PATH,
+    );
+    expect(toAuto).toBeGreaterThan(0);
+    expect(evictions(audit.slice(0, toAuto), SHOP)).toEqual([]);
   });
 
   it('loses no request', () => {
@@ -327,7 +335,12 @@ describe.skipIf(skip !== undefined)('ten lines for a namespace full of leaks', (
   });
 
   it('lets no container run out of memory, and starts none again in its pod', () => {
-    expect(brokenContainers(audit)).toEqual([]);
+    const failedWrites = records.flatMap(({ spec, status }) =>
+      (status?.steps ?? [])
+        .filter(({ httpStatus = 0 }) => httpStatus === 0 || httpStatus >= 300)
+        .map(({ sentAt, note }) => `${spec.target.name} ${sentAt}: ${note}`),
+    );
+    expect(brokenContainers(audit), failedWrites.join('\n')).toEqual([]);
   });
 
   it('evicts each leaking pod once, and no pod goes in another way', () => {

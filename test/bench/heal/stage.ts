@@ -108,7 +108,6 @@ export const startStage = async (options: StageOptions) => {
   log('starting the node');
   const cluster = await startRealNode({
     name: NAME,
-    weight: 20,
     statsSeconds: 20,
     images: await images(),
     // Kubernetes' own back-off and grace period, which the rig otherwise changes.
@@ -131,7 +130,8 @@ export const startStage = async (options: StageOptions) => {
       ])
     ).stdout;
   try {
-    // Serving requests comes before the runtime's work on other pods.
+    // Serving requests comes before the control plane, and before the runtime's work on other pods.
+    await weighNodeGroup(cluster.netnsName, 20);
     await weighNodeGroup(`${cluster.netnsName}/kubepods`, 50);
     if (checkout) log('installing the chart');
     const notices =

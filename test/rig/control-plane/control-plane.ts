@@ -41,6 +41,8 @@ export interface ControlPlaneOptions extends ReleaseOptions {
   readonly advertiseAddress?: string;
   /** Network namespace (a name of `ip netns`, or a path) in which everything runs. */
   readonly netns?: string;
+  /** Command prefix that enters `netns`, and may join control groups too; `nsenter` by default. */
+  readonly enter?: readonly string[];
   /** All but kwok by default. */
   readonly components?: readonly ComponentName[];
   /** Whether etcd waits for the disk; false by default, true for fault tests. */

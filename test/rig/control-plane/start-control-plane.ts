@@ -87,7 +87,7 @@ const prepareSite = async (
   const addresses = servingAddresses(firstServiceAddress(serviceClusterIpRange), ...more);
   const certificates = await issueControlPlaneCertificates(pki, addresses);
   const place = netns?.includes('/') === true ? netns : `/run/netns/${netns}`;
-  const enter = netns === undefined ? [] : ['nsenter', `--net=${place}`, '--'];
+  const enter = options.enter ?? (netns === undefined ? [] : ['nsenter', `--net=${place}`, '--']);
   const forward = netns === undefined ? undefined : startNamespaceForward(enter, watchdog);
   return {
     name,

@@ -173,6 +173,11 @@ export class NodeNamespaces {
     return [script('enter.sh'), this.#run.register, String(this.#pid), ...argv];
   }
 
+  /** Returns the command that runs a program in the network namespace and the control groups only. */
+  commandInNetwork(argv: readonly string[]): readonly string[] {
+    return [script('enter.sh'), this.#run.register, 'net', ...argv];
+  }
+
   /** Starts a program inside the node; the returned process is the one that waits for it outside. */
   spawn(argv: readonly string[], { env, stdio }: EnterOptions = {}): ChildProcess {
     const [file = '', ...args] = this.command(argv);
@@ -184,8 +189,8 @@ export class NodeNamespaces {
    * the node's network, and ends with the node.
    */
   spawnInNetwork(argv: readonly string[], { env, stdio }: EnterOptions = {}): ChildProcess {
-    const args = [this.#run.register, 'net', ...argv];
-    return spawn(script('enter.sh'), args, { env: env ?? process.env, stdio: stdio ?? 'pipe' });
+    const [file = '', ...args] = this.commandInNetwork(argv);
+    return spawn(file, args, { env: env ?? process.env, stdio: stdio ?? 'pipe' });
   }
 
   /** Ends everything inside and removes what was made. Throws when something stays. */

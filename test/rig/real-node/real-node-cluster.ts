@@ -34,7 +34,7 @@ export type NodeComponentName = (typeof nodeComponentNames)[number];
 export interface RealNodeOptions {
   /** Name of the run, unique among the living ones: lower case letters, digits, dashes. */
   readonly name?: string;
-  /** The node gets the CPU share of this many programs on a busy machine; 1 by default. */
+  /** The node and its control plane get the CPU share of this many programs on a busy machine; without it, the node gets that of one. */
   readonly weight?: number;
   /** Number of nodes; only 1 so far. */
   readonly nodes?: 1;

@@ -190,6 +190,8 @@ const startCluster = async (site: NodeSite, options: RealNodeOptions, times: Ste
   const controlPlane = startControlPlane({
     name: site.name,
     netns: namespaces.netns,
+    // Outside the weighted group, the API server would get less CPU time the busier its own node is.
+    ...(options.weight !== undefined && { enter: namespaces.commandInNetwork([]) }),
     bindAddress: '0.0.0.0',
     advertiseAddress: plan.nodeIp,
     serviceClusterIpRange: plan.serviceCidr,
