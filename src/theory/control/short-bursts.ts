@@ -22,6 +22,8 @@ export interface Bursts {
   readonly endedAt: number;
   /** The last overload soon followed another. Keeping pods is then better than starting them each time. */
   readonly areFrequent: boolean;
+  /** When the demand last rose between frequent overloads. */
+  readonly roseAt: number;
   /** The present overload, with the requests a second that the pods could serve when it began. */
   readonly open: Readonly<Record<'since' | 'until' | 'capacity' | 'helpedSeconds', number>> | null;
 }
@@ -31,6 +33,7 @@ export const NO_BURSTS: Bursts = {
   seconds: 0,
   endedAt: Number.NEGATIVE_INFINITY,
   areFrequent: false,
+  roseAt: Number.NEGATIVE_INFINITY,
   open: null,
 };
 
@@ -41,22 +44,30 @@ interface BurstFacts {
   readonly isOverloaded: boolean;
   /** The queue of the last overload has been gone for a while. */
   readonly isOver: boolean;
+  /** The pods serve clearly more than usual. */
+  readonly hasRisen: boolean;
   /** Requests a second. */
   readonly served: number;
   readonly capacity: number;
 }
 
+/** Pods that were kept meet the next bursts without an overload. That must not be taken for the end of the bursts. */
+const withoutOverload = (known: Bursts, { now, hasRisen }: BurstFacts): Bursts => {
+  const roseAt = known.areFrequent && hasRisen ? now : known.roseAt;
+  if (now - known.endedAt <= MEMORY_SECONDS) return { ...known, roseAt };
+  return { ...NO_BURSTS, roseAt, areFrequent: now - roseAt < FREQUENT_SECONDS };
+};
+
 export const observeBursts = (known: Bursts, facts: BurstFacts): Bursts => {
   const { now, passed, isOverloaded, served, capacity } = facts;
   const { open } = known;
   if (open === null) {
-    if (isOverloaded)
-      return {
-        ...known,
-        areFrequent: now - known.endedAt < FREQUENT_SECONDS,
-        open: { since: now, until: now, capacity, helpedSeconds: 0 },
-      };
-    return now - known.endedAt > MEMORY_SECONDS ? NO_BURSTS : known;
+    if (!isOverloaded) return withoutOverload(known, facts);
+    return {
+      ...known,
+      areFrequent: now - Math.max(known.endedAt, known.roseAt) < FREQUENT_SECONDS,
+      open: { since: now, until: now, capacity, helpedSeconds: 0 },
+    };
   }
   if (isOverloaded || !facts.isOver) {
     const helpedSeconds =

@@ -234,6 +234,8 @@ const withSample = (state: QueueState, facts: Known): QueueState => {
     horizonSeconds,
     isOverloaded,
     isOver: recent === null,
+    // Every sample is tested, so the margin for chance is twice that of an overload.
+    hasRisen: servedPerSecond - usual.perSecond > 2 * (found.usualLimit - usual.perSecond),
     served: servedPerSecond,
     capacity: pool.servers / found.serviceSeconds,
   });

@@ -73,11 +73,11 @@ export const hpa =
 /** Knative's. */
 export const kpa: Contender = (demand) => kpaScaler(demand.pod, 0.7, BOUNDS);
 
-/** Plays a demand. */
-export const score = (demand: Demand, contender: Contender): Score => {
+/** Plays a demand. The seed draws its single requests. */
+export const score = (demand: Demand, contender: Contender, seed = 7): Score => {
   const first = podsFor(1.4 * (demand.perSecond[0] ?? 0), demand.pod, demand.goal, BOUNDS.max);
   return play(
-    { ...demand, demand: demand.perSecond, initialReplicas: Math.max(1, first), seed: 7 },
+    { ...demand, demand: demand.perSecond, initialReplicas: Math.max(1, first), seed },
     contender(demand),
   );
 };

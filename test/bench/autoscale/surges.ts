@@ -53,6 +53,9 @@ const COSTED: readonly Name[] = [
   'no limit, on the HPA',
 ];
 
+/** Other requests at the same rates show how much two runs differ by chance. */
+const OTHER_SEED = 8;
+
 const rowOf = (id: string, value: number, goal: number, unit = 'ratio'): Row => ({
   id: id.replaceAll(', ', '.').replaceAll(' ', '-'),
   value,
@@ -65,20 +68,21 @@ const rowOf = (id: string, value: number, goal: number, unit = 'ratio'): Row => 
 export const compareEachSurge = (demands: Iterable<Demand>): { lines: string[]; rows: Row[] } => {
   const played = Array.from(demands, (demand) => {
     const { podHours } = score(demand, hpa(70));
-    const of = (name: Name) => {
-      const found = score(demand, CONTENDERS[name]);
+    const of = (name: Name, seed?: number) => {
+      const found = score(demand, CONTENDERS[name], seed);
       return { late: found.violatedSeconds, cost: found.podHours / podHours };
     };
-    return { name: demand.name, off: of('pool, no surge'), each: COSTED.map(of) };
+    const [off, again] = [of('pool, no surge'), of('pool, no surge', OTHER_SEED)];
+    return { name: demand.name, off, again, each: COSTED.map((name) => of(name)) };
   });
   const unreported = COSTED.indexOf('pool, no report');
   const later = played.filter(({ off, each }) => each[unreported]!.late > off.late);
   return {
     lines: tableLines(
-      ["s late / cost, the HPA's is 1", 'pool, no surge', ...COSTED],
-      played.map(({ name, off, each }) => [
+      ["s late / cost, the HPA's is 1", 'pool, no surge', 'the same, other requests', ...COSTED],
+      played.map(({ name, off, again, each }) => [
         name,
-        ...[off, ...each].map(({ late, cost }) => `${late} / ${cost.toFixed(2)}`),
+        ...[off, again, ...each].map(({ late, cost }) => `${late} / ${cost.toFixed(2)}`),
       ]),
     ),
     rows: [

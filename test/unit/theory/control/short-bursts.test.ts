@@ -21,6 +21,7 @@ const delaysOf = (lengths: readonly number[], period = 300): (number | null)[] =
         ...times,
         isOverloaded,
         isOver: second > length + 30,
+        hasRisen: served > 40,
         served,
         capacity: 40,
       });
@@ -38,5 +39,37 @@ describe('short bursts', () => {
   it('are no pattern if new pods serve them, or if they are rare', () => {
     expect(delaysOf([40, 40, 40])).toEqual([0, 0, 0]);
     expect(delaysOf([10, 10, 10], 3_600)).toEqual([0, 0, 0]);
+  });
+});
+
+describe('frequent overloads', () => {
+  /** Plays overloads, and a rise every five minutes until a time. Returns the last minute in which they count as frequent. */
+  const frequentUntil = (overloads: readonly number[], risesUntil: number): number => {
+    let [bursts, last] = [NO_BURSTS, 0];
+    for (let minute = 0; minute < 600; minute += 1) {
+      const isOverloaded = overloads.includes(minute);
+      bursts = observeBursts(bursts, {
+        now: 60 * minute,
+        passed: 60,
+        horizonSeconds: 60,
+        isOverloaded,
+        isOver: !isOverloaded,
+        hasRisen: minute % 5 === 0 && minute <= risesUntil,
+        served: 40,
+        capacity: 40,
+      });
+      if (bursts.areFrequent) last = minute;
+    }
+    return last;
+  };
+
+  it('are remembered for half an hour, or while the pods absorb further rises', () => {
+    expect(frequentUntil([0, 5], 0)).toBe(36);
+    expect(frequentUntil([0, 5], 200)).toBe(214);
+    expect(frequentUntil([0, 5, 100], 200)).toBe(214);
+  });
+
+  it('are not inferred from rises after a single one', () => {
+    expect(frequentUntil([0], 200)).toBe(0);
   });
 });

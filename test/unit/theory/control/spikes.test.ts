@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
+import { burstyDemands } from '../../../bench/autoscale/bursts.ts';
 import {
   type Contender,
   hpa,
@@ -53,4 +54,21 @@ describe('repeated spikes', () => {
     expect(score(demand, own({ ...SURGING, delivery }))).toEqual(late);
     expect(late.violatedSeconds).toBeGreaterThan(score(demand, ours).violatedSeconds);
   });
+});
+
+describe('bursts every few minutes', () => {
+  // One trace alone differs by half between two draws of its requests.
+  const demands = [100, 101, 102, 103]
+    .flatMap(burstyDemands)
+    .filter(({ name }) => name.startsWith('frequent bursts'));
+  const late = (contender: Contender): number =>
+    demands.reduce((sum, demand) => sum + score(demand, contender).violatedSeconds, 0);
+
+  it.each(['caller', 'proxy', 'nothing'] as const)(
+    'are late for about as long with `surge` as without it, if the queue is reported by: %s',
+    (report) => {
+      const without = late(own(inPool(USUAL, 'nothing')));
+      expect(late(own(inPool(SURGING, report))) / without).toBeLessThan(1.2);
+    },
+  );
 });
