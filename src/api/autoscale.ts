@@ -98,6 +98,11 @@ const params = ruled(
       minReplicas <= maxReplicas,
     message: '`minReplicas` must not be above `maxReplicas`: swap them',
   },
+  {
+    cel: '!has(self.surgeCostLimit) || has(self.surge)',
+    holds: ({ surge, surgeCostLimit }) => surgeCostLimit === undefined || surge !== undefined,
+    message: '`surgeCostLimit` limits only surges: add `surge: true`, or remove it',
+  },
 ).describe(
   'Scales the workload ahead of forecast demand, through its HPA or ScaledObject if it has one. Needs no trigger.',
 );

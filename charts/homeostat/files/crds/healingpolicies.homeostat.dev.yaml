@@ -952,6 +952,8 @@ spec:
                         x-kubernetes-validations:
                           - rule: "!has(self.minReplicas) || !has(self.maxReplicas) || self.minReplicas <= self.maxReplicas"
                             message: "`minReplicas` must not be above `maxReplicas`: swap them"
+                          - rule: "!has(self.surgeCostLimit) || has(self.surge)"
+                            message: "`surgeCostLimit` limits only surges: add `surge: true`, or remove it"
                         description: Scales the workload ahead of forecast demand, through its HPA or ScaledObject if it has one. Needs no trigger.
                       moveLeader:
                         type: object
