@@ -161,6 +161,10 @@ export interface PodFacts {
   readonly notReadySinceMs?: UnixMs;
   /** While it is not Ready: until when its manifest lets it start. */
   readonly startsUntilMs?: UnixMs;
+  /** While it is not Ready: when it got its node. Missing: at its creation, or not yet. */
+  readonly scheduledAtMs?: UnixMs;
+  /** Present if its containers are Ready and readiness gates are not: their condition types. */
+  readonly closedGates?: readonly string[];
   readonly phase: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;

@@ -23,7 +23,7 @@ import { messageOf } from './message.ts';
 import { placementOf } from './placement.ts';
 import { oomRunsOf, pendingLimitsOf } from './pod-limits.ts';
 import { type PodPorts, PROBE_FIELDS, portsOf } from './pod-ports.ts';
-import { startupOf } from './pod-startup.ts';
+import { startupOf, waitsOf } from './pod-startup.ts';
 import {
   MAX_STATUS_MESSAGE,
   type PodObstacle,
@@ -241,6 +241,7 @@ export const podFacts = (raw: unknown): PodFacts | null => {
     ready,
     ...(notReadySinceMs !== null && { notReadySinceMs }),
     ...startupOf(raw),
+    ...waitsOf(raw),
     phase: textAt(raw, 'status', 'phase'),
     labels,
     annotations,

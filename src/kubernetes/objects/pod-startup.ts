@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/** How long the manifest of a pod lets it take to start. */
+/** How long the manifest of a pod lets it take to start, and what else it waits for. */
 import type { UnixMs } from '../../base/domain/clock.ts';
+import type { PodFacts } from '../../base/domain/healing.ts';
 import { PROGRESS_DEADLINE_MS } from '../../base/domain/workload-kinds.ts';
 import { isStuck, podCondition, startupMsOf } from './pod-trouble.ts';
 import { at, countAt, listAt, textAt, timeAt } from './raw-json.ts';
@@ -40,6 +41,34 @@ const hasUsedItsTime = ({ spec, status }: Container, unreadyMs: UnixMs): boolean
 const cannotStart = ({ status }: Container): boolean =>
   isStuck(status) || countAt(status, 0, 'restartCount') > 0;
 
+const isTrue = (pod: unknown, type: string): boolean =>
+  textAt(podCondition(pod, type), 'status') === 'True';
+
+const scheduledMsOf = (pod: unknown): UnixMs | null =>
+  isTrue(pod, 'PodScheduled')
+    ? timeAt(podCondition(pod, 'PodScheduled'), 'lastTransitionTime')
+    : null;
+
+/** So many are named in a message. */
+const MAX_GATES = 2;
+
+export const waitsOf = (pod: unknown): Pick<PodFacts, 'scheduledAtMs' | 'closedGates'> => {
+  if (isTrue(pod, 'Ready')) return {};
+  const scheduledAtMs = scheduledMsOf(pod) ?? 0;
+  const closedGates = listAt(pod, 'spec', 'readinessGates')
+    .map((gate) => textAt(gate, 'conditionType'))
+    .filter((type) => !isTrue(pod, type))
+    .slice(0, MAX_GATES);
+  // The kubelet sets Ready a moment after the last gate has opened.
+  const isGated =
+    textAt(podCondition(pod, 'Ready'), 'reason') === 'ReadinessGatesNotReady' ||
+    (isTrue(pod, 'ContainersReady') && closedGates.length > 0);
+  return {
+    ...(scheduledAtMs > (timeAt(pod, 'metadata', 'creationTimestamp') ?? 0) && { scheduledAtMs }),
+    ...(isGated && { closedGates }),
+  };
+};
+
 const untilMsOf = (pod: unknown): UnixMs => {
   const ready = podCondition(pod, 'Ready');
   const createdMs = timeAt(pod, 'metadata', 'creationTimestamp') ?? 0;
@@ -60,7 +89,8 @@ const untilMsOf = (pod: unknown): UnixMs => {
     textAt(pod, 'status', 'phase') === 'Pending' &&
     textAt(podCondition(pod, 'PodScheduled'), 'status') !== 'False' &&
     !all.some(cannotStart);
-  return Math.max(isAboutToRun && longestMs > 0 ? createdMs + longestMs : 0, ...ofRunning);
+  const fromMs = scheduledMsOf(pod) ?? createdMs;
+  return Math.max(isAboutToRun && longestMs > 0 ? fromMs + longestMs : 0, ...ofRunning);
 };
 
 /** Computes it for a whole pod, or returns what a trimmed one carries. 0: it has no time left. */

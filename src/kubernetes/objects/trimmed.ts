@@ -27,7 +27,7 @@ import {
   runsToCompletion,
 } from './pod-facts.ts';
 import { isTcp, PROBE_FIELDS, PROBE_HANDLERS } from './pod-ports.ts';
-import { startupOf } from './pod-startup.ts';
+import { startupOf, waitsOf } from './pod-startup.ts';
 import { isStuck, MAX_STATUS_MESSAGE, PROBE_TIMING, podCondition } from './pod-trouble.ts';
 import { at, listAt, textAt } from './raw-json.ts';
 import { backendsOf } from './route-backends.ts';
@@ -186,6 +186,7 @@ const trimmedPlacement = (raw: object): Fields => {
 const trimmedPod = (raw: object): Fields => {
   const spec = at(raw, 'spec');
   const volumes = listAt(spec, 'volumes').flatMap((volume) => trimmedVolume(raw, volume));
+  const readinessGates = waitsOf(raw).closedGates?.map((conditionType) => ({ conditionType }));
   const inits = [
     ...listAt(spec, 'initContainers').filter(isSidecar),
     ...failingInits(raw).map((each) => each.spec),
@@ -197,6 +198,7 @@ const trimmedPod = (raw: object): Fields => {
     spec: {
       ...pick(spec, 'nodeName', 'hostNetwork', 'terminationGracePeriodSeconds'),
       ...(runsToCompletion(raw) && pick(spec, 'restartPolicy')),
+      ...(readinessGates && { readinessGates }),
       ...trimmedPlacement(raw),
       ...limitsOf(spec),
       containers: listAt(spec, 'containers').map((each) => trimmedContainer(raw, each)),
