@@ -6,7 +6,7 @@
  */
 import { z } from 'zod';
 import { selectorMatches } from '../base/domain/label-selector.ts';
-import { isNeverHealed, protectingMark } from '../base/domain/marks.ts';
+import { isSystemNamespace, protectingMark } from '../base/domain/marks.ts';
 import { MAX_SHARDS } from '../base/domain/shards.ts';
 import {
   type HealingPolicy,
@@ -140,7 +140,7 @@ export const selectsNamespace = (
   operatorNamespace: string,
 ): boolean =>
   namespace.deleting !== true &&
-  (!isNeverHealed(namespace.name, operatorNamespace) ||
+  (!isSystemNamespace(namespace.name, operatorNamespace) ||
     (spec.watchKubeSystem === true && namespace.name === 'kube-system')) &&
   protectingMark(namespace) === null &&
   selectorMatches(spec.namespaceSelector, namespace.labels);

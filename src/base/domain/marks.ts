@@ -56,9 +56,17 @@ const SYSTEM_NAMESPACES: ReadonlySet<string> = new Set([
   'kube-node-lease',
 ]);
 
-/** Tells whether a namespace is left alone whatever anybody asks for: one of Kubernetes, or our own. */
-export const isNeverHealed = (namespace: string, operatorNamespace: string): boolean =>
+/** Where OpenShift and GKE run their own components, such as the router and the API server. */
+const PROVIDER_PREFIXES = ['openshift-', 'gke-managed-'];
+
+/** A namespace of Kubernetes, or our own. A ClusterHealingPolicy does not select it by default. */
+export const isSystemNamespace = (namespace: string, operatorNamespace: string): boolean =>
   SYSTEM_NAMESPACES.has(namespace) || namespace === operatorNamespace;
+
+/** Nothing acts in such a namespace, whatever a policy says. Its workloads may still get Incidents. */
+export const isNeverHealed = (namespace: string, operatorNamespace: string): boolean =>
+  isSystemNamespace(namespace, operatorNamespace) ||
+  PROVIDER_PREFIXES.some((prefix) => namespace.startsWith(prefix));
 
 /** Tells whether a mark is set: present with any value but `false`. */
 export const isMarked = (marks: Marks, name: string): boolean => {

@@ -8,7 +8,7 @@ import { kinds } from '../../api/kinds.ts';
 import { type ParsedObject, parseObject, problemText } from '../../api/parse.ts';
 import { selectingTarget } from '../../api/policy-target.ts';
 import { API_VERSION } from '../../api/scalars.ts';
-import { isNeverHealed } from '../../base/domain/marks.ts';
+import { isNeverHealed, isSystemNamespace } from '../../base/domain/marks.ts';
 import { isHealable } from '../../base/domain/workload-kinds.ts';
 import { registered } from '../../control/registered.ts';
 import { faultOf, faultPathOf, isAlwaysTrue } from '../../control/safety/evaluate-invariants.ts';
@@ -73,7 +73,10 @@ const evaluateInvariant = ({ written, value }: Sound): readonly Fault[] => {
 const judgePolicy = ({ written, value }: Sound): readonly Fault[] => {
   const policy = value as HealingPolicy;
   const { namespace } = policy.metadata;
-  if (isNeverHealed(namespace, DEFAULT_PLACE)) {
+  // A policy that only reports is of use in a provider's namespace.
+  const isMeantToAct = policy.spec.mode === 'Approve' || policy.spec.mode === 'Auto';
+  const isProtected = isMeantToAct ? isNeverHealed : isSystemNamespace;
+  if (isProtected(namespace, DEFAULT_PLACE)) {
     const message = `never acts: the namespace ${namespace} is protected. Use another namespace`;
     return [faultAt(written, 'metadata.namespace', message)];
   }

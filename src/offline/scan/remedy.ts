@@ -2,7 +2,7 @@
 /** The commands that fix a problem, where the objects show what to write, and what the operator would do. Pure. */
 
 import { isOnlyUnready } from '../../base/domain/healing.ts';
-import { isNeverHealed } from '../../base/domain/marks.ts';
+import { isNeverHealed, isSystemNamespace } from '../../base/domain/marks.ts';
 import type { OutageReason } from '../../base/domain/outage.ts';
 import { hasOrdinals, isOnlyWatched } from '../../base/domain/workload-kinds.ts';
 import {
@@ -195,10 +195,10 @@ export const ifInstalled = (of: Case): Problem['ifInstalled'] => {
   const last = awaitedPod(of) ? undefined : of.last;
   const report = { action: 'report', text: 'open an Incident and notify you' } as const;
   if (ref.kind === 'Pod') return { action: 'none', text: 'not watch a pod without a controller' };
-  if (ref.namespace === 'kube-system')
-    return { action: 'none', text: 'report it, but never act in kube-system' };
-  if (isNeverHealed(ref.namespace, ''))
+  if (ref.namespace !== 'kube-system' && isSystemNamespace(ref.namespace, ''))
     return { action: 'none', text: `leave ${ref.namespace} alone` };
+  if (isNeverHealed(ref.namespace, ''))
+    return { action: 'none', text: `report it, but never act in ${ref.namespace}` };
   if (isOnlyWatched(ref)) return report;
   if (last?.otherHalf)
     return { ...report, text: `${report.text}, and offer to undo the deploy if it can` };

@@ -202,6 +202,14 @@ it('reports a workload of kube-system, and does not act on it', async () => {
   expect((await stage.run(200)).incidents).toMatchObject([{ status: { reason: 'Protected' } }]);
 });
 
+it("reports the workloads of a provider's namespaces, and does not act on them", async () => {
+  policy(false);
+  for (const name of ['openshift-ingress', 'gke-managed-system'])
+    put(object('v1 Namespace', name), app(`${name}/router`, ['n1 unready', 'n2']));
+  const { incidents } = await stage.run(200);
+  expect(incidents.map(({ status }) => status?.reason)).toEqual(['Protected', 'Protected']);
+});
+
 it('reports a custom kind in its own namespace, and takes no failed read for a recovery', async () => {
   policy(true);
   const body = {

@@ -61,11 +61,25 @@ describe('protectedTarget', () => {
     protectedTarget,
     ['namespace', 'target', 'workload'],
     [
-      ...['kube-system', 'kube-public', 'kube-node-lease', 'homeostat-system'].map(
+      ...[
+        'kube-system',
+        'kube-public',
+        'kube-node-lease',
+        'homeostat-system',
+        'openshift-ingress',
+        'gke-managed-system',
+      ].map(
         (name): Row => ({
           when: `the pod lives in ${name}`,
           input: inNamespace(name),
           says: ['Protected', name],
+        }),
+      ),
+      ...['openshifted', 'my-openshift-app', 'gke-shop'].map(
+        (name): Row => ({
+          when: `the pod lives in ${name}`,
+          input: inNamespace(name),
+          says: 'Pass',
         }),
       ),
       ...onEveryPlace,
