@@ -328,6 +328,7 @@ describe('helm upgrade --reuse-values', () => {
     ['3cc8642', 'rbac.rollback=true,gitops.existingSecret=git'],
     ['d81a48d', 'rbac.rollback=true,prometheus.matchLabels.cluster=one'],
     ['81d9290', 'rbac.rollback=true,revert.enabled=true'],
+    ['ec66517', 'rbac.nodeMetrics=true,revert.enabled=true'],
   ])('from %s keeps the values, and gives new ones their defaults', async (commit, values) => {
     await removeDefinitions();
     const own = `${values},podDisruptionBudget.enabled=false,resources.limits.memory=2Gi,resources.requests.cpu=null`;

@@ -129,12 +129,13 @@ describe('the chart', () => {
   });
 
   it.each([
-    'offerFixes=true',
-    'offerFixes=true,recommendedPolicy.version=1,recommendedPolicy.mode=Auto',
-    'recommendedPolicy.enabled=true,recommendedPolicy.version=2',
-  ])('renders the policy of 81d9290 for %s', async (values) => {
+    ['81d9290', 'offerFixes=true'],
+    ['81d9290', 'offerFixes=true,recommendedPolicy.version=1,recommendedPolicy.mode=Auto'],
+    ['81d9290', 'recommendedPolicy.enabled=true,recommendedPolicy.version=2'],
+    ['ec66517', 'offerFixes=true,recommendedPolicy.version=3'],
+  ])('renders the policy of %s for %s', async (commit, values) => {
     const args = ['-s', 'templates/recommended-policy.yaml', '--set', values];
-    const released = await helm(['template', 'homeostat', releasedChart('81d9290'), ...args]);
+    const released = await helm(['template', 'homeostat', releasedChart(commit), ...args]);
     expect((await objects(args))[0]?.spec).toEqual(parse(released.stdout).spec);
   });
 

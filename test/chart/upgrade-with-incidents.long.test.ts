@@ -20,6 +20,7 @@ const RELEASES = [
   ['3cc8642', ['crashing', 'leaky', 'pair', 'pair']],
   ['d81a48d', ['crashing', 'leaky', 'pair']],
   ['81d9290', ['crashing', 'leaky', 'pair']],
+  ['ec66517', ['crashing', 'leaky', 'pair']],
 ] as const;
 const [[OLDEST]] = RELEASES;
 /** A busy machine must not cost the leader its Lease. */

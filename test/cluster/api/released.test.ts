@@ -11,6 +11,7 @@ import {
   releasedCrds,
   releasedFiles,
   releasedObjects,
+  releasedTexts,
   type StoredObject,
 } from '../../fixtures/released/read-released.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
@@ -52,9 +53,9 @@ const kubectl = async (args: readonly string[], input = ''): Promise<string> => 
 };
 const read = async (file: string): Promise<Answer> =>
   JSON.parse(await kubectl(['get', '-f', file, '-ojson'])) as Answer;
-const applyCrds = async (folder: string): Promise<void> => {
-  await kubectl(['apply', '-f', folder]);
-  await kubectl(['wait', '--for=condition=Established', '--timeout=60s', '-f', folder]);
+const applyCrds = async (source: string, input = ''): Promise<void> => {
+  await kubectl(['apply', '-f', source], input);
+  await kubectl(['wait', '--for=condition=Established', '--timeout=60s', '-f', source], input);
 };
 
 /** Writes an object as a program does: the object, then its status. */
@@ -77,7 +78,7 @@ beforeAll(async () => {
   cluster = await startControlPlane({ name: 'released', components: ['etcd', 'kube-apiserver'] });
   await kubectl(['create', 'namespace', 'shop']);
   const install = async (release: Release): Promise<void> => {
-    await applyCrds(releasedFiles(release, 'crds')[0]!);
+    await applyCrds('-', releasedTexts(release, 'crds/*.yaml').join('\n---\n'));
     const own = objects.filter((each) => each.release === release);
     await Promise.all(own.map(async (object) => stored.set(object, await write(object))));
   };

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The examples and how-tos of each release do what they did with the code of that release.
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { RELEASES, releasedFiles } from '../../fixtures/released/read-released.ts';
+import { RELEASES, releasedTexts } from '../../fixtures/released/read-released.ts';
 import { IS_LONG } from '../../length.ts';
 import { loadCheckout } from './behaviour/checkout.ts';
 import { type Replay, SITUATIONS } from './behaviour/situations.ts';
@@ -35,7 +34,7 @@ const isShort = ({ situation, input, source }: Replay): boolean =>
   situation !== 'leak' || input.mode !== 'DryRun' || source.endsWith('many-namespaces.yaml');
 
 describe.each(RELEASES)('what users of %s copied', (release) => {
-  const replays = readFileSync(releasedFiles(release, 'behaviour.jsonl')[0]!, 'utf8')
+  const replays = releasedTexts(release, 'behaviour.jsonl')[0]!
     .trim()
     .split('\n')
     .map((line) => upgraded(release, JSON.parse(line)))

@@ -17,6 +17,7 @@ const CHECKPOINTS = [
   ['3cc8642', '3b2495a4-0480-40b3-ac92-ae03cf6a210c', 1_798_426_037_899, 8],
   ['d81a48d', 'feb6a2e2-c455-46c0-b021-fa9e88f7d13e', 1_798_595_527_479, 16],
   ['81d9290', 'd37be7c7-ee84-4e82-bb78-dfc907dc4200', 1_798_717_585_824, 29],
+  ['ec66517', '62a45df8-f1b2-48ef-968b-bae319e6402f', 1_798_822_949_821, 4],
 ] as const;
 
 /** What was saved of a workload, or of a container. */

@@ -15,6 +15,7 @@ import {
   parseQuorumGroup,
   parseReleaseVerdict,
   parseReplicaHold,
+  parseTrackRecord,
 } from '../../../src/kubernetes/objects/parse-kinds.ts';
 import { fieldRows } from '../../../tools/generate/schema-rows.ts';
 import { RELEASES, releasedCrds, releasedObjects } from '../../fixtures/released/read-released.ts';
@@ -28,9 +29,16 @@ const READERS: Readonly<Record<string, Reader>> = {
   QuorumGroup: parseQuorumGroup,
   ReleaseVerdict: parseReleaseVerdict,
   ReplicaHold: parseReplicaHold,
+  // Its spec has no fields, so the parser leaves it out.
+  TrackRecord: (raw) => ({ spec: {}, ...parseTrackRecord(raw) }),
   HealingPolicy: parseHealingPolicy,
   HealingAction: parseHealingAction,
   Incident: (raw) => parseIncident(raw) ?? parseViolation(raw),
+};
+/** Kinds that the cluster of a release had no use for. Earlier releases stored them. */
+const UNUSED_KINDS: Readonly<Record<string, readonly string[]>> = {
+  '81d9290': ['QuorumGroup'],
+  ec66517: ['InvariantSpec', 'QuorumGroup', 'ReplicaHold'],
 };
 const first = releasedObjects('4ff5a61');
 const ofKind = (kind: string) => first.filter((each) => each.kind === kind);
@@ -61,8 +69,7 @@ describe.each(RELEASES)('objects that %s stored', (release) => {
 
   it('are of every kind that there was', () => {
     const kinds = releasedCrds(release).map(({ spec }) => spec.names.kind);
-    // That cluster had no database.
-    const absent = release === '81d9290' ? ['QuorumGroup'] : [];
+    const absent = UNUSED_KINDS[release] ?? [];
     expect(new Set([...objects.map(({ kind }) => kind), ...absent])).toEqual(new Set(kinds));
   });
 });

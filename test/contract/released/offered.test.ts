@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Programs, dashboards and values files that were written for a released version keep working.
 
-import { readFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { createEngine } from '../../../src/analysis/engine.ts';
@@ -15,7 +14,7 @@ import { serveHistory } from '../../../src/operator/serve/history.ts';
 import { startHttp } from '../../../src/operator/serve/http.ts';
 import { serveTelemetry } from '../../../src/operator/serve/telemetry.ts';
 import { registeredKinds } from '../../../tools/generate/registered.ts';
-import { RELEASES, releasedCrds, releasedFiles } from '../../fixtures/released/read-released.ts';
+import { RELEASES, releasedCrds, releasedTexts } from '../../fixtures/released/read-released.ts';
 import { incompatibilities } from './compatible.ts';
 import { OFFERS } from './offers.ts';
 
@@ -80,8 +79,7 @@ describe.each(crds)('the CRD of %s, compared with %s', (name, release, before) =
 
 // Later releases are pinned in the lists that interfaces.test.ts reads.
 describe.each(['4ff5a61', 'cabea28'] as const)('this version, compared with %s', (release) => {
-  const [file = ''] = releasedFiles(release, 'offered.json');
-  const offered = JSON.parse(readFileSync(file, 'utf8')) as Offered;
+  const offered = JSON.parse(releasedTexts(release, 'offered.json')[0]!) as Offered;
 
   it('takes every flag and variable that there was, with its value', () => {
     const settings = Object.entries(offered.settings);

@@ -7,20 +7,23 @@ import { ModelApiServer } from '../../../src/offline/simulate/api-server.ts';
 import { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
 import { releasedObjects, releasedRevertSecret } from '../../fixtures/released/read-released.ts';
 
-it('reads the values of the reverts that 81d9290 left pending', async () => {
+it.each([
+  ['81d9290', 2],
+  ['ec66517', 1],
+] as const)('reads the values of the reverts that %s left pending', async (release, count) => {
   const clock = new VirtualClock();
   const server = new ModelApiServer(clock);
-  const secret = releasedRevertSecret('81d9290');
+  const secret = releasedRevertSecret(release);
   server.put({ group: '', resource: 'secrets' }, secret);
   const store = await ValueStore.require(
     { clock, cluster: server.portFor('operator') },
     { operatorNamespace: secret.metadata.namespace, revertSecret: secret.metadata.name },
   );
   if (store.kind === 'unknown') throw new Error(store.missing);
-  const pending = releasedObjects('81d9290')
+  const pending = releasedObjects(release)
     .flatMap((each) => parseHealingAction(each) ?? [])
     .filter(({ spec, status }) => spec.revert && status?.phase === 'AwaitingApproval');
-  expect(pending).toHaveLength(2);
+  expect(pending).toHaveLength(count);
   for (const { metadata, spec } of pending) {
     const { kind, name, digest } = spec.revert!;
     const entry = store.value.get(metadata)!;
