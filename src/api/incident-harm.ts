@@ -12,6 +12,11 @@ export const incidentHarmSchema = z
         desired: z.int32().min(0).describe('Replicas that the workload asks for.'),
         downSince: timeSchema.optional().describe('When it last lost its last Ready pod.'),
         downUntil: timeSchema.optional().describe('When it had one again.'),
+        earlierDownSeconds: z
+          .int32()
+          .min(0)
+          .optional()
+          .describe('For how long it had no Ready pod in this Incident before `downSince`.'),
       })
       .optional()
       .describe('The pods of the failing workload.'),

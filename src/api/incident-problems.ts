@@ -18,6 +18,11 @@ const problemSchema = z.object({
     .optional()
     .describe('When it last fired, the workload had no Ready replica or Service endpoint.'),
   lastTransitionTime: timeSchema.describe('When it last began or ceased to fire.'),
+  endedAt: timeSchema
+    .optional()
+    .describe(
+      'When the symptom ended, if that was seen. A detector needs further time to be sure of it.',
+    ),
 });
 
 /** What one detector finds in one workload. Neither its cause nor its onset is part of its identity. */

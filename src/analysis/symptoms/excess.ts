@@ -28,11 +28,17 @@ export class Excess extends ShareAlarm {
   /** The calls have resumed after a long pause, and none has shown the fault since. */
   #isOutdated = false;
 
-  get found(): Required<Pick<Finding, 'state' | 'sinceMs' | 'traceIds' | 'blame'>> {
-    const { sinceMs } = this;
+  get found(): Required<Pick<Finding, 'state' | 'sinceMs' | 'lastBadMs' | 'traceIds' | 'blame'>> {
+    const { sinceMs, lastBadMs } = this;
     const state = this.#isOutdated && this.state === 'firing' ? 'suspect' : this.state;
     const traceIds = this.#traceIds;
-    return { state, sinceMs, traceIds, blame: ({ ref }) => this.#blame?.get(ref.pod.uid) ?? 0 };
+    return {
+      state,
+      sinceMs,
+      lastBadMs,
+      traceIds,
+      blame: ({ ref }) => this.#blame?.get(ref.pod.uid) ?? 0,
+    };
   }
 
   /** Tests whether the share of failed calls exceeds `limit`. */

@@ -69,6 +69,8 @@ export interface Finding {
   readonly lacks?: NonNullable<Evidence['lacks']>;
   readonly sinceMs?: UnixMs;
   readonly failingMs?: UnixMs;
+  /** When the fault last showed. That of the last finding that fires becomes `Symptom.endedMs`. */
+  readonly lastBadMs?: UnixMs;
   readonly traceIds?: readonly string[];
   /** See `Symptom.key`. */
   readonly key?: string;
@@ -120,6 +122,7 @@ type EvidenceSource = Pick<Evidence, 'detector' | 'trigger' | 'quantity'>;
 const evidenceOf = (
   source: EvidenceSource,
   finding: Finding & Pick<Symptom, 'isRecalled'>,
+  endedMs: UnixMs,
   { ref, restartCount }: ContainerFacts,
   nowMs: UnixMs,
 ): Evidence => {
@@ -133,6 +136,7 @@ const evidenceOf = (
       traceIds,
       ...(key !== undefined && { key: faultKey(key) }),
       ...(state === 'firing' && failingMs > 0 && { failingMs }),
+      ...(state === 'fine' && endedMs > 0 && { endedMs }),
       ...(isRecalled && { isRecalled }),
     },
     ...(finding.concurrency && { concurrency: finding.concurrency }),
@@ -189,6 +193,7 @@ class BoundWatch implements BoundDetector {
   readonly #recalled = new RecalledFaults((fault) => this.#watch.recheck?.(fault) ?? null);
   #reported: { state: Finding['state']; subject: ContainerRef; atMs: UnixMs } | undefined;
   #firedMs = Number.NEGATIVE_INFINITY;
+  #lastBadMs = 0;
   /** The first finding that fired, until the next all-clear. */
   #fault: RecordedFault | undefined;
 
@@ -208,14 +213,15 @@ class BoundWatch implements BoundDetector {
     const containers = staying.length > 0 ? staying : all;
     const finding = this.#find(workloadView(view.use, view.workload, containers), faults, nowMs);
     const subject = subjectOf(containers, finding, this.#reported?.subject);
-    if (finding.state === 'firing') this.#firedMs = nowMs;
+    if (finding.state === 'firing')
+      [this.#firedMs, this.#lastBadMs] = [nowMs, finding.lastBadMs ?? 0];
     const isKnown =
       finding.state === this.#reported?.state &&
       isSame(subject.ref, this.#reported.subject) &&
       Math.abs(nowMs - this.#reported.atMs) < RENEWAL_MS;
     if (isKnown && nowMs - this.#firedMs > AFTER_FIRING_MS) return [];
     this.#reported = { state: finding.state, subject: subject.ref, atMs: nowMs };
-    return [evidenceOf(this.#source, finding, subject, nowMs)];
+    return [evidenceOf(this.#source, finding, this.#lastBadMs, subject, nowMs)];
   }
 
   get hasFault(): boolean {

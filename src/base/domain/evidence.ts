@@ -22,6 +22,8 @@ export interface Symptom {
   readonly sinceMs: UnixMs | null;
   /** Requests are known to have failed until this time. An alarm itself may fire long after its fault. */
   readonly failingMs?: UnixMs;
+  /** Of an all-clear: when the last fault ended, if the detector saw that. The proof of an end takes longer. */
+  readonly endedMs?: UnixMs;
   /** A few traces that show it, in hex. */
   readonly traceIds: readonly string[];
   /** Where in the workload it shows: a statement, log pattern, pod template, volume or route. */

@@ -332,7 +332,9 @@ export class RootCauseController {
       recovery.state === 'Clear' &&
       !actionsFor(state, incident).some((each) => isOpen(each) || isSuspending(each));
     if (isEnding) await this.#edits.catchUp(namespace, clearedMs);
-    const counted = leak ? { ...incident, status: leak.status } : incident;
+    const status =
+      leak?.status ?? (incident.status && { ...incident.status, problems: update.problems });
+    const counted = status ? { ...incident, status } : incident;
     const ending = () => endingOf(counted, historiesIn(state, incident, clock.wallMs()), clearedMs);
     const refusalOf = (evidence: Evidence) => refusals.forDisplay(runKey(evidence));
     const report = leak

@@ -107,6 +107,7 @@ export class ShareAlarm extends Alarm {
   #share = 0;
   #samples = 0;
   #confirmedMs = 0;
+  #lastBadMs = 0;
   /** The observations since the last batch that was above the limit. */
   #since = { samples: 0, bad: 0 };
 
@@ -118,6 +119,11 @@ export class ShareAlarm extends Alarm {
   /** The fault is known to have lasted until this time. */
   get confirmedMs(): number {
     return this.#confirmedMs;
+  }
+
+  /** The likeliest end of the fault, once the alarm has ended: the proof of that end began after this time. */
+  get lastBadMs(): number {
+    return this.#lastBadMs;
   }
 
   /** Returns an alarm that observations must end, for a fault with this share. */
@@ -144,9 +150,10 @@ export class ShareAlarm extends Alarm {
       const isLasting = share <= limit && time.lengthMs >= LONG_MS;
       this.add(ratioFor(this.#share / 2), time, { isLasting });
     }
+    if (!this.isUndoubted || share <= limit) return;
     // All bad observations may lie at the start of the batch.
-    if (this.isUndoubted && share > slight)
-      this.#confirmedMs = Math.round(time.fromMs + share * time.lengthMs);
+    this.#lastBadMs = Math.round(time.fromMs + share * time.lengthMs);
+    if (share > slight) this.#confirmedMs = this.#lastBadMs;
   }
 
   #follow(share: number, samples: number, limit: number): void {

@@ -369,6 +369,12 @@ spec:
                         pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
                         format: date-time
                         description: When it last began or ceased to fire.
+                      endedAt:
+                        type: string
+                        maxLength: 40
+                        pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                        format: date-time
+                        description: When the symptom ended, if that was seen. A detector needs further time to be sure of it.
                     required:
                       - workload
                       - workloadUid
@@ -412,6 +418,11 @@ spec:
                           pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
                           format: date-time
                           description: When it had one again.
+                        earlierDownSeconds:
+                          type: integer
+                          format: int32
+                          minimum: 0
+                          description: For how long it had no Ready pod in this Incident before `downSince`.
                       required:
                         - workload
                         - ready

@@ -50,6 +50,7 @@ class CrashWatch implements Watch {
         summary: crashText(worst),
         seen,
         sinceMs,
+        lastBadMs: Math.max(...crashed.map(({ facts }) => facts.startedAtMs ?? nowMs)),
         measures: {
           crashes: worst.timesMs.length,
           loopingContainers: looping.length,

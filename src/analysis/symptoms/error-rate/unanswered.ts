@@ -133,6 +133,7 @@ export class UnansweredRequests {
       summary: `${percent(alarm.share)} ${SUMMARIES[this.#isAnswered && kind !== 'hung' ? 'answered' : kind]}; up to ${percent(limit)} would be normal`,
       sinceMs: alarm.sinceMs,
       failingMs: alarm.confirmedMs,
+      lastBadMs: alarm.lastBadMs,
       key: kind,
       seen: { fromMs, toMs, samples, intervalMs: toMs - fromMs },
       measures: {

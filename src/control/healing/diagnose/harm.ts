@@ -12,9 +12,8 @@ import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
 import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
 import { occurredAtMs } from '../../incidents/occurrences.ts';
 import type { Update } from './causes/update.ts';
+import { downSinceMs, STEADY_MS } from './down-since.ts';
 
-/** Without a readiness probe, a pod in a crash loop is Ready for a moment after each start. */
-const STEADY_MS = 15_000;
 const ECHO_MS = 90_000;
 /** These detectors have nothing to say for a while once the pods that they found are gone. */
 const OF_PODS = ['CrashLoop', 'RolloutRegression'];
@@ -22,7 +21,7 @@ const OF_PODS = ['CrashLoop', 'RolloutRegression'];
 const OF_FAILURES = [...OF_PODS, UNAVAILABLE, 'ErrorRate'];
 
 type State = Pick<ClusterState, 'workloads' | 'podsOf' | 'releasedPods' | 'isCurrent'>;
-type Input = Pick<Update, 'incident' | 'problems' | 'recovery' | 'supersededBy'>;
+type Input = Pick<Update, 'incident' | 'problems' | 'recovery' | 'supersededBy' | 'availability'>;
 
 interface Replicas {
   readonly workload: string;
@@ -33,8 +32,10 @@ interface Replicas {
   readonly isSteady: boolean;
 }
 
+/** An Incident has no diagnosis in its first pass. */
 const onsetOf = ({ incident }: Input): UnixMs =>
-  Date.parse(incident.status?.diagnosis?.since ?? '') || occurredAtMs(incident);
+  Date.parse(incident.status?.diagnosis?.since ?? incident.spec.since ?? '') ||
+  occurredAtMs(incident);
 
 const hasRestarted = ({ facts }: ObservedPod, sinceMs: UnixMs): boolean =>
   facts.containers.some((each) => each.restartCount > 0 && (each.startedAtMs ?? 0) >= sinceMs);
@@ -81,11 +82,25 @@ const podsOf = (
     return { ...before, ...counts, downUntil: timeText(Math.max(sinceMs || 0, backMs)) };
   }
   if (before?.ready === 0 || serving.length > 0) return { ...before, ...counts };
-  const lost = pods.map(({ facts }) => facts.notReadySinceMs ?? facts.createdAtMs);
+  const { replicas = [] } =
+    input.availability?.find(({ subject }) => subject.workload?.name === workload) ?? {};
   // A CRD that was not upgraded drops the field, so its first value must be the same in each pass.
-  const lastMs = before ? nowMs : Math.max(onsetOf(input), ...lost);
-  const isSameGap = lastMs - Date.parse(before?.downUntil ?? '') < STEADY_MS;
-  return { ...counts, downSince: timeText(isSameGap ? sinceMs : lastMs) };
+  const lostMs = downSinceMs(
+    {
+      pods: pods.map(({ facts }) => facts),
+      counts: replicas,
+      onsetMs: onsetOf(input),
+      wasServing: before !== undefined,
+    },
+    nowMs,
+  );
+  const { downUntil, ...kept } = before ?? {};
+  if (downUntil === undefined) return { ...counts, downSince: timeText(lostMs) };
+  const backMs = Date.parse(downUntil);
+  if (lostMs - backMs < STEADY_MS) return { ...kept, ...counts };
+  const earlierDownSeconds =
+    (before?.earlierDownSeconds ?? 0) + (Math.round((backMs - sinceMs) / 1_000) || 0);
+  return { ...counts, downSince: timeText(lostMs), earlierDownSeconds };
 };
 
 /** The comparison of a release is about its pods or about its requests. Ready pods say nothing of the latter. */

@@ -40,6 +40,7 @@ import { type DriverPorts, driveRecord } from './protocol/driver.ts';
 import { hasMaskedValues, withMaskedValues } from './protocol/masked-values.ts';
 import { planOfRecord, symptomUidOf, triggerOf } from './protocol/plan-of-record.ts';
 import { recoverPod } from './recover.ts';
+import { ifRecoveryFollowed } from './shared/symptom-check.ts';
 import { isTargetDown, NEXT_POD_GUARDS } from './trial/guards.ts';
 
 const unknownVerdict = (missing: string): Verdict => ({ kind: 'Unknown', missing });
@@ -137,7 +138,11 @@ export class Executor {
       ...shared,
       observer,
       epoch,
-      action: { ...action, verify: (check) => action.verify({ ...check, changes }) },
+      action: {
+        ...action,
+        verify: (check) =>
+          ifRecoveryFollowed({ ...check, changes }, action.verify({ ...check, changes })),
+      },
       readApprovalDecision: (open) =>
         readApprovalDecision(this.#ports, requestOf('healingaction', open), place),
       decide: async (open, admission) => {

@@ -3,25 +3,35 @@
 import type { Problem } from '../../../api/incident-problems.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import { isBatch } from '../../../base/domain/workloads/batch.ts';
+import { endOfHarm, endOfProblem } from '../harm-end.ts';
 import { certainOutcome } from '../outcome.ts';
 import { causingOutage, type IncidentFacts } from './facts.ts';
-import { clockText, periodText, type Reading } from './time.ts';
+import { clockText, lengthText, periodText, type Reading } from './time.ts';
 
 /** A slow request counts as at most half a failed one. */
 const SLOW_SEVERITY = 500;
 
+const OF_FAILURES = ['ErrorRate', 'Unavailable', 'CrashLoop'];
 const OF_REQUESTS = ['ErrorRate', 'Latency', 'SlowQuery'];
 
-const onsetOf = ({ status }: IncidentFacts): UnixMs =>
-  Date.parse(status.diagnosis?.since ?? status.openedAt);
+/** A later diagnosis may rest on a later symptom. The harm began with the failure that opened the Incident. */
+const onsetOf = ({ spec, status }: IncidentFacts): UnixMs => {
+  const isFirst = (status.occurrences?.count ?? 1) === 1;
+  const first =
+    isFirst && 'since' in spec && OF_FAILURES.includes(spec.detector) ? spec.since : undefined;
+  return Math.min(
+    Date.parse(status.diagnosis?.since ?? status.openedAt),
+    Date.parse(first ?? '') || Infinity,
+  );
+};
 
-/** Returns when the last of some problems was seen to end; `undefined` while one fires, or none is clear. */
+/** Returns when the last of some problems ended; `undefined` while one fires, or none is clear. */
 const endOf = (problems: readonly Problem[]): string | undefined =>
   problems.some(({ state }) => state === 'Firing')
     ? undefined
     : problems
         .filter(({ state }) => state === 'Clear')
-        .map((each) => each.lastTransitionTime)
+        .map(endOfProblem)
         .sort()
         .at(-1);
 
@@ -32,12 +42,12 @@ export const periodOf = (
   fromMs = onsetOf(facts),
   until?: string,
 ) => {
-  const { state, harm, closedAt, problems = [] } = facts.status;
+  const { state, closedAt, problems = [] } = facts.status;
   const isOutOfSight = ['NoLongerObserved', 'Merged'].includes(certainOutcome(facts.status) ?? '');
   const isClosed = state === 'Resolved';
   // The verification of an action keeps an Incident open long after the recovery.
   const closedEnd = isClosed && !isOutOfSight ? (endOf(problems) ?? closedAt) : undefined;
-  const end = until ?? harm?.recoveredAt ?? closedEnd;
+  const end = until ?? endOfHarm(facts.status) ?? closedEnd;
   if (isClosed && end === undefined)
     return { isPast: true, period: `from ${clockText(fromMs, reading)}` };
   return {
@@ -48,9 +58,11 @@ export const periodOf = (
 
 /** Returns when the problems of a detector in a workload ceased, if they have. */
 const clearedAt = ({ status }: IncidentFacts, workload: string, detector: string) =>
-  status.problems?.find(
-    (each) => each.workload === workload && each.detector === detector && each.state === 'Clear',
-  )?.lastTransitionTime;
+  endOf(
+    (status.problems ?? []).filter(
+      (each) => each.workload === workload && each.detector === detector,
+    ),
+  );
 
 /** A sentence, and the workload that it is about. */
 export interface HarmText {
@@ -96,7 +108,7 @@ const ofRuns = (facts: IncidentFacts, reading: Reading): HarmText | undefined =>
 const ofDownTime = (facts: IncidentFacts, reading: Reading): HarmText | undefined => {
   const { harm, outage } = facts.status;
   const pods = harm?.pods ?? outage;
-  const { downSince, downUntil } = harm?.pods ?? {};
+  const { downSince, downUntil, earlierDownSeconds = 0 } = harm?.pods ?? {};
   if (!pods?.desired || (pods.ready > 0 && downSince === undefined)) return undefined;
   const { workload, desired } = pods;
   const { isPast, period } = periodOf(
@@ -106,12 +118,16 @@ const ofDownTime = (facts: IncidentFacts, reading: Reading): HarmText | undefine
     downUntil,
   );
   if (downUntil && pods.ready < desired && !periodOf(facts, reading).isPast) return undefined;
+  const earlier =
+    earlierDownSeconds > 0
+      ? ` Before that, it was down for ${lengthText(1_000 * earlierDownSeconds)}.`
+      : '';
   return isPast
-    ? { workload, text: `${workload} was down ${period}.` }
+    ? { workload, text: `${workload} was down ${period}.${earlier}` }
     : {
         workload,
         isTotal: true,
-        text: `${workload} is down: 0 of ${desired} pods are Ready, ${period}.`,
+        text: `${workload} is down: 0 of ${desired} pods are Ready, ${period}.${earlier}`,
       };
 };
 

@@ -39,7 +39,7 @@ const spanText = (ms: number): string => {
   return `about ${hours < 48 ? counted(hours, 'hour') : counted(Math.round(hours / 24), 'day')}`;
 };
 
-const lengthText = (ms: number): string => spanText(ms).replace('about ', '');
+export const lengthText = (ms: number): string => spanText(ms).replace('about ', '');
 
 /** How long something has lasted: `for 3 minutes (since 02:10)`, `since 02:10 UTC`, or `for 4 minutes (02:10 to 02:14)`. */
 export const periodText = (fromMs: UnixMs, toMs: UnixMs | undefined, reading: Reading): string => {

@@ -7,6 +7,7 @@ import type { UnixMs } from '../../../base/domain/clock.ts';
 import { isAtLeast } from '../../../base/domain/impact-level.ts';
 import type { Counts, RemedyCounter } from '../../../base/domain/track-record.ts';
 import { actionIdOf, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
+import { endOfHarm } from '../harm-end.ts';
 import { certainOutcome, outcomeOf } from '../outcome.ts';
 
 const ENDINGS = {
@@ -102,9 +103,11 @@ const FIRST_REPORT_MS = 10_000;
 /** Divides a wait by the impact during it. Before the first recorded level, that is unknown. */
 export const harmBetween = (
   fromMs: UnixMs,
-  toMs: UnixMs,
-  { impactLevels = [] }: Partial<IncidentStatus> = {},
+  decidedMs: UnixMs,
+  status: Partial<IncidentStatus> = {},
 ): Counts<RemedyCounter> => {
+  const { impactLevels = [] } = status;
+  const toMs = Math.min(decidedMs, Date.parse(endOfHarm(status) ?? '') || Infinity);
   const periods = [
     { level: 'Unknown', startMs: -Infinity } as const,
     ...impactLevels.map(({ level, time }, index) => ({

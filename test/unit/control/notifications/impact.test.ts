@@ -188,7 +188,12 @@ it('rates an outage of a caller that is part of the Incident of a degraded calle
   for (const count of [1, 0, 1]) {
     const subject = { pod: { uid: '' }, workload: { name: 'front', uid: 'front' } };
     const evidence: unknown = { detector: 'Unavailable', subject, symptom: {}, ...ready(count) };
-    problems = nextProblems(problems, [evidence as Evidence], () => 'Firing', night.clock.wallMs());
+    problems = nextProblems(
+      problems,
+      [evidence as Evidence],
+      () => ({ state: 'Firing' }),
+      night.clock.wallMs(),
+    );
     fault('Unavailable', { ...ready(2), problems });
     await night.clock.advance(MINUTE);
     levels.push(impactLevelOf(parseIncident(night.server.all(INCIDENTS)[0]!)!, 0));

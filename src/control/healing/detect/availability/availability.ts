@@ -103,7 +103,7 @@ const outageOf = (found: Finding, ready: number, workload: WorkloadFacts): Outag
 const evidenceOf = (
   trigger: TriggerRef,
   workload: WorkloadFacts,
-  { state, ready, finding, note }: Verdict,
+  { state, ready, finding, note, endedMs }: Verdict,
   nowMs: UnixMs,
 ): Evidence => {
   const { ref, desiredReplicas } = workload;
@@ -122,7 +122,11 @@ const evidenceOf = (
       workload: ref,
       container: finding?.container ?? pod?.containers[0]?.name ?? '',
     },
-    symptom: { sinceMs: finding?.sinceMs ?? null, traceIds: [] },
+    symptom: {
+      sinceMs: finding?.sinceMs ?? null,
+      traceIds: [],
+      ...(state === 'available' && endedMs && { endedMs }),
+    },
     ...(finding && { outage: outageOf(finding, ready, workload) }),
     classification: state === 'available' ? 'healthy' : state,
     firing: finding !== undefined,

@@ -39,6 +39,8 @@ export interface Verdict {
   readonly ready: number;
   /** Present while it is unavailable. */
   readonly finding?: Finding;
+  /** When its last outage ended, if this process saw that. */
+  readonly endedMs?: UnixMs | undefined;
   /** Stands for the number of Ready replicas, if the workload runs to completion. */
   readonly note?: string;
 }
@@ -101,6 +103,7 @@ export class WorkloadWatch {
   #downSinceMs: UnixMs | undefined;
   /** From when it is found unavailable until it has recovered. */
   #outage: { readonly sinceMs: UnixMs; finding?: Finding; seenMs: UnixMs } | undefined;
+  #endedMs: UnixMs | undefined;
 
   constructor(recalled: Recalled | undefined, nowMs: UnixMs) {
     this.#outage = recalled && { sinceMs: recalled.sinceMs, seenMs: nowMs };
@@ -149,7 +152,8 @@ export class WorkloadWatch {
     if (this.#outage && !isWell) this.#outage.seenMs = evaluation.nowMs;
     if (this.#outage && evaluation.nowMs - this.#outage.seenMs >= CALM_MS) this.#outage = undefined;
 
-    return { ...this.#verdict(findings, isWell, evaluation.nowMs), ready };
+    const verdict = this.#verdict(findings, isWell, evaluation.nowMs);
+    return { ...verdict, ready, endedMs: this.#endedMs };
   }
 
   #ofStopped(given: Given, evaluation: Evaluation): Omit<Verdict, 'ready'> {
@@ -212,6 +216,7 @@ export class WorkloadWatch {
 
   #verdict(findings: readonly Finding[], isWell: boolean, nowMs: UnixMs): Omit<Verdict, 'ready'> {
     const before = this.#outage?.finding;
+    if (this.#outage && !isWell) this.#endedMs = nowMs;
     const rank = ({ reason, isLatent = false }: Finding): number =>
       4 * Number(isLatent) + 2 * Number(isOfProgram(reason)) + Number(reason !== before?.reason);
     const [first] = findings.toSorted((a, b) => rank(a) - rank(b));
@@ -230,6 +235,7 @@ export class WorkloadWatch {
             message: first.message.slice(0, OUTAGE_LIMITS.message).toWellFormed(),
           };
     this.#outage = { sinceMs, finding, seenMs: nowMs };
+    this.#endedMs = nowMs;
     return { state: 'unavailable', finding };
   }
 

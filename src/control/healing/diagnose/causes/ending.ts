@@ -20,6 +20,7 @@ import {
   isStopgapRecord,
   phaseOf,
 } from '../../../../kubernetes/objects/healing-action.ts';
+import { noCreditText, wasDeniedCredit, whyNoCredit } from '../../../incidents/credit.ts';
 import { symptomUidOf } from '../../../incidents/new-incident.ts';
 import { hasActed, hasRolledBack, occurredAtMs } from '../../../incidents/occurrences.ts';
 import { isOfRequests, RECOVERY_LAG_MS } from './cases.ts';
@@ -54,6 +55,8 @@ interface Candidate extends Ending {
   /** It revises a change that came just before the fault. */
   readonly isCorrection?: boolean;
   readonly change?: WorkloadChange;
+  /** An action that the recovery did not follow. */
+  readonly isRefuted?: boolean;
 }
 
 /** A symptom shows for up to this long after its fix, and begins within this time of the change that causes it. */
@@ -113,10 +116,31 @@ const mayCure = (incident: Incident, history: WorkloadHistory, record: HealingAc
   );
 };
 
+/** Says why an action did not end the problem. An Incident can end before the verification, or long after it. */
+const whyNotTheFix = (incident: Incident, record: HealingAction): string | undefined => {
+  if (isLeak(incident)) return undefined;
+  const isOwn = record.spec.incidentRef.name === incident.metadata.name;
+  const why = whyNoCredit(record, {
+    detector: isOwn ? record.spec.cause.type : incident.spec.detector,
+    problems: problemsOf(incident).filter((each) => each.workloadUid === symptomUidOf(incident)),
+    changes: [],
+    wasWatched: false,
+  });
+  const action = `the ${describeAction(record)}`;
+  if (why !== undefined) return noCreditText(why, action);
+  return wasDeniedCredit(record) ? `the recovery did not follow ${action}` : undefined;
+};
+
+const candidateOf = (incident: Incident, record: HealingAction, helped: boolean): Candidate => {
+  const objection = whyNotTheFix(incident, record);
+  if (objection !== undefined) return { outcome: undefined, cause: objection, isRefuted: true };
+  return { outcome: helped ? 'Healed' : undefined, cause: `the ${describeAction(record)} helped` };
+};
+
 const ours = (incident: Incident, history: WorkloadHistory, clearedMs: UnixMs): Candidate[] =>
   history.actions
     .filter((each) => mayCure(incident, history, each))
-    .flatMap((each) => {
+    .flatMap((each): Candidate | [] => {
       const { spec, status } = incident;
       const isOwn = status?.actions?.includes(each.metadata.name) === true;
       const isOfCrashes = spec.detector === 'CrashLoop';
@@ -129,10 +153,7 @@ const ours = (incident: Incident, history: WorkloadHistory, clearedMs: UnixMs): 
         hasRolledBack(each) || (isLeak(incident) && restoresImage(each, history))
           ? each.status?.reason !== 'Ineffective'
           : fits && phaseOf(each) !== 'Failed' && each.status?.trial?.stop === undefined;
-      return {
-        outcome: helped ? 'Healed' : undefined,
-        cause: `the ${describeAction(each)} helped`,
-      };
+      return candidateOf(incident, each, helped);
     });
 
 const logged = (
@@ -153,7 +174,9 @@ const logged = (
       rollbacks.some((record) => Math.abs(actedMs(record) - each.atMs) <= SLACK_MS));
   const isAmbiguous = ({ kind, fields, atMs }: WorkloadChange): boolean =>
     (kind === 'Replicas' && fields[0]?.from !== '0' && diagnosis?.cause?.kind !== 'Scaling') ||
-    rollbacks.some((record) => actedMs(record) < atMs && atMs < finishedMs(record));
+    rollbacks.some(
+      (record) => actedMs(record) < atMs && atMs < finishedMs(record) && !wasDeniedCredit(record),
+    );
   const suspects = changes.filter(
     ({ atMs, loadedMs = atMs }) => atMs <= occurredMs && loadedMs >= onsetMs - DELAY_MS,
   );
@@ -219,6 +242,7 @@ const revertOfSuspect = (
   const reverts = histories
     .flatMap(({ actions }) => actions)
     .filter((each) => each.spec.revert && hasActed(each) && each.status?.reason !== 'Ineffective')
+    .filter((each) => whyNotTheFix(incident, each) === undefined)
     .filter(
       (each) =>
         actedMs(each) >= Math.max(occurredAtMs(incident) - RECOVERY_LAG_MS, clearedMs - DELAY_MS),
@@ -266,6 +290,11 @@ const unknown = (why: string): Ending => ({
   outcome: undefined,
   cause: `it is not known what ended the problem (${why})`,
 });
+
+const guessAmong = (all: readonly Candidate[]): string => {
+  const possible = all.findLast(({ isRefuted }) => !isRefuted);
+  return possible ? `it may be because ${possible.cause}` : (all.at(-1)?.cause ?? '');
+};
 
 /** No observed change explains the recovery, but one may have been missed. */
 const unobserved = (why: string): Ending => ({
@@ -354,7 +383,7 @@ const endingOfPods = (
   if (LASTING.includes(status?.outage?.reason ?? '') && !revert?.outcome)
     return { outcome: 'FixedBySomeone', cause: '' };
   if (revert !== undefined) return revert;
-  if (all.length > 0) return unknown(`it may be because ${all.at(-1)?.cause}`);
+  if (all.length > 0) return unknown(guessAmong(all));
   if (root && reach.every(({ uid }) => uid !== root))
     return unknown(`changes of ${cause?.name} are not visible here`);
   return withoutFix(incident, reach, clearedMs);

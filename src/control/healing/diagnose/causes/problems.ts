@@ -130,11 +130,17 @@ export const readingOf = (
   return { state: stillSlow ? 'Firing' : 'Clear', message: stillSlow || now.summary };
 };
 
+/** Several triggers may look for one problem. It has ended when the last of them saw it end. */
+const endIn = (evidence: readonly Evidence[]): Pick<Problem, 'endedAt'> => {
+  const times = evidence.flatMap(({ symptom }) => symptom?.endedMs ?? []);
+  return times.length === 0 ? {} : { endedAt: timeText(Math.max(...times)) };
+};
+
 /** Adds problems to the stored ones, and brings their states up to date. */
 export const nextProblems = (
   stored: readonly Problem[],
   joining: readonly Evidence[],
-  stateOf: (problem: Problem) => Problem['state'],
+  read: (problem: Problem) => { state: Problem['state']; evidence?: readonly Evidence[] },
   nowMs: UnixMs,
 ): Problem[] => {
   const all = new Map(stored.map((each) => [problemKey(each), each]));
@@ -152,10 +158,12 @@ export const nextProblems = (
     });
   }
   return [...all.values()].slice(0, MAX_PROBLEMS).map((each) => {
-    const state = stateOf(each);
-    if ((state === 'Firing') !== (each.state === 'Firing'))
-      return { ...each, state, lastTransitionTime };
-    return each.state === 'Clear' ? each : { ...each, state };
+    const { state, evidence = [] } = read(each);
+    if (each.state === 'Clear' && state !== 'Firing') return each;
+    const { endedAt: _, ...rest } = each;
+    if ((state === 'Firing') === (each.state === 'Firing')) return { ...rest, state };
+    const end = state === 'Clear' && endIn(evidence);
+    return { ...rest, state, lastTransitionTime, ...end };
   });
 };
 

@@ -70,7 +70,7 @@ export interface Update {
   /** Unexplained faults of other workloads that it lists. */
   readonly coinciding: readonly FaultCase[];
   readonly problems: Problem[];
-  /** The newest evidence about its outages, firing or not. */
+  /** The newest evidence about the availability of its workloads, firing or not. */
   readonly availability?: readonly Evidence[];
   /** When the problems of its workload ceased to fire. */
   readonly clearedMs: UnixMs;
@@ -269,7 +269,7 @@ export const update = (
         (caseOf(problemKey(each)) ?? { incident }).incident === incident,
     ),
     members.flatMap((found) => symptomsIn(namespace, found)),
-    stateOf,
+    (each) => ({ state: stateOf(each), evidence: evidenceOf(problemKey(each)) }),
     seen.nowMs,
   );
   const next = later.flatMap((each) => each.causedBy ?? each.incident ?? []).find(isUnresolved);
@@ -292,7 +292,7 @@ export const update = (
     ),
     problems,
     availability: problems.flatMap((each) =>
-      each.detector === UNAVAILABLE ? evidenceOf(problemKey(each)) : [],
+      evidenceOf(problemKey({ ...each, detector: UNAVAILABLE })),
     ),
     clearedMs: Math.max(0, ...times) || seen.nowMs,
     recovery: recoveryOf(incident, problems, read, seen),

@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Verifies an action against a symptom: telemetry from after the action must show that the symptom has ended. */
+
+import { type Problem, problemsSchema } from '../../../../api/incident-problems.ts';
+import { timeText } from '../../../../base/domain/clock.ts';
 import { type Disturbance, isRootOf, visibleIn } from '../../../../base/domain/disturbance.ts';
 import { type Evidence, hasCleared } from '../../../../base/domain/evidence.ts';
 import { relearned } from '../../../../base/domain/relearned.ts';
 import { isWarmingUp, WARM_UP } from '../../../../base/domain/warm-up.ts';
 import { RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { noCreditText, whyNoCredit } from '../../../incidents/credit.ts';
 import type { VerifyInput, VerifyResult } from '../action.ts';
 import { symptomUidOf, triggerOf } from '../protocol/plan-of-record.ts';
 
@@ -100,12 +104,11 @@ export const checkSymptom = (check: VerifyInput): VerifyResult => {
     : { kind: 'continue' };
 };
 
-/** Keeps a later fault from counting against an action. The Incident has recorded whether a recovery came first. */
-export const unlessSuperseded = (
+/** Continues with the status of the action's Incident, once that is read. */
+const withIncident = (
   { record, answers }: VerifyInput,
-  result: VerifyResult,
+  decide: (problems: readonly Problem[], supersededBy: string) => VerifyResult,
 ): VerifyResult => {
-  if (result.kind !== 'end' || result.phase === 'Succeeded') return result;
   const { name } = record.spec.incidentRef;
   if (answers['incidents'] === undefined) {
     // The operator's role allows listing Incidents, but not getting one.
@@ -118,10 +121,54 @@ export const unlessSuperseded = (
     incidents.find((each) => textAt(each, 'metadata', 'name') === name),
     'status',
   );
-  const next = textAt(status, 'supersededBy');
-  if (next === '') return result;
-  if (listAt(status, 'problems').some((each) => textAt(each, 'state') === 'Firing'))
-    return inconclusive(`another fault began before a recovery could be seen: Incident ${next}`);
-  const message = `the symptom had ended; what has failed since is Incident ${next}`;
-  return { kind: 'end', phase: 'Succeeded', reason: 'Effective', message };
+  return decide(
+    problemsSchema.safeParse(at(status, 'problems')).data ?? [],
+    textAt(status, 'supersededBy'),
+  );
+};
+
+/** Keeps a later fault from counting against an action. The Incident has recorded whether a recovery came first. */
+export const unlessSuperseded = (check: VerifyInput, result: VerifyResult): VerifyResult => {
+  if (result.kind !== 'end' || result.phase === 'Succeeded') return result;
+  return withIncident(check, (problems, next) => {
+    if (next === '') return result;
+    const states = problems.map(({ state }) => state);
+    if (states.includes('Firing') || !states.includes('Clear'))
+      return inconclusive(`another fault began before a recovery could be seen: Incident ${next}`);
+    const message = `the symptom had ended; what has failed since is Incident ${next}`;
+    return { kind: 'end', phase: 'Succeeded', reason: 'Effective', message };
+  });
+};
+
+/** The Incident may be a pass behind the detector, or have handed the problem over to another one. */
+const problemsFor = (
+  { record, answers: { symptom }, nowMs }: VerifyInput,
+  stored: readonly Problem[],
+): readonly Problem[] => {
+  const [workloadUid, { type: detector }] = [symptomUidOf(record), record.spec.cause];
+  const own = stored.filter((each) => each.workloadUid === workloadUid);
+  const endedMs = symptom?.kind === 'symptom' ? symptom.evidence?.symptom?.endedMs : undefined;
+  // The symptom behind a revert may be in a caller.
+  if (endedMs === undefined) return own.length > 0 ? own : stored;
+  if (own.some((each) => each.detector === detector && each.state === 'Clear')) return own;
+  const times = { endedAt: timeText(endedMs), lastTransitionTime: timeText(nowMs) };
+  return [...own, { workload: '', workloadUid, detector, state: 'Clear', ...times }];
+};
+
+/** Lets a success stand only if the recovery followed the action. A leak needs no such check: its new pod is measured. */
+export const ifRecoveryFollowed = (check: VerifyInput, result: VerifyResult): VerifyResult => {
+  const { record, elapsedMs, watchedMs } = check;
+  const { type: detector, since } = record.spec.cause;
+  if (result.kind !== 'end' || result.phase !== 'Succeeded' || since === undefined) return result;
+  return withIncident(check, (stored) => {
+    const why = whyNoCredit(record, {
+      detector,
+      problems: problemsFor(check, stored),
+      changes: check.changes?.() ?? [],
+      wasWatched: watchedMs >= elapsedMs,
+    });
+    if (why === undefined) return result;
+    const message = `${noCreditText(why, 'this action')}, so the action does not count as having helped`;
+    return { ...result, phase: 'Inconclusive', reason: 'SignalCleared', message };
+  });
 };

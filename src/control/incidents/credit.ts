@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Whether a recovery followed an action. A verification takes minutes, so a symptom that is gone at its end may have
+ * ended for any reason. The results of HealingActions and the outcomes of Incidents share this rule. Pure.
+ */
+import type { HealingAction } from '../../api/healing-action.ts';
+import type { Problem } from '../../api/incident-problems.ts';
+import {
+  changeText,
+  isOwnChange,
+  MOUNT_DELAY_MS,
+  type ObservedChange,
+} from '../../base/domain/change.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { durationMs, humanDuration } from '../../base/domain/duration.ts';
+import { UNAVAILABLE } from '../../base/domain/outage.ts';
+import { WARM_UP } from '../../base/domain/warm-up.ts';
+
+/** Requests in flight still time out after a fix, and old pods drain. */
+const DRAIN_MS = 30_000;
+/** The longest back-off of the kubelet. */
+const BACK_OFF_MS = 300_000;
+/** Where the end of a symptom was not seen, its detector may have fired for this much longer. */
+const DETECTOR_LAG_MS = 120_000;
+/** The precision of an end. */
+const SLACK_MS = 10_000;
+/** A change that is followed by the recovery within this time explains it too. */
+const PROMPT_MS = 60_000;
+
+const OF_PODS = [UNAVAILABLE, 'CrashLoop'];
+const OF_DELAY = ['Latency', 'SlowQuery'];
+const OF_FAILURES = [...OF_PODS, 'ErrorRate'];
+/** The other detectors, such as that of alerts, may fire for any time after a fault. */
+const TIMELY = [...OF_FAILURES, ...OF_DELAY, 'Deadlock', 'Livelock'];
+
+export interface CreditFacts {
+  /** The detector that found the symptom. */
+  readonly detector: string;
+  /** Those of the workload that had it. */
+  readonly problems: readonly Problem[];
+  readonly changes: readonly ObservedChange[];
+  /** One process has watched since the action, so a late all-clear is not due to its absence. */
+  readonly wasWatched: boolean;
+}
+
+export type NoCredit =
+  | { readonly kind: 'early' }
+  | { readonly kind: 'late'; readonly afterMs: number }
+  | { readonly kind: 'contested'; readonly change: ObservedChange };
+
+/** How much longer than a restart an action may take to end a problem. */
+const extraMs = ({ spec }: HealingAction, { detector }: Problem): number => {
+  const warmUpMs = OF_DELAY.includes(detector) ? WARM_UP.ms : 0;
+  const restored = spec.revert?.objects.map(({ resource }) => resource);
+  if (restored === undefined) return warmUpMs;
+  // A revert need not replace the pods that fail. They wait for a mounted file, or for their next start.
+  const isMounted =
+    restored.includes('configmaps') && spec.intents.every(({ verb }) => verb !== 'restart');
+  return (
+    warmUpMs + (isMounted ? MOUNT_DELAY_MS : 0) + (OF_PODS.includes(detector) ? BACK_OFF_MS : 0)
+  );
+};
+
+/** Most of the proof of its end is older than the action. A container that has not crashed again yet proves nothing. */
+const endedBefore = (
+  actedMs: UnixMs,
+  { detector, endedAt = '', lastTransitionTime }: Problem,
+): boolean =>
+  detector !== 'CrashLoop' &&
+  actedMs - Date.parse(endedAt) > Math.max(SLACK_MS, Date.parse(lastTransitionTime) - actedMs);
+
+/** A comparison of releases ends with the new pods, even if the failures go on. */
+const decidingIn = ({ detector, problems }: CreditFacts): readonly Problem[] => {
+  const ended = problems.filter(
+    (each) => each.state !== 'Firing' && TIMELY.includes(each.detector),
+  );
+  const own = ended.filter((each) => each.detector === detector);
+  const failures = ended.filter((each) => OF_FAILURES.includes(each.detector));
+  return [own, failures].find(({ length }) => length > 0) ?? ended;
+};
+
+const mayFix = (change: ObservedChange): boolean =>
+  !isOwnChange(change) &&
+  change.kind !== 'Node' &&
+  (change.kind !== 'Replicas' || change.fields[0]?.from === '0');
+
+/** Says why a recovery does not count for an action; `undefined`: nothing speaks against it. */
+export const whyNoCredit = (action: HealingAction, facts: CreditFacts): NoCredit | undefined => {
+  const { actedAt = '', verification, finishedAt = '' } = action.status ?? {};
+  const { problems, changes, wasWatched } = facts;
+  if (problems.length > 0 && problems.every((each) => endedBefore(Date.parse(actedAt), each)))
+    return { kind: 'early' };
+  const completedMs = Date.parse(verification?.startedAt ?? finishedAt);
+  return decidingIn(facts).flatMap((problem): NoCredit | [] => {
+    const { endedAt, lastTransitionTime } = problem;
+    if (endedAt === undefined && !wasWatched) return [];
+    const endedMs = Date.parse(endedAt ?? lastTransitionTime);
+    const lastedMs = endedMs - completedMs - (endedAt === undefined ? DETECTOR_LAG_MS : 0);
+    const delayMs = Math.max(DRAIN_MS, durationMs(action.spec.limits.verify.initialDelay));
+    if (lastedMs > delayMs + DRAIN_MS + extraMs(action, problem))
+      return { kind: 'late', afterMs: endedMs - completedMs };
+    const fromMs = Math.max(completedMs + SLACK_MS, endedMs - PROMPT_MS);
+    const change = changes.findLast(
+      (each) => mayFix(each) && each.atMs > fromMs && each.atMs <= endedMs + SLACK_MS,
+    );
+    return change && lastedMs > DRAIN_MS ? { kind: 'contested', change } : [];
+  })[0];
+};
+
+/** @param action such as "the restart" */
+export const noCreditText = (why: NoCredit, action: string): string => {
+  if (why.kind === 'early') return `the symptom had ended before ${action}`;
+  return why.kind === 'late'
+    ? `the symptom went on for ${humanDuration(why.afterMs)} after ${action}`
+    : `the symptom went on after ${action}, until ${changeText(why.change)}`;
+};
+
+/** Returns whether the verification of an action has found that the recovery did not follow it. */
+export const wasDeniedCredit = ({ status }: HealingAction): boolean =>
+  status?.phase === 'Inconclusive' && status.reason === 'SignalCleared';
