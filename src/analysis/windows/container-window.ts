@@ -3,6 +3,7 @@ import type { UnixMs } from '../../base/domain/clock.ts';
 import type { GaugeQuantity } from '../../base/domain/telemetry.ts';
 import { GaugeSeries, type WindowSpecs } from './gauge-series.ts';
 import { RequestRing } from './request-ring.ts';
+import type { ReadingHistory } from './resource-metrics.ts';
 import type { RestoredBuckets } from './restored-buckets.ts';
 
 /** A token bucket for the samples of one container, so that a flood affects no other container. */
@@ -18,6 +19,10 @@ const NO_REQUESTS: ReadonlyMap<number, RequestRing> = new Map();
 export class ContainerWindow {
   /** What a previous operator process saved of this container run. */
   restored: RestoredBuckets | null = null;
+  /** From metrics.k8s.io, while telemetry reports the memory too. */
+  readings: ReadingHistory | null = null;
+  /** When its memory was last expected to reach the limit; `null`: it does not grow. */
+  fullAtMs: UnixMs | null = null;
   #specs: WindowSpecs;
   readonly #gauges = new Map<GaugeQuantity, GaugeSeries>();
   #requests = NO_REQUESTS;
@@ -122,6 +127,8 @@ export class ContainerWindow {
   /** Drops everything before the start of a new container run. */
   beginRun(startMs: UnixMs): void {
     this.restored = null;
+    this.readings = null;
+    this.fullAtMs = null;
     for (const series of this.#gauges.values()) series.beginRun(startMs);
     this.forgetLoad(startMs);
   }

@@ -25,10 +25,10 @@ const CAPACITY = 96;
 const UNTHINNED = 50;
 
 /** Finds the older sample whose removal leaves the smallest gap for its age; never the first. */
-const indexToThin = (series: SampleColumn, nowMs: UnixMs): number => {
+const indexToThin = (series: SampleColumn, nowMs: UnixMs, unthinned: number): number => {
   let found = 1;
   let least = Number.POSITIVE_INFINITY;
-  for (let index = 1; index < CAPACITY - UNTHINNED; index += 1) {
+  for (let index = 1; index < series.length - unthinned; index += 1) {
     const gap = (nowMs - series.time(index - 1)) / (nowMs - series.time(index + 1));
     if (gap >= least) continue;
     least = gap;
@@ -36,6 +36,34 @@ const indexToThin = (series: SampleColumn, nowMs: UnixMs): number => {
   }
   return found;
 };
+
+const samplesOf = (series: SampleColumn): ResourceSample[] =>
+  Array.from({ length: series.length }, (_, index) => ({
+    timeMs: series.time(index),
+    bytes: series.value(index),
+  }));
+
+/** So many leave a sample in the older half of every window, from minutes to weeks. */
+export const SAVED_READINGS = 32;
+const SAVED_EVERY_MS = 120_000;
+
+/** The few readings of one container that go into the checkpoint, with which the next process confirms its leak. */
+export class ReadingHistory extends SampleColumn {
+  constructor(samples: readonly ResourceSample[] = []) {
+    super(SAVED_READINGS, false);
+    for (const each of samples) this.add(each);
+  }
+
+  add({ timeMs, bytes }: ResourceSample): void {
+    if (this.length > 0 && timeMs < this.time(this.length - 1) + SAVED_EVERY_MS) return;
+    if (this.isFull) this.drop(indexToThin(this, timeMs, 1));
+    this.insert(this.length, timeMs, bytes);
+  }
+
+  samples(): readonly ResourceSample[] {
+    return samplesOf(this);
+  }
+}
 
 /**
  * Keeps the readings of every known container in bounded memory. Older readings are further apart, so that windows of
@@ -51,7 +79,7 @@ export class ResourceMetricsStore implements ResourceMetrics {
       const series = this.#series.get(key) ?? new SampleColumn(CAPACITY, false);
       // A reading that is not newer than the last is a repeat.
       if (series.length > 0 && timeMs <= series.time(series.length - 1)) continue;
-      if (series.isFull) series.drop(indexToThin(series, timeMs));
+      if (series.isFull) series.drop(indexToThin(series, timeMs, UNTHINNED));
       series.insert(series.length, timeMs, bytes);
       this.#series.set(key, series);
       if (cores !== undefined) this.#cpu.set(key, { podUid, container, timeMs, cores });
@@ -78,9 +106,6 @@ export class ResourceMetricsStore implements ResourceMetrics {
   ): readonly ResourceSample[] {
     const series = this.#series.get(containerKey(podUid, container));
     if (series === undefined) return [];
-    return Array.from({ length: series.length }, (_, index) => ({
-      timeMs: series.time(index),
-      bytes: series.value(index),
-    })).filter(({ timeMs }) => timeMs >= range.fromMs && timeMs <= range.toMs);
+    return samplesOf(series).filter(({ timeMs }) => timeMs >= range.fromMs && timeMs <= range.toMs);
   }
 }

@@ -10,7 +10,7 @@ import type { BucketSeries, GaugeView } from '../core/gauge-view.ts';
 /** Finer windows fill again within minutes. */
 export const MIN_SAVED_RESOLUTION_MS = 60_000;
 /** History alone is no evidence of what the container does now. */
-const MIN_LIVE_SAMPLES = 3;
+export const MIN_LIVE_SAMPLES = 3;
 const COLUMNS = ['count', 'min', 'p30', 'median', 'max'] as const;
 const UNIT_BYTES = 16_384;
 /** The quantity under which the counts of requests are saved. */
@@ -32,31 +32,33 @@ export interface SavedBuckets {
 
 const unitOf = (column: number): number => (column === 0 ? 1 : UNIT_BYTES);
 
-/** Leaves out the newest bucket, which is not complete. */
-export const saveBuckets = (
-  quantity: string,
-  series: BucketSeries | RequestBuckets,
-): SavedBuckets => {
-  const columns = 'min' in series ? COLUMNS.map((name) => series[name]) : [series.count];
-  const differences = columns.map((values, column) => {
+const differencesOf = (columns: readonly ArrayLike<number>[]): SavedBuckets['columns'] =>
+  columns.map((values, column) => {
     let before = 0;
-    return Array.from(values.subarray(0, -1), (value) => {
+    return Array.from(values, (value) => {
       if (!Number.isFinite(value)) return null;
       const difference = Math.round(value / unitOf(column)) - before;
       before += difference;
       return difference;
     });
   });
+
+/** Leaves out the newest bucket, which is not complete. */
+export const saveBuckets = (
+  quantity: string,
+  series: BucketSeries | RequestBuckets,
+): SavedBuckets => {
+  const columns = 'min' in series ? COLUMNS.map((name) => series[name]) : [series.count];
+  const differences = differencesOf(columns.map((values) => values.subarray(0, -1)));
   return { quantity, startMs: series.startMs, stepMs: series.stepMs, columns: differences };
 };
 
-interface RestoredWindow {
-  readonly startMs: UnixMs;
+interface RestoredWindow extends Omit<SavedBuckets, 'columns'> {
   readonly columns: readonly Float32Array[];
 }
 
-const windowOf = ({ startMs, columns }: SavedBuckets): RestoredWindow => ({
-  startMs,
+const windowOf = ({ columns, ...rest }: SavedBuckets): RestoredWindow => ({
+  ...rest,
   columns: columns.map((differences, column) => {
     let value = 0;
     return Float32Array.from(differences, (difference) => {
@@ -81,6 +83,25 @@ export class RestoredBuckets {
     const endOf = ({ startMs, stepMs, columns }: SavedBuckets): UnixMs =>
       startMs + stepMs * ((columns[0]?.length ?? 0) + (windows.get(stepMs) ?? 0));
     this.untilMs = Math.max(0, ...wanted.map(endOf));
+  }
+
+  /** Returns the windows of some quantities as they were restored. */
+  saved(isWanted: (quantity: string) => boolean): readonly SavedBuckets[] {
+    return [...this.#windows.values()]
+      .filter(({ quantity }) => isWanted(quantity))
+      .map((each) => ({ ...each, columns: differencesOf(each.columns) }));
+  }
+
+  /** Returns the median of the finest bucket that has samples of a time; `null`: none has. */
+  at(quantity: string, timeMs: UnixMs): number | null {
+    const medians = [...this.#windows.values()]
+      .filter((each) => each.quantity === quantity)
+      .sort((a, b) => a.stepMs - b.stepMs)
+      .map(
+        ({ startMs, stepMs, columns }) =>
+          columns[COLUMNS.indexOf('median')]?.[Math.floor((timeMs - startMs) / stepMs)],
+      );
+    return medians.find(Number.isFinite) ?? null;
   }
 
   gauge(quantity: string, live: GaugeView, spec: WindowSpec): GaugeView {

@@ -25,6 +25,7 @@ import { DroppedSamples } from './dropped-samples.ts';
 import { GaugeSeries, retentionMs, type WindowSpecs } from './gauge-series.ts';
 import type { ViewSource } from './live-view.ts';
 import { NamespaceQuota } from './namespace-quota.ts';
+import { ReadingHistory } from './resource-metrics.ts';
 
 export interface StoreLimits {
   /** Containers with windows. */
@@ -128,13 +129,17 @@ export class WindowStore {
   }
 
   /**
-   * Adds a memory reading from metrics.k8s.io, unless telemetry reports the container's memory. The reading counts
+   * Adds a memory reading from metrics.k8s.io, as the container's memory if no telemetry reports it. The reading counts
    * neither as accepted nor as dropped.
    */
   observe({ podUid, container, timeMs, bytes }: ResourceReading, nowMs: UnixMs): void {
-    for (const [quantity, series] of this.gauges(podUid, container)) {
+    const window = this.#windows.get(containerKey(podUid, container));
+    for (const [quantity, series] of window?.gauges() ?? []) {
       const isSent = quantity !== RESOURCE_METRICS && nowMs - series.newestSampleMs <= SILENCE_MS;
-      if (isSent) return;
+      if (!isSent || window === undefined) continue;
+      window.readings ??= new ReadingHistory();
+      window.readings.add({ timeMs, bytes });
+      return;
     }
     const claim = { podUid, container };
     const point = { claim, quantity: RESOURCE_METRICS, timeMs, value: bytes } as const;

@@ -79,6 +79,17 @@ export interface Queries {
     /** `values[i]` belongs to `timesMs[i]`; `null` where the time lies outside the samples or in a gap. */
     readonly answer: { readonly values: readonly (number | null)[] };
   };
+  /** Readings of metrics.k8s.io that reach back before this process, each with the restored telemetry of its time. */
+  readonly 'restored-readings': {
+    readonly asks: ContainerId & { readonly quantity: GaugeQuantity };
+    readonly answer: {
+      readonly points: readonly {
+        readonly timeMs: UnixMs;
+        readonly independentBytes: number;
+        readonly telemetryBytes: number | null;
+      }[];
+    };
+  };
   /** The newest evidence of one trigger about one container, whatever its class. */
   readonly evidence: {
     readonly asks: ContainerId & { readonly trigger: TriggerRef };

@@ -29,8 +29,16 @@ const LEVEL = { tolerance: 0.2, samples: 8 };
 /** Both sources at the times of the samples of metrics.k8s.io, oldest first. */
 type Compared = Readonly<Record<'timesMs' | 'measured' | 'reported', Float64Array>>;
 
-/** The time that the samples of metrics.k8s.io must cover. */
-export const requiredSpanMs = ({ window }: Evidence): number => (window.toMs - window.fromMs) / 2;
+/** So much growth is more than half of what the detector needs, so a sender gains nothing by a longer history. */
+const ENOUGH = { shareOfLimit: 0.02, ms: 3_600_000 } as const;
+
+/** The time that the samples of metrics.k8s.io must cover. A leak of days may not leave time for half of its window. */
+export const requiredSpanMs = ({ window, measures }: Evidence): number => {
+  const { limitBytes = 0, slopeBytesPerSecond = 0 } = measures;
+  const growthMs = (1_000 * ENOUGH.shareOfLimit * limitBytes) / slopeBytesPerSecond;
+  const halfMs = (window.toMs - window.fromMs) / 2;
+  return growthMs > 0 ? Math.min(halfMs, Math.max(ENOUGH.ms, growthMs)) : halfMs;
+};
 
 /** @param allMs the times of all samples, also of those that telemetry does not cover */
 const tooLittle = (

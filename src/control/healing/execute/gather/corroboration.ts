@@ -25,9 +25,24 @@ const lastOomKill = (
     : null;
 };
 
+/** Returns what an earlier process read before `toMs`. Without it the series is only shorter. */
+const restoredPoints = async (
+  { target: { pod, container }, diagnosis: { evidence } }: Plan,
+  toMs: UnixMs,
+  { analysis }: Pick<ExecutionPorts, 'analysis'>,
+): Promise<CorroborationSeries['points']> => {
+  const about = { podUid: pod.uid, container, quantity: evidence.quantity as GaugeQuantity };
+  try {
+    const { points } = await analysis.query({ kind: 'restored-readings', ...about });
+    return points.filter(({ timeMs }) => timeMs >= evidence.window.fromMs && timeMs < toMs);
+  } catch {
+    return [];
+  }
+};
+
 /**
  * Pairs the target's metrics.k8s.io samples with telemetry at the same times. A series that is too short is
- * unknown rather than contradicting, because it fills again after a restart of the operator.
+ * unknown rather than contradicting, because it fills again if the checkpoint was lost.
  */
 export const gatherCorroboration = async (
   plan: Plan,
@@ -49,7 +64,8 @@ export const gatherCorroboration = async (
     range,
   );
   const newest = samples.at(-1)?.timeMs ?? 0;
-  const spanMs = newest - (samples[0]?.timeMs ?? newest);
+  const restored = await restoredPoints(plan, samples[0]?.timeMs ?? 0, ports);
+  const spanMs = newest - ((restored[0] ?? samples[0])?.timeMs ?? newest);
   const windowMs = evidence.window.toMs - evidence.window.fromMs;
   const isTooShort = samples.length < MIN_POINTS || spanMs < requiredSpanMs(evidence);
   if (isTooShort && oomKilledAtMs === null) {
@@ -68,7 +84,11 @@ export const gatherCorroboration = async (
       independentBytes: bytes,
       telemetryBytes: values[index] ?? null,
     }));
-    return known({ quantity, points, oomKilledAtMs }, nowMs, 'metrics.k8s.io and telemetry');
+    return known(
+      { quantity, points: [...restored, ...points], oomKilledAtMs },
+      nowMs,
+      'metrics.k8s.io and telemetry',
+    );
   } catch (error) {
     return unknown(
       `telemetry at the times of the metrics.k8s.io samples: ${error instanceof Error ? error.message : 'lost'}`,
