@@ -354,6 +354,14 @@ export const incidentStatusSchema = z.object({
     .describe(
       'What you can do while a primary or its synchronous standby blocks the action, while data is at risk, or when only its own tool can undo a whole deploy. The Incident is Escalated for as long as only you can move the primary.',
     ),
+  expectedKill: z
+    .object({
+      pod: objectNameSchema.describe('The pod that reaches its limit first.'),
+      time: timeSchema.describe('When that is expected.'),
+      message: z.string().max(1024).describe('Why Homeostat does not replace the pod.'),
+    })
+    .optional()
+    .describe('Set while a leak is about to end in an OOM kill that only you can prevent.'),
   reachedLimits: atomicList(reachedLimitSchema, { max: 4 })
     .optional()
     .describe('The limits that the workload has run into, each with the edit that raises it.'),

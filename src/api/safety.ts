@@ -86,6 +86,8 @@ const recurrenceSchema = z.object({
   window: durationFrom('1s').default('6h').describe('How far back restarts count.'),
 });
 
+export const DEFAULT_MIN_HEALTHY = '51%';
+
 const seconds = (field: string): string => `duration(${field}).getSeconds()`;
 
 /** Schema of `HealingPolicy.spec.safety`. */
@@ -100,9 +102,9 @@ export const safetySchema = ruled(
         'Maximum number of workloads that this policy acts on at once, from the decision until the replacement is Ready; verification does not count. Defaults to 1 workload that loses a ready replica, and 10 that lose none.',
       ),
     minHealthy: countOrPercentSchema
-      .default('51%')
+      .default(DEFAULT_MIN_HEALTHY)
       .describe(
-        'Ready replicas that must remain throughout an action. A percentage refers to the desired replicas and is rounded up. A pod that holds a database lock or is stuck in a call cycle does not count as ready.',
+        'Ready replicas that must remain throughout an action. A percentage refers to the desired replicas and is rounded up. A pod that holds a database lock or is stuck in a call cycle does not count as ready. With the default, a leaking pod of one or two that cannot be replaced first is restarted after approval.',
       ),
     storm: stormSchema
       .prefault({})

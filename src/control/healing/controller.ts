@@ -29,6 +29,7 @@ import { problemKey } from './diagnose/causes/problems.ts';
 import { type LeakingRun, leakingRuns } from './diagnose/leaks/runs.ts';
 import { ongoingFor } from './diagnose/workload-history.ts';
 import type { ActionRunner } from './execute/action-runner.ts';
+import { EarlyChecks } from './execute/early-checks.ts';
 import { policyParamsOf } from './execute/gather/action-facts.ts';
 import { mayRiskNode } from './execute/shared/node-at-risk.ts';
 import { stateAtRisk } from './execute/shared/state-at-risk.ts';
@@ -105,6 +106,7 @@ export class HealingController {
   readonly #options: HealingOptions;
   readonly #parts: HealingParts;
   readonly #submissions: Submissions;
+  readonly #earlyChecks: EarlyChecks;
   readonly #workers: WorkerPool;
   /** Queued and running policies by `namespace/uid`, as of the newest round. */
   readonly #due = new Map<string, QueuedPolicy>();
@@ -114,6 +116,7 @@ export class HealingController {
     this.#options = options;
     this.#parts = parts;
     this.#submissions = new Submissions(ports, parts);
+    this.#earlyChecks = new EarlyChecks(ports, parts.refusals);
     this.#workers = new WorkerPool(ports.clock, { workers: WORKERS, deadlineMs: DEADLINE_MS });
   }
 
@@ -217,13 +220,15 @@ export class HealingController {
     if (diagnoses.length === 0) return;
     const fixes = this.#propose(policy, diagnoses).filter(({ step }) => !isStopgap(step.action));
     const begun = await this.#submitDue(policy, fixes, signal);
-    if (!hasStopgap(policy)) return;
     const leaving = new Set(runs.filter(({ pod }) => pod.deleting).map(({ pod }) => pod.uid));
     // The watch does not show the HealingActions that were just created yet.
     const left = diagnoses.filter(
       ({ subject }) => !begun.has(subject.workload?.uid ?? '') && !leaving.has(subject.pod.uid),
     );
-    await this.#gainTime(policy, left, signal);
+    if (hasStopgap(policy)) await this.#gainTime(policy, left, signal);
+    if (signal.aborted) return;
+    const [nowMs, mode] = [this.#ports.clock.wallMs(), modeOf(this.#ports, this.#options, policy)];
+    await this.#earlyChecks.round({ nowMs, policy, mode, diagnoses: left });
   }
 
   #propose(policy: HealingPolicy, diagnoses: readonly Diagnosis[]): readonly Plan[] {
@@ -242,7 +247,8 @@ export class HealingController {
     );
     const mode = modeOf(this.#ports, this.#options, policy);
     const input = { nowMs: clock.wallMs(), policy, mode, diagnoses, records, blockers };
-    const willNeedApproval = (plan: Plan): boolean => this.#needsApproval(policy, plan);
+    const willNeedApproval = (plan: Plan): boolean =>
+      this.#earlyChecks.needsApproval(plan) || this.#needsApproval(policy, plan);
     return plansFor(remedies, { ...input, willNeedApproval });
   }
 

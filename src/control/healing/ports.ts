@@ -22,6 +22,8 @@ import type { Remedy } from './plan/remedy.ts';
 export interface Execution {
   /** Gathers the facts, evaluates the guards, makes the dry run and records one plan. Never rejects. */
   submit(plan: Plan): Promise<Submission>;
+  /** The same, but records nothing. A backtest does not have it. */
+  check?(plan: Plan): Promise<Submission>;
   /** Runs one HealingAction to its end. Never rejects. */
   drive(record: HealingAction, signal: AbortSignal): Promise<DriveEnd>;
   /** Writes this leader's epoch into all open HealingActions, or those of one namespace, to fence earlier leaders. */

@@ -337,8 +337,10 @@ export class RootCauseController {
     const counted = status ? { ...incident, status } : incident;
     const ending = () => endingOf(counted, historiesIn(state, incident, clock.wallMs()), clearedMs);
     const refusalOf = (evidence: Evidence) => refusals.forDisplay(runKey(evidence));
+    const expectedRefusalOf = (evidence: Evidence) =>
+      refusals.expected(runKey(evidence), clock.monoMs());
     const report = leak
-      ? leakReport({ incident, leak, recovery, ending, refusalOf })
+      ? leakReport({ incident, leak, recovery, ending, refusalOf, expectedRefusalOf })
       : await this.#respond(update, ending, policies, signal);
     if (report === null) return;
     const listed = report.diagnosis ? {} : changesBefore(state, incident);

@@ -92,6 +92,7 @@ export const nextStatus = (
     outcome,
     outcomeDoubt,
     manualFixes: outcome === 'FixedBySomeone' ? merged.manualFixes : undefined,
+    expectedKill: merged.state === 'Resolved' ? undefined : merged.expectedKill,
     suspension: merged.state === 'Resolved' ? undefined : merged.suspension,
     previousRefusal:
       isRefusalReason(before?.reason) && !isRefusalReason(merged.reason)

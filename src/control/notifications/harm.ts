@@ -22,6 +22,8 @@ export interface Harm {
   readonly level: ImpactLevel;
   /** Homeostat is not about to end it by itself. */
   readonly isUnattended: boolean;
+  /** Nothing fails yet, but only a person can prevent an OOM kill. */
+  readonly isKillExpected?: boolean;
   /** The receiver is paged for its cause. */
   readonly isPagedElsewhere?: boolean;
 }
@@ -44,6 +46,7 @@ export const harmOf = (
   const level = worstLevel(levels);
   return {
     level,
+    ...(incidents.some(({ status }) => status?.expectedKill) && { isKillExpected: true }),
     isUnattended: incidents.some((each, at) => levels[at] === level && isUnattended(each, nowMs)),
   };
 };

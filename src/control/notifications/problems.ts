@@ -307,13 +307,18 @@ const isPreparingFix = ({ incidents, sinceMs }: Episode, nowMs: UnixMs): boolean
       !status.platform && (status.reason === 'Detected' || status.reason === 'Planned'),
   );
 
+/** A leak's Incident can last for weeks, and a page of days ago was about another pod. */
+const isAnotherKill = ({ incidents, lastSent }: Episode, nowMs: UnixMs): boolean =>
+  incidents.some(({ status }) => status.expectedKill) &&
+  nowMs - Date.parse(lastSent?.time ?? '') >= RECURRENCE_WINDOW_MS;
+
 /** Returns what is due about a problem that goes on, apart from requests and escalations. */
 const progressOf = (episode: Episode, audience: Audience): 'Found' | Update | null => {
   const { nowMs, severityAt } = audience;
   const { news, severity = 'warning' } = episode.lastSent ?? {};
   if (news === undefined && audience.onePage && isPreparingFix(episode, nowMs)) return null;
-  if (isUrgent(audience) && isMoreSevere(severityAt('Found'), severity))
-    return news === undefined ? 'Found' : 'Worsened';
+  const isWorse = isMoreSevere(severityAt('Found'), severity) || isAnotherKill(episode, nowMs);
+  if (isUrgent(audience) && isWorse) return news === undefined ? 'Found' : 'Worsened';
   if (news !== undefined) return updateOf(episode, nowMs) ?? secondFaultOf(episode, nowMs);
   if (episode.incidents.every(isWorthNoMessage) || nowMs - episode.sinceMs < BATCH_MS) return null;
   return updateOf(episode, nowMs) ?? 'Found';

@@ -34,12 +34,13 @@ export const isMoreSevere = (a: Severity, b: Severity): boolean =>
   SEVERITIES.indexOf(a) > SEVERITIES.indexOf(b);
 
 const severityOfHarm = (
-  { level, isUnattended, isPagedElsewhere }: Harm,
+  { level, isUnattended, isKillExpected, isPagedElsewhere }: Harm,
   stage: AlertKind,
 ): Severity => {
   if (isPagedElsewhere && stage === 'Found') return 'warning';
   if (level === 'Outage') return 'critical';
   if (stage === 'Escalated') return level === 'Failing' ? 'critical' : 'error';
+  if (isKillExpected) return 'error';
   if (stage === 'Asked') return isAtLeast(level, 'Unknown') ? 'error' : 'warning';
   return level === 'Failing' && isUnattended ? 'error' : 'warning';
 };

@@ -102,6 +102,7 @@ describe('the status of a policy', () => {
     );
     world.server.update(POLICIES, { namespace: NAMESPACE, name: 'web-leaks' }, ({ spec }) => {
       spec.targets = [{ name: 'all', kind: 'Deployment', selector: {} }];
+      spec.safety.minHealthy = 1;
     });
     await world.clock.advance(10_000);
     expect(condition('HealingRefused')).toMatchObject({ status: 'False', message: '' });

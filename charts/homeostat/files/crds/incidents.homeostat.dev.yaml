@@ -647,6 +647,30 @@ spec:
                     - command
                     - loses
                   description: What you can do while a primary or its synchronous standby blocks the action, while data is at risk, or when only its own tool can undo a whole deploy. The Incident is Escalated for as long as only you can move the primary.
+                expectedKill:
+                  type: object
+                  properties:
+                    pod:
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                      description: The pod that reaches its limit first.
+                    time:
+                      type: string
+                      maxLength: 40
+                      pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                      format: date-time
+                      description: When that is expected.
+                    message:
+                      type: string
+                      maxLength: 1024
+                      description: Why Homeostat does not replace the pod.
+                  required:
+                    - pod
+                    - time
+                    - message
+                  description: Set while a leak is about to end in an OOM kill that only you can prevent.
                 reachedLimits:
                   type: array
                   items:

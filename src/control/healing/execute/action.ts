@@ -94,6 +94,8 @@ export interface ActionFacts<Params = unknown> {
   readonly params: Params;
   /** The parameters that the policy's step has now, which may have been edited since the record was written. */
   readonly policyParams?: unknown;
+  /** The policy's `safety.minHealthy`. */
+  readonly minHealthy?: number | string;
   /** True if the policy has the workload as a `resourceName`. */
   readonly isNamedTarget?: boolean;
   /** True if a policy names the workload as a `quorum` target. */

@@ -39,6 +39,8 @@ export interface AdmissionContext {
   readonly cluster: ClusterPort;
   /** `null`: this replica is not the leader. */
   readonly epoch: number | null;
+  /** Nothing is recorded: a plan that passes ends as `observed`. */
+  readonly isOnlyCheck?: boolean;
 }
 
 /** `isOutdated`: other HealingActions were recorded while it was evaluated, so new facts may give another result. */
@@ -272,6 +274,8 @@ const admitVariant = async (context: AdmissionContext, gathered: Variant): Promi
         : { skipped: 'because a simulation needs no permission to act' },
     approve: 'afterRecord',
     record: async (records): Promise<Recording<Attempt>> => {
+      if (context.isOnlyCheck)
+        return { result: { kind: 'observed', facts: gathered.facts }, isRecorded: false };
       if (isOutdated(gathered, records)) {
         const changed = missing('the HealingActions of the workload: they have just changed');
         return { result: { ...refused(gathered, changed), isOutdated: true }, isRecorded: false };

@@ -84,7 +84,7 @@ export interface ExecutionOptions extends StoreOptions {
 
 /** The result of submitting a plan. */
 export type Submission =
-  /** The mode is Observe: nothing was written. */
+  /** The mode is Observe, or the plan has passed a mere check: nothing was written. */
   | { readonly kind: 'observed'; readonly facts: GatheredFacts }
   /** No record exists, and nothing was sent except a dry run. */
   | {

@@ -102,7 +102,15 @@ export class Executor {
   }
 
   /** Admits a plan. It waits for no effect, and for other plans only once this one has passed the guards. */
-  async submit(plan: Plan): Promise<Submission> {
+  submit(plan: Plan): Promise<Submission> {
+    return this.#admit(plan, false);
+  }
+
+  check(plan: Plan): Promise<Submission> {
+    return this.#admit(plan, true);
+  }
+
+  async #admit(plan: Plan, isOnlyCheck: boolean): Promise<Submission> {
     const ports = this.#ports;
     const action = this.#action(plan.step.action);
     if (action === undefined) {
@@ -113,7 +121,7 @@ export class Executor {
     const { namespace } = plan.target.pod;
     const epoch = ports.leadership.epoch(namespace);
     const cluster = this.#fenced(epoch ?? Number.NaN, namespace);
-    return admitPlan({ ports, options: this.#options, action, cluster, epoch }, plan);
+    return admitPlan({ ports, options: this.#options, action, cluster, epoch, isOnlyCheck }, plan);
   }
 
   /**

@@ -14,6 +14,8 @@ interface RefusalEntry extends Refusal {
   /** The actions that were on offer at this refusal or an earlier one. */
   readonly offered: readonly string[];
   readonly delayMs: number;
+  /** The first refusal in a row, whatever its reason. */
+  readonly sinceMs: MonoMs;
   readonly untilMs: MonoMs;
   /** When the guard's verdict will change; Infinity if that is unknown. */
   readonly endsAtMs: MonoMs;
@@ -22,6 +24,7 @@ interface RefusalEntry extends Refusal {
 const BACKOFF = { firstMs: 1_000, maxMs: 15_000 };
 
 const OF_STOPGAP = '/stopgap';
+const AHEAD = '/ahead';
 
 /** Names the container run that evidence of one policy is about. The pods of a leak share an Incident, but not a refusal. */
 export const runKey = ({ trigger, subject, measures }: Evidence): string =>
@@ -29,6 +32,9 @@ export const runKey = ({ trigger, subject, measures }: Evidence): string =>
 
 /** Returns the key for the refusal of a stopgap, which is stored separately from that of the fix. */
 export const stopgapKey = (key: string): string => `${key}${OF_STOPGAP}`;
+
+/** Returns the key for the refusal that a restart would get, which is not due yet. */
+export const aheadKey = (key: string): string => `${key}${AHEAD}`;
 
 /** Returns the key under which the refusal of a plan is stored: its container run for a leak, else its Incident. */
 export const refusalKey = ({ incident, step, diagnosis: { evidence } }: Plan): string => {
@@ -57,6 +63,13 @@ export class Refusals {
       ...(remedy && { remedy }),
       ...(until && { until }),
     };
+  }
+
+  /** Returns the refusal that a run's restart has got or would get, and for how long it has been refused. */
+  expected(key: string, nowMs: MonoMs): (Refusal & { readonly forMs: number }) | null {
+    const all = [key, aheadKey(key)].flatMap((each) => this.#byKey.get(each) ?? []);
+    const forMs = nowMs - Math.min(...all.map(({ sinceMs }) => sinceMs));
+    return all[0] === undefined ? null : { ...all[0], forMs };
   }
 
   /** Returns the action that was refused last. */
@@ -124,6 +137,7 @@ export class Refusals {
       ...refusal,
       offered: before?.offered ?? [],
       delayMs,
+      sinceMs: before?.sinceMs ?? nowMs,
       untilMs,
       endsAtMs,
     });
@@ -138,7 +152,7 @@ export class Refusals {
   /** Forgets every refusal whose key is not among `keys`. */
   retain(keys: ReadonlySet<string>): void {
     for (const name of this.#byKey.keys())
-      if (!keys.has(name.replace(OF_STOPGAP, ''))) this.#byKey.delete(name);
+      if (!keys.has(name.replace(OF_STOPGAP, '').replace(AHEAD, ''))) this.#byKey.delete(name);
     for (const name of this.reverts.keys()) if (!keys.has(name)) this.reverts.delete(name);
   }
 }

@@ -16,7 +16,7 @@ import { certainOutcome } from '../outcome.ts';
 import { decisionText, dueMs, isApplied, objectText } from './action.ts';
 import { adviceLines } from './diagnosis.ts';
 import { causingObject, type IncidentFacts, isLeak, withoutOwnName } from './facts.ts';
-import type { Reading } from './time.ts';
+import { deadlineText, type Reading } from './time.ts';
 import { covers, sentences } from './words.ts';
 
 /** How the plugin is called, unless a reader knows better. */
@@ -82,6 +82,16 @@ const codeStep = (facts: IncidentFacts): Step | null => {
       text: `the code needs a fix: the ${isLeak(facts) ? 'leak' : 'problem'} came back after Homeostat had cured it`,
     };
   return isLeak(facts) ? { text: 'look for the leak: a new pod only gains time' } : null;
+};
+
+const killStep = ({ status }: IncidentFacts, reading: Reading): Step | null => {
+  if (status.expectedKill === undefined) return null;
+  const { pod, time, message } = status.expectedKill;
+  const when = Date.parse(time) > reading.nowMs ? deadlineText(Date.parse(time), reading) : 'now';
+  const why = status.message?.includes(message) ? '' : `. Homeostat cannot: ${message}`;
+  return {
+    text: `to prevent an OOM kill of pod ${pod}, give it more memory or find a safe way to restart it ${when}${why}`,
+  };
 };
 
 const causeStep = (facts: IncidentFacts, program: string): Step | null => {
@@ -256,7 +266,7 @@ const openSteps = (facts: IncidentFacts, reading: Reading, program: string) => {
   // The further steps of a group can lose more. They are shown with its members.
   const [first, ...further] = quorum?.manualSteps ?? [];
   return [
-    own === undefined ? null : manualStep(own),
+    own === undefined ? killStep(facts, reading) : manualStep(own),
     undoStep(facts),
     ...withLimits(
       facts,

@@ -2,10 +2,15 @@
 
 import type { HealingPolicy } from '../../../api/healing-policy.ts';
 import { blocksReplacement, isBlocker } from '../../../base/domain/deadlock.ts';
-import { type Plan, type PredictedState, readyReplicasIn } from '../../../base/domain/healing.ts';
+import {
+  isLeakPlan,
+  type Plan,
+  type PredictedState,
+  readyReplicasIn,
+} from '../../../base/domain/healing.ts';
 import { UNAVAILABLE } from '../../../base/domain/outage.ts';
 import { PASS } from '../../../base/domain/verdict.ts';
-import type { Guard } from '../guard.ts';
+import type { Guard, GuardInput } from '../guard.ts';
 import { healthyFloor } from '../healthy-floor.ts';
 import { nameList, workloadText } from '../object-names.ts';
 import { withFacts } from '../required-facts.ts';
@@ -18,17 +23,23 @@ const servingIn = (state: PredictedState, { diagnosis }: Plan): number => {
   return readyReplicasIn({ ...state, pods });
 };
 
-/** A pod of a StatefulSet cannot be replaced first, and with the bad deploy it is Ready to no avail. */
-const mayInterrupt = ({ diagnosis, needsApproval, live }: Plan): boolean =>
-  ['ErrorRate', UNAVAILABLE].includes(diagnosis.cause) && (needsApproval === true || !live);
+type Asked = { readonly plan: Plan; readonly approvalReason: GuardInput['approvalReason'] };
+
+/** A pod of a StatefulSet cannot be replaced first, and with the bad deploy it is Ready to no avail. One that leaks is about to stop anyway. */
+const mayInterrupt = ({ plan, approvalReason }: Asked): boolean => {
+  const isWorthIt = isLeakPlan(plan)
+    ? approvalReason?.kind === 'known' && approvalReason.value !== null
+    : ['ErrorRate', UNAVAILABLE].includes(plan.diagnosis.cause);
+  return isWorthIt && (plan.needsApproval === true || !plan.live);
+};
 
 const limitFor = (
-  plan: Plan,
+  asked: Asked,
   policy: HealingPolicy,
   { desiredReplicas, mayStopOne }: PredictedState,
 ) => {
   const { minHealthy: limit } = policy.spec.safety;
-  return desiredReplicas > 0 && desiredReplicas <= 2 && mayStopOne && mayInterrupt(plan)
+  return desiredReplicas > 0 && desiredReplicas <= 2 && mayStopOne && mayInterrupt(asked)
     ? Math.min(desiredReplicas - 1, healthyFloor(limit, desiredReplicas))
     : limit;
 };
@@ -49,14 +60,14 @@ export const minHealthy: Guard<'minHealthy'> = {
   id: 'minHealthy',
   title:
     'Do at least `minHealthy` replicas, or as many as now, stay ready throughout the action, not counting a lock holder or the pods of a call cycle?',
-  check: ({ plan, policy, predicted, objection }) =>
+  check: ({ plan, policy, predicted, objection, approvalReason }) =>
     withFacts({ policy, predicted }, (known) => {
       const name = workloadText(plan.target.workload);
       const [present, ...later] = known.predicted;
       if (present === undefined || later.length === 0) {
         return { kind: 'Unknown', missing: `the states that ${name} would pass through` };
       }
-      const limit = limitFor(plan, known.policy, present);
+      const limit = limitFor({ plan, approvalReason }, known.policy, present);
       for (const state of later) {
         const { desiredReplicas } = state;
         const ready = servingIn(state, plan);

@@ -7,7 +7,7 @@ import {
   isGroupTrigger,
 } from '../../../api/healing-policy.ts';
 import { selectingTarget } from '../../../api/policy-target.ts';
-import { safetySchema } from '../../../api/safety.ts';
+import { DEFAULT_MIN_HEALTHY } from '../../../api/safety.ts';
 import { isConcurrencyDetector } from '../../../base/domain/deadlock.ts';
 import { isStopgap } from '../../../base/domain/healing.ts';
 import { UNAVAILABLE } from '../../../base/domain/outage.ts';
@@ -30,8 +30,6 @@ import {
   type Violation,
   workloadText,
 } from './violation.ts';
-
-const DEFAULT_MIN_HEALTHY = safetySchema.parse({}).minHealthy;
 
 type Refusal = Pick<GuardRefusal, 'message'> & { readonly reason: string };
 

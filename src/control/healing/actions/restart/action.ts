@@ -21,6 +21,7 @@ import { check } from './check.ts';
 import { checkDeadlock } from './check-deadlock.ts';
 import { evictedPods, unconfirmedDeadlock } from './deadlock.ts';
 import { type RestartParams, resolveOrder, restartParams } from './order.ts';
+import { plannedGap } from './planned-gap.ts';
 import { preconditions } from './preconditions.ts';
 import { proposal } from './propose.ts';
 import { argoNotAllowed } from './rollout.ts';
@@ -76,6 +77,7 @@ export const restart: Action<'restart', RestartParams> = {
       unconfirmedSymptom,
       unconfirmedLeak,
       unreadyOnPurpose,
+      plannedGap,
       stateAtRisk,
       nodeAtRisk,
       argoNotAllowed,
@@ -84,7 +86,10 @@ export const restart: Action<'restart', RestartParams> = {
       .filter(Boolean)
       .join('; ') || null,
   resolve: resolveOrder,
-  predict: (facts) => predictReplacement(facts, evictedPods(facts), isReplacementFirst(facts)),
+  predict: (facts) =>
+    predictReplacement(facts, evictedPods(facts), isReplacementFirst(facts)).map((state, index) =>
+      index === 0 && plannedGap(facts) !== null ? { ...state, mayStopOne: true } : state,
+    ),
   intents: (facts) =>
     isReplacementFirst(facts)
       ? [release(facts), evict(facts, 1)]

@@ -25,6 +25,7 @@ import {
 } from '../../../incidents/status.ts';
 import { type Ending, resolutionOf } from '../causes/ending.ts';
 import type { Recovery } from '../causes/problems.ts';
+import { type ExpectedRefusal, expectedKillOf } from './expected-kill.ts';
 import { type FiringRun, isLiveFix, type Leak, lastTried } from './recovery.ts';
 
 /** Everything that the status is computed from. */
@@ -35,6 +36,7 @@ export interface LeakInput {
   readonly ending: () => Ending;
   /** Returns the last refusal to heal a run. */
   readonly refusalOf: (evidence: Evidence) => Refusal | null;
+  readonly expectedRefusalOf: ExpectedRefusal;
 }
 
 type Standing = Pick<
@@ -209,6 +211,8 @@ export const leakReport = (input: LeakInput): IncidentReport | null => {
     needsCodeFixSince,
     ...(standing.state === 'Open' && hasReturned && { state: 'Flapping' }),
     leaderToMove: leaderToMoveOf(input),
+    expectedKill:
+      standing.state === 'Resolved' ? undefined : expectedKillOf(leak, input.expectedRefusalOf),
     ...actionNames(leak.actions),
     ...(before?.evidence === undefined && recordedBy(leak.actions.at(-1))),
     ...(evidence && {
@@ -220,6 +224,7 @@ export const leakReport = (input: LeakInput): IncidentReport | null => {
     before?.state === report.state &&
     before.reason === report.reason &&
     before.blockedUntil === report.blockedUntil &&
+    (before.expectedKill === undefined) === (report.expectedKill === undefined) &&
     before.leaderToMove === report.leaderToMove &&
     before.manualStep?.command === report.manualStep?.command &&
     (report.actions === undefined || before.actions?.at(-1) === report.actions.at(-1)) &&

@@ -161,6 +161,7 @@ export const gatherActionFacts = (request: GatherRequest, read: CommonReads): Fa
       surroundings,
       params: params.value,
       policyParams: policyParamsOf(request.plan, policy.value),
+      minHealthy: policy.value.spec.safety.minHealthy,
       isNamedTarget: policy.value.spec.targets.some(
         ({ kind, resourceName }) => kind === ref.kind && resourceName === ref.name,
       ),

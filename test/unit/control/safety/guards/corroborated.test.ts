@@ -37,6 +37,22 @@ const at = (...agesMs: number[]) =>
     }),
   });
 
+it.each([
+  [6_000, 2.1, 'Pass'],
+  [6_000, 1.9, 'Refuse'],
+  [600, 0.9, 'Refuse'],
+])('a trend of a day towards %d MiB, with samples of %d hours: %s', (limitMib, hours, kind) => {
+  const input = at(hours * HOUR, HOUR / 2, 0);
+  const { diagnosis } = input.plan;
+  const evidence = {
+    ...diagnosis.evidence,
+    window: { fromMs: NOW - 24 * HOUR, toMs: NOW },
+    measures: { limitBytes: limitMib * MIB, slopeBytesPerSecond: MIB / 60 },
+  };
+  const plan = { ...input.plan, diagnosis: { ...diagnosis, evidence } };
+  expect(corroborated.check({ ...input, plan }).kind).toBe(kind);
+});
+
 describe('corroborated', () => {
   itJudges(
     corroborated,

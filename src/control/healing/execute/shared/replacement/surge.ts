@@ -74,7 +74,7 @@ const selectors = ({ workload }: ActionFacts, known: Surroundings): string | nul
     : `${found.kind} ${found.name} selects pods by the label ${HASH}, which would have to be removed`;
 };
 
-const recentFailure = ({ history, nowMs }: ActionFacts): string | null => {
+export const recentFailure = ({ history, nowMs }: ActionFacts): string | null => {
   const failed = history.find(
     ({ phase, finishedAtMs, trial }) =>
       !trial && phase === 'Undone' && nowMs - (finishedAtMs ?? 0) < SURGE_BACKOFF_MS,

@@ -7,6 +7,7 @@ import {
   type RestartParams,
   resolveOrder,
 } from '../../../../../../src/control/healing/actions/restart/order.ts';
+import { plannedGap } from '../../../../../../src/control/healing/actions/restart/planned-gap.ts';
 import type { ActionFacts } from '../../../../../../src/control/healing/execute/action.ts';
 import { blockingBudget } from '../../../../../../src/control/healing/execute/shared/replacement/preconditions.ts';
 import { actFacts, MINUTE, NOW, recordAged } from '../../../safety/valid-input.ts';
@@ -31,6 +32,41 @@ const chosen = (change: Partial<Facts>, denied: string | null = null): string =>
     ? `${found.params.order}: ${found.fallbackReason ?? 'it fits'}`
     : `${found.reason}: ${found.message}`;
 };
+
+describe('a planned gap', () => {
+  const only = (change: Partial<typeof rollout>, desiredReplicas = 1) => ({
+    workload: { ...workload, desiredReplicas, rollout: { ...rollout, ...change } },
+  });
+  const evidence = { detector: 'MemoryLeak' } as NonNullable<Facts['evidence']>;
+  const recreated = {
+    ...actFacts,
+    ...only({ strategy: 'Recreate' }),
+    evidence,
+    params: {},
+    minHealthy: '51%',
+  };
+  const undone = { phase: 'Undone', finishedAtMs: NOW } as Facts['history'][number];
+
+  it.each<[string, Partial<Facts>, boolean]>([
+    ['Recreate', {}, true],
+    ['two pods without surge', only({ maxSurge: '0' }, 2), true],
+    ['a single-node volume', { ...only({}), target: { ...target, claims: ['data'] } }, true],
+    ['three pods', only({ maxSurge: '0' }, 3), false],
+    ['a rolling update', only({}), false],
+    [
+      'maxUnavailable 0',
+      { ...only({ maxUnavailable: '0' }), target: { ...target, claims: ['data'] } },
+      false,
+    ],
+    ['another minHealthy', { minHealthy: 1 }, false],
+    ['ReplacementFirst', { params: { order: 'ReplacementFirst' } }, false],
+    ['a replacement that has just failed', { history: [undone] }, false],
+    ['unread objects', { ...only({}), surroundings: unknown('timeout') }, false],
+    ['another fault', { evidence: { ...evidence, detector: 'Latency' } }, false],
+  ])('with %s', (_, change, isOffered) => {
+    expect(plannedGap({ ...recreated, ...change }) !== null).toBe(isOffered);
+  });
+});
 
 describe('what comes first', () => {
   it('the replacement, where nothing is special', () => {

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Mode Auto restarts a leaking pod as late as is safe, which is too late to find out that a person is needed. So the
+ * guards evaluate the restart beforehand, for the most urgent pod of each workload. That changes nothing in the cluster.
+ */
+import type { Refusal } from '../../../api/container-decision.ts';
+import { actionOf, isActingMode } from '../../../api/healing-policy.ts';
+import { stepMode } from '../../../api/step-mode.ts';
+import type { MonoMs } from '../../../base/domain/clock.ts';
+import type { Evidence } from '../../../base/domain/evidence.ts';
+import { isStopgap, type Plan } from '../../../base/domain/healing.ts';
+import { warningMs } from '../diagnose/leaks/expected-kill.ts';
+import { fixesInProgress, fixKey } from '../plan/decisions.ts';
+import { type Leak, leaksFor } from '../plan/leaks.ts';
+import { aheadKey, type Refusals, runKey } from '../plan/refusals.ts';
+import type { Problem } from '../plan/remedy.ts';
+import type { HealingPorts } from '../ports.ts';
+import { refusalOf } from './submissions.ts';
+
+/** A request comes this many times earlier than a page, so that it can be answered without one. */
+const BEFORE_PAGE = 4;
+/** A check is repeated after this share of the time that is left. */
+const REPEAT = { share: 0.05, leastMs: 30_000 } as const;
+const NO_WAIT = { retryAfterMs: null, againInMs: null } as const;
+
+interface Checked {
+  readonly untilMs: MonoMs;
+  readonly needsApproval: boolean;
+}
+
+const workloadKey = ({ policyUid, target }: Plan): string => `${policyUid}/${target.workload.uid}`;
+
+const isNear = ({ measures }: Evidence): boolean =>
+  (measures['lower80TimeToOomMs'] ?? Infinity) < BEFORE_PAGE * warningMs(measures);
+
+export class EarlyChecks {
+  readonly #ports: HealingPorts;
+  readonly #refusals: Refusals;
+  readonly #checked = new Map<string, Checked>();
+
+  constructor(ports: HealingPorts, refusals: Refusals) {
+    [this.#ports, this.#refusals] = [ports, refusals];
+  }
+
+  /** Returns whether the plan is near enough to ask for, and its workload was found to need approval. */
+  needsApproval(plan: Plan): boolean {
+    return (
+      isNear(plan.diagnosis.evidence) &&
+      this.#checked.get(workloadKey(plan))?.needsApproval === true
+    );
+  }
+
+  /** Checks at most one workload, so that no restart that is due waits long. */
+  async round(problem: Problem): Promise<void> {
+    const { policy, diagnoses } = problem;
+    const nowMs = this.#ports.clock.monoMs();
+    for (const [key, { untilMs }] of this.#checked) if (untilMs <= nowMs) this.#checked.delete(key);
+    const index = policy.spec.actions.findIndex((each) => actionOf(each).type === 'restart');
+    const [name, mode] = [
+      policy.spec.actions[index]?.name,
+      stepMode(problem.mode, policy, 'restart'),
+    ];
+    if (name === undefined || !isActingMode(mode)) {
+      const message =
+        name === undefined ? 'the policy has no `restart` step' : `the mode is ${mode}`;
+      for (const { evidence } of diagnoses)
+        this.#note(problem, evidence, { reason: 'Observed', message });
+      return;
+    }
+    const inProgress = fixesInProgress(this.#ports.state.actions(policy.metadata.namespace));
+    const leaks = leaksFor({ ...problem, mode }, { index, name, action: 'restart' });
+    const early = leaks.filter(
+      ({
+        plan: {
+          diagnosis: { evidence },
+        },
+        timeToOomMs,
+        horizonMs,
+      }) =>
+        timeToOomMs > horizonMs + REPEAT.leastMs &&
+        isNear(evidence) &&
+        !inProgress.has(fixKey(evidence)),
+    );
+    const next = early.find(({ plan }) => !this.#checked.has(workloadKey(plan)));
+    if (next === undefined || mode !== 'Auto') return;
+    const refusal = await this.#check(next);
+    // The result stands for the workload's other pods too: which is the most urgent changes with each sample.
+    for (const { plan } of leaks)
+      if (workloadKey(plan) === workloadKey(next.plan))
+        this.#note(problem, plan.diagnosis.evidence, refusal);
+  }
+
+  async #check({ plan, timeToOomMs }: Leak): Promise<Refusal | null> {
+    const result = await this.#ports.execution.check?.(plan);
+    this.#checked.set(workloadKey(plan), {
+      untilMs: this.#ports.clock.monoMs() + Math.max(REPEAT.leastMs, REPEAT.share * timeToOomMs),
+      needsApproval: result?.facts.plan.needsApproval === true,
+    });
+    return result?.kind === 'refused' ? refusalOf(result) : null;
+  }
+
+  #note({ policy, mode }: Problem, evidence: Evidence, refusal: Refusal | null): void {
+    const key = aheadKey(runKey(evidence));
+    // A resize is there to outlast a refusal without waking anybody. If it cannot, the restart's own refusal pages.
+    const mayResize =
+      mode === 'Auto' && policy.spec.actions.some((each) => isStopgap(actionOf(each).type));
+    if (refusal === null || (mayResize && refusal.until !== undefined)) this.#refusals.clear(key);
+    else
+      this.#refusals.note(
+        key,
+        { ...refusal, policyGeneration: policy.metadata.generation },
+        NO_WAIT,
+        this.#ports.clock.monoMs(),
+      );
+  }
+}
