@@ -88,6 +88,7 @@ soak: $(INSTALLED) ## Simulate the saved episodes and new seeds; fails if someth
 	  soak dist/soak/trials --trials --episodes "$${TRIALS:-300}" --no-shrink; \
 	  soak dist/soak/platform --platform --episodes "$${PLATFORM:-50}"; \
 	  soak dist/soak/days --days --episodes "$${DAYS:-12}" --no-shrink; \
+	  soak dist/soak/slow-leaks --slow-leaks --episodes "$${SLOW_LEAKS:-20}" --no-shrink; \
 	  exit $$status
 
 .PHONY: test-fast

@@ -123,6 +123,8 @@ export interface Episode {
   readonly gitops?: GitOps;
   /** Its first event is its only fault, so it is known what a trial can cure. It ends soon after the trial. */
   readonly isAboutTrial?: boolean;
+  /** It has no requests, all sources sample on the minute, and calm time passes in strides. */
+  readonly isAboutSlowLeak?: boolean;
   readonly services: readonly Service[];
   /** In the order of their times. */
   readonly events: readonly Event[];

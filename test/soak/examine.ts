@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Runs an episode and asks the oracles, and makes a failing episode smaller. */
 import { type Episode, withoutService } from './episode.ts';
-import { ORACLES } from './oracles/index.ts';
+import { oraclesFor } from './oracles/index.ts';
 import type { Check, Run } from './oracles/oracle.ts';
 import { scheduleOf } from './oracles/schedule.ts';
 import { type PlayOptions, play } from './play.ts';
@@ -27,7 +27,7 @@ export const examine = async (episode: Episode, options?: PlayOptions): Promise<
       beside: await play(episode, { neighbor, ...(options?.tamper && { tamper: options.tamper }) }),
     }),
   };
-  const findings = ORACLES.flatMap((oracle) =>
+  const findings = oraclesFor(episode).flatMap((oracle) =>
     oracle.check(run).map((check) => ({ ...check, oracle: oracle.name })),
   );
   return { ...run, findings };

@@ -22,6 +22,7 @@ const flags = benchFlags({
   shrink: { type: 'boolean', default: false, about: 'shrinks that one episode first, if it fails' },
   ui: { type: 'boolean', default: false, about: 'then shows that one episode in the console' },
   days: { type: 'boolean', default: false, about: 'seeds give episodes of 3 to 24 hours' },
+  'slow-leaks': { type: 'boolean', default: false, about: 'seeds give leaks of one to four days' },
   gitops: { type: 'boolean', default: false, about: 'seeds give episodes under Flux or Argo CD' },
   changes: {
     type: 'boolean',
@@ -75,6 +76,7 @@ const suite =
     [
       'gitops',
       'days',
+      'slow-leaks',
       'changes',
       'deploys',
       'kinds',

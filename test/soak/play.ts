@@ -138,8 +138,24 @@ const isTrialOver = ({ episode, cluster, nowS }: World): boolean => {
 const calmOf = ({ isAboutTrial, seed }: Episode): number =>
   isAboutTrial && seed % 5 !== 0 ? 30 : CALM_S;
 
-const isOperatorDue = ({ episode, nowS }: World): boolean =>
-  nowS % WARM_UP_STEP_S === 0 || nowS >= (episode.events[0]?.atS ?? 0) - 2 * WARM_UP_STEP_S;
+/** While a slow leak is far from the limit, the operator gets its samples in batches too. */
+const isFarFromLimit = (world: World): boolean =>
+  world.strideS() === 60 &&
+  [...world.cluster.pods.values()].every(
+    (pod) => world.memoryShare(pod, world.clock.wallMs()) < 0.9,
+  );
+
+const isOperatorDue = (world: World): boolean => {
+  const { episode, nowS } = world;
+  if (isFarFromLimit(world)) return nowS % 180 === 0;
+  return nowS % WARM_UP_STEP_S === 0 || nowS >= (episode.events[0]?.atS ?? 0) - 2 * WARM_UP_STEP_S;
+};
+
+/** The operator's round ends first, because an action that it starts ends the strides. */
+const pass = async (world: World): Promise<void> => {
+  if (world.episode.isAboutSlowLeak) await world.clock.advance(0);
+  await world.clock.advance(1_000 * world.strideS());
+};
 
 /**
  * The batches of a round arrive in the same millisecond, and the first one settles the spans that have waited long
@@ -210,7 +226,7 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
     }
     options.watch?.(world);
     calmS = mayEnd(world) ? calmS + 1 : 0;
-    await clock.advance(1_000);
+    await pass(world);
   }
   operator?.kill();
   return { world, traffic, recorder, faults, failures, readings, neighbor };

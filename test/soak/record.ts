@@ -19,6 +19,11 @@ const RECEIVERS = parseReceivers(
   'receivers: [{ name: all, webhook: { url: "http://chat.test" } }]',
 );
 
+/** The pager of docs/howto/get-notifications.md. */
+const PAGER = parseReceivers(
+  'receivers: [{ name: pager, onePage: true, minSeverity: error, webhook: { url: "http://pager.test" } }]',
+);
+
 /** A notification, as a webhook got it. */
 export interface Message {
   readonly atS: number;
@@ -69,7 +74,7 @@ export class Recorder {
   readonly requests = new Map<string, Version<HealingAction> & { readonly helps: boolean }>();
   readonly messages: Message[] = [];
   readonly notifier: Notifier = {
-    receivers: async () => RECEIVERS,
+    receivers: async () => (this.#world.episode.isAboutSlowLeak ? PAGER : RECEIVERS),
     post: async ({ body }) => {
       const { workload, title, text } = body as Omit<Message, 'workload'> & {
         workload: { name: string };

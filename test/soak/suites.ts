@@ -7,6 +7,7 @@ import { drawGitOps } from './draw-gitops.ts';
 import { drawKinds } from './draw-kinds.ts';
 import { drawPlatform } from './draw-platform.ts';
 import { drawSecondFault } from './draw-second-fault.ts';
+import { drawSlowLeak } from './draw-slow-leak.ts';
 import { drawTrial } from './draw-trial.ts';
 
 /** How each suite turns a seed into an episode. All but the first have a flag of their name. */
@@ -14,6 +15,7 @@ export const SUITES = {
   'half-hours': drawEpisode,
   gitops: drawGitOps,
   days: drawDay,
+  'slow-leaks': drawSlowLeak,
   changes: drawChanges,
   deploys: drawDeploys,
   kinds: drawKinds,

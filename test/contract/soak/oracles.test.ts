@@ -188,6 +188,8 @@ describe('the oracles of the soak', () => {
 
   // Isolated needs two runs, and has a file of its own. The others need reverts, and are tested below.
   const apart = ['Isolated', 'Healed changes', 'Whole deploys', 'Helpful requests'];
+  // These are tried in slow-leaks.test.ts.
+  apart.push('No silent kill', 'Healed slow leaks');
   // These have their planted bugs in trials.test.ts.
   apart.push('Healed by a trial', 'Useless trials', 'Harmless trials');
   it.each(ORACLES.filter(({ name }) => !(name in PLANTED) && !apart.includes(name)))(

@@ -40,6 +40,7 @@ import {
   overload,
   trafficPeak,
 } from './requests.ts';
+import { restartBlocked, slowLeak } from './slow-leaks.ts';
 import { STORE_KINDS } from './stores.ts';
 import { lockedOut, shortage, staleState } from './trials.ts';
 
@@ -77,6 +78,8 @@ export const kindOf = ({ kind }: Event): EventKind => {
   const found = [
     ...EVENT_KINDS,
     ...LASTING_KINDS,
+    slowLeak,
+    restartBlocked,
     ...SHARED_KINDS,
     ...STORE_KINDS,
     waitingRelease,

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import type { Episode } from '../episode.ts';
 import { askedInTime, current } from './current.ts';
 import { wholeDeploys } from './deploys.ts';
 import { attributed, trulyResolved } from './ended.ts';
@@ -16,6 +17,7 @@ import { reported } from './reported.ts';
 import { healedChanges, helpful } from './requests.ts';
 import { resumed } from './resumed.ts';
 import { settled } from './settled.ts';
+import { SLOW_LEAK_ORACLES } from './slow-leaks.ts';
 import { supported } from './supported.ts';
 import { counted } from './track-record.ts';
 import { harmlessTrials, healedByTrial, uselessTrials } from './trials.ts';
@@ -39,6 +41,7 @@ export const ORACLES: readonly Oracle[] = [
   needed,
   healedReleases,
   healedLeaks,
+  ...SLOW_LEAK_ORACLES,
   healedChanges,
   wholeDeploys,
   healedByTrial,
@@ -65,3 +68,7 @@ export const ORACLES: readonly Oracle[] = [
   counted,
   errorFree,
 ];
+
+/** Most oracles need requests, or a record of every second. */
+export const oraclesFor = ({ isAboutSlowLeak }: Episode): readonly Oracle[] =>
+  isAboutSlowLeak ? [needed, ...SLOW_LEAK_ORACLES, errorFree] : ORACLES;

@@ -81,7 +81,7 @@ export const scheduleOf = async (episode: Episode): Promise<readonly Scheduled[]
       hashes.set(event, hashes.get(event) ?? hash);
       follow(world, event, hashes.get(event)!, hash);
     }
-    await world.clock.advance(1_000);
+    await world.clock.advance(1_000 * world.strideS());
   }
   for (const event of events)
     event.killS = world.kills.find((kill) => kill.events.includes(event.index))?.atS ?? Infinity;

@@ -17,7 +17,7 @@ export const SIDECAR_BYTES = 110 * 2 ** 20;
 
 /** Returns whether it is the turn of a source that samples at this interval. */
 export const isDue = (world: World, everyS: number, source: string): boolean =>
-  (world.nowS + (seedOf(source) >>> 8)) % everyS === 0;
+  (world.nowS + (world.episode.isAboutSlowLeak ? 0 : seedOf(source) >>> 8)) % everyS === 0;
 
 /** The working set of a pod's container, as the kubelet last measured it. */
 export const workingSet = (
@@ -71,6 +71,14 @@ export class MetricsServer {
   }
 
   list(namespace = NAMESPACE): ApiReply {
+    if (this.#world.condition('away', 'metrics-server'))
+      return {
+        kind: 'refused',
+        status: 404,
+        reason: 'NotFound',
+        message: 'not found',
+        retryAfterMs: null,
+      };
     return { kind: 'ok', status: 200, body: { items: namespace === NAMESPACE ? this.#items : [] } };
   }
 }

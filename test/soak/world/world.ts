@@ -211,6 +211,24 @@ export class World {
     list.push(happen);
   }
 
+  /** Seconds until the next step. */
+  strideS(): number {
+    const { episode, cluster, nowS } = this;
+    if (
+      !episode.isAboutSlowLeak ||
+      [...cluster.pods.values()].some(({ isEndpoint }) => !isEndpoint)
+    )
+      return 1;
+    const isActing = cluster.server
+      .peek({ group: 'homeostat.dev', resource: 'healingactions' })
+      .some(
+        ({ status }) =>
+          !status?.finishedAt && !['AwaitingApproval', 'Verifying'].includes(status?.phase),
+      );
+    const dueS = [...this.#agenda.keys()].map((second) => Math.max(1, second - nowS));
+    return isActing ? 1 : Math.min(60 - (nowS % 60), ...dueS);
+  }
+
   /** Adds something to a set, and removes it after some time. */
   during<T>(set: Set<T>, item: T, seconds: number): void {
     set.add(item);

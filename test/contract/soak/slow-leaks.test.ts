@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+/** A leak ends in a replacement, or in a page before the kill. */
+import { expect, it } from 'vitest';
+import { IS_LONG } from '../../length.ts';
+import { drawSlowLeak } from '../../soak/draw-slow-leak.ts';
+import type { Service } from '../../soak/episode.ts';
+import { examine, failuresOf } from '../../soak/examine.ts';
+import { SLOW_LEAK_ORACLES } from '../../soak/oracles/slow-leaks.ts';
+import { storyOf } from '../../soak/story.ts';
+
+const LIFE_S = 7_200;
+
+type Happening = readonly [kind: string, variant: string, beforeKillS: number];
+
+const play = async (
+  own: Partial<Service>,
+  others: readonly Happening[] = [],
+  approverS: number | null = 60,
+) => {
+  const base = drawSlowLeak(1);
+  const { store: _, ...drawn } = base.services[0]!;
+  const seconds = LIFE_S + 180;
+  const leak = { ...base.events[0]!, variant: 'linear', size: LIFE_S, forS: seconds };
+  const run = await examine({
+    ...base,
+    seconds,
+    approverS,
+    services: [
+      { ...drawn, telemetry: 'traces', strategy: 'default', replicas: 1, hasBudget: true, ...own },
+    ],
+    events: [
+      leak,
+      ...others.map(([kind, variant, beforeS]) => ({
+        ...leak,
+        kind,
+        variant,
+        atS: LIFE_S - beforeS,
+        forS: 18,
+      })),
+    ],
+  });
+  expect(failuresOf(run), storyOf(run, [])).toEqual([]);
+  return run;
+};
+
+it('replaces a pod without a page after the operator has restarted twice in a row', async () => {
+  const { recorder } = await play({}, [
+    ['operator-restart', 'with-baselines', 900],
+    ['operator-restart', 'with-baselines', 835],
+  ]);
+  expect(recorder.actions).toMatchObject([{ isAutomatic: true }]);
+  expect(Number(recorder.actions[0]?.record.spec.cause.measures['trendAgeMs'])).toBeGreaterThan(
+    3_600_000,
+  );
+});
+
+it.each<Partial<Service>>([
+  { strategy: 'recreate' },
+  { store: { kind: 'StatefulSet', hasClaim: true } },
+  ...(IS_LONG
+    ? ([
+        { strategy: 'in-place', replicas: 2 },
+        { store: { kind: 'Deployment', hasClaim: true } },
+      ] as const)
+    : []),
+])('asks early for a planned gap: %j', async (own) => {
+  const { recorder } = await play(own);
+  expect(recorder.actions[0]?.atS).toBeLessThan(LIFE_S - 1_200);
+  expect(recorder.actions.filter(({ isAutomatic }) => isAutomatic)).toEqual([]);
+  expect(recorder.messages).toEqual([]);
+});
+
+it.each<[string, Partial<Service>]>([
+  ['no-metrics-server', {}],
+  ['no-samples', {}],
+  ['dry-run', {}],
+  ['disruption-budget', { strategy: 'recreate' }],
+  ['min-healthy', { strategy: 'recreate' }],
+])('pages, and neither asks nor acts, with %s', async (variant, own) => {
+  const { recorder, world } = await play(own, [
+    ['restart-blocked', variant, variant === 'no-samples' ? 1_800 : 7_000],
+  ]);
+  expect([world.kills.length, recorder.actions.length, recorder.requests.size]).toEqual([1, 0, 0]);
+});
+
+it('pages for a request that nobody answers, and the oracles notice if it does not', async () => {
+  const run = await play({ strategy: 'recreate' }, [], null);
+  expect(run.recorder.actions).toEqual([]);
+  run.recorder.messages.length = 0;
+  run.recorder.requests.clear();
+  expect(SLOW_LEAK_ORACLES.flatMap(({ check }) => check(run))).toMatchObject([
+    { result: 'failed' },
+    { result: 'failed' },
+  ]);
+});
