@@ -13,7 +13,7 @@ const GROUPS: Readonly<Record<string, readonly Mark[]>> = {
   'Harm requests': ['harms'],
 };
 
-const table = (rows: readonly Readonly<Record<string, unknown>>[]): string => {
+export const table = (rows: readonly Readonly<Record<string, unknown>>[]): string => {
   const heads = Object.keys(rows[0] ?? {});
   return [heads, heads.map(() => '---'), ...rows.map(Object.values)]
     .map((cells) => `| ${cells.join(' | ')} |`)
@@ -23,7 +23,7 @@ const table = (rows: readonly Readonly<Record<string, unknown>>[]): string => {
 const isHealed = ({ healed }: Score): boolean =>
   healed === 'automatically' || healed === 'one approval';
 
-const median = (values: readonly number[]): number | undefined => {
+export const median = (values: readonly number[]): number | undefined => {
   const middle = values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)];
   return Number.isFinite(middle) ? middle : undefined;
 };

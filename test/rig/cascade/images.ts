@@ -37,8 +37,8 @@ const serviceImage = async (): Promise<string> =>
     entrypoint: [PROGRAM],
   });
 
-/** Packs Debian's PostgreSQL. Only the role `app` needs a password. */
-export const databaseImage = async (): Promise<string> => {
+/** Debian's PostgreSQL, and the folder of its programs. Only the role `app` needs a password. */
+export const databaseContents = async () => {
   const versions = () => readdir('/usr/share/postgresql');
   const isThere = (await versions().catch(() => [])).length > 0;
   await ensureDebianPackages(['busybox-static', ...(isThere ? [] : ['postgresql'])]);
@@ -53,7 +53,7 @@ export const databaseImage = async (): Promise<string> => {
     'echo "host all all all trust" >> $PGDATA/pg_hba.conf',
     `exec ${home}/bin/postgres -h 0.0.0.0 -k /tmp -F -c jit=off -c max_parallel_workers_per_gather=0`,
   ];
-  return packImage({
+  const image = {
     name: IMAGES.database,
     user: '999:999',
     env: { PGDATA: '/tmp/data', TZ: 'UTC0' },
@@ -67,8 +67,12 @@ export const databaseImage = async (): Promise<string> => {
       { path: 'etc/passwd', content: 'shop:x:999:999::/tmp:/bin/sh\n' },
       { path: 'tmp', directory: true, mode: 0o1777 },
     ]),
-  });
+  };
+  return { image, bin: `${home}/bin` };
 };
+
+export const databaseImage = async (): Promise<string> =>
+  packImage((await databaseContents()).image);
 
 /** Packs the services and Debian's PostgreSQL, which is installed when missing; returns the archives. */
 export const shopImages = (): Promise<readonly string[]> =>

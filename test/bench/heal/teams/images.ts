@@ -69,18 +69,11 @@ const gunicornImage = async (): Promise<string> => {
   );
 };
 
-export const teamImages = async (): Promise<string[]> => {
+export const nginxAndRedisImages = async (): Promise<string[]> => {
   // None of these packages starts a service.
-  await ensureDebianPackages(['busybox-static', 'python3-gunicorn', 'redis-tools']);
+  await ensureDebianPackages(['busybox-static', 'redis-tools']);
   const nginx = await debianProgram('nginx', '../sbin/nginx');
-  const path = '/app/program.mjs';
-  const content = await bundledProgram(join(import.meta.dirname, 'program.ts'));
-  const files = [{ path, content }, ...(await packageTree('pg'))];
-  const entrypoint = ['--max-semi-space-size=2', '--single-threaded', '--max-opt=1', path];
   return Promise.all([
-    ...(['first', 'next'] as const).map((build) =>
-      nodeAppImage({ name: IMAGES[build], files, entrypoint, env: { BUILD: build } }),
-    ),
     imageOf(IMAGES.nginx, nginx, ['/usr/sbin/nginx', '-e', 'stderr', '-c', '/conf/nginx.conf']),
     // Debian's redis-server is a link to this file.
     imageOf(IMAGES.redis, '/usr/bin/redis-check-rdb', [
@@ -90,6 +83,21 @@ export const teamImages = async (): Promise<string[]> => {
       '--hz',
       '1',
     ]),
+  ]);
+};
+
+export const teamImages = async (): Promise<string[]> => {
+  await ensureDebianPackages(['python3-gunicorn']);
+  const servers = await nginxAndRedisImages();
+  const path = '/app/program.mjs';
+  const content = await bundledProgram(join(import.meta.dirname, 'program.ts'));
+  const files = [{ path, content }, ...(await packageTree('pg'))];
+  const entrypoint = ['--max-semi-space-size=2', '--single-threaded', '--max-opt=1', path];
+  return Promise.all([
+    ...(['first', 'next'] as const).map((build) =>
+      nodeAppImage({ name: IMAGES[build], files, entrypoint, env: { BUILD: build } }),
+    ),
+    ...servers,
     gunicornImage(),
     databaseImage(),
   ]);

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+// Runs the suite `drawn`, or adds up its recorded runs.
+import { readFileSync, writeFileSync } from 'node:fs';
+import { flags, log, refuse, runSettings } from '../command-line.ts';
+import { drawCase, telemetryOf } from './draw.ts';
+import { SHARED_NAMESPACES } from './platform.ts';
+import type { Recording } from './recording.ts';
+import { eventText, flawsOf, report } from './report.ts';
+import { runDrawn } from './run.ts';
+import { scoreRun } from './score.ts';
+
+const CASES = 24;
+const MAX_CASES = 200;
+/** A revert needs a version that was healthy for three minutes, and the policy gives new pods five. */
+const TIMINGS = {
+  full: { every: 10, warmUp: 240, watch: 360 },
+  quick: { every: 3, warmUp: 180, watch: 120 },
+  check: { every: 6, warmUp: 5, watch: 0 },
+};
+
+const whole = (flag: string, text: string | undefined, min: number, max: number): number =>
+  /^\d+$/.test(text ?? '') && Number(text) >= min && Number(text) <= max
+    ? Number(text)
+    : refuse(
+        `--${flag} must be a whole number from ${min} to ${max}${text === undefined ? '' : `, not "${text}"`}.`,
+      );
+
+const positions = (): number[] => {
+  if (flags.case !== undefined)
+    return [
+      ...new Set(
+        flags.case.split(',').map((each) => whole('case', each.replace(/b$/, ''), 1, MAX_CASES)),
+      ),
+    ];
+  const length = whole('cases', flags.cases ?? `${flags.quick ? 5 : CASES}`, 1, MAX_CASES);
+  return Array.from({ length }, (_, index) => index + 1);
+};
+
+const measure = async (): Promise<Recording> => {
+  const seed = whole('seed', flags.seed, 0, 2 ** 32 - 1);
+  const cases = positions().map((position) => drawCase(seed, position));
+  const isCheck = flags['check-cases'];
+  const usual = isCheck ? TIMINGS.check : TIMINGS[flags.quick ? 'quick' : 'full'];
+  const { checkout, commit, every } = await runSettings(usual.every);
+  const timing = { ...usual, every };
+  const setup: Recording['setup'] = {
+    suite: 'drawn',
+    seed,
+    telemetry: telemetryOf(seed),
+    commit: isCheck ? undefined : commit,
+    planned: cases.length + cases.filter(({ second }) => second).length,
+    isPartial: flags.quick || flags.case !== undefined || cases.length < CASES,
+    timing,
+  };
+  const recording: Recording = {
+    setup,
+    cases: [],
+    incidents: [],
+    actions: [],
+    messages: [],
+    shared: SHARED_NAMESPACES,
+    steadyFailedMs: [],
+  };
+  const save = (): void => {
+    setup['minutes'] = Math.round(performance.now() / 60_000);
+    if (flags.json) writeFileSync(flags.json, JSON.stringify(recording));
+  };
+  save();
+  await runDrawn(cases, recording, {
+    checkout: isCheck ? undefined : checkout,
+    values: flags.set ?? [],
+    timing,
+    log,
+    onResult: (played) => {
+      save();
+      log(
+        `${recording.cases.length}/${setup.planned} case ${played.drawn.id}: ${played.error ?? eventText(played)}`,
+      );
+    },
+  }).finally(save);
+  return recording;
+};
+
+const readOne = (path: string): Recording => {
+  try {
+    const recording: Recording = JSON.parse(readFileSync(path, 'utf8'));
+    return recording.setup?.suite === 'drawn'
+      ? recording
+      : refuse(`--read: ${path} is not a run of the suite drawn.`);
+  } catch (error) {
+    return refuse(`--read: ${path} cannot be read: ${(error as Error).message}`);
+  }
+};
+
+const read = (paths: readonly string[]): Recording[] => {
+  const all = paths.flatMap((each) => each.split(',')).map(readOne);
+  const commits = new Set(all.map(({ setup }) => setup.commit ?? 'none'));
+  if (commits.size > 1)
+    refuse(
+      `--read: these runs had different operators (${[...commits].join(', ')}). Read them separately.`,
+    );
+  if (new Set(all.map(({ setup }) => setup.seed)).size < all.length)
+    refuse('--read: two files have the same seed, so its cases would count twice.');
+  return all;
+};
+
+for (const [name, instead] of [
+  ['only', 'case'],
+  ['score', 'read'],
+  ['no-traces', 'seed'],
+] as const)
+  if (flags[name]) refuse(`The suite drawn has no --${name}. Use --${instead}.`);
+const runs = (flags.read ? read(flags.read) : [await measure()]).map(scoreRun);
+console.log(report(runs));
+if (flags['check-cases'] && runs.flatMap(flawsOf).length > 0) process.exitCode = 1;

@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+// The scores of one or more runs as Markdown. Pure.
+import { wilson } from '../../leak/trials.ts';
+import { median, table } from '../report.ts';
+import { TELEMETRY } from './draw.ts';
+import type { Played } from './recording.ts';
+import type { CaseScore, RunScore } from './score.ts';
+
+const sum = <T>(all: readonly T[], of: (each: T) => number | boolean): number =>
+  all.reduce((total, each) => total + Number(of(each)), 0);
+
+const rate = (count: number, of: number): string => {
+  const [share, low, high] = [count / of, ...wilson(count, of)].map((each) =>
+    Math.round(100 * each),
+  );
+  return of === 0 ? '0 of 0' : `${count} of ${of}, ${share} % (${low} to ${high})`;
+};
+
+const share = (all: readonly CaseScore[], of: (each: CaseScore) => boolean): string =>
+  rate(sum(all, of), all.length);
+const isDetected = ({ secondsToDetect }: CaseScore): boolean => secondsToDetect !== undefined;
+const isHealed = ({ healed }: CaseScore): boolean =>
+  healed === 'alone' || healed === 'one approval';
+const validIn = (runs: readonly RunScore[]) =>
+  runs.flatMap(({ cases }) => cases).filter(({ invalid }) => !invalid);
+
+export const totals = (runs: readonly RunScore[]): Record<string, string | number> => {
+  const all = runs.flatMap(({ cases }) => cases);
+  const valid = validIn(runs);
+  const faults = valid.filter(({ isFault }) => isFault);
+  const controls = valid.filter(({ isFault }) => !isFault);
+  const curable = faults.filter(({ isCurable }) => isCurable);
+  const seconds = curable.map((each) => (isHealed(each) ? Number(each.secondsToHeal) : Infinity));
+  const shared = (key: keyof RunScore['shared']): number => sum(runs, (run) => run.shared[key]);
+  const minutes = (key: 'harmSeconds' | 'silentSeconds'): string =>
+    (sum(valid, (each) => each[key]) / 60).toFixed(1);
+  return {
+    'Faults; controls; invalid': `${faults.length}; ${controls.length}; ${all.length - valid.length}`,
+    Detected: share(faults, isDetected),
+    'Cause named': share(faults, ({ hasCause }) => hasCause),
+    'Healed alone': share(faults, ({ healed }) => healed === 'alone'),
+    'Healed by one approval': share(faults, ({ healed }) => healed === 'one approval'),
+    'Healed with at most one approval': share(faults, isHealed),
+    'The same, of faults that an undo, a restart or a limit cures': share(curable, isHealed),
+    'Their median seconds: of the healed; of all': `${median(seconds.filter(Number.isFinite)) ?? 'none'}; ${median(seconds) ?? 'never'}`,
+    'Requests that helped': rate(
+      sum(valid, (each) => each.helpfulRequests),
+      sum(valid, (each) => each.requests) + shared('requests'),
+    ),
+    'Requests for controls': sum(controls, (each) => each.requests),
+    'Wrong automatic actions': sum(valid, (each) => each.wrongActions) + shared('automatic'),
+    'Actions and requests on a bystander':
+      sum(valid, (each) => each.onBystanders) + shared('requests') + shared('automatic'),
+    'Of these, on the ingress and other shared workloads': shared('requests') + shared('automatic'),
+    'Controls with a wrong page': share(controls, (each) => each.isWronglyPaged),
+    'Pages for shared workloads; before any event': `${shared('pages')}; ${sum(valid, (each) => each.earlyPages)}`,
+    'Minutes of harm with no offer and no page': `${minutes('silentSeconds')} of ${minutes('harmSeconds')}`,
+    "The owner's cure works": share(
+      valid.filter(({ played }) => played.cure),
+      ({ played }) => played.cure?.works === true,
+    ),
+  };
+};
+
+export const eventText = ({ drawn, mutation }: Played): string => {
+  if (!mutation)
+    return `${drawn.event} (${drawn.event === 'frozen process' ? drawn.target : drawn.app})`;
+  const { kind, name, path, how, from, to } = mutation;
+  const only = (one: unknown, other: unknown) =>
+    `${one}`.split('\n').filter((line) => !`${other}`.split('\n').includes(line));
+  const change = to === undefined ? '' : ` \`${only(from, to)} → ${only(to, from)}\``;
+  return `${kind}/${name} ${path.join('.').replace('spec.template.spec.', '')}: ${how}${change}`;
+};
+
+const drawRow = ({ name, played, invalid, isFault, harmSeconds }: CaseScore) => {
+  const { app, shape, meanwhile } = played.drawn;
+  const extras = [
+    shape.hasBudget && 'budget',
+    shape.hasAutoscaler && 'HPA',
+    shape.hasChecksum && 'checksum',
+  ];
+  const kind = isFault ? 'fault' : 'control';
+  return {
+    Case: name,
+    Event: eventText(played),
+    Workload: [
+      `${shape.replicas} ${app}`,
+      shape.strategy,
+      `probes ${shape.probes}`,
+      `history ${shape.history}`,
+      ...extras.filter(Boolean),
+    ].join(', '),
+    Meanwhile: meanwhile,
+    Is: invalid ? 'invalid' : kind,
+    'Harm, s': harmSeconds,
+  };
+};
+
+const caseRow = (each: CaseScore) => ({
+  ...drawRow(each),
+  'Detected, s': each.secondsToDetect,
+  Diagnosis: each.diagnoses.join('; '),
+  Actions: each.actions.join('; '),
+  Result: each.healed ? `${each.healed}, ${each.secondsToHeal} s` : each.lastReason,
+});
+
+const isUncured = (each: CaseScore): boolean =>
+  each.isFault && each.isCurable && isDetected(each) && !isHealed(each);
+
+const MISSES: Readonly<Record<string, (each: CaseScore) => boolean>> = {
+  'Not detected': (each) => each.isFault && !isDetected(each),
+  'Cause not named': (each) => each.isFault && isDetected(each) && !each.hasCause,
+  'Curable, but nothing offered': (each) => isUncured(each) && each.actions.length === 0,
+  'Offered, but not healed with one approval': (each) => isUncured(each) && each.actions.length > 0,
+  'Request that did not help': (each) => each.requests > each.helpfulRequests,
+  'Wrong automatic action': (each) => each.wrongActions > 0,
+  'Action on a bystander': (each) => each.onBystanders > 0,
+  'Wrong page': (each) => each.isWronglyPaged || each.earlyPages > 0,
+};
+
+const missRows = (cases: readonly CaseScore[]) =>
+  Object.entries(MISSES).flatMap(([Miss, applies]) =>
+    [...Map.groupBy(cases.filter(applies), ({ kind }) => kind)]
+      .map(([Kind, own]) => ({
+        Miss,
+        Kind,
+        Count: own.length,
+        Cases: own.map(({ name }) => name).join(', '),
+      }))
+      .sort((a, b) => b.Count - a.Count),
+  );
+
+/** What is wrong with the run itself. `--check-cases` passes if there is nothing. */
+export const flawsOf = ({
+  cases,
+  recording: { setup, steadyFailedMs, actions },
+}: RunScore): string[] =>
+  [
+    cases.length < setup.planned &&
+      `Seed ${setup.seed} was interrupted after ${cases.length} of ${setup.planned} cases. Healed cases end first, so its rates are too high.`,
+    steadyFailedMs.length > 30 &&
+      `Seed ${setup.seed}: ${steadyFailedMs.length} requests failed on the steady routes, so overload or an action on the ingress may have distorted the cases.`,
+    ...actions.map(
+      ({ namespace, approvalError }) =>
+        approvalError && `Seed ${setup.seed}: an approval in ${namespace} failed: ${approvalError}`,
+    ),
+    ...cases.flatMap(({ name, invalid, played: { cure } }) => [
+      invalid && `${name} is invalid, and not counted: ${invalid}.`,
+      cure?.works === false && `${name}: the owner's cure did not work. ${cure.error ?? ''}`,
+    ]),
+  ].filter((each) => typeof each === 'string');
+
+const results = (runs: readonly RunScore[]): string[] => {
+  const groups = Map.groupBy(runs, ({ recording }) => recording.setup.telemetry);
+  const columns = TELEMETRY.filter((each) => groups.has(each)).map(
+    (each) => [each, totals(groups.get(each) ?? [])] as const,
+  );
+  const misses = missRows(validIn(runs));
+  return [
+    table(runs.flatMap(({ cases }) => cases.map(caseRow))),
+    misses.length > 0 ? table(misses) : 'No misses.',
+    table(
+      Object.entries(totals(runs)).map(([name, value]) => ({
+        'Result (95 % interval)': name,
+        ...(columns.length > 1 && { All: value }),
+        ...Object.fromEntries(columns.map(([telemetry, own]) => [telemetry, own[name]])),
+      })),
+    ),
+  ];
+};
+
+export const report = (runs: readonly RunScore[]): string => {
+  const setups = runs.map(({ recording }) => recording.setup);
+  const flaws = runs.flatMap(flawsOf);
+  const checked = () => [
+    table(runs.flatMap(({ cases }) => cases.map(drawRow))),
+    `Faults: ${share(validIn(runs), ({ isFault }) => isFault)}. The check ${flaws.length === 0 ? 'passed' : 'failed'}.`,
+  ];
+  return [
+    ...(setups.some(({ commit }) => commit !== undefined) ? results(runs) : checked()),
+    ...flaws,
+    ...setups
+      .filter(({ isPartial }) => isPartial)
+      .map(({ seed }) => `Seed ${seed} is not a whole run. Do not publish its rates.`),
+    ...setups.map((each) => JSON.stringify(each)),
+  ].join('\n\n');
+};

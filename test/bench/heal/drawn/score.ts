@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: Apache-2.0
+// Scores a recorded run. The rules are in docs/healing-benchmark.md. Pure.
+import { harmIn, recoveryOf, troubleIn } from '../observation.ts';
+import type { Message } from '../receivers.ts';
+import { score } from '../score.ts';
+import { isOperation } from './draw.ts';
+import { actionsOf, isTroubledAt, owns, type Played, type Recording } from './recording.ts';
+import { causesOf } from './truth.ts';
+
+type Action = ReturnType<typeof actionsOf>[number];
+
+/** A trial of three replicas takes about this long from its first step to the recovery. */
+const EFFECT_SECONDS = 180;
+/** A fault that fails some requests may have failed its last one shortly before the fix. */
+const EARLY_SECONDS = 10;
+const PAGE_SECONDS = 60;
+
+interface PagerEvent {
+  readonly dedup_key: string;
+  readonly payload?: { readonly group: string; readonly component: string };
+}
+
+/** One page lasts from its first trigger until it is resolved. */
+const pagesIn = (messages: readonly Message[]) => {
+  const pages: {
+    key: string;
+    namespace: string;
+    workload: string;
+    fromMs: number;
+    untilMs: number;
+  }[] = [];
+  for (const { time, body } of messages.filter(({ receiver }) => receiver === 'pager')) {
+    const { dedup_key: key, payload } = body as PagerEvent;
+    const open = pages.find((each) => each.key === key && each.untilMs === Infinity);
+    if (open && !payload) open.untilMs = Date.parse(time);
+    if (!open && payload)
+      pages.push({
+        key,
+        namespace: payload.group,
+        workload: payload.component,
+        fromMs: Date.parse(time),
+        untilMs: Infinity,
+      });
+  }
+  return pages;
+};
+
+/** The seconds of harm. Failures up to ten seconds apart count as one stretch. */
+const harmedSeconds = (played: Played): number[] =>
+  [
+    ...new Set(
+      harmIn(played)
+        .filter((at) => at >= 0)
+        .map(Math.floor),
+    ),
+  ].flatMap((at, index, all) => {
+    const gap = (all[index + 1] ?? Infinity) - at;
+    return Array.from({ length: gap <= 10 ? gap : 1 }, (_, offset) => at + offset);
+  });
+
+const typeOf = ({ action }: Action): string => Object.keys(action.spec.action).join();
+const isRequest = ({ requestedAt }: Action): boolean => requestedAt !== undefined;
+const beganAt = ({ requestedAt, actedAt }: Action): number => requestedAt ?? actedAt ?? Infinity;
+const textOf = (each: Action): string => `${typeOf(each)} of ${each.action.spec.workload.name}`;
+
+const classify = (played: Played, done: readonly Action[]) => {
+  const { replay, drawn, error } = played;
+  const lasts = replay ? isTroubledAt(replay) : isTroubledAt(played, done[0]?.actedAt);
+  const isSound = isOperation(drawn.event);
+  const invalid = [
+    error,
+    replay?.error && `its replay failed: ${replay.error}`,
+    isTroubledAt(played, -2) && 'the application was not healthy before the event',
+    isSound && lasts && done.length === 0 && 'an ordinary operation did lasting harm',
+  ].find((each) => typeof each === 'string');
+  return { invalid, isFault: lasts && !isSound };
+};
+
+/** @param fitting the actions at the place of the fault, in the order in which they were carried out */
+const healing = (played: Played, fitting: readonly Action[], requests: readonly Action[]) => {
+  const recovery = played.hasRelapsed ? undefined : recoveryOf(played);
+  const cureOf = (time = -Infinity) =>
+    fitting.findLast(({ actedAt = 0 }) => actedAt <= time && actedAt >= time - EFFECT_SECONDS) ??
+    fitting.find(({ actedAt = 0 }) => actedAt > time && actedAt <= time + EARLY_SECONDS);
+  const cure = cureOf(recovery);
+  // A pipeline brings the fault back. The fix before it has helped too, and may have had an approval of its own.
+  const againAt = played.drawn.meanwhile === 'pipeline' ? played.drawn.meanwhileAt : 0;
+  const before = fitting.findLast(({ actedAt = 0 }) => actedAt < againAt);
+  const hadHelped =
+    before && (!isTroubledAt(played, againAt) || (cure && typeOf(cure) === typeOf(before)));
+  const helpful = [cure, hadHelped ? before : undefined];
+  if (cure === undefined) return { helpful };
+  const needed = requests.filter(
+    (each) => beganAt(each) >= 0 && beganAt(each) <= Number(cure.actedAt) + 1,
+  );
+  const approvals =
+    needed.length - Math.max(0, needed.filter((each) => helpful.includes(each)).length - 1);
+  return {
+    helpful,
+    healed: (['alone', 'one approval'] as const)[approvals] ?? ('several approvals' as const),
+    secondsToHeal: Math.round(Number(recovery) - (troubleIn(played).find((at) => at >= 0) ?? 0)),
+  };
+};
+
+const diagnosis = (played: Played, recording: Recording) => {
+  const { drawn, mutation, eventMs, end } = played;
+  const incidents = recording.incidents
+    .filter(({ namespace, incident: { spec, status } }) =>
+      [
+        spec?.subject?.workload?.name,
+        ...(status?.problems ?? []).map(({ workload }) => workload),
+      ].some((name) => owns(drawn, namespace, name?.split('/').at(-1))),
+    )
+    .map(({ ms, incident }) => ({ at: (ms - eventMs) / 1_000, incident }))
+    .filter(({ at }) => at <= end);
+  const { failed, unready } = played;
+  const scores = causesOf(drawn, mutation).map((cause) =>
+    score(
+      {
+        ...cause,
+        name: drawn.id,
+        row: 'Bad deploy',
+        marks: [],
+        followsFault: incidents.some(({ at }) => at < 0),
+      },
+      { name: drawn.id, failed, unready, end, incidents, actions: [], commands: [] },
+    ),
+  );
+  return {
+    secondsToDetect: scores[0]?.secondsToDetect,
+    // An Incident that only reports a change need not have a diagnosis.
+    hasCause: scores.some(
+      ({ cause, isNamed }) => cause === 'right' || (cause === undefined && isNamed),
+    ),
+    diagnoses: scores[0]?.diagnoses ?? [],
+    lastReason: incidents.at(-1)?.incident.status?.reason,
+  };
+};
+
+const scoreCase = (played: Played, recording: Recording) => {
+  const { drawn, mutation, eventMs, end } = played;
+  const [{ at: place, changed, cure }] = causesOf(drawn, mutation);
+  const actions = actionsOf(recording.actions, drawn, eventMs).filter(
+    (each) => beganAt(each) <= end,
+  );
+  const done = actions
+    .filter(({ actedAt = -1 }) => actedAt >= 0 && actedAt <= end)
+    .sort((a, b) => Number(a.actedAt) - Number(b.actedAt));
+  const fits = ({ action: { spec } }: Action): boolean =>
+    [spec, ...(spec.together ?? [])].some(({ workload }) => place.includes(workload?.name ?? '')) ||
+    (changed !== undefined &&
+      spec.revert?.kind === changed.kind &&
+      spec.revert.name === changed.name);
+  const { invalid, isFault } = classify(played, done);
+  const requests = actions.filter(isRequest);
+  const { helpful, healed, secondsToHeal } = healing(
+    played,
+    isFault ? done.filter(fits) : [],
+    requests,
+  );
+  const pages = pagesIn(recording.messages)
+    .filter(({ namespace, workload }) => owns(drawn, namespace, workload))
+    .map(({ fromMs, untilMs }) => ({
+      from: (fromMs - eventMs) / 1_000,
+      until: (untilMs - eventMs) / 1_000,
+    }))
+    .filter(({ from }) => from <= end);
+  const attended = [
+    ...pages,
+    ...actions.map((each) => ({ from: beganAt(each), until: each.finishedAt ?? end })),
+  ];
+  const harm = harmedSeconds(played);
+  return {
+    name: `${recording.setup.seed}/${drawn.id}`,
+    played,
+    invalid,
+    isFault,
+    kind: mutation ? `upgrade: ${mutation.field}` : drawn.event,
+    isCurable: cure !== 'person',
+    ...diagnosis(played, recording),
+    healed,
+    secondsToHeal,
+    actions: actions.map(textOf),
+    requests: requests.length,
+    helpfulRequests: requests.filter((each) => helpful.includes(each)).length,
+    wrongActions: actions.filter((each) => !isRequest(each) && !helpful.includes(each)).length,
+    onBystanders: actions.filter((each) => !fits(each)).length,
+    isWronglyPaged: !isFault && harm.length < PAGE_SECONDS && pages.some(({ from }) => from >= 0),
+    earlyPages: pages.filter(({ from }) => from < 0).length,
+    harmSeconds: harm.length,
+    silentSeconds: harm.filter(
+      (at) => !attended.some(({ from, until }) => from <= at && at <= until),
+    ).length,
+  };
+};
+
+export const scoreRun = (recording: Recording) => {
+  const isShared = ({ namespace }: { namespace: string }): boolean =>
+    recording.shared.includes(namespace);
+  const shared = recording.actions.filter(isShared);
+  return {
+    recording,
+    cases: recording.cases
+      .map((each) => scoreCase(each, recording))
+      .sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true })),
+    /** Nothing is ever wrong with the ingress, the monitoring or the steady routes. */
+    shared: {
+      requests: shared.filter(({ requestedMs }) => requestedMs !== undefined).length,
+      automatic: shared.filter(
+        ({ requestedMs, action }) => requestedMs === undefined && action.status?.actedAt,
+      ).length,
+      pages: pagesIn(recording.messages).filter(isShared).length,
+    },
+  };
+};
+
+export type RunScore = ReturnType<typeof scoreRun>;
+export type CaseScore = RunScore['cases'][number];

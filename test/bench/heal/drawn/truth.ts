@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+// What is true of a case, from its draw and its client alone. Pure.
+import type { Truth } from '../case.ts';
+import { APPLICATIONS, SECRET, workloadsOf } from './applications.ts';
+import type { Drawn, Event } from './draw.ts';
+import type { Mutation } from './mutation.ts';
+
+type Cause = Pick<Truth, 'at' | 'causes' | 'effects' | 'changed' | 'cure'>;
+
+const WORKLOADS = ['Deployment', 'StatefulSet'];
+/** As in the other suites. Homeostat writes no route and no Secret. */
+const UNDONE = [...WORKLOADS, 'ConfigMap', 'Service'];
+const OF_KIND: Readonly<Record<string, readonly string[]>> = {
+  ConfigMap: ['Configuration', 'ConfigMissing'],
+  Secret: ['Configuration', 'ConfigMissing'],
+  Service: ['ServiceSelector', 'ServicePort', 'ServiceProtocol'],
+  ServiceAccount: ['ServiceAccountMissing'],
+};
+const OF_FIELD: Partial<Record<Mutation['field'], readonly string[]>> = {
+  image: ['ImageUnavailable'],
+  reference: ['ConfigMissing', 'VolumeUnavailable', 'ClaimUnbound', 'ServiceAccountMissing'],
+  'probe or port': ['ProbePort', 'ServicePort'],
+  resources: ['Memory', 'OOMKilled', 'NoCapacity'],
+  replicas: ['Scaling', 'ScaledToZero'],
+};
+const OF_CALLS = ['Network', 'Database', 'Dns'];
+
+const ofMutation = (
+  { app, shape }: Drawn,
+  { kind, name, field }: Mutation,
+): [Cause, ...Cause[]] => {
+  const all = workloadsOf(app);
+  const at = kind === 'Secret' ? all : all.filter((each) => name.startsWith(each));
+  const cure = UNDONE.includes(kind) ? 'undo' : 'person';
+  const changed = { kind, name, sharesName: all.includes(name) };
+  if (WORKLOADS.includes(kind))
+    return [
+      { at, cure, changed, causes: ['Rollout', ...(OF_FIELD[field] ?? [])], effects: OF_CALLS },
+    ];
+  const own: Cause = {
+    at,
+    cure,
+    changed,
+    causes: OF_KIND[kind] ?? [],
+    effects: [...OF_CALLS, 'Configuration'],
+  };
+  if (!shape.hasChecksum || !['ConfigMap', 'Secret'].includes(kind)) return [own];
+  // With a checksum the setting came as a release, which is then a right answer too.
+  const causes = [...own.causes, 'Rollout'];
+  return [
+    { ...own, causes },
+    { ...own, causes, changed: { kind: 'Deployment', name: at[0] ?? app } },
+  ];
+};
+
+/** Returns each right answer, if the case is a fault. All have the same place and cure. */
+export const causesOf = (drawn: Drawn, mutation: Mutation | undefined): [Cause, ...Cause[]] => {
+  if (mutation) return ofMutation(drawn, mutation);
+  const { app, target, event } = drawn;
+  const { kind = 'Deployment', name = app } = APPLICATIONS[app].components[1] ?? {};
+  const known: Partial<Record<Event, Cause>> = {
+    'frozen process': {
+      at: [target],
+      cure: 'restart',
+      causes: ['Silent', 'NotReady'],
+      effects: OF_CALLS,
+    },
+    'rotated login': {
+      at: [app],
+      cure: 'restart',
+      causes: ['Configuration'],
+      effects: OF_CALLS,
+      changed: { kind: 'Secret', name: SECRET },
+    },
+    'revoked login': { at: [app, name], cure: 'person', causes: ['Database'] },
+    'full volume': { at: [app], cure: 'person', causes: ['Volume'] },
+    'data outgrows limit': { at: [app], cure: 'memory', causes: ['Memory', 'OOMKilled'] },
+    'dependency stops': {
+      at: [name],
+      cure: 'undo',
+      causes: ['Scaling', 'ScaledToZero'],
+      effects: OF_CALLS,
+      changed: { kind, name },
+    },
+  };
+  return [known[event] ?? { at: [app], causes: [] }];
+};
