@@ -72,7 +72,7 @@ export const trialStatusSchema = z
       .enum(TRIAL_VERDICTS)
       .optional()
       .describe(
-        'Better: the trial pod clearly did better. NotBetter: it failed too, which rules the remedy out. The others prove nothing: it got no traffic, the other pods recovered too, or the difference may be chance.',
+        'Better: the trial pod clearly did better. NotBetter: it failed too, which rules the remedy out. The others prove nothing: it got no traffic, the other pods recovered too, it failed for another reason, or the difference may be chance.',
       ),
     summary: z.string().max(1024).optional().describe('What the comparison showed.'),
     completed: count('Pods that have the remedy and keep it.'),

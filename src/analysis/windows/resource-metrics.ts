@@ -17,6 +17,8 @@ export interface ResourceMetrics {
     container: string,
     range: { fromMs: UnixMs; toMs: UnixMs },
   ): readonly ResourceSample[];
+  /** The last reading. */
+  cpu?(podUid: string, container: string): CpuReading | undefined;
 }
 
 /** Samples kept per container. */
@@ -77,12 +79,13 @@ export class ResourceMetricsStore implements ResourceMetrics {
     for (const { podUid, container, timeMs, bytes, cores } of readings) {
       const key = containerKey(podUid, container);
       const series = this.#series.get(key) ?? new SampleColumn(CAPACITY, false);
+      if (cores !== undefined && timeMs > (this.#cpu.get(key)?.timeMs ?? -Infinity))
+        this.#cpu.set(key, { podUid, container, timeMs, cores });
       // A reading that is not newer than the last is a repeat.
       if (series.length > 0 && timeMs <= series.time(series.length - 1)) continue;
       if (series.isFull) series.drop(indexToThin(series, timeMs, UNTHINNED));
       series.insert(series.length, timeMs, bytes);
       this.#series.set(key, series);
-      if (cores !== undefined) this.#cpu.set(key, { podUid, container, timeMs, cores });
     }
   }
 

@@ -23,7 +23,7 @@ import { messageOf } from './message.ts';
 import { placementOf } from './placement.ts';
 import { oomRunsOf, pendingLimitsOf } from './pod-limits.ts';
 import { type PodPorts, PROBE_FIELDS, portsOf } from './pod-ports.ts';
-import { startupOf, waitsOf } from './pod-startup.ts';
+import { gatedMsOf, startupOf, waitsOf } from './pod-startup.ts';
 import {
   MAX_STATUS_MESSAGE,
   type PodObstacle,
@@ -38,6 +38,8 @@ import { at, countAt, listAt, textAt, textsAt, timeAt } from './raw-json.ts';
 export interface ObservedPod {
   readonly facts: PodFacts;
   readonly readySinceMs: UnixMs | null;
+  /** While it is Ready: how long it had waited for its readiness gates. */
+  readonly gatedMs?: number;
   /** It is on its way to being Ready for the first time, and nothing in it has crashed. */
   readonly isStarting?: true;
   readonly runsToCompletion?: true;
@@ -352,6 +354,7 @@ export const observedPod = (raw: unknown): ObservedPod | null => {
   const starting = isStarting(facts);
   const trouble = podTrouble(raw, facts, starting);
   const obstacle = podObstacle(raw);
+  const gatedMs = gatedMsOf(raw);
   const running = lasting(raw);
   const specs = running.map(({ spec }) => spec);
   const startupMs = facts.ready ? 0 : Math.max(0, ...specs.map(startupMsOf));
@@ -361,6 +364,7 @@ export const observedPod = (raw: unknown): ObservedPod | null => {
     readySinceMs: facts.ready
       ? (timeAt(podCondition(raw, 'Ready'), 'lastTransitionTime') ?? facts.createdAtMs)
       : null,
+    ...(gatedMs > 0 && { gatedMs }),
     ...(starting && { isStarting: true }),
     ...(trouble !== null && { trouble }),
     ...(obstacle !== null && { obstacle }),

@@ -69,6 +69,14 @@ export const waitsOf = (pod: unknown): Pick<PodFacts, 'scheduledAtMs' | 'closedG
   };
 };
 
+/** How much later than its containers a Ready pod became Ready. */
+export const gatedMsOf = (pod: unknown): number => {
+  const [ownMs, readyMs] = ['ContainersReady', 'Ready'].map((type) =>
+    isTrue(pod, type) ? timeAt(podCondition(pod, type), 'lastTransitionTime') : null,
+  );
+  return ownMs && readyMs ? Math.max(0, readyMs - ownMs) : 0;
+};
+
 const untilMsOf = (pod: unknown): UnixMs => {
   const ready = podCondition(pod, 'Ready');
   const createdMs = timeAt(pod, 'metadata', 'creationTimestamp') ?? 0;

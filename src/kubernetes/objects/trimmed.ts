@@ -27,7 +27,7 @@ import {
   runsToCompletion,
 } from './pod-facts.ts';
 import { isTcp, PROBE_FIELDS, PROBE_HANDLERS } from './pod-ports.ts';
-import { startupOf, waitsOf } from './pod-startup.ts';
+import { gatedMsOf, startupOf, waitsOf } from './pod-startup.ts';
 import { isStuck, MAX_STATUS_MESSAGE, PROBE_TIMING, podCondition } from './pod-trouble.ts';
 import { at, listAt, textAt } from './raw-json.ts';
 import { backendsOf } from './route-backends.ts';
@@ -145,10 +145,11 @@ const trimmedContainerStatus = (status: unknown): Fields => ({
   lastState: trimmedState(at(status, 'lastState')),
 });
 
-/** Of a Ready pod only that condition is kept; of another, also those that say why it is not. */
+/** Keeps the condition Ready, and those that say why a pod is not Ready, or was so late. */
 const trimmedConditions = (raw: object): readonly Fields[] => {
   const ready = podCondition(raw, 'Ready');
-  const others = textAt(ready, 'status') === 'True' ? [] : ['ContainersReady', 'PodScheduled'];
+  const ofGated = gatedMsOf(raw) > 0 ? ['ContainersReady'] : [];
+  const others = textAt(ready, 'status') === 'True' ? ofGated : ['ContainersReady', 'PodScheduled'];
   return [ready, ...others.map((type) => podCondition(raw, type))]
     .filter(isRecord)
     .map((each) => ({ ...pick(each, 'type', 'status', 'lastTransitionTime'), ...reasonOf(each) }))

@@ -97,7 +97,8 @@ export class ResourceMetricsPoll {
         const bytes = parseQuantity(textAt(container, 'usage', 'memory'));
         const name = textAt(container, 'name');
         const isLimited = pod.containers.some((each) => each.name === name && each.cpuLimitCores);
-        const cores = isLimited ? parseQuantity(textAt(container, 'usage', 'cpu')) : null;
+        const cores =
+          isLimited || !pod.ready ? parseQuantity(textAt(container, 'usage', 'cpu')) : null;
         return bytes === null || name === ''
           ? []
           : [{ podUid: pod.uid, container: name, timeMs, bytes, ...(cores !== null && { cores }) }];

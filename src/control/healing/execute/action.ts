@@ -38,6 +38,7 @@ import type {
   Surroundings,
   WorkloadFacts,
 } from '../../../base/domain/healing.ts';
+import type { CpuReading } from '../../../base/domain/telemetry.ts';
 import type { TrialSpec } from '../../../base/domain/trial.ts';
 import type { BlockReason } from '../../../base/domain/verdict.ts';
 import type { ClaimUse } from '../../../kubernetes/objects/claims.ts';
@@ -81,6 +82,8 @@ export interface ActionFacts<Params = unknown> {
   readonly target: PodFacts;
   /** The same pod as the API server returned it, for fields that only one action reads. */
   readonly rawTarget: unknown;
+  /** The last readings of its containers from metrics.k8s.io, if it is not Ready or they have a CPU limit. */
+  readonly cpu?: readonly CpuReading[];
   /** Name of the affected container. */
   readonly container: string;
   readonly workload: WorkloadFacts;

@@ -124,8 +124,12 @@ export const isLeftToTrial = (problem: Problem, plan: Plan): boolean =>
   attemptsOf({ ...problem, records: problem.trials ?? [] })
     .filter(isAttempt)
     .some((record) => {
+      // If a new pod does not become Ready, neither does the next.
       const hasProvedNothing =
-        record.actedAtMs !== null && !record.open && record.reason !== 'Ineffective';
+        record.actedAtMs !== null &&
+        !record.open &&
+        record.reason !== 'Ineffective' &&
+        record.reason !== 'ReplacementNotReady';
       if (record.open && !(hasHelped(record) && record.phase === 'Verifying')) return true;
       return isGuess(problem, plan) && !hasProvedNothing;
     });

@@ -94,7 +94,18 @@ const kubeletRefusal = ({ nowMs, current }: TrialInput, { resizeObstacle }: Obse
 };
 
 export const inPlace: TrialRemedy = {
-  rulesOut: 'a limit of that size is not what the container lacks',
+  rulesOut: () => 'a limit of that size is not what the container lacks',
+  whyUntested: ({ record: { spec, status }, current }, { facts }) => {
+    const { container } = spec.target;
+    const end = facts.containers.find(({ name }) => name === container)?.lastTermination;
+    // The kubelet gives whole seconds, and some runtimes report an OOM kill as a plain SIGKILL.
+    const sinceMs = Date.parse((status?.trial?.pod ?? current).since) - 1_000;
+    const wasKilled =
+      end && end.finishedAtMs > sinceMs && (end.reason === 'OOMKilled' || end.isStopped);
+    return spec.raisedLimit?.type === 'Memory' && spec.trial?.measure === 'Survival' && !wasKilled
+      ? `container ${container} was not OOM-killed again, so look for a second fault in the pod's log`
+      : null;
+  },
   untreated: (input) =>
     input.pods.filter(
       (pod) =>

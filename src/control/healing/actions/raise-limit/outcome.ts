@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Whether a higher limit has helped. A new template has no trial pod, so all its pods have to survive. */
 import type { HealingAction } from '../../../../api/healing-action.ts';
+import { durationMs } from '../../../../base/domain/duration.ts';
 import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
 import { collectionOf } from '../../../../base/domain/workload-kinds.ts';
 import { phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
@@ -11,6 +12,7 @@ import type { Action, VerifyInput, VerifyResult } from '../../execute/action.ts'
 import { settleRollout } from '../../execute/shared/rollout/progress.ts';
 import { checkSymptom, unlessSuperseded } from '../../execute/shared/symptom-check.ts';
 import { asTrial } from '../../execute/trial/trial.ts';
+import { externalObstacle } from '../../execute/trial/trial-pod.ts';
 import { inPlace } from './in-place.ts';
 import { CORE } from './target.ts';
 
@@ -47,7 +49,15 @@ export const settle: Action['settle'] = (input) => {
   // The verification deals with a kill.
   const result = killedAgain(record, pods) ? ({ kind: 'settled' } as const) : settleRollout(input);
   const mayStart = newPods(record, pods).some(({ facts }) => nowMs < (facts.startsUntilMs ?? 0));
-  return result.kind === 'waiting' && mayStart ? { ...result, keepWaiting: true } : result;
+  if (result.kind !== 'waiting') return result;
+  const [obstacle] = newPods(record, pods).flatMap((pod) => externalObstacle(pod) ?? []);
+  const isInTime =
+    nowMs - Date.parse(record.status?.actedAt ?? '') < durationMs(record.spec.limits.timeout);
+  return {
+    ...result,
+    ...(obstacle && { what: obstacle }),
+    ...((mayStart || (obstacle && isInTime)) && { keepWaiting: true }),
+  };
 };
 
 const verifyTemplate = (check: VerifyInput): VerifyResult => {

@@ -7,6 +7,7 @@ import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { autoscalerOf } from '../../diagnose/limits/autoscaler.ts';
 import { RESOURCES, stepsIn } from '../../diagnose/limits/resources.ts';
 import type { Precondition } from '../../execute/action.ts';
+import { notBusyWorker } from '../../execute/shared/busy-worker.ts';
 import { dataPreconditions } from '../../execute/shared/data-safety.ts';
 import { unavailable } from '../../execute/shared/rollout/progress.ts';
 import { whyNotInPlace, whyNotTemplate } from './method.ts';
@@ -179,5 +180,6 @@ export const preconditions: readonly Precondition<Params>[] = [
     'NotResizable',
     mayNotBeScheduled,
   ),
+  notBusyWorker((facts: Facts) => isOfTemplate(facts) && resourceOf(facts) === 'cpu'),
   ...dataPreconditions((facts: Facts) => (isOfTemplate(facts) ? facts.peers : [])),
 ];

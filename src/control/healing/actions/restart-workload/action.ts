@@ -5,6 +5,7 @@ import { at, listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { refusalOf } from '../../../safety/guard-table.ts';
 import { minHealthy } from '../../../safety/guards/min-healthy.ts';
 import type { Action, ActionFacts } from '../../execute/action.ts';
+import { hasService, unreadyActivity } from '../../execute/shared/busy-worker.ts';
 import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
 import { release } from '../../execute/shared/replacement/release.ts';
 import { predictReplacement, replacesPods } from '../../execute/shared/replacement/replace.ts';
@@ -51,9 +52,17 @@ const WHY: Readonly<Record<string, string>> = {
   Failing: 'fails, and no change or dependency is known to explain it',
 } satisfies Record<Suspicion, string>;
 
+const workAtRisk = (facts: ActionFacts): string | null => {
+  const [activity, { name }] = [unreadyActivity(facts), facts.target];
+  if (activity === 'Busy') return `pod ${name} keeps using CPU, so a restart may cut off its work`;
+  return activity === 'Unknown' && !hasService(facts)
+    ? `pod ${name} may be busy with a long job, which a restart would cut off: metrics-server does not report its CPU usage`
+    : null;
+};
+
 const approvalReason = (facts: ActionFacts): string | null => {
   const { trial, target, workload, policyParams } = facts;
-  const risk = nodeAtRisk(facts) ?? dataAtRisk(facts);
+  const risk = nodeAtRisk(facts) ?? dataAtRisk(facts) ?? workAtRisk(facts);
   const isAllowed =
     at(policyParams, 'automatic') === 'WhenNotReady' && trial?.suspicion === 'NotReady';
   if (isAllowed && risk === null && isReplacementFirst(facts)) return null;

@@ -2,6 +2,7 @@
 
 import { isByRequests } from '../../../../base/domain/trial.ts';
 import type { Precondition } from '../../execute/action.ts';
+import { hasService, notBusyWorker, unreadyActivity } from '../../execute/shared/busy-worker.ts';
 import { dataPreconditions } from '../../execute/shared/data-safety.ts';
 import {
   blockingBudget,
@@ -60,6 +61,21 @@ export const preconditions: readonly Precondition[] = [
     title: 'For a crash loop: is the pod free of volumes that may hold data?',
     reason: 'NotConfident',
     objection: (facts) => (facts.trial?.suspicion === 'LeftoverFiles' ? dataAtRisk(facts) : null),
+  },
+  notBusyWorker(({ trial }) => trial?.suspicion !== 'StuckUpdate'),
+  {
+    title: 'For each further unready pod without a Service: is its CPU usage known?',
+    reason: 'NotConfident',
+    objection: (facts) => {
+      const { trial, target, record } = facts;
+      const isFurther = record.spec !== undefined && record.spec.target.uid !== target.uid;
+      return isFurther &&
+        trial?.suspicion === 'NotReady' &&
+        !hasService(facts) &&
+        unreadyActivity(facts) === 'Unknown'
+        ? `pod ${target.name} may be busy with a long job, and the new pod Ready only because it has none; metrics-server does not say which, so read the logs of the old pods, and delete those that hang`
+        : null;
+    },
   },
   ...dataPreconditions(({ target }) => [target]),
   {

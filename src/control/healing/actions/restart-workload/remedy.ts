@@ -7,6 +7,7 @@ import { isByRequests } from '../../../../base/domain/trial.ts';
 import { hasOrdinals } from '../../../../base/domain/workload-kinds.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { isLiving } from '../../../gather/population.ts';
+import { whyStateful } from '../../../safety/pod-data.ts';
 import {
   giveBack,
   release,
@@ -90,11 +91,41 @@ const apply: TrialRemedy['apply'] = (input) => {
   return { kind: 'applied', pod };
 };
 
+/** Replicas that were Ready side by side, and share no files, do not exclude each other. */
+const whyUntested: TrialRemedy['whyUntested'] = (input) => {
+  const [old, { workload, record }] = [currentPod(input), input];
+  if (old === undefined || record.spec.trial?.measure === 'Survival') return null;
+  if (workload?.desiredReplicas !== 1 && old.writableVolume === undefined) return null;
+  const { name, namespace, ready } = old;
+  const risk = ready ? ', which interrupts its service,' : '';
+  const data = whyStateful(old) || old.hasEmptyDir ? ' and may lose data' : '';
+  return `pod ${name} was still running, and may hold a Lease or a lock that a new pod needs. If so, deleting that pod${risk} frees it${data}; if not, check its settings and dependencies. To see who holds the Leases: kubectl get leases -n ${namespace}`;
+};
+
+/** A rollout knows nothing of quorums or `minHealthy`, so its command is given only where new pods start first. */
+const byHand: NonNullable<TrialRemedy['byHand']> = ({
+  record: { spec, metadata },
+  workload,
+  pods,
+}) => {
+  const hasData = pods.some(({ facts }) => whyStateful(facts) || facts.hasEmptyDir);
+  const warning = `which cuts off their work${hasData ? ' and may lose data' : ''}`;
+  if (!startsReplacementFirst(spec))
+    return `to restart the other pods anyway, ${warning}, delete one at a time: each stops before its replacement starts`;
+  const { kind, name } = spec.workload;
+  const verb = workload?.argo ? 'argo rollouts restart ' : `rollout restart ${kind.toLowerCase()}/`;
+  return `to restart all pods anyway, ${warning}: kubectl ${verb}${name} -n ${metadata.namespace}`;
+};
+
 export const restartRemedy: TrialRemedy = {
-  rulesOut:
-    'so the cause is not in the state of the running pods: check what they share, such as settings, data, dependencies and DNS',
-  byHand: ({ record: { spec, metadata }, workload }) =>
-    `to restart all pods anyway: kubectl ${workload?.argo ? 'argo rollouts restart ' : `rollout restart ${spec.workload.kind.toLowerCase()}/`}${spec.workload.name} -n ${metadata.namespace}`,
+  rulesOut: (input) =>
+    `check what the pods share, such as settings, data, dependencies and DNS${
+      untreated(input).length > 0
+        ? ', and whether an old pod holds what a new one needs, such as a Lease, a lock or all connections of a database'
+        : ''
+    }`,
+  whyUntested,
+  byHand,
   untreated,
   apply,
   keep: (input) => {

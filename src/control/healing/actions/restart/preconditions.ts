@@ -11,12 +11,13 @@ import {
 import { surgeBlocker } from '../../execute/shared/replacement/surge.ts';
 import { exceededBudget } from './deadlock.ts';
 import type { RestartParams } from './order.ts';
-import { stillUnready } from './unready.ts';
+import { notBusy, stillUnready } from './unready.ts';
 
 /** What must hold before a pod is replaced. */
 export const preconditions: readonly Precondition<RestartParams>[] = [
   supportedOwner,
   stillUnready,
+  notBusy,
   ...dataPreconditions(({ target }) => [target]),
   {
     // An eviction now would interfere with a change in progress.

@@ -4,6 +4,7 @@ import { isOnlyUnready } from '../../../../base/domain/healing.ts';
 import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
 import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { ActionFacts, Precondition, VerifyInput, VerifyResult } from '../../execute/action.ts';
+import { notBusyWorker } from '../../execute/shared/busy-worker.ts';
 
 const isForOutage = ({ evidence }: ActionFacts): boolean => evidence?.detector === UNAVAILABLE;
 
@@ -21,6 +22,8 @@ export const stillUnready: Precondition = {
       ? `pod ${facts.target.name} has recovered or restarted, or other replicas are not Ready either`
       : null,
 };
+
+export const notBusy = notBusyWorker(isForOutage);
 
 export const checkReady = (input: VerifyInput): VerifyResult => {
   const { record, answers, elapsedMs, windowMs } = input;

@@ -176,7 +176,9 @@ export class LimitFinder {
     return state
       .podsOf(workloadUid)
       .flatMap(({ facts }) =>
-        facts.containers.flatMap(({ name }) => metrics.cpu(facts.uid, name) ?? []),
+        facts.containers.flatMap(
+          ({ name, cpuLimitCores }) => (cpuLimitCores && metrics.cpu(facts.uid, name)) || [],
+        ),
       );
   }
 

@@ -372,6 +372,9 @@ const gatherOne = async (
       ofRevert ? bothFacts(common, ofRevert, (facts, revert) => ({ ...facts, revert })) : common,
       (facts) => ({
         ...facts,
+        cpu: facts.target.containers.flatMap(
+          ({ name }) => ports.metrics.cpu?.(facts.target.uid, name) ?? [],
+        ),
         configMapReads: ports.changes?.configMapReads(facts.workload.ref),
         ...more,
         changes: changesAround(ports.changes, facts),

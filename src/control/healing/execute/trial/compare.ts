@@ -19,12 +19,15 @@ import {
   type RequestResult,
   sumOf,
 } from './compare-requests.ts';
+import { hasFailedSince } from './trial-pod.ts';
 
 /** How long a comparison may stay undecided after its minimum time. */
 const PATIENCE_MS = 150_000;
 /** A new process may be slow for this long. */
 const WARM_UP_MS = 90_000;
 const POINT_MS = 10_000;
+/** If each other pod serves so many requests, it is no chance that the trial pod gets none. */
+const AMPLE_REQUESTS = 10;
 
 export interface Compared {
   readonly spec: TrialSpec;
@@ -45,11 +48,6 @@ export interface Comparison {
   readonly isFinal: boolean;
 }
 
-/** Returns whether a pod is not Ready, or has restarted since a time. */
-export const hasFailedSince = ({ facts }: ObservedPod, sinceMs: UnixMs): boolean =>
-  !facts.ready ||
-  facts.containers.some(({ lastTermination: end }) => end !== null && end.finishedAtMs > sinceMs);
-
 /** Pods often fail their requests first and then their probes, after which they get no requests to compare. */
 const comparesRequests = ({ spec, others, sinceMs }: Compared): boolean =>
   isByRequests(spec) &&
@@ -69,19 +67,30 @@ const rounded = ({ total, bad }: Outcomes): Outcomes => ({
 const ratio = ({ total, bad }: Outcomes): string => `${Math.round(bad)} of ${Math.round(total)}`;
 
 /** Without another pod, only the time links a recovery to the restart. */
-const wasReadyLate = ({ spec, pod: { facts, readySinceMs } }: Compared): boolean =>
+const wasReadyLate = ({ spec, pod: { facts, readySinceMs, gatedMs = 0 } }: Compared): boolean =>
   spec.suspicion === 'NotReady' &&
-  facts.containers.every(({ startedAtMs }) => (readySinceMs ?? 0) - (startedAtMs ?? 0) > PROMPT_MS);
+  facts.containers.every(
+    ({ startedAtMs }) => (readySinceMs ?? 0) - gatedMs - (startedAtMs ?? 0) > PROMPT_MS,
+  );
+
+/** A pod without work stays Ready, and needs no memory, with or without a remedy. */
+const isOnlyIdlePod = ({ spec, others }: Compared, during: ComparedRequests['steps']): boolean => {
+  const { total, bad } = sumOf(during, 'others');
+  return (
+    spec.callerUid === undefined &&
+    spec.suspicion !== 'StuckUpdate' &&
+    sumOf(during, 'trial').total === 0 &&
+    total - bad >= AMPLE_REQUESTS * others.length
+  );
+};
 
 const byKubelet = (input: Compared): Comparison => {
   const { spec, pod, others, requests, sinceMs, nowMs } = input;
   const isDue = nowMs - sinceMs >= 1_000 * spec.minSeconds;
   const stayed = `pod ${pod.facts.name} stayed Ready for ${humanDuration(nowMs - sinceMs)}`;
   // Telemetry may be forged, so here it can only speak against the remedy.
-  const served = sumOf(
-    requests.steps.filter(({ fromMs }) => fromMs >= sinceMs),
-    'trial',
-  );
+  const during = requests.steps.filter(({ fromMs }) => fromMs >= sinceMs);
+  const served = sumOf(during, 'trial');
   if (served.bad >= 5 && served.bad > served.total / 2)
     return {
       verdict: 'NotBetter',
@@ -100,6 +109,12 @@ const byKubelet = (input: Compared): Comparison => {
   // A pod that is Ready again shows that the fault has ended. One that has not been killed yet may still be.
   const isBetter =
     spec.measure === 'Survival' ? 2 * failing >= others.length : failing === others.length;
+  if (isBetter && isOnlyIdlePod(input, during))
+    return {
+      verdict: 'NoTraffic',
+      summary: `${stayed}, but only other pods served requests`,
+      isFinal: false,
+    };
   return isBetter
     ? { verdict: 'Better', summary, isFinal: isDue }
     : { verdict: 'OthersRecovered', summary, isFinal: isDue && spec.measure === 'Readiness' };
@@ -160,13 +175,9 @@ const byRequests = (input: Compared): Comparison => {
   };
 };
 
-export const compare = (input: Compared): Comparison => {
-  if (hasFailedSince(input.pod, input.sinceMs)) {
-    const summary = `pod ${input.pod.facts.name} restarted or stopped being Ready`;
-    return { verdict: 'NotBetter', summary, isFinal: true };
-  }
-  return comparesRequests(input) ? byRequests(input) : byKubelet(input);
-};
+/** For a trial pod that has stayed Ready. */
+export const compare = (input: Compared): Comparison =>
+  comparesRequests(input) ? byRequests(input) : byKubelet(input);
 
 /** The sender chooses its interval, so that must not extend a trial without limit. */
 export const isOutOfTime = ({ spec, requests, sinceMs, nowMs }: Compared): boolean =>

@@ -28,8 +28,10 @@ export type TrialStep =
 
 export interface TrialRemedy {
   /** What a failed trial shows, as a clause. */
-  readonly rulesOut: string;
-  /** How a user applies the remedy, as a clause, if the trial stops without ruling it out. */
+  rulesOut(input: TrialInput): string;
+  /** Why the failure of this pod to be Ready does not rule the remedy out, as a clause; `null`: it does. */
+  whyUntested(input: TrialInput, pod: ObservedPod): string | null;
+  /** How a user applies the remedy, as a clause, if the comparison was undecided and no guard has objected. */
   byHand?(input: TrialInput): string;
   /** The pods that lack the remedy, in the order in which they get it. The trial pod is compared with them. */
   untreated(input: TrialInput): readonly ObservedPod[];

@@ -25,16 +25,10 @@ import type { Verdict } from '../../../../base/domain/verdict.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { Intent, SettleInput } from '../action.ts';
 import { iso, stepsOf, type TerminalStatus, truncate } from '../protocol/state.ts';
-import {
-  type Comparison,
-  compare,
-  hasFailedSince,
-  isOutOfTime,
-  requestPoints,
-  withNewPoints,
-} from './compare.ts';
+import { type Comparison, compare, isOutOfTime, requestPoints, withNewPoints } from './compare.ts';
 import { BEFORE_MS } from './compare-requests.ts';
 import type { TrialInput, TrialRemedy, TrialStep } from './remedy.ts';
+import { externalObstacle, hasFailedSince, wasNotReadyAt } from './trial-pod.ts';
 
 /** A refused write is given up after so many attempts over this time. A budget's status lags by seconds. */
 const REFUSED = { attempts: 3, ms: 30_000 } as const;
@@ -100,12 +94,30 @@ const conclude = (
   if (verdict === 'Better') return { kind: 'record', trial: { ...trial, stage: 'Extending' } };
   const judged = { ...context, trial };
   return verdict === 'NotBetter'
-    ? stop(judged, 'Ineffective', `the trial did not help: ${summary}; ${context.remedy.rulesOut}`)
+    ? stop(
+        judged,
+        'Ineffective',
+        `the trial did not help: ${summary}; ${context.remedy.rulesOut(context)}`,
+      )
     : stop(
         judged,
         'TooFewSamples',
         `the trial proved nothing, because ${UNPROVEN[verdict]}: ${summary}`,
       );
+};
+
+/** The trial pod is not Ready, or has restarted. */
+const concludeFailure = (context: Context, pod: ObservedPod, summary: string): TrialMove => {
+  const why =
+    pod.facts.phase === 'Failed'
+      ? 'its node has ended it'
+      : context.remedy.whyUntested(context, pod);
+  if (why === null) return conclude(context, { verdict: 'NotBetter', summary });
+  return stop(
+    { ...context, trial: { ...context.trial, verdict: 'Unclear', summary } },
+    'ReplacementNotReady',
+    `the trial proved nothing: ${summary}, but ${why}`,
+  );
 };
 
 /** Each write of a pod's turn has a number of its own, so that its attempts are counted apart. */
@@ -130,22 +142,34 @@ const hasLasted = (
   moreMs = 0,
 ): boolean => nowMs - Date.parse(since) >= durationMs(record.spec.limits[limit]) + moreMs;
 
-/** A pod that hangs takes its whole grace period, and one that crashes waits for the kubelet. */
-const isLate = (context: Context): boolean => {
+/**
+ * A pod that hangs takes its whole grace period, and one that crashes waits for the kubelet.
+ * @param pod the time that it has waited for a node or a readiness gate does not count
+ */
+const isLate = (context: Context, pod?: ObservedPod): boolean => {
   const { spec, pods, current, workload } = context;
   const moreMs = spec.measure === 'Survival' ? BACK_OFF_MS : (pods[0]?.graceMs ?? 0);
+  const fromMs = Math.max(
+    Date.parse(current.since),
+    pod?.readySinceMs ?? pod?.facts.scheduledAtMs ?? 0,
+  );
   return hasLasted(
     context,
-    current.since,
+    iso(fromMs),
     'settle',
     moreMs + 1_000 * (workload?.rollout?.minReadySeconds ?? 0),
   );
 };
 
-const take = (context: Context, step: TrialStep, write: 'apply' | 'keep'): TrialMove => {
+const take = (
+  context: Context,
+  step: TrialStep,
+  write: 'apply' | 'keep',
+  pod?: ObservedPod,
+): TrialMove => {
   if (step.kind === 'stop') return stop(context, step.reason, step.what);
   if (step.kind === 'wait')
-    return isLate(context) ? stop(context, 'SettleTimeout', step.what) : WAIT;
+    return isLate(context, pod) ? stop(context, 'SettleTimeout', step.what) : WAIT;
   const [seq, { name }] = [seqOf(context, write), context.current];
   const { httpStatus, note = '' } = lastingRefusal(context, seq) ?? {};
   // The guards' decision is outdated, as after a time without a leader.
@@ -162,19 +186,31 @@ const take = (context: Context, step: TrialStep, write: 'apply' | 'keep'): Trial
   );
 };
 
-const awaitReady = (context: Context, { facts }: ObservedPod): TrialMove => {
-  const { trial, current, nowMs } = context;
+/** A new node, or the registration at a load balancer, often takes longer than `settle`. */
+const awaitExternal = (context: Context, obstacle: string): TrialMove =>
+  hasLasted(context, context.current.since, 'timeout')
+    ? stop(
+        context,
+        'SettleTimeout',
+        `${obstacle}, which says nothing about the remedy: find out what delays that, or raise the step's \`timeout\``,
+      )
+    : WAIT;
+
+const awaitReady = (context: Context, pod: ObservedPod): TrialMove => {
+  const [{ trial, current, nowMs }, { facts }] = [context, pod];
   const mayStart =
     nowMs < (facts.startsUntilMs ?? 0) && !hasLasted(context, current.since, 'timeout');
   const crashes =
     facts.uid !== current.uid &&
     facts.containers.some(({ restartCount }) => restartCount >= CRASHES);
-  if (!crashes && (mayStart || !isLate(context))) return WAIT;
+  const obstacle = externalObstacle(pod);
+  if (obstacle !== null) return awaitExternal(context, obstacle);
+  if (!crashes && (mayStart || !isLate(context, pod))) return WAIT;
   if (facts.phase === 'Pending')
     return stop(context, 'SettleTimeout', `pod ${facts.name} did not start in time`);
   const summary = `pod ${facts.name} did not become Ready`;
   return trial.stage === 'Comparing'
-    ? conclude(context, { verdict: 'NotBetter', summary })
+    ? concludeFailure(context, pod, summary)
     : stop(context, 'ReplacementNotReady', summary);
 };
 
@@ -210,17 +246,37 @@ const starting = (context: Context): TrialMove => {
 const trialPodOf = ({ pods, trial }: Context): ObservedPod | undefined =>
   pods.find(({ facts }) => facts.uid === trial.pod?.uid && !facts.deleting);
 
+/** The comparison begins again once the pod is Ready, unless the pod itself has failed. */
+const interruption = (context: Context, pod: ObservedPod, sinceMs: number): TrialMove | null => {
+  const obstacle = externalObstacle(pod, sinceMs);
+  if (obstacle !== null) return awaitExternal(context, obstacle);
+  if (hasFailedSince(pod, sinceMs))
+    return wasNotReadyAt(pod, sinceMs) && !hasLasted(context, iso(sinceMs), 'settle') ? WAIT : null;
+  const [{ trial, current, nowMs }, { name, uid }] = [context, pod.facts];
+  const readyMs = pod.readySinceMs ?? 0;
+  return readyMs > sinceMs && readyMs <= nowMs && !hasLasted(context, current.since, 'timeout')
+    ? { kind: 'record', trial: { ...trial, pod: { name, uid, since: iso(readyMs) } } }
+    : null;
+};
+
 const comparing = (context: Context): TrialMove => {
   const { remedy, record, spec, trial, requests, nowMs, watchedMs } = context;
   if (trial.pod === undefined) return starting(context);
   const pod = trialPodOf(context);
   if (pod === undefined)
     return stop(context, 'ReplacementLost', `the trial pod ${trial.pod.name} was deleted`);
-  if (requests === undefined) return queryOf(context, pod.facts.uid);
   const times = { actedMs: actedAtMs(record), sinceMs: Date.parse(trial.pod.since), nowMs };
+  const interrupted = interruption(context, pod, times.sinceMs);
+  if (interrupted !== null) return interrupted;
+  if (requests === undefined) return queryOf(context, pod.facts.uid);
   const points = trial.points ?? [];
   const input = { spec, pod, others: remedy.untreated(context), requests, points, ...times };
-  const [result, plotted] = [compare(input), { ...trial, points: withNewPoints(input) }];
+  const plotted = { ...trial, points: withNewPoints(input) };
+  if (hasFailedSince(pod, times.sinceMs)) {
+    const summary = `pod ${pod.facts.name} restarted or stopped being Ready`;
+    return concludeFailure({ ...context, trial: plotted }, pod, summary);
+  }
+  const result = compare(input);
   if (result.isFinal || (isOutOfTime(input) && watchedMs >= TAKEOVER_MS))
     return conclude({ ...context, trial: plotted }, result);
   return plotted.points === points ? WAIT : { kind: 'record', trial: plotted };
@@ -251,8 +307,10 @@ const nextPod = (context: Context): TrialMove => {
 
 const extending = (context: Context): TrialMove => {
   const { remedy, trial } = context;
-  const first = trialPodOf(context);
-  if (first && hasFailedSince(first, Date.parse(trial.pod?.since ?? '')))
+  const [first, sinceMs] = [trialPodOf(context), Date.parse(trial.pod?.since ?? '')];
+  const obstacle = first && externalObstacle(first, sinceMs);
+  if (obstacle) return awaitExternal(context, obstacle);
+  if (first && hasFailedSince(first, sinceMs))
     return stop(
       context,
       'Ineffective',
@@ -262,7 +320,7 @@ const extending = (context: Context): TrialMove => {
   if (step.kind !== 'applied') return take(context, step, 'apply');
   if (!step.pod.facts.ready) return awaitReady(context, step.pod);
   const keep = remedy.keep?.(context);
-  return keep ? take(context, keep, 'keep') : nextPod(context);
+  return keep ? take(context, keep, 'keep', step.pod) : nextPod(context);
 };
 
 const stopping = (
@@ -275,14 +333,18 @@ const stopping = (
     return { kind: 'write', intent: { ...step.intent, seq } };
   if (step?.kind === 'wait' && !hasLasted(context, since, 'settle')) return WAIT;
   const isUndone = putsBack && step === null && trial.completed === 0;
-  const otherwise = reason === 'TooFewSamples' ? 'Inconclusive' : 'Failed';
+  const isUntested =
+    reason === 'TooFewSamples' ||
+    trial.verdict === 'Unclear' ||
+    (reason === 'SettleTimeout' && trial.verdict === undefined);
+  const otherwise = isUntested ? 'Inconclusive' : 'Failed';
   const clauses = [
     message,
     putsBack &&
       `the change to pod ${current.name} ${step === null ? 'was' : 'could not be'} undone`,
     trial.verdict === 'Better' &&
       `the trial had helped, and ${trial.completed} of the pods were done`,
-    reason !== 'Ineffective' && reason !== 'TargetChanged' && remedy.byHand?.(context),
+    reason === 'TooFewSamples' && trial.verdict !== 'OthersRecovered' && remedy.byHand?.(context),
   ];
   return {
     kind: 'end',

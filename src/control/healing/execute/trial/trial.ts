@@ -4,7 +4,7 @@ import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
 import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { Action, VerifyInput, VerifyResult } from '../action.ts';
 import { checkSymptom, unlessSuperseded } from '../shared/symptom-check.ts';
-import { hasFailedSince } from './compare.ts';
+import { externalObstacle, hasFailedSince } from './trial-pod.ts';
 import { trialGuards } from './guards.ts';
 import type { TrialRemedy } from './remedy.ts';
 
@@ -37,6 +37,9 @@ const checkTrialPod = ({
       reason: 'ReplacementLost',
       message: `the trial pod ${name} was deleted`,
     };
+  const message = externalObstacle(pod, Date.parse(since));
+  if (message !== null)
+    return { kind: 'end', phase: 'Inconclusive', reason: 'ReplacementNotReady', message };
   return hasFailedSince(pod, Date.parse(since))
     ? {
         kind: 'end',

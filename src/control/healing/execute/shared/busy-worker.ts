@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * A worker may fail its readiness probe for as long as a job takes. A new pod has no job, so it stays Ready, and that
+ * proves nothing. Only its CPU usage tells such a worker from one that hangs. Pure.
+ */
+import { isNotReadyYet } from '../../../../base/domain/healing.ts';
+import { selectorMatches } from '../../../../base/domain/label-selector.ts';
+import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import type { ActionFacts, Precondition } from '../action.ts';
+
+/** Timers and probes use less. */
+const BUSY_CORES = 0.1;
+/** More than two of the longest usual intervals of metrics-server. */
+const STALE_MS = 150_000;
+const MONITORING_PORT = /metric|prom|health|probe|monitor|exporter|telemetry/;
+const CLIENT = /curl|wget|grpc|http|fcgi/;
+
+/** `null`: it is Ready, starting or crashing. */
+export const unreadyActivity = (facts: ActionFacts): 'Busy' | 'Idle' | 'Unknown' | null => {
+  const { target, rawTarget, cpu = [], nowMs } = facts;
+  const isRunning = target.containers.every(({ startedAtMs }) => startedAtMs !== null);
+  if (target.ready || !isRunning || isNotReadyYet(target)) return null;
+  const ready = ['containerStatuses', 'initContainerStatuses']
+    .flatMap((list) => listAt(rawTarget, 'status', list))
+    .flatMap((each) => (at(each, 'ready') === true ? textAt(each, 'name') : []));
+  const areBusy = target.containers
+    .filter(({ name }) => !ready.includes(name))
+    .flatMap(({ name, cpuLimitCores = Infinity }) =>
+      cpu
+        .filter(({ container, timeMs }) => container === name && nowMs - timeMs < STALE_MS)
+        .map(({ cores = 0 }) => cores >= Math.min(BUSY_CORES, 0.8 * cpuLimitCores)),
+    );
+  if (areBusy.length === 0) return 'Unknown';
+  return areBusy.includes(true) ? 'Busy' : 'Idle';
+};
+
+export const hasService = ({ surroundings, target }: ActionFacts): boolean =>
+  surroundings.kind === 'known' &&
+  surroundings.value.selecting.some(
+    ({ kind, selector }) => kind === 'Service' && selectorMatches(selector, target.labels),
+  );
+
+/** A server that is not Ready gets no requests, so it has no work to lose. A worker may have a Service for its metrics. */
+const isServer = (facts: ActionFacts): boolean => {
+  const containers = listAt(facts.rawTarget, 'spec', 'containers');
+  const ports = containers.flatMap((each) => listAt(each, 'ports'));
+  const isOnlyMonitored =
+    ports.length > 0 && ports.every((each) => MONITORING_PORT.test(textAt(each, 'name')));
+  const isProbedLocally = containers
+    .map((each) => listAt(each, 'readinessProbe', 'exec', 'command').join(' '))
+    .some((command) => command !== '' && !CLIENT.test(command));
+  return hasService(facts) && !isOnlyMonitored && !isProbedLocally;
+};
+
+/** @param applies whether the action would stop the pod because it is not Ready */
+export const notBusyWorker = <Params>(
+  applies: (facts: ActionFacts<Params>) => boolean,
+): Precondition<Params> => ({
+  title: 'If a worker would be stopped because it is not Ready: has it stopped using CPU?',
+  reason: 'TargetBusy',
+  objection: (facts) =>
+    applies(facts) && unreadyActivity(facts) === 'Busy' && !isServer(facts)
+      ? `pod ${facts.target.name} is not Ready but keeps using CPU, so it may be busy with a long job, which a restart would cut off`
+      : null,
+  manualStep: ({ target: { name, namespace }, container }) => ({
+    purpose: `check whether pod ${name} makes progress: if so, let its readiness probe pass during a job, and delete the pod only if not`,
+    command: `kubectl logs pod/${name} -c ${container} -n ${namespace}`,
+    loses: 'nothing',
+  }),
+});

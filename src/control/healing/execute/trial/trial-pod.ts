@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Whether a pod has failed, and whether that says anything about its remedy. Pure. */
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { externalWaitOf } from '../../../../base/domain/pod-wait.ts';
+import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+
+/** The kubelet reports a change about this much later, in whole seconds. */
+const REPORT_MS = 2_000;
+
+const hasEndedSince = ({ facts }: ObservedPod, sinceMs: UnixMs): boolean =>
+  facts.containers.some(({ lastTermination: end }) => end !== null && end.finishedAtMs > sinceMs);
+
+/** Returns whether a pod is not Ready, or has restarted since a time. */
+export const hasFailedSince = (pod: ObservedPod, sinceMs: UnixMs): boolean =>
+  !pod.facts.ready || hasEndedSince(pod, sinceMs);
+
+/** It seemed Ready at that time, but either that status or this one was outdated. */
+export const wasNotReadyAt = (pod: ObservedPod, atMs: UnixMs): boolean =>
+  !pod.facts.ready &&
+  !hasEndedSince(pod, atMs) &&
+  (pod.facts.notReadySinceMs ?? 0) <= atMs + REPORT_MS;
+
+/** Says what keeps a pod from being Ready, if that is not its containers. */
+export const externalObstacle = (pod: ObservedPod, sinceMs: UnixMs = Infinity): string | null => {
+  const { facts, trouble } = pod;
+  const text = trouble?.state === 'NodeLost' ? `is ${trouble.text}` : externalWaitOf(facts)?.text;
+  return text === undefined || hasEndedSince(pod, sinceMs) ? null : `pod ${facts.name} ${text}`;
+};
