@@ -2,6 +2,8 @@
 import { z } from 'zod';
 import { nameSchema, objectNameSchema } from './scalars.ts';
 
+export const MAX_LIMIT_WARNING = 768;
+
 export const reachedLimitSchema = z.object({
   type: z
     .enum(['Memory', 'Cpu', 'Replicas', 'Volume', 'Probe'])
@@ -18,12 +20,19 @@ export const reachedLimitSchema = z.object({
     .optional()
     .describe('The GitOps tool or the controller that sets the field, and would undo a patch.'),
   message: z.string().max(2048).describe('What was observed, and what to edit.'),
+  warning: z
+    .string()
+    .max(MAX_LIMIT_WARNING)
+    .optional()
+    .describe('What rules the edit out, or may keep it from helping. Also part of `message`.'),
   patch: z.string().max(1024).describe('The edit, as a patch of the object in JSON.'),
   command: z
     .string()
     .max(2048)
     .optional()
-    .describe('A command that makes the edit. Omitted if the field has an `owner`.'),
+    .describe(
+      'A command that makes the edit. Omitted if the field has an `owner`, or a check rules the edit out.',
+    ),
 });
 
 /** A limit that a workload has run into, with the edit that raises it. */

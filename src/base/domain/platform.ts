@@ -35,3 +35,6 @@ export const someOf = (names: readonly string[], total = names.length): string =
   const shown = names.slice(0, 3);
   return shown.join(', ') + (total > shown.length ? ` and ${total - shown.length} more` : '');
 };
+
+export const NODE_DELETION =
+  'Delete the Node only once the machine is off: its pods are replaced then, and two writers can corrupt a volume';

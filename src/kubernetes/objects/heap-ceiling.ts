@@ -124,6 +124,19 @@ const stores = (
   });
 };
 
+/** Reads all ceilings of a container that is not trimmed, the highest first. */
+export const declaredCeilings = (
+  container: unknown,
+  spec: unknown,
+  limitBytes: number,
+): readonly HeapCeiling[] => {
+  const settings = containerSettings(container, spec);
+  return [go, jvm, node, dotnet]
+    .flatMap((read) => read(settings, limitBytes) ?? [])
+    .concat(stores(container, settings, limitBytes))
+    .toSorted((a, b) => b.bytes - a.bytes);
+};
+
 /** The member in which a trimmed container keeps its ceiling, in place of its environment and command line. */
 const KEPT_CEILING = 'heapCeiling';
 
@@ -145,11 +158,7 @@ export const heapCeilingOf = (
 ): HeapCeiling | null => {
   if (limitBytes === null) return null;
   if (at(container, KEPT_CEILING) !== undefined) return kept(container);
-  const settings = containerSettings(container, spec);
-  const [highest = null] = [go, jvm, node, dotnet]
-    .flatMap((read) => read(settings, limitBytes) ?? [])
-    .concat(stores(container, settings, limitBytes))
-    .filter(({ bytes }) => bytes < limitBytes)
-    .toSorted((a, b) => b.bytes - a.bytes);
-  return highest;
+  return (
+    declaredCeilings(container, spec, limitBytes).find(({ bytes }) => bytes < limitBytes) ?? null
+  );
 };

@@ -10,6 +10,7 @@ import { type Finding, quoted } from '../../control/healing/detect/availability/
 import type { Evaluated } from './evaluate.ts';
 import { type Inventory, keyOf, nameIn } from './inventory.ts';
 import { readLastChange } from './last-change.ts';
+import { readMemoryFix } from './memory-limit.ts';
 import { fixOf, ifInstalled, inspectCommand } from './remedy.ts';
 import type { Problem } from './report.ts';
 
@@ -120,8 +121,12 @@ export const problemOf = async (
     workload: { ref },
   } = broken;
   const { reason, container, service, pods = [] } = finding;
-  const [last, log = []] = mayRead
-    ? await Promise.all([readLastChange(inventory, broken, finding), readLog(inventory, finding)])
+  const [last, log = [], memoryFix] = mayRead
+    ? await Promise.all([
+        readLastChange(inventory, broken, finding),
+        readLog(inventory, finding),
+        readMemoryFix(inventory, broken, finding),
+      ])
     : [];
   return {
     workload: nameIn(ref),
@@ -144,7 +149,7 @@ export const problemOf = async (
       text: changeText(last.change),
       suspect: last.isSuspect,
     },
-    fix: fixOf({ ...broken, last }, inventory),
+    fix: fixOf({ ...broken, last, memoryFix }, inventory),
     inspect: { command: inspectCommand({ ...broken, last }) },
     ifInstalled: ifInstalled({ ...broken, last }),
   };

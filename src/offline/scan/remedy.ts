@@ -25,6 +25,7 @@ import type { Subject } from './subjects.ts';
 interface Case extends Subject {
   readonly finding: Finding;
   readonly last: LastChange | undefined;
+  readonly memoryFix?: Problem['fix'] | undefined;
 }
 
 type Words = readonly string[];
@@ -81,14 +82,6 @@ const FIXES: Partial<Record<OutageReason, (of: Case, inventory: Inventory) => Wo
           each.taints.map(({ key }) => key).join() === 'node.kubernetes.io/unschedulable',
       );
       return node && ['uncordon', node.name];
-    },
-    OOMKilled: (of) => {
-      const killed = of.finding.pods?.[0]?.containers.find(
-        ({ name }) => name === of.finding.container,
-      );
-      if (!killed?.memoryLimitBytes || !isOfApps(of)) return undefined;
-      const limit = `--limits=memory=${Math.ceil((2 * killed.memoryLimitBytes) / 2 ** 20)}Mi`;
-      return ['set', 'resources', targetOf(of), '-c', killed.name, limit];
     },
   };
 
@@ -161,17 +154,20 @@ export const fixOf = (of: Case, inventory: Inventory): Problem['fix'] => {
   const awaited = awaitedPod(of);
   if (awaited && startingWithData([awaited], inventory.nowMs) === null)
     return {
-      text: `the StatefulSet has a newer template, and waits for pod ${awaited.name}: if that template is the fix, delete the pod`,
+      text: `the StatefulSet has a newer template, and waits for pod ${awaited.name}: if that template is the fix, delete the pod, which loses the data that is not on a volume claim`,
       commands: [command(['delete', `pod/${awaited.name}`])],
     };
   if (last?.plan) return fixOfRelease(of, last.plan, inventory);
+  if (of.memoryFix) return of.memoryFix;
   const words = isRerun(finding)
     ? finding.command.split(' ')
     : FIXES[finding.reason]?.(of, inventory);
 
-  // A controller waits up to 17 minutes before it tries a refused pod again.
+  // A controller waits up to 17 minutes before it tries a refused pod again. A restart would stop those that run.
   const retry =
-    finding.reason === 'ServiceAccountMissing' && isOfApps(of)
+    finding.reason === 'ServiceAccountMissing' &&
+    isOfApps(of) &&
+    !of.pods.some(({ facts }) => facts.ready)
       ? [['rollout', 'restart', targetOf(of)]]
       : [];
   return { text: finding.fix, commands: words ? [words, ...retry].map(command) : [] };

@@ -157,11 +157,21 @@ const limitStep = ({ message, command }: ReachedLimit): Step => ({
 /** A limit that Homeostat has raised is not in the manifest yet. One that did not help is no advice. */
 const lastingEdit = ({ actions }: IncidentFacts): Step | null => {
   const action = actions.findLast(({ spec, status }) => spec.raisedLimit && status?.actedAt);
-  const { phase = '', trial } = action?.status ?? {};
+  const { phase = '', reason, trial } = action?.status ?? {};
   const limit = action?.spec.raisedLimit;
-  if (limit === undefined) return null;
+  if (limit === undefined || reason === 'Ineffective') return null;
   if (trial) return trial.verdict === 'Better' && phase !== 'Undone' ? limitStep(limit) : null;
   return ['Failed', 'Undoing', 'Undone'].includes(phase) ? null : { text: limit.message };
+};
+
+/** The general advice would be to raise that limit. */
+const afterFailedRaise = (facts: IncidentFacts): Step | null => {
+  const action = lastAction(facts);
+  if (action?.spec.raisedLimit === undefined || action.status?.reason !== 'Ineffective')
+    return null;
+  const { proposed, container, warning } = action.spec.raisedLimit;
+  const text = `a limit of ${proposed} did not cure container ${container}, so find out what uses it up`;
+  return investigation(facts, warning ? `${text}: ${warning}` : text);
 };
 
 /** An exact edit replaces the general advice, unless a suspect change or a broken program may be behind the limit. */
@@ -178,7 +188,7 @@ const withLimits = (facts: IncidentFacts, advice: Step | null): readonly (Step |
   if (facts.status.changes?.some(({ suspect }) => suspect)) return [advice, ...edits];
   return reached.some(({ type }) => type === 'Memory' || type === 'Cpu')
     ? edits
-    : [...edits, advice];
+    : [...edits, (facts.status.source ? null : afterFailedRaise(facts)) ?? advice];
 };
 
 const suspensionStep = ({ status: { suspension } }: IncidentFacts): Step | null =>

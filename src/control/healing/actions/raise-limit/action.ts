@@ -6,8 +6,18 @@ import {
 } from '../../../../base/domain/workload-kinds.ts';
 import { claimsOfWorkload } from '../../../../kubernetes/objects/claims.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
+import { nodeUsage } from '../../diagnose/limits/bounds.ts';
 import { templateOf } from '../../diagnose/limits/edit.ts';
+import { heapDoubt } from '../../diagnose/limits/objections.ts';
 import { RESOURCES } from '../../diagnose/limits/resources.ts';
+import {
+  CORE,
+  dependencies,
+  isOfTemplate,
+  raisesRequest,
+  reads,
+  resourceOf,
+} from '../../diagnose/limits/target.ts';
 import type { Action } from '../../execute/action.ts';
 import { handBackRequest, probeHandBack } from '../../execute/shared/rollout/hand-back.ts';
 import { evictedBy, eviction, guardedPatch, probeEviction } from '../../execute/shared/writes.ts';
@@ -17,8 +27,7 @@ import { settle, trial, verify } from './outcome.ts';
 import { type Facts, type Params, raiseLimitParams } from './params.ts';
 import { preconditions } from './preconditions.ts';
 import { proposal } from './propose.ts';
-import { nodeUsage, raisedLimit } from './size.ts';
-import { CORE, dependencies, isOfTemplate, raisesRequest, reads, resourceOf } from './target.ts';
+import { raisedLimit } from './size.ts';
 import { asStored, predictRollout, probePatch, templateIntents, templateUndo } from './template.ts';
 
 const WHY: Readonly<Record<string, string>> = {
@@ -40,6 +49,7 @@ const approvalReason = (facts: Facts): string => {
         : `in pod ${target.name}, then in any other pods if that helps, and otherwise sets it back`
     }`,
     isOfTemplate(facts) && whyStateful(target) && 'the pods may hold data',
+    heapDoubt(facts, proposed)?.text,
     resource === 'memory' &&
       nodeUsage(facts) === null &&
       "the node's free memory is not known, which needs metrics-server and the chart value `rbac.nodeMetrics`",

@@ -17,11 +17,11 @@ import {
   type Resource,
   stepsIn,
 } from '../../diagnose/limits/resources.ts';
+import { inPod, isGuaranteed, oomRunMs, resourceOf } from '../../diagnose/limits/target.ts';
 import type { Intent } from '../../execute/action.ts';
 import type { TrialInput, TrialRemedy } from '../../execute/trial/remedy.ts';
 import type { Facts } from './params.ts';
 import { raisedLimit } from './size.ts';
-import { inPod, isGuaranteed, oomRunMs, resourceOf } from './target.ts';
 
 type Operations = ReturnType<typeof settingFields>;
 

@@ -4,9 +4,15 @@ import { isUndoneByAbort } from '../../../../base/domain/workload-kinds.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { Objection } from '../../../safety/gathered-facts.ts';
 import { ownerOf } from '../../diagnose/limits/edit.ts';
+import {
+  containerText,
+  inPod,
+  inTemplate,
+  oomRunMs,
+  resourceOf,
+} from '../../diagnose/limits/target.ts';
 import type { ActionVariant } from '../../execute/action.ts';
 import type { Facts, Params } from './params.ts';
-import { containerText, inPod, inTemplate, oomRunMs, resourceOf } from './target.ts';
 
 /** A resize has to reach the container while it runs. */
 const BRIEF_RUN_MS = 30_000;

@@ -8,13 +8,13 @@ import { phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
 import { observedPods } from '../../../../kubernetes/objects/ownership.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { listAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { CORE } from '../../diagnose/limits/target.ts';
 import type { Action, VerifyInput, VerifyResult } from '../../execute/action.ts';
 import { settleRollout } from '../../execute/shared/rollout/progress.ts';
 import { checkSymptom, unlessSuperseded } from '../../execute/shared/symptom-check.ts';
 import { asTrial } from '../../execute/trial/trial.ts';
 import { externalObstacle } from '../../execute/trial/trial-pod.ts';
 import { inPlace } from './in-place.ts';
-import { CORE } from './target.ts';
 
 export const trial = asTrial(inPlace);
 

@@ -3,68 +3,28 @@
 import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
 import { parseQuantity } from '../../../../base/domain/quantity-text.ts';
 import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
-import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
-import { autoscalerOf } from '../../diagnose/limits/autoscaler.ts';
-import { RESOURCES, stepsIn } from '../../diagnose/limits/resources.ts';
-import type { Precondition } from '../../execute/action.ts';
-import { notBusyWorker } from '../../execute/shared/busy-worker.ts';
-import { dataPreconditions } from '../../execute/shared/data-safety.ts';
-import { unavailable } from '../../execute/shared/rollout/progress.ts';
-import { whyNotInPlace, whyNotTemplate } from './method.ts';
-import type { Facts, Params } from './params.ts';
-import { raisedLimit, tightestBound } from './size.ts';
+import { lacksRoom } from '../../diagnose/limits/bounds.ts';
+import {
+  heapFollows,
+  mayNotBeScheduled,
+  misleadsHpa,
+  setByVpa,
+} from '../../diagnose/limits/objections.ts';
+import { RESOURCES } from '../../diagnose/limits/resources.ts';
 import {
   amountAt,
   containerText,
   inTemplate,
   isOfTemplate,
   presentLimit,
-  raisesRequest,
   resourceOf,
-} from './target.ts';
-
-/** Less is not worth an approval. */
-const LEAST_FACTOR = 1.05;
-
-const setByVpa = (facts: Facts): string | null => {
-  const { kind, name } = facts.workload.ref;
-  const vpas = facts.dependencies?.['vpas'];
-  if (vpas === undefined)
-    return 'the operator may not list VerticalPodAutoscalers, and one may set it';
-  const owner = listAt(vpas, 'items').find((vpa) => {
-    const spec = at(vpa, 'spec');
-    const policies = listAt(spec, 'resourcePolicy', 'containerPolicies');
-    const [policy] = [facts.container, '*'].flatMap((container) =>
-      policies.filter((each) => textAt(each, 'containerName') === container),
-    );
-    const resources = at(policy, 'controlledResources');
-    return (
-      textAt(spec, 'targetRef', 'kind') === kind &&
-      textAt(spec, 'targetRef', 'name') === name &&
-      ![at(spec, 'updatePolicy', 'updateMode'), at(policy, 'mode')].includes('Off') &&
-      (!Array.isArray(resources) || resources.includes(resourceOf(facts))) &&
-      (at(policy, 'controlledValues') !== 'RequestsOnly' || raisesRequest(facts))
-    );
-  });
-  return owner === undefined
-    ? null
-    : `VerticalPodAutoscaler ${textAt(owner, 'metadata', 'name')} sets it; raise \`minAllowed\` or \`maxAllowed\` there`;
-};
-
-const misleadsHpa = (facts: Facts): string | null => {
-  const hpa = autoscalerOf(facts.workload.ref, listAt(facts.read, 'hpas'));
-  const isMeasured = listAt(hpa, 'spec', 'metrics')
-    .map((metric) => at(metric, 'resource') ?? at(metric, 'containerResource'))
-    .some(
-      (each) =>
-        textAt(each, 'name') === resourceOf(facts) &&
-        textAt(each, 'target', 'type') === 'Utilization' &&
-        (at(each, 'container') ?? facts.container) === facts.container,
-    );
-  return isMeasured && raisesRequest(facts)
-    ? `the request would rise with it, so HorizontalPodAutoscaler ${textAt(hpa, 'metadata', 'name')} would see a lower utilization and remove replicas`
-    : null;
-};
+} from '../../diagnose/limits/target.ts';
+import type { Precondition } from '../../execute/action.ts';
+import { notBusyWorker } from '../../execute/shared/busy-worker.ts';
+import { dataPreconditions } from '../../execute/shared/data-safety.ts';
+import { whyNotInPlace, whyNotTemplate } from './method.ts';
+import type { Facts, Params } from './params.ts';
+import { ceilingOf, raisedLimit } from './size.ts';
 
 const busy = (facts: Facts): string | null => {
   const { workload, peers, target, rawTarget } = facts;
@@ -114,32 +74,6 @@ const recovered = ({
     : null;
 };
 
-/** Only the scheduler knows whether a node has room for a higher request. A pod that keeps being killed has little to lose. */
-const mayNotBeScheduled = (facts: Facts): string | null => {
-  const stopsFirst =
-    isOfTemplate(facts) && unavailable(facts.workload, facts.read?.['workload']) > 0;
-  const isServing = facts.peers.some(
-    ({ ready, containers }) =>
-      ready &&
-      (resourceOf(facts) === 'cpu' ||
-        containers.every(({ lastTermination }) => lastTermination?.reason !== 'OOMKilled')),
-  );
-  return stopsFirst && isServing && raisesRequest(facts)
-    ? 'its update strategy stops a Ready pod first, and no node may have room for the higher request of the replacement'
-    : null;
-};
-
-const lacksRoom = (facts: Facts): string | null => {
-  const { current, proposed } = raisedLimit(facts);
-  const [resource, to] = [resourceOf(facts), parseQuantity(proposed) ?? 0];
-  const { by, most } = tightestBound(facts);
-  if (to < LEAST_FACTOR * presentLimit(facts))
-    return `it is ${current}, and ${by} leaves no room for more`;
-  return stepsIn(resource, most) < stepsIn(resource, to)
-    ? `${by} does not allow ${proposed}`
-    : null;
-};
-
 const check = (
   title: string,
   reason: Precondition['reason'],
@@ -173,7 +107,12 @@ export const preconditions: readonly Precondition<Params>[] = [
   check(
     "Do the ceiling, the ResourceQuotas, the LimitRanges and the pod's node leave room for all pods?",
     'NotResizable',
-    lacksRoom,
+    (facts) => lacksRoom(facts, raisedLimit(facts), ceilingOf(facts)),
+  ),
+  check(
+    'If the heap is sized by the limit: does it leave room for the rest of the process?',
+    'NotResizable',
+    (facts) => heapFollows(facts, raisedLimit(facts).proposed),
   ),
   check(
     'If the template gets a higher request: does a replacement start before a working pod stops?',

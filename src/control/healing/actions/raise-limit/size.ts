@@ -2,165 +2,29 @@
 /** The new limit: as much as is wanted, within everything that bounds it. */
 import type { ReachedLimit } from '../../../../api/reached-limit.ts';
 import { parseQuantity } from '../../../../base/domain/quantity-text.ts';
-import { isSidecar } from '../../../../kubernetes/objects/pod-facts.ts';
-import { listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
-import { containerLimit } from '../../diagnose/limits/edit.ts';
-import { amountText, limitOf, RESOURCES } from '../../diagnose/limits/resources.ts';
-import { unavailable } from '../../execute/shared/rollout/progress.ts';
+import { templateEdit } from '../../diagnose/limits/advice.ts';
+import { highestLimit } from '../../diagnose/limits/bounds.ts';
+import { RESOURCES } from '../../diagnose/limits/resources.ts';
+import { isOfTemplate, resourceOf } from '../../diagnose/limits/target.ts';
 import { CEILINGS, type Facts, raiseLimitParams } from './params.ts';
-import {
-  amountAt,
-  inPod,
-  isGuaranteed,
-  isOfTemplate,
-  presentLimit,
-  raisesRequest,
-  resourceOf,
-  templateHasRequest,
-} from './target.ts';
-
-interface Bound {
-  readonly by: string;
-  /** The highest limit that it allows; `null`: it says nothing about this resource. */
-  readonly most: number | null;
-}
-
-/** The kubelet evicts pods as its node fills up. */
-const NODE_SHARE = 0.9;
-
-/** The pods that still have to grow. */
-const waiting = (facts: Facts) =>
-  facts.peers.filter(({ deleting, phase, containers }) => {
-    const limit = limitOf(
-      resourceOf(facts),
-      containers.find(({ name }) => name === facts.container),
-    );
-    return !deleting && ['Running', 'Pending'].includes(phase) && limit <= presentLimit(facts);
-  });
-
-const ofWholePod = (facts: Facts, amounts: 'limits' | 'requests'): number =>
-  [
-    ...listAt(facts.rawTarget, 'spec', 'containers'),
-    ...listAt(facts.rawTarget, 'spec', 'initContainers').filter(isSidecar),
-  ].reduce<number>(
-    (sum, each) => sum + (amountAt(each, 'resources', amounts, resourceOf(facts)) ?? 0),
-    0,
-  );
-
-/** A scope that is not known here is taken to match. */
-const isInScope = (quota: unknown, pod: unknown): boolean =>
-  [
-    ...listAt(quota, 'spec', 'scopes').map((scopeName) => ({ scopeName, operator: 'Exists' })),
-    ...listAt(quota, 'spec', 'scopeSelector', 'matchExpressions'),
-  ].every((each) => {
-    const [scope, operator] = [textAt(each, 'scopeName'), textAt(each, 'operator')];
-    if (scope !== 'PriorityClass') return scope !== 'Terminating' && scope !== 'BestEffort';
-    const priority = textAt(pod, 'spec', 'priorityClassName');
-    const isMet = operator.endsWith('In')
-      ? listAt(each, 'values').includes(priority)
-      : priority !== '';
-    return isMet === (operator === 'In' || operator === 'Exists');
-  });
-
-const ofQuota = (facts: Facts, quota: unknown): readonly Bound[] => {
-  const resource = resourceOf(facts);
-  const ofRequests = raisesRequest(facts) ? [`requests.${resource}`, resource] : [];
-  const surges = isOfTemplate(facts) && unavailable(facts.workload, facts.read?.['workload']) === 0;
-  return [`limits.${resource}`, ...ofRequests].flatMap((key) => {
-    const hard = amountAt(quota, 'spec', 'hard', key);
-    if (hard === null || !isInScope(quota, facts.rawTarget)) return [];
-    // The last old pod runs beside all new ones.
-    const surge = surges ? ofWholePod(facts, ofRequests.includes(key) ? 'requests' : 'limits') : 0;
-    const free = hard - (amountAt(quota, 'status', 'used', key) ?? hard) - surge;
-    return {
-      by: `\`${key}\` of ResourceQuota ${textAt(quota, 'metadata', 'name')}`,
-      most: presentLimit(facts) + free / Math.max(1, waiting(facts).length),
-    };
-  });
-};
-
-const ofRange = (facts: Facts, range: unknown): readonly Bound[] =>
-  listAt(range, 'spec', 'limits').flatMap((item) => {
-    const [resource, isOfPod] = [resourceOf(facts), textAt(item, 'type') === 'Pod'];
-    const others = isOfPod ? ofWholePod(facts, 'limits') - presentLimit(facts) : 0;
-    const request = isOfPod
-      ? ofWholePod(facts, 'requests')
-      : amountAt(inPod(facts)?.spec, 'resources', 'requests', resource);
-    const ratio = raisesRequest(facts) ? null : amountAt(item, 'maxLimitRequestRatio', resource);
-    return [amountAt(item, 'max', resource), ratio && request && ratio * request].map((most) => ({
-      by: `LimitRange ${textAt(range, 'metadata', 'name')}`,
-      most: most && most - others,
-    }));
-  });
-
-export const nodeUsage = ({ dependencies }: Facts): number | null =>
-  amountAt(dependencies?.['usage'], 'usage', 'memory');
-
-/** The kubelet and the scheduler check requests, but nothing stops limits from exceeding what a node has. */
-const ofNode = (facts: Facts): readonly Bound[] => {
-  const [resource, node, { nodeName }] = [
-    resourceOf(facts),
-    facts.dependencies?.['node'],
-    facts.target,
-  ];
-  const allocatable = amountAt(node, 'status', 'allocatable', resource);
-  const size = { by: `the size of node ${nodeName}`, most: allocatable };
-  if (resource === 'cpu' || allocatable === null) return [size];
-  const isPressed = listAt(node, 'status', 'conditions').some(
-    (each) => textAt(each, 'type') === 'MemoryPressure' && textAt(each, 'status') !== 'False',
-  );
-  const pods = Math.max(1, waiting(facts).filter((each) => each.nodeName === nodeName).length);
-  const used = nodeUsage(facts) ?? pods * presentLimit(facts);
-  const free = isPressed ? 0 : NODE_SHARE * allocatable - used;
-  return [
-    size,
-    { by: `the free memory of node ${nodeName}`, most: presentLimit(facts) + free / pods },
-  ];
-};
 
 /** The ceiling is that of the policy as it is now, which may be lower than when approval was requested. */
-export const tightestBound = (facts: Facts) => {
+export const ceilingOf = (facts: Facts) => {
   const resource = resourceOf(facts);
   const { field, usual } = CEILINGS[resource];
   const ceiling =
     (raiseLimitParams.safeParse(facts.policyParams).data ?? facts.params)[field] ?? usual;
-  return [
-    { by: `\`raiseLimit.${field}\` (${ceiling})`, most: parseQuantity(ceiling) },
-    {
-      by: 'the limit of the whole pod',
-      most: amountAt(facts.rawTarget, 'spec', 'resources', 'limits', resource),
-    },
-    ...listAt(facts.read, 'quotas').flatMap((quota) => ofQuota(facts, quota)),
-    ...listAt(facts.read, 'ranges').flatMap((range) => ofRange(facts, range)),
-    ...ofNode(facts),
-  ]
-    .map(({ by, most }) => ({ by, most: most ?? Infinity }))
-    .reduce((least, each) => (each.most < least.most ? each : least));
+  return { by: `\`raiseLimit.${field}\` (${ceiling})`, most: parseQuantity(ceiling) };
 };
-
-/** The fields of the template that get the new value. */
-export const templateFields = (facts: Facts): readonly string[] =>
-  ['limits', ...(isGuaranteed(facts) && templateHasRequest(facts) ? ['requests'] : [])].map(
-    (amounts) => `resources.${amounts}.${resourceOf(facts)}`,
-  );
 
 /** Once it is recorded, it stays what the approver saw. */
 export const raisedLimit = (facts: Facts): ReachedLimit => {
   if (facts.record.spec?.raisedLimit) return facts.record.spec.raisedLimit;
-  const [resource, from] = [resourceOf(facts), presentLimit(facts)];
-  const { type, percent } = RESOURCES[resource];
-  const wanted = from * (1 + (facts.params.byPercent ?? percent) / 100);
-  const [field = '', ...others] = templateFields(facts);
-  const edit = {
-    type,
-    field,
-    container: facts.container,
-    current: textAt(inPod(facts)?.spec, 'resources', 'limits', resource),
-    proposed: amountText(resource, Math.max(from, Math.min(wanted, tightestBound(facts).most))),
+  const percent = facts.params.byPercent ?? RESOURCES[resourceOf(facts)].percent;
+  return templateEdit(facts, {
+    proposed: highestLimit(facts, percent, ceilingOf(facts)),
     observed: isOfTemplate(facts)
       ? 'the next deploy may bring the old limit back'
       : 'a resize ends with the pod, and a new pod gets the old limit',
-    ...(others.length > 0 && { note: 'raise the request with it' }),
-  };
-  return containerLimit(facts.workload.ref, facts.read?.['workload'], edit, others);
+  });
 };

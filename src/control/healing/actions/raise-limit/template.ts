@@ -3,16 +3,17 @@
 import { MAX_PODS_TO_COME, type PredictedState } from '../../../../base/domain/healing.ts';
 import { parseQuantity } from '../../../../base/domain/quantity-text.ts';
 import { collectionOf } from '../../../../base/domain/workload-kinds.ts';
+import { unavailable } from '../../../../kubernetes/objects/max-unavailable.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { settingFields } from '../../diagnose/limits/edit.ts';
+import { inTemplate, templateFields } from '../../diagnose/limits/target.ts';
 import type { Intent, ProbeResult } from '../../execute/action.ts';
 import { handBack } from '../../execute/shared/rollout/hand-back.ts';
-import { serves, unavailable } from '../../execute/shared/rollout/progress.ts';
+import { serves } from '../../execute/shared/rollout/progress.ts';
 import { replacementOf } from '../../execute/shared/writes.ts';
 import { operationsOf } from './in-place.ts';
 import type { Facts } from './params.ts';
-import { raisedLimit, templateFields } from './size.ts';
-import { inTemplate } from './target.ts';
+import { raisedLimit } from './size.ts';
 
 export const templateIntents = (facts: Facts): readonly Intent[] => {
   const [container, raw] = [inTemplate(facts), facts.read?.['workload']];

@@ -99,7 +99,7 @@ const whyUntested: TrialRemedy['whyUntested'] = (input) => {
   const { name, namespace, ready } = old;
   const risk = ready ? ', which interrupts its service,' : '';
   const data = whyStateful(old) || old.hasEmptyDir ? ' and may lose data' : '';
-  return `pod ${name} was still running, and may hold a Lease or a lock that a new pod needs. If so, deleting that pod${risk} frees it${data}; if not, check its settings and dependencies. To see who holds the Leases: kubectl get leases -n ${namespace}`;
+  return `pod ${name} was still running, and may hold a Lease or a lock that a new pod needs. If \`kubectl get leases -n ${namespace}\` or a lock file names it, deleting that pod${risk} frees the lock${data}`;
 };
 
 /** A rollout knows nothing of quorums or `minHealthy`, so its command is given only where new pods start first. */

@@ -3,8 +3,9 @@
 
 import { MAX_PODS_TO_COME, type PredictedState } from '../../../../base/domain/healing.ts';
 import { claimsOfWorkload } from '../../../../kubernetes/objects/claims.ts';
+import { unavailable } from '../../../../kubernetes/objects/max-unavailable.ts';
 import type { ActionFacts, SettleInput, SettleResult } from '../../execute/action.ts';
-import { serves, settleRollout, unavailable } from '../../execute/shared/rollout/progress.ts';
+import { serves, settleRollout } from '../../execute/shared/rollout/progress.ts';
 import { replacementOf } from '../../execute/shared/writes.ts';
 import { settleBeforePromotion } from './argo.ts';
 import { planRollback } from './revisions.ts';

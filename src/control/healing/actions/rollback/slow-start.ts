@@ -10,10 +10,11 @@ import { isNotReadyYet, type PodFacts } from '../../../../base/domain/healing.ts
 import { buildOf, JOB_LEAD_MS } from '../../../../base/domain/migration.ts';
 import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/workload-kinds.ts';
 import { type JobFacts, releaseTraits } from '../../../../kubernetes/objects/job-facts.ts';
+import { unavailable } from '../../../../kubernetes/objects/max-unavailable.ts';
 import { startupMsOf } from '../../../../kubernetes/objects/pod-trouble.ts';
 import { listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
-import { serves, unavailable } from '../../execute/shared/rollout/progress.ts';
+import { serves } from '../../execute/shared/rollout/progress.ts';
 import type { VerdictFacts as Facts } from './facts.ts';
 import { planRollback, type RollbackPlan, undoCommand } from './revisions.ts';
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Says why one pod is not Ready, once that has lasted longer than its start may take. Pure. */
+
 import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { NODE_DELETION } from '../../../../base/domain/platform.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { Port } from '../../../../kubernetes/objects/pod-ports.ts';
 import { type Evaluation, type Finding, type ObjectEvent, obstacleIn, quoted } from './finding.ts';
@@ -217,7 +219,7 @@ const reasonOf = (pod: ObservedPod, context: PodContext, evaluation: Evaluation)
     return {
       reason: 'NodeLost',
       message: `pod ${facts.name} is ${trouble.text}`,
-      fix: 'repair the node, or delete it so that its pods are replaced',
+      fix: `repair the node. ${NODE_DELETION}`,
       command: `describe node/${facts.nodeName}`,
     };
   // A scheduler that has tried leaves a condition.

@@ -3,7 +3,7 @@
 
 import { selectorMatches } from '../../../../base/domain/label-selector.ts';
 import { oncePer } from '../../../../base/domain/once-per.ts';
-import { objectText, someOf } from '../../../../base/domain/platform.ts';
+import { NODE_DELETION, objectText, someOf } from '../../../../base/domain/platform.ts';
 import { isOnEachNode } from '../../../../base/domain/workload-kinds.ts';
 import { isBatch } from '../../../../base/domain/workloads/batch.ts';
 import type {
@@ -124,7 +124,7 @@ const ofLost = (lost: readonly [Node, ...Node[]], view: View): PlatformFinding =
       names.length > 1 ? `${text}; at about the same time also ${someOf(names.slice(1))}` : text,
     level: isOutage ? 'Outage' : 'Degraded',
     impact: 'its pods get no requests, and no new pod is placed there',
-    fix: 'check the machine, its kubelet and its network plugin. Delete the Node only once the machine is off: its pods are replaced then, and two writers can corrupt a volume',
+    fix: `check the machine, its kubelet and its network plugin. ${NODE_DELETION}`,
     sinceMs,
     waitMs: isNew ? JOIN.withinMs : isOutage ? 0 : view.nodeMs,
     victims: harmed.map((each) => ({

@@ -159,7 +159,9 @@ export class PlatformWatch {
     return {
       ...finding,
       causedBy: { kind, name, shared },
-      ...(finding.reason !== 'NodeLost' && { message: `${cause.forVictims}: ${finding.message}` }),
+      ...(finding.reason === 'NodeLost'
+        ? { fix: `whoever runs the cluster must repair ${kind} ${name}: follow its Incident` }
+        : { message: `${cause.forVictims}: ${finding.message}` }),
     };
   }
 

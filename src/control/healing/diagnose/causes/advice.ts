@@ -87,7 +87,10 @@ const STEPS: Readonly<Record<FaultKind, Step>> = {
     check:
       "check that the name in the evidence exists, that the cluster's DNS pods are Ready, and that no NetworkPolicy blocks port 53",
   },
-  Node: { check: 'check its conditions and Events; if it does not recover, drain it' },
+  Node: {
+    check:
+      'check its conditions and Events; if it does not recover, drain it, but only if it is a worker and other nodes have room for its pods',
+  },
   Zone: { check: "check your provider's status, and that the other zones have room for its pods" },
 };
 

@@ -1,19 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Describes the edit that raises a limit, for whoever owns the field. Pure. */
-import type { ReachedLimit } from '../../../../api/reached-limit.ts';
+import { MAX_LIMIT_WARNING, type ReachedLimit } from '../../../../api/reached-limit.ts';
 import type { WorkloadRef } from '../../../../base/domain/entity.ts';
+import type { PodFacts } from '../../../../base/domain/healing.ts';
 import { shellQuoted } from '../../../../base/domain/shell-quote.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
+import { whyStateful } from '../../../safety/pod-data.ts';
 
-export interface Edit extends Pick<ReachedLimit, 'type' | 'field' | 'container'> {
+export interface Edit extends Pick<ReachedLimit, 'type' | 'field' | 'container' | 'warning'> {
   /** What shows that the limit is reached, as a clause. */
   readonly observed: string;
   readonly current: string | number;
   readonly proposed: string | number;
   /** A clause to add, such as a condition. */
   readonly note?: string;
+  /** Why the edit must not be made as things are, as a clause. */
+  readonly obstacle?: string | null | undefined;
 }
 
 /** Names who would undo a write to a field of `spec`. */
@@ -28,22 +32,27 @@ export const ownerOf = (object: unknown, field: string) => {
 export const reachedLimit = (
   { kind, name, namespace }: Pick<WorkloadRef, 'kind' | 'name' | 'namespace'>,
   owner: ReturnType<typeof ownerOf>,
-  { observed, current, proposed, note, ...edit }: Edit,
+  { observed, current, proposed, note, obstacle, warning, ...edit }: Edit,
   { type, body }: { readonly type: 'merge' | 'strategic' | 'json'; readonly body: unknown },
 ): ReachedLimit => {
   const patch = JSON.stringify(body);
   const holder = `${edit.container ? `container ${edit.container} of ` : ''}${kind} ${name}`;
   const advice = `raise \`${edit.field}\` of ${holder} from ${current} to ${proposed} ${owner?.place ?? 'in its manifest'}`;
   const command = `kubectl patch ${kind.toLowerCase()}/${shellQuoted(name)} -n ${namespace} --type=${type} -p ${shellQuoted(patch)}`;
+  const caution = (obstacle || warning)?.slice(0, MAX_LIMIT_WARNING);
+  const text = obstacle
+    ? `, but do not raise \`${edit.field}\` of ${holder} yet: ${caution}`
+    : `: ${[advice, note, caution].filter(Boolean).join('; ')}`;
   return {
     ...edit,
     kind,
     name,
     current: String(current),
     proposed: String(proposed),
-    message: `${observed}: ${advice}${note ? `; ${note}` : ''}`,
+    message: `${observed}${text}`,
+    ...(caution && { warning: caution }),
     patch,
-    ...(owner ? { owner: owner.name } : { command }),
+    ...(owner ? { owner: owner.name } : !obstacle && { command }),
   };
 };
 
@@ -95,6 +104,22 @@ export const settingFields = (
       }),
     ),
   ];
+};
+
+/** Says what an edit of the pod template does to the running pods. */
+export const rolloutWarning = (workload: unknown, pods: readonly PodFacts[]): string => {
+  const strategy = at(workload, 'spec', 'strategy') ?? at(workload, 'spec', 'updateStrategy');
+  const type = textAt(strategy, 'type');
+  if (
+    type === 'OnDelete' ||
+    at(workload, 'spec', 'paused') ||
+    at(strategy, 'rollingUpdate', 'partition')
+  )
+    return 'the edit does not reach all pods while updates are paused, partitioned or `OnDelete`';
+  const effect = `the edit ${type === 'Recreate' ? 'stops all pods at once' : 'replaces every pod'}`;
+  return pods.some(whyStateful)
+    ? `${effect}, and they may hold data: a database needs its quorum, and a handover of its primary`
+    : effect;
 };
 
 const INJECTED = {

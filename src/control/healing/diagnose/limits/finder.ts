@@ -20,15 +20,16 @@ import {
 } from '../../../../base/domain/evidence.ts';
 import type { CpuReading } from '../../../../base/domain/telemetry.ts';
 import { collectionOf, isHealable } from '../../../../base/domain/workload-kinds.ts';
+import { workloadFacts } from '../../../../kubernetes/objects/pod-facts.ts';
 import { isKedasOwn, SCALERS } from '../../../../kubernetes/objects/replica-owner.ts';
-import { type Place, readList, readObject } from '../../../gather/reads.ts';
+import { type Place, readIfPermitted, readList, readObject } from '../../../gather/reads.ts';
 import type { HealingPorts } from '../../ports.ts';
 import { type FaultCase, isFinding } from '../causes/cases.ts';
 import { errorsIn } from '../changes/fault.ts';
+import { limitAdvice } from './advice.ts';
 import { autoscalerLimit, autoscalerOf } from './autoscaler.ts';
-import { containerLimit, templateOf } from './edit.ts';
+import { containerLimit, rolloutWarning, templateOf } from './edit.ts';
 import { probeEdit } from './probe.ts';
-import { amountText, RESOURCES } from './resources.ts';
 import {
   cpuShortage,
   isCpuDue,
@@ -37,6 +38,7 @@ import {
   type Shortages,
   workerShortage,
 } from './shortage.ts';
+import { CORE, dependencies, reads } from './target.ts';
 import { volumeLimit } from './volume.ts';
 
 const REREAD_MS = 60_000;
@@ -44,7 +46,6 @@ const REREAD_MS = 60_000;
 const SAMPLE_MS = 60_000;
 /** The kubelet limits how often it repeats an Event. */
 const EVENT_SLACK_MS = 300_000;
-const CORE = { group: '', version: 'v1' } as const;
 
 const isOfProbe = ({ outage }: Evidence): boolean =>
   outage?.reason === 'NotReady' || outage?.reason === 'KilledByProbe';
@@ -182,18 +183,37 @@ export class LimitFinder {
       );
   }
 
-  async #resource(ref: WorkloadRef, { resource, container, limit, observed }: Shortage) {
-    const { type, percent } = RESOURCES[resource];
-    const workload = await this.#workload(ref);
-    if (workload === null) return undefined;
-    return containerLimit(ref, workload, {
-      type,
+  async #resource(ref: WorkloadRef, { resource, container, pod: target, observed }: Shortage) {
+    const [{ state, clock }, { namespace, name }, params] = [this.#ports, target, { resource }];
+    const [rawTarget, read, around] = await Promise.all([
+      this.#get({ ...CORE, resource: 'pods', namespace, name }),
+      this.#readEach(reads({ ref }), (ports, place) =>
+        (place.name ? readObject : readList)(ports, place),
+      ),
+      this.#readEach(dependencies({ target, params }), readIfPermitted),
+    ]);
+    const workload = workloadFacts(read['workload'], ref);
+    if (workload === null || rawTarget === null) return undefined;
+    const peers = state.podsOf(ref.uid).map(({ facts }) => facts);
+    const facts = {
+      workload,
+      target,
+      rawTarget,
+      peers,
       container,
-      observed,
-      field: `resources.limits.${resource}`,
-      current: amountText(resource, limit),
-      proposed: amountText(resource, limit * (1 + percent / 100)),
+      params,
+      read,
+      dependencies: around,
+    };
+    return limitAdvice(facts, observed, clock.wallMs());
+  }
+
+  async #readEach(places: Readonly<Record<string, Place>>, read: typeof readObject) {
+    const entries = Object.entries(places).map(async ([key, place]) => {
+      const fact = await read(this.#ports, place);
+      return [key, fact.kind === 'known' ? fact.value : undefined] as const;
     });
+    return Object.fromEntries(await Promise.all(entries));
   }
 
   async #replicas(ref: WorkloadRef, symptoms: readonly Evidence[]) {
@@ -233,7 +253,12 @@ export class LimitFinder {
       isKilled: evidence.outage?.reason === 'KilledByProbe',
       sinceMs: beganAtMs(evidence) - EVENT_SLACK_MS,
     });
-    return edit && containerLimit(ref, workload, edit);
+    if (edit === undefined) return undefined;
+    const pods = this.#ports.state.podsOf(ref.uid).map(({ facts }) => facts);
+    return containerLimit(ref, workload, {
+      ...edit,
+      note: `${edit.note}; ${rolloutWarning(workload, pods)}`,
+    });
   }
 
   #workload({ kind, namespace, name }: WorkloadRef): Promise<unknown> {

@@ -4,9 +4,9 @@ import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
 import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { Action, VerifyInput, VerifyResult } from '../action.ts';
 import { checkSymptom, unlessSuperseded } from '../shared/symptom-check.ts';
-import { externalObstacle, hasFailedSince } from './trial-pod.ts';
 import { trialGuards } from './guards.ts';
 import type { TrialRemedy } from './remedy.ts';
+import { externalObstacle, hasFailedSince } from './trial-pod.ts';
 
 /** The trial pod has had the remedy longest, so a fault that returns shows there first. */
 const checkTrialPod = ({

@@ -3,8 +3,9 @@
 import { REVISION_LABEL } from '../../../../../base/domain/healing.ts';
 import { selectorMatches } from '../../../../../base/domain/label-selector.ts';
 import { isHealable, isOnEachNode, typeOf } from '../../../../../base/domain/workload-kinds.ts';
+import { unavailable } from '../../../../../kubernetes/objects/max-unavailable.ts';
 import type { ActionFacts, Precondition } from '../../action.ts';
-import { serves, unavailable } from '../rollout/progress.ts';
+import { serves } from '../rollout/progress.ts';
 
 export const supportedOwner: Precondition = {
   title:

@@ -5,37 +5,11 @@ import { durationMs } from '../../../../../base/domain/duration.ts';
 import type { PodFacts, WorkloadFacts } from '../../../../../base/domain/healing.ts';
 import { hasOrdinals, isUndoneByAbort } from '../../../../../base/domain/workload-kinds.ts';
 import { revertedAtMs } from '../../../../../kubernetes/objects/healing-action.ts';
-import { at } from '../../../../../kubernetes/objects/raw-json.ts';
 import { startingWithData } from '../../../../safety/pod-data.ts';
 import type { Intent, SettleInput, SettleResult } from '../../action.ts';
 import { evict } from '../writes.ts';
 
 export const serves = ({ ready, deleting }: PodFacts): boolean => ready && !deleting;
-
-const podsIn = (text: string, whole: number): number =>
-  text.endsWith('%') ? (whole * Number.parseFloat(text)) / 100 : Number(text);
-
-/** How many replicas the update strategy allows to be unavailable. */
-export const unavailable = (
-  { ref, rollout, update, desiredReplicas }: WorkloadFacts,
-  raw: unknown,
-): number => {
-  if (update.maxUnavailable !== undefined)
-    return Math.ceil(podsIn(update.maxUnavailable, desiredReplicas));
-  if (hasOrdinals(ref.kind)) {
-    if (at(raw, 'spec', 'updateStrategy', 'type') === 'Recreate') return desiredReplicas;
-    return Math.ceil(
-      podsIn(
-        String(at(raw, 'spec', 'updateStrategy', 'rollingUpdate', 'maxUnavailable') ?? 1),
-        desiredReplicas,
-      ),
-    );
-  }
-  if (rollout === null || rollout.strategy === 'BlueGreen') return 0;
-  if (rollout.strategy === 'Recreate') return desiredReplicas;
-  const least = podsIn(rollout.maxSurge, desiredReplicas) === 0 ? 1 : 0;
-  return Math.max(least, Math.floor(podsIn(rollout.maxUnavailable, desiredReplicas)));
-};
 
 const isComplete = (workload: WorkloadFacts, pods: readonly PodFacts[]): boolean => {
   const { ref, update, desiredReplicas, updatedReplicas, presentReplicas } = workload;

@@ -23,8 +23,11 @@ const find = async ({
   readings = [],
   disturbance = null,
 }: Json) => {
+  const resources = { limits: { cpu: '500m', memory: '256Mi' } };
+  const template = { spec: { containers: [{ name: 'app', resources, ...container }] } };
   const all = {
-    deployments: { spec: { template: { spec: { containers: [{ name: 'app', ...container }] } } } },
+    deployments: { metadata: { ...metadata, resourceVersion: '1' }, spec: { template } },
+    pods: template,
     ...objects,
   };
   const usual = {
