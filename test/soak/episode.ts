@@ -10,6 +10,10 @@ export type Telemetry =
   | 'prometheus'
   /** Only ingress-nginx counts its requests, and is scraped. */
   | 'ingress'
+  /** Its pods are scraped, and have only `http_requests_total` and a duration histogram. */
+  | 'prom-client'
+  /** Prometheus has only its memory. */
+  | 'cadvisor'
   | 'none';
 
 /** What runs the pods of a service instead of a Deployment. `Cluster` belongs to a database operator. */
@@ -24,12 +28,35 @@ export type Controller =
   | { readonly kind: 'Rollout'; readonly pauseS: number; readonly analysis: 'none' | 'errors' }
   | { readonly kind: 'Cluster' };
 
+/** How a workload of an episode with a shared ingress is deployed. */
+export interface Setup {
+  readonly namespace: string;
+  readonly usesHelm: boolean;
+  readonly revisionHistoryLimit: number;
+  readonly hasAutoscaler: boolean;
+  /** A change of its ConfigMap replaces its pods. */
+  readonly hasChecksum: boolean;
+  /** It does not exist until an event installs it. */
+  readonly isNew?: boolean;
+}
+
+/** The settings of the Traefik that all requests pass. */
+export interface EdgeSpec {
+  readonly telemetry: 'prometheus' | 'ingress traces' | 'all traces';
+  /** A Service without endpoints gives 503. Otherwise its route is dropped, which gives 404. */
+  readonly allowEmptyServices: boolean;
+  readonly addRoutersLabels: boolean;
+  /** A ServiceMonitor sets `service` itself, so Prometheus renames Traefik's label. */
+  readonly serviceLabel: 'service' | 'exported_service';
+}
+
 /** A workload with its Service and its program. */
 export interface Service {
   readonly name: string;
   /** It is a data store, with a patient startup probe; missing: it is a stateless Deployment. */
   readonly store?: { readonly kind: 'StatefulSet' | 'Deployment'; readonly hasClaim: boolean };
   readonly controller?: Controller;
+  readonly setup?: Setup;
   /** A proxy in each pod: a second container, or an init container that keeps running. */
   readonly sidecar?: 'container' | 'native';
   readonly replicas: number;
@@ -121,6 +148,7 @@ export interface Episode {
   /** The chart's default permissions, or those with only `rbac.rollback` added; missing: all optional ones too. */
   readonly permissions?: 'default' | 'rollback';
   readonly gitops?: GitOps;
+  readonly edge?: EdgeSpec;
   /** Its first event is its only fault, so it is known what a trial can cure. It ends soon after the trial. */
   readonly isAboutTrial?: boolean;
   /** It has no requests, all sources sample on the minute, and calm time passes in strides. */
@@ -132,8 +160,14 @@ export interface Episode {
   readonly neighbor?: NeighborSpec;
 }
 
-/** The namespace of all services. */
+/** The namespace of all services that have no `setup`. */
 export const NAMESPACE = 'shop';
+export const namespaceOf = ({ setup }: Service): string => setup?.namespace ?? NAMESPACE;
+export const namespacesOf = ({ services }: Episode): string[] => [
+  ...new Set(services.map(namespaceOf)),
+];
+/** The name of the shared ingress, and of its namespace. */
+export const PROXY = 'traefik';
 /** The wall time of second 0. */
 export const START_MS = Date.parse('2026-03-03T09:00:00Z');
 
@@ -163,7 +197,7 @@ export const isTraced = ({ telemetry }: Service): boolean => telemetry.startsWit
 
 /** Returns whether a service is observed through Prometheus. */
 export const isScraped = ({ telemetry }: Service): boolean =>
-  telemetry === 'prometheus' || telemetry === 'ingress';
+  ['prometheus', 'ingress', 'prom-client', 'cadvisor'].includes(telemetry);
 
 export const workloadKindOf = ({ store, controller }: Service) =>
   (store ?? controller)?.kind ?? 'Deployment';

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Runs an episode and asks the oracles, and makes a failing episode smaller. */
-import { type Episode, withoutService } from './episode.ts';
+import { playUnattended } from './edge/edge.ts';
+import { type Episode, PROXY, serviceOf, withoutService } from './episode.ts';
 import { oraclesFor } from './oracles/index.ts';
 import type { Check, Run } from './oracles/oracle.ts';
 import { scheduleOf } from './oracles/schedule.ts';
@@ -23,6 +24,7 @@ export const examine = async (episode: Episode, options?: PlayOptions): Promise<
     episode,
     schedule: await scheduleOf(episode),
     ...(await play(episode, options)),
+    ...(episode.edge && { unattended: await playUnattended(episode) }),
     ...(neighbor && {
       beside: await play(episode, { neighbor, ...(options?.tamper && { tamper: options.tamper }) }),
     }),
@@ -36,6 +38,11 @@ export const examine = async (episode: Episode, options?: PlayOptions): Promise<
 /** The checks that failed. */
 export const failuresOf = ({ findings }: Pick<Examined, 'findings'>): readonly Finding[] =>
   findings.filter(({ result }) => result === 'failed');
+
+/** Behind a shared ingress, no request goes to a database directly. */
+const isNeeded = (episode: Episode, name: string): boolean =>
+  episode.events.some(({ service }) => service === name) ||
+  (episode.edge !== undefined && (name === PROXY || serviceOf(episode, name).calls.length > 0));
 
 /** Drops events, then services, then the end, while the same oracle fails about the same thing. */
 export const shrink = async (
@@ -52,7 +59,7 @@ export const shrink = async (
   for (const event of episode.events.toReversed())
     await attempt({ ...smallest, events: smallest.events.filter((each) => each !== event) });
   for (const { name } of episode.services.toReversed())
-    if (smallest.services.length > 1 && smallest.events.every(({ service }) => service !== name))
+    if (smallest.services.length > 1 && !isNeeded(smallest, name))
       await attempt(withoutService(smallest, name));
   const seconds = Math.max(0, ...smallest.events.map(({ atS, forS }) => atS + forS)) + 120;
   if (seconds < smallest.seconds) await attempt({ ...smallest, seconds });

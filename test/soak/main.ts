@@ -8,6 +8,7 @@ import { Worker } from 'node:worker_threads';
 import { benchFlags } from '../bench/bench-flags.ts';
 import type { Episode } from './episode.ts';
 import { examine, failuresOf, shrink } from './examine.ts';
+import { oraclesFor } from './oracles/index.ts';
 import { readRates, recordRates } from './rates.ts';
 import { addedFailures, knownFailures, savedEpisode, savedFiles, surprisesOf } from './saved.ts';
 import { type Line, podWatcher, storyOf } from './story.ts';
@@ -54,6 +55,11 @@ const flags = benchFlags({
     default: false,
     about: 'seeds give small episodes with a fault that invites a trial',
   },
+  edge: {
+    type: 'boolean',
+    default: false,
+    about: 'seeds give episodes with several namespaces behind one Traefik',
+  },
   from: { type: 'string', default: '1', about: 'the first seed of a run of many' },
   episodes: { type: 'string', default: '200', about: 'how many to run' },
   quick: { type: 'boolean', default: false, about: `runs ${QUICK_EPISODES}` },
@@ -83,6 +89,7 @@ const suite =
       'platform',
       'second-faults',
       'trials',
+      'edge',
     ] as const
   ).find((each) => flags[each]) ?? 'half-hours';
 const draw = SUITES[suite];
@@ -184,7 +191,12 @@ const results = async (): Promise<{ summaries: Summary[]; cpuSeconds: number }> 
 const soak = async (): Promise<boolean> => {
   const stories = numberOf('stories', 0);
   const { summaries, cpuSeconds } = await results();
-  const tally = tallyOf(summaries, cpuSeconds, readRates()[suite]?.oracles ?? {});
+  const tally = tallyOf(
+    summaries,
+    cpuSeconds,
+    readRates()[suite]?.oracles ?? {},
+    oraclesFor(draw(0)),
+  );
   if (flags.json !== undefined)
     writeFileSync(flags.json, JSON.stringify({ ...tally, suite, cpuSeconds, summaries }));
   console.log(tallyText(tally));

@@ -108,6 +108,7 @@ export class Operator {
       connectPolling({
         prometheus: scrapes.prometheus,
         matchLabels: scrapes.matchLabels,
+        trustedNamespaces: scrapes.trustedNamespaces,
         clock,
         ingest,
         engine,

@@ -9,7 +9,8 @@ import type { Tape } from '../../src/offline/backtest/tape.ts';
 import { NEWEST_POLICY } from '../../tools/generate/newest-policy.ts';
 import { installAdmission, installRevert, say } from '../model/people.ts';
 import { QUIET_S } from './draw.ts';
-import { type Episode, type Event, NAMESPACE, START_MS } from './episode.ts';
+import type { Truth } from './edge/truth.ts';
+import { type Episode, type Event, namespacesOf, START_MS } from './episode.ts';
 import { kindOf, scheduleEvents } from './events/index.ts';
 import type { NeighborSpec } from './neighbor/draw.ts';
 import { type Neighborhood, neighborOf } from './neighbor/neighbor.ts';
@@ -57,6 +58,8 @@ export interface Played {
   readonly failures: Failures;
   readonly readings: Readings;
   readonly neighbor: Neighborhood;
+  /** Only with a shared ingress. */
+  readonly truth: Truth | undefined;
 }
 
 const installPolicies = ({ cluster: { server }, episode }: World): void => {
@@ -69,7 +72,7 @@ const installPolicies = ({ cluster: { server }, episode }: World): void => {
       ...(episode.reverts && 'revert' in step && { revert: { ...step.revert, automatic: true } }),
     })),
   });
-  for (const namespace of [NAMESPACE, UNTRUSTED_NAMESPACE]) {
+  for (const namespace of [...namespacesOf(episode), UNTRUSTED_NAMESPACE]) {
     if (server.find({ group: '', resource: 'namespaces' }, { name: namespace }) === undefined)
       continue;
     const metadata = { ...RECOMMENDED.metadata, namespace };
@@ -79,8 +82,8 @@ const installPolicies = ({ cluster: { server }, episode }: World): void => {
     );
   }
   installAdmission(server);
+  if (episode.reverts || episode.edge) installRevert(server);
   if (!episode.reverts) return;
-  installRevert(server);
   for (const each of server.all(CONFIG_MAPS))
     server.update(CONFIG_MAPS, each.metadata, ({ metadata }) => {
       metadata.annotations = { 'homeostat.dev/auto-revert': 'true' };
@@ -174,17 +177,21 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
   const [telemetry, recorder] = [new Telemetry(world), new Recorder(world)];
   const [faults, readings] = [new Faults(world), new Readings(world)];
   const failures = new Failures(world);
-  const traffic = new Traffic(world, {
-    entered: (...request) => {
-      telemetry.entered(...request);
-      failures.entered(...request);
+  const traffic = new Traffic(
+    world,
+    {
+      entered: (...request) => {
+        telemetry.entered(...request);
+        failures.entered(...request);
+      },
+      operation: (operation) => {
+        telemetry.operation(operation);
+        readings.add(operation);
+        failures.operation(operation);
+      },
     },
-    operation: (operation) => {
-      telemetry.operation(operation);
-      readings.add(operation);
-      failures.operation(operation);
-    },
-  });
+    telemetry.edge?.proxy,
+  );
   installPolicies(world);
   const neighbor = neighborOf(world, options.neighbor, telemetry.scrapes);
   if (episode.approverS !== null) wakeApprover(world, episode.approverS);
@@ -229,5 +236,14 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
     await pass(world);
   }
   operator?.kill();
-  return { world, traffic, recorder, faults, failures, readings, neighbor };
+  return {
+    world,
+    traffic,
+    recorder,
+    faults,
+    failures,
+    readings,
+    neighbor,
+    truth: telemetry.edge?.truth,
+  };
 };

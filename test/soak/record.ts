@@ -15,9 +15,20 @@ import type { Program, World } from './world/world.ts';
 
 const ACTIONS = { group: 'homeostat.dev', resource: 'healingactions' } as const;
 
-const RECEIVERS = parseReceivers(
-  'receivers: [{ name: all, webhook: { url: "http://chat.test" } }]',
-);
+const CHAT = '{ name: all, webhook: { url: "http://chat.test" } }';
+/** As docs/howto/get-notifications.md recommends. */
+const PAGERDUTY = `{ name: pager, onePage: true, minSeverity: error, pagerduty: { routingKey: ${'a'.repeat(32)} } }`;
+const RECEIVERS = parseReceivers(`receivers: [${CHAT}]`);
+const WITH_PAGER = parseReceivers(`receivers: [${CHAT}, ${PAGERDUTY}]`);
+
+/** An alert at the pager, which only episodes with a shared ingress have. */
+export interface Page {
+  readonly key: string;
+  readonly namespace: string;
+  readonly summary: string;
+  readonly atS: number;
+  untilS: number;
+}
 
 /** The pager of docs/howto/get-notifications.md. */
 const PAGER = parseReceivers(
@@ -73,13 +84,19 @@ export class Recorder {
   /** The requests for approval by uid, and whether a fault was present that each would have ended. */
   readonly requests = new Map<string, Version<HealingAction> & { readonly helps: boolean }>();
   readonly messages: Message[] = [];
+  readonly pages: Page[] = [];
   readonly notifier: Notifier = {
-    receivers: async () => (this.#world.episode.isAboutSlowLeak ? PAGER : RECEIVERS),
+    receivers: async () => {
+      const { edge, isAboutSlowLeak } = this.#world.episode;
+      if (edge) return WITH_PAGER;
+      return isAboutSlowLeak ? PAGER : RECEIVERS;
+    },
     post: async ({ body }) => {
       const { workload, title, text } = body as Omit<Message, 'workload'> & {
         workload: { name: string };
       };
-      this.messages.push({ atS: this.#world.nowS, workload: workload.name, title, text });
+      if ('dedup_key' in Object(body)) this.#page(body);
+      else this.messages.push({ atS: this.#world.nowS, workload: workload.name, title, text });
       return { kind: 'taken', body: '' };
     },
   };
@@ -120,6 +137,20 @@ export class Recorder {
     if (!before || answer.kind !== 'ok') return answer;
     this.#add(record, 'ends' in before ? before : this.#truthOfRollback(name, before));
     return answer;
+  }
+
+  #page({ dedup_key: key, event_action: action, payload }: Json): void {
+    const atS = this.#world.nowS;
+    const open = this.pages.find((page) => page.key === key && page.untilS === Infinity);
+    if (open && action === 'resolve') open.untilS = atS;
+    if (!open && action === 'trigger')
+      this.pages.push({
+        key,
+        namespace: payload.group,
+        summary: payload.summary,
+        atS,
+        untilS: Infinity,
+      });
   }
 
   #executing(): readonly HealingAction[] {

@@ -3,6 +3,7 @@
 import type { HealingAction } from '../../src/api/healing-action.ts';
 import type { Incident } from '../../src/api/incident.ts';
 import { templateHashOf } from './cluster/objects.ts';
+import { actionsOf } from './edge/cases.ts';
 import { type Episode, type Event, isTraced, rateOf, type Service } from './episode.ts';
 import type { Examined } from './examine.ts';
 import { timeOf } from './oracles/oracle.ts';
@@ -29,7 +30,7 @@ const serviceText = (episode: Episode, service: Service): string => {
     ...(service.store
       ? [`${service.store.kind} ${service.store.hasClaim ? 'with' : 'without'} a claim`]
       : []),
-    ...Object.entries(service.controller ?? {}).map((entry) => entry.join(' ')),
+    ...Object.entries({ ...service.controller, ...service.setup }).map((entry) => entry.join(' ')),
     ...(service.sidecar ? [`sidecar (${service.sidecar})`] : []),
     ...(isTraced(service) ? [`flags ${flags}`] : []),
     `strategy ${strategy}, probes ${probes}, starts in ${startS} s`,
@@ -74,8 +75,8 @@ const incidentLines = ({ recorder }: Examined): Line[] =>
     };
   });
 
-const actionLines = ({ recorder }: Examined): Line[] => [
-  ...changes(recorder.records, ({ status }) => [status?.phase])
+const actionLines = (run: Examined): Line[] => [
+  ...changes(run.recorder.records, ({ status }) => [status?.phase])
     .filter(
       ({ object }) =>
         !['Planned', 'Admitted', 'Executing', 'Settling', 'Verifying'].includes(
@@ -90,7 +91,7 @@ const actionLines = ({ recorder }: Examined): Line[] => [
         status?.phase === 'AwaitingApproval' ? spec.approvalReason : undefined,
       ],
     })),
-  ...recorder.actions.map(({ atS, type, service, pod, isAutomatic, ends, freesPod, record }) => ({
+  ...actionsOf(run).map(({ atS, type, service, pod, isAutomatic, ends, freesPod, record }) => ({
     atS,
     text: `=> ${isAutomatic ? 'automatic' : 'approved'} ${type} of ${type === 'restart' ? pod : service}, which ends ${ends.length > 0 || freesPod ? 'a' : 'no'} fault`,
     details: [record.spec.cause.summary],
@@ -139,12 +140,19 @@ export const storyOf = (run: Examined, pods?: readonly Line[]): string => {
       text: `Message: ${title}`,
       details: text.split('\n'),
     })),
+    ...recorder.pages.map(({ atS, namespace, summary }) => ({
+      atS,
+      text: `Page for ${namespace}`,
+      details: [summary],
+    })),
+    ...(run.truth?.lines() ?? []),
     ...(pods ?? []),
     ...incidentLines(run),
     ...actionLines(run),
   ];
   return [
     `Seed ${seed}: ${timeOf(world.nowS)} in mode ${mode}, approver ${approverS === null ? 'asleep' : `after ${approverS} s`}, ${100 * sampled} % of traces${episode.keepsErrors ? ' and all with errors' : ''}, scrapes every ${intervals.scrapeS} s, ${episode.permissions ?? 'all'} permissions`,
+    ...(episode.edge ? [`  Ingress: ${JSON.stringify(episode.edge)}`] : []),
     ...episode.services.map((service) => serviceText(episode, service)),
     ...lines
       .sort((one, other) => one.atS - other.atS)

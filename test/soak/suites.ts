@@ -9,6 +9,7 @@ import { drawPlatform } from './draw-platform.ts';
 import { drawSecondFault } from './draw-second-fault.ts';
 import { drawSlowLeak } from './draw-slow-leak.ts';
 import { drawTrial } from './draw-trial.ts';
+import { drawEdge } from './edge/draw.ts';
 
 /** How each suite turns a seed into an episode. All but the first have a flag of their name. */
 export const SUITES = {
@@ -22,6 +23,7 @@ export const SUITES = {
   platform: drawPlatform,
   'second-faults': drawSecondFault,
   trials: drawTrial,
+  edge: drawEdge,
 };
 
 export type Suite = keyof typeof SUITES;

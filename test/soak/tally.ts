@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Counts what happened in many episodes. An oracle over nothing passes, so the counts are part of the result. */
 import { NEAR_S } from './draw.ts';
+import { actionsOf } from './edge/cases.ts';
 import type { Examined, Finding } from './examine.ts';
 import { isMaskedCache, isMaskedRollout } from './oracles/expectations.ts';
 import { ORACLES } from './oracles/index.ts';
@@ -53,7 +54,7 @@ export const summaryOf = (run: Examined): Summary => {
       ).values(),
     ],
     cures: schedule.flatMap(({ index, kind }) => {
-      const cure = recorder.actions.find(({ ends }) => ends.includes(index));
+      const cure = actionsOf(run).find(({ ends }) => ends.includes(index));
       return cure ? `${kind} ${cure.isAutomatic ? 'automatically' : 'with approval'}` : [];
     }),
     isAmbiguous: schedule.some((event) => isMaskedRollout(run, event) || isMaskedCache(run, event)),
@@ -146,6 +147,11 @@ const oracleTallyOf = (
     about: Object.fromEntries(
       [...Map.groupBy(own, ({ about }) => about)].map(([about, all]) => [about, resultsOf(all)]),
     ),
+    tags: Object.fromEntries(
+      [...new Set(own.flatMap(({ tags = [] }) => tags))]
+        .sort()
+        .map((tag) => [tag, resultsOf(own.filter(({ tags }) => tags?.includes(tag)))]),
+    ),
     failedSeeds: rates.find(({ rate }) => rate === CLEAR)!.seeds,
   };
 };
@@ -155,9 +161,10 @@ export const tallyOf = (
   summaries: readonly Summary[],
   cpuSeconds: number,
   rates: Rates['oracles'],
+  applied = ORACLES,
 ) => {
   const hours = summaries.reduce((sum, { seconds }) => sum + seconds, 0) / 3_600;
-  const oracles = ORACLES.map((oracle) => oracleTallyOf(oracle, summaries, rates[oracle.name]));
+  const oracles = applied.map((oracle) => oracleTallyOf(oracle, summaries, rates[oracle.name]));
   return {
     episodes: summaries.length,
     hours,
@@ -197,12 +204,14 @@ const rateText = ({
 
 const markOf = (isMet: boolean): string => (isMet ? 'ok    ' : 'FAILED');
 
-const oracleLines = ({ name, share, rates, about, isMet }: OracleTally): string[] => {
+const oracleLines = ({ name, share, rates, about, tags, isMet }: OracleTally): string[] => {
   const [all, ...parts] = rates.filter(({ cases }) => cases > 0);
   if (all === undefined) return [`       ${name}: no cases`];
-  const kinds = Object.entries(about).map(
-    ([what, { passed, cases, medianS }]) =>
-      `${what} ${passed}/${cases}${medianS === undefined ? '' : ` after ${medianS} s`}`,
+  const groups = [about, tags].map((group) =>
+    Object.entries(group).map(
+      ([what, { passed, cases, medianS }]) =>
+        `${what} ${passed}/${cases}${medianS === undefined ? '' : ` after ${medianS} s`}`,
+    ),
   );
   const partLines = parts.map((part) => {
     const label =
@@ -213,7 +222,7 @@ const oracleLines = ({ name, share, rates, about, isMet }: OracleTally): string[
   return [
     `${markOf(isMet)} ${name}: ${rateText(all)}`,
     ...(all.passed < all.cases ? partLines : []),
-    ...(kinds.length > 1 ? [`         ${kinds.join(', ')}`] : []),
+    ...groups.filter(({ length }) => length > 1).map((group) => `         ${group.join(', ')}`),
   ];
 };
 

@@ -2,7 +2,7 @@
 /**
  * The Deployment controller. Source: kubernetes, pkg/controller/deployment.
  *
- * Left out: `paused`, `minReadySeconds`, the history limit, and proportional scaling during a rollout.
+ * Left out: `paused`, `minReadySeconds`, the default history limit, and proportional scaling during a rollout.
  */
 import { type ModelObject, PODS } from '../../../src/offline/simulate/api-server.ts';
 import {
@@ -81,6 +81,17 @@ class Pass {
     else if (this.#current === undefined) this.#create(revision);
     else if (!this.#scale(this.#current, this.#newReplicas())) this.#scaleDown(this.#current);
     this.#writeStatus();
+    this.#pruneHistory();
+  }
+
+  /** Only a complete rollout deletes old ReplicaSets. */
+  #pruneHistory(): void {
+    const { revisionHistoryLimit = Infinity, replicas } = this.#deployment.spec;
+    if (this.#current === undefined || available(this.#current) < replicas) return;
+    if (sum(this.#old, (set) => wanted(set) + set.status.replicas) > 0) return;
+    const newestFirst = this.#old.toSorted((one, other) => revisionOf(other) - revisionOf(one));
+    for (const { metadata } of newestFirst.slice(revisionHistoryLimit))
+      this.#api.server.remove(REPLICA_SETS, metadata);
   }
 
   #hasOldPods(): boolean {

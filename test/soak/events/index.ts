@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { EDGE_KINDS } from '../edge/events.ts';
 import type { Event } from '../episode.ts';
 import type { World } from '../world/world.ts';
 import { ciPods, cronJob } from './batch.ts';
@@ -103,6 +104,7 @@ export const kindOf = ({ kind }: Event): EventKind => {
     staleState,
     lockedOut,
     shortage,
+    ...EDGE_KINDS,
   ].find(({ name }) => name === kind);
   if (found === undefined) throw new Error(`there is no kind of event named ${kind}`);
   return found;

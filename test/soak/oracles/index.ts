@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { EDGE_ORACLES } from '../edge/oracles.ts';
 import type { Episode } from '../episode.ts';
 import { askedInTime, current } from './current.ts';
 import { wholeDeploys } from './deploys.ts';
@@ -36,7 +37,7 @@ const errorFree: Oracle = {
   ],
 };
 
-/** Every oracle. */
+/** The oracles of episodes in one namespace. */
 export const ORACLES: readonly Oracle[] = [
   needed,
   healedReleases,
@@ -69,6 +70,8 @@ export const ORACLES: readonly Oracle[] = [
   errorFree,
 ];
 
-/** Most oracles need requests, or a record of every second. */
-export const oraclesFor = ({ isAboutSlowLeak }: Episode): readonly Oracle[] =>
-  isAboutSlowLeak ? [needed, ...SLOW_LEAK_ORACLES, errorFree] : ORACLES;
+export const oraclesFor = ({ edge, isAboutSlowLeak }: Episode): readonly Oracle[] => {
+  if (edge) return [...EDGE_ORACLES, errorFree];
+  // Most oracles need requests, or a record of every second.
+  return isAboutSlowLeak ? [needed, ...SLOW_LEAK_ORACLES, errorFree] : ORACLES;
+};

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import type { Truth } from '../edge/truth.ts';
 import type { Episode } from '../episode.ts';
 import type { Played } from '../play.ts';
 import type { Scheduled } from './schedule.ts';
@@ -9,12 +10,16 @@ export interface Run extends Played {
   readonly schedule: readonly Scheduled[];
   /** The same episode beside its neighbor, if it has one. */
   readonly beside?: Played;
+  /** With a shared ingress: the same episode without the operator. */
+  readonly unattended?: Truth;
 }
 
 /** One case of an oracle. Every case counts in its rate, and only `passed` counts in favor. */
 export interface Check {
   /** What it is about, in a word or two. Results are counted by it. */
   readonly about: string;
+  /** Its circumstances. Results are counted by each of these too. */
+  readonly tags?: readonly string[];
   /** `missed` is a failure in a hard case. `unchecked`: the oracle cannot tell. Both need a `part`. */
   readonly result: 'passed' | 'failed' | 'missed' | 'unchecked';
   /** What makes the case hard, or impossible to check; missing: it is a clear case. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** SDKs and a Collector with the kubeletstats receiver: what the pods did, as OTLP requests. */
 import type { SignalKind } from '../../../src/base/domain/telemetry.ts';
-import { isTraced, NAMESPACE, workloadKindOf } from '../episode.ts';
+import { isTraced, namespaceOf, workloadKindOf } from '../episode.ts';
 import { CONTAINER, SIDECAR } from '../world/manifests.ts';
 import type { Operation } from '../world/traffic.ts';
 import type { Live, Pod, World } from '../world/world.ts';
@@ -73,7 +73,7 @@ export class Collector {
         'service.version': pod.object.spec.containers[0].image.split(':')[1],
         'service.instance.id': pod.object.metadata.uid,
         'k8s.pod.uid': pod.object.metadata.uid,
-        'k8s.namespace.name': NAMESPACE,
+        'k8s.namespace.name': namespaceOf(spec),
         'k8s.pod.name': pod.name,
         'k8s.container.name': container,
         // The conventions have no attribute for a custom resource.

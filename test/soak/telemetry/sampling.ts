@@ -3,7 +3,7 @@
 import type { ApiReply } from '../../../src/base/domain/cluster.ts';
 import { seedOf } from '../../../src/theory/series/random.ts';
 import { timestamp } from '../cluster/objects.ts';
-import { NAMESPACE } from '../episode.ts';
+import { NAMESPACE, namespaceOf } from '../episode.ts';
 import { CONTAINER, SIDECAR } from '../world/manifests.ts';
 import type { Pod, World } from '../world/world.ts';
 
@@ -33,7 +33,7 @@ export const workingSet = (
 /** Serves metrics.k8s.io. */
 export class MetricsServer {
   readonly #world: World;
-  #items: readonly object[] = [];
+  #items: readonly { readonly metadata: { readonly namespace: string } }[] = [];
 
   constructor(world: World) {
     this.#world = world;
@@ -57,7 +57,7 @@ export class MetricsServer {
           Number.parseFloat(pod.limits.cpu ?? 'Infinity'),
         );
         return {
-          metadata: { name: pod.name, namespace: NAMESPACE },
+          metadata: { name: pod.name, namespace: namespaceOf(world.serviceOf(pod).spec) },
           timestamp: timestamp(atMs),
           window: '15s',
           containers: [
@@ -79,6 +79,7 @@ export class MetricsServer {
         message: 'not found',
         retryAfterMs: null,
       };
-    return { kind: 'ok', status: 200, body: { items: namespace === NAMESPACE ? this.#items : [] } };
+    const items = this.#items.filter(({ metadata }) => metadata.namespace === namespace);
+    return { kind: 'ok', status: 200, body: { items } };
   }
 }

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What Prometheus scrapes: the pods, cAdvisor, ingress-nginx, and series that only seem to be about this cluster. */
+import { TRUSTED_NAMESPACES } from '../../../src/ingestion/prometheus/settings.ts';
 import { Random } from '../../../src/theory/series/random.ts';
 import type { Process } from '../cluster/kubelet.ts';
-import { isScraped, NAMESPACE, type Service } from '../episode.ts';
+import { isScraped, NAMESPACE, namespaceOf, PROXY, type Service } from '../episode.ts';
 import { addBystander } from '../world/bystander.ts';
 import { CONTAINER, SIDECAR } from '../world/manifests.ts';
 import type { Operation, Outcome } from '../world/traffic.ts';
@@ -67,6 +68,8 @@ export class Scrapes {
   readonly prometheus = new ModelPrometheus();
   /** The value of `--prometheus-match-labels`. */
   readonly matchLabels: Labels;
+  /** The namespaces whose series may describe other namespaces. The administrator adds that of the shared ingress. */
+  readonly trustedNamespaces: readonly string[];
   readonly #world: World;
   readonly #random: Random;
   readonly #foreign: readonly Foreign[];
@@ -94,7 +97,10 @@ export class Scrapes {
     const namesakes = this.#foreign.filter(({ how }) => how !== 'forged');
     this.#external = namesakes.length > 0 ? { cluster: 'prod' } : {};
     this.matchLabels = namesakes.every(({ how }) => how === 'matched') ? this.#external : {};
-    this.#controller = addBystander(server, 'ingress-nginx', 'controller');
+    this.trustedNamespaces = [...TRUSTED_NAMESPACES, ...(world.episode.edge ? [PROXY] : [])];
+    this.#controller = world.episode.edge
+      ? ''
+      : addBystander(server, 'ingress-nginx', 'controller');
     const isForged = namesakes.length < this.#foreign.length;
     this.#forger = isForged ? addBystander(server, UNTRUSTED_NAMESPACE, 'proxy') : '';
   }
@@ -172,7 +178,7 @@ export class Scrapes {
         continue;
       const labels = {
         ...this.#external,
-        namespace: NAMESPACE,
+        namespace: namespaceOf(world.serviceOf(pod).spec),
         pod: pod.name,
         container: CONTAINER,
         job: 'kubelet',

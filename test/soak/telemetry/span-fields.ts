@@ -46,7 +46,7 @@ const served = (operation: Operation): Described => {
 const called = (operation: Operation, callee: Service | undefined): Described => {
   const { peer, outcome, service } = operation;
   const address = { 'server.address': callee?.name ?? `${peer}.example.com` };
-  if (peer === 'postgres') {
+  if (peer === 'postgres' || callee?.setup !== undefined) {
     const table = service.spec.name;
     const query = {
       'db.system.name': 'postgresql',

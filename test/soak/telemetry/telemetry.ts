@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Process } from '../cluster/kubelet.ts';
+import { Edge } from '../edge/edge.ts';
 import { isScraped, type Service } from '../episode.ts';
 import type { Operation, Outcome, Witness } from '../world/traffic.ts';
 import type { Pod, World } from '../world/world.ts';
@@ -13,6 +14,7 @@ export class Telemetry implements Witness {
   readonly metricsServer: MetricsServer;
   /** `null`: the cluster has no Prometheus. */
   readonly scrapes: Scrapes | null;
+  readonly edge: Edge | undefined;
   readonly #world: World;
   readonly #collector: Collector;
   readonly #histograms = new WeakMap<Process, Histograms>();
@@ -21,6 +23,7 @@ export class Telemetry implements Witness {
     this.#world = world;
     this.metricsServer = new MetricsServer(world);
     this.scrapes = world.episode.services.some(isScraped) ? new Scrapes(world) : null;
+    this.edge = world.episode.edge && new Edge(world, this.scrapes?.prometheus);
     this.#collector = new Collector(world, (pod) => this.#histogramsOf(pod));
   }
 
@@ -29,6 +32,7 @@ export class Telemetry implements Witness {
     const { pod, service, peer, route, outcome, startMs, endMs } = operation;
     if (peer !== null) return;
     this.scrapes?.served(operation);
+    this.edge?.operation(operation);
     if (service.spec.telemetry === 'traces+metrics')
       this.#histogramsOf(pod).observe(route, outcome, endMs - startMs);
   }
@@ -41,7 +45,7 @@ export class Telemetry implements Witness {
   step(): readonly Export[] {
     this.metricsServer.step();
     this.scrapes?.step();
-    return this.#collector.step();
+    return [...this.#collector.step(), ...(this.edge?.step() ?? [])];
   }
 
   #histogramsOf(pod: Pod): Histograms {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The objects of a service, as its team would write them. */
 import type { ModelApiServer } from '../../../src/offline/simulate/api-server.ts';
+import { hashOf } from '../cluster/deployments.ts';
 import {
   BUDGETS,
   DEPLOYMENTS,
@@ -14,7 +15,8 @@ import {
   type Controller,
   hasAnalysis,
   isPrivileged,
-  NAMESPACE,
+  namespaceOf,
+  PROXY,
   type Service,
 } from '../episode.ts';
 
@@ -22,6 +24,33 @@ export const CONFIG_MAPS = { group: '', resource: 'configmaps' } as const;
 export const CONTAINER = 'app';
 /** The field manager of the team's deploys. */
 export const DEPLOYER = 'kubectl-client-side-apply';
+export const deployerOf = ({ setup }: Service): string => (setup?.usesHelm ? 'helm' : DEPLOYER);
+export const CHECKSUM = 'checksum/config';
+export const FIRST_SETTINGS = { 'app.yaml': 'revision: 0' };
+
+export const metadataOf = (service: Service) => {
+  const [{ name, setup }, namespace] = [service, namespaceOf(service)];
+  if (!setup?.usesHelm) return { name, namespace, labels: { app: name } };
+  return {
+    name,
+    namespace,
+    labels: { app: name, 'app.kubernetes.io/managed-by': 'Helm' },
+    annotations: { 'meta.helm.sh/release-name': name, 'meta.helm.sh/release-namespace': namespace },
+  };
+};
+
+/** What a chart adds to the metadata of a pod. */
+const podMetadataOf = ({ name, setup }: Service) => ({
+  labels: { app: name, ...(setup && { 'app.kubernetes.io/name': name }) },
+  ...(setup?.hasChecksum && { annotations: { [CHECKSUM]: hashOf(FIRST_SETTINGS) } }),
+});
+
+const imageOf = (name: string, version: number): string =>
+  `registry.example.com/${name}:${name === PROXY ? `v3.7.${version}` : `1.${version}.0`}`;
+
+/** Without spans, only this links an application to its database. */
+const addressesOf = ({ setup, calls }: Service) =>
+  setup ? calls.map((value) => ({ name: 'DATABASE_HOST', value })) : [];
 
 export const SIDECAR = {
   name: 'proxy',
@@ -75,8 +104,8 @@ export const templateOf = (service: Service, version: number): Json => {
       : [];
   const container = {
     name: CONTAINER,
-    image: `registry.example.com/${name}:1.${version}.0`,
-    env: [{ name: 'LOG_LEVEL', value: 'info' }, ...env],
+    image: imageOf(name, version),
+    env: [{ name: 'LOG_LEVEL', value: 'info' }, ...env, ...addressesOf(service)],
     ...commandLine,
     ...(isPrivileged(service) && { securityContext: { privileged: true } }),
     ports: [{ containerPort: 8080, protocol: 'TCP' }],
@@ -98,7 +127,7 @@ export const templateOf = (service: Service, version: number): Json => {
     }),
   };
   return {
-    metadata: { labels: { app: name } },
+    metadata: podMetadataOf(service),
     spec: {
       containers: sidecar === 'container' ? [container, SIDECAR] : [container],
       ...(sidecar === 'native' && { initContainers: [{ ...SIDECAR, restartPolicy: 'Always' }] }),
@@ -136,14 +165,14 @@ export const install = (
 ) => {
   const { name } = service;
   const labels = { app: name };
-  const metadata = { name, namespace: NAMESPACE, labels };
+  const metadata = metadataOf(service);
   const config = {
     apiVersion: 'v1',
     kind: 'ConfigMap',
-    data: { 'app.yaml': 'revision: 0' },
+    data: { ...FIRST_SETTINGS },
     metadata: { ...metadata, name: `${name}-config` },
   };
-  noteWrite(config, { manager: DEPLOYER, fieldsV1: { 'f:data': {} } }, nowMs);
+  noteWrite(config, { manager: deployerOf(service), fieldsV1: { 'f:data': {} } }, nowMs);
   server.put(CONFIG_MAPS, config);
   const ports = [{ port: 8080, targetPort: 8080, protocol: 'TCP' }];
   server.put(
@@ -191,6 +220,13 @@ export const install = (
     apiVersion: 'apps/v1',
     kind: 'Deployment',
     metadata,
-    spec: { replicas: 0, selector, strategy, template, progressDeadlineSeconds: 600 },
+    spec: {
+      replicas: 0,
+      selector,
+      strategy,
+      template,
+      progressDeadlineSeconds: 600,
+      ...(service.setup && { revisionHistoryLimit: service.setup.revisionHistoryLimit }),
+    },
   });
 };

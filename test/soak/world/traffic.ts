@@ -36,18 +36,23 @@ export interface Witness {
   entered(service: Service, ms: number, outcome: Outcome): void;
 }
 
-interface Result {
+export interface Result {
   readonly ms: number;
   readonly outcome: Outcome;
 }
 
-interface Context {
+export interface Context {
   readonly trace: number;
   readonly parent: number;
   readonly startMs: number;
 }
 
-const REFUSED: Result = { ms: 1, outcome: 'refused' };
+/** A proxy that picks the pod for each request from outside. `context.parent` is the id for its client span. */
+export interface Gateway {
+  forward(service: Service, context: Context, reach: (pod: Pod) => Result): Result;
+}
+
+export const REFUSED: Result = { ms: 1, outcome: 'refused' };
 const DENIED: Result = { ms: 3, outcome: 'error' };
 const NO_ANSWER: Result = { ms: Infinity, outcome: 'timeout' };
 const INGRESS_TIMEOUT_MS = 15_000;
@@ -72,10 +77,11 @@ export class Traffic {
   readonly #loads = new WeakMap<Pod, { rps: number; atMs: number }>();
   /** Those of the request that is being simulated. */
   readonly #operations: Operation[] = [];
+  readonly #gateway: Gateway | undefined;
   #ids = 0;
 
-  constructor(world: World, witness: Witness) {
-    [this.#world, this.#witness] = [world, witness];
+  constructor(world: World, witness: Witness, gateway?: Gateway) {
+    [this.#world, this.#witness, this.#gateway] = [world, witness, gateway];
     for (const live of world.services.values())
       this.#randoms.set(live, new Random(seedOf(`${world.episode.seed}${live.spec.name}`)));
   }
@@ -91,7 +97,7 @@ export class Traffic {
         const { sampled, keepsErrors = false } = this.#world.episode;
         const isChosen = random.uniform() < sampled;
         const trace = isChosen || keepsErrors ? ++this.#ids : 0;
-        const sent = this.#send(live, { trace, parent: 0, startMs: nowMs + ms });
+        const sent = this.#enter(live, trace, nowMs + ms);
         this.#report(isChosen);
         const result = within(sent, INGRESS_TIMEOUT_MS);
         if (this.#world.episode.isAboutTrial)
@@ -99,6 +105,14 @@ export class Traffic {
         this.#witness.entered(live.spec, result.ms, result.outcome);
       }
     }
+  }
+
+  #enter(live: Live, trace: number, startMs: number): Result {
+    if (this.#gateway === undefined) return this.#send(live, { trace, parent: 0, startMs });
+    const context = { trace, parent: ++this.#ids, startMs };
+    return this.#gateway.forward(live.spec, context, (pod) =>
+      this.#reach(live, pod, { ...context, startMs: startMs + 0.25 }),
+    );
   }
 
   /** Passes on the operations of one request. A tail sampler sees only the errors that have a span. */
@@ -113,12 +127,17 @@ export class Traffic {
 
   /** What a Service does: it picks one of its endpoints. */
   #send(live: Live, context: Context): Result {
-    const { cluster, nowS } = this.#world;
+    const { cluster } = this.#world;
     const isSelected = this.#world.condition('unselected', live.spec.name) === undefined;
     const endpoints = cluster
       .podsOf(live.spec.name)
       .filter(({ isEndpoint }) => isEndpoint && isSelected);
     const pod = endpoints[Math.floor(this.#randoms.get(live)!.uniform() * endpoints.length)];
+    return this.#reach(live, pod, context);
+  }
+
+  #reach(live: Live, pod: Pod | undefined, context: Context): Result {
+    const { cluster, nowS } = this.#world;
     if (pod !== undefined && cluster.nodes.isLost(pod.nodeName)) return NO_ANSWER;
     if (!pod?.process || context.startMs < pod.process.listensMs) {
       this.refused.push({ service: live.spec.name, atS: nowS });

@@ -4,16 +4,17 @@ import { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import type { Process, RunningPod, Startup } from '../cluster/kubelet.ts';
 import type { Json } from '../cluster/objects.ts';
+import { installRelease } from '../edge/manifests.ts';
 import {
   type Episode,
   hasAnalysis,
-  NAMESPACE,
+  namespacesOf,
   rateOf,
   type Service,
   START_MS,
 } from '../episode.ts';
 import { GitTool } from './git-tool.ts';
-import { DEPLOYER, install, templateOf } from './manifests.ts';
+import { deployerOf, install, templateOf } from './manifests.ts';
 import { chanceOf, type Growth, grownBy } from './memory.ts';
 
 /** What is wrong with the requests of a program or a service. */
@@ -139,11 +140,11 @@ export class World {
   /** Installs every service two days ago, releases it once more a day ago, and goes to second 0. */
   async begin(): Promise<void> {
     const { cluster, clock, episode } = this;
-    const labels = { 'kubernetes.io/metadata.name': NAMESPACE };
-    cluster.server.put(
-      { group: '', resource: 'namespaces' },
-      { metadata: { name: NAMESPACE, labels } },
-    );
+    for (const name of namespacesOf(episode))
+      cluster.server.put(
+        { group: '', resource: 'namespaces' },
+        { metadata: { name, labels: { 'kubernetes.io/metadata.name': name } } },
+      );
     for (const spec of episode.services) {
       const capacity = Math.max(2, rateOf(episode, spec.name) / spec.replicas / UTILIZATION);
       const sets = {
@@ -155,13 +156,15 @@ export class World {
       this.services.set(spec.name, { spec, capacity, ...sets, flag: 0, version: 0 });
       const template = templateOf(spec, 0);
       this.#programs.set(keyOf(template.spec), { startS: spec.startS });
-      install(cluster.server, spec, template, clock.wallMs());
+      if (spec.setup === undefined) install(cluster.server, spec, template, clock.wallMs());
+      else if (!spec.setup.isNew) installRelease(cluster, spec);
     }
     cluster.step();
     await clock.advance(DAY_MS);
-    for (const { name, replicas, controller } of episode.services) {
+    for (const spec of episode.services.filter(({ setup }) => !setup?.isNew)) {
+      const { name, replicas, controller } = spec;
       this.release(name, {});
-      if (controller?.kind !== 'DaemonSet') cluster.edit(name, { replicas }, DEPLOYER);
+      if (controller?.kind !== 'DaemonSet') cluster.edit(name, { replicas }, deployerOf(spec));
     }
     do {
       cluster.step();
@@ -194,7 +197,7 @@ export class World {
     const template = templateOf(live.spec, live.version);
     edit?.(template.spec);
     this.define(template, { startS: live.spec.startS, ...program });
-    if (this.git === undefined) this.cluster.edit(name, { template }, DEPLOYER);
+    if (this.git === undefined) this.cluster.edit(name, { template }, deployerOf(live.spec));
     else this.git.commit(name, { template });
   }
 

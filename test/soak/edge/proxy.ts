@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * How Traefik 3.7 routes a request by the live Ingresses, Services and pods, and which status it returns.
+ * Source: traefik, pkg/provider/kubernetes/ingress, pkg/server/service and pkg/proxy/httputil.
+ */
+import { Random, seedOf } from '../../../src/theory/series/random.ts';
+import type { Json } from '../cluster/objects.ts';
+import { namespaceOf, PROXY, type Service } from '../episode.ts';
+import { ROUTES, STATUS } from '../telemetry/histograms.ts';
+import { type Context, type Gateway, REFUSED, type Result } from '../world/traffic.ts';
+import type { Pod, World } from '../world/world.ts';
+import { hostOf, INGRESSES, PORT, SERVICES } from './manifests.ts';
+
+/** Traefik waits for a response without limit, so it is the client that gives up. That is logged as 499, not 504. */
+const CLIENT_TIMEOUT_MS = 10_000;
+const CLIENT_CLOSED = 499;
+export const OWN_MS = 0.2;
+const SCANS_PER_S = 4;
+/** Above the ids of all other spans. */
+const FIRST_SCAN_ID = 2 ** 30;
+
+/** Traefik's names for a rule of an Ingress. */
+interface Route {
+  readonly router: string;
+  readonly service: string;
+  readonly pods: readonly Pod[];
+  readonly port: number;
+}
+
+interface Response {
+  /** 0: no pod of Traefik took the connection. */
+  readonly status: number;
+  readonly ms: number;
+  /** Missing: no rule matched. */
+  readonly route?: Route;
+  /** The IP address that it called; missing: it answered by itself. */
+  readonly upstream?: string;
+  readonly isProxyAtFault?: boolean;
+}
+
+export interface Exchange extends Response, Context {
+  readonly application: Service;
+  readonly path: string;
+  readonly proxy: Pod | undefined;
+  /** No user waits for it. */
+  readonly isScan?: boolean;
+}
+
+export class Traefik implements Gateway {
+  readonly #world: World;
+  readonly #report: (exchange: Exchange) => void;
+  readonly #random: Random;
+  #scanId = FIRST_SCAN_ID;
+
+  constructor(world: World, report: (exchange: Exchange) => void) {
+    [this.#world, this.#report] = [world, report];
+    this.#random = new Random(seedOf(`proxy ${world.episode.seed}`));
+  }
+
+  forward(application: Service, context: Context, reach: (pod: Pod) => Result): Result {
+    // Nobody calls an application before it is installed.
+    if (this.#serviceSpec(namespaceOf(application), application.name) === undefined) return REFUSED;
+    const exchange = this.#exchange(application, context, reach);
+    this.#report(exchange);
+    return { ms: exchange.ms, outcome: exchange.status === 200 ? 'ok' : 'error' };
+  }
+
+  /** Sends one second of a scanner's requests for files that the application does not have. */
+  scan(): void {
+    for (const application of this.#world.episode.services.filter((each) =>
+      this.#lasting('scanner', each),
+    ))
+      for (let count = 0; count < SCANS_PER_S; count += 1) {
+        const startMs = this.#world.clock.wallMs() + 1_000 * this.#random.uniform();
+        const context = { trace: ++this.#scanId, parent: ++this.#scanId, startMs };
+        const exchange = this.#exchange(application, context, () => ({ ms: 2, outcome: 'ok' }));
+        const status = exchange.status === 200 ? 404 : exchange.status;
+        this.#report({ ...exchange, status, path: `/backup-${count}.zip`, isScan: true });
+      }
+  }
+
+  routeOf(application: Service): Route | undefined {
+    const { cluster, episode } = this.#world;
+    const host = hostOf(application);
+    const ingress = cluster.server
+      .peek(INGRESSES)
+      .find(({ spec }) => spec.ingressClassName === PROXY && spec.rules[0].host === host);
+    if (ingress === undefined) return undefined;
+    const { namespace = '', name } = ingress.metadata;
+    const backend = ingress.spec.rules[0].http.paths[0].backend.service;
+    const spec = this.#serviceSpec(namespace, backend.name);
+    if (spec === undefined) return undefined;
+    const pods = this.#endpoints(spec.selector.app);
+    if (pods.length === 0 && !episode.edge?.allowEmptyServices) return undefined;
+    return {
+      router: `${namespace}-${name}-${host.replaceAll('.', '-')}@kubernetes`,
+      service: `${namespace}-${backend.name}-${backend.port.number}@kubernetes`,
+      pods,
+      port: spec.ports[0].targetPort,
+    };
+  }
+
+  #exchange(application: Service, context: Context, reach: (pod: Pod) => Result): Exchange {
+    const proxy = this.#pick(this.#endpoints(PROXY).filter((pod) => this.#world.isUp(pod)));
+    const path = this.#pick(ROUTES.slice(0, application.routes))!.replace('{id}', '7');
+    const route = this.routeOf(application);
+    const failure = this.#ownFailure(proxy, route);
+    const response = failure
+      ? { ...failure, isProxyAtFault: true }
+      : this.#call(application, route, reach);
+    return { ...context, ...response, application, path, proxy };
+  }
+
+  #ownFailure(proxy: Pod | undefined, route: Route | undefined): Response | undefined {
+    if (proxy === undefined) return { status: 0, ms: 0 };
+    if (proxy.program.defect?.kind === 'route') return { status: 404, ms: OWN_MS };
+    if (route === undefined) return undefined;
+    // The allow list then sees the address of a node, not that of the client.
+    if (this.#serviceSpec(PROXY, PROXY).externalTrafficPolicy !== 'Local')
+      return { status: 403, ms: OWN_MS, route };
+    const isStale = [...this.#world.live(PROXY).defects].some(
+      ({ isIn, size }) => isIn?.(proxy) && this.#random.uniform() < size,
+    );
+    const upstream = `10.244.200.${1 + ((seedOf(route.service) >>> 0) % 250)}`;
+    return isStale ? { status: 502, ms: 1 + OWN_MS, route, upstream } : undefined;
+  }
+
+  #call(application: Service, route: Route | undefined, reach: (pod: Pod) => Result): Response {
+    if (route === undefined) return { status: 404, ms: OWN_MS };
+    const pod = this.#pick(route.pods);
+    if (pod === undefined) return { status: 503, ms: OWN_MS, route };
+    const { ms, outcome } = route.port === PORT ? reach(pod) : REFUSED;
+    const jitterMs =
+      (this.#lasting('jitter', application)?.size ?? 0) * this.#random.between(0.5, 1.5);
+    return {
+      status: ms > CLIENT_TIMEOUT_MS ? CLIENT_CLOSED : STATUS[outcome],
+      ms: Math.min(CLIENT_TIMEOUT_MS, ms + jitterMs + OWN_MS),
+      route,
+      upstream: pod.ip,
+    };
+  }
+
+  #lasting(variant: string, { name }: Service) {
+    const { episode, nowS } = this.#world;
+    return episode.events.find(
+      (each) =>
+        each.variant === variant &&
+        each.service === name &&
+        each.atS <= nowS &&
+        nowS < each.atS + each.forS,
+    );
+  }
+
+  #serviceSpec(namespace: string, name: string): Json {
+    return this.#world.cluster.server
+      .peek(SERVICES)
+      .find(({ metadata }) => metadata.namespace === namespace && metadata.name === name)?.spec;
+  }
+
+  #endpoints(app: string): readonly Pod[] {
+    return this.#world.cluster.podsOf(app).filter(({ isEndpoint }) => isEndpoint);
+  }
+
+  #pick<T>(from: readonly T[]): T | undefined {
+    return from[Math.floor(this.#random.uniform() * from.length)];
+  }
+}
