@@ -45,7 +45,14 @@ const observedRate = ({ episode, schedule }: Plan, { name, telemetry, rps }: Ser
     ({ kind, variant }) => kind === 'namesake' && variant === 'unmatched',
   );
   const all = rateOf(episode, name);
-  const rates = { traces: all * episode.sampled, 'traces+metrics': all, prometheus: all, none: 0 };
+  const rates = {
+    traces: all * episode.sampled,
+    'traces+metrics': all,
+    prometheus: all,
+    'prom-client': all,
+    cadvisor: 0,
+    none: 0,
+  };
   // Series that name no pod cannot be told from those of the other cluster.
   return telemetry === 'ingress' ? (isMixed ? 0 : rps) : rates[telemetry];
 };
