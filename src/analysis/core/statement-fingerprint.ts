@@ -4,9 +4,13 @@
  * may be a value is removed, even if that loses an identifier.
  */
 
+import { redact } from '../../base/domain/redact.ts';
+import { MASK } from '../../base/domain/redaction/rule.ts';
+
 const MAX_CHARS = 160;
 const SQL =
   /^[\s(]*(?:select|insert|update|delete|with|merge|replace|upsert|call|exec|execute|create|alter|drop|truncate|lock)\b/i;
+const DEFINITION = /^\s*(?:create|alter|call|exec)/i;
 
 /** Comments and string literals, in one pass since each may contain the other. An unclosed one runs to the end. */
 const QUOTED =
@@ -48,7 +52,9 @@ export const fingerprint = (text: string, spanName = ''): string => {
   const bare = /^\w+ /.test(text) && !SQL.test(text) ? '' : withoutTexts(text);
   const form = SQL.test(bare) ? bare : withoutTexts(spanName).split(' ', 2).join(' ');
   return shortened(
-    form
+    // Only statements that define a user or a connection take a password without quotes.
+    (DEFINITION.test(form) ? redact(form) : form)
+      .replaceAll(MASK, '?')
       .replace(UUID, '?')
       .replace(VALUE, '?')
       .replace(/[\s\p{C}]+/gu, ' ')

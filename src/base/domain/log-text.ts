@@ -1,23 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Makes the log of a container fit to be shown. */
-import { maskedLogLine, withoutEscapesAndKeys } from './masking.ts';
+
+import { beginningOf, redact } from './redact.ts';
+import { MASK } from './redaction/rule.ts';
 
 const MAX_LINE = 400;
+/** No credential, but a log has those of customers. */
+const MAILBOX = /(?<![\w.+/-])[\w.+-]+(?=@[a-z][\w-]*\.[a-z])/gi;
+/** Except for line breaks, and the parts of a terminal's sequences, which `redact` removes whole. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: see above
+const CONTROL = /(?![\n\x07\x1b\x9b])[\p{Cc}\p{Cf}]/gu;
 
 const shown = (line: string): string => {
-  const text = maskedLogLine(
-    line
-      .replaceAll('\t', '  ')
-      .replace(/[\p{Cc}\p{Cf}]/gu, '')
-      .trimEnd(),
-  );
+  const text = line
+    .replace(/\p{Cc}/gu, '')
+    .replace(MAILBOX, MASK)
+    .trimEnd();
   return (text.length > MAX_LINE ? `${text.slice(0, MAX_LINE)}…` : text).toWellFormed();
 };
 
 /** Returns the lines that are not empty, without credentials, mail addresses, colours and control characters. */
 export const maskedLines = (log: string): readonly string[] =>
-  withoutEscapesAndKeys(log)
-    .split(/[\r\n\u2028\u2029]+/)
+  redact(
+    log
+      .split(/[\r\n\u2028\u2029]+/)
+      .map(beginningOf)
+      .join('\n')
+      .replaceAll('\t', '  ')
+      .replace(CONTROL, ''),
+  )
+    .split('\n')
     .map(shown)
     .filter((line) => line !== '');
 

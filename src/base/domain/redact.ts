@@ -1,79 +1,55 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Removes credentials from text that came from outside. Gateways and proxies quote a request in their errors, often
- * encoded or cut off, and such text ends up in logs, statuses, Events and routes. A client passes whatever it quotes
- * through here, with the secrets of the request, before it shortens the text.
+ * The one mask for text from outside: logs, spans, messages of Kubernetes, annotations, alerts, commits and the errors of
+ * servers. Apply it before the text is split or shortened, because what marks a credential stands around it.
  */
+import { ARGUMENTS } from './redaction/arguments.ts';
+import { CREDENTIALS } from './redaction/credentials.ts';
+import { hintSearch, NOT_ASCII } from './redaction/hint-search.ts';
+import { withoutKnown } from './redaction/known-secrets.ts';
+import type { Rule } from './redaction/rule.ts';
 
-const REDACTED = 'REDACTED';
-/** A part of a secret counts from this length on. Shorter ones occur in ordinary words. */
-const MIN_PART = 8;
-/** A shorter secret, such as the tenant `1`, counts only as a whole word. */
-const MIN_INSIDE_WORD = 4;
-/** Bounds the search for secrets: the rest of a text is dropped. No message quotes that much. */
-const MAX_CHARACTERS = 4_096;
-const USER_IN_URL = /(?<=:\/\/)(?!git@)[^\s/"]+(?=@)/g;
+// biome-ignore lint/suspicious/noControlCharactersInRegex: these are a terminal's CSI and OSC sequences
+const ESCAPES = /(?:\x1b\[|\x9b)[0-?]*[ -/]*[@-~]|\x1b\][^\x07\x1b\n]*(?:\x07|\x1b\\)|\u200b/g;
+/** Colors and spaces without width could split a name. */
+const INVISIBLE: Rule = { hints: ['\x1b', NOT_ASCII], apply: (text) => text.replace(ESCAPES, '') };
 
-/** Unlike `toLowerCase`, it keeps every position. Escapes are written in either case. */
-const folded = (text: string): string => text.replace(/[A-Z]+/g, (each) => each.toLowerCase());
+const RULES = [INVISIBLE, ...ARGUMENTS, ...CREDENTIALS];
+const hintsIn = hintSearch(RULES.map(({ hints }) => hints));
 
-/** The base64 digits that depend on the secret alone, at each of its three possible offsets in a longer text. */
-const base64Forms = (secret: string): readonly string[] => {
-  const bytes = Buffer.from(secret);
-  return [0, 1, 2].flatMap((offset) => {
-    const digits = Buffer.concat([Buffer.alloc(offset), bytes])
-      .toString('base64')
-      .slice(Math.ceil((offset * 4) / 3), Math.floor(((offset + bytes.length) * 4) / 3));
-    return [digits, digits.replaceAll('+', '-').replaceAll('/', '_')];
-  });
-};
-
-const HTML: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;' };
-
-const escapedForms = (text: string): readonly string[] => {
-  const json = JSON.stringify(text).slice(1, -1);
-  return [
-    text,
-    encodeURIComponent(text.toWellFormed()),
-    new URLSearchParams({ '': text }).toString().slice(1),
-    json,
-    // As PHP and Go write JSON.
-    json.replaceAll('/', '\\/'),
-    json.replace(/[&<>]/g, (each) => `\\u00${each.charCodeAt(0).toString(16)}`),
-    text.replace(/[&<>"']/g, (each) => HTML[each] ?? `&#${each.charCodeAt(0)};`),
-  ];
-};
-
-const formsOf = (secret: string): readonly string[] => {
-  const encoded = base64Forms(secret).filter(({ length }) => length >= MIN_INSIDE_WORD);
-  return [...new Set([...new Set([secret, ...encoded])].flatMap(escapedForms))].map(folded);
-};
-
-/** Marks each position of the text that belongs to a part of one of the forms. */
-const positionsOf = (text: string, forms: readonly string[]): Uint8Array => {
-  const hidden = new Uint8Array(text.length);
-  for (const [length, same] of Map.groupBy(forms, (form) => Math.min(MIN_PART, form.length))) {
-    const all = same.join('\0');
-    const isInsideWord = (at: number) => /\w/.test(text.charAt(at - 1) + text.charAt(at + length));
-    for (let at = 0; at + length <= text.length; at += 1) {
-      if (!all.includes(text.slice(at, at + length))) continue;
-      if (length >= MIN_INSIDE_WORD || !isInsideWord(at)) hidden.fill(1, at, at + length);
-    }
+const applied = (whole: string, firstRule = 0): string => {
+  let text = whole;
+  for (let at = firstRule, bits = hintsIn(text); bits >>> at !== 0; at += 1) {
+    const masked = (bits >>> at) & 1 ? (RULES[at]?.apply(text) ?? text) : text;
+    if (masked !== text) bits = hintsIn(masked);
+    text = masked;
   }
-  return hidden;
+  return text;
 };
 
-/** Replaces these secrets, whole or in part and in any common encoding, and the user and password of any URL. */
-export const redact = (whole: string, secrets: readonly string[] = []): string => {
-  const text = secrets.length === 0 ? whole : whole.slice(0, MAX_CHARACTERS);
-  const hidden = positionsOf(folded(text), secrets.filter(Boolean).flatMap(formsOf));
-  let result = '';
-  for (let at = 0; at < text.length; at += 1) {
-    if (hidden[at] === 0) result += text.charAt(at);
-    else if (hidden[at - 1] !== 1) result += REDACTED;
-  }
-  return result.replace(USER_IN_URL, REDACTED);
-};
+/**
+ * Masks credentials, and the quoted arguments and queries that may be one. The names of objects, images and users stay.
+ * @param secrets those of the request to which the text responds
+ */
+export const redact = (text: string, secrets: readonly string[] = []): string =>
+  applied(secrets.length === 0 ? text : withoutKnown(text, secrets));
+
+/** For a value that is shown whole or not at all. An argument or a query alone does not count. */
+export const hasCredential = (text: string): boolean =>
+  applied(text, RULES.length - CREDENTIALS.length) !== text;
+
+const MAX_WORD = 128;
+
+/** For a text too long to be read whole. Its last word may be a credential that only the rest would give away. */
+export const withoutCutWord = (start: string): string =>
+  start.slice(0, -MAX_WORD) + start.slice(-MAX_WORD).replace(/(?<![^\s"])[^\s"]+$/, '');
+
+/** Far more than is ever shown. */
+const MAX_QUOTED = 4_096;
+
+/** Bounds the work for a text of which only the beginning is shown. */
+export const beginningOf = (text: string): string =>
+  text.length > MAX_QUOTED ? withoutCutWord(text.slice(0, MAX_QUOTED)) : text;
 
 /** Copies parsed JSON, and redacts the strings below the fields whose names match. */
 export const redactFields = (
@@ -97,7 +73,7 @@ export const redactFields = (
 /** The secrets in the value of a header: without its scheme, and for `Basic` also decoded. */
 export const secretsOfHeader = (value = ''): readonly string[] => {
   const [, scheme = '', secret = value] = /^(bearer|basic|token) +(.*)$/i.exec(value) ?? [];
-  if (folded(scheme) !== 'basic') return [secret];
+  if (scheme.toLowerCase() !== 'basic') return [secret];
   const login = Buffer.from(secret, 'base64').toString();
   // Some services take an API key as the user name, with an empty password.
   const [, user = '', password = ''] = /^(.*?):(.*)$/s.exec(login) ?? [];

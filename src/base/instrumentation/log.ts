@@ -38,10 +38,11 @@ export const LOG_LEVELS = ['error', 'warn', 'info', 'debug'] as const;
 /** One of {@link LOG_LEVELS}. */
 export type LogLevel = (typeof LOG_LEVELS)[number];
 
-/** Errors of libraries quote URLs, with their passwords. */
-const redactUrls = winston.format((entry) => {
+/** Errors of libraries quote URLs and responses. The other keys hold names. */
+const redactErrors = winston.format((entry) => {
   for (const [key, value] of Object.entries(entry))
-    if (typeof value === 'string' && value.includes('@')) entry[key] = redact(value);
+    if (typeof value === 'string' && (key === 'error' || key === 'detail' || value.includes('@')))
+      entry[key] = redact(value);
   return entry;
 });
 
@@ -49,7 +50,11 @@ const redactUrls = winston.format((entry) => {
 export const createLog = (level: LogLevel): Log => {
   const logger = winston.createLogger({
     level,
-    format: winston.format.combine(redactUrls(), winston.format.timestamp(), winston.format.json()),
+    format: winston.format.combine(
+      redactErrors(),
+      winston.format.timestamp(),
+      winston.format.json(),
+    ),
     transports: [new winston.transports.Console({ stderrLevels: [...LOG_LEVELS] })],
   });
   return {

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the alerts that fire, from Alertmanager. Polling survives a restart of the operator, and opens no port. */
+
 import { z } from 'zod';
 import type { Alert } from '../../base/domain/polled.ts';
+import { beginningOf, redact } from '../../base/domain/redact.ts';
 import { ApiFailure, halvesOf, type JsonApi, nullIfTooLarge } from './http-api.ts';
 import { literally, quoted } from './promql.ts';
 import { TRUSTED_NAMESPACES } from './settings.ts';
@@ -40,7 +42,7 @@ const alertOf = (read: ReadAlert): Alert => ({
       .filter(([name, value]) => name.length <= MAX_TEXT && value.length <= MAX_TEXT)
       .slice(0, MAX_LABELS),
   ),
-  summary: line(read.annotations?.['summary']),
+  summary: line(redact(beginningOf(read.annotations?.['summary'] ?? ''))),
   sinceMs: Date.parse(read.startsAt),
   isSuppressed: read.status.state === 'suppressed',
 });

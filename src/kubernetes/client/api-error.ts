@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { isRecord } from '../../base/domain/json.ts';
-import { maskedMessage } from '../../base/domain/masking.ts';
-import { redactFields, secretsOfHeader } from '../../base/domain/redact.ts';
+import { beginningOf, redact, redactFields, secretsOfHeader } from '../../base/domain/redact.ts';
 
 /** One entry of `status.details.causes`: which field, and why. */
 export interface ApiErrorCause {
@@ -111,7 +110,7 @@ function causesOf(details: Record<string, unknown>): ApiErrorCause[] {
   if (!Array.isArray(causes)) return [];
   return causes.filter(isRecord).map((cause) => ({
     reason: text(cause['reason']),
-    message: maskedMessage(text(cause['message'])),
+    message: redact(beginningOf(text(cause['message']))),
     field: text(cause['field']),
   }));
 }
@@ -147,7 +146,7 @@ export function apiErrorFromStatus(
   return new ApiError({
     code,
     reason: text(body['reason']) || `Http${code}`,
-    message: maskedMessage(text(body['message'])) || `the API server returned ${code}`,
+    message: redact(beginningOf(text(body['message']))) || `the API server returned ${code}`,
     causes: causesOf(details),
     retryAfterMs: retryAfterMs ?? hinted,
     sent: 'yes',

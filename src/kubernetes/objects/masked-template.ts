@@ -1,10 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Hides the values of variables and arguments in a pod template, for readers who may not get its workload. */
+/** Hides the values of variables and arguments, and annotations with a credential, in a pod template, for readers who may not get its workload. */
+
 import { isRecord } from '../../base/domain/json.ts';
-import { hasCredential, MASK } from '../../base/domain/masking.ts';
+import { hasCredential, redact } from '../../base/domain/redact.ts';
+import { MASK } from '../../base/domain/redaction/rule.ts';
 import { textAt } from './raw-json.ts';
 
 const PROGRAM = /^[\w./-]+$/;
+/** Maps that configure agents, sidecars and volume drivers. */
+const FREE_FORM = /\/(?:annotations|volumeAttributes|options)$/;
+
+/** A value with one credential may have more, so all of it is masked. */
+const maskedEntry = (key: string, value: unknown): unknown => {
+  if (typeof value !== 'string') return value;
+  const entry = /checksum/i.test(key) ? value : `${key.replace(/^.*\//, '')}=${value}`;
+  return redact(value) !== value || hasCredential(entry) ? MASK : value;
+};
 
 const maskedText = (text: string, path: string, parent: unknown): string => {
   if (path.endsWith('/command/0') && PROGRAM.test(text)) return text;
@@ -25,7 +36,7 @@ const masked = (value: unknown, path: string, parent?: unknown): unknown => {
   return Object.fromEntries(
     Object.entries(value).map(([key, each]) => [
       key,
-      key === 'metadata' ? each : masked(each, `${path}/${key}`, value),
+      FREE_FORM.test(path) ? maskedEntry(key, each) : masked(each, `${path}/${key}`, value),
     ]),
   );
 };

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-import { maskedMessage } from '../../base/domain/masking.ts';
+import { beginningOf, redact } from '../../base/domain/redact.ts';
 import { textAt } from './raw-json.ts';
 
 /**
  * Reads the message of an Event, a condition or a container state. Every message that is quoted enters here:
  * it may repeat a command or a URL to readers who may not see the pod.
  */
-export const messageOf = (source: unknown): string => maskedMessage(textAt(source, 'message'));
+export const messageOf = (source: unknown): string =>
+  redact(beginningOf(textAt(source, 'message')));

@@ -49,6 +49,8 @@ export class OutageStage {
   intercept: (request: ApiRequest) => ApiReply | undefined = () => undefined;
   receivers = parseReceivers('receivers: []');
   readonly notified: unknown[] = [];
+  /** Its Events and log lines. */
+  readonly outputs: unknown[] = [];
   #operator: Operator | undefined;
   #serial = 0;
 
@@ -94,6 +96,7 @@ export class OutageStage {
         },
       },
       complain: (message: string) => this.complaints.push(message),
+      onOutput: (...output: unknown[]) => this.outputs.push(output),
       storesPlots: false,
       platformKinds: ['certificates.cert-manager.io'],
     };
@@ -104,9 +107,16 @@ export class OutageStage {
     this.#operator?.kill();
   }
 
-  async run(seconds: number): Promise<this> {
+  get checkpoint(): readonly string[] {
+    return this.#operator?.save() ?? [];
+  }
+
+  async run(
+    seconds: number,
+    telemetry: () => Parameters<Operator['step']>[0] = () => [],
+  ): Promise<this> {
     for (let left = seconds; left > 0; left -= 5) {
-      await this.#operator?.step([]);
+      await this.#operator?.step(telemetry());
       await this.clock.advance(5_000);
     }
     return this;

@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 // Plants a password in every input that is quoted, and searches every output.
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { wordsOf } from '../../../src/analysis/signals/logs/template.ts';
+import { SPAN_KIND } from '../../../src/base/domain/telemetry.ts';
 import { sourceView } from '../../../src/console/views/incident.ts';
 import { eventOf } from '../../../src/console/views/pods.ts';
+import { pullRequestTexts } from '../../../src/control/gitops/pull-request-text.ts';
 import { parseReceivers } from '../../../src/control/notifications/receivers.ts';
 import { apiErrorFromStatus } from '../../../src/kubernetes/client/api-error.ts';
 import { SCANNED } from '../../../src/offline/scan/inventory.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { Loop } from '../../../src/operator/manager/loop.ts';
+import { attributesOf, bodyOf, line, nano, span } from '../../bench/rca/stage.ts';
+import { LEAK, printedCredentials } from '../../fixtures/printed-credentials.ts';
+import { ofLength } from '../../length.ts';
 import { DEPLOYMENTS, type Json, timestamp } from '../../soak/cluster/objects.ts';
 import { CannedTransport, type Refusal, say } from '../../unit/cli/canned-cluster.ts';
 import { deployByFlux } from '../gitops/flux-commits.ts';
@@ -16,8 +20,9 @@ import { OutageStage } from './outage-stage.ts';
 import { ours, RevertStage } from './revert-stage.ts';
 
 /** Nothing but its place shows that it is a password. */
-const X = 'swordfish';
-const LOG = [`error: mysql -p${X}`, `error: masterauth ${X}`, `error: <password>${X}</password>`];
+const X = 'zorbquux';
+const LOG = printedCredentials(2, 24);
+const LEAK_IN_CONTEXT = new RegExp(`(?:${LEAK.source})(?<=(.{0,120}))`, 'i');
 const EVENTS = { group: '', resource: 'events' };
 const OURS = ['incidents', 'healingactions', 'healingpolicies'].map(ours);
 const RECEIVERS = parseReceivers(
@@ -81,6 +86,17 @@ const ofMessages = async () => {
     'FailedMount',
     `mount -o user=a,pass=${X} failed: access denied`,
   );
+  for (const [index, text] of LOG.slice(0, 6).entries()) {
+    broken(`probe${index}`).event(
+      `probe${index}-1`,
+      'Unhealthy',
+      `Readiness probe failed: ${text}`,
+    );
+    broken(`crash${index}`, { waiting: ['CrashLoopBackOff'], lastTermination: 'Error' });
+    server.update(PODS, { namespace: 'shop', name: `crash${index}-1` }, ({ status }: Json) => {
+      status.containerStatuses[0].lastState.terminated.message = LOG[6 + index];
+    });
+  }
   const message = `admission webhook "a" denied the request: {"name":"A","value":"${X}"}`;
   const refusal = {
     type: 'ReplicaFailure',
@@ -90,17 +106,18 @@ const ofMessages = async () => {
     lastTransitionTime: timestamp(clock.wallMs()),
   };
   await stage.workload('refused', 1, { status: { conditions: [refusal] } }).run(180);
-  expect(stage.incidents.map(({ status }) => status?.outage?.message)).toEqual(
-    Array(5).fill(expect.stringContaining('REDACTED')),
+  const quoting = stage.incidents.filter(({ status }) =>
+    status?.outage?.message.includes('REDACTED'),
   );
+  expect(quoting.length).toBeGreaterThanOrEqual(11);
   const pods = server.all(PODS).map(({ metadata }): Json => ({ ...metadata, claims: [] }));
   return {
-    requests: stage.requests,
+    requests: [stage.requests, stage.outputs],
     notifications: stage.notified,
     decisions: (rounds.mock.contexts.at(-1) as Loop).decisions({}),
     scan: await printed(stage, ['scan']),
     why: await printed(stage, ['why', 'deployment/exec']),
-    explain: await printed(stage, ['explain', `incident/${stage.incidents[0]?.metadata.name}`]),
+    explain: await printed(stage, ['explain', `incident/${quoting[0]?.metadata.name}`]),
     console: server.all(EVENTS).map((each: Json) => eventOf(each, Object({}), pods)),
     refusal: apiErrorFromStatus({ message }, 400).message,
   };
@@ -108,7 +125,14 @@ const ofMessages = async () => {
 
 const release =
   (tag: string) =>
-  ({ spec }: Json) =>
+  ({ metadata, spec }: Json) => {
+    metadata.annotations = {
+      ...Object.fromEntries(
+        LOG.slice(0, 6).map((text, index) => [`note${index}`, `${tag} ${text}`]),
+      ),
+      'ad.datadoghq.com/app.checks': JSON.stringify({ instances: [{ password: X + tag }] }),
+      'agent.test/api-key': X + tag,
+    };
     Object.assign(spec.containers[0], {
       image: `web:${tag}`,
       command: ['sh', '-c', `run ${X}${tag}`],
@@ -127,6 +151,7 @@ const release =
         },
       },
     });
+  };
 
 /** The operator is replaced before the approval, and again as it writes the template. */
 const ofRollback = async () => {
@@ -164,6 +189,7 @@ const ofRollback = async () => {
       stage.messages,
       eventsAndLog,
       scan,
+      pullRequestTexts(stage.server.all(ours('incidents'))[0] as Json, source),
     ],
     source: sourceView(source),
     fix: await printed(stage, fix, [{ path: /replicasets/, code: 403, message: 'no' }]),
@@ -174,8 +200,96 @@ it('no output has a password', async () => {
   const outputs = { ...(await ofMessages()), ...(await ofRollback()) };
   for (const [name, output] of Object.entries(outputs)) {
     const text = JSON.stringify(output);
-    expect.soft(text.match(new RegExp(`.{0,80}${X}`))?.[0], name).toBeUndefined();
+    expect.soft(text.match(LEAK_IN_CONTEXT)?.[1], name).toBeUndefined();
     expect.soft(text.includes('REDACTED'), `${name} quotes an input`).toBe(true);
   }
-  expect(LOG.flatMap(wordsOf).join(), 'telemetry').not.toContain(X);
 });
+
+/** A request with a call to a database, which has one of the texts in every field that can be quoted. */
+const request = (service: string, endMs: number, texts: readonly string[], isFailed: boolean) => {
+  const [log = '', error = '', exception = '', name = '', attribute = ''] = texts;
+  const sender = { service, pod: `${service}-1` };
+  const traceId = `${service.slice(3)}${endMs}`.padStart(32, '0');
+  const [spanId, child] = ['1'.repeat(16), '2'.repeat(16)];
+  const both = { traceId, isFailed, error, name, startMs: endMs - 9, endMs };
+  const call = span(sender, {
+    ...both,
+    spanId: child,
+    parentSpanId: spanId,
+    kind: SPAN_KIND.client,
+    isFailed: isFailed && /[13]$/.test(service),
+    attributes: {
+      'db.system': 'oracle',
+      'db.name': attribute,
+      'server.address': `app:${X}@db:1521`,
+      'db.statement': `ALTER USER app IDENTIFIED BY ${X}`,
+    },
+  });
+  const event = {
+    name: 'exception',
+    timeUnixNano: nano(endMs),
+    attributes: attributesOf({ 'exception.message': exception }),
+  };
+  return [
+    { ...call, json: { ...call.json, events: isFailed ? [event] : [] } },
+    span(sender, {
+      ...both,
+      spanId,
+      parentSpanId: '',
+      kind: SPAN_KIND.server,
+      attributes: { 'http.route': attribute },
+    }),
+    line(sender, endMs, isFailed ? 'ERROR' : 'INFO', isFailed ? log : 'ok', { traceId, spanId }),
+  ];
+};
+
+it.each(Array.from({ length: ofLength(1, 10) }, (_, seed) => seed))(
+  'no output has a password from telemetry, seed %i',
+  async (seed) => {
+    const stage = new OutageStage([
+      { name: 'errors', errorRate: {} },
+      { name: 'logs', newLogPattern: {} },
+    ]);
+    onTestFinished(() => stage.stop());
+    stage.receivers = RECEIVERS;
+    const texts = [
+      [
+        `cannot connect with config {User:app Pass:${X} Host:db}`,
+        `login failed, pass: ${X}`,
+        '',
+        'GET',
+      ],
+      ...[1, 2, 3].map((index) => printedCredentials(10 * seed + index, 5)),
+    ];
+    for (const index of texts.keys()) stage.workload(`web${index}`, 1).pod(`web${index}-1`);
+    const traffic = (isFailed: boolean) => () => {
+      const times = Array.from({ length: 10 }, (_, at) => stage.clock.wallMs() - 500 * at);
+      const items = texts.flatMap((own, index) =>
+        times.flatMap((ms) => request(`web${index}`, ms, own, isFailed)),
+      );
+      return [...Map.groupBy(items, ({ signal }) => signal)].map(([signal, own]) => ({
+        signal,
+        body: bodyOf(signal, own, 'shop'),
+        contentType: 'json' as const,
+      }));
+    };
+    await stage.run(150, traffic(false));
+    await stage.run(150, traffic(true));
+    const { requests, notified, outputs, checkpoint, incidents } = stage;
+    const explained = await Promise.all(
+      incidents.map(({ metadata }) => printed(stage, ['explain', `incident/${metadata.name}`])),
+    );
+    for (const [name, output] of Object.entries({
+      stored: [requests, outputs],
+      notified,
+      checkpoint,
+      explained,
+    })) {
+      const text = JSON.stringify(output);
+      expect.soft(text.match(LEAK_IN_CONTEXT)?.[1], name).toBeUndefined();
+      expect
+        .soft(/(?:login failed pass|User app Pass) \*/.test(text), `${name} quotes an input`)
+        .toBe(true);
+    }
+  },
+);

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns single spans into steps and request heads. Values are hashed here, and never passed on in clear text. */
+
 import { BoundedCache } from '../../../base/domain/bounded-cache.ts';
 import type { WorkloadRef } from '../../../base/domain/entity.ts';
+import { redact } from '../../../base/domain/redact.ts';
+import { MASK } from '../../../base/domain/redaction/rule.ts';
 import {
   CONCURRENCY_ATTRIBUTE as ATTRIBUTE,
   PEER_KIND,
@@ -152,7 +155,10 @@ export class SpanReader {
   readonly #names = new BoundedCache<SpanName>(CACHED);
   readonly #readSql = (text: string): Statement => this.#hashValues(parseSql(text));
   readonly #readRedis = (text: string, spanName: string): Statement =>
-    this.#hashValues(parseRedis(text || spanName));
+    // Masked keys would all count as one.
+    this.#hashValues(
+      parseRedis(text || (spanName.includes(MASK) ? spanName.replace(/ .*/s, '') : spanName)),
+    );
 
   constructor(hash: HashValue, calleeOf: CalleeOf) {
     this.#hash = hash;
@@ -216,8 +222,8 @@ export class SpanReader {
   #route(span: Span, sent: string, template: string): Pick<RequestHead, 'method' | 'route'> {
     const method = sent.slice(0, 16).toUpperCase();
     const route = routeOf(method, template, template === '' ? span.name : '');
-    const shared = this.#routes.get(route, () => ({ method, route }));
-    return shared.method === method ? shared : { method, route };
+    const shared = this.#routes.get(route, () => ({ method, route: redact(route) }));
+    return shared.method === method ? shared : { method, route: shared.route };
   }
 
   #pathIds(path: string, template: string): readonly number[] {
@@ -229,7 +235,7 @@ export class SpanReader {
     const offset = span.attribute(ATTRIBUTE.offset);
     return {
       system: span.peerSystem,
-      group: span.attribute(ATTRIBUTE.group),
+      group: redact(span.attribute(ATTRIBUTE.group)),
       topic: span.peerName,
       partition: span.attribute(ATTRIBUTE.partition),
       offset: /^\d{1,16}$/.test(offset) ? Number(offset) : null,
@@ -253,7 +259,7 @@ export class SpanReader {
       system,
       server: port === '' ? host : `${host}:${port}`,
       callee: isDatabase ? this.#calleeOf(span.peerId) : null,
-      database: span.attribute(ATTRIBUTE.database),
+      database: redact(span.attribute(ATTRIBUTE.database)),
       keys: statement === null ? NO_KEYS : this.#keys(span, statement),
       conflict: failed ? this.#conflict(span) : null,
     };

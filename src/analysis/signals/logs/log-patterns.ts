@@ -13,7 +13,7 @@ import {
 import { Quota, withReserve } from '../../core/quota.ts';
 import { IDLE_MS, type KnownService } from '../services.ts';
 import type { ObservationSource } from '../signals.ts';
-import { isAlike, merged, wordsOf } from './template.ts';
+import { isAlike, merged, withoutSavedCredentials, wordsOf } from './template.ts';
 
 const LIMITS = { all: withReserve(8_192), ofLevel: 64 };
 /** A run ends when its service is active without it for this many mean gaps; a run of one slot, after `slots`. */
@@ -42,8 +42,8 @@ export interface LogRun {
 
 export interface LogPattern {
   readonly level: LogLevel;
-  /** The template of the first line; never changes. */
-  readonly name: string;
+  /** The template of the first line, which identifies it. */
+  name: string;
   words: readonly string[];
   readonly firstMs: UnixMs;
   /** The newest run. */
@@ -155,7 +155,7 @@ export class LogPatterns {
       const run = runFrom(timeMs, log.slots, 0);
       pattern = { level, name: words.join(' '), words, firstMs: timeMs, run };
       log.patterns.push(pattern);
-    }
+    } else if (pattern.run.lines === 0) pattern.name = withoutSavedCredentials(pattern.name, line);
     pattern.words = merged(pattern.words, words);
     if (!isRunOngoing(pattern.run, log)) pattern.run = runAfter(pattern.run, log, timeMs);
     const { run } = pattern;

@@ -3,37 +3,49 @@
  * Extracts the constant part of log lines, as in Drain (He et al., ICWS 2017): words that look like values are masked,
  * lines whose words mostly agree share a template, and the words in which they differ are masked too.
  */
-import { maskedOptions } from '../../../base/domain/masking.ts';
+
+import { hasCredential, redact } from '../../../base/domain/redact.ts';
+import { MASK } from '../../../base/domain/redaction/rule.ts';
 
 const ANY = '*';
 const MAX_WORDS = 16;
 /** JSON keys whose value is the message. */
 const MESSAGE = /"(?:msg|message)"\s*:\s*"((?:[^"\\]|\\.)*)/;
-/** The value after one of these names is a secret, even if it looks like a word. */
-const SECRET =
-  /((?:password|passwd|secret|token|api[-_]?key|authorization)\s*:\s*)(?:(?:bearer|basic)\s+)?[^\s"',;)\]}]+/gi;
 const QUOTED = /"[^"]*(?:"|$)|(?<!\w)'[^']*'|(?<==)[^\s,;)\]}]+/g;
 const BETWEEN = /[\s[\](){},;:=|]+/;
-const VALUE = /[\d@/]|^.{41}/;
+const VALUE = new RegExp(String.raw`[\d@/]|^.{41}|${MASK}`);
 /** `Cart#31`, `cart.go:31` */
 const SOURCE_LOCATION =
   /\b[a-z]\w{0,63}(?:#|\.(?:go|java|kt|py|rb|rs|[jt]s|cs|cc|cpp|php):)\d{1,5}\b/i;
 
-/** The first words of a line, with values masked. */
-export const wordsOf = (line: string): string[] => {
-  const message = (MESSAGE.exec(line)?.[1] ?? line).split('\n', 1)[0] ?? '';
-  return maskedOptions(message, ANY)
+/** The first words of a line that has passed `redact`, without values. */
+export const constantWordsOf = (line: string): string[] => wordsIn(messageIn(line));
+
+/** The first words of a line, without credentials and other values. */
+export const wordsOf = (line: string): string[] => wordsIn(redact(messageIn(line)));
+
+const messageIn = (line: string): string =>
+  (MESSAGE.exec(line)?.[1] ?? line).split('\n', 1)[0] ?? '';
+
+const wordsIn = (message: string): string[] =>
+  message
     .replace(QUOTED, ANY)
-    .replace(SECRET, `$1${ANY}`)
     .split(BETWEEN)
     .filter((word) => word !== '')
     .map((word) => (VALUE.test(word) ? ANY : word))
     .filter((word, at, all) => word !== ANY || all[at - 1] !== ANY)
     .slice(0, MAX_WORDS);
-};
 
 /** The source location that a line names. */
-export const placeOf = (line: string): string | undefined => SOURCE_LOCATION.exec(line)?.[0];
+export const placeOf = (line: string): string | undefined => {
+  const place = SOURCE_LOCATION.exec(line)?.[0];
+  // `Winter#24` may be a password.
+  return place?.includes('#') ? SOURCE_LOCATION.exec(redact(line))?.[0] : place;
+};
+
+/** Earlier releases saved names with credentials. A new line of the template shows where they are. */
+export const withoutSavedCredentials = (name: string, line: string): string =>
+  hasCredential(line) ? merged(name.split(' '), wordsOf(line)).join(' ') : name;
 
 /** True when the first two words match and at most about a quarter of all words differ. */
 export const isAlike = (template: readonly string[], words: readonly string[]): boolean => {

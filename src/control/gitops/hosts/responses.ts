@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the APIs of the Git hosts have in common. A response may be anything. */
+import { beginningOf, redact } from '../../../base/domain/redact.ts';
 import { at, countAt, listAt, textAt } from '../../../kubernetes/objects/raw-json.ts';
 import { type GitCommit, type GitFile, GitHostError, type PullRequest } from '../git-host.ts';
 import { type Connection, TOO_LARGE } from './connection.ts';
@@ -38,7 +39,7 @@ export const pathsOf = (files: readonly unknown[], ...fields: readonly string[])
 
 /** Returns the first line of a commit message. */
 export const subjectOf = (message: string): string =>
-  message.split('\n', 1)[0]?.slice(0, 256) ?? '';
+  redact(beginningOf(message)).split('\n', 1)[0]?.slice(0, 256) ?? '';
 
 /** Reads a commit of GitHub or Gitea. */
 export const commitOf = (body: unknown): GitCommit => {

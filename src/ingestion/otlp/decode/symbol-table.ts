@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { randomInt } from 'node:crypto';
+import { redact } from '../../../base/domain/redact.ts';
 import { tailWord } from './tail-word.ts';
 
 /** Longer texts are not worth a symbol: they are rarely equal. */
@@ -68,6 +70,7 @@ export class SymbolTable {
   #overflows = 0;
   #bytes: Uint8Array = new Uint8Array(0);
   #view: DataView = new DataView(new ArrayBuffer(0));
+  #redacted: (string | undefined)[] = [];
   #texts: (string | undefined)[] = [];
   readonly #utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
   readonly #encoder = new TextEncoder();
@@ -148,6 +151,13 @@ export class SymbolTable {
     return text;
   }
 
+  /** The text of a symbol as it may be shown. Each is masked once, not for every span. */
+  redacted(symbol: number): string {
+    if (symbol > this.#symbols) return '';
+    this.#redacted[symbol] ??= redact(this.text(symbol));
+    return this.#redacted[symbol];
+  }
+
   /**
    * Begins a batch: empties the table when it or a key is mostly full, or some time after names met their cap.
    * @param keys ids of attribute keys that {@link id} will be called with are at most this number
@@ -170,6 +180,7 @@ export class SymbolTable {
     this.#symbols = 0;
     this.#storeWords = 0;
     this.#texts = [];
+    this.#redacted = [];
     this.#isCapped = false;
     this.#isKeyCrowded = false;
     this.#batches = 0;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads single attributes of log records, spans and span events by name. */
+import { withoutCutWord } from '../../../base/domain/redact.ts';
 import { type AttributeTable, type Columns, VALUE } from '../decode/columns.ts';
 import { compactKey } from './identity-claim.ts';
 
@@ -17,6 +18,15 @@ export const boundedText = (
   length: number,
 ): string | undefined =>
   length === 0 || length > MAX_TEXT_BYTES ? undefined : compactKey(columns.text(offset, length));
+
+/** Reads the beginning of a text that will be masked and quoted. */
+export const leadingText = (
+  columns: Columns,
+  offset: number,
+  length: number,
+  maxBytes: number,
+): string =>
+  length > maxBytes ? withoutCutWord(columns.text(offset, maxBytes)) : columns.text(offset, length);
 
 /** Reads one byte of a request. */
 export const byteAt = (columns: Columns, offset: number): number =>

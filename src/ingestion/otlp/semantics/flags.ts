@@ -3,7 +3,9 @@
  * Reads feature flags and changes of configuration. The semantic conventions have renamed the event of an evaluation and
  * its result several times, but never `feature_flag.key`, so any span, span event or log record with that key counts.
  */
+
 import { hash } from 'node:crypto';
+import { hasCredential, redact } from '../../../base/domain/redact.ts';
 import type { ToldChange } from '../../../base/domain/telemetry.ts';
 import { type AttributeTable, type Columns, VALUE } from '../decode/columns.ts';
 import {
@@ -41,11 +43,15 @@ export const changeOf = (
   { event = '', body = -1 }: { readonly event?: string | undefined; readonly body?: number } = {},
 ): ToldChange | undefined => {
   const said = (key: string) => attributeText(columns, table, range, key);
-  const flag = said(FLAG_ATTRIBUTE.key);
+  const key = said(FLAG_ATTRIBUTE.key);
+  const flag = key && redact(key);
   if (event !== '' && CHANGE_EVENT.test(event)) return { flag };
   if (flag === undefined) return undefined;
   const name = said(FLAG_ATTRIBUTE.variant) ?? said(FLAG_ATTRIBUTE.oldVariant);
-  if (name !== undefined) return { flag, variant: PLAIN_VARIANT.test(name) ? name : hidden(name) };
+  if (name !== undefined) {
+    const isPlain = PLAIN_VARIANT.test(name) && !hasCredential(`${flag}: ${name}`);
+    return { flag, variant: isPlain ? name : hidden(name) };
+  }
   const isInBody = event.startsWith('feature_flag') && columns.bodies.kind[body] === VALUE.kvlist;
   const variant =
     valueAt(columns, table, attributeRow(columns, table, range, FLAG_ATTRIBUTE.value)) ??

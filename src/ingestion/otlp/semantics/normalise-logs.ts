@@ -12,7 +12,13 @@ import {
 } from '../../../base/domain/metrics.ts';
 import type { LogLevel } from '../../../base/domain/telemetry.ts';
 import { type Columns, VALUE } from '../decode/columns.ts';
-import { attributeText, boundedText, isText, MAX_TEXT_BYTES } from './attribute-text.ts';
+import {
+  attributeText,
+  boundedText,
+  isText,
+  leadingText,
+  MAX_TEXT_BYTES,
+} from './attribute-text.ts';
 import { type BatchDraft, nanoToMs } from './batch-draft.ts';
 import { changeOf } from './flags.ts';
 import { compactKey, isNameless, type Source } from './identity-claim.ts';
@@ -160,7 +166,7 @@ const bodyOf = (columns: Columns, row: number): string => {
   const { logs, bodies } = columns;
   const body = logs.body[row]! - 1;
   if (body < 0 || bodies.kind[body] !== VALUE.string) return '';
-  return columns.text(bodies.offset[body]!, Math.min(MAX_TEXT_BYTES, bodies.length[body]!));
+  return leadingText(columns, bodies.offset[body]!, bodies.length[body]!, MAX_TEXT_BYTES);
 };
 
 /** Counts the exceptions that spans tell of in events; the same one in a log record counts once. */

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * A recorded patch has no values of variables and arguments; they are read from the revision when it is sent.
+ * A recorded patch has no values of variables, arguments and confidential annotations; they are read from the revision when it is sent.
  * It names that revision in a `test` that always fails. So the API server refuses the masked patch from whoever sends
  * it as it is, such as an earlier release that takes over, and an outdated CRD cannot drop the name.
  */
-import { MASK } from '../../../../base/domain/masking.ts';
+import { MASK } from '../../../../base/domain/redaction/rule.ts';
 import {
   maskedChangeCause,
   maskedTemplate,
 } from '../../../../kubernetes/objects/masked-template.ts';
 import type { Intent, Masking } from '../../execute/action.ts';
 import { CHANGE_CAUSE } from '../../execute/shared/rollout/hand-back.ts';
-import { hasChange, type PatchOperation, valueAt } from './difference.ts';
+import { difference, hasChange, type PatchOperation, valueAt } from './difference.ts';
 import { planRollback, type Revision, reads, revisionsOf } from './revisions.ts';
 
 type Patch = readonly PatchOperation[];
@@ -42,14 +42,26 @@ export const maskedPatch = (patch: Patch, to: Revision): Patch => {
     : [...result, { op: 'test', path: VALUES_FROM, value: to.hash }];
 };
 
+/** It does not mask again to compare: the release that wrote the record may have masked other values. */
+const isMaskOf = (recorded: unknown, plain: unknown): boolean =>
+  difference(recorded, plain).every(({ path, value }) => {
+    const shown = valueAt(recorded, path);
+    return (
+      typeof shown === 'string' &&
+      typeof value === 'string' &&
+      shown.endsWith(MASK) &&
+      value.startsWith(shown.slice(0, -MASK.length))
+    );
+  });
+
 /** Of a patch whose revision is gone or was edited, only the failing test is left. */
 const unmaskedPatch = (patch: Patch, revisions: readonly Revision[]): Patch => {
   const references = patch.filter(isReference);
   const to = revisions.find(({ hash }) => hash === references[0]?.value);
   if (to === undefined) return references;
-  const { plain, masked } = formsOf(to);
+  const plain = asWorkload(to.template, to.changeCause ?? '');
   const hidden = patch.filter(({ value = null }) => JSON.stringify(value).includes(MASK));
-  if (!hidden.every((each) => hasChange(masked, each))) return references;
+  if (!hidden.every((each) => isMaskOf(each.value, valueAt(plain, each.path)))) return references;
   return patch
     .filter((each) => !isReference(each))
     .map((each) => (hidden.includes(each) ? { ...each, value: valueAt(plain, each.path) } : each));

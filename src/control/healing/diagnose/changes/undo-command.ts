@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The command with which a user can undo the change of a control, which Homeostat never loosens itself. Pure. */
+
 import type { ChangedField, ObservedChange } from '../../../../base/domain/change.ts';
+import { hasCredential } from '../../../../base/domain/redact.ts';
 import { shellQuoted } from '../../../../base/domain/shell-quote.ts';
 
 const below = (prefix: string, fields: readonly ChangedField[]): readonly ChangedField[] =>
@@ -50,6 +52,8 @@ const ofNamespaced = ({
 export const undoCommandOf = (change: ObservedChange): string | undefined => {
   if (!['NetworkPolicy', 'Quota', 'Route', 'Node'].includes(change.kind)) return undefined;
   const { kind, object, operation, previousSpec } = change;
+  // A route can set or match a header, and a masked command would write the mask.
+  if (kind === 'Route' && hasCredential(previousSpec ?? '')) return undefined;
   // A route also needs its annotations, which are not kept.
   if (kind === 'NetworkPolicy' && operation === 'Deleted' && previousSpec !== undefined) {
     const metadata = { name: object.name, namespace: object.namespace };

@@ -3,8 +3,11 @@
  * Why a span failed, short and without values: it is shown in Incidents and notifications. The diagnosis also
  * looks for the words of a failed connection in it.
  */
-import { wordsOf } from '../../../../analysis/signals/logs/template.ts';
+
+import { constantWordsOf } from '../../../../analysis/signals/logs/template.ts';
+import { redact } from '../../../../base/domain/redact.ts';
 import { type AttributeTable, type Columns, VALUE } from '../../decode/columns.ts';
+import { leadingText } from '../attribute-text.ts';
 
 const MAX_CHARS = 120;
 const MAX_MESSAGE_BYTES = 1_024;
@@ -27,9 +30,14 @@ const textOf = (
   const id = columns.wanted?.id(key) || -1;
   for (let row = first; row < first + count; row += 1) {
     if (table.key[row] !== id || table.kind[row] !== VALUE.string) continue;
-    return columns.text(table.offset[row]!, Math.min(MAX_MESSAGE_BYTES, table.length[row]!));
+    return leadingText(columns, table.offset[row]!, table.length[row]!, MAX_MESSAGE_BYTES);
   }
   return '';
+};
+
+const statusOf = (columns: Columns, span: number): string => {
+  const { statusMessageOffset: offset, statusMessageLength: length } = columns.spans;
+  return leadingText(columns, offset[span]!, length[span]!, MAX_MESSAGE_BYTES);
 };
 
 /** The last exception of a span is the one that ended it. */
@@ -48,8 +56,7 @@ const exceptionOf = (columns: Columns, span: number): { type: string; message: s
 /** Returns the type and message of a span's exception, and its status message, unmasked. */
 export const exceptionTextOf = (columns: Columns, span: number): string => {
   const { type, message } = exceptionOf(columns, span);
-  const length = Math.min(MAX_MESSAGE_BYTES, columns.spans.statusMessageLength[span]!);
-  return `${type}\n${message}\n${columns.text(columns.spans.statusMessageOffset[span]!, length)}`;
+  return `${type}\n${message}\n${statusOf(columns, span)}`;
 };
 
 /** Libraries wrap these in long texts, at whose end or in whose quotes they would be lost. */
@@ -91,21 +98,22 @@ const MISSING = new RegExp(
  * Their one important word would be masked as a value: the host that cannot be reached, or the table that does
  * not exist. It is kept only in these phrases of runtimes and drivers, where it is no data of a user.
  */
-const knownErrorOf = (message: string): string | undefined => {
+const knownErrorOf = (message: string, redacted: string): string | undefined => {
   const fault = DNS_SERVER_FAULT.test(message)
     ? 'DNS server failure'
     : (NETWORK_FAULT.exec(message)?.[0].toLowerCase() ??
       (NOT_RESOLVED.test(message) ? 'name not resolved' : undefined));
   const kind = fault ?? ERRNO.exec(message)?.[0];
-  if (kind === undefined) return MISSING.exec(message)?.[0].replace(/["`]|(?<!n)'|'(?!t )/g, '');
-  const [host] = HOSTS.flatMap((each) => each.exec(message)?.[1] ?? []);
+  if (kind === undefined) return MISSING.exec(redacted)?.[0].replace(/["`]|(?<!n)'|'(?!t )/g, '');
+  const [host] = HOSTS.flatMap((each) => each.exec(redacted)?.[1] ?? []);
   return host === undefined ? fault : `${kind} (${host})`;
 };
 
-const mask = (message: string): string => {
-  const known = knownErrorOf(message);
+const summaryOf = (message: string): string => {
+  const redacted = redact(message);
+  const known = knownErrorOf(message, redacted);
   if (known !== undefined) return known;
-  const words = wordsOf(message.replace(QUOTED, ' * ').replace(/[^\P{C}\n]/gu, ' '))
+  const words = constantWordsOf(redacted.replace(QUOTED, ' * ').replace(/[^\P{C}\n]/gu, ' '))
     .map((word) => (NAME_OR_ID.test(word) ? '*' : word))
     .filter((word, at, all) => word !== '*' || (at > 0 && all[at - 1] !== '*'));
   return words.some((word) => /\p{L}/u.test(word)) ? words.join(' ') : '';
@@ -115,7 +123,7 @@ const mask = (message: string): string => {
 const last = { message: '', masked: '' };
 
 const masked = (message: string): string => {
-  if (message !== last.message) Object.assign(last, { message, masked: mask(message) });
+  if (message !== last.message) Object.assign(last, { message, masked: summaryOf(message) });
   return last.masked;
 };
 
@@ -128,8 +136,7 @@ export const errorTextOf = (columns: Columns, span: number, code: string): strin
   const type = [exception.type, ...types]
     .map((each) => (each.length > 256 ? '' : (TYPE.exec(each)?.[1] ?? '')))
     .find((each) => !NO_TYPES.includes(each) && !code.endsWith(` ${each}`));
-  const length = Math.min(MAX_MESSAGE_BYTES, spans.statusMessageLength[span]!);
-  const message = exception.message || columns.text(spans.statusMessageOffset[span]!, length);
+  const message = exception.message || statusOf(columns, span);
   const words = masked(message.startsWith(`${type}:`) ? message.slice(`${type}:`.length) : message);
   const isTypeSaid = type !== undefined && words.split(' ').includes(type);
   const cause = [isTypeSaid ? '' : type, words].filter(Boolean).join(': ');

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import { redact } from '../../../../base/domain/redact.ts';
 import {
   SPAN_KIND,
   type SpanRows,
@@ -156,14 +157,14 @@ export class SpanBatch implements SpanRows {
   }
 
   name(symbol: number): string {
-    return this.#columns?.symbols.text(symbol) ?? '';
+    return this.#columns?.symbols.redacted(symbol) ?? '';
   }
 
   operationText(row: number): string {
     const columns = this.#columns;
     if (columns === null) return '';
     const { nameOffset, nameLength } = columns.spans;
-    return columns.text(nameOffset[row]!, Math.min(MAX_NAME_BYTES, nameLength[row]!));
+    return redact(columns.text(nameOffset[row]!, Math.min(MAX_NAME_BYTES, nameLength[row]!)));
   }
 
   statement(row: number): DataView | null {

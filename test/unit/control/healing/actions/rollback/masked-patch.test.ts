@@ -59,3 +59,16 @@ it('cannot be applied as recorded, nor once its revision is gone or edited', () 
   for (const intent of [recorded, unmasked([]), unmasked()])
     expect(send(intent)).toMatchObject({ status: 422 });
 });
+
+it('restores a patch of an earlier release, which masked less', () => {
+  const livenessProbe = { httpGet: { httpHeaders: [{ name: 'X-Pin', value: '4711' }] } };
+  const { intent, recorded, revisions } = planned(
+    { containers: [{ args: ['a'], livenessProbe }] },
+    { containers: [] },
+  );
+  const body = recorded.body!.replace('"value":"REDACTED"', '"value":"4711"');
+  expect(body).not.toBe(recorded.body);
+  expect(masking.unmask({ ...recorded, body }, revisions, released().workload.ref.uid)).toEqual(
+    intent,
+  );
+});

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Finds credentials that Homeostat does not know, by their places, names and shapes. */
+import { NAME, NAMED_VALUES } from './named-values.ts';
+import { isOrdinary } from './ordinary-words.ts';
+import { MASK, pattern, Q, QUOTED, type Rule, rule, VALUE } from './rule.ts';
+
+const THEN = String.raw`(?: {1,8}|\\?["'], ?)`;
+
+/** Short options mean a password only to some programs. */
+const option = (programs: string, flag: string): RegExp =>
+  new RegExp(String.raw`(\b(?:${programs})\b.{0,300}?[ "']${flag})${VALUE}`, 'g');
+
+/** For patterns whose second group may also be the next word of a sentence. */
+const unlessProse = (hints: Rule['hints'], found: RegExp): Rule => ({
+  hints,
+  apply: (text) =>
+    text.replace(found, (all, kept: string, value: string) =>
+      isOrdinary(/^[a-z']+(?![^\s.:,])/i.exec(value)?.[0] ?? '') ? all : kept + MASK,
+    ),
+});
+
+const MIN_RANDOM = 24;
+
+/** Most lines have a digit, so this skips ahead and reads backwards to the last space or punctuation. */
+const hasLongWord = (text: string): boolean => {
+  for (let start = 0; start + MIN_RANDOM <= text.length; ) {
+    let at = start + MIN_RANDOM - 1;
+    while (at >= start && (text.charAt(at) >= '/' || text[at] === '+')) at -= 1;
+    if (at < start) return true;
+    start = at + 1;
+  }
+  return false;
+};
+
+/** Random text has several digits between letters of both cases, which a class name has not. */
+const isRandom = (word: string): boolean =>
+  /[A-Z]/.test(word) && /[a-z]/.test(word) && word.split(/\d+/, 4).length > 3;
+
+export const CREDENTIALS: readonly Rule[] = [
+  rule(['-----begin'], /()-----BEGIN [A-Z ]{0,32}PRIVATE KEY.*?(?:-----END [A-Z ]{0,64}-----|$)/gs),
+  rule(
+    ['@'],
+    /(:\\?\/\\?\/)(?!git@)(?:[^\s/:"]{0,256}:(?:(?!:\/\/|",)\S){0,4096}|[^\s/"]{1,4096})(?=@(?!sha256:))/g,
+    // Without a scheme, as in Go's MySQL driver.
+    /(^|[\s"'=([])(?!mailto:)[\w.-]{1,64}:(?!\\?\/)(?:[^\s"]{1,128}(?=@(?:tcp|unix)?\()|[^\s"]{1,128}(?=@(?!sha\d)[\w.-]{0,128}(?::\d|\/)))/g,
+    // Oracle's user/password@host, unlike an image with a digest, a package with a version or a Git revision.
+    /((?:^|[\s"'=]|oracle:\w{1,8}:)\w{1,64}\/)(?:"[^"]{0,128}"|[^\s/@]{1,128})(?=@(?!sha\d+:|v\d|latest\b|\d{1,9}(?:\.\d{1,9}){0,2}(?![\d.])))/g,
+  ),
+  // A URL that was cut before its `@`, and one that is encoded.
+  rule(
+    ['://', '%2f%2f'],
+    /((?<!docker|oci):\/\/)[\w.%-]{0,64}:(?![\d$<{]|port\b)[^\s/@"]{1,256}$/gim,
+    /(%3A%2F%2F)[\w.-]{0,64}%3A\S{1,256}(?=%40)/gi,
+  ),
+  rule(
+    [' for flag '],
+    pattern`(invalid value )\\?"[^"]{0,256}"(?= for flag -[\w.-]{0,64}${NAME}\b)`,
+  ),
+  // Go quotes a password as a port if it has a character that needs escaping.
+  rule(['invalid port'], /(invalid port \\?":)[^"\\]+/g),
+  rule(
+    ['<'],
+    pattern`(<[\w:.-]{0,40}${NAME}(?: [^<>]{0,100})?>|<\w{1,16} (?:name|key)="[\w.-]{0,64}${NAME}">|${NAME}</(?:name|key)>\s{0,64}<(?:value|string)>)(?!\s{0,64}<[^!]| [a-z])(?:<!\[CDATA\[.*?(?:\]\]>|(?!.))|\s{0,64}[^<\n]+)`,
+  ),
+  rule(
+    ['"value'],
+    pattern`("value${Q}: ?)\\?"(?:\\.|[^"\\]){0,512}\\?"(?=, ?${Q}name${Q}: ?${Q}[\w.-]{0,63}${NAME}\\?")`,
+  ),
+  rule(
+    [' -', '"-', "'-"],
+    option(String.raw`mysql\w{0,16}|mariadb`, '-p'),
+    option(String.raw`mongo\w{0,16}|sshpass|cqlsh|login|rabbitmqadmin`, `-p${THEN}?`),
+    option(String.raw`sqlcmd|bcp|mosquitto_\w{1,16}`, `-P${THEN}?`),
+    option(String.raw`ldap\w{1,16}`, `-w${THEN}`),
+    option('(?:redis|valkey|keydb)-(?:cli|benchmark)', `-a${THEN}`),
+    option('curl|etcdctl', `(?:-[a-zA-Z]{0,5}?u${THEN}?|--(?:proxy-)?user(?:=|${THEN}))`),
+  ),
+  rule(
+    ['auth-pass', 'identified ', 'pdo-', ':5432:'],
+    pattern`(auth-pass \S{1,64} |identified (?:with \w{1,64} )?by (?:password )?(?!\?))${VALUE}`,
+    pattern`(PDO->__construct\('[^']{0,256}', '[^']{0,64}', )(?:${QUOTED})`,
+    // A line of .pgpass.
+    /(:5432:[\w*-]{1,63}:[\w*-]{1,63}:)\S+/g,
+  ),
+  // Redis, with or without a user.
+  unlessProse(
+    ['auth ', 'auth"', "auth'", 'auth`', 'auth\\'],
+    new RegExp(
+      String.raw`((?<![\w-])AUTH(?:${THEN}|" |['\x60], with args beginning with: ))(?![<?=:-])(${VALUE}(?:,? (?!failed|for |to )(?![(:-])${VALUE})?)`,
+      'g',
+    ),
+  ),
+  NAMED_VALUES,
+  unlessProse(
+    ['bearer ', 'basic '],
+    /(\b(?:[Bb]earer |Basic (?![A-Za-z][a-z]{1,32}\b)))(?!realm=|error=)([\w.~+/=-]{6}[^\s"',;)\]}\\]*)/g,
+  ),
+  rule(
+    ['eyj', 'hooks', '$'],
+    /()(?<![\w-])eyJ[\w-]{8,}\.[\w.-]+/g,
+    /(hooks\.slack\.com\/|discord\.com\/api\/webhooks\/)[^\s"]+/g,
+    /()\$(?:2[aby]|apr1|argon2id?|[56])\$[\w$./+=,]{16,}/g,
+  ),
+  rule(
+    'akia asia aiza ghp_ gho_ ghu_ ghs_ ghr_ _pat_ glpat- xox sk_ rk_ sk- hvs.'.split(' '),
+    /()\b(?:A[KS]IA|AIza|gh[pousr]_|github_pat_|glpat-|xox[a-z]-|[sr]k_(?:live|test)_|sk-|hvs\.)[\w-]{16,}/g,
+  ),
+  {
+    hints: [...'0123456789+'],
+    apply: (text) =>
+      !hasLongWord(text)
+        ? text
+        : text
+            // A line of a PEM block whose first line is not in the log's end.
+            .replace(/^([ \t]*)(?!\/[a-z]+\/|[a-f\d]+$)[A-Za-z\d+/]{60,}=*$/gm, `$1${MASK}`)
+            .replace(/(?<![\w+])[\w+]{24,}=*/g, (word) => (isRandom(word) ? MASK : word)),
+  },
+];

@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Masks the value that follows the name of a credential, in any syntax. The same words name images, hosts and Secrets,
+ * and occur in every error about a login, so what stands around the name decides.
+ */
+import { isListed, isOrdinary } from './ordinary-words.ts';
+import { BARE, MASK, MASKED, Q, QUOTED, type Rule } from './rule.ts';
+
+const PASSWORD = 'pass(?:w(?:or)?d|wort|[ _-]?phrase|code)|pwd|psw(?:rd|d)?';
+const KEY =
+  '(?:api|app|access|account|private|secret|license|signing|encryption|master|auth|client|shared|subscription|hmac|ssh|jwt|session|admin)[ ._-]?key(?:-data)?';
+export const NAME = `(?:${PASSWORD}|${KEY}|pass(?<!(?:by|com|sur|proxy_)pass)|(?:master|primary|basic)auth|(?<![a-z])(?:pin|psk|sig|auth|jwt)|pw|secret|token|cred(?:entials?|s)|signature|sess(?:ion)?_?id|authorization|cookie|_key(?<!(?:foreign|primary)_key))`;
+
+/** `PASSWORD_OLD` is a password, and `PASSWORD_FILE` is not. */
+const SUFFIX = String.raw`(?:\d{1,2}|(?<=word|key)s|[.-]?(?:hash|value|string|confirm(?:ation)?)|(?<=word|secret|token|key)_(?!file|path|dir|name|ref|ur[il]|len|m[ia][nx]|type|ttl|exp|count|en[acd]|policy|reset|id|time)[a-z\d]{1,16})?`;
+const NAMES = new RegExp(String.raw`(${NAME})${SUFFIX}(?![a-z\d_])`, 'gi');
+const IS_PASSWORD = new RegExp(`^(?:${PASSWORD})$`, 'i');
+const IS_TOKEN = new RegExp(`^(?:${KEY}|token|pass|pw|secret|cred(?:entials?|s))$`, 'i');
+const IS_HEADER = /^(?:authorization|cookie)$/i;
+
+const sticky = (...parts: Parameters<typeof String.raw>): RegExp =>
+  new RegExp(String.raw(...parts), 'iy');
+
+/** Returns where a match that begins at a position ends; -1: there is none. */
+const endOf = (pattern: RegExp, text: string, at: number): number => {
+  pattern.lastIndex = at;
+  return pattern.test(text) ? pattern.lastIndex : -1;
+};
+
+const GAP = String.raw`(?:[ \t]|\\t){0,64}`;
+const NEWLINE = String.raw`(?:\r?\n|\\n)`;
+const OWNER = String.raw`(?: (?:for|of) (?:user |role )?[^\s:=]{1,64})?`;
+
+/** What can stand between a name and its value. The first that matches counts. */
+const SEPARATORS = [
+  // Erlang's tuples, and errors of validation.
+  [
+    'pair',
+    sticky`(?<=\{\w{1,64}), ?(?=<<|\\?")|${Q}(?:: (?:rejected|invalid))? value:? (?=\[|\\?["'])`,
+  ],
+  ['pair', sticky`${Q},?(?:\s|\\n){0,64}${Q}value${Q}${GAP}[:=]${GAP}`],
+  ['pair', sticky`(?<=[(\[,] ?b?\\?["'][\w.-]{1,64})\\?["'], ?(?=b?\\?["'](?!-))`],
+  ['pair', sticky`:${GAP}(?:[|>][+-]?)?${NEWLINE} {1,64}(?:- )?(?![\s-]|[\w.-]{1,64}:\s|at )`],
+  ['pair', sticky`(?:\)=(?=\()|(?=\(\\?["']|\[[^\]\d]))`],
+  [
+    'equals',
+    sticky`${Q}(?:\]|>>)?(?:[ \t]{1,64}={1,3}(?!>)${GAP}|${GAP}(?:=>|:=|->)${GAP}|=(?: (?![\w.-]{1,64}=))?|%3[AD]|\\u003d)`,
+  ],
+  ['colon', sticky`${Q}\]?${GAP}[:：](?!:)${GAP}`],
+  [
+    'space',
+    sticky`${OWNER}(?: (?:is|was|used|provided|given|(?:is |was )?(?:set|changed|reset) to):?|:) (?![a-z]{1,9}: |too short: )`,
+  ],
+  [
+    'colon',
+    sticky` (?:is |was )?(?:incorrect|invalid|wrong|rejected|mismatch|too short): (?:got )?`,
+  ],
+  ['space', sticky`(?: \|)?[ \t]{1,64}(?:- )?`],
+] as const;
+
+/** Patterns that are tried at the end of the name. */
+const BEFORE = {
+  option: sticky`(?<=(?:^|[\s"'\[])--?[\w.-]{1,64}|requirepass|(?:master|primary)auth|(?:root|bind)pw)`,
+  variable: /(?<=[A-Z]_[A-Z]{2,12}|[a-z]_(?:password|pass|token|secret)|api_key)/y,
+  /** A path, an image, a ServiceAccount or a host. */
+  object: sticky`(?<=(?:(?<!\\)/|serviceaccount:|arn:[\w:-]{1,80}:|\b(?:image|volume|container|lookup|deployment|service|pod|secret|configmap) \\?"?|taint \{)[a-z\d.-]{1,63})`,
+  kubelet: sticky`(?<=non-existent secret key|require authorization)`,
+  /** Go joins the parts of an error with colons. */
+  failure: sticky`(?<=\b(?:get|fetch|read|load|creat|refresh|obtain|retriev|sync|find|request|generat|acquir)(?:e|t?ing)? (?:(?!with|using)[\w-]{1,24} ){0,3}[\w-]{1,24})`,
+  /** A word that announces a value. */
+  cue: sticky`(?<=\b(?:with|using|and|invalid|bad|wrong|incorrect|expired|revoked|rejected|unknown|got|client|shared|access|auth|api|bearer|refresh|session|user \S{1,64}) (?:\w{1,12} (?=key))?\w{1,16}|api ?key)`,
+  /** A parser's token, a key of a Secret, or a route. */
+  other: sticky`(?<=(?:unexpected|unrecognized|near|find key|pull) [\w.-]{1,64}|/[\w.-]{1,63})`,
+  hyphenated: sticky`(?<=[.-][a-z]{1,16})`,
+  /** One of several names, unlike the first half of a pair. */
+  inList: sticky`(?<=(?:["'], ?|(?<![\[,] ?)\[)b?\\?["']\w[\w.]{0,64})\\?["'],|\\?["'], ?\\?["'][\w.]{0,64}_(?:key|password|token|secret|user|host|url)\\?["']`,
+};
+
+/** Patterns that are tried at the start of the value. */
+const AHEAD = {
+  nothing: sticky`\s|$|${MASKED}|(?:\?|\$\d{1,3}|%s|\*{1,64}|""|''|<(?:nil|none)>|\$\{\w{1,64}\}|\(\?\)|[-=<>!&|{\[]{1,2}(?!\])|\[\]|\{\}|\\?["'][,:]?(?=\s|$)|[,;.)}](?=\s|$))(?![^\s,;)}\]])`,
+  portOrTag: sticky`(?:\d{1,5}|v?\d{1,4}(?:\.\d{1,4}){1,3}(?:-[\w.]{1,32})?|v\d{1,4}|latest)(?![^\s"'\\,:;/)\]@])`,
+  error: sticky`[1-5]\d\d [a-z]|[\w.]{1,64} \\?"[^"]{1,253}" (?:not found|is forbidden|already)|(?:https?://|net/http|i/o |/(?:var|etc|run|tmp|home|app|mnt|opt|usr)/)`,
+  phrase: /[A-Za-z][a-z\d/-]{0,32}(?:: | (?!\w{1,32}[:=]))[\w"'/]/y,
+  lastWord: /\S{1,256}$/my,
+  word: /[A-Za-z][a-z]{0,19}(?:[_.-]?[A-Za-z][a-z]{1,19}){0,5}[.,:;)]?(?:\s|$)/y,
+  objectName: /\\?["'`]?[a-z\d]{1,63}[./-][a-z\d./-]{1,253}(?![^\s"'`\\:,])/y,
+  verdict: sticky`\S{1,256} (?:(?:is |was |has )?(?:invalid|expired|rejected|revoked|not valid)|for user)\b`,
+  remark: sticky`--?[a-z]|\([\w-]{1,32}(?:[ :=]|\):)|[\w.]{1,32}=[^\s=]|\d{1,3}(?![^\s,.:/])|[^\w\s]{1,3}(?:\s|$)`,
+};
+const WORD =
+  /[([]?([a-z][\w']{0,63}?)(?=(?:\(\d{1,4}\))?[.,:;!?)}\]"'`\\]{0,4}(?:\s|$)|\\?[",]{2}|\\n)/iy;
+
+interface Candidate {
+  readonly text: string;
+  readonly name: string;
+  readonly nameEnd: number;
+  readonly start: number;
+}
+
+const follows = ({ text, nameEnd }: Candidate, key: keyof typeof BEFORE): boolean =>
+  endOf(BEFORE[key], text, nameEnd) >= 0;
+const begins = ({ text, start }: Candidate, key: keyof typeof AHEAD): boolean =>
+  endOf(AHEAD[key], text, start) >= 0;
+
+const wordAt = ({ text, start }: Candidate): string => {
+  WORD.lastIndex = start;
+  return WORD.exec(text)?.[1] ?? '';
+};
+
+const isProse = (found: Candidate): boolean => isOrdinary(wordAt(found)) || begins(found, 'error');
+
+const isLiteral = (found: Candidate): boolean =>
+  /^(?:true|false|null|nil|none|undefined)$/i.test(wordAt(found));
+
+/** `image "shop/token:main"`, unlike `user/password: …` and `service token: …`. */
+const isObjectName = (found: Candidate): boolean => {
+  const { text, name, nameEnd, start } = found;
+  if (!follows(found, 'object') || /["'\\]/.test(text.charAt(start))) return false;
+  const isLabel = text.startsWith(': ', nameEnd);
+  if (IS_PASSWORD.test(name)) return !isLabel && follows(found, 'hyphenated');
+  return !(isLabel && IS_TOKEN.test(name));
+};
+
+const continuesSentence = (found: Candidate): boolean => {
+  const isPassword = /^p(?!r)/i.test(found.name);
+  // "unlimited" has the form of a participle. Alone after a colon, it is more likely the password.
+  if (isPassword && !begins(found, 'phrase'))
+    return isListed(wordAt(found)) || begins(found, 'error');
+  if (isProse(found)) return true;
+  const isPrefix = found.name === 'auth' || (!isPassword && follows(found, 'failure'));
+  return isPrefix && begins(found, 'phrase') && !begins(found, 'verdict');
+};
+
+const isValueAfterColon = (found: Candidate): boolean => {
+  const { name, nameEnd, start } = found;
+  if (isObjectName(found) || follows(found, 'kubelet')) return false;
+  if (/^(?:token|key|jwt|oauth|signature)$/i.test(wordAt(found)) && IS_HEADER.test(name))
+    return true;
+  if (start > nameEnd + 1) return !continuesSentence(found);
+  if (isLiteral(found)) return false;
+  if (name !== name.toLowerCase()) return true;
+  // `auth:8080` is an address, and `auth:login` an operation.
+  if (begins(found, 'portOrTag')) return name.startsWith('p') && !follows(found, 'hyphenated');
+  return name !== 'auth' || !begins(found, 'word');
+};
+
+const isValueAfterSpace = (found: Candidate): boolean => {
+  const { name } = found;
+  if (isProse(found) || begins(found, 'remark') || follows(found, 'other')) return false;
+  if (IS_PASSWORD.test(name) || follows(found, 'option') || follows(found, 'variable')) return true;
+  if (!IS_TOKEN.test(name)) return false;
+  const isAnnounced =
+    follows(found, 'cue') ||
+    begins(found, 'verdict') ||
+    / is:? $|^ for user /.test(found.text.slice(found.nameEnd, found.start));
+  // These usually precede the name of a Secret or of one of its keys.
+  if (/^secret(?: key)?$/i.test(name))
+    return name !== 'Secret' && isAnnounced && !begins(found, 'objectName');
+  return isAnnounced || begins(found, 'lastWord') || !begins(found, 'word');
+};
+
+const IS_VALUE: Record<(typeof SEPARATORS)[number][0], (found: Candidate) => boolean> = {
+  pair: (found) => !follows(found, 'inList'),
+  equals: (found) => !isLiteral(found),
+  colon: isValueAfterColon,
+  space: isValueAfterSpace,
+};
+
+const within = (open: string, close: string): string =>
+  `\\${open}(?:${QUOTED}|[^\\${close}\\n]){0,4096}\\${close}?`;
+/** Also as languages print it: `b'…'`, `Some("…")`, `[]string{"…"}`, `string(9) "…"`. */
+const ENCLOSED = sticky`(?:[bur]|\s{0,64}string\(\d{1,5}\) |\(string\) \(len=\d{1,5}\) )?(?:${QUOTED})(?:\w${BARE})?|(?:(?:Some|Secret\w{0,8}|String|Optional)?${within('(', ')')}|(?:\[\]\w{1,8})?${within('{', '}')}|${within('[', ']')}|${within('<', '>')})${BARE}`;
+const UNQUOTED = sticky`(?:(?:bearer|basic) )?\S${BARE}`;
+const REST_OF_LINE = /.*?(?=(?<![=\\])["'](?:[}\]]|,"|\s|$)|$)/my;
+/** The rest of a password with spaces, up to the next field. */
+const MORE_WORDS = /(?: [a-z\d]{1,32}){1,8}?(?=[;,}"\r\n]|$| [\w.-]{1,32}[:=])/iy;
+
+const endOfValue = ({ text, name, start }: Candidate): number => {
+  const enclosed = endOf(ENCLOSED, text, start);
+  if (enclosed >= 0) return enclosed;
+  if (IS_HEADER.test(name)) return endOf(REST_OF_LINE, text, start);
+  const end = endOf(UNQUOTED, text, start);
+  const further = /^p/i.test(name) ? endOf(MORE_WORDS, text, end) : -1;
+  return further < 0 || text.slice(end, further).split(' ').some(isOrdinary) ? end : further;
+};
+
+const candidateAt = (text: string, name: string, nameEnd: number): Candidate | undefined => {
+  for (const [kind, separator] of SEPARATORS) {
+    const start = endOf(separator, text, nameEnd);
+    if (start < 0) continue;
+    const found = { text, name, nameEnd, start };
+    return !begins(found, 'nothing') && IS_VALUE[kind](found) ? found : undefined;
+  }
+  return undefined;
+};
+
+/** A value may end with the next name, as in `token=a,password: b`, so this much of it is searched too. */
+const OVERLAP = 32;
+
+export const NAMED_VALUES: Rule = {
+  hints: 'pass pw psw psk pin key auth sig jwt secret token cred sess cookie'.split(' '),
+  apply: (text) => {
+    let [result, copied] = ['', 0];
+    NAMES.lastIndex = 0;
+    for (let match = NAMES.exec(text); match !== null; match = NAMES.exec(text)) {
+      // A password may itself end with such a name.
+      if (NAMES.lastIndex === copied && !/^(?::| =)/.test(text.slice(copied, copied + 2))) continue;
+      const found = candidateAt(text, match[1] ?? '', NAMES.lastIndex);
+      if (found === undefined) continue;
+      if (found.start > copied) result += text.slice(copied, found.start) + MASK;
+      copied = Math.max(copied, endOfValue(found));
+      NAMES.lastIndex = Math.max(found.nameEnd, copied - OVERLAP);
+    }
+    return result + text.slice(copied);
+  },
+};
