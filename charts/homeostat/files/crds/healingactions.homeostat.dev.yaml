@@ -872,6 +872,10 @@ spec:
                       type: string
                       maxLength: 2048
                       description: What was observed, and what to edit.
+                    warning:
+                      type: string
+                      maxLength: 768
+                      description: What rules the edit out, or may keep it from helping. Also part of `message`.
                     patch:
                       type: string
                       maxLength: 1024
@@ -879,7 +883,7 @@ spec:
                     command:
                       type: string
                       maxLength: 2048
-                      description: A command that makes the edit. Omitted if the field has an `owner`.
+                      description: A command that makes the edit. Omitted if the field has an `owner`, or a check rules the edit out.
                   required:
                     - type
                     - kind
@@ -1710,7 +1714,7 @@ spec:
                         - NoTraffic
                         - OthersRecovered
                         - Unclear
-                      description: "Better: the trial pod clearly did better. NotBetter: it failed too, which rules the remedy out. The others prove nothing: it got no traffic, the other pods recovered too, or the difference may be chance."
+                      description: "Better: the trial pod clearly did better. NotBetter: it failed too, which rules the remedy out. The others prove nothing: it got no traffic, the other pods recovered too, it failed for another reason, or the difference may be chance."
                     summary:
                       type: string
                       maxLength: 1024

@@ -721,6 +721,10 @@ spec:
                         type: string
                         maxLength: 2048
                         description: What was observed, and what to edit.
+                      warning:
+                        type: string
+                        maxLength: 768
+                        description: What rules the edit out, or may keep it from helping. Also part of `message`.
                       patch:
                         type: string
                         maxLength: 1024
@@ -728,7 +732,7 @@ spec:
                       command:
                         type: string
                         maxLength: 2048
-                        description: A command that makes the edit. Omitted if the field has an `owner`.
+                        description: A command that makes the edit. Omitted if the field has an `owner`, or a check rules the edit out.
                     required:
                       - type
                       - kind
