@@ -83,6 +83,14 @@ const budget = (namespace: string, unhealthyPodEvictionPolicy: string) => ({
   },
 });
 
+/** Without it, and without metrics, the pods might be busy workers. */
+const service = (namespace: string) => ({
+  apiVersion: 'v1',
+  kind: 'Service',
+  metadata: { name: 'web', namespace },
+  spec: { selector: { app: 'web' }, ports: [{ port: 80 }] },
+});
+
 beforeAll(async () => {
   cluster = await sharedControlPlane();
   await apply(cluster, [OWN, ...SHOPS].map(namespaceObject));
@@ -104,6 +112,7 @@ beforeAll(async () => {
   await apply(cluster, [
     ...parseAllDocuments(rendered).flatMap((each) => each.toJS() ?? []),
     ...SHOPS.flatMap((namespace) => [webDeployment(namespace), fastPolicy(namespace, policy)]),
+    ...SHOPS.map(service),
     budget(CURED, 'AlwaysAllow'),
     budget(BUDGET, 'IfHealthyBudget'),
   ]);
