@@ -46,6 +46,13 @@ export interface ChangedObject {
   readonly mayBePruned?: true;
 }
 
+/** A workload that undoing the edit of an object would break. */
+export interface Dependent {
+  readonly workload: ObjectName;
+  readonly object: ObjectName;
+  readonly reason: 'Deployed' | 'Fixed' | 'Calls';
+}
+
 export interface RevertProposal {
   readonly objects: readonly ChangedObject[];
   /** What was changed, as a clause without confidential values. */
@@ -58,6 +65,12 @@ export interface RevertProposal {
   readonly deploy?: DeploySpan & { readonly count: number };
   /** Those whose pods it may replace, as `Kind/name`, the workload of the HealingAction first. */
   readonly workloads?: readonly string[];
+  /** Those that the diagnosis blames, as `Kind/name`. They do not count as dependents. */
+  readonly failing?: readonly string[];
+  /** With any, it is refused. */
+  readonly dependents?: readonly Dependent[];
+  /** The tool of the deploy would take all of its dependents back too. */
+  readonly ownsDependents?: boolean;
   /** The suspects of the Incident when it was planned, as `Kind/name`. */
   readonly suspects?: readonly string[];
   /** The revert that made things worse, and whose stored values are written instead of `objects`. */

@@ -38,7 +38,7 @@ import { ofOccurrence, supersedesEscalation } from './diagnose/causes/recurrence
 import { SharedCauses } from './diagnose/causes/shared-causes.ts';
 import { caseReport, inhibitedBy } from './diagnose/causes/status.ts';
 import type { Observations, Update } from './diagnose/causes/update.ts';
-import { withWholeAdvice } from './diagnose/changes/advice.ts';
+import { withDependents, withWholeAdvice } from './diagnose/changes/advice.ts';
 import { concluded } from './diagnose/changes/concluded.ts';
 import { IncidentChanges } from './diagnose/changes/incident-changes.ts';
 import { suspectsFor } from './diagnose/changes/stored.ts';
@@ -401,7 +401,7 @@ export class RootCauseController {
       ladder: own === undefined ? 'none' : ladderOf(offer),
     });
     return {
-      ...withWholeAdvice(report),
+      ...withDependents(withWholeAdvice(report), weighing?.dependents),
       ...actionNames(all),
       harm: harmStatus(state, update, clock.wallMs()),
       reachedLimits: reached?.length ? [...reached] : undefined,

@@ -230,6 +230,7 @@ export class ClusterIndex implements ClusterState {
       {
         hasNamespace: (name) => this.namespace(name) !== undefined,
         workload: ({ kind, namespace, name }) => this.#byKind.get(kind)?.get(namespace, name),
+        allWorkloads: (namespace) => this.allWorkloads(namespace),
         service: (namespace, name) => this.#services.get(namespace, name),
         podsOf: (uid) => this.podsOf(uid),
       },

@@ -92,3 +92,10 @@ export const usesOf = (
 export const configMapsOf = (pods: Parameters<typeof usesOf>[0]): readonly string[] => [
   ...new Set(usesOf(pods).flatMap(({ kind, name }) => (kind === 'ConfigMap' ? name : []))),
 ];
+
+/** The values that a container is given in its own spec. */
+export const settingsOf = (container: unknown): readonly unknown[] => [
+  ...listAt(container, 'command'),
+  ...listAt(container, 'args'),
+  ...listAt(container, 'env').map((each) => textAt(each, 'value')),
+];

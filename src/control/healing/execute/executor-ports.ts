@@ -53,7 +53,7 @@ export interface ExecutionPorts {
   /** Without it, only the changes that the analysis knows compete with a release. */
   readonly changes?: Pick<
     ClusterState['changes'],
-    'of' | 'in' | 'configMapReads' | 'unknown' | 'jobs'
+    'of' | 'in' | 'configMapReads' | 'unknown' | 'jobs' | 'consumers'
   >;
   /** Without it, a Job that was deleted is forgotten. */
   readonly jobs?: JobReader;

@@ -24,11 +24,12 @@ import {
   type ScopedChange,
   type Snapshot,
   snapshotOf,
+  templateScopeOf,
 } from '../../objects/changes/snapshot.ts';
 import { configMapsOf, usesOf } from '../../objects/configuration.ts';
 import type { ObservedPod } from '../../objects/pod-facts.ts';
 import { Entries, type Entry } from './entries.ts';
-import { keyOf, REACHES, type Reached, startsSince, usesOfChange } from './reach.ts';
+import { type Consumer, keyOf, REACHES, type Reached, startsSince, usesOfChange } from './reach.ts';
 import { SeenJobs } from './seen-jobs.ts';
 
 /** How the objects are observed. */
@@ -42,6 +43,7 @@ export interface Observation {
 interface Objects {
   hasNamespace(name: string): boolean;
   workload(name: ObjectName): WorkloadFacts | undefined;
+  allWorkloads(namespace: string): readonly WorkloadFacts[];
   service(namespace: string, name: string): ServiceFacts | undefined;
   podsOf(workloadUid: string): readonly ObservedPod[];
 }
@@ -217,6 +219,24 @@ export class ChangeLog {
       .map((entry) => this.#withEffect(entry, reached))
       .filter(({ atMs, loadedMs = atMs }) => Math.max(atMs, loadedMs) >= fromMs)
       .sort((a, b) => a.atMs - b.atMs);
+  }
+
+  consumers(namespace: string): readonly Consumer[] {
+    const templates = Map.groupBy(
+      this.in(namespace, 0).filter(({ kind }) => kind === 'Template'),
+      ({ object }) => keyOf(object),
+    );
+    return this.#objects.allWorkloads(namespace).map((workload) => {
+      const scope = templateScopeOf(this.snapshot(workload.ref));
+      const pods = this.#reached(workload.ref).pods.filter(({ facts }) => !facts.deleting);
+      return {
+        workload,
+        pods,
+        uses: usesOf([scope, ...pods]),
+        addresses: scope.addresses ?? [],
+        templates: templates.get(keyOf(workload.argo?.workloadRef ?? workload.ref)) ?? [],
+      };
+    });
   }
 
   /** Notes which edits of ConfigMaps the containers of a workload have read. Later pods would not show when. */

@@ -2,7 +2,7 @@
 /** Whether a change reaches a workload, and when it takes effect there. Pure. */
 import type { ChangeKind, ObjectName, ObservedChange } from '../../../base/domain/change.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { PodFacts } from '../../../base/domain/healing.ts';
+import type { PodFacts, WorkloadFacts } from '../../../base/domain/healing.ts';
 import { type Selector, selectorMatches } from '../../../base/domain/label-selector.ts';
 import type { ScopedChange } from '../../objects/changes/snapshot.ts';
 import { type ConfigurationUse, configMapsOf } from '../../objects/configuration.ts';
@@ -22,13 +22,22 @@ export interface Reached {
   selectorOf(service: string): Labels | undefined;
 }
 
+/** A workload, with what it takes from the ConfigMaps and Services of its namespace. */
+export interface Consumer extends Pick<Reached, 'pods' | 'uses'> {
+  readonly workload: WorkloadFacts;
+  /** By `addressDigest`. */
+  readonly addresses: readonly string[];
+  /** The changes of its pod template, the oldest first. */
+  readonly templates: readonly ObservedChange[];
+}
+
 export const keyOf = ({ kind, name }: Pick<ObjectName, 'kind' | 'name'>): string =>
   `${kind}/${name}`;
 
 /** The uses of a ConfigMap that include a changed key. */
 export const usesOfChange = (
-  { object, fields }: ObservedChange,
-  { uses }: Reached,
+  { object, fields }: Pick<ObservedChange, 'object' | 'fields'>,
+  { uses }: Pick<Reached, 'uses'>,
 ): readonly ConfigurationUse[] => {
   const changed = fields.map(({ path }) => path.replace(/^\w+\.?/, ''));
   const isAny = changed.length === 0 || changed.includes('');

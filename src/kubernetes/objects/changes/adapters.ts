@@ -6,6 +6,7 @@ import { digest } from '../../../base/domain/hash-name.ts';
 import type { Selector } from '../../../base/domain/label-selector.ts';
 import { WORKLOAD_KINDS } from '../../../base/domain/workload-kinds.ts';
 import { ARGO_HASH } from '../argo-rollout.ts';
+import { configurationOf, settingsOf } from '../configuration.ts';
 import { isControlPlane, nodeFacts } from '../placement.ts';
 import { at, listAt, textAt, textsAt } from '../raw-json.ts';
 import { type Backend, backendKey, httpRouteBackends, ingressBackends } from '../route-backends.ts';
@@ -19,6 +20,9 @@ export interface Scope {
   readonly nodeLabels?: Readonly<Record<string, string>>;
   readonly isControlPlane?: true;
   readonly workload?: string;
+  /** What a pod template reads, for `usesOf`, and the addresses that it names. It may have no pods that show it. */
+  readonly configuration?: string;
+  readonly addresses?: readonly string[];
 }
 
 export interface Adapter {
@@ -73,7 +77,28 @@ const containerFields = (path: string, container: unknown): Fields => {
   };
 };
 
+const ADDRESS =
+  /(?<![\w.-])([a-z][a-z\d-]{0,62})(?:\.([a-z\d-]{1,63})(?:\.svc[a-z.]{0,64})?)?:(\d{1,5})\b/g;
+const MAX_ADDRESSES = 16;
+
+/** `user:1234` looks like an address, so none is kept as text. */
+export const addressDigest = (service: string, port: string): string =>
+  digest(`${service}:${port}`);
+
+const templateScope = (pod: unknown, namespace: string): Scope => {
+  const settings = listAt(pod, 'spec', 'containers').flatMap(settingsOf).join(' ');
+  const addresses = [...settings.matchAll(ADDRESS)]
+    .filter(([, , its = namespace]) => its === namespace)
+    .slice(0, MAX_ADDRESSES)
+    .map(([, service = '', , port = '']) => addressDigest(service, port));
+  return {
+    ...configurationOf({ spec: at(pod, 'spec') }),
+    ...(addresses.length > 0 && { addresses }),
+  };
+};
+
 const template: Adapter = {
+  scope: (raw) => templateScope(at(raw, 'spec', 'template'), textAt(raw, 'metadata', 'namespace')),
   kind: 'Template',
   managed: [['f:spec', 'f:template']],
   needsPrevious: true,
@@ -97,6 +122,11 @@ const template: Adapter = {
 
 const jobTemplate: Adapter = {
   ...template,
+  scope: (raw) =>
+    templateScope(
+      at(raw, 'spec', 'jobTemplate', 'spec', 'template'),
+      textAt(raw, 'metadata', 'namespace'),
+    ),
   managed: [['f:spec', 'f:jobTemplate']],
   fields: (raw) =>
     Object.fromEntries(

@@ -97,6 +97,10 @@ const versionsIn = (snapshot: Snapshot | undefined): readonly Version[] => {
   }));
 };
 
+/** What the pod template of a workload refers to. */
+export const templateScopeOf = (snapshot: Snapshot | undefined): Scope =>
+  versionsIn(snapshot)[0]?.scope ?? {};
+
 /** Returns whether two versions of a workload differ only in their replicas. */
 export const isScaledCopy = (a: Snapshot, b: Snapshot): boolean => {
   const [one, other] = [a, b].map((each) => {
@@ -185,7 +189,10 @@ export const changesBetween = (
   const versions = snapshots.map(versionsIn);
   return adapters.flatMap((adapter, index) => {
     const [before, now] = versions.map((each) => each[index]);
-    const scopes = [before, now].flatMap((each) => each?.scope ?? []);
+    // A new template reaches only its own workload.
+    const scopes = [before, now].flatMap((each) =>
+      each && adapter.kind === 'Template' ? {} : (each?.scope ?? []),
+    );
     const origin = (now ?? before)?.origin;
     const found =
       now && (before ? between(adapter, before, now, seen) : atFirstSight(adapter, now, seen));

@@ -21,6 +21,13 @@ import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { healableIn } from '../../../../kubernetes/cache/targets.ts';
 import { configMapsOf, usesOf } from '../../../../kubernetes/objects/configuration.ts';
 import { nameList } from '../../../safety/object-names.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import {
+  blamedIn,
+  dependentsOf,
+  dependentsText,
+  sharedEdits,
+} from '../../diagnose/changes/dependents.ts';
 import { ADAPTERS } from './adapters.ts';
 import { changesAddress, decisionsIn, nameOf, pathsOf } from './changed-objects.ts';
 import { hasNewImage, isOf, isSame, matters, type Scope } from './scope.ts';
@@ -89,27 +96,32 @@ const otherReaders = (
     .map(({ facts }) => facts.name);
   return (
     others.length > 0 &&
-    `other pods read ${object.name} and are not restarted, so they may fail at their next start if they need the new values: ${nameList(others)}`
+    `other pods read ${object.name} and are not restarted; none is known to need the new values: ${nameList(others)}`
   );
 };
 
-/** A workload that came with a new key has never run without it, and has no version to go back to. */
-const newReaderIn = (scope: Scope): string | undefined => {
-  const working = scope.context.state
-    .workloads(scope.first.ref.namespace)
-    .filter((each) => each.readyReplicas > 0 && !scope.isAtFault(each));
-  for (const change of scope.changes) {
-    if (change.kind !== 'ConfigMap' || change.operation !== 'Updated') continue;
-    const added = change.fields.find(({ how }) => how === 'added');
-    const reader = working.find(
-      (each) =>
-        (each.createdAtMs ?? 0) >= (change.earliestMs ?? change.atMs) - 1_000 &&
-        scope.reads(each).includes(change.object.name),
+const failingIn = ({ suspect, context }: Scope) => blamedIn(context.weighed, suspect);
+
+/** The refusal for the workloads that would stay, and have come to depend on what goes back. */
+const forDependents = (scope: Scope, nowMs: UnixMs) => {
+  const { state, versions } = scope.context;
+  const goingBack = scope.changes
+    .filter((each) => each.kind === 'Template' && matters(each))
+    .map(({ object }) => keyOf(object));
+  const dependents = dependentsOf(sharedEdits(scope.changes), [...failingIn(scope), ...goingBack], {
+    changes: state.changes,
+    incidents: state.incidents(scope.first.ref.namespace),
+    versions,
+    nowMs,
+  });
+  const ownsDependents = dependents.every(({ workload }) => {
+    const last = scope.log.findLast(
+      (each) => each.kind === 'Template' && keyOf(each.object) === keyOf(workload),
     );
-    if (added && reader)
-      return `the new ${reader.ref.kind} ${reader.ref.name} may need ${added.path} of ${nameOf(change)}, which the revert would remove`;
-  }
-  return undefined;
+    return last !== undefined && scope.isDeployed(last);
+  });
+  const refusal = dependentsText(dependents);
+  return refusal && { refusal, dependents, ownsDependents };
 };
 
 /** Why the revert is refused, although each object could be restored. */
@@ -195,6 +207,7 @@ const described = (scope: Scope): Pick<RevertProposal, 'summary' | 'deploy'> => 
 export const proposalFor = (
   scope: Scope,
   rows: readonly IncidentChange[],
+  nowMs: UnixMs,
 ): RevertProposal | undefined => {
   if (ADAPTERS[scope.suspect.change.kind] === undefined) return undefined;
   const decisions = decisionsIn(scope);
@@ -222,10 +235,12 @@ export const proposalFor = (
   const refusal = decisions.find((each) => each.refusal)?.refusal;
   if (refusal === undefined && !causes.some(({ object }) => keys.has(keyOf(object))))
     return undefined;
+  const harmful = forDependents(scope, nowMs);
+  if (harmful) return { ...texts, objects: [], doubts: [], ...harmful };
   const obstacle =
     count > MAX_REVERTED
       ? `${count} objects would have to go back, and a revert writes at most ${MAX_REVERTED}`
-      : (obstacleIn(scope, workloads, left) ?? newReaderIn(scope) ?? refusal);
+      : (obstacleIn(scope, workloads, left) ?? refusal);
   if (obstacle !== undefined) return { ...texts, objects: [], doubts: [], refusal: obstacle };
   const secrets = usesOf(workloads.flatMap((each) => scope.podsOf(each))).flatMap(
     ({ kind, name }) => (kind === 'Secret' ? name : []),
@@ -234,6 +249,7 @@ export const proposalFor = (
     ...texts,
     objects: inOrder(scope, objects),
     workloads: workloads.map(({ ref }) => keyOf(ref)),
+    failing: failingIn(scope),
     suspects: rows.map(keyOf),
     doubts: [
       left.length > 0 && `it leaves ${nameList(left.map(nameOf))}, which the same deploy changed`,

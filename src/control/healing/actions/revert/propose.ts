@@ -94,7 +94,7 @@ const candidatesFor = (problem: Problem, step: PlanStep, scope: Scope): readonly
   const { incident, nowMs } = problem;
   const rows =
     incident?.status?.changes?.filter((each) => each.suspect && each.type !== 'Flag') ?? [];
-  const revert = proposalFor(scope, rows);
+  const revert = proposalFor(scope, rows, nowMs);
   if (
     revert === undefined ||
     isUndone(scope) ||

@@ -13,6 +13,7 @@ import {
   undoWhole,
   withRestart,
 } from '../../diagnose/changes/owner-command.ts';
+import { dependentsText, forwardStep } from '../../diagnose/changes/dependents.ts';
 import type { Precondition } from '../../execute/action.ts';
 import { missingDependencies } from '../../execute/shared/deploy/dependencies.ts';
 import { migrationOf } from '../../execute/shared/deploy/migration.ts';
@@ -24,6 +25,8 @@ type Check = Precondition<RevertParams>;
 
 export const stepOfOwner = ({ revert, workload, deploy }: Facts): ManualStep | undefined => {
   const span = revert?.deploy;
+  if (revert?.dependents?.length && !(span && revert.ownsDependents))
+    return forwardStep(revert.dependents);
   if (span === undefined) return undefined;
   const own = deploy?.changes.filter((each) => isSameDeployer(each, span) && isDuring(each, span));
   return withRestart(undoStep(span, workload.ref.namespace, span.count > 1), own ?? []);
@@ -85,6 +88,17 @@ export const wayBack: readonly Check[] = [
     manualStep: (facts) =>
       afterMigration(migration(facts) ?? '', stepOfOwner(facts), facts.workload.ref.namespace),
   }),
+  {
+    title: 'Has no other workload come to depend on a ConfigMap or Service that would go back?',
+    reason: 'NoWayBack',
+    objection: ({ revert }) => {
+      const clause = dependentsText(revert?.dependents);
+      return clause
+        ? `${revert?.summary}, but a revert could break another workload: ${clause}`
+        : null;
+    },
+    manualStep: (facts) => stepOfOwner(facts) ?? forwardStep(facts.revert?.dependents),
+  },
   {
     title: 'Is all of the previous state known, and within what a revert may write?',
     reason: 'NoWayBack',

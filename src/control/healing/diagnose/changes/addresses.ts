@@ -6,20 +6,18 @@ import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { selectorMatches } from '../../../../base/domain/label-selector.ts';
 import type { Versions } from '../../../../base/domain/revert.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
-import { configMapsOf, configurationOf } from '../../../../kubernetes/objects/configuration.ts';
-import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
+import {
+  configMapsOf,
+  configurationOf,
+  settingsOf,
+} from '../../../../kubernetes/objects/configuration.ts';
+import { at, listAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 
 export interface Needs {
   readonly configMaps: readonly string[];
   /** Each word of its settings that could be the name of a Service. */
   readonly hosts: ReadonlySet<string>;
 }
-
-const settingsOf = (container: unknown): readonly unknown[] => [
-  ...listAt(container, 'command'),
-  ...listAt(container, 'args'),
-  ...listAt(container, 'env').map((each) => textAt(each, 'value')),
-];
 
 export const needsOf = (versions: Versions, workload: ObjectName, beforeMs: UnixMs): Needs => {
   const manifestOf = (object: ObjectName): unknown =>

@@ -7,8 +7,15 @@ import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
 import { shellQuoted } from '../../../../base/domain/shell-quote.ts';
 import { isUndoneByAbort } from '../../../../base/domain/workload-kinds.ts';
 import type { IncidentReport } from '../../../incidents/status.ts';
+import type { ManualStep } from '../../../../api/replication.ts';
+import type { Dependent } from '../../../../base/domain/revert.ts';
+import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
+import { dependentsText, forwardStep } from './dependents.ts';
 import { objectsOf } from './concluded.ts';
 import type { Conclusion } from './conclusion.ts';
+
+const BREAKS = 'first check that this breaks no other workload: ';
+const MAX_PURPOSE = 1_024;
 
 /** Shortens the text, and never the command. */
 const withCommand = (text: string, command: string | undefined): string => {
@@ -84,6 +91,37 @@ const needsOwnTool = ({ objects, migration, origin }: IncidentDeploy): boolean =
   migration !== undefined ||
   (origin?.kind === 'Helm' &&
     objects.every(({ kind }) => kind === 'ConfigMap' || kind === 'Service'));
+
+/** An undo by hand breaks other workloads just as a revert would, unless the deploy's tool takes them back too. */
+export const withDependents = (
+  report: IncidentReport,
+  all: readonly Dependent[] = [],
+): IncidentReport => {
+  const { diagnosis, deploy, state } = report;
+  const undone = deploy?.undo ? deploy.objects.map(keyOf) : [];
+  const dependents = all.filter(({ workload }) => !undone.includes(keyOf(workload)));
+  const step = forwardStep(dependents);
+  if (!diagnosis || !step || state === 'Resolved') return report;
+  const warned = (own: ManualStep): ManualStep =>
+    own.command === deploy?.undo?.command && !own.purpose.startsWith(BREAKS)
+      ? {
+          ...own,
+          purpose: `${BREAKS}${dependentsText(dependents)}. Then ${own.purpose}`.slice(
+            0,
+            MAX_PURPOSE,
+          ),
+        }
+      : own;
+  return {
+    ...report,
+    diagnosis: {
+      ...diagnosis,
+      advice: withCommand(step.purpose, step.command.replace('kubectl ', '')),
+    },
+    ...(report.manualStep && { manualStep: warned(report.manualStep) }),
+    ...(deploy?.undo && { deploy: { ...deploy, undo: warned(deploy.undo) } }),
+  };
+};
 
 /** The usual advice is about one object. That may be half of a deploy, or the very fix that was refused. */
 export const withWholeAdvice = (report: IncidentReport): IncidentReport => {

@@ -11,6 +11,7 @@ import { occurredAtMs } from '../../../incidents/occurrences.ts';
 import { type FaultCase, isFinding } from '../causes/cases.ts';
 import { explainedByOutage } from '../causes/outages.ts';
 import { addressedBy, needsOf } from './addresses.ts';
+import { blamedIn, dependentsOf, sharedEdits } from './dependents.ts';
 import { faultOf, type Observed } from './fault.ts';
 import { type Involved, involvedIn } from './involved.ts';
 import type { ChangeTracker } from './tracker.ts';
@@ -67,9 +68,24 @@ export class IncidentChanges {
         this.#tracker.calleesOf(each),
       );
     await this.#tracker.refresh(involved(), onsetMs, last?.weighing.suspects);
-    const weighing = weighingOf(state, observed, this.#withAddresses(involved(), onsetMs), fault);
+    const weighing = this.#withDependents(
+      namespace,
+      weighingOf(state, observed, this.#withAddresses(involved(), onsetMs), fault),
+    );
     this.#kept.set(namespace, uid, { key, atMs: clock.monoMs(), weighing });
     return weighing;
+  }
+
+  #withDependents(namespace: string, weighing: Weighing): Weighing {
+    const [{ state, clock }, { suspects, weighed }] = [this.#ports, weighing];
+    const changes = suspects.map(({ change }) => change).sort((a, b) => a.atMs - b.atMs);
+    const dependents = dependentsOf(sharedEdits(changes), blamedIn(weighed, suspects[0]), {
+      changes: state.changes,
+      incidents: state.incidents(namespace),
+      versions: this.#versions,
+      nowMs: clock.wallMs(),
+    });
+    return { ...weighing, dependents };
   }
 
   #withAddresses(involved: readonly Involved[], onsetMs: number): readonly Involved[] {

@@ -17,6 +17,7 @@ import {
   isSameDeployer,
   type ServingHistory,
 } from '../../../../base/domain/deploy.ts';
+import type { Dependent } from '../../../../base/domain/revert.ts';
 import { candidatesOf, type LoggedState } from './candidates.ts';
 import { type Conclusion, conclusionOf } from './conclusion.ts';
 import type { Deployed } from './deploy.ts';
@@ -40,6 +41,8 @@ export interface Weighing {
   readonly suspects: readonly WeighedChange[];
   readonly conclusion: Conclusion;
   readonly deployed?: Deployed;
+  /** The workloads that undoing the suspects would break. */
+  readonly dependents?: readonly Dependent[];
   readonly rows: readonly IncidentChange[];
   /** The kinds of changes that may be missing. */
   readonly unknown: readonly string[];

@@ -14,10 +14,14 @@ import {
   isDeleted,
   type Reversal,
   type RevertFacts,
+  type Side,
 } from '../../actions/revert/edits.ts';
 import { INCIDENTS, movedProblems, problemsIn } from '../../actions/revert/outcome.ts';
 import { takenBack } from '../../actions/revert/take-back.ts';
 import { type StoreOptions, ValueStore } from '../../actions/revert/value-store.ts';
+import { at, listAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { dependentsOf, isShared } from '../../diagnose/changes/dependents.ts';
+import type { ExecutionPorts } from '../executor-ports.ts';
 import type { ActionFacts } from '../action.ts';
 import type { GatherRequest } from './action-facts.ts';
 
@@ -91,8 +95,32 @@ export const withOtherWorkloads = (
       input,
     );
 
+type Ports = ReadPorts & Pick<ExecutionPorts, 'changes'>;
+
+/** Another workload may be deployed while the request waits. */
+const dependentsNow = (
+  { changes, clock }: Ports,
+  { edits, workloads = [], failing = [] }: Reversal,
+) => {
+  const shared = edits
+    .filter((each) => isShared(each.object) && !isDeleted(each))
+    .map(({ object, atMs, fields }) => {
+      const ofPorts = fields.find(({ path }) => path.join('.') === 'spec.ports');
+      const portsOf = (side: Side) => listAt(ofPorts, side).map((each) => String(at(each, 'port')));
+      return {
+        object,
+        atMs,
+        fields: fields.map(({ path }) => ({ path: path.join('.') })),
+        ports: portsOf('changed').filter((port) => !portsOf('healthy').includes(port)),
+      };
+    });
+  return changes
+    ? dependentsOf(shared, [...workloads, ...failing], { changes, nowMs: clock.wallMs() })
+    : [];
+};
+
 export const readRevertFacts = async (
-  ports: ReadPorts,
+  ports: Ports,
   options: StoreOptions,
   { plan, recordName }: GatherRequest,
 ): Promise<Fact<RevertFacts> | undefined> => {
@@ -130,6 +158,7 @@ export const readRevertFacts = async (
       : known([], store.observedAtMs, 'the Incident');
   return mapFact(others, (all) => ({
     ...reversal,
+    dependents: [...(reversal.dependents ?? []), ...dependentsNow(ports, reversal)],
     live,
     digest,
     key,
