@@ -47,6 +47,8 @@ export interface ObservedPod {
   readonly exit?: { readonly container: string; readonly reason: string; readonly code: number };
   readonly trouble?: PodTrouble;
   readonly obstacle?: PodObstacle;
+  /** While it is not Ready: the containers that are, if others are not. */
+  readonly readyContainers?: readonly string[];
   readonly ports?: PodPorts;
   /** While it is not Ready: the time that its probes allow a container to start; missing: none. */
   readonly startupMs?: number;
@@ -321,6 +323,13 @@ const ownAddresses = (raw: unknown): readonly string[] => {
   return [...new Set(all.filter((ip) => ip !== ''))];
 };
 
+const readyAmong = (all: ReturnType<typeof lasting>): Pick<ObservedPod, 'readyContainers'> => {
+  const names = all.flatMap(({ status }) =>
+    at(status, 'ready') === true ? textAt(status, 'name') : [],
+  );
+  return names.length > 0 && names.length < all.length ? { readyContainers: names } : {};
+};
+
 const isStarting = (pod: PodFacts): boolean => {
   const hasCrashed = pod.containers.some(({ restartCount }) => restartCount > 0);
   return !pod.deleting && !hasCrashed && isNotReadyYet(pod);
@@ -335,6 +344,8 @@ const completionOf = (raw: unknown): Pick<ObservedPod, 'runsToCompletion' | 'exi
     ...failingInits(raw).map(({ status }) => status),
     ...listAt(raw, 'status', 'containerStatuses'),
   ]
+    // One that runs again is not the one that fails now.
+    .sort((a, b) => Number(!!at(a, 'state', 'running')) - Number(!!at(b, 'state', 'running')))
     .map((status) => {
       const end = at(status, 'state', 'terminated') ?? at(status, 'lastState', 'terminated');
       return {
@@ -369,6 +380,7 @@ export const observedPod = (raw: unknown): ObservedPod | null => {
     ...(trouble !== null && { trouble }),
     ...(obstacle !== null && { obstacle }),
     ...(startupMs > 0 && { startupMs }),
+    ...(!facts.ready && readyAmong(running)),
     ...portsOf(specs),
     ...pendingLimitsOf(running),
     ...oomRunsOf(running),

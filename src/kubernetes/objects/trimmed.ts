@@ -135,8 +135,9 @@ const trimmedState = (state: unknown): Fields => {
   };
 };
 
-const trimmedContainerStatus = (status: unknown): Fields => ({
+const trimmedContainerStatus = (status: unknown, isPodReady: boolean): Fields => ({
   ...pick(status, 'name', 'restartCount'),
+  ...(!isPodReady && at(status, 'ready') === true && { ready: true }),
   ...limitsOf(status),
   state: {
     ...trimmedState(at(status, 'state')),
@@ -159,6 +160,8 @@ const trimmedConditions = (raw: object): readonly Fields[] => {
 /** @param inits names of the init containers that are kept */
 const trimmedStatus = (raw: object, inits: ReadonlySet<string>): Fields => {
   const status = at(raw, 'status');
+  const isReady = textAt(podCondition(raw, 'Ready'), 'status') === 'True';
+  const ofContainer = (each: unknown) => trimmedContainerStatus(each, isReady);
   const ofInits = listAt(status, 'initContainerStatuses').filter(
     (each) => inits.has(textAt(each, 'name')) || isStuck(each),
   );
@@ -167,8 +170,8 @@ const trimmedStatus = (raw: object, inits: ReadonlySet<string>): Fields => {
     ...reasonOf(status),
     ...limitsOf(status),
     conditions: trimmedConditions(raw),
-    containerStatuses: listAt(status, 'containerStatuses').map(trimmedContainerStatus),
-    ...(ofInits.length > 0 && { initContainerStatuses: ofInits.map(trimmedContainerStatus) }),
+    containerStatuses: listAt(status, 'containerStatuses').map(ofContainer),
+    ...(ofInits.length > 0 && { initContainerStatuses: ofInits.map(ofContainer) }),
   };
 };
 

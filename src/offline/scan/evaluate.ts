@@ -12,6 +12,7 @@ import { hasEnded } from '../../control/healing/detect/availability/evictions.ts
 import { type Finding, quoted } from '../../control/healing/detect/availability/finding.ts';
 import { CONTAINER_FIX } from '../../control/healing/detect/availability/pod-findings.ts';
 import { NEWS_MS } from '../../control/healing/detect/availability/runs.ts';
+import { isGated } from '../../control/healing/detect/availability/scheduling.ts';
 import { WorkloadWatch } from '../../control/healing/detect/availability/workload-watch.ts';
 import { slowCrashLoop } from '../../control/healing/detect/platform/slow-crashes.ts';
 import { containerFacts } from '../../operator/manager/object-deltas.ts';
@@ -29,7 +30,10 @@ export interface Evaluated extends Subject {
   readonly ready: number;
   readonly finding?: Finding;
   /** `isFailing`: it lacks only the time of `afterMs` to be a finding. */
-  readonly waiting?: Pick<Waiting, 'reason' | 'state'> & { readonly isFailing?: boolean };
+  readonly waiting?: Pick<Waiting, 'reason' | 'state'> & {
+    readonly isFailing?: boolean;
+    readonly isIntended?: boolean;
+  };
 }
 
 const NODE_WITHIN_MS = durationMs(UNAVAILABLE_DEFAULTS.nodeWithin);
@@ -73,7 +77,13 @@ const crashesOf = (inventory: Inventory, { pods }: Subject, nowMs: UnixMs) =>
   pods
     .filter(({ facts }) => facts.containers.some(({ lastTermination }) => lastTermination))
     .filter(({ facts }) => !wasRestartedWithNode(inventory, facts))
-    .flatMap((pod) => containerFacts({ pod, owner: null }))
+    .flatMap((pod) =>
+      containerFacts({ pod, owner: null }).flatMap((facts) => {
+        if (!pod.readyContainers?.includes(facts.ref.container)) return facts;
+        // It is another container that keeps the pod from being Ready.
+        return facts.restartCount < CRASHES ? [] : { ...facts, podReady: true };
+      }),
+    )
     .flatMap((facts) => {
       const { lastTermination, podTrouble, restartCount, podCreatedAtMs } = facts;
       const endedMs = lastTermination?.finishedAtMs ?? nowMs;
@@ -89,7 +99,8 @@ const crashesOf = (inventory: Inventory, { pods }: Subject, nowMs: UnixMs) =>
         podTrouble?.sinceMs ?? nowMs,
       );
       return count === 0 ? [] : [{ facts, count, sinceMs }];
-    });
+    })
+    .sort((a, b) => b.count - a.count);
 
 /** Pods are overdue since the last of them came or went, and a Service cannot have missed pods before there were any. */
 const lastChangeMs =
@@ -201,6 +212,12 @@ const waitingOf = ({ events }: Inventory, { pods }: Subject, later: Finding | un
   const pod = pods.find(({ facts }) => facts.uid === later?.pods?.[0]?.uid);
   const isWarned =
     pod?.obstacle || events.get(pod?.facts.uid ?? '')?.some((each) => each.isWarning);
+  const gated = later ? undefined : pods.find(isGated);
+  if (gated)
+    return {
+      state: `pod ${gated.facts.name} waits behind a scheduling gate, until the controller that set it removes it`,
+      isIntended: true,
+    };
   if (later && isWarned) return { reason: later.reason, state: later.message };
   if (later?.reason === 'NotScheduled') return { state: later.message };
   return {

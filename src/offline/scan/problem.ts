@@ -95,7 +95,10 @@ const readLog = async ({ source, runs, unseen }: Inventory, finding: Finding) =>
   const container =
     finding.container ??
     (pod?.phase === 'Running' && pod.containers.length === 1 ? pod.containers[0]?.name : undefined);
-  const run = finding.container === undefined ? undefined : runs.get(`${pod?.uid}/${container}`);
+  const run =
+    finding.container === undefined || finding.reason === 'NotReady'
+      ? undefined
+      : runs.get(`${pod?.uid}/${container}`);
   if (!source.log || !pod || !container || !(run || isOfProgram(finding.reason))) return [];
   const log = await source.log({
     namespace: pod.namespace,

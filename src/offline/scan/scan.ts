@@ -166,7 +166,10 @@ export const scan = async (source: Source, options: ScanOptions): Promise<ScanRe
     platform?.isOpen ||
     doubts.some(({ names }) => names.length > 0) ||
     needs.some((each) => unseen.has(each)) ||
-    all.some(({ waiting, ready }) => waiting && (waiting.isFailing || (mayBeLater && ready === 0)));
+    all.some(
+      ({ waiting, ready }) =>
+        waiting && (waiting.isFailing || (mayBeLater && ready === 0 && !waiting.isIntended)),
+    );
   return {
     verdict: problems.length > 0 ? 'Problems' : isOpen ? 'Inconclusive' : 'NoProblems',
     at: new Date(nowMs).toISOString(),

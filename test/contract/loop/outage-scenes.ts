@@ -68,6 +68,11 @@ export const LOST = {
   },
 };
 
+export const GATED: PodState = {
+  unschedulable: 'gated',
+  status: { conditions: [{ type: 'PodScheduled', status: 'False', reason: 'SchedulingGated' }] },
+};
+
 const CRASHING: PodState = { waiting: ['CrashLoopBackOff'], lastTermination: 'Error' };
 const killedBy = (kind: string) =>
   ['Killing', `Container app failed ${kind} probe, will be restarted`] as const;
@@ -352,6 +357,7 @@ export const OUTAGES: readonly (readonly [OutageReason, words: string, Scene])[]
 
 export const ORDINARY: readonly (readonly [string, seconds: number, Scene])[] = [
   ['scaling to zero', 120, (each) => each.workload('web', 0).service('web', { app: 'web' }, 8080)],
+  ['a pod behind a scheduling gate', 120, (each) => each.workload('web', 1).pod('web-1', GATED)],
   ['a surge that waits', 120, (each) => served(each).pod('web-2', { ageS: 0, ...IMAGE })],
   [
     'a wait for capacity beside Ready replicas',

@@ -8,6 +8,7 @@ import { DEPLOYMENTS } from '../../soak/cluster/objects.ts';
 import {
   IMAGE,
   LOST,
+  GATED,
   ORDINARY,
   OUTAGES,
   only,
@@ -180,6 +181,11 @@ describe('no Incident', () => {
     expect((await stage.run(175)).incidents).toEqual([]);
     expect((await stage.run(35)).incidents).toHaveLength(1);
   });
+});
+
+it('reports a scheduling gate that keeps a workload down after it has served', async () => {
+  await served(begin()).run(30);
+  expect((await stage.pod('web-1', GATED).run(60)).incidents).toHaveLength(1);
 });
 
 describe('a total outage', () => {

@@ -5,6 +5,7 @@ import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { NODE_DELETION } from '../../../../base/domain/platform.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { Port } from '../../../../kubernetes/objects/pod-ports.ts';
+import { crashingContainers } from './crashing-containers.ts';
 import { type Evaluation, type Finding, type ObjectEvent, obstacleIn, quoted } from './finding.ts';
 import { schedulingFinding } from './scheduling.ts';
 
@@ -49,9 +50,11 @@ const MOUNT_TIMEOUT = 'Unable to attach or mount volumes';
 /** Events are read less often than pods. */
 const KILL_SLACK_MS = 300_000;
 
-/** When the last of a pod's containers started; `null`: none runs. */
-export const startedAtMs = ({ facts }: ObservedPod): UnixMs | null => {
-  const times = facts.containers.flatMap((each) => each.startedAtMs ?? []);
+/** When the last of a pod's containers started, without those that are Ready while others are not; `null`: none runs. */
+export const startedAtMs = ({ facts, readyContainers }: ObservedPod): UnixMs | null => {
+  const running = facts.containers.filter((each) => each.startedAtMs !== null);
+  const unready = running.filter(({ name }) => !readyContainers?.includes(name));
+  const times = (unready.length > 0 ? unready : running).flatMap((each) => each.startedAtMs ?? []);
   return times.length === 0 ? null : Math.max(...times);
 };
 
@@ -81,13 +84,17 @@ const isOfMesh = (port: Port): boolean =>
 
 /** Finds a probe on a port that the pod does not declare, unless something has answered there. */
 const ofProbePort = (
-  { facts, ports }: ObservedPod,
+  pod: ObservedPod,
   { provenPorts, isCrashing }: PodContext,
   events: readonly ObjectEvent[],
 ): Reason | null => {
+  const { facts, ports, readyContainers } = pod;
   const { declared = [], probed = [] } = ports ?? {};
   const undeclared = probed.filter(
-    ({ port }) =>
+    ({ port, container }) =>
+      (isCrashing
+        ? crashingContainers(pod).some(({ name }) => name === container)
+        : !readyContainers?.includes(container)) &&
       declared.length > 0 &&
       !declared.includes(port) &&
       !provenPorts.includes(port) &&
@@ -113,11 +120,9 @@ const ofProbePort = (
 };
 
 /** The kubelet limits how often it repeats an Event, so the last one may be about an earlier kill. */
-const ofProbeKill = (
-  { facts, graceMs = 30_000 }: ObservedPod,
-  events: readonly ObjectEvent[],
-): Reason | null => {
-  for (const { name: container, lastTermination: end } of facts.containers) {
+const ofProbeKill = (pod: ObservedPod, events: readonly ObjectEvent[]): Reason | null => {
+  const { facts, graceMs = 30_000 } = pod;
+  for (const { name: container, lastTermination: end } of crashingContainers(pod)) {
     const kill = events.find(
       ({ reason, message }) =>
         reason === 'Killing' && message.startsWith(`Container ${container} failed `),
@@ -138,10 +143,8 @@ const ofProbeKill = (
   return null;
 };
 
-const ofCrash = ({ facts }: ObservedPod): Reason => {
-  const [last] = facts.containers.toSorted(
-    (a, b) => (b.lastTermination?.finishedAtMs ?? 0) - (a.lastTermination?.finishedAtMs ?? 0),
-  );
+const ofCrash = (pod: ObservedPod): Reason => {
+  const [{ facts }, [last]] = [pod, crashingContainers(pod)];
   const { name: container = '', lastTermination } = last ?? {};
   const message = `container ${container} of pod ${facts.name} keeps terminating: ${lastTermination?.reason || 'Error'}`;
   if (lastTermination?.reason === 'OOMKilled') {
@@ -186,13 +189,19 @@ const ofUnstarted = (
     : { reason: 'ContainerNotCreated', message, fix: 'check its node and the network plugin' };
 };
 
-const ofUnready = ({ facts, trouble }: ObservedPod, events: readonly ObjectEvent[]): Reason => {
+const ofUnready = (
+  { facts, trouble, readyContainers }: ObservedPod,
+  events: readonly ObjectEvent[],
+): Reason => {
+  const container =
+    readyContainers && facts.containers.find(({ name }) => !readyContainers.includes(name))?.name;
   const failure = events.find(({ reason }) => reason === 'Unhealthy');
   const state = trouble?.state === 'NotReady' ? trouble.text : 'not Ready';
   return {
     reason: 'NotReady',
-    message: `pod ${facts.name} runs, but is ${state}${failure ? `: ${quoted(failure)}` : ''}`,
+    message: `pod ${facts.name} runs, but ${container ? `its container ${container} ` : ''}is ${state}${failure ? `: ${quoted(failure)}` : ''}`,
     fix: 'check the path and port of its probes, and what they depend on',
+    ...(container && { container }),
   };
 };
 

@@ -12,6 +12,7 @@ import { type Evaluation, type Finding, quoted } from './finding.ts';
 import { ofRefusal } from './missing-pods.ts';
 import { nextRunMs } from './next-run.ts';
 import { podFinding } from './pod-findings.ts';
+import { isGated } from './scheduling.ts';
 
 /** A Job without a CronJob that failed longer ago is no news. */
 export const NEWS_MS = 86_400_000;
@@ -98,7 +99,7 @@ const ofStart = ({ uid, name, startMs }: Run, history: History): Finding | null 
   const { state, workload, nowMs, afterMs, eventsOf } = history;
   const all = state.podsOf(uid).toSorted((a, b) => a.facts.createdAtMs - b.facts.createdAtMs);
   const pods = all.filter(({ facts }) => !hasEnded(facts) && !facts.deleting);
-  const [pod] = pods;
+  const pod = pods.find((each) => !isGated(each)) ?? pods[0];
   if (pod === undefined) {
     const sinceMs = Math.max(startMs, all.at(-1)?.facts.createdAtMs ?? 0);
     const events = nowMs - sinceMs < afterMs ? [] : eventsOf({ ...workload.ref, uid });
@@ -109,7 +110,7 @@ const ofStart = ({ uid, name, startMs }: Run, history: History): Finding | null 
   }
   // The pods of a parallel Job may take turns, and a queue may hold them back.
   const isRunning = pods.some(({ facts }) => facts.phase !== 'Pending');
-  if (isRunning || pod.obstacle?.reason === 'SchedulingGated') return null;
+  if (isRunning || isGated(pod)) return null;
   const context = {
     sinceMs: pod.trouble?.sinceMs ?? pod.facts.createdAtMs,
     isCrashing: false,

@@ -122,6 +122,10 @@ const obstaclesOf = (pod: PodFacts, message: string, { nodes }: Evaluation) => {
   return found?.length === 0 ? named : found;
 };
 
+/** A queue or another controller holds it back on purpose. */
+export const isGated = ({ obstacle }: ObservedPod): boolean =>
+  obstacle?.reason === 'SchedulingGated';
+
 /** Returns whether a wait is likely to end by itself. @param autoscaler the reason of its last Event */
 const isOrdinary = (found: readonly Obstacle[], autoscaler: string, isDown: boolean): boolean => {
   // Without a refusal by the scheduler, the pod waits behind a gate that a queue opens.

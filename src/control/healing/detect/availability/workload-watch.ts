@@ -20,6 +20,7 @@ import { missingPodsFinding } from './missing-pods.ts';
 import { type PodContext, podFinding, startedAtMs } from './pod-findings.ts';
 import { RouteWatch } from './routes.ts';
 import { evaluateRuns, type RunsResult } from './runs.ts';
+import { isGated } from './scheduling.ts';
 import { type Served, ServiceWatch } from './services.ts';
 import { stoppedFinding } from './stopped.ts';
 
@@ -133,6 +134,8 @@ export class WorkloadWatch {
     if (workload.desiredReplicas === 0) return { ...this.#ofStopped(given, evaluation), ready };
     // A pod of a DaemonSet stays on a node that is tainted later, and makes up for no other.
     const counted = isOnEachNode(workload.ref.kind) ? workload.readyReplicas : ready;
+    const gated =
+      ready === 0 ? 0 : pods.filter((each) => isGated(each) && !each.facts.deleting).length;
     const isShort = Math.min(ready, counted) < workload.desiredReplicas;
     const route = this.#routes.look({ ...given, pods }, evaluation);
     // The Service that an Incident blames for its route is not thereby suspect itself.
@@ -148,7 +151,10 @@ export class WorkloadWatch {
         (each) => isShort || evaluation.past || blocksRollout(each, workload, evaluation.nowMs),
       ),
     ].filter((each) => each !== null);
-    const isWell = !isShort && service === null && findings.length === 0;
+    const isWell =
+      Math.min(ready, counted) + gated >= workload.desiredReplicas &&
+      service === null &&
+      findings.length === 0;
     if (this.#outage && !isWell) this.#outage.seenMs = evaluation.nowMs;
     if (this.#outage && evaluation.nowMs - this.#outage.seenMs >= CALM_MS) this.#outage = undefined;
 
@@ -287,7 +293,14 @@ export class WorkloadWatch {
     known: Pick<PodContext, 'isDown' | 'firstStartMs' | 'doubtfulStartMs'>,
     evaluation: Evaluation,
   ): readonly Finding[] {
+    // A scheduling gate is a fault only if it keeps a workload down that has been serving.
+    const isInterrupted = known.isDown && (this.#hasServed || this.#outage !== undefined);
     const troubled = pods
+      .filter(
+        (pod) =>
+          !isGated(pod) ||
+          (isInterrupted && pods.every((each) => isGated(each) || each.facts.deleting)),
+      )
       .flatMap((pod) => {
         const isCrashing = !pod.facts.deleting && this.#isCrashing(pod);
         const since = isCrashing ? this.#unsettled.get(pod.facts.uid) : pod.trouble;
