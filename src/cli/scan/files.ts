@@ -5,6 +5,8 @@ import { gunzipSync } from 'node:zlib';
 import { decodeText } from '../../base/domain/decode-text.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { bytesOf, filesOf } from '../verify/documents.ts';
+import type { KubectlError } from './kubectl-lines.ts';
+import { expectFreeMemory, TooLarge } from './memory.ts';
 import { logKeyOf, readLogFile } from './saved-logs.ts';
 import { SavedObjects } from './saved-objects.ts';
 import { HOW_TO_SAVE, parseSaved } from './saved-text.ts';
@@ -31,8 +33,10 @@ const textOf = async (file: string): Promise<string> => {
       bytes.toString('hex', 0, 4) === '504b0304'
     )
       throw new Error('it is an archive; unpack it, and give the directory');
+    expectFreeMemory(bytes.length);
     return decodeText(bytes);
   } catch (error) {
+    if (error instanceof TooLarge) throw error;
     throw new Failure(
       EXIT.usage,
       `${shownName(file)} cannot be read: ${error instanceof RangeError ? TOO_LARGE : (error as Error).message}`,
@@ -51,9 +55,11 @@ export const readSaved = async (
 ) => {
   const saved = new SavedObjects(namespace);
   const faults: string[] = [];
+  const errors: KubectlError[] = [];
   const read = async (file: string): Promise<boolean> => {
     progress(`Reading ${shownName(file)}`);
-    const { documents, logs } = parseSaved(shownName(file), await textOf(file));
+    const { documents, logs, errors: own } = parseSaved(shownName(file), await textOf(file));
+    errors.push(...own);
     const before = saved.count;
     saved.add(documents);
     for (const [key, log] of logs) saved.logs.set(key, async () => log);
@@ -69,6 +75,8 @@ export const readSaved = async (
     for (const file of logs) saved.logs.set(logKeyOf(file) ?? file, () => readLogFile(file));
     for (const file of others) {
       const isUsed = await read(file).catch((error: unknown) => {
+        if (error instanceof TooLarge)
+          throw new Failure(EXIT.usage, `${shownName(file)} cannot be read: ${error.message}`);
         if (file === path || !(error instanceof Failure)) throw error;
         faults.push(error.message);
         return false;
@@ -78,8 +86,9 @@ export const readSaved = async (
     if (!hasObjects)
       throw new Failure(
         EXIT.usage,
-        faults.at(-1) ?? `no Kubernetes objects found in ${shownName(path)}: ${HOW_TO_SAVE}`,
+        faults.at(-1) ??
+          `no Kubernetes objects found in ${shownName(path)}: ${errors.at(-1)?.text ?? HOW_TO_SAVE}`,
       );
   }
-  return { saved, faults };
+  return { saved, faults, errors };
 };

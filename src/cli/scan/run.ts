@@ -99,7 +99,7 @@ const scanFiles = async (asked: Asked, paths: readonly string[]): Promise<ScanRe
   const mayBeLater = atMs === undefined;
   // A pod that is stuck writes no timestamps, so the newest one may be the start of its failure.
   const afterMs = afterMsOf(options, mayBeLater ? '0s' : undefined);
-  const { saved, faults } = await readSaved(paths, namespace, asked.progress);
+  const { saved, faults, errors } = await readSaved(paths, namespace, asked.progress);
   const nowMs = Math.max(atMs ?? 0, saved.newestMs);
   const report = await scan(limited(saved, options), {
     namespace,
@@ -109,15 +109,24 @@ const scanFiles = async (asked: Asked, paths: readonly string[]): Promise<ScanRe
     ...choicesOf(options),
     needs: ['pods'],
   });
-  expectObjects(report, saved, options, faults);
-  const skipped = faults.map((why) => ({ what: 'a file', why }));
+  expectObjects(report, saved, options, [
+    ...faults,
+    ...saved.skipped.map(({ what, why }) => `${what} was skipped: ${why}`),
+  ]);
+  const skipped = [...faults.map((why) => ({ what: 'a file', why })), ...saved.skipped];
   if (saved.manifests > 0)
     skipped.push({ what: counted(saved.manifests, 'object'), why: 'no status' });
-  const isOpen = skipped.length > 0 && report.verdict === 'NoProblems';
+  const isOpen =
+    (skipped.length > 0 || errors.some(({ isFatal }) => isFatal)) &&
+    report.verdict === 'NoProblems';
   return {
     ...report,
     ...(isOpen && { verdict: 'Inconclusive' }),
-    unseen: [...skipped, ...report.unseen],
+    unseen: [
+      ...skipped,
+      ...errors.map(({ text }) => ({ what: 'what kubectl could not get', why: text })),
+      ...report.unseen,
+    ],
   };
 };
 

@@ -4,6 +4,8 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { isRecord } from '../../base/domain/json.ts';
 import { maskedLines } from '../../base/domain/log-text.ts';
+import { counted } from '../../base/domain/format.ts';
+import { redact } from '../../base/domain/redact.ts';
 import { WATCHED_KINDS } from '../../base/domain/workload-kinds.ts';
 import type { ResourceType } from '../../kubernetes/client/resource.ts';
 import { isCustomGroup } from '../../kubernetes/objects/platform/kinds.ts';
@@ -53,6 +55,24 @@ const isManifest = (raw: object, kind: string): boolean =>
   Object.keys(at(raw, 'status') ?? {}).length === 0 &&
   (kind === 'Pod' || (WATCHED_KINDS.some((each) => each.kind === kind) && newestTimeMs(raw) === 0));
 
+const MAX = { skipped: 20, word: 100 } as const;
+
+const shown = (text: string): string => JSON.stringify(redact(text).slice(0, MAX.word));
+
+/** Says what is wrong with an object that was probably meant to be evaluated. Other kinds are ignored on purpose. */
+const whyUnknown = (raw: object, kind: string): string | undefined => {
+  const apiVersion = textAt(raw, 'apiVersion');
+  if (kind === '') return 'it has no kind';
+  const letters = kind.toLowerCase().replace(/[^a-z]/g, '');
+  const alike = SCANNED.find((each) => [each.kind.toLowerCase(), each.resource].includes(letters));
+  if (/\..*\//.test(apiVersion) && !apiVersion.startsWith(`${alike?.group}/`)) return undefined;
+  const meant = alike?.kind ?? kindByFields(raw);
+  if (meant === kind) return `its apiVersion ${shown(apiVersion)} has no kind ${kind}`;
+  return meant === ''
+    ? undefined
+    : `its kind ${shown(kind)} is unknown, and may be meant as ${meant}`;
+};
+
 export class SavedObjects implements Source {
   /** Each is read only if a problem needs it. */
   readonly logs = new Map<string, () => Promise<string | undefined>>();
@@ -63,6 +83,8 @@ export class SavedObjects implements Source {
   readonly isPartial = true;
   /** Pods and workloads that have no status, as in a manifest. */
   manifests = 0;
+  readonly #skipped: { readonly what: string; readonly why: string }[] = [];
+  #skippedCount = 0;
   readonly #custom = new Map<string, ResourceType>();
   /** By `idOf`, then by `keyOf`. */
   readonly #objects = new Map<string, Map<string, object>>();
@@ -84,6 +106,16 @@ export class SavedObjects implements Source {
     else if (kind !== '' && isRecord(raw)) this.#addObject(raw, kind);
     else if (isRecord(watched))
       this.#addObject(watched, textAt(watched, 'kind'), at(raw, 'type') === 'DELETED');
+    else if (isRecord(raw) && at(raw, 'apiVersion') !== undefined)
+      this.#skip(raw, whyUnknown(raw, ''));
+  }
+
+  /** The objects that could not be evaluated because of a mistake in them. */
+  get skipped() {
+    const more = this.#skippedCount - this.#skipped.length;
+    return this.#skipped.concat(
+      more > 0 ? { what: counted(more, 'more object'), why: 'similar mistakes' } : [],
+    );
   }
 
   readonly list: Source['list'] = async ({ type, namespace, name }, take) => {
@@ -110,9 +142,24 @@ export class SavedObjects implements Source {
     return NO_LOG.test(log) ? 'could not be read when the files were saved' : maskedLines(log);
   };
 
+  #skip(raw: object, why: string | undefined): void {
+    if (why === undefined || !isRecord(at(raw, 'status') ?? at(raw, 'involvedObject'))) return;
+    const { namespace, name } = nameIn(at(raw, 'metadata'));
+    const what =
+      name === '' ? 'an object' : `object ${shown(namespace ? `${namespace}/${name}` : name)}`;
+    this.count += 1;
+    this.#skippedCount += 1;
+    if (this.#skipped.length < MAX.skipped) this.#skipped.push({ what, why });
+  }
+
   #addObject(raw: object, kind: string, isDeleted = false): void {
     const type = typeOf(raw, kind) ?? customType(raw, kind);
-    if (textAt(raw, 'metadata', 'name') === '') return;
+    if (type === undefined) this.#skip(raw, whyUnknown(raw, kind));
+    if (textAt(raw, 'metadata', 'name') === '') {
+      // The bookmark of a watch has neither a name nor a time.
+      if (type && newestTimeMs(raw) > 0) this.#skip(raw, `this ${type.kind} has no metadata.name`);
+      return;
+    }
     this.count += 1;
     const isCustom = type !== undefined && !SCANNED.includes(type);
     const ownMs = newestTimeMs(isCustom ? datedParts(raw) : raw);

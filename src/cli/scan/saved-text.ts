@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Parses what kubectl has printed, as people save it: several outputs in one file, with the prompt, or in a code fence. */
-import { loadAll, YAMLException } from 'js-yaml';
+import { YAMLException } from 'js-yaml';
 import { at, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { parseManifest } from '../verify/documents.ts';
+import { withoutKubectlLines } from './kubectl-lines.ts';
+import { loadYaml } from './large-yaml.ts';
+import { expectFreeMemory } from './memory.ts';
 
 export const HOW_TO_SAVE = 'save the output of `kubectl get all,events,ingresses,nodes -A -o yaml`';
 
-const AROUND =
-  /^(?:```|~~~|Warning: |No resources found|[EWI]\d{4} \d\d:|(?:(?:PS )?[^\s{["]*[$%>❯] )?(?:kubectl|oc|k) ).*/gm;
 /** As `kubectl cluster-info dump` writes them. */
 const LOG =
   /^==== START logs for container (\S+) of pod (\S+) ====\n(.*?)==== END logs for [^\n]*/gms;
@@ -19,26 +20,37 @@ const MAX_DEPTH = 100;
 /** Without aliases, the values are no longer than their text. */
 const MAX_ALIASED = 1_000_000;
 
+const lineAt = (before: string): number => {
+  let line = 1;
+  for (let at = before.indexOf('\n'); at >= 0; at = before.indexOf('\n', at + 1)) line += 1;
+  return line;
+};
+
 const jsonFailure = (file: string, before: string, part: string, { message }: Error): Failure => {
   // The other messages of the parser quote the text, which may be a secret.
   const [, why = 'Unexpected token', position] =
     /^([^"]*?)(?: in JSON)? at position (\d+)/.exec(message) ?? [];
   const isCut = message.includes('end of JSON') || Number(position) >= part.trimEnd().length;
   const end = isCut ? part.trimEnd().length : Number(position ?? faultIn(part));
-  const line = (before + part.slice(0, end)).split('\n').length;
+  const [line, what] = [
+    lineAt(before + part.slice(0, end)),
+    isCut ? 'it is cut off, or a comma is missing' : why,
+  ];
   return new Failure(
     EXIT.usage,
-    `${file}:${line} is not valid JSON: ${isCut ? 'it is cut off, or a comma is missing' : why}; save it again`,
+    `${file}:${line} is not valid JSON: ${/^\/[/*]/.test(part.slice(end)) ? 'it has a comment; remove that' : `${what}; save it again`}`,
   );
 };
 
 /** Returns the failure in place of throwing it, because YAML can begin like JSON. */
 const fromJson = (file: string, text: string): readonly unknown[] | Failure | undefined => {
-  if (!/^\s*[{[]/.test(text)) return undefined;
+  if (!/^\s*(?:(?:\/\/.*\n|\/\*(?:(?!\*\/)[\s\S]){0,4096}\*\/)\s*){0,100}[{[]/.test(text))
+    return undefined;
   const values: unknown[] = [];
   let offset = 0;
   // Within one value, a comma would be between the two.
   for (const part of text.split(/(?<=\})(?=[ \t]*\n\s*\{)/)) {
+    expectFreeMemory(part.length / 2);
     try {
       values.push(JSON.parse(part));
     } catch (error) {
@@ -106,7 +118,7 @@ const fromYaml = (file: string, text: string): readonly unknown[] => {
     : undefined;
   if (pasted) throw failure(pasted.message, pasted.line);
   try {
-    const documents = loadAll(separated(text));
+    const documents = loadYaml(separated(text));
     // kubectl writes the kind of a list after its items.
     if (
       documents.some((each) => at(each, 'apiVersion') && at(each, 'items') && !textAt(each, 'kind'))
@@ -129,24 +141,26 @@ const fromYaml = (file: string, text: string): readonly unknown[] => {
 const documentsIn = (file: string, text: string): readonly unknown[] => {
   const json = fromJson(file, text);
   if (!(json instanceof Failure)) return json ?? fromYaml(file, text);
+  // YAML would take the comment for a part of the next key.
+  if (/^[ \t]*\/[/*].*\n\s*["{[]|,[ \t]*\/[/*][^"\n]*\n\s*"/m.test(text)) throw json;
   try {
-    return loadAll(text);
+    return loadYaml(text);
   } catch {
     throw json;
   }
 };
 
-/** @returns the documents, and logs by namespace, pod and container @throws Failure */
+/** @returns the documents, kubectl's errors, and logs by namespace, pod and container @throws Failure, TooLarge */
 export const parseSaved = (file: string, saved: string) => {
   const logs = new Map<string, string>();
-  const text = saved
+  const withoutLogs = saved
     .replace(/\r+\n?/g, '\n')
     .replace(/^\ufeff/gm, '')
     .replace(LOG, (whole: string, container: string, pod: string, log: string) => {
       logs.set(`${pod}/${container}`, log.split('\n').slice(-200).join('\n'));
       // Keeps the numbers of the lines that follow.
       return whole.replace(/[^\n]+/g, '');
-    })
-    .replace(AROUND, '');
-  return { logs, documents: bounded(file, text, documentsIn(file, text)) };
+    });
+  const { text, errors } = withoutKubectlLines(withoutLogs);
+  return { logs, errors, documents: bounded(file, text, documentsIn(file, text)) };
 };
