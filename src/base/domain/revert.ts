@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the action `revert` works with. All of it may hold passwords, so it is never logged or put into a custom resource. */
 
-import type { ChangeKind, ObjectName } from './change.ts';
+import type { ChangeKind, ObjectName, Origin } from './change.ts';
 import type { UnixMs } from './clock.ts';
 import type { DeploySpan, ServingHistory } from './deploy.ts';
 
@@ -51,6 +51,9 @@ export interface Dependent {
   readonly workload: ObjectName;
   readonly object: ObjectName;
   readonly reason: 'Deployed' | 'Fixed' | 'Calls';
+  /** What has deployed its present version, and when. */
+  readonly origin: Origin | undefined;
+  readonly sinceMs: UnixMs;
 }
 
 export interface RevertProposal {

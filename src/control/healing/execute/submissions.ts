@@ -70,6 +70,12 @@ const objectionOf = (submission: Submission | NotRecorded): BlockReason | undefi
   return reason === refusalOf(submission).reason ? reason : undefined;
 };
 
+/** Only the owners of two workloads that need different settings can settle that, and each new pod adds to the harm. */
+const escalating = <T extends Refusal>({ live, revert }: Plan, refusal: T): T =>
+  live && revert?.dependents?.length && refusal.reason === 'NoWayBack' && refusal.remedy
+    ? { ...refusal, remedy: { ...refusal.remedy, isRequired: true } }
+    : refusal;
+
 interface SubmissionParts {
   readonly refusals: Refusals;
   readonly runner: ActionRunner;
@@ -191,7 +197,11 @@ export class Submissions {
     observer?.decided?.(submission.kind, refusal.reason);
     const isNew = this.#parts.refusals.note(
       refusalKey(plan),
-      { ...refusal, action: plan.step.action, policyGeneration: policy.metadata.generation },
+      {
+        ...escalating(plan, refusal),
+        action: plan.step.action,
+        policyGeneration: policy.metadata.generation,
+      },
       wait,
       clock.monoMs(),
     );

@@ -24,7 +24,7 @@ import {
   type ScopedChange,
   type Snapshot,
   snapshotOf,
-  templateScopeOf,
+  templateIn,
 } from '../../objects/changes/snapshot.ts';
 import { configMapsOf, usesOf } from '../../objects/configuration.ts';
 import type { ObservedPod } from '../../objects/pod-facts.ts';
@@ -227,12 +227,13 @@ export class ChangeLog {
       ({ object }) => keyOf(object),
     );
     return this.#objects.allWorkloads(namespace).map((workload) => {
-      const scope = templateScopeOf(this.snapshot(workload.ref));
+      const { scope, origin } = templateIn(this.snapshot(workload.ref));
       const pods = this.#reached(workload.ref).pods.filter(({ facts }) => !facts.deleting);
       return {
         workload,
         pods,
         uses: usesOf([scope, ...pods]),
+        origin: origin ?? undefined,
         addresses: scope.addresses ?? [],
         templates: templates.get(keyOf(workload.argo?.workloadRef ?? workload.ref)) ?? [],
       };

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Whether a change reaches a workload, and when it takes effect there. Pure. */
-import type { ChangeKind, ObjectName, ObservedChange } from '../../../base/domain/change.ts';
+import type {
+  ChangeKind,
+  ObjectName,
+  ObservedChange,
+  Origin,
+} from '../../../base/domain/change.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { PodFacts, WorkloadFacts } from '../../../base/domain/healing.ts';
 import { type Selector, selectorMatches } from '../../../base/domain/label-selector.ts';
@@ -25,6 +30,7 @@ export interface Reached {
 /** A workload, with what it takes from the ConfigMaps and Services of its namespace. */
 export interface Consumer extends Pick<Reached, 'pods' | 'uses'> {
   readonly workload: WorkloadFacts;
+  readonly origin: Origin | undefined;
   /** By `addressDigest`. */
   readonly addresses: readonly string[];
   /** The changes of its pod template, the oldest first. */

@@ -97,9 +97,9 @@ const versionsIn = (snapshot: Snapshot | undefined): readonly Version[] => {
   }));
 };
 
-/** What the pod template of a workload refers to. */
-export const templateScopeOf = (snapshot: Snapshot | undefined): Scope =>
-  versionsIn(snapshot)[0]?.scope ?? {};
+/** What the pod template of a workload refers to, and what deploys it. */
+export const templateIn = (snapshot: Snapshot | undefined): Pick<Version, 'scope' | 'origin'> =>
+  versionsIn(snapshot)[0] ?? { scope: {}, origin: null };
 
 /** Returns whether two versions of a workload differ only in their replicas. */
 export const isScaledCopy = (a: Snapshot, b: Snapshot): boolean => {

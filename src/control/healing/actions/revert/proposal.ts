@@ -26,6 +26,7 @@ import {
   blamedIn,
   dependentsOf,
   dependentsText,
+  isCreatedBy,
   sharedEdits,
 } from '../../diagnose/changes/dependents.ts';
 import { ADAPTERS } from './adapters.ts';
@@ -114,11 +115,13 @@ const forDependents = (scope: Scope, nowMs: UnixMs) => {
     versions,
     nowMs,
   });
-  const ownsDependents = dependents.every(({ workload }) => {
+  const ownsDependents = dependents.every((dependent) => {
     const last = scope.log.findLast(
-      (each) => each.kind === 'Template' && keyOf(each.object) === keyOf(workload),
+      (each) => each.kind === 'Template' && keyOf(each.object) === keyOf(dependent.workload),
     );
-    return last !== undefined && scope.isDeployed(last);
+    return last
+      ? scope.isDeployed(last)
+      : scope.deploys.some((each) => isCreatedBy(dependent, each));
   });
   const refusal = dependentsText(dependents);
   return refusal && { refusal, dependents, ownsDependents };

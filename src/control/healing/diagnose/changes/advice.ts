@@ -10,7 +10,7 @@ import type { IncidentReport } from '../../../incidents/status.ts';
 import type { ManualStep } from '../../../../api/replication.ts';
 import type { Dependent } from '../../../../base/domain/revert.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
-import { dependentsText, forwardStep } from './dependents.ts';
+import { dependentsText, forwardStep, isCreatedBy } from './dependents.ts';
 import { objectsOf } from './concluded.ts';
 import type { Conclusion } from './conclusion.ts';
 
@@ -99,7 +99,10 @@ export const withDependents = (
 ): IncidentReport => {
   const { diagnosis, deploy, state } = report;
   const undone = deploy?.undo ? deploy.objects.map(keyOf) : [];
-  const dependents = all.filter(({ workload }) => !undone.includes(keyOf(workload)));
+  const span = { origin: deploy?.origin, toMs: Date.parse(deploy?.lastTime ?? '') };
+  const dependents = all.filter(
+    (each) => !undone.includes(keyOf(each.workload)) && !isCreatedBy(each, span),
+  );
   const step = forwardStep(dependents);
   if (!diagnosis || !step || state === 'Resolved') return report;
   const warned = (own: ManualStep): ManualStep =>

@@ -13,6 +13,7 @@ import {
 } from '../../../../base/domain/change.ts';
 import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { DEPLOY_MS } from '../../../../base/domain/deploy.ts';
 import type { Dependent, Versions } from '../../../../base/domain/revert.ts';
 import { JOBS } from '../../../../base/domain/workloads/batch.ts';
 import type { ChangeLog } from '../../../../kubernetes/cache/changes/change-log.ts';
@@ -82,6 +83,9 @@ const releaseOf = ({ templates }: Consumer): ObservedChange | undefined =>
     )
     .findLast((each) => !isOwnChange(each));
 
+const versionMsOf = (consumer: Consumer): UnixMs =>
+  Math.max(consumer.workload.createdAtMs ?? 0, releaseOf(consumer)?.atMs ?? 0);
+
 const hasCrashed = ({ facts }: ObservedPod, sinceMs: UnixMs): boolean =>
   facts.containers.some(
     ({ restartCount, lastTermination: end }) =>
@@ -123,7 +127,7 @@ const reasonOf = (
   known: Known,
 ): Dependent['reason'] | undefined => {
   const [{ object, ports, atMs }, { workload, addresses }] = [edit, consumer];
-  const versionMs = Math.max(workload.createdAtMs ?? 0, releaseOf(consumer)?.atMs ?? 0);
+  const versionMs = versionMsOf(consumer);
   const pods = consumer.pods.filter(({ facts }) => facts.createdAtMs > versionMs - 2 * ROUNDING_MS);
   // What fails with the edit loses nothing without it.
   if (pods.length > 0 && pods.every((pod) => isFailing(pod, known.nowMs))) return undefined;
@@ -167,10 +171,28 @@ export const dependentsOf = (
       edits
         .flatMap((edit) => {
           const reason = reasonOf(edit, consumer, known);
-          return reason ? { workload: consumer.workload.ref, object: edit.object, reason } : [];
+          return reason
+            ? {
+                workload: consumer.workload.ref,
+                object: edit.object,
+                reason,
+                origin: consumer.origin,
+                sinceMs: versionMsOf(consumer),
+              }
+            : [];
         })
         .slice(0, 1),
     );
+
+/** The change log lacks a workload that a deploy has created. Undoing a named release removes it again. */
+export const isCreatedBy = (
+  { origin, sinceMs }: Dependent,
+  deploy: { readonly origin?: ObjectName | undefined; readonly toMs: UnixMs },
+): boolean =>
+  origin !== undefined &&
+  deploy.origin !== undefined &&
+  keyOf(origin) === keyOf(deploy.origin) &&
+  Math.abs(sinceMs - deploy.toMs) <= DEPLOY_MS.slow;
 
 const VERBS: Readonly<Record<Dependent['reason'], string>> = {
   Deployed: 'has a version that never ran with the previous values of',
