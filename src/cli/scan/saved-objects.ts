@@ -2,9 +2,9 @@
 /** Objects from files, made to look as the API server lists them. People remove uids, and save only some kinds. */
 
 import type { UnixMs } from '../../base/domain/clock.ts';
+import { counted } from '../../base/domain/format.ts';
 import { isRecord } from '../../base/domain/json.ts';
 import { maskedLines } from '../../base/domain/log-text.ts';
-import { counted } from '../../base/domain/format.ts';
 import { redact } from '../../base/domain/redact.ts';
 import { WATCHED_KINDS } from '../../base/domain/workload-kinds.ts';
 import type { ResourceType } from '../../kubernetes/client/resource.ts';

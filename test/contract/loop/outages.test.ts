@@ -6,9 +6,9 @@ import { statesFrom, withPodless } from '../../../src/console/views/workloads.ts
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { DEPLOYMENTS } from '../../soak/cluster/objects.ts';
 import {
+  GATED,
   IMAGE,
   LOST,
-  GATED,
   ORDINARY,
   OUTAGES,
   only,

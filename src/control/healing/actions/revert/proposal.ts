@@ -9,6 +9,7 @@ import {
   type ObservedChange,
 } from '../../../../base/domain/change.ts';
 import { addedReplicas } from '../../../../base/domain/changes/outage-fit.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { deployName, isDeployTool } from '../../../../base/domain/deploy.ts';
 import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
 import { protectingMark } from '../../../../base/domain/marks.ts';
@@ -21,7 +22,6 @@ import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { healableIn } from '../../../../kubernetes/cache/targets.ts';
 import { configMapsOf, usesOf } from '../../../../kubernetes/objects/configuration.ts';
 import { nameList } from '../../../safety/object-names.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
 import {
   blamedIn,
   dependentsOf,

@@ -7,13 +7,13 @@ import { MAX_REVERTED } from '../../../../base/domain/revert.ts';
 import { isUndoneByAbort } from '../../../../base/domain/workload-kinds.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import { workloadText } from '../../../safety/object-names.ts';
+import { dependentsText, forwardStep } from '../../diagnose/changes/dependents.ts';
 import {
   afterMigration,
   undoStep,
   undoWhole,
   withRestart,
 } from '../../diagnose/changes/owner-command.ts';
-import { dependentsText, forwardStep } from '../../diagnose/changes/dependents.ts';
 import type { Precondition } from '../../execute/action.ts';
 import { missingDependencies } from '../../execute/shared/deploy/dependencies.ts';
 import { migrationOf } from '../../execute/shared/deploy/migration.ts';

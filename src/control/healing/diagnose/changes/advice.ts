@@ -3,16 +3,16 @@
 
 import type { IncidentDeploy } from '../../../../api/deploy.ts';
 import { DIAGNOSIS_LIMITS as MAX } from '../../../../api/incident-diagnosis.ts';
+import type { ManualStep } from '../../../../api/replication.ts';
 import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
+import type { Dependent } from '../../../../base/domain/revert.ts';
 import { shellQuoted } from '../../../../base/domain/shell-quote.ts';
 import { isUndoneByAbort } from '../../../../base/domain/workload-kinds.ts';
-import type { IncidentReport } from '../../../incidents/status.ts';
-import type { ManualStep } from '../../../../api/replication.ts';
-import type { Dependent } from '../../../../base/domain/revert.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
-import { dependentsText, forwardStep, isCreatedBy } from './dependents.ts';
+import type { IncidentReport } from '../../../incidents/status.ts';
 import { objectsOf } from './concluded.ts';
 import type { Conclusion } from './conclusion.ts';
+import { dependentsText, forwardStep, isCreatedBy } from './dependents.ts';
 
 const BREAKS = 'first check that this breaks no other workload: ';
 const MAX_PURPOSE = 1_024;

@@ -3,7 +3,6 @@
 
 import type { Incident } from '../../../../api/incident.ts';
 import type { ManualStep } from '../../../../api/replication.ts';
-import { shellQuoted } from '../../../../base/domain/shell-quote.ts';
 import {
   isEdit,
   isOwnChange,
@@ -15,6 +14,7 @@ import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { DEPLOY_MS } from '../../../../base/domain/deploy.ts';
 import type { Dependent, Versions } from '../../../../base/domain/revert.ts';
+import { shellQuoted } from '../../../../base/domain/shell-quote.ts';
 import { JOBS } from '../../../../base/domain/workloads/batch.ts';
 import type { ChangeLog } from '../../../../kubernetes/cache/changes/change-log.ts';
 import { type Consumer, keyOf, usesOfChange } from '../../../../kubernetes/cache/changes/reach.ts';
@@ -69,19 +69,17 @@ export const sharedEdits = (changes: readonly ObservedChange[]): readonly Shared
 };
 
 /** The last release that was not rolled back. */
-const releaseOf = ({ templates }: Consumer): ObservedChange | undefined =>
-  templates
-    .filter((each) => {
-      const fields = each.fields.filter(({ path }) => !INCIDENTAL.test(path));
-      return fields.length > 0 && !isRestartOnly({ ...each, fields });
-    })
-    .reduce<readonly ObservedChange[]>(
-      // Undoing an undo brings the release back.
-      (kept, each) =>
-        (each.isUndo || isOwnChange(each)) && kept.length > 0 ? kept.slice(0, -1) : [...kept, each],
-      [],
-    )
-    .findLast((each) => !isOwnChange(each));
+const releaseOf = ({ templates }: Consumer): ObservedChange | undefined => {
+  const kept: ObservedChange[] = [];
+  for (const each of templates) {
+    const fields = each.fields.filter(({ path }) => !INCIDENTAL.test(path));
+    if (fields.length === 0 || isRestartOnly({ ...each, fields })) continue;
+    // Undoing an undo brings the release back.
+    if (isOwnChange(each) || (each.isUndo && kept.length > 0)) kept.pop();
+    else kept.push(each);
+  }
+  return kept.at(-1);
+};
 
 const versionMsOf = (consumer: Consumer): UnixMs =>
   Math.max(consumer.workload.createdAtMs ?? 0, releaseOf(consumer)?.atMs ?? 0);
@@ -137,11 +135,11 @@ const reasonOf = (
     if (isNew) return 'Deployed';
     return wasFixedBy(edit, consumer, known) ? 'Fixed' : undefined;
   }
-  const hosts =
-    ports.length > 0 && known.versions && needsOf(known.versions, workload.ref, Infinity).hosts;
   const calls = (port: string): boolean =>
     addresses.includes(addressDigest(object.name, port)) ||
-    Boolean(isNew && hosts && hosts.has(object.name));
+    (isNew &&
+      known.versions !== undefined &&
+      needsOf(known.versions, workload.ref, Infinity).hosts.has(object.name));
   return ports.some(calls) ? 'Calls' : undefined;
 };
 

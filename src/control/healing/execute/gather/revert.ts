@@ -4,6 +4,7 @@
 import { type Fact, known, unknown } from '../../../../base/domain/fact.ts';
 import type { ChangedObject, RevertProposal } from '../../../../base/domain/revert.ts';
 import { snapshotOf } from '../../../../kubernetes/objects/changes/snapshot.ts';
+import { at, listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { SCALERS } from '../../../../kubernetes/objects/replica-owner.ts';
 import { bothFacts, mapFact, type ReadPorts, readList, readObject } from '../../../gather/reads.ts';
 import type { GatheredFacts } from '../../../safety/gathered-facts.ts';
@@ -19,10 +20,9 @@ import {
 import { INCIDENTS, movedProblems, problemsIn } from '../../actions/revert/outcome.ts';
 import { takenBack } from '../../actions/revert/take-back.ts';
 import { type StoreOptions, ValueStore } from '../../actions/revert/value-store.ts';
-import { at, listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { dependentsOf, isShared } from '../../diagnose/changes/dependents.ts';
-import type { ExecutionPorts } from '../executor-ports.ts';
 import type { ActionFacts } from '../action.ts';
+import type { ExecutionPorts } from '../executor-ports.ts';
 import type { GatherRequest } from './action-facts.ts';
 
 /** An edit that the change log has not seen may be a fix. */
