@@ -163,7 +163,7 @@ export const GROUP_TRIGGERS = [
     params: z
       .object({})
       .describe(
-        'A `quorum` target has lost quorum or cannot commit: NoMajority, Stalled, NoPrimary or WritesRefused.',
+        'A `quorum` target has lost quorum or cannot commit: NoMajority, Stalled, NoPrimary or WritesRefused. Also if no etcd member serves for a minute, for an unknown reason.',
       ),
   },
   {
@@ -171,7 +171,7 @@ export const GROUP_TRIGGERS = [
     params: z
       .object({})
       .describe(
-        'Members of a `quorum` target are partitioned from each other: Isolated, Partial, Asymmetric, MinorityView, NoMajority among running members, or TwoPrimaries that cannot reach each other.',
+        'Members of a `quorum` target are partitioned from each other: Isolated, Partial, Asymmetric, MinorityView, NoMajority among running members, or TwoPrimaries that cannot reach each other. Also if an etcd member does not serve for a minute, for an unknown reason.',
       ),
   },
   {

@@ -34,6 +34,8 @@ export class EtcdGroup {
   readonly moves: number[] = [];
   readonly asked = new Set<string>();
   readonly #cutAtMs = new Map<string, number>();
+  /** What each member whose disk hangs believed last. */
+  readonly #stalls = new Map<number, Partial<MemberView>>();
   readonly #clock: Clock;
 
   constructor(clock: Clock, size: number) {
@@ -47,7 +49,13 @@ export class EtcdGroup {
       for (const b of others) this.#cutAtMs.set([a, b].sort().join(), this.#clock.monoMs());
   }
 
+  /** As recorded from real etcd: it keeps its connections, its leader and its term, and receives, but sends only keep-alives. */
+  stall(member: number): void {
+    this.#stalls.set(member, { leader: idOf(this.leader), term: this.term });
+  }
+
   heal(): void {
+    this.#stalls.clear();
     this.#cutAtMs.clear();
   }
 
@@ -58,7 +66,11 @@ export class EtcdGroup {
 
   /** Whether messages of `b` arrive at `a`. Two followers have nothing to say to each other. */
   hears(a: number, b: number): boolean {
-    return this.#reaches(a, b) && (a === this.leader || b === this.leader || !this.#follows(b));
+    return (
+      !this.#stalls.has(b) &&
+      this.#reaches(a, b) &&
+      (a === this.leader || b === this.leader || !this.#follows(b))
+    );
   }
 
   /** Keep-alives that arrive at a member in this second: three in five seconds from each peer that reaches it. */
@@ -84,6 +96,7 @@ export class EtcdGroup {
         appliedIndex: 9n,
         version: this.version(member),
         ...(this.#follows(member) && { leader: idOf(this.leader) }),
+        ...this.#stalls.get(member),
         ...this.lie(member),
       })),
     membership: (at, _, signal) =>
@@ -128,14 +141,18 @@ export class EtcdGroup {
     );
   }
 
+  #talks(a: number, b: number): boolean {
+    return this.#reaches(a, b) && !this.#stalls.has(a) && !this.#stalls.has(b);
+  }
+
   #hasMajority(member: number): boolean {
     return (
-      2 * this.members.filter((each) => this.#reaches(member, each)).length > this.members.length
+      2 * this.members.filter((each) => this.#talks(member, each)).length > this.members.length
     );
   }
 
   #follows(member: number): boolean {
-    return this.#hasMajority(this.leader) && this.#reaches(member, this.leader);
+    return this.#hasMajority(this.leader) && this.#talks(member, this.leader);
   }
 
   async #answer<T>(

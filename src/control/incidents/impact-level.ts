@@ -8,6 +8,7 @@ import { type ImpactLevel, outageLevel, worstLevel } from '../../base/domain/imp
 import { UNAVAILABLE } from '../../base/domain/outage.ts';
 import { PLATFORM } from '../../base/domain/platform.ts';
 import type { QuorumVerdict } from '../../base/domain/reasons/controllers.ts';
+import { notServingIn } from './not-serving.ts';
 import { detectorOf } from './text/facts.ts';
 
 /** Longer than the kubelet's longest backoff and a short run, so that a crash loop keeps its level. */
@@ -33,6 +34,7 @@ const OF_VERDICT: Readonly<Record<QuorumVerdict, ImpactLevel>> = {
   CannotFailOver: 'AtRisk',
   Healthy: 'None',
 };
+const OF_GROUP = { ...OF_VERDICT, member: 'Degraded', group: 'Outage' } as const;
 
 type Rating = (status: Partial<IncidentStatus>, nowMs: UnixMs) => ImpactLevel;
 
@@ -79,7 +81,10 @@ export const triggeredLevelOf = (incident: Incident | Violation, nowMs: UnixMs):
         .filter((each) => each.state !== 'Clear')
         .map((each) => (each.state === 'Firing' ? rate(each.detector) : 'Unknown')),
     );
-  const own = quorum === undefined ? rate(detectorOf(incident)) : OF_VERDICT[quorum.verdict];
+  const own =
+    quorum === undefined
+      ? rate(detectorOf(incident))
+      : OF_GROUP[notServingIn(status) ?? quorum.verdict];
   if (reason === 'NoData' && diagnosis !== undefined) return 'Unknown';
   const symptoms = (diagnosis?.symptoms ?? []).filter(({ workload }) =>
     workload.startsWith(`${incident.metadata.namespace}/`),

@@ -143,7 +143,10 @@ export class QuorumController {
       ...quorumCondition(watchers),
       triggers: triggerRows(
         policy,
-        watchers.map(({ record }) => record.status),
+        watchers.map(
+          ({ record: { status }, view }) =>
+            status && { ...status, unexplained: view.course.finding.unexplained },
+        ),
       ),
     };
   }

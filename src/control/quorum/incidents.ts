@@ -79,6 +79,23 @@ const openReport = (
   };
 };
 
+/** Without metrics a group is never Healthy. What only the probes have found ends once they have succeeded for this long. */
+const SERVED_MS = 10_000;
+
+const isOver = (
+  incident: Violation,
+  state: string,
+  { sight, servesSinceMs, probedMs }: GroupView,
+): boolean => {
+  if (state !== 'Unknown' || incident.status?.quorum?.verdict !== 'Unknown')
+    return state === 'Inactive';
+  const served = [...servesSinceMs.values()].filter((sinceMs) => probedMs - sinceMs >= SERVED_MS);
+  return (
+    served.length > 0 &&
+    (causeOf(incident) === 'QuorumLoss' || served.length === sight.voters.length)
+  );
+};
+
 /** A verdict follows a recovery within this time. */
 const VERDICT_LAG_MS = 30_000;
 
@@ -174,8 +191,12 @@ export class GroupIncidents {
     if (status === undefined) return;
     const approvalState = status.phase === 'AwaitingApproval' ? 'Firing' : 'Inactive';
     const effective = withoutMismatch(status, view);
+    const { unexplained } = view.course.finding;
     const causes = [
-      ...triggers.map((each) => ({ ...each, state: stateOf(each.cause, effective) })),
+      ...triggers.map((each) => ({
+        ...each,
+        state: stateOf(each.cause, { ...effective, unexplained }),
+      })),
       { policy: claim.policy, name: undefined, cause: APPROVAL_CAUSE, state: approvalState },
     ];
     const open = incidents.filter(isOpen);
@@ -187,12 +208,12 @@ export class GroupIncidents {
     for (const incident of open) {
       const { state, cause } = causes.find((each) => each.cause === causeOf(incident)) ?? {};
       if (state === undefined) await this.#unwatched(incident);
-      else if (state === 'Inactive') await this.#resolve(incident, status);
+      else if (isOver(incident, state, view)) await this.#resolve(incident, status);
       else
         await this.#incidents.report(
           incident,
           openReport(incident, status, {
-            isSeen: state === 'Firing' && view.course.isSteady,
+            isSeen: state === 'Firing' && view.course.isSteady && !unexplained,
             carriesRequest: cause === due?.cause,
           }),
         );

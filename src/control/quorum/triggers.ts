@@ -3,6 +3,10 @@
 import { detectorOf, type HealingPolicy } from '../../api/healing-policy.ts';
 import { GROUP_TRIGGERS } from '../../api/quorum.ts';
 import type { QuorumGroupStatus } from '../../api/quorum-group.ts';
+import type { Finding } from '../../theory/quorum/classify.ts';
+
+/** The status of a group, with what only its current finding has. */
+type Group = QuorumGroupStatus & { readonly unexplained?: Finding['unexplained'] };
 
 const STATES = ['Firing', 'Unknown', 'Inactive'] as const;
 type State = (typeof STATES)[number];
@@ -41,10 +45,13 @@ const BY_VERDICT: Readonly<Record<QuorumGroupStatus['verdict'], Readonly<Record<
   Unknown: BLIND,
 };
 
+const OF_UNEXPLAINED = { member: 'NetworkPartition', group: 'QuorumLoss' } as const;
+
 /** Evaluates one trigger on one group. */
-export const stateOf = (cause: Cause, status: QuorumGroupStatus | undefined): State => {
+export const stateOf = (cause: Cause, status: Group | undefined): State => {
   if (status === undefined) return 'Unknown';
-  const { verdict, members } = status;
+  const { verdict, members, unexplained } = status;
+  if (unexplained && cause === OF_UNEXPLAINED[unexplained]) return 'Firing';
   const isSplit = verdict === 'TwoPrimaries' && members.some(({ misses }) => misses.length > 0);
   if (isSplit && cause === 'NetworkPartition') return 'Firing';
   // A partition or a stopped replica has an Incident of its own, but must not resolve the one about writes.
@@ -71,10 +78,7 @@ export const triggersOf = (policies: readonly HealingPolicy[]) =>
   );
 
 /** Builds the trigger rows of a policy's status. Each shows its worst group. */
-export const triggerRows = (
-  policy: HealingPolicy,
-  groups: readonly (QuorumGroupStatus | undefined)[],
-) =>
+export const triggerRows = (policy: HealingPolicy, groups: readonly (Group | undefined)[]) =>
   triggersOf([policy]).map(({ name, cause }) => {
     const [worst] = STATES.flatMap((state) =>
       groups.filter((each) => stateOf(cause, each) === state),

@@ -59,6 +59,10 @@ export interface Finding {
   readonly mismatch?: Mismatch;
   /** The verdict would be Healthy without the mismatch. */
   readonly isOnlyMismatch?: true;
+  /** Of `Isolated`: the members are connected, but hang. Their data is not lost. */
+  readonly isStall?: true;
+  /** A member, or the whole group, has not served for long, and the verdict does not say why. */
+  readonly unexplained?: 'member' | 'group';
   /** How long it must last, if that does not follow from the age of the reports. */
   readonly settleMs?: number;
 }
@@ -89,6 +93,9 @@ export const linksOf = ({ voters, matrix }: Sight) =>
     voters.slice(index + 1).map(({ name: b }) => ({ ends: [a, b], ...matrix.link(a, b) })),
   );
 
+/** A stall is found only with the metrics of both the member and the leader. */
+const STALL_WEIGHT = 4;
+
 const scoreOf = (weights: readonly number[]): number =>
   weights.length === 0 ? 0 : 1 / (1 + Math.exp(-Math.min(...weights)));
 
@@ -97,7 +104,8 @@ export const confidenceOf = (sight: Sight): number =>
   scoreOf(linksOf(sight).flatMap(({ weight }) => (weight > 0 ? weight : [])));
 
 /** The same for a finding. Where it is about single members, the words of all their peers add up. */
-export const confidenceIn = (sight: Sight, { verdict, about }: Finding): number => {
+export const confidenceIn = (sight: Sight, { verdict, about, isStall }: Finding): number => {
+  if (isStall) return scoreOf([STALL_WEIGHT]);
   const byPeers = (state: Link['state']): number =>
     scoreOf(
       about.map((name) =>

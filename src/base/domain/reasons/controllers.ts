@@ -58,7 +58,7 @@ export const QUORUM_VERDICTS = {
   Healthy: 'Every voter serves and reaches every other.',
   Crashed: 'A voter is down, and a majority serves.',
   Isolated:
-    'A minority of the voters, or a primary alone, is cut off from the others, frozen or gone.',
+    'A minority of the voters, or a primary alone, is cut off from the others, frozen, stalled or gone.',
   Partial:
     'Some voters cannot reach each other or the store of their lease, but still reach others.',
   Asymmetric: 'A link between two voters works in one direction only.',

@@ -12,6 +12,7 @@
  * ```
  */
 
+import { notServingIn } from '../not-serving.ts';
 import type { FaultKind } from '../../../base/domain/disturbance.ts';
 import { OUTAGE_TITLES } from '../../../base/domain/outage.ts';
 import { findingTitle } from '../concurrency-text.ts';
@@ -101,6 +102,8 @@ const titleOf = (facts: Pick<IncidentFacts, 'spec' | 'status'>): string => {
     if (release || isElsewhere) return `${fault} (suspected)`;
   }
   if ('invariantRef' in spec) return `Invariant ${spec.invariantRef.name} violated in ${name}`;
+  if (detector === 'NetworkPartition' && notServingIn(status) === 'member')
+    return `Member not serving in ${name}`;
   return `${REQUESTS.get(detector) ?? replicationTexts(status.quorum)?.title ?? `${symptomName(facts)} in`} ${name}`;
 };
 

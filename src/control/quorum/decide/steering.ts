@@ -45,6 +45,7 @@ export const cutOffMembersOf = (
   }
   // A voter must fail the operator's probe, and the metrics must show it as cut from the leader: it takes both.
   if (confidenceIn(sight, finding) < MIN_CONFIDENCE) return [];
+  if (finding.isStall) return finding.about;
   const failing = [
     ...votersIn(sight, 'Leaderless'),
     ...(finding.verdict === 'Isolated' ? finding.about : []),

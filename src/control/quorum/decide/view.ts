@@ -12,12 +12,14 @@ import { MAX_ADVICE } from '../../../api/replication.ts';
 import type { MonoMs, UnixMs } from '../../../base/domain/clock.ts';
 import type { GroupStanding, ReplicationStanding } from '../../../base/domain/group-standing.ts';
 import {
+  classify,
   confidenceIn,
   type Finding,
   type Verdict,
   votersIn,
 } from '../../../theory/quorum/classify.ts';
 import { type Course, follow, NO_COURSE, UNSETTLED } from '../../../theory/quorum/course.ts';
+import { followStalls, NO_STALLS, type Stalls, withStalls } from '../../../theory/quorum/stalls.ts';
 import { UNKNOWN_ABILITIES } from '../../../theory/replication/abilities.ts';
 import { allHaveCaughtUp } from '../../../theory/replication/plan.ts';
 
@@ -37,6 +39,7 @@ const SPLIT: readonly Verdict[] = ['Isolated', ...WITHOUT_MAJORITY];
 export interface GroupView {
   readonly sight: QuorumObservation;
   readonly course: Course;
+  readonly stalls: Stalls;
   /** The members that were serving at the last steady probe. */
   readonly serving: readonly string[];
   /** Since when each serving member has been serving without interruption. */
@@ -52,6 +55,7 @@ export interface GroupView {
 export const NO_VIEW: GroupView = {
   sight: emptyObservation(UNSETTLED.summary),
   course: NO_COURSE,
+  stalls: NO_STALLS,
   serving: [],
   servesSinceMs: new Map(),
   probedMs: Number.NEGATIVE_INFINITY,
@@ -69,7 +73,9 @@ export const withProbe = (
   probedMs: MonoMs,
 ): GroupView => {
   const before = currentOf(view, probedMs);
-  const course = follow(before.course, sight, nowMs, sight.replication?.finding);
+  const stalls = followStalls(before.stalls, sight, nowMs);
+  const found = sight.replication?.finding ?? withStalls(classify(sight), sight, stalls);
+  const course = follow(before.course, sight, nowMs, found);
   const { verdict } = course.isSteady ? course.finding : UNSETTLED;
   return {
     ...(verdict !== 'Healthy' && {
@@ -78,6 +84,7 @@ export const withProbe = (
     }),
     sight,
     course,
+    stalls,
     probedMs,
     servesSinceMs: new Map(
       votersIn(sight, 'Serving').map((name) => [name, before.servesSinceMs.get(name) ?? probedMs]),

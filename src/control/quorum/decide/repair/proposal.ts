@@ -30,7 +30,7 @@ export const lossOf = (
     about: [member],
     summary,
   } = course.finding;
-  if (!course.isSteady) return null;
+  if (!course.isSteady || course.finding.isStall) return null;
   if (
     allows('consensus', verdict, 'replaceMember') &&
     member !== undefined &&
