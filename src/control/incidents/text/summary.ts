@@ -12,10 +12,10 @@
  * ```
  */
 
-import { notServingIn } from '../not-serving.ts';
 import type { FaultKind } from '../../../base/domain/disturbance.ts';
 import { OUTAGE_TITLES } from '../../../base/domain/outage.ts';
 import { findingTitle } from '../concurrency-text.ts';
+import { notServingIn } from '../not-serving.ts';
 import { causingOutage, detectorOf, type IncidentFacts, isLeak, withoutOwnName } from './facts.ts';
 import { platformLines, victimTitle } from './platform.ts';
 import { causeText, impactText } from './problem.ts';

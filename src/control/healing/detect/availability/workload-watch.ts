@@ -155,7 +155,8 @@ export class WorkloadWatch {
       Math.min(ready, counted) + gated >= workload.desiredReplicas &&
       service === null &&
       findings.length === 0;
-    if (this.#outage && !isWell) this.#outage.seenMs = evaluation.nowMs;
+    if (this.#outage && !isWell)
+      [this.#outage.seenMs, this.#endedMs] = [evaluation.nowMs, evaluation.nowMs];
     if (this.#outage && evaluation.nowMs - this.#outage.seenMs >= CALM_MS) this.#outage = undefined;
 
     const verdict = this.#verdict(findings, isWell, evaluation.nowMs);
@@ -222,7 +223,6 @@ export class WorkloadWatch {
 
   #verdict(findings: readonly Finding[], isWell: boolean, nowMs: UnixMs): Omit<Verdict, 'ready'> {
     const before = this.#outage?.finding;
-    if (this.#outage && !isWell) this.#endedMs = nowMs;
     const rank = ({ reason, isLatent = false }: Finding): number =>
       4 * Number(isLatent) + 2 * Number(isOfProgram(reason)) + Number(reason !== before?.reason);
     const [first] = findings.toSorted((a, b) => rank(a) - rank(b));
