@@ -16,6 +16,7 @@ const play = async (
   own: Partial<Service>,
   others: readonly Happening[] = [],
   approverS: number | null = 60,
+  mayFail = '',
 ) => {
   const base = drawSlowLeak(1);
   const { store: _, ...drawn } = base.services[0]!;
@@ -39,7 +40,10 @@ const play = async (
       })),
     ],
   });
-  expect(failuresOf(run), storyOf(run, [])).toEqual([]);
+  expect(
+    failuresOf(run).filter(({ oracle }) => oracle !== mayFail),
+    storyOf(run, []),
+  ).toEqual([]);
   return run;
 };
 
@@ -81,6 +85,14 @@ it.each<[string, Partial<Service>]>([
     ['restart-blocked', variant, variant === 'no-samples' ? 1_800 : 7_000],
   ]);
   expect([world.kills.length, recorder.actions.length, recorder.requests.size]).toEqual([1, 0, 0]);
+});
+
+it.each<Partial<Service>>([
+  { replicas: 5, startS: 300, probes: 'readiness' },
+  { replicas: 3, strategy: 'in-place' },
+])('pages if the pods are too many to replace one at a time: %j', async (own) => {
+  const run = await play(own, [], 60, 'Healed slow leaks');
+  expect(run.world.kills).not.toEqual([]);
 });
 
 it('pages for a request that nobody answers, and the oracles notice if it does not', async () => {

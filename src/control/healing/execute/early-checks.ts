@@ -5,10 +5,13 @@
  */
 import type { Refusal } from '../../../api/container-decision.ts';
 import { actionOf, isActingMode } from '../../../api/healing-policy.ts';
+import { limitsFor } from '../../../api/limits.ts';
 import { stepMode } from '../../../api/step-mode.ts';
 import type { MonoMs } from '../../../base/domain/clock.ts';
+import { durationMs, humanDuration } from '../../../base/domain/duration.ts';
 import type { Evidence } from '../../../base/domain/evidence.ts';
-import { isStopgap, type Plan } from '../../../base/domain/healing.ts';
+import { isDisruptive, isStopgap, type Plan } from '../../../base/domain/healing.ts';
+import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
 import { warningMs } from '../diagnose/leaks/expected-kill.ts';
 import { fixesInProgress, fixKey } from '../plan/decisions.ts';
 import { type Leak, leaksFor } from '../plan/leaks.ts';
@@ -32,6 +35,29 @@ const workloadKey = ({ policyUid, target }: Plan): string => `${policyUid}/${tar
 
 const isNear = ({ measures }: Evidence): boolean =>
   (measures['lower80TimeToOomMs'] ?? Infinity) < BEFORE_PAGE * warningMs(measures);
+
+/** Pods are replaced one at a time, and the horizon allows for only a few. @param leaks the most urgent first */
+const tooManyAtOnce = (
+  leaks: readonly Leak[],
+  pods: readonly ObservedPod[],
+  cooldownMs: number,
+): Refusal | null => {
+  const startupMs = pods.reduce(
+    (least, { readySinceMs, facts }) =>
+      Math.min(least, (readySinceMs ?? Infinity) - facts.createdAtMs),
+    leaks[0]?.plan.diagnosis.evidence.measures['replacementMs'] ?? 0,
+  );
+  const turnMs = Math.max(startupMs, cooldownMs);
+  let beginMs = -turnMs;
+  for (const [index, { timeToOomMs, horizonMs }] of leaks.entries()) {
+    beginMs = Math.max(beginMs + turnMs, timeToOomMs - horizonMs);
+    if (index > 0 && beginMs + startupMs > timeToOomMs) {
+      const message = `${leaks.length} pods leak together, and replacing them one at a time would end too late: set \`memoryLeak.horizon\` to more than ${humanDuration(leaks.length * turnMs)}`;
+      return { reason: 'TargetBusy', message };
+    }
+  }
+  return null;
+};
 
 export class EarlyChecks {
   readonly #ports: HealingPorts;
@@ -83,20 +109,27 @@ export class EarlyChecks {
     );
     const next = early.find(({ plan }) => !this.#checked.has(workloadKey(plan)));
     if (next === undefined || mode !== 'Auto') return;
-    const refusal = await this.#check(next);
+    const own = leaks.filter(({ plan }) => workloadKey(plan) === workloadKey(next.plan));
+    const refusal = await this.#check(problem, next, own);
     // The result stands for the workload's other pods too: which is the most urgent changes with each sample.
-    for (const { plan } of leaks)
-      if (workloadKey(plan) === workloadKey(next.plan))
-        this.#note(problem, plan.diagnosis.evidence, refusal);
+    for (const { plan } of own) this.#note(problem, plan.diagnosis.evidence, refusal);
   }
 
-  async #check({ plan, timeToOomMs }: Leak): Promise<Refusal | null> {
+  async #check(
+    { policy }: Problem,
+    { plan, timeToOomMs }: Leak,
+    ofWorkload: readonly Leak[],
+  ): Promise<Refusal | null> {
     const result = await this.#ports.execution.check?.(plan);
     this.#checked.set(workloadKey(plan), {
       untilMs: this.#ports.clock.monoMs() + Math.max(REPEAT.leastMs, REPEAT.share * timeToOomMs),
       needsApproval: result?.facts.plan.needsApproval === true,
     });
-    return result?.kind === 'refused' ? refusalOf(result) : null;
+    if (result?.kind === 'refused') return refusalOf(result);
+    if (result?.facts.predicted.kind !== 'known' || result.facts.plan.needsApproval) return null;
+    const { perTarget } = limitsFor(policy.spec.safety, isDisruptive(result.facts.predicted.value));
+    const pods = this.#ports.state.podsOf(plan.target.workload.uid);
+    return tooManyAtOnce(ofWorkload, pods, durationMs(perTarget.value));
   }
 
   #note({ policy, mode }: Problem, evidence: Evidence, refusal: Refusal | null): void {
