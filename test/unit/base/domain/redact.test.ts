@@ -18,7 +18,7 @@ import { messageOf } from '../../../../src/kubernetes/objects/message.ts';
 import { LEAK, printedCredentials } from '../../../fixtures/printed-credentials.ts';
 import { ofLength } from '../../../length.ts';
 
-const PRINTED = printedCredentials(1, ofLength(2_000, 100_000));
+const PRINTED = printedCredentials(1, ofLength(2_000, 20_000));
 
 const alerts = async (summary: string) => {
   const alert = {
