@@ -110,6 +110,8 @@ export class PodHistory {
   recoveredMs: UnixMs = 0;
   /** When a pod of a previous template last stopped serving; 0: not seen. */
   previousServedMs: UnixMs = 0;
+  /** The containers of the last pod that was deleted while it served. */
+  lastRemoved: readonly ContainerFacts[] = [];
   readonly arrivals = new Map<string, Arrival>();
   readonly #pods = new Map<string, Pod>();
   #ready = 0;
@@ -149,20 +151,22 @@ export class PodHistory {
       );
     if (ended.length > 0) this.runs = keptRuns([...this.runs, ...ended]);
     if (was?.podReady === true && was.podLeaving !== true)
-      this.#noteLoss(was, now, { nodeName: before?.nodeName ?? null, current, nowMs });
+      this.#noteLoss(was, now, { before, current, nowMs });
   }
 
   #noteLoss(
     was: ContainerFacts,
     now: ContainerFacts | undefined,
     {
-      nodeName,
+      before,
       current,
       nowMs,
-    }: { nodeName: string | null; current: string | undefined; nowMs: UnixMs },
+    }: { before: Pod | undefined; current: string | undefined; nowMs: UnixMs },
   ): void {
     const how = howLost(now);
     if (how === null) return;
+    const { nodeName = null, containers = [] } = before ?? {};
+    if (how === 'Removed') this.lastRemoved = containers;
     const template = was.templateHash;
     const isPrevious = template !== (current ?? template);
     if (isPrevious && template !== '') this.previousServedMs = nowMs;

@@ -124,6 +124,14 @@ export interface ReleaseEvidence {
     /** When its first pod became Ready after all. */
     readonly firstReadyMs?: UnixMs;
   };
+  /** The longest run of its containers that has ended. A pod's status keeps only the last. */
+  readonly longestRunMs?: number;
+  /** The containers of the last pod that it replaced, if they had higher limits than its own. */
+  readonly previousLimits?: readonly {
+    readonly name: string;
+    readonly memoryLimitBytes: number;
+    readonly cpuLimitCores: number;
+  }[];
   /** Other changes that could explain the fault as well, each as a clause. */
   readonly alternatives: readonly string[];
   /** One of them is a failure or a load, which cannot have been deployed with the release. */

@@ -21,3 +21,19 @@ export const externalWaitOf = ({
     closedGates.length === 0 ? 'a readiness gate' : `readiness gate ${closedGates.join(' and ')}`;
   return { for: 'ReadinessGate', text: `has Ready containers and is waiting for ${gates}` };
 };
+
+/** Returns a wait if every pod that is not Ready has one, and none of them keeps crashing. Its text names the pod. */
+export const sharedWaitOf = (pods: readonly PodFacts[]): ExternalWait | null => {
+  const unready = pods.filter(({ ready, deleting }) => !ready && !deleting);
+  const isWaiting = (pod: PodFacts): boolean =>
+    externalWaitOf(pod) !== null && pod.containers.every(({ restartCount }) => restartCount < 2);
+  const [first] = unready;
+  const wait = first && unready.every(isWaiting) && externalWaitOf(first);
+  return wait ? { ...wait, text: `pod ${first.name} ${wait.text}` } : null;
+};
+
+/** Matches the fields of a pod template that can cause each wait. */
+export const FIELDS_BEHIND: Readonly<Record<ExternalWait['for'], RegExp>> = {
+  Node: /nodeSelector|nodeName|affinity|tolerations|topology|schedul|resource|ports|volumes|ClassName|hostNetwork/,
+  ReadinessGate: /readinessGates|ports|hostNetwork/,
+};

@@ -399,6 +399,7 @@ export class RootCauseController {
       verdict,
       weighing,
       ladder: own === undefined ? 'none' : ladderOf(offer),
+      isLive: offer?.plans.some(({ live }) => live),
     });
     return {
       ...withDependents(withWholeAdvice(report), weighing?.dependents),

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The rules that the status of every Incident follows, whoever reports on it. */
+
 import type { Refusal } from '../../api/container-decision.ts';
 import type { HealingAction } from '../../api/healing-action.ts';
 import { type Incident, type IncidentStatus, MAX_ACTIONS } from '../../api/incident.ts';
 import { timeText, type UnixMs } from '../../base/domain/clock.ts';
 import { isRefusalReason } from '../../base/domain/verdict.ts';
+import { isLeftToUser } from './left-to-user.ts';
 import { outcomeOf } from './outcome.ts';
 
 /** The longest message that an Incident can store. */
@@ -54,9 +56,9 @@ export const refused = ({ until, remedy, ...refusal }: Refusal) => ({
   ...(remedy?.isRequired && { state: 'Escalated' as const }),
 });
 
-/** Returns whether an escalation outlasts the refusal that caused it. One that asks for a manual step ends with that. */
+/** Returns whether an escalation outlasts the refusal that caused it. One that asks for a manual fix ends with that. */
 export const isGivenUp = (status: Partial<IncidentStatus> | undefined): boolean =>
-  status?.state === 'Escalated' && status.manualStep === undefined;
+  status?.state === 'Escalated' && status.manualStep === undefined && !isLeftToUser(status.reason);
 
 /** Builds `status.actions`. */
 export const actionNames = (actions: readonly HealingAction[]): Pick<IncidentReport, 'actions'> =>

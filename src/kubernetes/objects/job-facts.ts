@@ -118,6 +118,7 @@ export const seenJobOf = (raw: unknown): SeenJob | undefined => {
   return {
     name: job.name,
     createdMs: job.createdAtMs,
+    ...(job.endMs < Infinity && { endedMs: Math.max(job.endMs, job.createdAtMs) }),
     images: few(job.images),
     releases: few(job.releases),
   };

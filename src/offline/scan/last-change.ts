@@ -1,22 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the changes that the objects still show, and weighs them as the operator does. */
+
 import { isRestartOnly, type WorkloadChange } from '../../base/domain/change.ts';
 import type { Fault } from '../../base/domain/changes/facts.ts';
 import { suspectsAmong, verdictsOn } from '../../base/domain/changes/verdict.ts';
 import { DEPLOY_MS, isSameDeploy } from '../../base/domain/deploy.ts';
 import { isOfProgram } from '../../base/domain/outage.ts';
+import { sharedWaitOf } from '../../base/domain/pod-wait.ts';
 import { isHealable } from '../../base/domain/workload-kinds.ts';
 import {
   changedChecksum,
   lastManagerOf,
+  migrationIn,
   usedBy,
 } from '../../control/healing/actions/rollback/other-half.ts';
 import {
   planRollback,
   type RollbackPlan,
   reads,
+  undoOf,
 } from '../../control/healing/actions/rollback/revisions.ts';
 import type { Finding } from '../../control/healing/detect/availability/finding.ts';
+import { withTimeToUpgrade } from '../../control/healing/execute/shared/deploy/data-upgrade.ts';
+import { lostLimit } from '../../control/healing/execute/shared/deploy/lost-limit.ts';
+import { startingWithData } from '../../control/safety/pod-data.ts';
 import { ADAPTERS } from '../../kubernetes/objects/changes/adapters.ts';
 import { changedFields } from '../../kubernetes/objects/changes/fields.ts';
 import { configMapsOf } from '../../kubernetes/objects/configuration.ts';
@@ -30,6 +37,8 @@ export interface LastChange {
   readonly plan?: RollbackPlan;
   /** What else that release changed, which may be the cause and which a rollback would leave. */
   readonly otherHalf?: string | undefined;
+  /** Why that release must not be undone. */
+  readonly obstacle?: string | null;
 }
 
 const MAX_CONFIG_MAPS = 8;
@@ -86,6 +95,24 @@ const otherHalfOf = (
   return checksum && `its configuration (${checksum})`;
 };
 
+/** The checks of `rollback` that the objects can answer. */
+const whyNoUndo = (
+  { workload, pods }: Subject,
+  plan: RollbackPlan,
+  { nowMs, state }: Inventory,
+): string | null => {
+  const peers = pods.map(({ facts }) => facts);
+  const deploy = { jobs: state.changes.jobs.in(workload.ref.namespace) };
+  const undo = undoOf(plan, { nowMs, workload, peers, deploy });
+  const migration = migrationIn(plan, undo);
+  return (
+    startingWithData(withTimeToUpgrade(undo), nowMs) ??
+    (migration &&
+      `${migration} may have migrated data, so the previous image may not work any more: deploy a fix`) ??
+    lostLimit(undo)
+  );
+};
+
 export const readLastChange = async (
   inventory: Inventory,
   subject: Subject,
@@ -123,6 +150,7 @@ export const readLastChange = async (
     kind: isStuckRelease && isOfProgram(finding.reason) ? 'Rollout' : 'Unavailable',
     isConfirmed: true,
     outage: finding,
+    waitsFor: sharedWaitOf(finding.pods ?? [])?.for,
   };
   const candidates = all
     .filter(({ kind }) => !(kind === 'Template' && isOlderFailing))
@@ -135,5 +163,11 @@ export const readLastChange = async (
     suspect !== undefined && (suspect.verdict !== 'Possible' || (isRelease && isStuckRelease));
   if (!isSuspect || !isRelease) return { change, isSuspect };
   const { plan } = release;
-  return { change, isSuspect, plan, otherHalf: otherHalfOf(plan, finding, all) };
+  return {
+    change,
+    isSuspect,
+    plan,
+    otherHalf: otherHalfOf(plan, finding, all),
+    obstacle: whyNoUndo(subject, plan, inventory),
+  };
 };

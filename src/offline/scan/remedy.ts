@@ -121,13 +121,9 @@ export const inspectCommand = (of: Case): string =>
     of.workload.ref.namespace,
   );
 
-const fixOfRelease = (of: Case, plan: RollbackPlan, { nowMs }: Inventory): Problem['fix'] => {
-  const { finding, last, workload, pods } = of;
-  const starting = startingWithData(
-    pods.map(({ facts }) => facts),
-    nowMs,
-  );
-  if (starting !== null) return { text: `${finding.fix}; ${starting}`, commands: [] };
+const fixOfRelease = (of: Case, plan: RollbackPlan): Problem['fix'] => {
+  const { finding, last, workload } = of;
+  if (last?.obstacle) return { text: `${finding.fix}; ${last.obstacle}`, commands: [] };
   if (last?.otherHalf === undefined)
     return {
       text: `${finding.fix}; or go back to revision ${plan.to.number}`,
@@ -157,7 +153,7 @@ export const fixOf = (of: Case, inventory: Inventory): Problem['fix'] => {
       text: `the StatefulSet has a newer template, and waits for pod ${awaited.name}: if that template is the fix, delete the pod, which loses the data that is not on a volume claim`,
       commands: [command(['delete', `pod/${awaited.name}`])],
     };
-  if (last?.plan) return fixOfRelease(of, last.plan, inventory);
+  if (last?.plan) return fixOfRelease(of, last.plan);
   if (of.memoryFix) return of.memoryFix;
   const words = isRerun(finding)
     ? finding.command.split(' ')
@@ -195,7 +191,7 @@ export const ifInstalled = (of: Case): Problem['ifInstalled'] => {
     return { action: 'none', text: `leave ${ref.namespace} alone` };
   if (isNeverHealed(ref.namespace, ''))
     return { action: 'none', text: `report it, but never act in ${ref.namespace}` };
-  if (isOnlyWatched(ref)) return report;
+  if (isOnlyWatched(ref) || last?.obstacle) return report;
   if (last?.otherHalf)
     return { ...report, text: `${report.text}, and offer to undo the deploy if it can` };
   if (last?.plan && finding.pods)

@@ -27,6 +27,9 @@ const PROGRAM = {
   args: ['-c', '[ "$MODE" != bad ] && exec "$0" -e "$1"', process.execPath, SERVER],
 };
 
+/** It never exits, so only a new pod reads a corrected setting. */
+const HANGS = { ...PROGRAM, args: PROGRAM.args.with(1, `${PROGRAM.args[1]}; exec sleep 3600`) };
+
 export const settingsOf = (data: object) => ({
   apiVersion: 'v1',
   kind: 'ConfigMap',
@@ -34,7 +37,7 @@ export const settingsOf = (data: object) => ({
   data,
 });
 
-/** @param image `one`, `two` or `three`, which behave alike */
+/** @param image `one`, `two` or `three`, which behave alike; `hangs` or `crashes` */
 export const deploymentOf = (
   namespace: string,
   name: string,
@@ -67,13 +70,19 @@ export class LiveShops {
   /** @param options `step` goes into the steps of each policy, `values` to the chart, and `args` to the operator */
   async start(
     names: readonly string[],
-    { step = {}, values = [] as string[], args = [] as string[] } = {},
+    { step = {}, values = [] as string[], args = [] as string[], reverts = true } = {},
   ): Promise<void> {
     const { cluster } = this;
     this.#node = await startProcessNode(cluster, {
-      programs: { one: PROGRAM, two: PROGRAM, three: PROGRAM },
+      programs: {
+        one: PROGRAM,
+        two: PROGRAM,
+        three: PROGRAM,
+        hangs: HANGS,
+        crashes: { command: '/bin/false', args: [] },
+      },
     });
-    const all = ['replicas=0', 'revert.enabled=true', 'rbac.rollback=true', ...values];
+    const all = ['replicas=0', `revert.enabled=${reverts}`, 'rbac.rollback=true', ...values];
     await mustHelm(
       [
         'install',
@@ -106,7 +115,11 @@ export class LiveShops {
         serviceAccount: { namespace: NAMESPACE, name: 'homeostat' },
       }),
       namespace: NAMESPACE,
-      args: ['--revert-secret=homeostat-revert', '--log-level=debug', ...args],
+      args: [
+        ...(reverts ? ['--revert-secret=homeostat-revert'] : []),
+        '--log-level=debug',
+        ...args,
+      ],
       logFile: join(cluster.dir, 'operator.log'),
       watchdog: cluster.watchdog,
     });
@@ -158,8 +171,8 @@ export class LiveShops {
     );
   }
 
-  /** Approves the next request, and resolves when its action has succeeded. */
-  async approve(namespace: string): Promise<HealingAction> {
+  /** Approves the next request. */
+  async agree(namespace: string): Promise<HealingAction> {
     const { cluster } = this;
     const action = await this.until(namespace, 'approval is requested', (_, actions) =>
       actions.find(({ status }) => status?.phase === 'AwaitingApproval'),
@@ -183,6 +196,12 @@ export class LiveShops {
       },
     );
     expect(status, JSON.stringify(body)).toBe(201);
+    return action;
+  }
+
+  /** Approves the next request, and resolves when its action has succeeded. */
+  async approve(namespace: string): Promise<HealingAction> {
+    const { uid } = (await this.agree(namespace)).metadata;
     const ended = await this.until(namespace, 'the action has ended', (_, actions) =>
       actions.find((each) => each.metadata.uid === uid && each.status?.finishedAt),
     );

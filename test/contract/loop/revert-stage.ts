@@ -28,6 +28,7 @@ export class RevertStage {
     provisionS: 60,
     programOf: (spec) => ({
       startS: this.startS(spec),
+      isGateShut: this.isGateShut,
       ...(this.crashes(spec) && { crashAfterS: 1 }),
     }),
   });
@@ -37,6 +38,8 @@ export class RevertStage {
   readonly messages: unknown[] = [];
   crashes = (_podSpec: Json): boolean => this.get(MAPS)?.data.URL !== GOOD;
   startS = (_podSpec: Json): number => 3;
+  /** For the pods that are created from now on. */
+  isGateShut = false;
   afterWrite = (_: ApiRequest): void => undefined;
   /** Called each second. */
   telemetry = (): readonly Export[] => [];

@@ -75,10 +75,8 @@ it('names an earlier edit that it undoes, and keeps a rotated password', async (
 });
 
 describe('a deploy with a bad setting', () => {
-  it.each([
-    ['no revert step', { policy: { actions: [{ name: 'back', rollback: {} }] } }],
-    ['no healthy version', { hasWorker: true, revert: { healthyFor: '1h' } }],
-  ])('and a new image is left to Helm, with %s', async (_, options) => {
+  it('and a new image is left to Helm, with no healthy version', async () => {
+    const options = { hasWorker: true, revert: { healthyFor: '1h' } };
     const stage = await upgrade(await chart(options), 'web:2');
     expect(phasesOf(stage)).toEqual([]);
     expect(stage.incident).toMatchObject({

@@ -16,6 +16,8 @@ export interface Startup {
   /** Its sidecar takes so long to be ready, and until then it exits at once. */
   readonly sidecarS?: number;
   readonly isImageMissing?: boolean;
+  /** The controller of its readiness gates is down. */
+  readonly isGateShut?: boolean;
 }
 
 /** One run of a container. */
@@ -271,7 +273,8 @@ export class RunningPod<Program extends Startup = Startup> {
         nowMs,
       );
     set('Initialized', isInitialized, 'ContainersNotInitialized');
-    set('Ready', ready, 'ContainersNotReady');
+    const reason = ready ? 'ReadinessGatesNotReady' : 'ContainersNotReady';
+    set('Ready', ready && !this.program.isGateShut, reason);
     set('ContainersReady', ready, 'ContainersNotReady');
     Object.assign(pod.status, {
       phase: this.process === null && this.#terminated === undefined ? 'Pending' : 'Running',

@@ -256,6 +256,28 @@ describe('a bad release', () => {
     expect(JSON.parse(out).problems[0].fix.commands).toEqual([expect.stringMatching(command)]);
   });
 
+  it('is not undone after a migration, once the previous pods are gone', async () => {
+    const all = only(/^checkout/, 'Deployment', 'ReplicaSet', 'Pod')
+      .filter(({ kind, spec }) => kind !== 'Pod' || spec.containers[0].args)
+      .map((each) => structuredClone(each));
+    for (const each of all) {
+      const [app] = (each.spec.template ?? each).spec.containers;
+      if (app.args) app.image = 'checkout:2';
+    }
+    const job = {
+      apiVersion: 'batch/v1',
+      kind: 'Job',
+      metadata: { name: 'migrate', namespace: 'shop', uid: 'migrate' },
+      status: { succeeded: 1 },
+      spec: { template: { spec: { containers: [{ image: 'checkout:2' }] } } },
+    };
+    const count = async (objects: readonly Json[]) =>
+      (await scan(objects, '--after', '1s')).problems.find(
+        ({ workload }) => workload.name === 'checkout',
+      )?.fix.commands.length;
+    expect([await count(all), await count([...all, job])]).toEqual([1, 0]);
+  });
+
   it('is not undone while a pod with data has time to start', async () => {
     const [pod] = structuredClone(only(/^store/, 'Pod'));
     Object.assign(pod.metadata, { name: 'store-1', uid: '1' });

@@ -762,7 +762,7 @@ spec:
                             enum:
                               - Refuse
                               - Allow
-                            description: What to do if a Job or an init container may have migrated data with the new image, and new pods have taken over. By default, the rollback is refused unless the verdict on the release is `Cause`.
+                            description: "What to do if the new image may have migrated data: on the volume claim of a pod or, once new pods have taken over, in a Job or an init container. By default, the rollback is refused unless the verdict on the release is `Cause`."
                           criticalDaemonSets:
                             type: string
                             enum:

@@ -144,6 +144,31 @@ const hasUnknownCallees = (suspected: SuspectedRelease): boolean => {
   return !facts.isTraced && !isRuledOut && harmsRequests(suspected);
 };
 
+/** What the API server no longer shows. */
+const fromHistory = ({ history, rollout, containers }: ReleaseFacts) => {
+  const own = containers.filter(({ templateHash }) => templateHash === rollout.template);
+  const previousLimits = history.lastRemoved
+    .filter(({ templateHash }) => templateHash !== rollout.template)
+    .map(({ ref, memoryLimitBytes, cpuLimitCores = 0 }) => ({
+      name: ref.container,
+      memoryLimitBytes: memoryLimitBytes ?? 0,
+      cpuLimitCores,
+    }))
+    .filter((before) =>
+      own.some(
+        (now) =>
+          now.ref.container === before.name &&
+          (before.memoryLimitBytes > (now.memoryLimitBytes ?? Infinity) ||
+            before.cpuLimitCores > (now.cpuLimitCores ?? Infinity)),
+      ),
+    );
+  const runs = history.runs.filter(({ template }) => template === rollout.template);
+  return {
+    ...(previousLimits.length > 0 && { previousLimits }),
+    ...(runs.length > 0 && { longestRunMs: Math.max(...runs.map(({ lengthMs }) => lengthMs)) }),
+  };
+};
+
 /**
  * Evaluates a release as the cause of a fault.
  * @param leading the most informative findings about the fault
@@ -182,6 +207,7 @@ export const releaseEvidence = (
           isCalled === true && workload.namespace === facts.workload.namespace,
       )
       .map(({ workload }) => workload),
+    ...fromHistory(facts),
     ...(compared && { fault: compared.fault }),
     ...(hasUnknownCallees(suspected) && { hasUnknownCallees: true as const }),
     ...(isCold && { isCold }),

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the verdict on a change is made from. None of it is text. */
+
 import type { ObjectName, WorkloadChange } from '../change.ts';
 import type { UnixMs } from '../clock.ts';
 import type { ErrorClass, FaultKind, ReleaseEvidence } from '../disturbance.ts';
 import type { WorkloadRef } from '../entity.ts';
 import type { SeenJob } from '../migration.ts';
 import type { Outage } from '../outage.ts';
+import type { ExternalWait } from '../pod-wait.ts';
 import type { CAUSE_VERDICTS } from '../release.ts';
 
 /** What is known of a fault. A missing field rules nothing out. */
@@ -31,6 +33,8 @@ export interface Fault {
   readonly isOfOnePod?: boolean;
   /** A pod of its cause is on a node that is not Ready. */
   readonly hasLostPod?: boolean;
+  /** Nothing is wrong with the pods of its cause but that they wait for this. */
+  readonly waitsFor?: ExternalWait['for'] | undefined;
   /** Every pod of its cause was OOM-killed, so none is left to compare with. */
   readonly isOutOfMemory?: boolean;
   /** Why Kubernetes says that its cause is unavailable. */
@@ -41,7 +45,7 @@ export interface Fault {
   readonly called?: readonly string[];
   /** The key of a flag that changed in the namespace as it began. */
   readonly flag?: string | undefined;
-  /** The Jobs of the namespace that were created shortly before it. */
+  /** The Jobs of the namespace that ran shortly before it. */
   readonly jobs?: readonly SeenJob[] | undefined;
 }
 

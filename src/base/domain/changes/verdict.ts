@@ -4,7 +4,9 @@
  * the Incident, the rollback and `scan` each gather what they know, and take the answer from here. It is documented in
  * docs/reference/changes.md. Pure.
  */
+
 import { isOwnChange, isRemoval, isRestartOnly } from '../change.ts';
+import { FIELDS_BEHIND } from '../pod-wait.ts';
 import {
   blocksCalls,
   cutsOffCalls,
@@ -16,7 +18,7 @@ import {
   removesCallee,
 } from './call-fit.ts';
 import type { Candidate, Fault, Question } from './facts.ts';
-import { addedReplicas, hasExactReason, leadsToReason } from './outage-fit.ts';
+import { addedReplicas, hasExactReason, leadsToReason, touches } from './outage-fit.ts';
 import {
   cameWithMigration,
   holdsOwnFlag,
@@ -89,6 +91,14 @@ const isOutlasted = (
   { outlastedMs = -Infinity }: Fault,
 ): boolean => undoneMs < outlastedMs;
 
+/** The pods wait for something that the change has not touched, or the verdict on their release has another explanation. */
+const isOutsideDeploy = ({ change, role, fault: { release, waitsFor } }: Question): boolean =>
+  role === 'cause' &&
+  (change.kind === 'Template' || change.kind === 'ConfigMap') &&
+  (release === 'Cleared' ||
+    (waitsFor !== undefined &&
+      !(change.kind === 'Template' && touches(change, FIELDS_BEHIND[waitsFor]))));
+
 /** The first that applies decides. */
 const CHECKS = [
   ['StartFromZero', 'Unproven', isStartFromZero],
@@ -100,6 +110,7 @@ const CHECKS = [
   ['OtherSymptom', 'Cleared', (asked) => !canCauseSymptom(asked)],
   ['PartOfRollout', 'Cleared', isPartOfRollout],
   ['NotWhatPodsDifferIn', 'Cleared', (asked) => isClearedByPods(asked) && !leadsToReason(asked)],
+  ['OutsideDeploy', 'Cleared', isOutsideDeploy],
   ['ServerState', 'Cleared', isExplainedByServer],
   ['PrecedesCutOff', 'Cleared', precedesCutOff],
   ['Superseded', 'Unproven', (asked) => isSuperseded(asked, asked.all, asked.fault)],
@@ -187,7 +198,9 @@ export const isNotCleared = ({ verdict }: ChangeVerdict): boolean => verdict !==
 
 /** Evidence has cleared it, and not an estimate of the onset, which may move. */
 export const isRefuted = ({ check }: ChangeVerdict): boolean =>
-  ['NotWhatPodsDifferIn', 'ServerState', 'PrecedesCutOff', 'Outlasted'].includes(check);
+  ['NotWhatPodsDifferIn', 'OutsideDeploy', 'ServerState', 'PrecedesCutOff', 'Outlasted'].includes(
+    check,
+  );
 
 /** It was replaced before the fault, or is Homeostat's own revert. */
 export const isUndone = ({ check }: ChangeVerdict): boolean =>

@@ -24,6 +24,11 @@ export const withVerdict = (
       release,
       disturbance: { ...found, suspects: [{ ...first, kind: 'Rollout' }, ...others] },
     };
+  if (verdict === 'Cleared' && first.kind === 'Rollout' && first.ownKind !== undefined)
+    return {
+      release,
+      disturbance: { ...found, suspects: [{ ...first, kind: first.ownKind }, ...others] },
+    };
   return { release, disturbance: first.kind === 'Rollout' ? { ...found, doubt: text } : found };
 };
 

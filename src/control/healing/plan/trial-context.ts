@@ -78,8 +78,9 @@ export const trialContextOf = (
       affected: [...byWorkload.keys()].flatMap((uid) => subjectOf(uid) ?? []),
       isOfChange:
         found.suspects?.some(isStrong) === true ||
-        all.some(({ detector }) => detector === 'RolloutRegression') ||
-        cause?.kind === 'Rollout' ||
+        (found.releaseVerdict !== 'Cleared' &&
+          (cause?.kind === 'Rollout' ||
+            all.some(({ detector }) => detector === 'RolloutRegression'))) ||
         cause?.flag !== undefined ||
         found.releaseVerdict === 'Pending' ||
         found.releaseVerdict === 'Cause',

@@ -80,7 +80,7 @@ export class ChangeLog {
 
   /** Takes the present version of an object; `null`: there is none. */
   see(resource: string, namespace: string, name: string, raw: object | null): void {
-    if (resource === 'jobs' && raw !== null) this.jobs.see(namespace, raw);
+    if (resource === 'jobs') this.#seeJob(namespace, name, raw);
     const [kind] = ADAPTERS.get(resource) ?? [];
     // The objects of a namespace that has left this shard vanish without being deleted.
     const hasLeft = raw === null && namespace !== '' && !this.#objects.hasNamespace(namespace);
@@ -100,6 +100,11 @@ export class ChangeLog {
     if (now === undefined) snapshots.delete(key);
     else snapshots.set(key, now);
     this.#record(resource, object, [known, now], { atMs, earliestMs });
+  }
+
+  #seeJob(namespace: string, name: string, raw: object | null): void {
+    if (raw === null) this.jobs.seeDeleted(namespace, name, this.#observation.nowMs());
+    else this.jobs.see(namespace, raw);
   }
 
   #record(...[resource, object, [known, now], seen]: Parameters<typeof changesBetween>): void {

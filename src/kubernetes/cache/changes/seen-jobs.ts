@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { setNewest } from '../../../base/domain/bounded-cache.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { SeenJob } from '../../../base/domain/migration.ts';
 import { seenJobOf } from '../../objects/job-facts.ts';
 
@@ -17,6 +19,13 @@ export class SeenJobs {
     // The many Jobs of a work queue differ in a suffix, and must not push out a migration.
     const key = `${job.name.replace(/-[^-]*\d[^-]*$|-[^-aeiou]{5}$/, '')} ${job.images}`;
     if (job.createdMs >= (jobs.get(key)?.createdMs ?? 0)) setNewest(jobs, key, job, MAX_JOBS);
+  }
+
+  /** A Job may be deleted while it runs, or before the watch has shown its end. */
+  seeDeleted(namespace: string, name: string, nowMs: UnixMs): void {
+    const jobs = this.#byNamespace.get(namespace);
+    for (const [key, job] of jobs ?? [])
+      if (job.name === name) jobs?.set(key, { endedMs: nowMs, ...job });
   }
 
   in(namespace: string): readonly SeenJob[] {

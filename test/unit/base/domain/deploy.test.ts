@@ -42,7 +42,9 @@ it.each([
   ['hook', 'shop/tools:2', {}, true],
   ['db', 'flyway/flyway:10', {}, true],
   ['db', 'flyway/flyway:10', { releases: ['blog'] }, false],
-  ['db', 'flyway/flyway:10', { createdMs: -3_600_000 }, false],
+  ['db', 'flyway/flyway:10', { createdMs: -3_600_000, endedMs: -3_500_000 }, false],
+  ['db', 'flyway/flyway:10', { createdMs: -3_600_000, endedMs: -2_000 }, true],
+  ['db', 'flyway/flyway:10', { createdMs: -3_600_000 }, true],
   ['migrate', 'shop/web:1', {}, false],
   ['smoke-test', 'shop/web:2', {}, false],
   ['backup', 'postgres:17', {}, false],
@@ -56,4 +58,23 @@ it.each([
   };
   expect(migrationAmong([job], deploy) !== undefined).toBe(expected);
   expect(migrationAmong([job], { ...deploy, newImages: [] })).toBeUndefined();
+});
+
+it('counts a migration until 15 minutes after the last hook of its release, however long each ran', () => {
+  const deploy = { newImages: ['web:2'], oldImages: ['web:1'], release: 'shop' };
+  const hook = (name: string, createdMs: number, endedMs: number) => ({
+    name,
+    createdMs,
+    endedMs,
+    images: [],
+    releases: ['shop'],
+  });
+  fc.assert(
+    fc.property(fc.nat(1e8), fc.nat(1e8), fc.nat(1_800_000), (first, second, gapMs) => {
+      const jobs = [hook('migrate', 0, first), hook('reindex', first, first + second)];
+      const found = migrationAmong(jobs, { ...deploy, fromMs: first + second + gapMs });
+      expect(found !== undefined).toBe(gapMs <= 900_000);
+    }),
+    { seed: 1 },
+  );
 });

@@ -13,7 +13,7 @@ import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 import { onlyOfPrevious } from '../../execute/shared/deploy/dependencies.ts';
-import type { Templates } from '../../execute/shared/deploy/facts.ts';
+import type { Templates, Undo } from '../../execute/shared/deploy/facts.ts';
 import { serves } from '../../execute/shared/rollout/progress.ts';
 import { replacementOf } from '../../execute/shared/writes.ts';
 import { type Edit, isOfTemplate, withValues } from './edits.ts';
@@ -68,6 +68,24 @@ export const templatesOf = (facts: Facts): Templates => {
   return {
     from: at(raw, 'spec', 'template'),
     to: at(withValues(raw, ownFields(facts), 'healthy'), 'spec', 'template'),
+  };
+};
+
+export const undoOf = (facts: Facts): Undo => {
+  const fromMs = Math.min(...editsOf(facts).map(({ atMs }) => atMs));
+  const previous = facts.deploy?.changes.findLast(
+    ({ kind, atMs }) => kind === 'Template' && atMs < fromMs - 1_000,
+  );
+  const older = new Set(
+    facts.peers.filter((pod) => pod.createdAtMs <= fromMs - 1_000).map((pod) => pod.templateHash),
+  );
+  return {
+    ...facts,
+    ...templatesOf(facts),
+    raw: at(facts.read, 'workload'),
+    fromMs,
+    previousMs: previous?.atMs ?? 0,
+    isNew: ({ templateHash }) => !older.has(templateHash),
   };
 };
 

@@ -17,6 +17,7 @@ import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-
 import { GIT_MANAGERS } from '../../../../kubernetes/objects/replica-owner.ts';
 import type { Intent, Precondition } from '../../execute/action.ts';
 import { dataPreconditions, waitStep } from '../../execute/shared/data-safety.ts';
+import { withTimeToUpgrade } from '../../execute/shared/deploy/data-upgrade.ts';
 import { writeOf } from '../../execute/shared/deploy/facts.ts';
 import { autoscalerOf } from './adapters.ts';
 import { earlierReverts } from './approval.ts';
@@ -31,6 +32,7 @@ import {
   replacesPods,
   restoresTemplate,
   scalingOf,
+  undoOf,
   workloadsOf,
 } from './pods.ts';
 import { intents, writtenObjects } from './requests.ts';
@@ -219,7 +221,7 @@ export const preconditions: readonly Precondition<RevertParams>[] = [
   },
   // The owner's command for the whole deploy would stop pods too.
   ...dataPreconditions((facts: Facts) =>
-    replacesPods(facts) || facts.revert?.refusal ? facts.peers : [],
+    replacesPods(facts) || facts.revert?.refusal ? withTimeToUpgrade(undoOf(facts)) : [],
   ).map(ofEachWorkload),
   ofEachWorkload({
     title: 'After a scaling to zero: has the last Job that wrote to each volume claim succeeded?',

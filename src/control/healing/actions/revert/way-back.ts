@@ -3,6 +3,7 @@
 
 import type { ManualStep } from '../../../../api/replication.ts';
 import { isDuring, isSameDeployer } from '../../../../base/domain/deploy.ts';
+import { FIELDS_BEHIND, sharedWaitOf } from '../../../../base/domain/pod-wait.ts';
 import { MAX_REVERTED } from '../../../../base/domain/revert.ts';
 import { isUndoneByAbort } from '../../../../base/domain/workload-kinds.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
@@ -15,10 +16,13 @@ import {
   withRestart,
 } from '../../diagnose/changes/owner-command.ts';
 import type { Precondition } from '../../execute/action.ts';
+import { upgradedMember } from '../../execute/shared/deploy/data-upgrade.ts';
 import { missingDependencies } from '../../execute/shared/deploy/dependencies.ts';
+import { lostLimit, previousLimitSuffices } from '../../execute/shared/deploy/lost-limit.ts';
 import { migrationOf } from '../../execute/shared/deploy/migration.ts';
+import { isOfTemplate } from './edits.ts';
 import type { RevertParams } from './params.ts';
-import { editsOf, type Facts, liveOf, neededByPrevious, templatesOf, workloadsOf } from './pods.ts';
+import { editsOf, type Facts, liveOf, neededByPrevious, undoOf, workloadsOf } from './pods.ts';
 import { writtenObjects } from './requests.ts';
 
 type Check = Precondition<RevertParams>;
@@ -42,11 +46,24 @@ export const ofEachWorkload = ({ objection, manualStep, ...check }: Check): Chec
 const migration = (facts: Facts): string | undefined => {
   const { revert, deploy } = facts;
   if (revert?.refusal) return deploy?.migration && `Job ${deploy.migration}`;
-  return migrationOf(
-    templatesOf(facts),
-    Math.min(...editsOf(facts).map(({ atMs }) => atMs)),
-    facts,
+  const undo = undoOf(facts);
+  return migrationOf(undo) ?? upgradedMember(undo);
+};
+
+/** The request may be older than the wait. The previous pods that still serve may have a fault of their own. */
+const unrelatedWait = (facts: Facts): string | null => {
+  const wait = sharedWaitOf(workloadsOf(facts).flatMap(({ peers }) => peers));
+  if (wait === null || facts.peers.some(({ ready }) => ready)) return null;
+  const isExplained = editsOf(facts).some(
+    ({ kinds, fields }) =>
+      kinds.some((kind) => kind !== 'Template' && kind !== 'ConfigMap') ||
+      fields.some(
+        (field) => isOfTemplate(field) && FIELDS_BEHIND[wait.for].test(field.path.join()),
+      ),
   );
+  return isExplained
+    ? null
+    : `${facts.revert?.summary}, but ${wait.text}, which that does not explain`;
 };
 
 const immutable = (facts: Facts) =>
@@ -99,6 +116,20 @@ export const wayBack: readonly Check[] = [
     },
     manualStep: (facts) => stepOfOwner(facts) ?? forwardStep(facts.revert?.dependents),
   },
+  {
+    title: 'Is more wrong with the new pods than the loss of a raised limit?',
+    reason: 'NoWayBack',
+    objection: (facts) => {
+      const why = lostLimit(undoOf(facts));
+      return why && `${facts.revert?.summary}, but ${why}`;
+    },
+  },
+  {
+    title: 'Is more wrong with the new pods than a wait for a node or a readiness gate?',
+    reason: 'NoWayBack',
+    objection: unrelatedWait,
+  },
+  ofEachWorkload(previousLimitSuffices(undoOf)),
   {
     title: 'Is all of the previous state known, and within what a revert may write?',
     reason: 'NoWayBack',

@@ -36,6 +36,7 @@ import { hasChange, type PatchOperation } from './difference.ts';
 import { guards } from './guards.ts';
 import { masking } from './masked-patch.ts';
 import { neededByPrevious } from './other-half.ts';
+import { writtenPlan } from './partial.ts';
 import { leftBehind, preconditions, type RollbackParams, rollbackParams } from './preconditions.ts';
 import { claims, predict, settle } from './progress.ts';
 import { proposal } from './propose.ts';
@@ -68,7 +69,7 @@ const placeOf = ({ path }: Intent, { namespace, workload }: IntentTarget) => {
 };
 
 const intents = (facts: ActionFacts<RollbackParams>): readonly Intent[] => {
-  const plan = planRollback(facts);
+  const plan = writtenPlan(facts);
   if (typeof plan === 'string') return [];
   const { ref, argo } = facts.workload;
   const { kind } = ref;

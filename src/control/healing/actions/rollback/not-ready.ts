@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Whether the change of a template explains why its pod is not Ready. Pure. */
+
 import { humanDuration } from '../../../../base/domain/duration.ts';
 import type { PodFacts } from '../../../../base/domain/healing.ts';
+import { externalWaitOf, FIELDS_BEHIND, sharedWaitOf } from '../../../../base/domain/pod-wait.ts';
 import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/workload-kinds.ts';
 import { isSidecar } from '../../../../kubernetes/objects/pod-facts.ts';
 import { isStuck, podCondition, startupMsOf } from '../../../../kubernetes/objects/pod-trouble.ts';
@@ -78,7 +80,11 @@ const progressOf = (
 ) => {
   const deadlineMs =
     1_000 * countAt(plan.raw, PROGRESS_DEADLINE_MS / 1_000, 'spec', 'progressDeadlineSeconds');
-  const untilMs = target.createdAtMs + (evidence?.measures['readyWithinMs'] ?? deadlineMs);
+  const untilMs =
+    (target.scheduledAtMs ?? target.createdAtMs) +
+    (evidence?.measures['readyWithinMs'] ?? deadlineMs);
+  const wait = externalWaitOf(target);
+  if (wait?.for === 'ReadinessGate') return { doing: wait.text, untilMs, isInnocent: true };
   const scheduled = podCondition(pod, 'PodScheduled');
   if (textAt(scheduled, 'status') === 'False') {
     const isMisplaced = hasMoved(plan) && !textAt(scheduled, 'message').includes('Insufficient');
@@ -114,6 +120,24 @@ const progressOf = (
     untilMs: Math.max(probedMs, isProbeNew ? 0 : untilMs),
     isInnocent: false,
   };
+};
+
+/** Says what the new pods wait for, if that is all that is wrong with them and their template has not caused it. */
+export const unrelatedWait = (
+  { from, to }: RollbackPlan,
+  { peers, release }: VerdictFacts,
+): string | null => {
+  const own = peers.filter(({ templateHash }) => templateHash === from.hash);
+  const wait = sharedWaitOf(own);
+  if (wait === null || own.some(({ ready }) => ready) || release?.fault === 'crashes') return null;
+  const changes = JSON.stringify(
+    difference(at(to.template, 'spec'), at(from.template, 'spec')).filter(
+      ({ path }) => !/\/(image|env|args|command)/.test(path),
+    ),
+  );
+  return FIELDS_BEHIND[wait.for].test(changes)
+    ? null
+    : `${wait.text}, which the changes of the template do not explain`;
 };
 
 /** Decides on a release of which no pod has been Ready. */

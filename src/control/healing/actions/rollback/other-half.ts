@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * A rollback restores only the template. If a setting of the same deploy is at fault, it starts the previous image with
- * that setting, and the owner's own rollback then finds the template unchanged and restarts nothing. Pure.
+ * Finds what else belongs to the deploy of a release: a rollback restores only the template. Pure.
  */
 
 import { isOwnChange } from '../../../../base/domain/change.ts';
@@ -12,15 +11,16 @@ import { at, textAt, textsAt, timeAt } from '../../../../kubernetes/objects/raw-
 import { managersOf } from '../../../../kubernetes/objects/replica-owner.ts';
 import { ownerStep, undoWhole } from '../../diagnose/changes/owner-command.ts';
 import type { ActionFacts } from '../../execute/action.ts';
+import { upgradedMember } from '../../execute/shared/deploy/data-upgrade.ts';
 import { onlyOfPrevious } from '../../execute/shared/deploy/dependencies.ts';
-import { writeOf } from '../../execute/shared/deploy/facts.ts';
+import { type Undo, writeOf } from '../../execute/shared/deploy/facts.ts';
 import { migrationOf } from '../../execute/shared/deploy/migration.ts';
 import { serves } from '../../execute/shared/rollout/progress.ts';
 import type { VerdictFacts } from './facts.ts';
-import { planRollback, type RollbackPlan } from './revisions.ts';
+import { planRollback, type RollbackPlan, undoOf } from './revisions.ts';
 import { verdictOn } from './verdict.ts';
 
-type Facts = VerdictFacts & Pick<ActionFacts, 'deploy'>;
+type Facts = Omit<VerdictFacts, 'deploy'> & Pick<ActionFacts, 'deploy'>;
 
 export const lastManagerOf = ({ holder }: RollbackPlan): string =>
   textAt(
@@ -126,29 +126,42 @@ export const neededByPrevious = (facts: Facts) => {
   return typeof plan === 'string' ? [] : onlyOfPrevious(templatesOf(plan));
 };
 
-/** Names a migration that rules the rollback out. While only previous pods serve, it exposes the data to nothing new. */
+/** While only previous pods serve, a rollback exposes shared data to nothing new. */
+export const migrationIn = ({ isAbort, to }: RollbackPlan, undo: Undo): string | undefined => {
+  if (isAbort) return undefined;
+  const serving = undo.peers.filter(serves);
+  const isUnused =
+    serving.length > 0 && serving.every(({ templateHash }) => templateHash === to.hash);
+  return (isUnused ? undefined : migrationOf(undo)) ?? upgradedMember(undo);
+};
+
+/** Names a migration that rules the rollback out. */
 export const migrationBefore = (facts: ActionFacts & Facts): string | undefined => {
   const [plan, consent] = [planRollback(facts), at(facts.policyParams, 'afterMigration')];
-  if (typeof plan === 'string' || plan.isAbort || consent === 'Allow') return undefined;
-  const serving = facts.peers.filter(serves);
-  if (serving.length > 0 && serving.every(({ templateHash }) => templateHash === plan.to.hash))
-    return undefined;
+  if (typeof plan === 'string' || consent === 'Allow') return undefined;
   const { verdict, check } = verdictOn(facts);
   return check === 'CannotStart' || (verdict === 'Cause' && consent === undefined)
     ? undefined
-    : migrationOf(templatesOf(plan), plan.from.createdAtMs, facts);
+    : migrationIn(plan, undoOf(plan, facts));
 };
 
-/** Names what the rollback would leave of its deploy, and may be the cause, as a clause about the workload. */
-export const otherHalf = (plan: RollbackPlan, facts: Facts): string | null => {
+/** Names what the rollback would leave of its deploy, and may be the cause. `isSetting`: pods read it when they start. */
+export const leftOfDeploy = (
+  plan: RollbackPlan,
+  facts: Facts,
+): { readonly name: string; readonly isSetting: boolean } | undefined => {
   const { verdict, check } = verdictOn(facts);
   // An abort leaves the template to its owner. And a container that cannot be created has read no setting.
-  if (plan.isAbort || check === 'CannotStart') return null;
-  const other =
-    editedConfigMap(plan, facts) ??
-    unreadConfiguration(plan, facts) ??
-    (verdict === 'Cause' ? undefined : otherSuspect(plan, facts));
-  return other === undefined
+  if (plan.isAbort || check === 'CannotStart') return undefined;
+  const setting = editedConfigMap(plan, facts) ?? unreadConfiguration(plan, facts);
+  const name = setting ?? (verdict === 'Cause' ? undefined : otherSuspect(plan, facts));
+  return name === undefined ? undefined : { name, isSetting: setting !== undefined };
+};
+
+/** The same as a clause about the workload. */
+export const otherHalf = (plan: RollbackPlan, facts: Facts): string | null => {
+  const left = leftOfDeploy(plan, facts);
+  return left === undefined
     ? null
-    : `was deployed together with a change to ${other}, which may be the cause and which a rollback would leave, so ${undoWhole(stepOfOwner(facts))}`;
+    : `was deployed together with a change to ${left.name}, which may be the cause and which a rollback would leave, so ${undoWhole(stepOfOwner(facts))}`;
 };

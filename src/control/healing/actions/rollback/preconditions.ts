@@ -11,15 +11,31 @@ import { startingWithData } from '../../../safety/pod-data.ts';
 import { afterMigration } from '../../diagnose/changes/owner-command.ts';
 import type { ActionFacts, Precondition } from '../../execute/action.ts';
 import { dataPreconditions } from '../../execute/shared/data-safety.ts';
+import { withTimeToUpgrade } from '../../execute/shared/deploy/data-upgrade.ts';
 import { missingDependencies } from '../../execute/shared/deploy/dependencies.ts';
+import { lostLimit, previousLimitSuffices } from '../../execute/shared/deploy/lost-limit.ts';
 import { criticalDaemonSets } from '../../execute/shared/node-at-risk.ts';
 import { baselineMissing, SUSPEND_FOR, suspensionChanged } from '../../execute/shared/suspend.ts';
 import { holderBlocked } from './argo.ts';
 import { maskedPatch } from './masked-patch.ts';
-import { migrationBefore, neededByPrevious, otherHalf, stepOfOwner } from './other-half.ts';
+import { unrelatedWait } from './not-ready.ts';
+import {
+  leftOfDeploy,
+  migrationBefore,
+  neededByPrevious,
+  otherHalf,
+  stepOfOwner,
+} from './other-half.ts';
+import { dropsChecksum, halfWarning, whyNotHalf, writtenPlan } from './partial.ts';
 import { couldBeCause } from './relevance.ts';
 import { isMadeByRevert, isReleasedAgain } from './repeated.ts';
-import { planRollback, type RollbackPlan, undoCommand, wasRolledBack } from './revisions.ts';
+import {
+  planRollback,
+  type RollbackPlan,
+  undoCommand,
+  undoOf,
+  wasRolledBack,
+} from './revisions.ts';
 import { manualRollback } from './slow-start.ts';
 import { cannotSuspend, fluxChanges, suspendable, unrecognizable } from './suspend.ts';
 import { WITHIN, whyMistimed } from './timing.ts';
@@ -68,7 +84,7 @@ export const rollbackParams = z
       .enum(['Refuse', 'Allow'])
       .optional()
       .describe(
-        'What to do if a Job or an init container may have migrated data with the new image, and new pods have taken over. By default, the rollback is refused unless the verdict on the release is `Cause`.',
+        'What to do if the new image may have migrated data: on the volume claim of a pod or, once new pods have taken over, in a Job or an init container. By default, the rollback is refused unless the verdict on the release is `Cause`.',
       ),
     criticalDaemonSets,
     argoRollouts: z
@@ -171,13 +187,15 @@ const optedOut = ({ raw, holder, from, to, revisions }: RollbackPlan): string | 
 };
 
 /** A rollback restores only the template, not the data or anything else that was released with it. */
-const notRestored = ({ from, to, isAbort }: RollbackPlan, facts: Facts): string | null => {
+const notRestored = (plan: RollbackPlan, facts: Facts): string | null => {
+  const { from, to, isAbort } = plan;
   if (isAbort) return null;
   const hasRunOnClaim = facts.peers.some(
     ({ claims, templateHash, phase }) =>
       claims.length > 0 && templateHash === from.hash && phase !== 'Pending',
   );
   if (hasRunOnClaim) return `has persistent data that revision ${from.number} may have changed`;
+  if (leftOfDeploy(plan, facts) !== undefined) return null;
   const sum = Object.entries(annotationsOf(from.template)).find(
     ([name, value]) => /checksum/i.test(name) && annotationsOf(to.template)[name] !== value,
   );
@@ -189,7 +207,9 @@ const notRestored = ({ from, to, isAbort }: RollbackPlan, facts: Facts): string 
 /** Says what an approver has to weigh because a rollback leaves it as it is; `null`: nothing. */
 export const leftBehind = (facts: Facts): string | null => {
   const plan = planRollback(facts);
-  return typeof plan === 'string' ? null : sentence(facts, notRestored(plan, facts));
+  if (typeof plan === 'string') return null;
+  const clauses = [notRestored(plan, facts), halfWarning(plan, facts)].filter(Boolean);
+  return sentence(facts, clauses.join(', and ') || null);
 };
 
 const ownedByGit = ({ holder, from, to, isAbort }: RollbackPlan, facts: Facts): string | null => {
@@ -234,10 +254,12 @@ const controlled = ({ read }: Facts): string | null => {
 };
 
 const replacedPods = (facts: Facts) => {
-  const plan = planRollback(facts);
+  const plan = writtenPlan(facts);
   return typeof plan === 'string'
     ? []
-    : facts.peers.filter(({ templateHash }) => templateHash !== plan.to.hash);
+    : withTimeToUpgrade(undoOf(plan, facts)).filter(
+        ({ templateHash }) => templateHash !== plan.to.hash,
+      );
 };
 
 /** The owner's command stops the same pods, and undoes the same release. */
@@ -246,6 +268,7 @@ const stepIfHalf = (facts: Facts) => {
   if (
     typeof plan === 'string' ||
     optedOut(plan) ||
+    migrationBefore(facts) ||
     startingWithData(replacedPods(facts), facts.nowMs)
   )
     return undefined;
@@ -306,6 +329,15 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
     reason: 'NotCorroborated',
     objection: withPlan(whyMistimed),
   },
+  {
+    title:
+      'Is more wrong with the new pods than a wait for a node or a readiness gate, or the loss of a raised limit?',
+    reason: 'NoWayBack',
+    objection: withPlan((plan, facts) => {
+      const why = unrelatedWait(plan, facts) ?? lostLimit(undoOf(plan, facts));
+      return why && `is not rolled back, because ${why}`;
+    }),
+  },
   ...dataPreconditions(replacedPods),
   {
     title: 'Has no migration run with the new image, or does `afterMigration` allow the rollback?',
@@ -323,6 +355,10 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
         facts.workload.ref.namespace,
       ),
   },
+  previousLimitSuffices((facts) => {
+    const plan = planRollback(facts);
+    return typeof plan === 'string' ? undefined : undoOf(plan, facts);
+  }),
   // Before the next check, whose refusal leads to a pull request.
   {
     title:
@@ -363,10 +399,17 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
     objection: (facts) => sentence(facts, evidenceToCome(facts)),
   },
   {
-    title: 'Is the template the only part of its deploy that may be the cause?',
+    title:
+      'Is the template the only part of its deploy that may be the cause? Without `revert`: would the undo of the deploy tool still replace the pods?',
     reason: 'NoWayBack',
-    objection: withPlan(otherHalf),
+    objection: withPlan(whyNotHalf),
     manualStep: stepIfHalf,
+  },
+  {
+    title:
+      'If pods would start with the new configuration: does the planned patch keep its checksum?',
+    reason: 'TargetChanged',
+    objection: withPlan(dropsChecksum),
   },
   {
     title: 'Before a suspension: has the Incident recorded what the release was made from?',

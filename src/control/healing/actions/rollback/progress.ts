@@ -8,14 +8,14 @@ import type { ActionFacts, SettleInput, SettleResult } from '../../execute/actio
 import { serves, settleRollout } from '../../execute/shared/rollout/progress.ts';
 import { replacementOf } from '../../execute/shared/writes.ts';
 import { settleBeforePromotion } from './argo.ts';
-import { planRollback } from './revisions.ts';
+import { writtenPlan } from './partial.ts';
 import { settleSuspension } from './suspend.ts';
 
 /** Predicts the current state, the worst state that the strategy allows, and the final state. */
 export const predict = (facts: ActionFacts): readonly PredictedState[] => {
   const { peers, workload, target } = facts;
   const { desiredReplicas } = workload;
-  const plan = planRollback(facts);
+  const plan = writtenPlan(facts);
   if (typeof plan === 'string') return [peers, peers].map((pods) => ({ pods, desiredReplicas }));
   const staying = peers.filter(
     ({ templateHash, deleting }) => templateHash === plan.to.hash && !deleting,
@@ -46,7 +46,7 @@ export const settle = (input: SettleInput): SettleResult => {
 
 /** No pod starts if the previous ones are all there. */
 export const claims = (facts: ActionFacts) => {
-  const [plan, { desiredReplicas }] = [planRollback(facts), facts.workload];
+  const [plan, { desiredReplicas }] = [writtenPlan(facts), facts.workload];
   if (typeof plan === 'string') return [];
   const staying = facts.peers.filter((pod) => pod.templateHash === plan.to.hash && serves(pod));
   return staying.length >= desiredReplicas

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Revisions that follow an undo. After a suspension, the first bad one is rolled back like any other; then a user decides. Pure. */
 import { isOwnChange } from '../../../../base/domain/change.ts';
-import type { ActionSummary } from '../../../../base/domain/healing.ts';
+import { type ActionSummary, changesWorkload } from '../../../../base/domain/healing.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 import { planRollback, type RollbackPlan } from './revisions.ts';
 
@@ -38,7 +38,7 @@ export const isReleasedAgain = (plan: RollbackPlan, facts: ActionFacts): boolean
 const REVISION_MS = 10_000;
 
 /**
- * Returns whether a revert has made the current revision, so that the previous one is the bad one. The log knows every
+ * Returns whether an undo has made the current revision, so that the previous one is the bad one. The log knows every
  * workload of a revert, and the HealingAction outlasts a restart.
  */
 export const isMadeByRevert = (
@@ -46,7 +46,9 @@ export const isMadeByRevert = (
   { history, changes }: ActionFacts,
 ): boolean =>
   [
-    ...history.flatMap(({ action, actedAtMs }) => (action === 'revert' ? (actedAtMs ?? []) : [])),
+    ...history.flatMap(({ action, actedAtMs }) =>
+      changesWorkload(action) ? (actedAtMs ?? []) : [],
+    ),
     ...(changes?.own ?? [])
       .filter((each) => each.kind === 'Template' && isOwnChange(each))
       .map(({ atMs }) => atMs),

@@ -23,6 +23,7 @@ import {
 import { managersOf } from '../../../../kubernetes/objects/replica-owner.ts';
 import type { Place } from '../../../gather/reads.ts';
 import { labelled } from '../../../gather/workloads.ts';
+import type { Undo } from '../../execute/shared/deploy/facts.ts';
 import { CHANGE_CAUSE } from '../../execute/shared/rollout/hand-back.ts';
 import { difference, type PatchOperation, rebased } from './difference.ts';
 import type { VerdictFacts } from './facts.ts';
@@ -251,3 +252,16 @@ export const planRollback = ({
     started.length === 0 ? newest.createdAtMs : started.reduce((a, b) => Math.min(a, b));
   return { raw, holder: raw, from: { ...newest, isReused, createdAtMs }, to, revisions, changes };
 };
+
+export const undoOf = (
+  { from, to, raw }: RollbackPlan,
+  facts: Pick<Undo, 'nowMs' | 'workload' | 'peers' | 'release' | 'deploy' | 'rawTarget'>,
+): Undo => ({
+  ...facts,
+  raw,
+  from: from.template,
+  to: to.template,
+  fromMs: from.createdAtMs,
+  previousMs: to.createdAtMs,
+  isNew: ({ templateHash }) => templateHash === from.hash,
+});

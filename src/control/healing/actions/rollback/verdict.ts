@@ -9,10 +9,11 @@ import { AFTER_MS } from '../../../../base/domain/changes/timing.ts';
 import { isNotCleared, verdictsOn } from '../../../../base/domain/changes/verdict.ts';
 import type { ReleaseEvidence } from '../../../../base/domain/disturbance.ts';
 import type { CauseVerdict } from '../../../../base/domain/release.ts';
+import { lostLimit } from '../../execute/shared/deploy/lost-limit.ts';
 import type { VerdictFacts } from './facts.ts';
-import { type Decision, whyNotReady } from './not-ready.ts';
+import { type Decision, unrelatedWait, whyNotReady } from './not-ready.ts';
 import { couldBeCause } from './relevance.ts';
-import { planRollback, type RollbackPlan } from './revisions.ts';
+import { planRollback, type RollbackPlan, undoOf } from './revisions.ts';
 import { jobAfterLastAttempt, slowStart } from './slow-start.ts';
 import { whyMistimed } from './timing.ts';
 
@@ -70,6 +71,13 @@ const competing = ({ name, own }: Input, others: readonly string[]) =>
 
 /** The first that returns a reason decides. If none does, the release is the cause. */
 const CHECKS = [
+  ['LostLimit', 'Cleared', ({ plan, facts }) => plan && lostLimit(undoOf(plan, facts))],
+  [
+    'Waiting',
+    'Pending',
+    ({ plan, facts, own }) => plan && own.kind === 'wait' && unrelatedWait(plan, facts),
+  ],
+  ['UnrelatedWait', 'Cleared', ({ plan, facts }) => plan && unrelatedWait(plan, facts)],
   [
     'NotCompared',
     'Suspect',

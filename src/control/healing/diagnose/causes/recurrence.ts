@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Decides whether symptoms are another occurrence of a fault that has an Incident, and reopens it. Pure. */
+
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { Incident } from '../../../../api/incident.ts';
 import { timeText, type UnixMs } from '../../../../base/domain/clock.ts';
@@ -8,6 +9,7 @@ import { isSure } from '../../../../base/domain/disturbance.ts';
 import { beganAtMs, type Evidence } from '../../../../base/domain/evidence.ts';
 import { isOpen, isSuspending } from '../../../../kubernetes/objects/healing-action.ts';
 import { evidenceRow } from '../../../incidents/evidence.ts';
+import { isLeftToUser } from '../../../incidents/left-to-user.ts';
 import { symptomUidOf } from '../../../incidents/new-incident.ts';
 import { occurredAtMs } from '../../../incidents/occurrences.ts';
 import { isRecent } from '../../../incidents/recurrence.ts';
@@ -77,6 +79,7 @@ export const recurringOf = (
  */
 export const supersedesEscalation = (incident: Incident, { symptoms: [first] }: Fault): boolean =>
   incident.status?.state === 'Escalated' &&
+  !isLeftToUser(incident.status.reason) &&
   (beganAtMs(first) > closedAtMs(incident) ||
     (first.deadlock?.kind === 'Cycle' && incident.status.cause?.type !== 'CallCycle'));
 

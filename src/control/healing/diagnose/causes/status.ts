@@ -42,6 +42,7 @@ import {
 } from '../../../../kubernetes/objects/healing-action.ts';
 import { updateConcurrency } from '../../../incidents/concurrency.ts';
 import { evidenceRow } from '../../../incidents/evidence.ts';
+import { needsUserNow } from '../../../incidents/left-to-user.ts';
 import {
   areCountsDue,
   countOccurrences,
@@ -94,6 +95,8 @@ export interface FaultCaseInput extends Pick<AdviceFacts, 'podsOf'>, Update {
   readonly actions: readonly HealingAction[];
   /** Whether a step remains to be tried; `observed` if no policy may act. */
   readonly ladder: 'step' | 'none' | 'observed';
+  /** That step would not be simulated. */
+  readonly isLive?: boolean | undefined;
   readonly refusal: Refusal | null;
   readonly verdict?: CauseVerdict | undefined;
   readonly weighing?: Weighing | undefined;
@@ -244,17 +247,21 @@ const UNSUCCESSFUL: ReadonlySet<string> = new Set(['Failed', 'Undone', 'Inconclu
 const isStoppedTrial = ({ spec, status }: HealingAction): boolean =>
   spec.trial !== undefined && (status?.trial?.stop !== undefined || status?.phase === 'Undone');
 
+const withStep = ({ incident, refusal, isLive, nowMs }: FaultCaseInput): Standing => {
+  if (refusal === null) return open('Detected', 'Homeostat is preparing a fix');
+  const { reason } = refusal;
+  const isEscalated = reason === 'Recurrence' || (isLive && needsUserNow(incident, reason, nowMs));
+  return { state: isEscalated ? 'Escalated' : 'Open', ...refused(refusal) };
+};
+
 const withSymptom = (
   input: FaultCaseInput,
   found: FaultCase,
   shown: IncidentDiagnosis | null,
 ): Standing => {
-  const { incident, actions, ladder, refusal } = input;
+  const { incident, actions, ladder } = input;
   if (ladder === 'observed') return open('Observed', 'mode Observe: nothing is done');
-  if (ladder === 'step') {
-    if (refusal === null) return open('Detected', 'Homeostat is preparing a fix');
-    return { state: refusal.reason === 'Recurrence' ? 'Escalated' : 'Open', ...refused(refusal) };
-  }
+  if (ladder === 'step') return withStep(input);
   const last = actions.at(-1);
   const { workload } = incident.spec.subject;
   if (isOnlyWatched(workload) && workload.uid === workloadUidOf(found))

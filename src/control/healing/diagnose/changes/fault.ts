@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Collects the fields of a case that its changes are weighed against. Pure. */
+
 import type { Fault } from '../../../../base/domain/changes/facts.ts';
 import { AFTER_MS, latestMs } from '../../../../base/domain/changes/timing.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import type { ServingHistory } from '../../../../base/domain/deploy.ts';
 import { type Disturbance, isSure, type Quote } from '../../../../base/domain/disturbance.ts';
 import { beganAtMs, outlastedMs } from '../../../../base/domain/evidence.ts';
-import { JOB_LEAD_MS, type SeenJob } from '../../../../base/domain/migration.ts';
+import { isRecentAt, type SeenJob } from '../../../../base/domain/migration.ts';
+import { sharedWaitOf } from '../../../../base/domain/pod-wait.ts';
 import type { CauseVerdict } from '../../../../base/domain/release.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { FaultCase } from '../causes/cases.ts';
@@ -51,6 +53,11 @@ export const faultOf = (observed: Observed): Fault => {
   const pods = observed.pods.filter(({ facts }) => !facts.deleting);
   const faulty = pods.find(({ facts }) => facts.uid === cause?.podUid)?.facts;
   const template = cause?.release?.template;
+  const isOfReadiness =
+    pods.every(({ facts }) => !facts.ready) ||
+    symptoms.every(({ outage, classification }) =>
+      outage ? outage.service === undefined : classification === 'never-ready',
+    );
   return {
     onsetMs,
     untilMs: latestMs(onsetMs, detectedMs, detectors),
@@ -68,6 +75,7 @@ export const faultOf = (observed: Observed): Fault => {
           facts !== faulty && (facts.ready || facts.templateHash === faulty.templateHash),
       ),
     hasLostPod: observed.pods.some(({ trouble }) => trouble?.state === 'NodeLost'),
+    waitsFor: isOfReadiness ? sharedWaitOf(pods.map(({ facts }) => facts))?.for : undefined,
     isOutOfMemory:
       pods.length > 0 &&
       pods.every(({ facts }) =>
@@ -81,8 +89,7 @@ export const faultOf = (observed: Observed): Fault => {
     called: hosts.flatMap((host) => serviceIn(namespace, host)),
     flag: cause?.flag?.key,
     jobs: observed.jobs?.filter(
-      ({ createdMs }) =>
-        createdMs >= onsetMs - JOB_LEAD_MS && createdMs <= onsetMs + AFTER_MS.steps,
+      (job) => isRecentAt(job, onsetMs) && job.createdMs <= onsetMs + AFTER_MS.steps,
     ),
   };
 };

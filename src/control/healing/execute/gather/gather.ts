@@ -361,7 +361,7 @@ const gatherOne = async (
         ? read.invariantInputs.value.group
         : ports.group?.(plan.target.workload.uid)) !== undefined,
     inGit: ports.inGit?.(plan.target.workload.namespace, plan.incident),
-    deploy: deployFacts(ports, plan),
+    deploy: deployFacts(ports, plan, { ...read, records, revertSecret: options.revertSecret }),
     isTelemetryAuthenticated: options.isTelemetryAuthenticated === true,
     together: together.flatMap(({ input }) => (input.kind === 'known' ? [input.value.target] : [])),
   };

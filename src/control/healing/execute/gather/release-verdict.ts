@@ -15,6 +15,7 @@ import { jobsOfRelease } from '../../actions/rollback/slow-start.ts';
 import { verdictOn } from '../../actions/rollback/verdict.ts';
 import type { HealingPorts } from '../../ports.ts';
 import { changesAround } from './changes.ts';
+import { raisesOn } from './deploy.ts';
 import { JobReader } from './jobs.ts';
 
 /** Objects are read again after this time, or when the watches show a change. */
@@ -115,6 +116,7 @@ export class VerdictReader {
       params,
       read,
       changes: changesAround(ports.state.changes, { workload, release }),
+      deploy: { raises: raisesOn(ref.uid, ports.state.actions(ref.namespace)) },
       evidence: { measures },
       peers: pods.map((each) => each.facts),
       rawTarget: read['pod'],

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../../../../base/domain/clock.ts';
 import { isNamedMigration, migrationAmong } from '../../../../../base/domain/migration.ts';
 import { releaseTraits } from '../../../../../kubernetes/objects/job-facts.ts';
 import { at, listAt, textAt } from '../../../../../kubernetes/objects/raw-json.ts';
-import type { ActionFacts } from '../../action.ts';
-import type { Templates } from './facts.ts';
+import type { Undo } from './facts.ts';
 
 const migrates = (container: unknown): boolean =>
   !/wait|check/.test(textAt(container, 'name')) &&
@@ -12,13 +10,10 @@ const migrates = (container: unknown): boolean =>
     JSON.stringify(['name', 'image', 'command', 'args'].map((each) => at(container, each))),
   );
 
-/** Names what may have migrated data for an image that an action would take away. @param fromMs when the deploy began */
-export const migrationOf = (
-  { from, to }: Templates,
-  fromMs: UnixMs,
-  { deploy, peers, read }: Pick<ActionFacts, 'deploy' | 'peers' | 'read'>,
-): string | undefined => {
-  const { images, releases } = releaseTraits(at(read, 'workload'), from);
+/** Names what may have migrated data for an image that an action would take away. */
+export const migrationOf = (undo: Undo): string | undefined => {
+  const { from, to, fromMs, deploy, peers, raw, rawTarget } = undo;
+  const { images, releases } = releaseTraits(raw, from);
   const oldImages = releaseTraits(null, to).images;
   const newImages = images.filter((each) => !oldImages.includes(each));
   if (newImages.length === 0) return undefined;
@@ -32,5 +27,10 @@ export const migrationOf = (
   const hasRun = peers.some(
     ({ createdAtMs, phase }) => createdAtMs > fromMs - 1_000 && phase !== 'Pending',
   );
-  return init !== undefined && hasRun ? `init container ${textAt(init, 'name')}` : undefined;
+  const isRunning = listAt(rawTarget, 'status', 'initContainerStatuses').some(
+    (each) => at(each, 'name') === at(init, 'name') && at(each, 'state', 'running') !== undefined,
+  );
+  return init !== undefined && (hasRun || isRunning)
+    ? `init container ${textAt(init, 'name')}`
+    : undefined;
 };

@@ -74,7 +74,9 @@ const notReady = (pod: NewPod): Facts => {
   const createdAtMs = facts.nowMs - minutes * 60_000;
   return {
     ...facts,
-    peers: isOutage ? [] : [...facts.peers, ...facts.peers],
+    peers: isOutage
+      ? []
+      : [...facts.peers, ...facts.peers].map((each) => ({ ...each, templateHash: 'one' })),
     target: { ...facts.target, templateHash: 'two', createdAtMs },
     rawTarget: {
       spec: present.template.spec,
@@ -135,7 +137,7 @@ describe('a release of which no pod has been Ready', () => {
       { ...MIGRATING, minutes: 11, deadlineSeconds: 1_200 },
       'waits',
     ],
-    ['it migrates, and nothing serves', { ...MIGRATING, minutes: 2, isOutage: true }, 'asks'],
+    ['it migrates, and nothing serves', { ...MIGRATING, minutes: 2, isOutage: true }, 'waits'],
     ['its startup probe allows more', { ...PROBED, minutes: 14 }, 'waits'],
     ['its startup probe has run out', { ...PROBED, minutes: 16 }, 'acts'],
     ['it waits for a node', { ...UNSCHEDULED, minutes: 9 }, 'waits'],

@@ -49,7 +49,7 @@ it.each<[string, object, object, string?]>([
         ['two', 2, annotations],
       ],
     }),
-    deploy: { changes: [], suspects: [], knowsConfigMaps: true, ...deploy },
+    deploy: { changes: [], suspects: [], knowsConfigMaps: true, canRevert: true, ...deploy },
   };
   const env = ['configMapKeyRef', 'secretKeyRef'].map((name) => ({
     name,

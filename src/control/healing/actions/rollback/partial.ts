@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The rollback of half of a deploy, where nothing can undo all of it. Its pods start with the new settings, which may be
+ * the fault. If they had exactly the previous template, `helm rollback` would restore the settings and restart no pod.
+ * So they keep the new checksum annotations, which also say truly what they have read. Pure.
+ */
+
+import { checksumOf } from '../../../../base/domain/deploy.ts';
+import { at, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { undoWhole } from '../../diagnose/changes/owner-command.ts';
+import type { ActionFacts } from '../../execute/action.ts';
+import { serves } from '../../execute/shared/rollout/progress.ts';
+import { difference, type PatchOperation } from './difference.ts';
+import type { VerdictFacts } from './facts.ts';
+import { leftOfDeploy, otherHalf, stepOfOwner } from './other-half.ts';
+import { planRollback, type RollbackPlan } from './revisions.ts';
+
+type Facts = ActionFacts & VerdictFacts;
+
+const annotationsOf = ({ template }: RollbackPlan['to']) =>
+  textsAt(template, 'metadata', 'annotations');
+
+/** Returns the annotations to keep; `undefined`: no pod would start with a setting of the deploy. */
+const checksumsToKeep = (plan: RollbackPlan, facts: Facts) => {
+  const staying = facts.peers.filter((pod) => pod.templateHash === plan.to.hash && serves(pod));
+  if (staying.length >= facts.workload.desiredReplicas || !leftOfDeploy(plan, facts)?.isSetting)
+    return undefined;
+  const before = annotationsOf(plan.to);
+  return Object.entries(annotationsOf(plan.from)).filter(
+    ([name, value]) => checksumOf(name) !== undefined && before[name] !== value,
+  );
+};
+
+/** The plan as it is written. With a kept checksum it leads to a new revision, which no pod has yet. */
+export const writtenPlan = (facts: ActionFacts): RollbackPlan | string => {
+  const plan = planRollback(facts);
+  if (typeof plan === 'string') return plan;
+  const kept = checksumsToKeep(plan, facts as Facts) ?? [];
+  if (kept.length === 0) return plan;
+  const { metadata, spec } = Object(plan.to.template);
+  const annotations = { ...annotationsOf(plan.to), ...Object.fromEntries(kept) };
+  const template = { metadata: { ...metadata, annotations }, spec };
+  const changes = [
+    ...difference(at(plan.holder, 'spec', 'template'), template, '/spec/template'),
+    ...plan.changes.filter(({ path }) => !path.startsWith('/spec/template/')),
+  ];
+  return { ...plan, changes, to: { ...plan.to, template, hash: `${plan.to.hash}+` } };
+};
+
+/** Says why half of the deploy is not offered. An Argo Rollout is promoted by the hash of an existing revision. */
+export const whyNotHalf = (plan: RollbackPlan, facts: Facts): string | null => {
+  const kept = checksumsToKeep(plan, facts);
+  const isRecoverable = kept === undefined || (kept.length > 0 && !facts.workload.argo);
+  // The chart can limit `revert` to other namespaces, and then grants no access to these ConfigMaps.
+  const canRevert =
+    facts.deploy?.canRevert && !facts.configMapReads?.some(({ readMs }) => readMs === null);
+  return isRecoverable && !canRevert ? null : otherHalf(plan, facts);
+};
+
+/** The previous pods may have gone, or an edit come to light, while the request waited. */
+export const dropsChecksum = (plan: RollbackPlan, facts: Facts): string | null => {
+  const recorded = facts.record.spec?.intents.find(({ verb }) => verb === 'revert');
+  const patch: readonly PatchOperation[] = JSON.parse(recorded?.body ?? '[]');
+  const isDropped = checksumsToKeep(plan, facts)?.some(([name]) =>
+    patch.some(({ path }) =>
+      `/spec/template/metadata/annotations/${name.replace('/', '~1')}/`.startsWith(`${path}/`),
+    ),
+  );
+  return isDropped
+    ? 'would now start pods with the new configuration, so the rollback is planned again'
+    : null;
+};
+
+/** What an approver has to weigh, as a clause about the workload. */
+export const halfWarning = (plan: RollbackPlan, facts: Facts): string | null => {
+  const left = leftOfDeploy(plan, facts);
+  if (left === undefined) return null;
+  const pods = checksumsToKeep(plan, facts) ? ', so all pods start with it' : '';
+  return `was deployed together with a change to ${left.name}, which may be the cause and would not be reverted${pods}. If the rollback does not help, ${undoWhole(stepOfOwner(facts))}`;
+};
