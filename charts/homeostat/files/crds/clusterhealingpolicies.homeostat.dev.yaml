@@ -479,10 +479,10 @@ spec:
                         description: Watches for volumes that run out of space or inodes.
                       quorumLoss:
                         type: object
-                        description: "A `quorum` target has lost quorum or cannot commit: NoMajority, Stalled, NoPrimary or WritesRefused."
+                        description: "A `quorum` target has lost quorum or cannot commit: NoMajority, Stalled, NoPrimary or WritesRefused. Also if no etcd member serves for a minute, for an unknown reason."
                       networkPartition:
                         type: object
-                        description: "Members of a `quorum` target are partitioned from each other: Isolated, Partial, Asymmetric, MinorityView, NoMajority among running members, or TwoPrimaries that cannot reach each other."
+                        description: "Members of a `quorum` target are partitioned from each other: Isolated, Partial, Asymmetric, MinorityView, NoMajority among running members, or TwoPrimaries that cannot reach each other. Also if an etcd member does not serve for a minute, for an unknown reason."
                       replicationFailure:
                         type: object
                         description: "A primary with replicas is at risk of losing writes or serving old data: TwoPrimaries, DataLost, NotReplicating, Lagging or CannotFailOver."
