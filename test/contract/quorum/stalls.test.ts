@@ -89,7 +89,7 @@ const stall =
 it.each<[string, number, Partial<QuorumWorld>, (etcd: EtcdGroup) => unknown, string, number]>([
   ['two of five stall', 5, {}, stall(0, 3), MEMBER, 2],
   ['rare scrapes', 3, { scrapeSeconds: 15, beatBytes: () => null }, stall(0), MEMBER, 1],
-  ['no byte counts', 3, { countsBytes: false }, stall(0), MEMBER, 0],
+  ['no byte counts', 3, { countsBytes: false, beatBytes: () => null }, stall(0), MEMBER, 0],
   ['no metrics', 3, NO_METRICS, stall(1), MEMBER, 0],
   [
     'a frozen process, no metrics',
