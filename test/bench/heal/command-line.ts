@@ -34,7 +34,7 @@ export const flags = benchFlags({
   every: {
     type: 'string',
     about:
-      'seconds between the starts of two cases (20, or 10 for drawn); raise it if cases are invalid',
+      'seconds between the starts of two cases (20, or 45 for drawn); raise it if cases are invalid',
   },
   'no-traces': { type: 'boolean', default: false, about: 'the applications send no telemetry' },
   checkout: { type: 'string', about: 'runs the operator, chart and plugin of this folder' },

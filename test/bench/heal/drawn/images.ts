@@ -132,7 +132,7 @@ const monitoringImages = async (): Promise<string[]> => [
   await debianImage('prometheus-alertmanager'),
 ];
 
-export const drawnImages = async (hasPrometheus: boolean): Promise<string[]> => {
+export const drawnImages = async (): Promise<string[]> => {
   const path = '/app/program.mjs';
   const content = await bundledProgram(join(import.meta.dirname, 'program.ts'));
   const files = [{ path, content }, ...(await packageTree('pg'))];
@@ -146,7 +146,7 @@ export const drawnImages = async (hasPrometheus: boolean): Promise<string[]> => 
       '--global.sendAnonymousUsage=false',
     ),
     await debianImage('docker-registry', 'sleep 15; '),
-    ...(hasPrometheus ? await monitoringImages() : []),
+    ...(await monitoringImages()),
     ...(await Promise.all(
       Object.entries(BUILDS).map(([name, every]) =>
         nodeAppImage({ name, files, entrypoint, env: { FAILS_EVERY: String(every) } }),

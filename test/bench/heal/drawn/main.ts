@@ -13,7 +13,8 @@ const CASES = 24;
 const MAX_CASES = 200;
 /** A revert needs a version that was healthy for three minutes, and the policy gives new pods five. */
 const TIMINGS = {
-  full: { every: 10, warmUp: 240, watch: 360 },
+  // Routes that begin to fail together would rightly make the ingress a suspect.
+  full: { every: 45, warmUp: 240, watch: 360 },
   quick: { every: 3, warmUp: 180, watch: 120 },
   check: { every: 6, warmUp: 5, watch: 0 },
 };
@@ -49,7 +50,8 @@ const measure = async (): Promise<Recording> => {
     telemetry: telemetryOf(seed),
     commit: isCheck ? undefined : commit,
     planned: cases.length + cases.filter(({ second }) => second).length,
-    isPartial: flags.quick || flags.case !== undefined || cases.length < CASES,
+    isPartial:
+      flags.quick || flags.case !== undefined || cases.length < CASES || every < usual.every,
     timing,
   };
   const recording: Recording = {

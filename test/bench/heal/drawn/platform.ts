@@ -145,7 +145,7 @@ export const addressOf = ({ seen }: Stage, namespace: string, name: string): str
   return service.spec.clusterIP;
 };
 
-export const installPlatform = async (stage: Stage, telemetry: Telemetry): Promise<void> => {
+export const installPlatform = async (stage: Stage): Promise<void> => {
   await createChart(stage.cluster.dir);
   const values = {
     ingress: { enabled: false },
@@ -167,15 +167,14 @@ export const installPlatform = async (stage: Stage, telemetry: Telemetry): Promi
       }),
     ]),
     release('steady', APPLICATIONS.docs.components[0]).install(STEADY.flatMap(steadyRoute)),
-    telemetry === 'prometheus' &&
-      release('monitoring', PROMETHEUS, ALERTMANAGER).install(
-        mayRead('monitoring', 'prometheus', ['pods', 'nodes', 'nodes/metrics']),
-      ),
+    release('monitoring', PROMETHEUS, ALERTMANAGER).install(
+      mayRead('monitoring', 'prometheus', ['pods', 'nodes', 'nodes/metrics']),
+    ),
   ]);
 };
 
 /** Returns counts that show whether telemetry flowed, since a broken rig would look like a blind operator. */
-export const telemetryCounts = async (stage: Stage, telemetry: Telemetry): Promise<string[]> => {
+export const telemetryCounts = async (stage: Stage): Promise<string[]> => {
   const read = async (url: string) =>
     (await fetch(url, { signal: AbortSignal.timeout(20_000) })).text();
   if (stage.endpoint)
@@ -184,7 +183,6 @@ export const telemetryCounts = async (stage: Stage, telemetry: Telemetry): Promi
         /^homeostat_otlp\w*_total.*(span|trace).* [1-9]\d*$/gm,
       ) ?? []
     );
-  if (telemetry !== 'prometheus') return [];
   const query =
     'count by (__name__) (last_over_time({__name__=~"traefik_service_requests_total|http_requests_total|container_memory_rss|ALERTS"}[1h]))';
   const { data } = JSON.parse(

@@ -181,7 +181,7 @@ export const report = (runs: readonly RunScore[]): string => {
     ...flaws,
     ...setups
       .filter(({ isPartial }) => isPartial)
-      .map(({ seed }) => `Seed ${seed} is not a whole run. Do not publish its rates.`),
+      .map(({ seed }) => `Seed ${seed} was a shortened run. Do not publish its rates.`),
     ...setups.map((each) => JSON.stringify(each)),
   ].join('\n\n');
 };

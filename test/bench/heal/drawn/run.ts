@@ -75,7 +75,7 @@ export const runDrawn = async (
   const { setup } = recording;
   const stage = await startStage({
     ...options,
-    images: () => drawnImages(setup.telemetry === 'prometheus'),
+    images: drawnImages,
     version: 'newest',
     hasTraces: setup.telemetry !== 'prometheus',
     values: [...chartValues(setup.telemetry), ...options.values],
@@ -108,13 +108,13 @@ export const runDrawn = async (
   };
   try {
     log(`installing Traefik; KUBECONFIG=${stage.cluster.kubeconfigPath}`);
-    await installPlatform(stage, setup.telemetry);
+    await installPlatform(stage);
     steady.push(
       ...STEADY_HOSTS.map((host, index) => startClient(stage, host, undefined, 4_000 + 20 * index)),
     );
     log(`starting a case every ${timing.every} s, each with ${timing.warmUp} s of healthy traffic`);
     await Promise.all(cases.map(play));
-    setup['telemetryCounts'] = await telemetryCounts(stage, setup.telemetry).catch(String);
+    setup['telemetryCounts'] = await telemetryCounts(stage).catch(String);
     setup['operatorRestarts'] = await stage.operatorRestarts();
   } finally {
     for (const timer of timers) clearInterval(timer);
