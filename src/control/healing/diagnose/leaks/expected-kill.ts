@@ -101,10 +101,15 @@ const ofLastForecast = ({ status, runs, nowMs }: Leak): ExpectedKill => {
     slopeBytesPerSecond = 0,
   } = then;
   const passedMs = nowMs - Date.parse(row?.observedAt ?? '');
+  const { lower80TimeToOomMs: soonestMs = hadMs, limitBytes = 0, headroomBytes = Infinity } = then;
   // The detector gets half of the time to find the leak again.
-  const isDue = passedMs > Math.max(hadMs / 2, hadMs - warningMs(then));
+  const searchMs = Math.max(soonestMs / 2, Math.min(hadMs / 2, WARNING.leastMs));
+  const isDue = passedMs > Math.max(searchMs, soonestMs - warningMs(then));
   if (!(passedMs < 2 * hadMs) || !(isDue || status.expectedKill)) return undefined;
-  const leastBytes = floorBytes + (ON_COURSE * slopeBytesPerSecond * passedMs) / 1_000;
+  // Under garbage collection, the baselines of two windows differ by a part of the peaks.
+  const peakBytes = Math.max(0, limitBytes - floorBytes - headroomBytes);
+  const leastBytes =
+    floorBytes - peakBytes / 2 + (ON_COURSE * slopeBytesPerSecond * passedMs) / 1_000;
   const hasLeveledOff = (now: Evidence | null): boolean =>
     now !== null &&
     (now.measures['floorBytes'] ?? Infinity) < leastBytes &&
@@ -112,13 +117,13 @@ const ofLastForecast = ({ status, runs, nowMs }: Leak): ExpectedKill => {
   const run = runs.find(
     ({ pod, container, evidence }) =>
       !hasLeveledOff(evidence) &&
-      container.memoryLimitBytes === then['limitBytes'] &&
+      container.memoryLimitBytes === limitBytes &&
       status.occurrences.containers?.some(
         (each) => each.podUid === pod.uid && each.run === container.restartCount,
       ),
   );
   const message = 'too few memory samples are left to confirm the leak';
-  return run && { pod: run.pod.name, time: timeText(nowMs - passedMs + hadMs), message };
+  return run && { pod: run.pod.name, time: timeText(nowMs - passedMs + soonestMs), message };
 };
 
 export const expectedKillOf = (leak: Leak, refusalOf: ExpectedRefusal): ExpectedKill =>
