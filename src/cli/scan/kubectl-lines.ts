@@ -3,14 +3,16 @@
 import { redact } from '../../base/domain/redact.ts';
 
 const ERRORS = [
-  /Error from server\b|(?:error|Error): [A-Za-z]|F\d{4} \d\d:/,
+  /Error from server\b|(?:error|Error): (?:--)?[A-Za-z]|F\d{4} \d\d:/,
   /Unable to connect to the server|The connection to the server /,
+  /command terminated with exit code |You must specify the type of resource /,
 ];
 const REMARKS = [
   /```|~~~|\^C$/,
   /(?:Warning|warning|WARNING):|[EWI]\d{4} \d\d:|Flag --\S+ has been deprecated/,
   /No resources found|Cluster info dumped to |Default(?:ed|ing) container /,
   /To further debug and diagnose |[A-Z][\w -]{1,40} is running at http|(?:See|Use) ['"](?:kubectl|oc) /,
+  /Switched to context "|Context "\S+" modified|pod "\S+" deleted|Connection to \S+ closed\./,
   // A prompt, with or without the command.
   /(?:(?:PS )?[^\s{["]*[$%>❯] |\+ )?(?:kubectl|oc|k) /,
   /(?:\[?[\w.-]+@[\w.-]+[: ]\S*? ?[$#%]|PS \S+>|[$❯])(?: *$| (?:sudo )?(?:kubectl|oc|k) )/,

@@ -131,6 +131,11 @@ describe('a line of kubectl', () => {
     ['Flag --export has been deprecated, and will be removed', 'NoProblems'],
     ['\u001b[33;1mWarning:\u001b[0m v1 Endpoints is deprecated', 'NoProblems'],
     ['[me@bastion ~]$ ', 'NoProblems'],
+    ['Switched to context "prod".', 'NoProblems'],
+    ['pod "debug" deleted', 'NoProblems'],
+    ['Connection to bastion closed.', 'NoProblems'],
+    ['command terminated with exit code 1', 'Inconclusive'],
+    ['error: --sort-by needs a value', 'Inconclusive'],
     ['Error from server (Forbidden): nodes is forbidden: User "me" cannot list', 'NoProblems'],
     ['error: the server doesn\'t have a resource type "rollouts"', 'NoProblems'],
     ['Unable to connect to the server: EOF', 'Inconclusive'],
@@ -143,7 +148,9 @@ describe('a line of kubectl', () => {
         ]);
       const report = await scan(text + line);
       expect(report.verdict).toBe(verdict);
-      expect(report.unseen.some(({ why }) => why === line)).toBe(line.includes('server'));
+      expect(report.unseen.some(({ why }) => why === line)).toBe(
+        line.includes('server') || verdict === 'Inconclusive',
+      );
     }
   });
 });
