@@ -105,3 +105,14 @@ it('a short second outage does not replace the first', async () => {
   deletePods(Object.assign(await stage.run(22), { crashes: () => true }));
   expect((await stage.run(15)).incident.harm.pods.earlierDownSeconds).toBeGreaterThanOrEqual(150);
 });
+
+it('a scale-up just after the recovery does not lengthen the outage', async () => {
+  const stage = await watching();
+  freeze(stage);
+  deletePods(await stage.run(150));
+  const backMs = (await stage.run(90, () => serves(stage))).clock.wallMs();
+  (await stage.run(10)).startS = () => 40;
+  stage.cluster.edit('web', { replicas: 4 }, 'kube-controller-manager');
+  const { problems } = (await stage.run(100)).incident;
+  expect(secondsOff(problems[0].endedAt, backMs)).toBeLessThan(7);
+});

@@ -103,7 +103,9 @@ export class WorkloadWatch {
   /** Since when no request may have reached it. */
   #downSinceMs: UnixMs | undefined;
   /** From when it is found unavailable until it has recovered. */
-  #outage: { readonly sinceMs: UnixMs; finding?: Finding; seenMs: UnixMs } | undefined;
+  #outage:
+    | { readonly sinceMs: UnixMs; finding?: Finding; seenMs: UnixMs; replicas?: number }
+    | undefined;
   #endedMs: UnixMs | undefined;
 
   constructor(recalled: Recalled | undefined, nowMs: UnixMs) {
@@ -151,16 +153,23 @@ export class WorkloadWatch {
         (each) => isShort || evaluation.past || blocksRollout(each, workload, evaluation.nowMs),
       ),
     ].filter((each) => each !== null);
-    const isWell =
-      Math.min(ready, counted) + gated >= workload.desiredReplicas &&
-      service === null &&
-      findings.length === 0;
-    if (this.#outage && !isWell)
-      [this.#outage.seenMs, this.#endedMs] = [evaluation.nowMs, evaluation.nowMs];
-    if (this.#outage && evaluation.nowMs - this.#outage.seenMs >= CALM_MS) this.#outage = undefined;
+    const healthy =
+      service === null && findings.length === 0 ? Math.min(ready, counted) + gated : 0;
+    const isWell = healthy >= workload.desiredReplicas;
+    this.#followOutage(healthy, workload.desiredReplicas, evaluation.nowMs);
 
     const verdict = this.#verdict(findings, isWell, evaluation.nowMs);
     return { ...verdict, ready, endedMs: this.#endedMs };
+  }
+
+  #followOutage(healthy: number, desired: number, nowMs: UnixMs): void {
+    const outage = this.#outage;
+    if (outage === undefined) return;
+    // An autoscaler often adds pods after an outage. Their start is no part of it.
+    outage.replicas = Math.min(outage.replicas ?? desired, desired);
+    if (healthy < outage.replicas) this.#endedMs = nowMs;
+    if (healthy < desired) outage.seenMs = nowMs;
+    if (nowMs - outage.seenMs >= CALM_MS) this.#outage = undefined;
   }
 
   #ofStopped(given: Given, evaluation: Evaluation): Omit<Verdict, 'ready'> {
