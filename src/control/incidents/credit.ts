@@ -5,6 +5,7 @@
  */
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { Problem } from '../../api/incident-problems.ts';
+import { isUncredited } from '../../base/domain/action-result.ts';
 import {
   changeText,
   isOwnChange,
@@ -117,4 +118,4 @@ export const noCreditText = (why: NoCredit, action: string): string => {
 
 /** Returns whether the verification of an action has found that the recovery did not follow it. */
 export const wasDeniedCredit = ({ status }: HealingAction): boolean =>
-  status?.phase === 'Inconclusive' && status.reason === 'SignalCleared';
+  status !== undefined && isUncredited(status);

@@ -17,6 +17,7 @@
  *
  * Source: M. Nygard, Release It!, 2nd ed., section 5.2.
  */
+import { verifiedPhase } from '../../base/domain/action-result.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { ActionSummary } from '../../base/domain/healing.ts';
 
@@ -56,8 +57,9 @@ const wasInterrupted = ({ reason, disrupts }: ActionSummary): boolean =>
 const outcomesOf = (records: readonly ActionSummary[]): readonly Outcome[] =>
   records
     .flatMap((record): Outcome[] => {
-      const failed = FAILING.has(record.phase) && !wasInterrupted(record);
-      if (record.finishedAtMs === null || !(failed || record.phase === 'Succeeded')) return [];
+      const phase = verifiedPhase(record);
+      const failed = FAILING.has(phase) && !wasInterrupted(record);
+      if (record.finishedAtMs === null || !(failed || phase === 'Succeeded')) return [];
       const actedAtMs = record.actedAtMs ?? record.createdAtMs;
       return [{ atMs: record.finishedAtMs, actedAtMs, failed }];
     })

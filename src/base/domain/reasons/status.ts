@@ -15,7 +15,7 @@ export const ACTION_PHASES = {
   Succeeded: 'The action helped.',
   Failed: 'The action could not be carried out, or did not help.',
   Inconclusive:
-    'The action was carried out, but its effect is not verified. The circuit breaker counts a failure.',
+    'The action was carried out, but its effect is not verified. The circuit breaker counts a failure, unless the reason is SignalCleared.',
   Undone: 'The change was undone, for the reason given. The circuit breaker counts a failure.',
   Blocked: 'A guard refused after the HealingAction was created.',
   Rejected: 'An approver rejected the action. It is not requested again for this pod.',

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What remedies build their candidates from. */
 import { isActingMode } from '../../../api/healing-policy.ts';
+import { verifiedPhase } from '../../../base/domain/action-result.ts';
 import type { ActionSummary, Diagnosis, Plan, PlanStep } from '../../../base/domain/healing.ts';
 import { isWarmingUp } from '../../../base/domain/warm-up.ts';
 import { cures } from '../../safety/cures.ts';
@@ -44,7 +45,9 @@ export const planOn = (
 /** Plans a step for the root cause of a symptom, if it can cure that and was not tried yet. */
 export const planForCause = (problem: Problem, step: PlanStep): readonly Plan[] => {
   const isOver = attemptsOf(problem).some(
-    ({ action, phase }) => LAST.has(phase) || (action === step.action && SPENT.has(phase)),
+    (each) =>
+      LAST.has(verifiedPhase(each)) ||
+      (each.action === step.action && SPENT.has(verifiedPhase(each))),
   );
   const fits = ({ fault, subject }: Diagnosis) =>
     fault !== undefined && cures(step.action, fault, subject.pod.uid);

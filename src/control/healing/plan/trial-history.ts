@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What earlier trials say about the next. Their HealingActions are all the memory that there is. Pure. */
+import { isUncredited } from '../../../base/domain/action-result.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { ActionSummary, Plan } from '../../../base/domain/healing.ts';
 import type { TrialSpec } from '../../../base/domain/trial.ts';
@@ -64,7 +65,9 @@ export const helpedBefore = (
   own: readonly ActionSummary[],
   onsetMs: UnixMs,
 ): TrialSpec['helped'] => {
-  const [last] = own.filter(hasHelped).sort((a, b) => b.createdAtMs - a.createdAtMs);
+  const [last] = own
+    .filter((each) => hasHelped(each) && !isUncredited(each))
+    .sort((a, b) => b.createdAtMs - a.createdAtMs);
   if (last === undefined) return undefined;
   const { times = 0, meanSeconds = 0 } = last.trial?.helped ?? {};
   const seconds = Math.max(0, onsetMs - (last.actedAtMs ?? onsetMs)) / 1_000;

@@ -39,7 +39,9 @@ const spanText = (ms: number): string => {
   return `about ${hours < 48 ? counted(hours, 'hour') : counted(Math.round(hours / 24), 'day')}`;
 };
 
-export const lengthText = (ms: number): string => spanText(ms).replace('about ', '');
+/** How long something lasted, to the nearest minute. */
+export const lengthText = (ms: number): string =>
+  spanText(ms < MINUTE_MS ? ms : Math.round(ms / MINUTE_MS) * MINUTE_MS).replace('about ', '');
 
 /** How long something has lasted: `for 3 minutes (since 02:10)`, `since 02:10 UTC`, or `for 4 minutes (02:10 to 02:14)`. */
 export const periodText = (fromMs: UnixMs, toMs: UnixMs | undefined, reading: Reading): string => {

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import { verifiedPhase } from '../../../../base/domain/action-result.ts';
 import type { Plan, PlanStep } from '../../../../base/domain/healing.ts';
 import { attemptsOf, deadlockIn, planForCause, planOn } from '../../plan/candidates.ts';
 import { planForLeaks } from '../../plan/leaks.ts';
@@ -19,7 +20,7 @@ const forDeadlock = (problem: Problem, step: PlanStep): readonly Plan[] => {
     .filter(
       ({ action, together }) => action === step.action && (!isCycle || together !== undefined),
     )
-    .some(({ phase, reason }) => LAST_RESTART.has(phase) && reason !== 'TargetChanged');
+    .some((each) => LAST_RESTART.has(verifiedPhase(each)) && each.reason !== 'TargetChanged');
   if (isSpent) return [];
   return deadlock.blockers
     .filter((each) => each.workload?.uid === workload.uid)

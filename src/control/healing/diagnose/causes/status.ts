@@ -19,6 +19,7 @@ import type {
   Violation,
 } from '../../../../api/incident.ts';
 import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
+import { verifiedPhase } from '../../../../base/domain/action-result.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { MAX_TOGETHER } from '../../../../base/domain/deadlock.ts';
 import { isRootOf, isSure } from '../../../../base/domain/disturbance.ts';
@@ -273,7 +274,7 @@ const withSymptom = (
     return { state: 'Escalated', reason: suspension.reason, message: suspension.message };
   // An escalation is final, and a change that can be undone may yet be found.
   if (isStoppedTrial(last)) return open(reason, message);
-  if (UNSUCCESSFUL.has(phase))
+  if (UNSUCCESSFUL.has(verifiedPhase(last.status)))
     return {
       state: 'Escalated',
       reason,

@@ -94,8 +94,10 @@ const notRecurring = (input: GuardInput): Verdict =>
         record.workloadUid === plan.target.workload.uid &&
         nowMs - (record.actedAtMs ?? 0) < durationMs(window),
     );
-    if (recent.length < max || !plan.trial?.helped) return PASS;
-    const message = `the fault of ${workloadText(plan.target.workload)} keeps coming back, so find its cause: ${helpedText(plan.trial.helped)}, and \`spec.safety.recurrence\` allows ${max} within ${window}`;
+    if (recent.length < max || !plan.trial) return PASS;
+    const { helped } = plan.trial;
+    const history = helped ? helpedText(helped) : 'this remedy was applied before';
+    const message = `the fault of ${workloadText(plan.target.workload)} keeps coming back, so find its cause: ${history}, and \`spec.safety.recurrence\` allows ${max} within ${window}`;
     return { kind: 'Refuse', reason: 'Recurrence', message };
   });
 
