@@ -119,26 +119,32 @@ const subjectOf = (
 
 type EvidenceSource = Pick<Evidence, 'detector' | 'trigger' | 'quantity'>;
 
+type Reported = Finding & Pick<Symptom, 'isRecalled'> & { readonly endedMs: UnixMs };
+
+const symptomOf = (finding: Reported): Symptom => {
+  const { state, sinceMs = null, traceIds = [], key, isRecalled, failingMs = 0, endedMs } = finding;
+  return {
+    sinceMs,
+    traceIds,
+    ...(key !== undefined && { key: faultKey(key) }),
+    ...(state === 'firing' && failingMs > 0 && { failingMs }),
+    ...(state === 'fine' && endedMs > 0 && { endedMs }),
+    ...(isRecalled && { isRecalled }),
+  };
+};
+
 const evidenceOf = (
   source: EvidenceSource,
-  finding: Finding & Pick<Symptom, 'isRecalled'>,
-  endedMs: UnixMs,
+  finding: Reported,
   { ref, restartCount }: ContainerFacts,
   nowMs: UnixMs,
 ): Evidence => {
-  const { state, seen, sinceMs = null, traceIds = [], key, isRecalled, failingMs = 0 } = finding;
+  const { state, seen } = finding;
   const summary = state === 'unknown' ? `unknown, ${finding.summary}` : finding.summary;
   return {
     ...source,
     subject: ref,
-    symptom: {
-      sinceMs,
-      traceIds,
-      ...(key !== undefined && { key: faultKey(key) }),
-      ...(state === 'firing' && failingMs > 0 && { failingMs }),
-      ...(state === 'fine' && endedMs > 0 && { endedMs }),
-      ...(isRecalled && { isRecalled }),
-    },
+    symptom: symptomOf(finding),
     ...(finding.concurrency && { concurrency: finding.concurrency }),
     classification: state === 'unknown' ? state : (finding.classification ?? 'healthy'),
     ...(state === 'unknown' && finding.lacks !== undefined && { lacks: finding.lacks }),
@@ -221,7 +227,7 @@ class BoundWatch implements BoundDetector {
       Math.abs(nowMs - this.#reported.atMs) < RENEWAL_MS;
     if (isKnown && nowMs - this.#firedMs > AFTER_FIRING_MS) return [];
     this.#reported = { state: finding.state, subject: subject.ref, atMs: nowMs };
-    return [evidenceOf(this.#source, finding, this.#lastBadMs, subject, nowMs)];
+    return [evidenceOf(this.#source, { ...finding, endedMs: this.#lastBadMs }, subject, nowMs)];
   }
 
   get hasFault(): boolean {

@@ -10,5 +10,5 @@ export const endOfProblem = ({ endedAt, lastTransitionTime }: Problem): string =
 export const endOfHarm = ({ harm, problems = [] }: Partial<IncidentStatus>): string | undefined => {
   if (harm?.recoveredAt === undefined || problems.length === 0) return harm?.recoveredAt;
   const last = [...problems.map(endOfProblem), harm.pods?.downUntil ?? ''].sort().at(-1) ?? '';
-  return last < harm.recoveredAt ? last : harm.recoveredAt;
+  return [last, harm.recoveredAt].sort()[0];
 };
