@@ -144,6 +144,20 @@ describe('without `revert`, half of a deploy', () => {
   });
 });
 
+it('rolls back the template alone if a CronJob of the deploy rules the revert out', async () => {
+  const { stage, deploy, run, undos, asked, serving } = await installed();
+  stage.crashes = isSecond;
+  deploy(2, { LOG: 'b' });
+  const jobTemplate = { spec: { template: stage.cluster.templateOf('web') } };
+  stage.server.put(
+    { group: 'batch', resource: 'cronjobs' },
+    { metadata: { ...WEB, name: 'report' }, spec: { schedule: '0 3 1 1 *', jobTemplate } },
+  );
+  await run(400, () => stage.action?.finishedAt);
+  expect([undos(), asked.size, serving()], stage.incident.message).toEqual([['Succeeded'], 1, 2]);
+  expect(stage.get(MAPS).data.LOG).toBe('b');
+});
+
 const resized = async (isInPlace = true) => {
   const chart = await installed();
   const { stage, run } = chart;

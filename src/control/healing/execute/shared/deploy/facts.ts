@@ -16,7 +16,7 @@ export interface DeployFacts {
   readonly suspects: readonly IncidentChange[];
   /** Its ConfigMaps were read before and after its last release. */
   readonly knowsConfigMaps: boolean;
-  /** The operator and the policy can undo a whole deploy. */
+  /** The operator and the policy can undo a whole deploy, and no CronJob rules that out. */
   readonly canRevert?: boolean;
   readonly raises?: readonly Raise[];
   readonly jobs?: readonly SeenJob[];
