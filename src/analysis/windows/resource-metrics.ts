@@ -5,7 +5,7 @@
  */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { containerKey } from '../../base/domain/entity.ts';
-import type { CpuReading, ResourceReading } from '../../base/domain/telemetry.ts';
+import { BUSY_CORES, type CpuReading, type ResourceReading } from '../../base/domain/telemetry.ts';
 import { SampleColumn } from './sample-column.ts';
 
 export type ResourceSample = Pick<ResourceReading, 'timeMs' | 'bytes'>;
@@ -79,14 +79,22 @@ export class ResourceMetricsStore implements ResourceMetrics {
     for (const { podUid, container, timeMs, bytes, cores } of readings) {
       const key = containerKey(podUid, container);
       const series = this.#series.get(key) ?? new SampleColumn(CAPACITY, false);
-      if (cores !== undefined && timeMs > (this.#cpu.get(key)?.timeMs ?? -Infinity))
-        this.#cpu.set(key, { podUid, container, timeMs, cores });
+      if (cores !== undefined) this.#addCpu(key, { podUid, container, timeMs, cores });
       // A reading that is not newer than the last is a repeat.
       if (series.length > 0 && timeMs <= series.time(series.length - 1)) continue;
       if (series.isFull) series.drop(indexToThin(series, timeMs, UNTHINNED));
       series.insert(series.length, timeMs, bytes);
       this.#series.set(key, series);
     }
+  }
+
+  #addCpu(key: string, reading: CpuReading): void {
+    const [{ timeMs, cores = 0 }, last] = [reading, this.#cpu.get(key)];
+    if (timeMs > (last?.timeMs ?? -Infinity))
+      this.#cpu.set(key, {
+        ...reading,
+        busyMs: cores >= BUSY_CORES ? timeMs : (last?.busyMs ?? 0),
+      });
   }
 
   cpu(podUid: string, container: string): CpuReading | undefined {

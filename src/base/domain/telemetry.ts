@@ -33,12 +33,17 @@ export interface ResourceReading {
   readonly cores?: number;
 }
 
+/** Timers and probes use less. */
+export const BUSY_CORES = 0.1;
+
 /** The newest measurement of a container's CPU. */
 export interface CpuReading {
   readonly podUid: string;
   readonly container: string;
   readonly timeMs: UnixMs;
   readonly cores?: number;
+  /** When it last used `BUSY_CORES` or more; 0: never. */
+  readonly busyMs?: UnixMs;
   /** The share of the kernel's periods in which it was throttled. */
   readonly throttled?: number;
 }

@@ -88,3 +88,23 @@ it.each([
     );
   expect(census(stage, old)).toEqual({ old: 2 - replaced, new: replaced, detached: 0 });
 });
+
+it('leaves a worker alone between two bursts of CPU, and warns once it is quiet', async () => {
+  const stage = await trialStage({
+    adjust: (_: Json, server: RevertStage['server']) => server.remove(SERVICES, WEB),
+  });
+  freeze(stage);
+  const use = (cpu: string) => {
+    for (const { name } of stage.cluster.podsOf('web'))
+      stage.server.put({ group: 'metrics.k8s.io', resource: 'pods' }, {
+        metadata: { ...WEB, name },
+        timestamp: new Date(stage.clock.wallMs()).toISOString(),
+        containers: [{ name: 'app', usage: { memory: '20Mi', cpu } }],
+      } as Json);
+    return stage.run(45);
+  };
+  for (const cpu of ['900m', '900m', '5m', '5m']) await use(cpu);
+  expect(stage.records).toEqual([]);
+  for (const cpu of ['5m', '5m']) await use(cpu);
+  expect(stage.records[0].spec.approvalReason).toContain('cut off');
+});

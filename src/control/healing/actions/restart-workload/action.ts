@@ -5,7 +5,7 @@ import { at, listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { refusalOf } from '../../../safety/guard-table.ts';
 import { minHealthy } from '../../../safety/guards/min-healthy.ts';
 import type { Action, ActionFacts } from '../../execute/action.ts';
-import { hasService, unreadyActivity } from '../../execute/shared/busy-worker.ts';
+import { hasService, isServer, unreadyActivity } from '../../execute/shared/busy-worker.ts';
 import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
 import { release } from '../../execute/shared/replacement/release.ts';
 import { predictReplacement, replacesPods } from '../../execute/shared/replacement/replace.ts';
@@ -73,6 +73,9 @@ const approvalReason = (facts: ActionFacts): string | null => {
     `${workload.ref.kind} ${workload.ref.name} ${WHY[trial?.suspicion ?? 'Failing']}`,
     plan,
     risk,
+    unreadyActivity(facts) === 'Idle' &&
+      !isServer(facts) &&
+      'the old pod uses little CPU, but a job that only waits for I/O would be cut off',
   ]
     .filter(Boolean)
     .join('; ');

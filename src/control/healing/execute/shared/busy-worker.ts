@@ -5,11 +5,10 @@
  */
 import { isNotReadyYet } from '../../../../base/domain/healing.ts';
 import { selectorMatches } from '../../../../base/domain/label-selector.ts';
+import { BUSY_CORES } from '../../../../base/domain/telemetry.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts, Precondition } from '../action.ts';
 
-/** Timers and probes use less. */
-const BUSY_CORES = 0.1;
 /** More than two of the longest usual intervals of metrics-server. */
 const STALE_MS = 150_000;
 const MONITORING_PORT = /metric|prom|health|probe|monitor|exporter|telemetry/;
@@ -23,12 +22,17 @@ export const unreadyActivity = (facts: ActionFacts): 'Busy' | 'Idle' | 'Unknown'
   const ready = ['containerStatuses', 'initContainerStatuses']
     .flatMap((list) => listAt(rawTarget, 'status', list))
     .flatMap((each) => (at(each, 'ready') === true ? textAt(each, 'name') : []));
+  // A job may alternate between computing and waiting.
+  const sinceMs = Math.max(nowMs - STALE_MS, target.notReadySinceMs ?? 0);
   const areBusy = target.containers
     .filter(({ name }) => !ready.includes(name))
     .flatMap(({ name, cpuLimitCores = Infinity }) =>
       cpu
         .filter(({ container, timeMs }) => container === name && nowMs - timeMs < STALE_MS)
-        .map(({ cores = 0 }) => cores >= Math.min(BUSY_CORES, 0.8 * cpuLimitCores)),
+        .map(
+          ({ cores = 0, busyMs = 0 }) =>
+            busyMs > sinceMs || cores >= Math.min(BUSY_CORES, 0.8 * cpuLimitCores),
+        ),
     );
   if (areBusy.length === 0) return 'Unknown';
   return areBusy.includes(true) ? 'Busy' : 'Idle';
@@ -41,7 +45,7 @@ export const hasService = ({ surroundings, target }: ActionFacts): boolean =>
   );
 
 /** A server that is not Ready gets no requests, so it has no work to lose. A worker may have a Service for its metrics. */
-const isServer = (facts: ActionFacts): boolean => {
+export const isServer = (facts: ActionFacts): boolean => {
   const containers = listAt(facts.rawTarget, 'spec', 'containers');
   const ports = containers.flatMap((each) => listAt(each, 'ports'));
   const isOnlyMonitored =
