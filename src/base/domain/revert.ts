@@ -91,3 +91,6 @@ export interface ObjectDifference {
   /** As in a unified diff of YAML, in which `+` is restored; `null`: the user may not read the object. */
   readonly lines: readonly string[] | null;
 }
+
+/** Begins the advice on a change that other workloads depend on. */
+export const NOT_ALONE = 'do not undo the change alone';

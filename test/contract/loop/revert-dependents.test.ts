@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // `web` fails with an edit of its ConfigMap or Service. Whether that is reverted depends on what `mail` has done since.
 import { expect, it } from 'vitest';
+import { factsOf } from '../../../src/control/incidents/text/facts.ts';
+import { todoOf } from '../../../src/control/incidents/text/todo.ts';
 import type { Json } from '../../soak/cluster/objects.ts';
 import { configMap, deployment, upgrade } from './chart-stage.ts';
 import { BAD, GOOD, MAPS, ours, RevertStage, SERVICES, WEB } from './revert-stage.ts';
@@ -141,6 +143,9 @@ it('warns in the advice and beside the command of the deploy, without a revert s
   const { diagnosis, deploy } = statusOf(
     await failAfter(stage, deploys(mail('2')), 'kubectl-client-side-apply'),
   );
-  for (const text of [diagnosis.advice, deploy.undo.purpose])
+  const inGit: Json = structuredClone(stage.server.peek(ours('incidents')).at(-1));
+  inGit.status = { state: 'Open', diagnosis, source: {} };
+  const { todo } = todoOf(factsOf(inGit, []), { nowMs: 0, medium: 'message' }, '');
+  for (const text of [diagnosis.advice, deploy.undo.purpose, todo])
     expect(text).toContain('Deployment mail');
 });

@@ -5,6 +5,7 @@ import type { ReachedLimit } from '../../../api/reached-limit.ts';
 import type { ManualStep } from '../../../api/replication.ts';
 import { isOfChange } from '../../../base/domain/disturbance.ts';
 import { counted } from '../../../base/domain/format.ts';
+import { NOT_ALONE } from '../../../base/domain/revert.ts';
 import { decisionArguments, requestOf } from '../../../kubernetes/objects/approval-request.ts';
 import {
   actionIdOf,
@@ -94,16 +95,20 @@ const killStep = ({ status }: IncidentFacts, reading: Reading): Step | null => {
   };
 };
 
+const inGit = ({ diagnosis }: IncidentFacts['status']): string => {
+  const review = 'review the commits of the release';
+  if (diagnosis?.advice?.startsWith(NOT_ALONE))
+    return `${review}, but ${stepOf(diagnosis.advice).text}`;
+  return diagnosis?.doubt === undefined ? 'revert the release in Git' : review;
+};
+
 const causeStep = (facts: IncidentFacts, program: string): Step | null => {
   const { metadata, status } = facts;
   const { diagnosis, concurrency, source } = status;
   const advice = diagnosis?.advice ?? concurrency?.[0]?.remedies[0];
   if (source !== undefined)
     return {
-      text:
-        diagnosis?.doubt === undefined
-          ? 'revert the release in Git'
-          : 'review the commits of the release',
+      text: inGit(status),
       commands: [`${program} fix incident/${metadata.name} -n ${metadata.namespace}`],
     };
   if (advice === undefined) return null;

@@ -13,7 +13,7 @@ import {
 import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { DEPLOY_MS } from '../../../../base/domain/deploy.ts';
-import type { Dependent, Versions } from '../../../../base/domain/revert.ts';
+import { type Dependent, NOT_ALONE, type Versions } from '../../../../base/domain/revert.ts';
 import { shellQuoted } from '../../../../base/domain/shell-quote.ts';
 import { JOBS } from '../../../../base/domain/workloads/batch.ts';
 import type { ChangeLog } from '../../../../kubernetes/cache/changes/change-log.ts';
@@ -213,7 +213,7 @@ export const forwardStep = (dependents: readonly Dependent[] = []): ManualStep |
       ? 'add the previous port beside the new one'
       : 'give the failing workload its own ConfigMap with the previous values';
   return {
-    purpose: `do not undo the change alone, because ${dependentsText(dependents)}; ${fix}, or roll ${first.workload.name} back with it`,
+    purpose: `${NOT_ALONE}, because ${dependentsText(dependents)}; ${fix}, or roll ${first.workload.name} back with it`,
     command: `kubectl describe ${kind.toLowerCase()}/${shellQuoted(name)} -n ${namespace}`,
     loses: 'nothing',
   };
