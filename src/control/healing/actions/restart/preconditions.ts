@@ -18,6 +18,19 @@ export const preconditions: readonly Precondition<RestartParams>[] = [
   supportedOwner,
   stillUnready,
   notBusy,
+  {
+    // A process that grows into its new limit looks like a leak at first.
+    title: 'For a leak: has the verification of a raised memory limit ended?',
+    reason: 'TargetBusy',
+    objection: ({ evidence, history, target }) =>
+      evidence?.detector === 'MemoryLeak' &&
+      history.some(
+        ({ action, open, actedAtMs, trial }) =>
+          action === 'raiseLimit' && open && actedAtMs !== null && trial?.measure === 'Survival',
+      )
+        ? `pod ${target.name} is not restarted while a raised memory limit is being verified, because its replacement may get the old limit`
+        : null,
+  },
   ...dataPreconditions(({ target }) => [target]),
   {
     // An eviction now would interfere with a change in progress.

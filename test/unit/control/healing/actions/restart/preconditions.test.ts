@@ -25,6 +25,20 @@ describe('the preconditions of a restart', () => {
   });
 
   it.each([
+    ['MemoryLeak', true, ['TargetBusy']],
+    ['MemoryLeak', false, []],
+    ['Livelock', true, []],
+  ])('weigh a %s against a raised limit whose check is open: %s', (detector, open, reasons) => {
+    const facts = {
+      ...actFacts,
+      evidence: { detector, measures: {} },
+      history: [{ action: 'raiseLimit', open, actedAtMs: 1, trial: { measure: 'Survival' } }],
+    } as unknown as typeof actFacts;
+    const objecting = preconditions.filter((each) => each.objection(facts) !== null);
+    expect(objecting.map(({ reason }) => reason)).toEqual(reasons);
+  });
+
+  it.each([
     ['ReplicaSet', 'apps/v1'],
     ['Job', 'batch/v1'],
     ['Deployment', 'example.com/v1'],
