@@ -180,7 +180,7 @@ export const telemetryCounts = async (stage: Stage): Promise<string[]> => {
   if (stage.endpoint)
     return (
       (await read(stage.endpoint.replace(/\d+$/, '8080/metrics'))).match(
-        /^homeostat_otlp\w*_total.*(span|trace).* [1-9]\d*$/gm,
+        /^homeostat_telemetry_count.*\.spans.*$/gm,
       ) ?? []
     );
   const query =

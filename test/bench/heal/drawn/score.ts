@@ -63,9 +63,16 @@ const isRequest = ({ requestedAt }: Action): boolean => requestedAt !== undefine
 const beganAt = ({ requestedAt, actedAt }: Action): number => requestedAt ?? actedAt ?? Infinity;
 const textOf = (each: Action): string => `${typeOf(each)} of ${each.action.spec.workload.name}`;
 
+/** A pod that its liveness probe kills again and again serves in between. */
+const lastsUntil = (played: Played, time = played.end): boolean => {
+  const trouble = troubleIn(played).filter((at) => at > time - 90 && at <= time);
+  const returns = trouble.filter((at, index) => at - (trouble[index - 1] ?? at) > 10).length;
+  return isTroubledAt(played, time) || (returns >= 2 && trouble.some((at) => at > time - 30));
+};
+
 const classify = (played: Played, done: readonly Action[]) => {
   const { replay, drawn, error } = played;
-  const lasts = replay ? isTroubledAt(replay) : isTroubledAt(played, done[0]?.actedAt);
+  const lasts = replay ? lastsUntil(replay) : lastsUntil(played, done[0]?.actedAt);
   const isSound = isOperation(drawn.event);
   const invalid = [
     error,

@@ -291,6 +291,15 @@ describe('the score', () => {
     expect(run(played, rest).cases[0]).toMatchObject(expected);
   });
 
+  it('takes a crash loop for a fault between two crashes, but not two gaps', () => {
+    const isFault = (unready: number[]) => run(failing(0, { unready, end: 100 })).cases[0]?.isFault;
+    expect([isFault([5, 30, 55, 80]), isFault([5, 80]), isFault([5, 25, 45])]).toEqual([
+      true,
+      false,
+      false,
+    ]);
+  });
+
   it('adds up runs, with the requests for the ingress', () => {
     const runs = [
       run(HEALED, { actions: [approved(40), approved(30, 'traefik', 'traefik')] }),
