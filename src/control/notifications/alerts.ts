@@ -9,6 +9,7 @@ import { timeText } from '../../base/domain/clock.ts';
 import {
   type Audience,
   type Episode,
+  expectsKill,
   hasRecovered,
   isEscalated,
   isRequestOnly,
@@ -92,7 +93,7 @@ const firingByStage = (
     Found: !incidents.every(isRequestOnly),
     Asked: isAsking,
     // The severity of an alert is a label, and cannot rise.
-    Escalated: incidents.some(isEscalated) || isUrgent(audience),
+    Escalated: incidents.some(isEscalated) || incidents.some(expectsKill) || isUrgent(audience),
   };
   // A lack of data is no recovery.
   const stays = (alert: AlertKind): boolean =>

@@ -10,6 +10,7 @@ import {
   type Audience,
   type Episode,
   episodeOf,
+  expectsKill,
   hasRecovered,
   isEscalated,
   killsIn,
@@ -128,9 +129,16 @@ export type SendOutcome =
       readonly isDropped: boolean;
     };
 
+/** It is recorded by its severity alone, so that an escalation of the Incident is still announced. */
+const warnsOfKill = ({ news, episode }: Pick<DueMessage, 'news' | 'episode'>): boolean =>
+  news === 'Escalated' &&
+  !episode.incidents.some(isEscalated) &&
+  episode.incidents.some(expectsKill);
+
 /** An update leaves the problem at its stage, and an approval request alone does not end an escalation. */
 const recordedNews = ({ news, episode, audience }: DueMessage): News => {
   const before = episode.lastSent?.news;
+  if (warnsOfKill({ news, episode })) return before ?? 'Found';
   const mayEscalateAgain = audience.followsImpact && !episode.incidents.some(isEscalated);
   const stage = NEWS.find((each) => each === news) ?? before ?? 'Found';
   return stage === 'Asked' && before === 'Escalated' && !mayEscalateAgain ? before : stage;
@@ -154,9 +162,8 @@ export const severityIn = ({
   news,
   audience,
 }: Omit<DueMessage, 'isRenewal'>): Severity => {
-  const now = audience.severityAt(
-    stageOf(news === 'Resolved' ? { waiting: [] } : problem, episode),
-  );
+  const stage = stageOf(news === 'Resolved' ? { waiting: [] } : problem, episode);
+  const now = audience.severityAt(warnsOfKill({ news, episode }) ? 'Escalated' : stage);
   const { severity: highest = now } = episode.lastSent ?? {};
   const isRelapse = episode.lastSent?.recovery === 'Recovered' && !hasRecovered(episode, audience);
   return audience.onePage && !isRelapse && isMoreSevere(highest, now) ? highest : now;
@@ -205,7 +212,7 @@ const recordedSeverity = (message: DueMessage): Pick<Told, 'severity'> => {
   const severity = severityIn(message);
   const isHigher = isMoreSevere(severity, message.episode.lastSent?.severity ?? 'warning');
   const { onePage, followsImpact } = message.audience;
-  return onePage || (followsImpact && isHigher) ? { severity } : {};
+  return onePage || ((followsImpact || warnsOfKill(message)) && isHigher) ? { severity } : {};
 };
 
 const recordedPage = (message: DueMessage, now: string): Pick<Told, 'pagedAt' | 'recovery'> => {

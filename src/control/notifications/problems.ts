@@ -120,6 +120,9 @@ export const closedMs = ({ status }: TrackedIncident): UnixMs =>
 /** Returns whether an Incident needs manual intervention. */
 export const isEscalated = ({ status }: TrackedIncident): boolean => status.state === 'Escalated';
 
+export const expectsKill = ({ status }: TrackedIncident): boolean =>
+  status.expectedKill !== undefined;
+
 /** Whether an Incident exists only to carry a request for approval: nothing is known to be wrong. */
 export const isRequestOnly = ({ spec }: TrackedIncident): boolean =>
   'detector' in spec && Object.values<string>(REQUEST_CAUSES).includes(spec.detector);
@@ -309,8 +312,19 @@ const isPreparingFix = ({ incidents, sinceMs }: Episode, nowMs: UnixMs): boolean
 
 /** A leak's Incident can last for weeks, and a page of days ago was about another pod. */
 const isAnotherKill = ({ incidents, lastSent }: Episode, nowMs: UnixMs): boolean =>
-  incidents.some(({ status }) => status.expectedKill) &&
-  nowMs - Date.parse(lastSent?.time ?? '') >= RECURRENCE_WINDOW_MS;
+  incidents.some(expectsKill) && nowMs - Date.parse(lastSent?.time ?? '') >= RECURRENCE_WINDOW_MS;
+
+/** An expected kill is an escalation for the receivers that its impact does not reach. */
+const isEscalationDue = (episode: Episode, audience: Audience): boolean => {
+  const { incidents, lastSent } = episode;
+  const { hears, severityAt, nowMs } = audience;
+  if (incidents.some(isEscalated)) return lastSent?.news !== 'Escalated';
+  if (!incidents.some(expectsKill) || (isUrgent(audience) && hears('Found'))) return false;
+  return (
+    isMoreSevere(severityAt('Escalated'), lastSent?.severity ?? 'warning') ||
+    isAnotherKill(episode, nowMs)
+  );
+};
 
 /** Returns what is due about a problem that goes on, apart from requests and escalations. */
 const progressOf = (episode: Episode, audience: Audience): 'Found' | Update | null => {
@@ -417,10 +431,9 @@ export const newsOf = (
   episode: Episode,
   audience: Audience,
 ): News | Update | null => {
-  const { incidents, lastSent, endMs } = episode;
+  const { lastSent, endMs } = episode;
   const { nowMs, hears, medium } = audience;
-  if (incidents.some(isEscalated) && lastSent?.news !== 'Escalated' && hears('Escalated'))
-    return 'Escalated';
+  if (isEscalationDue(episode, audience) && hears('Escalated')) return 'Escalated';
   const isQuiet = medium !== 'channel' && hasRecovered(episode, audience);
   const asked = problem.waiting.filter(({ key }) => lastSent?.asked?.includes(key) !== true);
   if (asked.length > 0 && hears('Asked') && !isQuiet) {

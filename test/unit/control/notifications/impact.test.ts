@@ -234,3 +234,37 @@ it('fires the critical alert of Alertmanager until the outage is known to be ove
   }
   expect(firing).toEqual([true, true, false]);
 });
+
+const expectKill = async (receiver: object) => {
+  begin({ name: 'team', ...receiver });
+  night.say('leak', { state: 'Open', reason: 'PDBBlocked' });
+  await night.clock.advance(5 * MINUTE);
+  const before = night.posts.length;
+  night.say('leak', { expectedKill: { pod: 'web-1', time: now(), message: 'a budget refuses' } });
+  await night.clock.advance(20 * MINUTE);
+  return () => night.bodies().slice(before);
+};
+
+it.each([
+  [{}, 'critical'],
+  [{ minSeverity: 'error' }, 'critical'],
+  [{ types: ['Asked', 'Escalated'] }, 'critical'],
+  [{ types: ['Asked', 'Escalated'], severityFrom: 'impact' }, 'error'],
+  [{ types: ['Asked', 'Escalated'], onePage: true }, 'error'],
+  [BY_IMPACT, 'error'],
+])(
+  'tells %j once of an expected kill, and still of a later escalation',
+  async (routing, severity) => {
+    const sent = await expectKill({ ...routing, webhook: { url } });
+    expect(sent()).toMatchObject([{ severity }]);
+    expect(JSON.stringify(sent())).toContain('OOM kill of pod web-1');
+    night.say('leak', { state: 'Escalated', reason: 'Recurrence' });
+    await night.clock.advance(20 * MINUTE);
+    expect(sent()).toHaveLength(2);
+  },
+);
+
+it('keeps an alert firing while a kill is expected', async () => {
+  const sent = await expectKill({ alertmanager: { url } });
+  expect(JSON.stringify(sent().at(-1))).toContain('HomeostatPersonNeeded');
+});
