@@ -86,11 +86,11 @@ const drawShape = (random: Random): Shape => ({
   hasChecksum: random.uniform() < 0.7,
 });
 
-/** Of every twelve cases, seven are upgrades, four happen at run time, and one is an ordinary operation. */
+/** Of every six cases, three are upgrades, two happen at run time, and one is an ordinary operation. */
 const drawEvent = (random: Random, position: number): Pick<Drawn, 'event' | 'app'> => {
   if (position % 3 !== 2)
     return {
-      event: position % 12 === 4 ? pick(random, OPERATIONS) : 'upgrade',
+      event: position % 6 === 4 ? pick(random, OPERATIONS) : 'upgrade',
       app: pick(random, ANY),
     };
   const event = pick(random, Object.keys(AT_RUN_TIME) as RunTimeEvent[]);
