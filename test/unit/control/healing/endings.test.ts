@@ -131,7 +131,12 @@ describe('a fault of web from minute 29 to 40', () => {
     actions: [
       {
         metadata: { name: type },
-        spec: { action: { [type]: {} }, target: { name: 'earlier' }, workload: { name: 'web' } },
+        spec: {
+          incidentRef: { name: 'other' },
+          action: { [type]: {} },
+          target: { name: 'earlier' },
+          workload: { name: 'web' },
+        },
         status: { phase, reason, actedAt: at(minute), finishedAt: at(minute + 1) },
       },
     ],
@@ -141,7 +146,6 @@ describe('a fault of web from minute 29 to 40', () => {
       ...each,
       spec: {
         ...each.spec,
-        incidentRef: { name: 'other' },
         revert: { objects: [{ resource: 'services', name }] },
       },
     })),
