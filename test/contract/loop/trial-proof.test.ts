@@ -62,6 +62,8 @@ it.each([
   ['busy workers with a Service for metrics', ['900m', '900m'], 'metrics', 0],
   ['workers that hang', ['2m', '2m'], null, 2],
   ['one that hangs beside a busy one', ['2m', '900m'], null, 1],
+  ['workers that mostly wait for I/O', ['40m', '40m'], null, 1],
+  ['workers with I/O and a Service for metrics', ['40m', '40m'], 'metrics', 1],
   ['workers without metrics', [null, null], null, 1],
   ['servers that spin', ['900m', '900m'], 'http', 2],
 ])('replaces no pod that is seen at work: %s', async (_, usages, port, replaced) => {

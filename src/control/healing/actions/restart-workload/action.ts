@@ -5,7 +5,7 @@ import { at, listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { refusalOf } from '../../../safety/guard-table.ts';
 import { minHealthy } from '../../../safety/guards/min-healthy.ts';
 import type { Action, ActionFacts } from '../../execute/action.ts';
-import { hasService, isServer, unreadyActivity } from '../../execute/shared/busy-worker.ts';
+import { isServer, mayBeWorking, unreadyActivity } from '../../execute/shared/busy-worker.ts';
 import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
 import { release } from '../../execute/shared/replacement/release.ts';
 import { predictReplacement, replacesPods } from '../../execute/shared/replacement/replace.ts';
@@ -55,8 +55,8 @@ const WHY: Readonly<Record<string, string>> = {
 const workAtRisk = (facts: ActionFacts): string | null => {
   const [activity, { name }] = [unreadyActivity(facts), facts.target];
   if (activity === 'Busy') return `pod ${name} keeps using CPU, so a restart may cut off its work`;
-  return activity === 'Unknown' && !hasService(facts)
-    ? `pod ${name} may be busy with a long job, which a restart would cut off: metrics-server does not report its CPU usage`
+  return mayBeWorking(facts)
+    ? `pod ${name} may be busy with a long job, which a restart would cut off: metrics-server does not show it to be idle`
     : null;
 };
 

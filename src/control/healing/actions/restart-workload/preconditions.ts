@@ -2,7 +2,7 @@
 
 import { isByRequests } from '../../../../base/domain/trial.ts';
 import type { Precondition } from '../../execute/action.ts';
-import { hasService, notBusyWorker, unreadyActivity } from '../../execute/shared/busy-worker.ts';
+import { mayBeWorking, notBusyWorker } from '../../execute/shared/busy-worker.ts';
 import { dataPreconditions } from '../../execute/shared/data-safety.ts';
 import {
   blockingBudget,
@@ -64,15 +64,12 @@ export const preconditions: readonly Precondition[] = [
   },
   notBusyWorker(({ trial }) => trial?.suspicion !== 'StuckUpdate'),
   {
-    title: 'For each further unready pod without a Service: is its CPU usage known?',
+    title: 'For each further unready worker: does its CPU usage show it to be idle?',
     reason: 'NotConfident',
     objection: (facts) => {
       const { trial, target, record } = facts;
       const isFurther = record.spec !== undefined && record.spec.target.uid !== target.uid;
-      return isFurther &&
-        trial?.suspicion === 'NotReady' &&
-        !hasService(facts) &&
-        unreadyActivity(facts) === 'Unknown'
+      return isFurther && trial?.suspicion === 'NotReady' && mayBeWorking(facts)
         ? `pod ${target.name} may be busy with a long job, and the new pod Ready only because it has none; metrics-server does not say which, so read the logs of the old pods, and delete those that hang`
         : null;
     },

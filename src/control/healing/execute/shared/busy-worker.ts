@@ -9,13 +9,15 @@ import { BUSY_CORES } from '../../../../base/domain/telemetry.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts, Precondition } from '../action.ts';
 
+/** A process that hangs uses less. Above this it may be a job that mostly waits for I/O, or only its timers. */
+const IDLE_CORES = 0.01;
 /** More than two of the longest usual intervals of metrics-server. */
 const STALE_MS = 150_000;
 const MONITORING_PORT = /metric|prom|health|probe|monitor|exporter|telemetry/;
 const CLIENT = /curl|wget|grpc|http|fcgi/;
 
 /** `null`: it is Ready, starting or crashing. */
-export const unreadyActivity = (facts: ActionFacts): 'Busy' | 'Idle' | 'Unknown' | null => {
+export const unreadyActivity = (facts: ActionFacts): 'Busy' | 'Low' | 'Idle' | 'Unknown' | null => {
   const { target, rawTarget, cpu = [], nowMs } = facts;
   const isRunning = target.containers.every(({ startedAtMs }) => startedAtMs !== null);
   if (target.ready || !isRunning || isNotReadyYet(target)) return null;
@@ -24,21 +26,20 @@ export const unreadyActivity = (facts: ActionFacts): 'Busy' | 'Idle' | 'Unknown'
     .flatMap((each) => (at(each, 'ready') === true ? textAt(each, 'name') : []));
   // A job may alternate between computing and waiting.
   const sinceMs = Math.max(nowMs - STALE_MS, target.notReadySinceMs ?? 0);
-  const areBusy = target.containers
+  const levels = target.containers
     .filter(({ name }) => !ready.includes(name))
     .flatMap(({ name, cpuLimitCores = Infinity }) =>
       cpu
         .filter(({ container, timeMs }) => container === name && nowMs - timeMs < STALE_MS)
-        .map(
-          ({ cores = 0, busyMs = 0 }) =>
-            busyMs > sinceMs || cores >= Math.min(BUSY_CORES, 0.8 * cpuLimitCores),
-        ),
+        .map(({ cores = 0, busyMs = 0 }) => {
+          if (busyMs > sinceMs || cores >= Math.min(BUSY_CORES, 0.8 * cpuLimitCores)) return 'Busy';
+          return cores > IDLE_CORES ? 'Low' : 'Idle';
+        }),
     );
-  if (areBusy.length === 0) return 'Unknown';
-  return areBusy.includes(true) ? 'Busy' : 'Idle';
+  return (['Busy', 'Low', 'Idle'] as const).find((level) => levels.includes(level)) ?? 'Unknown';
 };
 
-export const hasService = ({ surroundings, target }: ActionFacts): boolean =>
+const hasService = ({ surroundings, target }: ActionFacts): boolean =>
   surroundings.kind === 'known' &&
   surroundings.value.selecting.some(
     ({ kind, selector }) => kind === 'Service' && selectorMatches(selector, target.labels),
@@ -54,6 +55,12 @@ export const isServer = (facts: ActionFacts): boolean => {
     .map((each) => listAt(each, 'readinessProbe', 'exec', 'command').join(' '))
     .some((command) => command !== '' && !CLIENT.test(command));
   return hasService(facts) && !isOnlyMonitored && !isProbedLocally;
+};
+
+/** Its CPU usage does not show whether an unready worker has a job. */
+export const mayBeWorking = (facts: ActionFacts): boolean => {
+  const activity = unreadyActivity(facts);
+  return activity === 'Low' ? !isServer(facts) : activity === 'Unknown' && !hasService(facts);
 };
 
 /** @param applies whether the action would stop the pod because it is not Ready */
