@@ -31,6 +31,12 @@ const checksumsToKeep = (plan: RollbackPlan, facts: Facts) => {
   );
 };
 
+/** Without a checksum that the last two revisions share, the newer cannot be the result of such a rollback. */
+export const sharesChecksum = ({ from, to }: RollbackPlan): boolean =>
+  Object.entries(annotationsOf(from)).some(
+    ([name, value]) => checksumOf(name) !== undefined && annotationsOf(to)[name] === value,
+  );
+
 /** The plan as it is written. With a kept checksum it leads to a new revision, which no pod has yet. */
 export const writtenPlan = (facts: ActionFacts): RollbackPlan | string => {
   const plan = planRollback(facts);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Revisions that follow an undo. After a suspension, the first bad one is rolled back like any other; then a user decides. Pure. */
 import { isOwnChange } from '../../../../base/domain/change.ts';
-import { type ActionSummary, changesWorkload } from '../../../../base/domain/healing.ts';
+import type { ActionSummary } from '../../../../base/domain/healing.ts';
 import type { ActionFacts } from '../../execute/action.ts';
+import { sharesChecksum } from './partial.ts';
 import { planRollback, type RollbackPlan } from './revisions.ts';
 
 /** Bad releases in a row that are rolled back without approval. */
@@ -41,18 +42,17 @@ const REVISION_MS = 10_000;
  * Returns whether an undo has made the current revision, so that the previous one is the bad one. The log knows every
  * workload of a revert, and the HealingAction outlasts a restart.
  */
-export const isMadeByRevert = (
-  { from }: RollbackPlan,
-  { history, changes }: ActionFacts,
-): boolean =>
+export const isMadeByRevert = (plan: RollbackPlan, { history, changes }: ActionFacts): boolean =>
   [
     ...history.flatMap(({ action, actedAtMs }) =>
-      changesWorkload(action) ? (actedAtMs ?? []) : [],
+      action === 'revert' || (action === 'rollback' && sharesChecksum(plan))
+        ? (actedAtMs ?? [])
+        : [],
     ),
     ...(changes?.own ?? [])
       .filter((each) => each.kind === 'Template' && isOwnChange(each))
       .map(({ atMs }) => atMs),
-  ].some((atMs) => Math.abs(from.createdAtMs - atMs) <= REVISION_MS);
+  ].some((atMs) => Math.abs(plan.from.createdAtMs - atMs) <= REVISION_MS);
 
 /** Returns what an approver has to weigh; `null`: nothing. */
 export const tooManyInARow = (facts: ActionFacts): string | null => {
