@@ -99,7 +99,10 @@ describe('pods that have all stopped being Ready', () => {
     for (const name of ['web', ...others]) freeze(stage, name);
     await (await stage.asked()).decide();
     await stage.run(60);
-    expect(stage.records).toMatchObject([{ status: { phase: 'Undone', reason: 'Ineffective' } }]);
+    // The workload has one replica, whose replacement may have waited for a lock.
+    expect(stage.records).toMatchObject([
+      { status: { phase: 'Undone', trial: { verdict: 'Unclear' } } },
+    ]);
   });
 
   it('are left attached if a budget refuses the eviction', async () => {
