@@ -216,6 +216,28 @@ describe.each([
     expect([undos(), stage.incident.state]).toEqual([[], 'Escalated']);
   });
 
+  it.each(['before', 'after'])(
+    'after a restart of the operator, if a hook %s the upgrade has deleted itself',
+    async (when) => {
+      const { stage, deploy, run, undos } = await installed();
+      const hook = async () => {
+        const spec = { template: { spec: { containers: [{ image: 'flyway:10' }] } } };
+        stage.server.put(JOBS, { metadata: WEB, spec });
+        await run(5);
+        stage.server.remove(JOBS, WEB);
+      };
+      if (when === 'before') await hook();
+      stage.crashes = isSecond;
+      deploy(2, data);
+      await run(4);
+      if (when === 'after') await hook();
+      expect(stage.incident).toBeUndefined();
+      stage.kill();
+      await run(200);
+      expect([undos(), stage.incident.reason]).toEqual([[], 'NoWayBack']);
+    },
+  );
+
   it('while a member converts its files, and if it crashes after that', async () => {
     const pod = { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] };
     const { stage, deploy, run, undos } = await installed({ replicas: 1, pod });

@@ -13,7 +13,17 @@ export class SeenJobs {
 
   see(namespace: string, raw: object): void {
     const job = seenJobOf(raw);
-    if (job === undefined) return;
+    if (job !== undefined) this.#add(namespace, job);
+  }
+
+  /** Adds what an earlier process saw. A Job that was running, and is gone, may have ended only now. */
+  recall(namespace: string, saved: readonly SeenJob[], nowMs: UnixMs): void {
+    const seen = new Set(this.in(namespace).map(({ name }) => name));
+    for (const job of saved)
+      if (!seen.has(job.name)) this.#add(namespace, { endedMs: nowMs, ...job });
+  }
+
+  #add(namespace: string, job: SeenJob): void {
     const jobs = this.#byNamespace.get(namespace) ?? new Map<string, SeenJob>();
     this.#byNamespace.set(namespace, jobs);
     // The many Jobs of a work queue differ in a suffix, and must not push out a migration.

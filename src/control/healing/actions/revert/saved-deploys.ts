@@ -6,6 +6,7 @@
 import { isActingMode } from '../../../../api/healing-policy.ts';
 import { isEdit, type ObservedChange } from '../../../../base/domain/change.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
+import type { SeenJob } from '../../../../base/domain/migration.ts';
 import type { Task } from '../../../../base/domain/tasks.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import type { WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';
@@ -30,6 +31,8 @@ interface Saved extends Stored {
   /** The next namespace of that name may be another tenant's. */
   readonly namespaceUid: string | undefined;
   readonly changes: readonly ScopedChange[];
+  /** A hook that has migrated data may be gone when the fault shows. */
+  readonly jobs?: readonly SeenJob[];
   readonly objects: readonly KnownVersions[];
 }
 
@@ -64,7 +67,7 @@ export class SavedDeploys {
   readonly #ports: Ports;
   readonly #options: StoreOptions;
   readonly #versions: HealthyVersions;
-  /** For each namespace whose entry was loaded: the edits that it was last saved for, as JSON. */
+  /** For each namespace whose entry was loaded: the digest that it was last saved for. */
   readonly #savedFor = new Map<string, string>();
   #dueMs = -Infinity;
   #checkMs = -Infinity;
@@ -97,7 +100,7 @@ export class SavedDeploys {
   async #sync(namespaces: readonly string[]): Promise<keyof typeof PAUSE_MS> {
     const { clock } = this.#ports;
     const isOutdated = (namespace: string): boolean =>
-      this.#savedFor.get(namespace) !== JSON.stringify(this.#recentEdits(namespace));
+      this.#savedFor.get(namespace) !== this.#digest(namespace, this.#recentEdits(namespace));
     const hasEdits = (namespace: string): boolean => this.#recentEdits(namespace).length > 0;
     const isCheckDue = clock.monoMs() >= this.#checkMs;
     if (isCheckDue) this.#checkMs = clock.monoMs() + PAUSE_MS.check;
@@ -121,6 +124,7 @@ export class SavedDeploys {
     if (expiresMs <= clock.wallMs() || saved.namespaceUid !== state.namespace(namespace)?.uid)
       return;
     for (const each of changes) state.changes.recall(each);
+    state.changes.jobs.recall(namespace, saved.jobs ?? [], clock.wallMs());
     this.#versions.recall(namespace, objects, storedMs);
   }
 
@@ -134,13 +138,23 @@ export class SavedDeploys {
           "the previous values of a deploy exceed the namespace's share of the Secret, so some would not survive a restart",
           { entity: namespace },
         );
-      return { namespace, name: DEPLOYS, entry, edits };
+      return { namespace, name: DEPLOYS, entry, digest: this.#digest(namespace, edits) };
     });
     const failure = await store.update(updates);
     if (failure !== null) return failure.isConflict ? 'written' : 'failed';
-    for (const { namespace, edits } of updates)
-      this.#savedFor.set(namespace, JSON.stringify(edits));
+    for (const { namespace, digest } of updates) this.#savedFor.set(namespace, digest);
     return 'written';
+  }
+
+  /** A hook may follow the edits. Only its images count, so that the Jobs of a work queue cause one write. */
+  #digest(namespace: string, edits: readonly RecentEdit[]): string {
+    const images = this.#ports.state.changes.jobs
+      .in(namespace)
+      .filter(
+        ({ createdMs }) => edits.length > 0 && edits.every(({ atMs }) => createdMs >= atMs - 1_000),
+      )
+      .flatMap((job) => job.images);
+    return JSON.stringify([...edits, ...new Set(images.sort())]);
   }
 
   #recentEdits(namespace: string): readonly RecentEdit[] {
@@ -173,6 +187,7 @@ export class SavedDeploys {
       expiresMs: Math.max(...edits.map(({ expiresMs }) => expiresMs)),
       namespaceUid: state.namespace(namespace)?.uid,
       changes: state.changes.saved(namespace, Math.min(...edits.map(({ atMs }) => atMs)) - LEAD_MS),
+      jobs: state.changes.jobs.in(namespace),
       objects,
     };
   }
