@@ -46,7 +46,7 @@ const SEPARATORS = [
     'equals',
     sticky`${Q}(?:\]|>>)?(?:[ \t]{1,64}={1,3}(?!>)${GAP}|${GAP}(?:=>|:=|->)${GAP}|=(?: (?![\w.-]{1,64}=))?|%3[AD]|\\u003d)`,
   ],
-  ['colon', sticky`${Q}\]?${GAP}[:：](?!:)${GAP}`],
+  ['colon', sticky`${Q}\]?${GAP}[:\uff1a](?!:)${GAP}`],
   [
     'space',
     sticky`${OWNER}(?: (?:is|was|used|provided|given|(?:is |was )?(?:set|changed|reset) to):?|:) (?![a-z]{1,9}: |too short: )`,
