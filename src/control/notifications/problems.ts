@@ -314,12 +314,13 @@ const isPreparingFix = ({ incidents, sinceMs }: Episode, nowMs: UnixMs): boolean
 const isAnotherKill = ({ incidents, lastSent }: Episode, nowMs: UnixMs): boolean =>
   incidents.some(expectsKill) && nowMs - Date.parse(lastSent?.time ?? '') >= RECURRENCE_WINDOW_MS;
 
-/** An expected kill is an escalation for the receivers that its impact does not reach. */
-const isEscalationDue = (episode: Episode, audience: Audience): boolean => {
+/** An expected kill is an escalation for the receivers that hear nothing else of the leak. A request goes first. */
+const isEscalationDue = ({ waiting }: Problem, episode: Episode, audience: Audience): boolean => {
   const { incidents, lastSent } = episode;
   const { hears, severityAt, nowMs } = audience;
   if (incidents.some(isEscalated)) return lastSent?.news !== 'Escalated';
-  if (!incidents.some(expectsKill) || (isUrgent(audience) && hears('Found'))) return false;
+  if (!incidents.some(expectsKill) || hears('Found')) return false;
+  if (hears('Asked') && waiting.some(({ key }) => !lastSent?.asked?.includes(key))) return false;
   return (
     isMoreSevere(severityAt('Escalated'), lastSent?.severity ?? 'warning') ||
     isAnotherKill(episode, nowMs)
@@ -433,7 +434,7 @@ export const newsOf = (
 ): News | Update | null => {
   const { lastSent, endMs } = episode;
   const { nowMs, hears, medium } = audience;
-  if (isEscalationDue(episode, audience) && hears('Escalated')) return 'Escalated';
+  if (isEscalationDue(problem, episode, audience) && hears('Escalated')) return 'Escalated';
   const isQuiet = medium !== 'channel' && hasRecovered(episode, audience);
   const asked = problem.waiting.filter(({ key }) => lastSent?.asked?.includes(key) !== true);
   if (asked.length > 0 && hears('Asked') && !isQuiet) {

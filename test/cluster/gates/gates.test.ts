@@ -301,9 +301,7 @@ it('is one notice with its answer', async () => {
   await cluster.waitFor('it is resolved', () => told().some(({ news }) => news === 'Resolved'));
   // On a slow machine it is told before the invariants let anybody be asked.
   const news = told().map((each) => each.news);
-  // If the invariants hold the restart back for long enough, one message warns of the OOM kill.
-  expect(news.filter((each) => each === 'Escalated').length).toBeLessThanOrEqual(1);
-  expect(news.filter((each) => !['Found', 'Escalated', 'Decided'].includes(each))).toEqual([
+  expect(news.filter((each) => each !== 'Found' && each !== 'Decided')).toEqual([
     'Asked',
     'Resolved',
   ]);

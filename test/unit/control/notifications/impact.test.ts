@@ -246,7 +246,6 @@ const expectKill = async (receiver: object) => {
 };
 
 it.each([
-  [{}, 'critical'],
   [{ minSeverity: 'error' }, 'critical'],
   [{ types: ['Asked', 'Escalated'] }, 'critical'],
   [{ types: ['Asked', 'Escalated'], severityFrom: 'impact' }, 'error'],
