@@ -26,7 +26,7 @@ const problemSchema = z.object({
 });
 
 /** What one detector finds in one workload. Neither its cause nor its onset is part of its identity. */
-export type Problem = z.output<typeof problemSchema>;
+export type IncidentProblem = z.output<typeof problemSchema>;
 
 /** Schema of `Incident.status.problems`. */
 export const problemsSchema = atomicList(problemSchema, { max: MAX_PROBLEMS }).describe(

@@ -4,7 +4,7 @@
  * ended for any reason. The results of HealingActions and the outcomes of Incidents share this rule. Pure.
  */
 import type { HealingAction } from '../../api/healing-action.ts';
-import type { Problem } from '../../api/incident-problems.ts';
+import type { IncidentProblem } from '../../api/incident-problems.ts';
 import { isUncredited } from '../../base/domain/action-result.ts';
 import {
   changeText,
@@ -38,7 +38,7 @@ export interface CreditFacts {
   /** The detector that found the symptom. */
   readonly detector: string;
   /** Those of the workload that had it. */
-  readonly problems: readonly Problem[];
+  readonly problems: readonly IncidentProblem[];
   readonly changes: readonly ObservedChange[];
   /** One process has watched since the action, so a late all-clear is not due to its absence. */
   readonly wasWatched: boolean;
@@ -50,7 +50,7 @@ export type NoCredit =
   | { readonly kind: 'contested'; readonly change: ObservedChange };
 
 /** How much longer than a restart an action may take to end a problem. */
-const extraMs = ({ spec }: HealingAction, { detector }: Problem): number => {
+const extraMs = ({ spec }: HealingAction, { detector }: IncidentProblem): number => {
   const warmUpMs = OF_DELAY.includes(detector) ? WARM_UP.ms : 0;
   const restored = spec.revert?.objects.map(({ resource }) => resource);
   if (restored === undefined) return warmUpMs;
@@ -65,13 +65,13 @@ const extraMs = ({ spec }: HealingAction, { detector }: Problem): number => {
 /** Most of the proof of its end is older than the action. A container that has not crashed again yet proves nothing. */
 const endedBefore = (
   actedMs: UnixMs,
-  { detector, endedAt = '', lastTransitionTime }: Problem,
+  { detector, endedAt = '', lastTransitionTime }: IncidentProblem,
 ): boolean =>
   detector !== 'CrashLoop' &&
   actedMs - Date.parse(endedAt) > Math.max(SLACK_MS, Date.parse(lastTransitionTime) - actedMs);
 
 /** A comparison of releases ends with the new pods, even if the failures go on. */
-const decidingIn = ({ detector, problems }: CreditFacts): readonly Problem[] => {
+const decidingIn = ({ detector, problems }: CreditFacts): readonly IncidentProblem[] => {
   const ended = problems.filter(
     (each) => each.state !== 'Firing' && TIMELY.includes(each.detector),
   );

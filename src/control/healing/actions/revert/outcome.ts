@@ -4,7 +4,7 @@
  * One that has merely not helped stays: a second fault may hide its effect, and taking it back would add the first again.
  */
 
-import { type Problem, problemsSchema } from '../../../../api/incident-problems.ts';
+import { type IncidentProblem, problemsSchema } from '../../../../api/incident-problems.ts';
 import { MOUNT_DELAY_MS } from '../../../../base/domain/change.ts';
 import { durationMs } from '../../../../base/domain/duration.ts';
 import { phaseOf, RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
@@ -158,7 +158,7 @@ export const verify = (check: VerifyInput): VerifyResult => {
   return (compares ? ifWorse(check, problems) : undefined) ?? verdictOn(check, problems);
 };
 
-const verdictOn = (check: VerifyInput, problems: readonly Problem[]): VerifyResult => {
+const verdictOn = (check: VerifyInput, problems: readonly IncidentProblem[]): VerifyResult => {
   const { elapsedMs, watchedMs, windowMs } = check;
   const observedMs = Math.min(elapsedMs, watchedMs);
   if (observedMs < windowMs) return { kind: 'continue' };

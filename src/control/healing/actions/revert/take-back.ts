@@ -4,7 +4,7 @@
  * A second revert then writes the values of the deploy again. That brings the first fault back, so it always asks. Pure.
  */
 import type { HealingAction } from '../../../../api/healing-action.ts';
-import type { Problem as IncidentProblem } from '../../../../api/incident-problems.ts';
+import type { IncidentProblem } from '../../../../api/incident-problems.ts';
 import {
   isOwnChange,
   MOUNT_DELAY_MS,

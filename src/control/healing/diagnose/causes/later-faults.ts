@@ -5,7 +5,7 @@
  */
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { Incident } from '../../../../api/incident.ts';
-import type { Problem } from '../../../../api/incident-problems.ts';
+import type { IncidentProblem } from '../../../../api/incident-problems.ts';
 import { isOwnChange, type WorkloadChange } from '../../../../base/domain/change.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { isOfChange, isSure } from '../../../../base/domain/disturbance.ts';
@@ -61,9 +61,10 @@ interface Fix {
   readonly workloadUid?: string;
 }
 
-const transitionMs = ({ lastTransitionTime }: Problem): UnixMs => Date.parse(lastTransitionTime);
+const transitionMs = ({ lastTransitionTime }: IncidentProblem): UnixMs =>
+  Date.parse(lastTransitionTime);
 
-const storedAs = (incident: Incident, key: string): Problem | undefined =>
+const storedAs = (incident: Incident, key: string): IncidentProblem | undefined =>
   problemsOf(incident).find((each) => problemKey(each) === key);
 
 /** Finds an action that is complete and has not failed, or else the end of what Kubernetes gave as the cause. */
@@ -102,7 +103,7 @@ export const recoveredAtMs = (incident: Incident, problems = problemsOf(incident
   return hasRecovered ? Math.max(...own.map(transitionMs)) : Infinity;
 };
 
-const isOfDelay = ({ detector }: Evidence | Problem): boolean =>
+const isOfDelay = ({ detector }: Evidence | IncidentProblem): boolean =>
   detector === 'Latency' || detector === 'SlowQuery';
 
 /** Requests that fail at once are not slow, so an outage looks like the end of such an Incident. */

@@ -3,7 +3,7 @@
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { Incident, Violation } from '../../../../api/incident.ts';
-import { MAX_PROBLEMS, type Problem } from '../../../../api/incident-problems.ts';
+import { type IncidentProblem, MAX_PROBLEMS } from '../../../../api/incident-problems.ts';
 import { timeText, type UnixMs } from '../../../../base/domain/clock.ts';
 import { type Evidence, hasCleared, subjectKey } from '../../../../base/domain/evidence.ts';
 import { outageLevel } from '../../../../base/domain/impact-level.ts';
@@ -25,7 +25,7 @@ export const isLeak = ({ spec }: Incident): boolean => spec.since === undefined;
 const keyOf = (detector: string, workloadUid: string, container = ''): string =>
   `${detector}/${workloadUid}/${container}`;
 
-export const problemKey = (each: Evidence | Problem): string => {
+export const problemKey = (each: Evidence | IncidentProblem): string => {
   if ('workloadUid' in each) return keyOf(each.detector, each.workloadUid);
   const { detector, subject, symptom } = each;
   return symptom === undefined
@@ -72,7 +72,7 @@ export const ongoingOf = (
 };
 
 /** Earlier releases and their CRDs store no problems, but name the detectors that have fired. */
-export const problemsOf = (incident: Incident): readonly Problem[] => {
+export const problemsOf = (incident: Incident): readonly IncidentProblem[] => {
   const { metadata, spec, status } = incident;
   if (status?.problems !== undefined) return status.problems;
   const { name: workload } = spec.subject.workload;
@@ -86,7 +86,7 @@ export const problemsOf = (incident: Incident): readonly Problem[] => {
 };
 
 /** Returns whether a problem is over for good, or may only pause. */
-export const hasEnded = ({ state, lastTransitionTime }: Problem, nowMs: UnixMs): boolean =>
+export const hasEnded = ({ state, lastTransitionTime }: IncidentProblem, nowMs: UnixMs): boolean =>
   state !== 'Firing' && nowMs - Date.parse(lastTransitionTime) >= RECOVERY_LAG_MS;
 
 /** Returns whether a workload is a victim, which it can be before a trigger fires there, and in another namespace. */
@@ -100,7 +100,7 @@ export const isConfirmed = ({ status }: Incident): boolean =>
 
 /** The state of a problem, and what shows it. */
 export interface Reading {
-  readonly state: Problem['state'];
+  readonly state: IncidentProblem['state'];
   readonly message: string;
 }
 
@@ -131,18 +131,21 @@ export const readingOf = (
 };
 
 /** Several triggers may look for one problem. It has ended when the last of them saw it end. */
-const endIn = (evidence: readonly Evidence[]): Pick<Problem, 'endedAt'> => {
+const endIn = (evidence: readonly Evidence[]): Pick<IncidentProblem, 'endedAt'> => {
   const times = evidence.flatMap(({ symptom }) => symptom?.endedMs ?? []);
   return times.length === 0 ? {} : { endedAt: timeText(Math.max(...times)) };
 };
 
 /** Adds problems to the stored ones, and brings their states up to date. */
 export const nextProblems = (
-  stored: readonly Problem[],
+  stored: readonly IncidentProblem[],
   joining: readonly Evidence[],
-  read: (problem: Problem) => { state: Problem['state']; evidence?: readonly Evidence[] },
+  read: (problem: IncidentProblem) => {
+    state: IncidentProblem['state'];
+    evidence?: readonly Evidence[];
+  },
   nowMs: UnixMs,
-): Problem[] => {
+): IncidentProblem[] => {
   const all = new Map(stored.map((each) => [problemKey(each), each]));
   const lastTransitionTime = timeText(nowMs);
   for (const each of joining) {

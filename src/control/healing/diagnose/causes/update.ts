@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Decides which problems one unresolved Incident has now, and whether it ends. Pure. */
 import type { Incident, Violation } from '../../../../api/incident.ts';
-import type { Problem } from '../../../../api/incident-problems.ts';
+import type { IncidentProblem } from '../../../../api/incident-problems.ts';
 import type { MonoMs, UnixMs } from '../../../../base/domain/clock.ts';
 import { type Disturbance, isRootOf } from '../../../../base/domain/disturbance.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence.ts';
@@ -69,7 +69,7 @@ export interface Update {
   readonly found: FaultCase | null;
   /** Unexplained faults of other workloads that it lists. */
   readonly coinciding: readonly FaultCase[];
-  readonly problems: Problem[];
+  readonly problems: IncidentProblem[];
   /** The newest evidence about the availability of its workloads, firing or not. */
   readonly availability?: readonly Evidence[];
   /** When the problems of its workload ceased to fire. */
@@ -130,7 +130,7 @@ const maskingFailureOf = (incident: Incident, seen: Observations): Evidence | un
 
 const recoveryOf = (
   incident: Incident,
-  problems: readonly Problem[],
+  problems: readonly IncidentProblem[],
   read: (key: string) => Reading,
   seen: Observations,
 ): Recovery => {
@@ -182,7 +182,7 @@ const laterFaultsAt = (incident: Incident, { casesAt }: Cases, seen: Observation
 const superseded = (
   incident: Incident,
   supersededBy: string,
-  problems: readonly Problem[],
+  problems: readonly IncidentProblem[],
   seen: Observations,
 ): Update => {
   const clearedMs = recoveredAtMs(incident, problems);
@@ -251,9 +251,10 @@ export const update = (
     evidenceOf(key).flatMap((each) => all.cases.get(symptomKey(each)) ?? [])[0];
   const read = (key: string): Reading => readingOf(incident, evidenceOf(key), seen.nowMs);
   const isLater = (key: string): boolean => later.some((each) => each === caseOf(key));
-  const isOwn = ({ workloadUid }: Problem): boolean => workloadUid === symptomUidOf(incident);
+  const isOwn = ({ workloadUid }: IncidentProblem): boolean =>
+    workloadUid === symptomUidOf(incident);
   const fixedMs = fixOf(incident, seen)?.atMs ?? Infinity;
-  const stateOf = (problem: Problem): Problem['state'] => {
+  const stateOf = (problem: IncidentProblem): IncidentProblem['state'] => {
     const key = problemKey(problem);
     // A symptom that has begun again had ended, even if no pass saw that.
     if (isLater(key))
