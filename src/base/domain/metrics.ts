@@ -26,6 +26,9 @@ export const SEVERITIES = ['TRACE', 'DEBUG', 'INFO', 'WARN', 'ERROR', 'FATAL'] a
 /** The histogram of the calls that a workload makes, as a proxy or a connector counts them. */
 export const CALL_METRIC = 'homeostat.call.duration';
 
+/** The requests that a proxy's pod has passed to the backend in the attribute `proxy.backend`. */
+export const PROXY_METRIC = 'proxy.request.duration';
+
 /** What a quantity is measured of. */
 export type EntityScope = 'container' | 'pod' | 'node' | 'workload' | 'service';
 
