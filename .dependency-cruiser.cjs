@@ -198,7 +198,7 @@ const MAY_IMPORT = {
     'base/instrumentation',
     'control/safety',
     'control/change/approval/admission-policy.ts',
-    'control/healing/actions/rollback/revisions.ts',
+    'control/healing/diagnose/release/revisions.ts',
     'control/healing/source/template-changes.ts',
     'control/healing/actions/revert/difference.ts',
     'control/healing/actions/revert/value-store.ts',

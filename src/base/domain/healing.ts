@@ -399,3 +399,5 @@ export const isOnlyUnready = (pod: PodFacts, peers: readonly PodFacts[]): boolea
     others.every(({ ready, templateHash }) => ready && templateHash === pod.templateHash)
   );
 };
+
+export const serves = ({ ready, deleting }: PodFacts): boolean => ready && !deleting;

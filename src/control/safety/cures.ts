@@ -9,7 +9,7 @@ import {
   type PodFacts,
 } from '../../base/domain/healing.ts';
 
-type Fault = NonNullable<Diagnosis['fault']>;
+type DiagnosedFault = NonNullable<Diagnosis['fault']>;
 
 /** Faults that may be the state of one process, and end with it. */
 const OF_A_PROCESS: ReadonlySet<FaultKind> = new Set([
@@ -23,7 +23,7 @@ const OF_A_PROCESS: ReadonlySet<FaultKind> = new Set([
 ] as const);
 
 /** Returns whether an action on a pod, or on its workload, can end a fault of that workload. */
-export const cures = (action: string, fault: Fault, targetUid: string): boolean =>
+export const cures = (action: string, fault: DiagnosedFault, targetUid: string): boolean =>
   action === 'rollback'
     ? fault.kind === 'Rollout' || fault.release !== undefined
     : action === 'restart' &&
@@ -42,7 +42,7 @@ const ONSET_LAG_MS = 60_000;
 export const located = (
   { onsetMs, suspects: [{ kind, release, ...cause }] }: Disturbance,
   pods: readonly PodFacts[],
-): Fault => {
+): DiagnosedFault => {
   const [only] = pods.length === 1 ? pods : [];
   const needsContrast = kind === 'PoolExhausted' || (cause.flag !== undefined && kind !== 'Silent');
   const podUid = only && needsContrast ? null : (cause.podUid ?? only?.uid ?? null);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds what else could explain a fault of a release's pods: other faults, and changes that their verdict does not clear. */
 
-import type { Fault } from '../../../base/domain/changes/facts.ts';
+import type { FaultFacts } from '../../../base/domain/changes/facts.ts';
 import { AFTER_MS, BEFORE_MS } from '../../../base/domain/changes/timing.ts';
 import { WARM_UP } from '../../../base/domain/warm-up.ts';
 import type { CountedStep } from '../../requests/read-ledger.ts';
@@ -44,7 +44,7 @@ type Check = (suspected: SuspectedRelease) => readonly Alternative[];
 const otherChange = (text: string): Alternative => ({ kind: 'change', text });
 const otherFault = (text: string): Alternative => ({ kind: 'fault', text });
 
-const faultOf = ({ fromMs, toMs }: Comparison): Fault => ({
+const faultOf = ({ fromMs, toMs }: Comparison): FaultFacts => ({
   onsetMs: fromMs,
   untilMs: toMs + AFTER_MS.steps,
   isOnsetExact: true,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Collects what speaks for and against a release. The verdict is in control/healing/actions/rollback/verdict.ts. */
+/** Collects what speaks for and against a release. The verdict is in control/healing/diagnose/release/verdict.ts. */
 
 import type { ReleaseEvidence } from '../../../base/domain/disturbance.ts';
 import { percent } from '../../../base/domain/format.ts';

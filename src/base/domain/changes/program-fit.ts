@@ -12,7 +12,7 @@ import {
   isUnexplained,
   mayMisdial,
 } from './call-fit.ts';
-import type { Candidate, Fault, Question } from './facts.ts';
+import type { Candidate, FaultFacts, Question } from './facts.ts';
 import { touches } from './outage-fit.ts';
 import {
   AFTER_MS,
@@ -118,7 +118,7 @@ export const mayChangeResponses = (asked: Question): boolean => {
   );
 };
 
-export const hasBadStatements = (fault: Fault): boolean =>
+export const hasBadStatements = (fault: FaultFacts): boolean =>
   isKind(fault, 'Database') && hasError(fault, 'BadStatement');
 
 /** The database answers, and finds fault with what the new pods ask of it. */

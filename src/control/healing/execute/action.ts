@@ -49,8 +49,8 @@ import type { Objection } from '../../safety/gathered-facts.ts';
 import type { GuardInput } from '../../safety/guard.ts';
 import type { GuardedAction, Refusal } from '../../safety/guard-table.ts';
 import type { Reversal, RevertFacts } from '../actions/revert/edits.ts';
+import type { DeployFacts } from '../diagnose/release/undo.ts';
 import type { Remedy } from '../plan/remedy.ts';
-import type { DeployFacts } from './shared/deploy/facts.ts';
 import type { TrialRemedy } from './trial/remedy.ts';
 
 /** One rule of a (Cluster)Role. */

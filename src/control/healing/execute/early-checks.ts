@@ -16,7 +16,7 @@ import { warningMs } from '../diagnose/leaks/expected-kill.ts';
 import { fixesInProgress, fixKey } from '../plan/decisions.ts';
 import { type Leak, leaksFor } from '../plan/leaks.ts';
 import { aheadKey, type Refusals, runKey } from '../plan/refusals.ts';
-import type { Problem } from '../plan/remedy.ts';
+import type { PlanInput } from '../plan/remedy.ts';
 import type { HealingPorts } from '../ports.ts';
 import { refusalOf } from './submissions.ts';
 
@@ -77,7 +77,7 @@ export class EarlyChecks {
   }
 
   /** Checks at most one workload, so that no restart that is due waits long. */
-  async round(problem: Problem): Promise<void> {
+  async round(problem: PlanInput): Promise<void> {
     const { policy, diagnoses } = problem;
     const nowMs = this.#ports.clock.monoMs();
     for (const [key, { untilMs }] of this.#checked) if (untilMs <= nowMs) this.#checked.delete(key);
@@ -116,7 +116,7 @@ export class EarlyChecks {
   }
 
   async #check(
-    { policy }: Problem,
+    { policy }: PlanInput,
     { plan, timeToOomMs }: Leak,
     ofWorkload: readonly Leak[],
   ): Promise<Refusal | null> {
@@ -132,7 +132,7 @@ export class EarlyChecks {
     return tooManyAtOnce(ofWorkload, pods, durationMs(perTarget.value));
   }
 
-  #note({ policy, mode }: Problem, evidence: Evidence, refusal: Refusal | null): void {
+  #note({ policy, mode }: PlanInput, evidence: Evidence, refusal: Refusal | null): void {
     const key = aheadKey(runKey(evidence));
     // A resize is there to outlast a refusal without waking anybody. If it cannot, the restart's own refusal pages.
     const mayResize =

@@ -17,8 +17,8 @@ import type { GatheredFacts } from '../../safety/gathered-facts.ts';
 import type { GuardInput } from '../../safety/guard.ts';
 import type { Refusal } from '../../safety/guard-table.ts';
 import type { StoreOptions } from '../actions/revert/value-store.ts';
+import type { JobReader } from '../diagnose/release/jobs.ts';
 import type { Action, ActionFacts, ObjectPreconditions } from './action.ts';
-import type { JobReader } from './gather/jobs.ts';
 
 /** Callbacks for the progress of execution; they must not block or throw. */
 export interface ExecutionObserver {

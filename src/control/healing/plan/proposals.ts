@@ -24,7 +24,7 @@ import { isOutage } from '../diagnose/causes/outages.ts';
 import type { HealingOptions, HealingPorts } from '../ports.ts';
 import { plansFor } from './planner.ts';
 import { plausibleDiagnoses } from './plausible.ts';
-import type { ChangeContext, Problem } from './remedy.ts';
+import type { ChangeContext, PlanInput } from './remedy.ts';
 import { trialContextOf } from './trial-context.ts';
 import { isOutlasted } from './trials.ts';
 
@@ -157,7 +157,7 @@ export class Proposals {
     return { policy, ...atFirst(plans, plansFor(remedies, problem)) };
   }
 
-  #trialContext(watched: WatchedPolicy | undefined, found: FaultCase): Problem['trial'] {
+  #trialContext(watched: WatchedPolicy | undefined, found: FaultCase): PlanInput['trial'] {
     const { remedies, state } = this.#ports;
     const hasStep = watched?.policy.spec.actions.some((step) =>
       remedies.some(({ id, treats }) => treats === 'Trial' && id in step),
@@ -170,7 +170,7 @@ export class Proposals {
     found: FaultCase,
     workloadUid: string,
     actions: readonly HealingAction[],
-  ): Problem {
+  ): PlanInput {
     const input = {
       nowMs: this.#ports.clock.wallMs(),
       policy,

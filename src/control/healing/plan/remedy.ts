@@ -34,7 +34,7 @@ export interface ChangeContext {
   readonly disturbance?: Disturbance | null;
 }
 
-export interface Problem {
+export interface PlanInput {
   readonly nowMs: UnixMs;
   readonly policy: HealingPolicy;
   /** The mode in force, see `effectiveMode`. */
@@ -95,5 +95,5 @@ export interface Remedy {
   /** What it takes for the cause: the state of a pod, a release, or another change. A trial assumes none. Remedies are ranked by this. */
   readonly treats: 'Pod' | 'Release' | 'Change' | 'Trial';
   /** The most urgent first. It need not consider other remedies. */
-  propose(problem: Problem, steps: Steps): readonly Candidate[];
+  propose(problem: PlanInput, steps: Steps): readonly Candidate[];
 }

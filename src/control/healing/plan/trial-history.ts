@@ -1,15 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What earlier trials say about the next. Their HealingActions are all the memory that there is. Pure. */
-import { isUncredited } from '../../../base/domain/action-result.ts';
+import { hasHelped, isUncredited } from '../../../base/domain/action-result.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { ActionSummary, Plan } from '../../../base/domain/healing.ts';
 import type { TrialSpec } from '../../../base/domain/trial.ts';
 
 /** Failures that begin within this time of each other may be one fault. */
 export const TOGETHER_MS = 120_000;
-
-export const hasHelped = ({ trial, reason }: ActionSummary): boolean =>
-  trial?.verdict === 'Better' && reason !== 'Ineffective';
 
 /** The callers of a workload that was cured show their symptoms for this long. */
 const RECOVERY_MS = 90_000;

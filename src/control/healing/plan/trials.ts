@@ -2,6 +2,7 @@
 /** Plans a trial, and says which other remedies it takes the place of. Pure. */
 
 import { isActingMode } from '../../../api/healing-policy.ts';
+import { hasHelped } from '../../../base/domain/action-result.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../../base/domain/evidence.ts';
 import {
   type ActionSummary,
@@ -17,8 +18,8 @@ import { MIN_TRIAL_SECONDS, type TrialSpec } from '../../../base/domain/trial.ts
 import { occurredAtMs } from '../../incidents/occurrences.ts';
 import type { Shortages } from '../diagnose/limits/shortage.ts';
 import { attemptsOf, planOn } from './candidates.ts';
-import type { Candidate, Problem } from './remedy.ts';
-import { hadTrial, hasHelped, helpedBefore, isAttempt, isRecovering } from './trial-history.ts';
+import type { Candidate, PlanInput } from './remedy.ts';
+import { hadTrial, helpedBefore, isAttempt, isRecovering } from './trial-history.ts';
 
 /** The suspicion that the pods ran well with a suspect setting, and have needed more since. It is tried before the undo. */
 export const OUTGROWN = 'Outgrown';
@@ -59,7 +60,7 @@ export const isOutlasted = (
 
 /** Returns one plan, or none if a change explains the fault or the problem has had its trial. */
 export const planTrial = (
-  problem: Problem,
+  problem: PlanInput,
   step: PlanStep,
   proposal: TrialProposal,
 ): readonly Candidate[] => {
@@ -110,15 +111,15 @@ export const planTrial = (
 };
 
 /** Returns whether a remedy for one pod has only telemetry for it, and so would ask for approval too. */
-export const isGuess = ({ trial }: Problem, { target }: Plan): boolean =>
+export const isGuess = ({ trial }: PlanInput, { target }: Plan): boolean =>
   trial?.pods.some(({ uid, ready }) => ready && uid === target.pod.uid) === true;
 
 /** A new pod would have the same limits. */
-const mayLackResources = ({ trial }: Problem): boolean =>
+const mayLackResources = ({ trial }: PlanInput): boolean =>
   Boolean(trial?.shortage ?? trial?.awaitsCpu);
 
 /** Returns whether a trial of the Incident has answered, or is about to answer, what a remedy for one pod would. */
-export const isLeftToTrial = (problem: Problem, plan: Plan): boolean =>
+export const isLeftToTrial = (problem: PlanInput, plan: Plan): boolean =>
   ((problem.incident?.status === undefined || mayLackResources(problem)) &&
     isGuess(problem, plan)) ||
   attemptsOf({ ...problem, records: problem.trials ?? [] })
@@ -135,7 +136,7 @@ export const isLeftToTrial = (problem: Problem, plan: Plan): boolean =>
     });
 
 /** Returns whether a trial that goes before the undo is requested, runs or has helped. A later deploy does not wait for it. */
-export const defersUndo = (problem: Problem): boolean =>
+export const defersUndo = (problem: PlanInput): boolean =>
   attemptsOf({ ...problem, records: problem.trials ?? [] }).some(
     (each) =>
       each.trial?.suspicion === OUTGROWN &&

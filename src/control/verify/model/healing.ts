@@ -19,7 +19,14 @@ import { type GuardId, guards } from '../../safety/guards/index.ts';
 import { budgetStatus } from './disruption-budget.ts';
 import { healingRivals } from './problems.ts';
 import { actionFor, NOT_MODELLED, type Snapshots } from './snapshots.ts';
-import { type Actor, cachedBy, type Problem, podsKey, type State, type Step } from './state.ts';
+import {
+  type Actor,
+  cachedBy,
+  type ModelProblem,
+  podsKey,
+  type State,
+  type Step,
+} from './state.ts';
 import type { World } from './world.ts';
 
 /**
@@ -79,7 +86,7 @@ const admit = (
   plan: Plan,
 ): Admission => {
   const { world } = snapshots;
-  const policy = (state.problem as Problem).policy.value;
+  const policy = (state.problem as ModelProblem).policy.value;
   const action = actionFor(plan);
   const input = snapshots.actionFacts(state, plan);
   const { actFacts, predicted, objection } = resolveAndPreview(action, snapshots.seen(input));
@@ -113,7 +120,7 @@ const admit = (
 };
 
 /** Names the policy of a problem as an actor. */
-export const policyActor = ({ policy: { id } }: Pick<Problem, 'policy'>): string =>
+export const policyActor = ({ policy: { id } }: Pick<ModelProblem, 'policy'>): string =>
   `${id.kind} ${id.name}`;
 
 /** The healing controller for one workload. */
@@ -152,7 +159,7 @@ export class Healing {
   #resize(state: State, { step }: Plan): readonly Step[] {
     if (!this.#isResizeContested || state.resources !== 'Declared' || state.outage !== null)
       return [];
-    const actor = policyActor(state.problem as Problem);
+    const actor = policyActor(state.problem as ModelProblem);
     const event = () => `step ${step.name} raises the memory limit of the pod in place`;
     return [{ to: { ...state, resources: 'Raised' }, label: { actor, event } }];
   }
@@ -171,6 +178,6 @@ export class Healing {
       const pods = this.#snapshots.podsIn(to);
       return `step ${action.plan.step.name} ${isOver ? 'ends' : verb}: ${readyReplicasIn(pods)} of ${pods.desiredReplicas} replicas are Ready`;
     };
-    return { to, label: { actor: policyActor(state.problem as Problem), event } };
+    return { to, label: { actor: policyActor(state.problem as ModelProblem), event } };
   }
 }

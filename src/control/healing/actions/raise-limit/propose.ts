@@ -6,7 +6,7 @@ import type { Plan, PlanStep } from '../../../../base/domain/healing.ts';
 import { isLeak } from '../../diagnose/causes/problems.ts';
 import { RESOURCES } from '../../diagnose/limits/resources.ts';
 import type { Shortage } from '../../diagnose/limits/shortage.ts';
-import type { Problem, Remedy } from '../../plan/remedy.ts';
+import type { PlanInput, Remedy } from '../../plan/remedy.ts';
 import type { TrialContext, TrialSubject } from '../../plan/trial-context.ts';
 import { OUTGROWN, planTrial, type TrialProposal } from '../../plan/trials.ts';
 import { type Params, raiseLimitParams } from './params.ts';
@@ -53,11 +53,11 @@ const withReachableGoal = (plan: Plan): Plan => {
 };
 
 /** Nothing but the time points to a setting, while new code or a lower limit is a likely cause of any OOM kill. */
-const suspectsOnlySettings = ({ suspects = [] }: Problem): boolean =>
+const suspectsOnlySettings = ({ suspects = [] }: PlanInput): boolean =>
   suspects.length > 0 &&
   suspects.every(({ change }) => change.kind === 'ConfigMap' || isRestartOnly(change));
 
-const suspicionOf = (problem: Problem, shortage: Shortage): string => {
+const suspicionOf = (problem: PlanInput, shortage: Shortage): string => {
   if (shortage === problem.trial?.suspected) return 'WorkersKilled';
   return shortage.isOutgrown && suspectsOnlySettings(problem)
     ? OUTGROWN
@@ -75,7 +75,7 @@ const isLeaking = ({ state }: TrialContext, { workload: { ref } }: TrialSubject)
         each.spec.subject.workload.uid === ref.uid,
     );
 
-const planFor = (problem: Problem, step: PlanStep): readonly Plan[] => {
+const planFor = (problem: PlanInput, step: PlanStep): readonly Plan[] => {
   const { trial, policy, incident } = problem;
   const [shortage, stated] = [trial?.shortage ?? trial?.suspected, policy.spec.actions[step.index]];
   const params = stated && raiseLimitParams.safeParse(actionOf(stated).params).data;

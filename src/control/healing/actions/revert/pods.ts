@@ -5,16 +5,16 @@ import {
   MAX_PODS_TO_COME,
   type PodFacts,
   type PredictedState,
+  serves,
 } from '../../../../base/domain/healing.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { claimsOfWorkload } from '../../../../kubernetes/objects/claims.ts';
 import { unavailable } from '../../../../kubernetes/objects/max-unavailable.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
+import type { Templates, Undo } from '../../diagnose/release/undo.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 import { onlyOfPrevious } from '../../execute/shared/deploy/dependencies.ts';
-import type { Templates, Undo } from '../../execute/shared/deploy/facts.ts';
-import { serves } from '../../execute/shared/rollout/progress.ts';
 import { replacementOf } from '../../execute/shared/writes.ts';
 import { type Edit, isOfTemplate, withValues } from './edits.ts';
 import type { RevertParams } from './params.ts';

@@ -15,11 +15,12 @@ import {
   undoWhole,
   withRestart,
 } from '../../diagnose/changes/owner-command.ts';
+import { lostLimit } from '../../diagnose/release/lost-limit.ts';
 import type { Precondition } from '../../execute/action.ts';
 import { upgradedMember } from '../../execute/shared/deploy/data-upgrade.ts';
 import { missingDependencies } from '../../execute/shared/deploy/dependencies.ts';
-import { lostLimit, previousLimitSuffices } from '../../execute/shared/deploy/lost-limit.ts';
 import { migrationOf } from '../../execute/shared/deploy/migration.ts';
+import { previousLimitSuffices } from '../../execute/shared/deploy/previous-limit.ts';
 import { isOfTemplate } from './edits.ts';
 import type { RevertParams } from './params.ts';
 import { editsOf, type Facts, liveOf, neededByPrevious, undoOf, workloadsOf } from './pods.ts';

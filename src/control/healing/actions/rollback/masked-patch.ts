@@ -9,10 +9,20 @@ import {
   maskedChangeCause,
   maskedTemplate,
 } from '../../../../kubernetes/objects/masked-template.ts';
+import {
+  difference,
+  hasChange,
+  type PatchOperation,
+  valueAt,
+} from '../../diagnose/release/difference.ts';
+import {
+  CHANGE_CAUSE,
+  planRollback,
+  type Revision,
+  reads,
+  revisionsOf,
+} from '../../diagnose/release/revisions.ts';
 import type { Intent, Masking } from '../../execute/action.ts';
-import { CHANGE_CAUSE } from '../../execute/shared/rollout/hand-back.ts';
-import { difference, hasChange, type PatchOperation, valueAt } from './difference.ts';
-import { planRollback, type Revision, reads, revisionsOf } from './revisions.ts';
 
 type Patch = readonly PatchOperation[];
 

@@ -5,20 +5,20 @@
 
 import { isOwnChange } from '../../../../base/domain/change.ts';
 import { checksumOf, DEPLOY_MS, isSameDeploy, type Write } from '../../../../base/domain/deploy.ts';
+import { serves } from '../../../../base/domain/healing.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { configurationOf, usesOf } from '../../../../kubernetes/objects/configuration.ts';
 import { at, textAt, textsAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { managersOf } from '../../../../kubernetes/objects/replica-owner.ts';
 import { ownerStep, undoWhole } from '../../diagnose/changes/owner-command.ts';
+import type { VerdictFacts } from '../../diagnose/release/facts.ts';
+import { planRollback, type RollbackPlan, undoOf } from '../../diagnose/release/revisions.ts';
+import { type Undo, writeOf } from '../../diagnose/release/undo.ts';
+import { verdictOn } from '../../diagnose/release/verdict.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 import { upgradedMember } from '../../execute/shared/deploy/data-upgrade.ts';
 import { onlyOfPrevious } from '../../execute/shared/deploy/dependencies.ts';
-import { type Undo, writeOf } from '../../execute/shared/deploy/facts.ts';
 import { migrationOf } from '../../execute/shared/deploy/migration.ts';
-import { serves } from '../../execute/shared/rollout/progress.ts';
-import type { VerdictFacts } from './facts.ts';
-import { planRollback, type RollbackPlan, undoOf } from './revisions.ts';
-import { verdictOn } from './verdict.ts';
 
 type Facts = Omit<VerdictFacts, 'deploy'> & Pick<ActionFacts, 'deploy'>;
 

@@ -9,16 +9,28 @@ import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-
 import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
 import { startingWithData } from '../../../safety/pod-data.ts';
 import { afterMigration } from '../../diagnose/changes/owner-command.ts';
+import { lostLimit } from '../../diagnose/release/lost-limit.ts';
+import { unrelatedWait } from '../../diagnose/release/not-ready.ts';
+import { couldBeCause } from '../../diagnose/release/relevance.ts';
+import {
+  planRollback,
+  type RollbackPlan,
+  undoCommand,
+  undoOf,
+  wasRolledBack,
+} from '../../diagnose/release/revisions.ts';
+import { manualRollback } from '../../diagnose/release/slow-start.ts';
+import { timingParams, whyMistimed } from '../../diagnose/release/timing.ts';
+import { verdictOn } from '../../diagnose/release/verdict.ts';
 import type { ActionFacts, Precondition } from '../../execute/action.ts';
 import { dataPreconditions } from '../../execute/shared/data-safety.ts';
 import { withTimeToUpgrade } from '../../execute/shared/deploy/data-upgrade.ts';
 import { missingDependencies } from '../../execute/shared/deploy/dependencies.ts';
-import { lostLimit, previousLimitSuffices } from '../../execute/shared/deploy/lost-limit.ts';
+import { previousLimitSuffices } from '../../execute/shared/deploy/previous-limit.ts';
 import { criticalDaemonSets } from '../../execute/shared/node-at-risk.ts';
 import { baselineMissing, SUSPEND_FOR, suspensionChanged } from '../../execute/shared/suspend.ts';
 import { holderBlocked } from './argo.ts';
 import { maskedPatch } from './masked-patch.ts';
-import { unrelatedWait } from './not-ready.ts';
 import {
   leftOfDeploy,
   migrationBefore,
@@ -27,19 +39,8 @@ import {
   stepOfOwner,
 } from './other-half.ts';
 import { dropsChecksum, halfWarning, whyNotHalf, writtenPlan } from './partial.ts';
-import { couldBeCause } from './relevance.ts';
 import { isMadeByRevert, isReleasedAgain } from './repeated.ts';
-import {
-  planRollback,
-  type RollbackPlan,
-  undoCommand,
-  undoOf,
-  wasRolledBack,
-} from './revisions.ts';
-import { manualRollback } from './slow-start.ts';
 import { cannotSuspend, fluxChanges, suspendable, unrecognizable } from './suspend.ts';
-import { WITHIN, whyMistimed } from './timing.ts';
-import { verdictOn } from './verdict.ts';
 
 /** The longest request body that a record stores. */
 const MAX_PATCH = 8192;
@@ -47,16 +48,7 @@ const MAX_PATCH = 8192;
 /** Schema of `rollback` in a step. */
 export const rollbackParams = z
   .object({
-    within: durationFrom('1s')
-      .optional()
-      .describe(
-        `A failure that begins later than this after a rollout is not attributed to it. Defaults to ${WITHIN}.`,
-      ),
-    startupGrace: durationFrom('1s', '1h')
-      .optional()
-      .describe(
-        'For this long after a rollout begins, pods that exit before they have been Ready are not rolled back automatically, as long as the previous pods serve and no requests fail. Without it, they are waited for only while a Job of the same release runs.',
-      ),
+    ...timingParams.shape,
     git: z
       .enum(['Advise', 'Override', 'Suspend'])
       .optional()

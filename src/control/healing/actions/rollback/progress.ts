@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The progress of a rollback: predicted beforehand, and observed while it settles. */
 
-import { MAX_PODS_TO_COME, type PredictedState } from '../../../../base/domain/healing.ts';
+import { MAX_PODS_TO_COME, type PredictedState, serves } from '../../../../base/domain/healing.ts';
 import { claimsOfWorkload } from '../../../../kubernetes/objects/claims.ts';
 import { unavailable } from '../../../../kubernetes/objects/max-unavailable.ts';
 import type { ActionFacts, SettleInput, SettleResult } from '../../execute/action.ts';
-import { serves, settleRollout } from '../../execute/shared/rollout/progress.ts';
+import { settleRollout } from '../../execute/shared/rollout/progress.ts';
 import { replacementOf } from '../../execute/shared/writes.ts';
 import { settleBeforePromotion } from './argo.ts';
 import { writtenPlan } from './partial.ts';

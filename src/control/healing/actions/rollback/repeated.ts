@@ -2,9 +2,9 @@
 /** Revisions that follow an undo. After a suspension, the first bad one is rolled back like any other; then a user decides. Pure. */
 import { isOwnChange } from '../../../../base/domain/change.ts';
 import type { ActionSummary } from '../../../../base/domain/healing.ts';
+import { planRollback, type RollbackPlan } from '../../diagnose/release/revisions.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 import { sharesChecksum } from './partial.ts';
-import { planRollback, type RollbackPlan } from './revisions.ts';
 
 /** Bad releases in a row that are rolled back without approval. */
 const MAX_IN_A_ROW = 2;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Builds the cause that an Incident shows from a conclusion, with the sentences for its doubt and its change. Pure. */
 import { changeText } from '../../../../base/domain/change.ts';
-import type { Fault } from '../../../../base/domain/changes/facts.ts';
+import type { FaultFacts } from '../../../../base/domain/changes/facts.ts';
 import {
   isRefuted,
   isUndone,
@@ -39,7 +39,7 @@ const DOUBTS: Readonly<Record<Doubt, (objects: string, place?: string) => string
     'its requests only take other steps than before, as they also do once a cache is warm',
 };
 
-const signOf = ({ change, workload }: WeighedChange, { onsetMs }: Fault): Sign => {
+const signOf = ({ change, workload }: WeighedChange, { onsetMs }: FaultFacts): Sign => {
   const seconds = Math.round((onsetMs - change.atMs) / 1_000);
   const recent = seconds > 0 ? `${seconds} s before the fault` : 'as the fault began';
   const earlier =

@@ -2,7 +2,7 @@
 /** Decides what the cause of a fault is, from the analysis and the verdicts on its changes. Pure. */
 
 import { hasError } from '../../../../base/domain/changes/call-fit.ts';
-import type { Fault } from '../../../../base/domain/changes/facts.ts';
+import type { FaultFacts } from '../../../../base/domain/changes/facts.ts';
 import { hasExactReason } from '../../../../base/domain/changes/outage-fit.ts';
 import { hasBadStatements } from '../../../../base/domain/changes/program-fit.ts';
 import {
@@ -43,7 +43,7 @@ export interface Conclusion {
 
 interface Input {
   readonly observed: Observed;
-  readonly fault: Fault;
+  readonly fault: FaultFacts;
   readonly weighed: readonly WeighedChange[];
   readonly suspects: readonly WeighedChange[];
   readonly secrets: SecretsToCheck | undefined;
@@ -54,7 +54,7 @@ const isTemplate = ({ change }: WeighedChange): boolean =>
 
 const doubtOf = (
   { verdict, check, role, change }: WeighedChange,
-  fault: Fault,
+  fault: FaultFacts,
 ): Doubt | undefined => {
   if (verdict === 'Certain') return undefined;
   if (check === 'CalleeChanged' || check === 'OneOfReleases') return check;
@@ -67,7 +67,7 @@ const doubtOf = (
   return isUncompared && hasError(fault, 'Unreachable') ? 'CalleeMayHaveFailed' : undefined;
 };
 
-const ofChange = (suspect: WeighedChange, fault: Fault): Conclusion => {
+const ofChange = (suspect: WeighedChange, fault: FaultFacts): Conclusion => {
   const ofEdit = suspect.change.kind === 'Replicas' ? 'Scaling' : 'Configuration';
   const cause = {
     workload: suspect.workload,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Collects the fields of a case that its changes are weighed against. Pure. */
 
-import type { Fault } from '../../../../base/domain/changes/facts.ts';
+import type { FaultFacts } from '../../../../base/domain/changes/facts.ts';
 import { AFTER_MS, latestMs } from '../../../../base/domain/changes/timing.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import type { ServingHistory } from '../../../../base/domain/deploy.ts';
@@ -43,7 +43,7 @@ const serviceIn = (namespace: string, host: string): string | [] => {
   return place === namespace ? name : [];
 };
 
-export const faultOf = (observed: Observed): Fault => {
+export const faultOf = (observed: Observed): FaultFacts => {
   const { namespace, disturbance, symptoms, release, detectedMs } = observed;
   const cause = disturbance?.suspects[0];
   const hosts = quotesIn(disturbance).flatMap((each) => each.hosts ?? []);

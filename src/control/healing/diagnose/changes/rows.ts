@@ -3,7 +3,7 @@
 
 import { type IncidentChange, CHANGE_LIMITS as MAX } from '../../../../api/incident-changes.ts';
 import { fieldText, type ObservedChange } from '../../../../base/domain/change.ts';
-import type { Candidate, Fault } from '../../../../base/domain/changes/facts.ts';
+import type { Candidate, FaultFacts } from '../../../../base/domain/changes/facts.ts';
 import { BEFORE_MS, isAfterOnset } from '../../../../base/domain/changes/timing.ts';
 import { timeText } from '../../../../base/domain/clock.ts';
 import type { Involved } from './involved.ts';
@@ -64,7 +64,7 @@ export const secretRows = ({ workload, names }: SecretsToCheck): readonly Incide
 /** The rows of the recent changes to the workloads that take part in a fault. */
 export const recentRows = (
   candidates: readonly (Candidate & Involved)[],
-  fault: Fault,
+  fault: FaultFacts,
 ): readonly IncidentChange[] =>
   candidates
     .filter(({ role, change }) => role !== 'other' && !isAfterOnset(change, fault))

@@ -3,7 +3,7 @@
 
 import type { Incident, IncidentStatus } from '../../../../api/incident.ts';
 import type { IncidentChange } from '../../../../api/incident-changes.ts';
-import type { Fault } from '../../../../base/domain/changes/facts.ts';
+import type { FaultFacts } from '../../../../base/domain/changes/facts.ts';
 import { touches } from '../../../../base/domain/changes/outage-fit.ts';
 import { BEFORE_MS, cameWith, isAfterOnset } from '../../../../base/domain/changes/timing.ts';
 import {
@@ -34,7 +34,7 @@ import {
 import { secretsToCheck } from './secrets.ts';
 
 export interface Weighing {
-  readonly fault: Fault;
+  readonly fault: FaultFacts;
   /** The name of what the analysis has found as the cause. */
   readonly place: string | undefined;
   readonly weighed: readonly WeighedChange[];
@@ -51,7 +51,7 @@ export interface Weighing {
 /** Of two suspect deploys, the first is cleared if it has served, and the fault came with the second. */
 const verdictsWith = (
   candidates: ReturnType<typeof candidatesOf>,
-  fault: Fault,
+  fault: FaultFacts,
   history: ServingHistory | undefined,
 ): readonly WeighedChange[] => {
   const weighed = verdictsOn(candidates, fault);
@@ -86,7 +86,7 @@ export const weighingOf = (
   state: LoggedState,
   observed: Observed,
   involved: readonly Involved[],
-  fault: Fault,
+  fault: FaultFacts,
 ): Weighing => {
   const cause = observed.disturbance?.suspects[0];
   const [{ namespace, history }, place] = [observed, cause?.party.name];

@@ -18,10 +18,10 @@ import {
   readObject,
 } from '../../../gather/reads.ts';
 import type { GatheredFacts } from '../../../safety/gathered-facts.ts';
+import { JobReader } from '../../diagnose/release/jobs.ts';
 import type { Action, ActionFacts } from '../action.ts';
 import type { ExecutionPorts } from '../executor-ports.ts';
 import { attemptFor, recordKeyOf, recordName } from '../protocol/record.ts';
-import { JobReader } from './jobs.ts';
 
 /** The plan and action to gather facts for. */
 export interface GatherRequest {

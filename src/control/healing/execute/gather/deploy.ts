@@ -8,29 +8,11 @@ import { DEPLOY_MS } from '../../../../base/domain/deploy.ts';
 import { beganAtMs } from '../../../../base/domain/evidence.ts';
 import type { Fact } from '../../../../base/domain/fact.ts';
 import { changesWorkload, type Plan } from '../../../../base/domain/healing.ts';
-import { parseQuantity } from '../../../../base/domain/quantity-text.ts';
 import { isHealable } from '../../../../base/domain/workload-kinds.ts';
-import { summarise } from '../../../../kubernetes/objects/healing-action.ts';
 import { dependentsOf, sharedEdits } from '../../diagnose/changes/dependents.ts';
-import { hasHelped } from '../../plan/trial-history.ts';
+import { raisesOn } from '../../diagnose/release/lost-limit.ts';
+import type { DeployFacts } from '../../diagnose/release/undo.ts';
 import type { ExecutionPorts } from '../executor-ports.ts';
-import type { DeployFacts, Raise } from '../shared/deploy/facts.ts';
-
-export const raisesOn = (uid: string, records: readonly HealingAction[]): readonly Raise[] =>
-  records.flatMap((record) => {
-    const { raisedLimit, workload, target, trial } = record.spec;
-    if (raisedLimit === undefined || workload.uid !== uid) return [];
-    const summary = summarise(record);
-    if (summary.actedAtMs === null || !(summary.open || hasHelped(summary))) return [];
-    return {
-      container: target.container,
-      resource: raisedLimit.type === 'Cpu' ? 'cpu' : 'memory',
-      from: parseQuantity(raisedLimit.current) ?? 0,
-      to: parseQuantity(raisedLimit.proposed) ?? 0,
-      atMs: summary.actedAtMs,
-      isForErrors: trial?.measure === 'Errors',
-    };
-  });
 
 interface Reads {
   readonly policy: Fact<HealingPolicy>;

@@ -43,10 +43,10 @@ import {
   walkOwners,
 } from '../../../gather/workloads.ts';
 import type { GatheredFacts } from '../../../safety/gathered-facts.ts';
+import { changesAround } from '../../diagnose/release/changes.ts';
 import type { ActionFacts } from '../action.ts';
 import type { ExecutionOptions, ExecutionPorts } from '../executor-ports.ts';
 import { type GatherRequest, gatherActionFacts, withOwnReads } from './action-facts.ts';
-import { changesAround } from './changes.ts';
 import { withClaimUsers } from './claim-users.ts';
 import { gatherCorroboration } from './corroboration.ts';
 import { deployFacts } from './deploy.ts';

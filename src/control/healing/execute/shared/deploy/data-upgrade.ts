@@ -8,7 +8,7 @@ import { isNotReadyYet, type PodFacts } from '../../../../../base/domain/healing
 import { PROGRESS_DEADLINE_MS } from '../../../../../base/domain/workload-kinds.ts';
 import { releaseTraits } from '../../../../../kubernetes/objects/job-facts.ts';
 import { at, listAt, textAt } from '../../../../../kubernetes/objects/raw-json.ts';
-import type { Templates, Undo } from './facts.ts';
+import type { Templates, Undo } from '../../../diagnose/release/undo.ts';
 
 /** A program that exits sooner has most likely refused to start. */
 const MIN_UPGRADE_MS = 30_000;

@@ -2,7 +2,7 @@
 import { isNamedMigration, migrationAmong } from '../../../../../base/domain/migration.ts';
 import { releaseTraits } from '../../../../../kubernetes/objects/job-facts.ts';
 import { at, listAt, textAt } from '../../../../../kubernetes/objects/raw-json.ts';
-import type { Undo } from './facts.ts';
+import type { Undo } from '../../../diagnose/release/undo.ts';
 
 const migrates = (container: unknown): boolean =>
   !/wait|check/.test(textAt(container, 'name')) &&

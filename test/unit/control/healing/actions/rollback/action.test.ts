@@ -7,7 +7,7 @@ import { rollback } from '../../../../../../src/control/healing/actions/rollback
 import {
   difference,
   hasChange,
-} from '../../../../../../src/control/healing/actions/rollback/difference.ts';
+} from '../../../../../../src/control/healing/diagnose/release/difference.ts';
 import { appliedPatch } from '../../../../../../src/offline/simulate/patches.ts';
 import { objectionTo, released } from './released.ts';
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { ChangeLog } from '../../../../kubernetes/cache/changes/change-log.ts';
-import type { VerdictFacts } from '../../actions/rollback/facts.ts';
+import type { VerdictFacts } from './facts.ts';
 
 /** Reads the logged changes of a workload, and of the workloads that its release may call. */
 export const changesAround = (

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { IncidentChange } from '../../../../../api/incident-changes.ts';
-import type { WorkloadChange } from '../../../../../base/domain/change.ts';
-import type { UnixMs } from '../../../../../base/domain/clock.ts';
-import type { Write } from '../../../../../base/domain/deploy.ts';
-import type { ReleaseEvidence } from '../../../../../base/domain/disturbance.ts';
-import type { PodFacts, WorkloadFacts } from '../../../../../base/domain/healing.ts';
-import type { SeenJob } from '../../../../../base/domain/migration.ts';
-import type { Resource } from '../../../diagnose/limits/resources.ts';
+import type { IncidentChange } from '../../../../api/incident-changes.ts';
+import type { WorkloadChange } from '../../../../base/domain/change.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import type { Write } from '../../../../base/domain/deploy.ts';
+import type { ReleaseEvidence } from '../../../../base/domain/disturbance.ts';
+import type { PodFacts, WorkloadFacts } from '../../../../base/domain/healing.ts';
+import type { SeenJob } from '../../../../base/domain/migration.ts';
+import type { Resource } from '../limits/resources.ts';
 
 export interface DeployFacts {
   /** The logged changes that reach the workload. */

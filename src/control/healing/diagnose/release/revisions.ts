@@ -23,13 +23,15 @@ import {
 import { managersOf } from '../../../../kubernetes/objects/replica-owner.ts';
 import type { Place } from '../../../gather/reads.ts';
 import { labelled } from '../../../gather/workloads.ts';
-import type { Undo } from '../../execute/shared/deploy/facts.ts';
-import { CHANGE_CAUSE } from '../../execute/shared/rollout/hand-back.ts';
 import { difference, type PatchOperation, rebased } from './difference.ts';
 import type { VerdictFacts } from './facts.ts';
+import type { Undo } from './undo.ts';
 
 /** A template that was replaced sooner was one step of a release, such as `set image` before `set env`. */
 const MIN_REVISION_AGE_MS = 60_000;
+
+/** What `kubectl rollout history` shows of a revision. */
+export const CHANGE_CAUSE = 'kubernetes.io/change-cause';
 
 const NO_PREVIOUS = 'has no previous revision (see `revisionHistoryLimit`)';
 

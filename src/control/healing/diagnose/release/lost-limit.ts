@@ -4,18 +4,14 @@
  * worse than the previous ones, and so would those that an undo starts. Pure.
  */
 
-import type { PodFacts } from '../../../../../base/domain/healing.ts';
-import { parseQuantity } from '../../../../../base/domain/quantity-text.ts';
-import { listAt, textAt } from '../../../../../kubernetes/objects/raw-json.ts';
-import {
-  amountText,
-  limitOf,
-  RESOURCES,
-  type Resource,
-} from '../../../diagnose/limits/resources.ts';
-import type { ActionFacts, Precondition } from '../../action.ts';
-import { serves } from '../rollout/progress.ts';
-import type { Raise, Undo } from './facts.ts';
+import type { HealingAction } from '../../../../api/healing-action.ts';
+import { hasHelped } from '../../../../base/domain/action-result.ts';
+import { type PodFacts, serves } from '../../../../base/domain/healing.ts';
+import { parseQuantity } from '../../../../base/domain/quantity-text.ts';
+import { summarise } from '../../../../kubernetes/objects/healing-action.ts';
+import { listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { amountText, limitOf, RESOURCES, type Resource } from '../limits/resources.ts';
+import type { Raise, Undo } from './undo.ts';
 
 type Container = PodFacts['containers'][number];
 
@@ -78,7 +74,7 @@ export const lostLimit = (undo: Undo): string | null => {
 };
 
 /** Says why pods of the previous template would be OOM-killed, where the deploy has adopted a raised limit. */
-const outgrownLimit = (undo: Undo): string | null => {
+export const outgrownLimit = (undo: Undo): string | null => {
   const { peers, fromMs, workload } = undo;
   const staying = peers.filter((pod) => serves(pod) && !undo.isNew(pod));
   const raise = raisesOf(undo).find(
@@ -93,19 +89,18 @@ const outgrownLimit = (undo: Undo): string | null => {
     : `container ${raise.container} has outgrown the memory limit of the previous template: deploy the previous version with a limit of ${amountText('memory', raise.to)}`;
 };
 
-export const previousLimitSuffices = <Params>(
-  undoOf: (facts: ActionFacts<Params>) => Undo | undefined,
-): Precondition<Params> => ({
-  title: 'Would no pod get back a memory limit that had to be raised?',
-  reason: 'NoWayBack',
-  objection: (facts) => {
-    const undo = undoOf(facts);
-    const why = undo && outgrownLimit(undo);
-    return why ? `the deploy of ${facts.workload.ref.name} is not undone, because ${why}` : null;
-  },
-  manualStep: ({ workload: { ref } }) => ({
-    purpose: 'deploy a fix, or the previous version with the present memory limit',
-    command: `kubectl describe ${ref.kind.toLowerCase()}/${ref.name} -n ${ref.namespace}`,
-    loses: 'nothing',
-  }),
-});
+export const raisesOn = (uid: string, records: readonly HealingAction[]): readonly Raise[] =>
+  records.flatMap((record) => {
+    const { raisedLimit, workload, target, trial } = record.spec;
+    if (raisedLimit === undefined || workload.uid !== uid) return [];
+    const summary = summarise(record);
+    if (summary.actedAtMs === null || !(summary.open || hasHelped(summary))) return [];
+    return {
+      container: target.container,
+      resource: raisedLimit.type === 'Cpu' ? 'cpu' : 'memory',
+      from: parseQuantity(raisedLimit.current) ?? 0,
+      to: parseQuantity(raisedLimit.proposed) ?? 0,
+      atMs: summary.actedAtMs,
+      isForErrors: trial?.measure === 'Errors',
+    };
+  });

@@ -6,7 +6,7 @@
 
 import { timeText, type UnixMs } from '../../../../base/domain/clock.ts';
 import { durationMs } from '../../../../base/domain/duration.ts';
-import { isNotReadyYet, type PodFacts } from '../../../../base/domain/healing.ts';
+import { isNotReadyYet, type PodFacts, serves } from '../../../../base/domain/healing.ts';
 import { buildOf, JOB_LEAD_MS } from '../../../../base/domain/migration.ts';
 import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/workload-kinds.ts';
 import { type JobFacts, releaseTraits } from '../../../../kubernetes/objects/job-facts.ts';
@@ -14,7 +14,6 @@ import { unavailable } from '../../../../kubernetes/objects/max-unavailable.ts';
 import { startupMsOf } from '../../../../kubernetes/objects/pod-trouble.ts';
 import { listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
-import { serves } from '../../execute/shared/rollout/progress.ts';
 import type { VerdictFacts as Facts } from './facts.ts';
 import { planRollback, type RollbackPlan, undoCommand } from './revisions.ts';
 

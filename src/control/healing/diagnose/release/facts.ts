@@ -6,7 +6,7 @@ import type { ReleaseEvidence } from '../../../../base/domain/disturbance.ts';
 import type { Evidence } from '../../../../base/domain/evidence.ts';
 import type { ActionSummary, PodFacts, WorkloadFacts } from '../../../../base/domain/healing.ts';
 import type { JobFacts } from '../../../../kubernetes/objects/job-facts.ts';
-import type { Undo } from '../../execute/shared/deploy/facts.ts';
+import type { Undo } from './undo.ts';
 
 /** Everything that the verdict on a release is made from. The facts of a rollback have these fields too. */
 export interface VerdictFacts {

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Whether a failure began at a time that fits a rollout. Each check returns a clause about the workload. Pure. */
+import { z } from 'zod';
+import { durationFrom } from '../../../../api/scalars.ts';
 import { durationMs, humanDuration } from '../../../../base/domain/duration.ts';
 import type { VerdictFacts } from './facts.ts';
 import type { RollbackPlan } from './revisions.ts';
 
 /** The default of `rollback.within`. */
-export const WITHIN = '1h';
+const WITHIN = '1h';
 /** An onset is the start of a bucket, and comes from a different clock than the API server's. */
 const ONSET_SLACK_MS = 60_000;
 
@@ -47,3 +49,17 @@ const notNew = (
 /** Returns `null` if the time fits. */
 export const whyMistimed = (plan: RollbackPlan, facts: VerdictFacts): string | null =>
   mistimed(plan, facts) ?? notNew(plan, facts);
+
+/** The fields of a `rollback` step that the verdict follows. */
+export const timingParams = z.object({
+  within: durationFrom('1s')
+    .optional()
+    .describe(
+      `A failure that begins later than this after a rollout is not attributed to it. Defaults to ${WITHIN}.`,
+    ),
+  startupGrace: durationFrom('1s', '1h')
+    .optional()
+    .describe(
+      'For this long after a rollout begins, pods that exit before they have been Ready are not rolled back automatically, as long as the previous pods serve and no requests fail. Without it, they are waited for only while a Job of the same release runs.',
+    ),
+});

@@ -8,15 +8,15 @@ import type { CauseVerdict, Suspicion } from '../../../../base/domain/release.ts
 import type { WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { type Place, readList, readObject } from '../../../gather/reads.ts';
-import type { VerdictFacts } from '../../actions/rollback/facts.ts';
-import { rollbackParams } from '../../actions/rollback/preconditions.ts';
-import { reads } from '../../actions/rollback/revisions.ts';
-import { jobsOfRelease } from '../../actions/rollback/slow-start.ts';
-import { verdictOn } from '../../actions/rollback/verdict.ts';
 import type { HealingPorts } from '../../ports.ts';
 import { changesAround } from './changes.ts';
-import { raisesOn } from './deploy.ts';
+import type { VerdictFacts } from './facts.ts';
 import { JobReader } from './jobs.ts';
+import { raisesOn } from './lost-limit.ts';
+import { reads } from './revisions.ts';
+import { jobsOfRelease } from './slow-start.ts';
+import { timingParams } from './timing.ts';
+import { verdictOn } from './verdict.ts';
 
 /** Objects are read again after this time, or when the watches show a change. */
 const REREAD_MS = 15_000;
@@ -31,7 +31,7 @@ const paramsOf = ({ ref }: WorkloadFacts, policies: Iterable<WatchedPolicy>) => 
     .sort((a, b) => b.policy.spec.priority - a.policy.spec.priority)
     .flatMap(({ policy }) => policy.spec.actions.map(actionOf))
     .find(({ type }) => type === 'rollback');
-  return rollbackParams.safeParse(step?.params).data ?? {};
+  return timingParams.safeParse(step?.params).data ?? {};
 };
 
 /** The pod of the symptom if it is a new one; else one that cannot start, or the oldest new one. */
