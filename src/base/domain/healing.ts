@@ -43,16 +43,6 @@ export interface PlanStep {
   readonly action: string;
 }
 
-/**
- * Tells whether an action only gains time for the one that cures. It runs beside that one, is counted apart from
- * it, and ends no incident.
- */
-export const isStopgap = (action: string): boolean => action === 'resize';
-
-/** Tells whether an action is done to a whole workload; the pod of its plan only shows the trouble. */
-export const changesWorkload = (action: string): boolean =>
-  action === 'rollback' || action === 'revert';
-
 /** What is proposed for one target: judged by the guards, rehearsed, then recorded. */
 export interface Plan {
   readonly policyUid: string;

@@ -7,8 +7,9 @@
 import type { HealingAction } from '../../api/healing-action.ts';
 import { actionOf, type HealingPolicy } from '../../api/healing-policy.ts';
 import { policyUidOf } from '../../api/policy-ref.ts';
+import { isStopgap } from '../../base/domain/action-traits.ts';
 import type { Evidence } from '../../base/domain/evidence.ts';
-import { type Diagnosis, diagnosisOf, isStopgap, type Plan } from '../../base/domain/healing.ts';
+import { type Diagnosis, diagnosisOf, type Plan } from '../../base/domain/healing.ts';
 import { oncePer } from '../../base/domain/once-per.ts';
 import { stackOf } from '../../base/domain/tasks.ts';
 import { WorkerPool } from '../../base/domain/worker-pool.ts';

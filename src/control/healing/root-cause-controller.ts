@@ -5,6 +5,7 @@ import type { HealingAction } from '../../api/healing-action.ts';
 import { actionOf } from '../../api/healing-policy.ts';
 import type { Incident, Violation } from '../../api/incident.ts';
 import { policyUidOf } from '../../api/policy-ref.ts';
+import { restoresTemplate } from '../../base/domain/action-traits.ts';
 import type { MonoMs } from '../../base/domain/clock.ts';
 import { isConcurrencyDetector } from '../../base/domain/deadlock.ts';
 import { type Disturbance, isRootOf, isShared, isSure } from '../../base/domain/disturbance.ts';
@@ -256,7 +257,7 @@ export class RootCauseController {
       replicasOf: (incident) => replicasOf(incident, policies.get(policyUidOf(incident))),
       hasRollbackStep: ({ trigger }) =>
         (policies.get(trigger.policyUid)?.policy.spec.actions ?? []).some(
-          (step) => actionOf(step).type === 'rollback' && step.mode !== 'Observe',
+          (step) => restoresTemplate(actionOf(step).type) && step.mode !== 'Observe',
         ),
       nowMs: clock.wallMs(),
       monoMs: clock.monoMs(),

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which action can cure which fault. No action fixes a query, a network or an external service. */
+import { isReplacement, restoresTemplate } from '../../base/domain/action-traits.ts';
 import { isBlocker } from '../../base/domain/deadlock.ts';
 import type { Disturbance, FaultKind } from '../../base/domain/disturbance.ts';
 import {
@@ -24,9 +25,9 @@ const OF_A_PROCESS: ReadonlySet<FaultKind> = new Set([
 
 /** Returns whether an action on a pod, or on its workload, can end a fault of that workload. */
 export const cures = (action: string, fault: DiagnosedFault, targetUid: string): boolean =>
-  action === 'rollback'
+  restoresTemplate(action)
     ? fault.kind === 'Rollout' || fault.release !== undefined
-    : action === 'restart' &&
+    : isReplacement(action) &&
       OF_A_PROCESS.has(fault.kind) &&
       fault.podUid === targetUid &&
       !fault.isProcessNew;
@@ -63,7 +64,7 @@ export const located = (
 export const whyNoCure = ({ diagnosis, step, target, together = [] }: Plan): string | null => {
   const { deadlock, detector } = diagnosis.evidence;
   if (deadlock === undefined) return `a ${step.action} does not fix this ${detector} finding`;
-  if (step.action !== (deadlock.kind === 'Database' ? 'rollback' : 'restart'))
+  if (!(deadlock.kind === 'Database' ? restoresTemplate(step.action) : isReplacement(step.action)))
     return `a ${step.action} does not fix this kind of deadlock (${deadlock.kind})`;
   if (deadlock.kind === 'Database') return null;
   const pods = [target, ...together.map((plan) => plan.target)].map(({ pod }) => pod);

@@ -11,6 +11,7 @@ import { ResourceMetricsStore } from '../../analysis/windows/resource-metrics.ts
 import type { HealingPolicy } from '../../api/healing-policy.ts';
 import type { Incident } from '../../api/incident.ts';
 import { asksFirst } from '../../api/step-mode.ts';
+import { isReplacement } from '../../base/domain/action-traits.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { Plan } from '../../base/domain/healing.ts';
 import type { Log } from '../../base/instrumentation/log.ts';
@@ -225,7 +226,7 @@ export class Replay {
     const { policy, approvalReason: why } = input;
     // Approval of a restart is also the second source for a symptom.
     const plan =
-      (input.plan.step.action === 'restart' || input.plan.trial) &&
+      (isReplacement(input.plan.step.action) || input.plan.trial) &&
       why?.kind === 'known' &&
       why.value !== null
         ? { ...input.plan, needsApproval: true }

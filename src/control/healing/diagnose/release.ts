@@ -3,6 +3,7 @@
 
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { IncidentDiagnosis } from '../../../api/incident-diagnosis.ts';
+import { restoresTemplate } from '../../../base/domain/action-traits.ts';
 import type { Disturbance } from '../../../base/domain/disturbance.ts';
 import type { CauseVerdict } from '../../../base/domain/release.ts';
 import { actionIdOf, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
@@ -73,7 +74,7 @@ export const withRollbacks = (
 ): IncidentDiagnosis => {
   const { doubt, release, ...rest } = diagnosis;
   const hasHelped = actions.some(
-    (each) => actionIdOf(each) === 'rollback' && phaseOf(each) === 'Succeeded',
+    (each) => restoresTemplate(actionIdOf(each)) && phaseOf(each) === 'Succeeded',
   );
   if (doubt === undefined || release === undefined || !hasHelped) return diagnosis;
   const advice = `${rest.cause?.name}: ${REVERT}.`;

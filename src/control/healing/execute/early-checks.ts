@@ -7,10 +7,11 @@ import type { Refusal } from '../../../api/container-decision.ts';
 import { actionOf, isActingMode } from '../../../api/healing-policy.ts';
 import { limitsFor } from '../../../api/limits.ts';
 import { stepMode } from '../../../api/step-mode.ts';
+import { isReplacement, isStopgap } from '../../../base/domain/action-traits.ts';
 import type { MonoMs } from '../../../base/domain/clock.ts';
 import { durationMs, humanDuration } from '../../../base/domain/duration.ts';
 import type { Evidence } from '../../../base/domain/evidence.ts';
-import { isDisruptive, isStopgap, type Plan } from '../../../base/domain/healing.ts';
+import { isDisruptive, type Plan } from '../../../base/domain/healing.ts';
 import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
 import { warningMs } from '../diagnose/leaks/expected-kill.ts';
 import { fixesInProgress, fixKey } from '../plan/decisions.ts';
@@ -81,11 +82,10 @@ export class EarlyChecks {
     const { policy, diagnoses } = problem;
     const nowMs = this.#ports.clock.monoMs();
     for (const [key, { untilMs }] of this.#checked) if (untilMs <= nowMs) this.#checked.delete(key);
-    const index = policy.spec.actions.findIndex((each) => actionOf(each).type === 'restart');
-    const [name, mode] = [
-      policy.spec.actions[index]?.name,
-      stepMode(problem.mode, policy, 'restart'),
-    ];
+    const actions = policy.spec.actions.map((each) => actionOf(each).type);
+    const index = actions.findIndex(isReplacement);
+    const [name, action = ''] = [policy.spec.actions[index]?.name, actions[index]];
+    const mode = stepMode(problem.mode, policy, action);
     if (name === undefined || !isActingMode(mode)) {
       const message =
         name === undefined ? 'the policy has no `restart` step' : `the mode is ${mode}`;
@@ -94,7 +94,7 @@ export class EarlyChecks {
       return;
     }
     const inProgress = fixesInProgress(this.#ports.state.actions(policy.metadata.namespace));
-    const leaks = leaksFor({ ...problem, mode }, { index, name, action: 'restart' });
+    const leaks = leaksFor({ ...problem, mode }, { index, name, action });
     const early = leaks.filter(
       ({
         plan: {

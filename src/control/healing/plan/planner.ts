@@ -3,7 +3,8 @@
 
 import { actionOf, isActingMode } from '../../../api/healing-policy.ts';
 import { stepMode } from '../../../api/step-mode.ts';
-import { isStopgap, type Plan } from '../../../base/domain/healing.ts';
+import { isStopgap } from '../../../base/domain/action-traits.ts';
+import type { Plan } from '../../../base/domain/healing.ts';
 import type { PlanInput, Ranking, Remedy } from './remedy.ts';
 import { defersUndo } from './trials.ts';
 

@@ -2,6 +2,7 @@
 /** Faults that the analysis does not confirm, but for which one fix is plausible enough to ask for approval. Pure. */
 
 import { actionOf, type HealingPolicy } from '../../../api/healing-policy.ts';
+import { restoresTemplate } from '../../../base/domain/action-traits.ts';
 import { isSure } from '../../../base/domain/disturbance.ts';
 import type { Evidence } from '../../../base/domain/evidence.ts';
 import {
@@ -53,7 +54,7 @@ const failureAfterRelease = ({
     nowMs - occurredAtMs(incident) >= DOUBT_MS &&
     !policy.spec.actions.some(
       (step) =>
-        actionOf(step).type === 'rollback' && Object(actionOf(step).params).pullRequest === true,
+        restoresTemplate(actionOf(step).type) && Object(actionOf(step).params).pullRequest === true,
     );
   return isOnlySuspect ? symptoms.find(({ detector }) => detector === 'ErrorRate') : undefined;
 };

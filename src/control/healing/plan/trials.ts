@@ -3,10 +3,10 @@
 
 import { isActingMode } from '../../../api/healing-policy.ts';
 import { hasHelped } from '../../../base/domain/action-result.ts';
+import { isUndo } from '../../../base/domain/action-traits.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../../base/domain/evidence.ts';
 import {
   type ActionSummary,
-  changesWorkload,
   diagnosisOf,
   type Plan,
   type PlanStep,
@@ -53,7 +53,7 @@ export const isOutlasted = (
   { action, phase, actedAtMs }: ActionSummary,
   { shortage }: Shortages,
 ): boolean =>
-  changesWorkload(action) &&
+  isUndo(action) &&
   (phase === 'Verifying' || phase === 'Failed') &&
   shortage?.resource === 'memory' &&
   shortage.pod.createdAtMs > (actedAtMs ?? Infinity) - 2_000;
@@ -68,8 +68,7 @@ export const planTrial = (
   if (context === undefined || context.awaitsCpu || incident === undefined) return [];
   const { evidence, pod, suspicion, workload = context.workload } = proposal;
   const hasUndoFailed = attemptsOf(problem).some(
-    (each) =>
-      (changesWorkload(each.action) && each.reason === 'Ineffective') || isOutlasted(each, context),
+    (each) => (isUndo(each.action) && each.reason === 'Ineffective') || isOutlasted(each, context),
   );
   const isDespiteChange = hasUndoFailed || proposal.followsFix || suspicion === OUTGROWN;
   if (context.isOfChange && !isDespiteChange) return [];

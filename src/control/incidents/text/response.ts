@@ -2,6 +2,7 @@
 /** The third line about an Incident: what was done, and why nothing more is. */
 import { type HealingAction, OPEN_PHASES } from '../../../api/healing-action.ts';
 import type { IncidentOutcome, IncidentStatus } from '../../../api/incident.ts';
+import { isReplacement, traitsOf } from '../../../base/domain/action-traits.ts';
 import { counted } from '../../../base/domain/format.ts';
 import { isRefusalReason } from '../../../base/domain/verdict.ts';
 import {
@@ -40,14 +41,17 @@ const changesText = ({ status, actions }: IncidentFacts, reading: Reading): stri
     isApplied(action) &&
     (!isOpen(action) || phaseOf(action) === 'Verifying') &&
     // A restart that failed may have left its pod in place.
-    (actionIdOf(action) !== 'restart' || phaseOf(action) !== 'Failed' || replacements > 0);
+    (!isReplacement(actionIdOf(action)) || phaseOf(action) !== 'Failed' || replacements > 0);
   const last = new Map(actions.filter(isDone).map((each) => [actionIdOf(each), each]));
   const at = (action: HealingAction): string =>
     clockText(Date.parse(action.status?.actedAt ?? ''), reading);
   const texts = new Map([...last].map(([id, each]) => [id, `${appliedText(each)} at ${at(each)}`]));
-  const restart = last.get('restart');
+  const [key = '', restart] = [...last].find(([id]) => isReplacement(id)) ?? [];
   const isByTrial =
-    restart === undefined && actions.some((each) => actionIdOf(each) === 'restartWorkload');
+    restart === undefined &&
+    actions
+      .map((each) => traitsOf(actionIdOf(each)))
+      .some(({ role, effect }) => role === 'Trial' && effect === 'Replaced');
   if (
     !isByTrial &&
     replacements > (restart === undefined ? 0 : 1 + (restart.spec.together?.length ?? 0))
@@ -56,7 +60,7 @@ const changesText = ({ status, actions }: IncidentFacts, reading: Reading): stri
       restart === undefined || restart !== actions.findLast(isApplied)
         ? ''
         : `, the last at ${at(restart)}`;
-    texts.set('restart', `replaced ${counted(replacements, 'pod')}${when}`);
+    texts.set(key, `replaced ${counted(replacements, 'pod')}${when}`);
   }
   if (texts.size === 0) return '';
   const which = replacements > 1 ? `${late} of the replacements` : 'The replacement';

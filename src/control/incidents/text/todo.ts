@@ -3,6 +3,7 @@
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { ReachedLimit } from '../../../api/reached-limit.ts';
 import type { ManualStep } from '../../../api/replication.ts';
+import { isUndo } from '../../../base/domain/action-traits.ts';
 import { isOfChange } from '../../../base/domain/disturbance.ts';
 import { counted } from '../../../base/domain/format.ts';
 import { NOT_ALONE } from '../../../base/domain/revert.ts';
@@ -210,15 +211,12 @@ const replacesAdvice = ({ status: { manualStep, reason, source } }: IncidentFact
   (reason === 'TargetBusy' ||
     (source === undefined && (reason === 'NoWayBack' || reason === 'OwnedByGit')));
 
-const isUndo = (action: HealingAction): boolean =>
-  ['revert', 'rollback'].includes(actionIdOf(action));
-
 /** A restart or an undo ends a failure, but leaves its cause in the code or in the manifests. */
 const afterCure = (facts: IncidentFacts, cure: HealingAction | undefined, program: string) => {
   const { concurrency, source } = facts.status;
   if (cure?.status?.suspension?.reason === 'FixedInGit') return [];
   if (cure?.status?.changeReturned) return [{ text: cure.status.changeReturned.message }];
-  if (cure === undefined || !isUndo(cure) || cure.spec.revert?.takesBack)
+  if (cure === undefined || !isUndo(actionIdOf(cure)) || cure.spec.revert?.takesBack)
     return [concurrency ? causeStep(facts, program) : null, codeStep(facts)];
   const what =
     cure.spec.revert?.deploy?.origin?.kind === 'Helm' ? 'values or the chart' : 'manifest';
@@ -257,7 +255,7 @@ const duringAction = (facts: IncidentFacts, program: string): readonly (Step | n
 /** An undo that was rejected, or did not help, is not advised again. */
 const afterUndo = (facts: IncidentFacts): Step | null => {
   const action = lastAction(facts);
-  if (action === undefined || !isUndo(action) || isLeak(facts)) return null;
+  if (action === undefined || !isUndo(actionIdOf(action)) || isLeak(facts)) return null;
   if (phaseOf(action) === 'Rejected')
     return investigation(
       facts,

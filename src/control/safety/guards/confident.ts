@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { isReplacement, restoresTemplate } from '../../../base/domain/action-traits.ts';
 import { isConcurrencyDetector } from '../../../base/domain/deadlock.ts';
 import { type Disturbance, isRootOf, isSure, SURE } from '../../../base/domain/disturbance.ts';
 import type { Plan } from '../../../base/domain/healing.ts';
@@ -23,9 +24,9 @@ const isLeftToApprover = (
   { diagnosis, step, needsApproval }: Plan,
   found: Disturbance | null,
 ): boolean =>
-  step.action === 'restart'
+  isReplacement(step.action)
     ? diagnosis.cause === UNAVAILABLE
-    : step.action === 'rollback' && needsApproval === true && (found === null || !isSure(found));
+    : restoresTemplate(step.action) && needsApproval === true && (found === null || !isSure(found));
 
 /** A symptom says that something is wrong, not where. A leak or a deadlock is its own diagnosis. */
 export const confident: Guard<'confident'> = {

@@ -8,8 +8,8 @@ import {
 } from '../../../api/healing-policy.ts';
 import { selectingTarget } from '../../../api/policy-target.ts';
 import { DEFAULT_MIN_HEALTHY } from '../../../api/safety.ts';
+import { isStopgap } from '../../../base/domain/action-traits.ts';
 import { isConcurrencyDetector } from '../../../base/domain/deadlock.ts';
-import { isStopgap } from '../../../base/domain/healing.ts';
 import { UNAVAILABLE } from '../../../base/domain/outage.ts';
 import { findLasso } from '../../../theory/checking/lasso.ts';
 import { shortestTrace } from '../../../theory/checking/search.ts';

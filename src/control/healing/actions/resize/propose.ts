@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import { type ActionSummary, isStopgap } from '../../../../base/domain/healing.ts';
+import { isStopgap } from '../../../../base/domain/action-traits.ts';
+import type { ActionSummary } from '../../../../base/domain/healing.ts';
 import { isDisturbing, stopgapOn } from '../../../safety/counted-records.ts';
 import { type Leak, leaksFor } from '../../plan/leaks.ts';
 import type { PlanInput, Remedy } from '../../plan/remedy.ts';

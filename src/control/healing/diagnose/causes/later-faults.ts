@@ -6,6 +6,7 @@
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { Incident } from '../../../../api/incident.ts';
 import type { IncidentProblem } from '../../../../api/incident-problems.ts';
+import { isUndo } from '../../../../base/domain/action-traits.ts';
 import { isOwnChange, type WorkloadChange } from '../../../../base/domain/change.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { isOfChange, isSure } from '../../../../base/domain/disturbance.ts';
@@ -16,7 +17,6 @@ import {
   outlastedMs,
   subjectKey,
 } from '../../../../base/domain/evidence.ts';
-import { changesWorkload } from '../../../../base/domain/healing.ts';
 import { isOfProgram, UNAVAILABLE } from '../../../../base/domain/outage.ts';
 import {
   actionIdOf,
@@ -80,7 +80,7 @@ export const fixOf = (incident: Incident, { actionsOf }: History): Fix | undefin
     return holds
       ? {
           atMs,
-          removesCause: changesWorkload(actionIdOf(last)),
+          removesCause: isUndo(actionIdOf(last)),
           workloadUid: last.spec.workload.uid,
         }
       : undefined;
@@ -153,7 +153,7 @@ export const areErrorsFading = (incident: Incident, found: Fault, history: Histo
   const fix = fixOf(incident, history);
   const undo = history
     .actionsOf(incident)
-    .findLast((each) => isOpen(each) && changesWorkload(actionIdOf(each)));
+    .findLast((each) => isOpen(each) && isUndo(actionIdOf(each)));
   const sinceMs = fix?.atMs ?? Date.parse(undo?.status?.actedAt ?? '');
   return (
     history.nowMs - sinceMs < FADING_MS + RECOVERY_LAG_MS &&

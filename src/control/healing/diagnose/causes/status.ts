@@ -20,6 +20,7 @@ import type {
 } from '../../../../api/incident.ts';
 import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
 import { verifiedPhase } from '../../../../base/domain/action-result.ts';
+import { restoresTemplate } from '../../../../base/domain/action-traits.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { MAX_TOGETHER } from '../../../../base/domain/deadlock.ts';
 import { isRootOf, isSure } from '../../../../base/domain/disturbance.ts';
@@ -343,7 +344,7 @@ const needlessRollback = (
     const { phase, reason, verification } = record.status ?? {};
     const finishedMs = Date.parse(verification?.startedAt ?? '');
     return (
-      actionIdOf(record) === 'rollback' &&
+      restoresTemplate(actionIdOf(record)) &&
       (reason === 'Ineffective' || phase === 'Inconclusive') &&
       found?.symptoms.some(
         (each) => subjectKey(each) === record.spec.workload.uid && beganAtMs(each) < finishedMs,

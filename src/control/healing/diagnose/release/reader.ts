@@ -2,6 +2,7 @@
 /** Gathers the facts for the verdict on a release where it is only reported. A rollback reads the same ones live. */
 
 import { actionOf } from '../../../../api/healing-policy.ts';
+import { restoresTemplate } from '../../../../base/domain/action-traits.ts';
 import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
 import { ReadCache } from '../../../../base/domain/read-cache.ts';
 import type { CauseVerdict, Suspicion } from '../../../../base/domain/release.ts';
@@ -30,7 +31,7 @@ const paramsOf = ({ ref }: WorkloadFacts, policies: Iterable<WatchedPolicy>) => 
     .filter(({ targets }) => targets.workloads.some((each) => each.ref.uid === ref.uid))
     .sort((a, b) => b.policy.spec.priority - a.policy.spec.priority)
     .flatMap(({ policy }) => policy.spec.actions.map(actionOf))
-    .find(({ type }) => type === 'rollback');
+    .find(({ type }) => restoresTemplate(type));
   return timingParams.safeParse(step?.params).data ?? {};
 };
 

@@ -2,12 +2,12 @@
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import { actionOf, type HealingPolicy } from '../../../../api/healing-policy.ts';
+import { isUndo } from '../../../../base/domain/action-traits.ts';
 import { isSure } from '../../../../base/domain/disturbance.ts';
 import { durationMs } from '../../../../base/domain/duration.ts';
 import { beganAtMs } from '../../../../base/domain/evidence.ts';
 import { type Fact, known, unknown } from '../../../../base/domain/fact.ts';
 import type { Plan, Surroundings } from '../../../../base/domain/healing.ts';
-import { changesWorkload } from '../../../../base/domain/healing.ts';
 import { summarise } from '../../../../kubernetes/objects/healing-action.ts';
 import {
   bothFacts,
@@ -141,7 +141,7 @@ export const gatherActionFacts = (request: GatherRequest, read: CommonReads): Fa
   const about = `what ${request.plan.step.action} would do`;
   if (request.action === undefined) return unknown(`${about}: there is no such action`);
   // Without the diagnosis a rollback would ask for approval, though its evidence may be conclusive.
-  const ofRollback = [read.disturbance].filter(() => changesWorkload(request.plan.step.action));
+  const ofRollback = [read.disturbance].filter(() => isUndo(request.plan.step.action));
   for (const fact of [target, workload, peers, policy, records, ...ofRollback]) {
     if (fact.kind === 'unknown') return fact;
   }

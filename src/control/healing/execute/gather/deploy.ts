@@ -3,11 +3,12 @@
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import { actionOf, type HealingPolicy, isActingMode } from '../../../../api/healing-policy.ts';
 import { stepMode } from '../../../../api/step-mode.ts';
+import { isUndo, restoresObjects } from '../../../../base/domain/action-traits.ts';
 import type { ObservedChange } from '../../../../base/domain/change.ts';
 import { DEPLOY_MS } from '../../../../base/domain/deploy.ts';
 import { beganAtMs } from '../../../../base/domain/evidence.ts';
 import type { Fact } from '../../../../base/domain/fact.ts';
-import { changesWorkload, type Plan } from '../../../../base/domain/healing.ts';
+import type { Plan } from '../../../../base/domain/healing.ts';
 import { isHealable } from '../../../../base/domain/workload-kinds.ts';
 import { dependentsOf, sharedEdits } from '../../diagnose/changes/dependents.ts';
 import { raisesOn } from '../../diagnose/release/lost-limit.ts';
@@ -23,8 +24,11 @@ interface Reads {
 const canRevert = ({ policy, revertSecret }: Reads): boolean =>
   Boolean(revertSecret) &&
   policy.kind === 'known' &&
-  policy.value.spec.actions.some((step) => actionOf(step).type === 'revert') &&
-  isActingMode(stepMode('Auto', policy.value, 'revert'));
+  policy.value.spec.actions
+    .map(actionOf)
+    .some(
+      ({ type }) => restoresObjects(type) && isActingMode(stepMode('Auto', policy.value, type)),
+    );
 
 /** A revert takes no CronJob back, and so is refused if one may need the new settings. */
 const mustSettingsStay = (
@@ -41,7 +45,7 @@ export const deployFacts = (
   { step, target: { workload }, incident, diagnosis }: Plan,
   reads: Reads,
 ): DeployFacts | undefined => {
-  if (ports.changes === undefined || !changesWorkload(step.action)) return undefined;
+  if (ports.changes === undefined || !isUndo(step.action)) return undefined;
   const changes = ports.changes.of(workload, 0);
   const releasedMs = changes.findLast(
     ({ kind, operation }) => kind === 'Template' && operation !== 'Created',

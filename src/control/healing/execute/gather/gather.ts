@@ -7,17 +7,13 @@
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { HealingPolicy } from '../../../../api/healing-policy.ts';
 import { rivalPolicies } from '../../../../api/policy-target.ts';
+import { isUndo, restoresObjects } from '../../../../base/domain/action-traits.ts';
 import { blockingWorkloads, isLasting } from '../../../../base/domain/deadlock.ts';
 import { type Disturbance, disturbanceOf, visibleIn } from '../../../../base/domain/disturbance.ts';
 import type { WorkloadRef } from '../../../../base/domain/entity.ts';
 import { beganAtMs } from '../../../../base/domain/evidence.ts';
 import { type Fact, known, unknown } from '../../../../base/domain/fact.ts';
-import {
-  changesWorkload,
-  type Plan,
-  type RivalPolicy,
-  type WorkloadFacts,
-} from '../../../../base/domain/healing.ts';
+import type { Plan, RivalPolicy, WorkloadFacts } from '../../../../base/domain/healing.ts';
 import type { Livelock } from '../../../../base/domain/livelock.ts';
 import { summarise } from '../../../../kubernetes/objects/healing-action.ts';
 import { parseHealingPolicy } from '../../../../kubernetes/objects/parse-kinds.ts';
@@ -81,7 +77,7 @@ const gatherTarget = async (
   }
   if (raw.value === null) {
     const workload = await readWorkload(ports, plan.target.workload);
-    if (plan.step.action !== 'revert') return { target: { ...raw, value: null }, workload };
+    if (!restoresObjects(plan.step.action)) return { target: { ...raw, value: null }, workload };
     // It is about no pod in particular, and its request must outlast a rollout.
     const owned = await gatherOwned(ports, plan, workload);
     if (owned.kind === 'known' && owned.value.length === 0)
@@ -94,7 +90,7 @@ const gatherTarget = async (
     return { target, workload: target };
   }
   // The pod of a revert is a caller's if its workload has none.
-  const workload = await (plan.step.action === 'revert'
+  const workload = await (restoresObjects(plan.step.action)
     ? readWorkload(ports, plan.target.workload)
     : walkOwners(ports, pod));
   return { target: { ...raw, value: pod.facts }, workload, rawTarget: raw.value };
@@ -146,7 +142,7 @@ const isFixedByPlan = (
   if (isLasting(deadlock))
     return [...blockingWorkloads(deadlock), ...deadlock.witnesses].includes(ref.uid);
   if (trial !== undefined) return ref.uid === target.workload.uid;
-  if (!changesWorkload(step.action) || disturbance.kind === 'unknown') return false;
+  if (!isUndo(step.action) || disturbance.kind === 'unknown') return false;
   const victims = disturbance.value?.victims ?? [];
   return (
     [{ target }, ...together].some((each) => each.target.workload.uid === ref.uid) ||
