@@ -236,14 +236,15 @@ export const podFacts = (raw: unknown): PodFacts | null => {
   const annotations = textsAt(raw, 'metadata', 'annotations');
   const nodeName = textAt(raw, 'spec', 'nodeName');
   const ready = textAt(podCondition(raw, 'Ready'), 'status') === 'True';
-  const notReadySinceMs = ready ? null : timeAt(podCondition(raw, 'Ready'), 'lastTransitionTime');
+  const sinceMs = timeAt(podCondition(raw, 'Ready'), 'lastTransitionTime');
   const writable = listAt(raw, 'spec', 'volumes').find((volume) => isWritableClaim(raw, volume));
   return {
     ...id,
     createdAtMs,
     deleting: at(raw, 'metadata', 'deletionTimestamp') !== undefined,
     ready,
-    ...(notReadySinceMs !== null && { notReadySinceMs }),
+    ...(!ready && sinceMs !== null && { notReadySinceMs: sinceMs }),
+    ...(ready && sinceMs !== null && writable !== undefined && { readySinceMs: sinceMs }),
     ...startupOf(raw),
     ...waitsOf(raw),
     phase: textAt(raw, 'status', 'phase'),

@@ -135,14 +135,21 @@ export const migrationIn = ({ isAbort, to }: RollbackPlan, undo: Undo): string |
   return (isUnused ? undefined : migrationOf(undo)) ?? upgradedMember(undo);
 };
 
-/** Names a migration that rules the rollback out. */
-export const migrationBefore = (facts: ActionFacts & Facts): string | undefined => {
-  const [plan, consent] = [planRollback(facts), at(facts.policyParams, 'afterMigration')];
-  if (typeof plan === 'string' || consent === 'Allow') return undefined;
-  const { verdict, check } = verdictOn(facts);
-  return check === 'CannotStart' || (verdict === 'Cause' && consent === undefined)
+/** Names a migration after which the rollback needs approval at least. */
+export const possibleMigration = (plan: RollbackPlan, facts: ActionFacts & Facts) =>
+  at(facts.policyParams, 'afterMigration') === 'Allow' || verdictOn(facts).check === 'CannotStart'
     ? undefined
     : migrationIn(plan, undoOf(plan, facts));
+
+/** Names a migration that rules the rollback out. */
+export const migrationBefore = (facts: ActionFacts & Facts): string | undefined => {
+  const plan = planRollback(facts);
+  if (typeof plan === 'string') return undefined;
+  const migration = possibleMigration(plan, facts);
+  const isDefault = at(facts.policyParams, 'afterMigration') === undefined;
+  return migration && isDefault && verdictOn(facts).verdict === 'Cause'
+    ? upgradedMember(undoOf(plan, facts), true)
+    : migration;
 };
 
 /** Names what the rollback would leave of its deploy, and may be the cause. `isSetting`: pods read it when they start. */

@@ -36,6 +36,7 @@ import {
   migrationBefore,
   neededByPrevious,
   otherHalf,
+  possibleMigration,
   stepOfOwner,
 } from './other-half.ts';
 import { dropsChecksum, halfWarning, whyNotHalf, writtenPlan } from './partial.ts';
@@ -76,7 +77,7 @@ export const rollbackParams = z
       .enum(['Refuse', 'Allow'])
       .optional()
       .describe(
-        'What to do if the new image may have migrated data: on the volume claim of a pod or, once new pods have taken over, in a Job or an init container. By default, the rollback is refused unless the verdict on the release is `Cause`.',
+        'What to do if the new image may have migrated data: on the volume claim of a pod or, once new pods have taken over, in a Job or an init container. By default, the rollback is refused unless the verdict on the release is `Cause` and no pod shows a sign of having converted its files; it then needs approval.',
       ),
     criticalDaemonSets,
     argoRollouts: z
@@ -187,6 +188,9 @@ const notRestored = (plan: RollbackPlan, facts: Facts): string | null => {
       claims.length > 0 && templateHash === from.hash && phase !== 'Pending',
   );
   if (hasRunOnClaim) return `has persistent data that revision ${from.number} may have changed`;
+  const migration = possibleMigration(plan, facts);
+  if (migration)
+    return `was released with ${migration}, which may have migrated its data: check that the previous image still works with it`;
   if (leftOfDeploy(plan, facts) !== undefined) return null;
   const sum = Object.entries(annotationsOf(from.template)).find(
     ([name, value]) => /checksum/i.test(name) && annotationsOf(to.template)[name] !== value,
