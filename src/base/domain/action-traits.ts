@@ -25,8 +25,15 @@ interface Traits {
     readonly did: string;
     /** What follows an approval, as in "Homeostat replaces pod web-1". Omitted if the request lists that itself. */
     readonly will?: (object: string) => string;
+    /** What its requests do, by the verb of their intent, for an approver. */
+    readonly steps?: Readonly<Record<string, string>>;
   };
 }
+
+const release =
+  'take the pod out of its ReplicaSet, so that a replacement starts while it still serves';
+const evict = 'evict the old pod';
+const handBack = 'let your next deploy change these fields again';
 
 const TRAITS = {
   raiseLimit: {
@@ -37,6 +44,7 @@ const TRAITS = {
       noun: 'limit increase',
       did: 'raised a limit of',
       will: (object) => `raises the memory or CPU limit of ${object}`,
+      steps: { handBack },
     },
   },
   resize: {
@@ -47,13 +55,19 @@ const TRAITS = {
       noun: 'resize',
       did: 'raised the memory limit of',
       will: (object) => `raises the memory limit of ${object}`,
+      steps: { resize: 'raise the memory limit in place' },
     },
   },
   restart: {
     writes: 'Pod',
     role: 'Replacement',
     effect: 'Replaced',
-    words: { noun: 'restart', did: 'replaced', will: (object) => `replaces ${object}` },
+    words: {
+      noun: 'restart',
+      did: 'replaced',
+      will: (object) => `replaces ${object}`,
+      steps: { release, evict },
+    },
   },
   restartWorkload: {
     writes: 'Pods',
@@ -63,13 +77,14 @@ const TRAITS = {
       noun: 'trial restart',
       did: 'restarted pods of',
       will: (object) => `replaces one pod of ${object}, and the others if that helps`,
+      steps: { release, evict },
     },
   },
   revert: {
     writes: 'Objects',
     role: 'Undo',
     effect: 'Restored',
-    words: { noun: 'revert', did: 'reverted the change to' },
+    words: { noun: 'revert', did: 'reverted the change to', steps: { handBack } },
   },
   rollback: {
     writes: 'Template',
@@ -79,6 +94,14 @@ const TRAITS = {
       noun: 'rollback',
       did: 'rolled back',
       will: (object) => `rolls ${object} back to an earlier revision`,
+      steps: {
+        suspend: 'suspend Flux or Argo CD, so that it does not apply the bad release again',
+        revert: 'restore the previous pod template',
+        abort: 'abort the Rollout',
+        promote: 'promote that template fully, without the steps and analyses of the Rollout',
+        evict,
+        handBack,
+      },
     },
   },
 } satisfies Readonly<Record<string, Traits>>;

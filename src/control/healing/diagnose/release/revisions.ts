@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The templates that a workload has had, and the one to return to. */
 
+import { restoresTemplate } from '../../../../base/domain/action-traits.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
 import {
@@ -213,7 +214,7 @@ type Records = Partial<Pick<VerdictFacts, 'history' | 'record'>>;
 export const wasRolledBack = (revision: Revision, { history = [], record }: Records): boolean =>
   history.some(
     ({ name, action, phase, actedAtMs, createdAtMs }) =>
-      action === 'rollback' &&
+      restoresTemplate(action) &&
       name !== record?.name &&
       phase !== 'Blocked' &&
       actedAtMs !== null &&
