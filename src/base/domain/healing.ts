@@ -178,7 +178,7 @@ export interface PodFacts {
   /** The first of its volumes that is a claim to which it can write; missing: it has none. */
   readonly writableVolume?: string;
   /** Only with such a volume, while the pod is Ready. */
-  readonly readySinceMs?: UnixMs;
+  readonly becameReadyMs?: UnixMs;
   /** It has files that outlast a restart of its containers, and end with the pod. */
   readonly hasEmptyDir?: true;
   /** What no second pod can have at the same time, in words: `host port 80`. Volume claims are told apart. */

@@ -37,7 +37,7 @@ import { at, countAt, listAt, textAt, textsAt, timeAt } from './raw-json.ts';
 /** A pod with the moment since which it is Ready without a break; `null`: it is not Ready. */
 export interface ObservedPod {
   readonly facts: PodFacts;
-  readonly readySinceMs: UnixMs | null;
+  readonly becameReadyMs: UnixMs | null;
   /** While it is Ready: how long it had waited for its readiness gates. */
   readonly gatedMs?: number;
   /** It is on its way to being Ready for the first time, and nothing in it has crashed. */
@@ -244,7 +244,7 @@ export const podFacts = (raw: unknown): PodFacts | null => {
     deleting: at(raw, 'metadata', 'deletionTimestamp') !== undefined,
     ready,
     ...(!ready && sinceMs !== null && { notReadySinceMs: sinceMs }),
-    ...(ready && sinceMs !== null && writable !== undefined && { readySinceMs: sinceMs }),
+    ...(ready && sinceMs !== null && writable !== undefined && { becameReadyMs: sinceMs }),
     ...startupOf(raw),
     ...waitsOf(raw),
     phase: textAt(raw, 'status', 'phase'),
@@ -373,7 +373,7 @@ export const observedPod = (raw: unknown): ObservedPod | null => {
   return {
     facts,
     // A Ready pod without a transition time counts as ready since it was made.
-    readySinceMs: facts.ready
+    becameReadyMs: facts.ready
       ? (timeAt(podCondition(raw, 'Ready'), 'lastTransitionTime') ?? facts.createdAtMs)
       : null,
     ...(gatedMs > 0 && { gatedMs }),

@@ -66,7 +66,7 @@ const startedAsUsual = (pod: PodFacts, spec: unknown): boolean => {
   return (
     Boolean(at(spec, 'readinessProbe')) &&
     run?.restartCount === 0 &&
-    (pod.readySinceMs ?? Infinity) - (run.startedAtMs ?? 0) < USUAL_START_MS
+    (pod.becameReadyMs ?? Infinity) - (run.startedAtMs ?? 0) < USUAL_START_MS
   );
 };
 

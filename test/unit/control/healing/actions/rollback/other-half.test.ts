@@ -109,7 +109,7 @@ it.each([
           ...usual.target,
           templateHash: 'two',
           writableVolume: 'data',
-          readySinceMs: atMs + 5_000,
+          becameReadyMs: atMs + 5_000,
           containers,
         },
       ],
