@@ -37,7 +37,7 @@ import { at, countAt, listAt, textAt, textsAt, timeAt } from './raw-json.ts';
 /** A pod with the moment since which it is Ready without a break; `null`: it is not Ready. */
 export interface ObservedPod {
   readonly facts: PodFacts;
-  readonly becameReadyMs: UnixMs | null;
+  readonly readySinceMs: UnixMs | null;
   /** While it is Ready: how long it had waited for its readiness gates. */
   readonly gatedMs?: number;
   /** It is on its way to being Ready for the first time, and nothing in it has crashed. */
@@ -373,7 +373,7 @@ export const observedPod = (raw: unknown): ObservedPod | null => {
   return {
     facts,
     // A Ready pod without a transition time counts as ready since it was made.
-    becameReadyMs: facts.ready
+    readySinceMs: facts.ready
       ? (timeAt(podCondition(raw, 'Ready'), 'lastTransitionTime') ?? facts.createdAtMs)
       : null,
     ...(gatedMs > 0 && { gatedMs }),
