@@ -160,7 +160,12 @@ export const SETTINGS = {
   prometheusTrustedNamespaces: {
     schema: namespaces,
     default: TRUSTED_NAMESPACES.join(),
-    help: 'namespaces whose exporters may speak for other namespaces, separated by commas',
+    help: 'namespaces whose exporters and proxies may speak for other namespaces, separated by commas',
+  },
+  actOnAllRequestSources: {
+    schema: z.enum(['true', 'false']).transform((text) => text === 'true'),
+    default: 'false',
+    help: 'whether requests that Traefik, Envoy, HAProxy, Prometheus client libraries or declared metrics count may lead to automatic actions, scaling, verdicts and invariants',
   },
   prometheusInterval: {
     schema: duration.refine((ms) => ms >= 1_000 && ms <= 60_000, 'must be from 1s to 1m'),

@@ -11,6 +11,7 @@ watchNamespaces: []
 logLevel: info
 traceEndpoint: ""
 offerFixes: false
+actOnAllRequestSources: false
 revert:
   enabled: false
   kinds:

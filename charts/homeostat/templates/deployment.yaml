@@ -75,7 +75,10 @@ spec:
             {{- if or .Values.prometheus.url .Values.alertmanager.url }}
             - --prometheus-interval={{ .Values.prometheus.interval }}
             - --prometheus-tenant-header={{ .Values.prometheus.tenantHeader }}
+            {{- end }}
             - --prometheus-trusted-namespaces={{ join "," .Values.prometheus.trustedNamespaces }}
+            {{- if .Values.actOnAllRequestSources }}
+            - --act-on-all-request-sources=true
             {{- end }}
             {{- range $api, $values := pick .Values "alertmanager" "prometheus" }}
             {{- if $values.url }}

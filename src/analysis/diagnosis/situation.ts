@@ -4,11 +4,17 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { Party } from '../../base/domain/disturbance.ts';
 import type { ContainerFacts } from '../../base/domain/entity.ts';
-import { type Evidence, isReportedByCallers } from '../../base/domain/evidence.ts';
+import {
+  beganAtMs,
+  type Evidence,
+  isReportedByCallers,
+  subjectKey,
+} from '../../base/domain/evidence.ts';
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
 import { WaitStore } from '../concurrency/waits/wait-store.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
+import { RequestLedger } from '../requests/ledger.ts';
 import type { Change } from '../signals/changes.ts';
 import type { KnownService } from '../signals/services.ts';
 import { SignalStore } from '../signals/signal-store.ts';
@@ -106,14 +112,23 @@ const withoutCallerReports = (firing: readonly Evidence[]): readonly Evidence[] 
   );
 };
 
-const firingFindings = (firing: readonly Evidence[], flows: SignalStore): readonly Finding[] => {
+/** The calls of a proxy are not among the signals, which would show this. */
+const isSilentToProxy = (evidence: Evidence, use: Use): boolean => {
+  const counts = use(RequestLedger).callers.find(subjectKey(evidence));
+  const [silentMs, answeredMs] = [counts?.silentToProxyMs ?? 0, counts?.errorResponsesMs ?? 0];
+  return isReportedByCallers(evidence) && silentMs > Math.max(answeredMs, beganAtMs(evidence));
+};
+
+const firingFindings = (firing: readonly Evidence[], use: Use): readonly Finding[] => {
+  const flows = use(SignalStore);
   const withoutTelemetry = new Map<string, Party>();
   // Controllers can conflict for weeks while every request succeeds.
   const failures = firing.filter(
     ({ detector, classification }) =>
       !OF_DATA.has(detector) && classification !== 'controller-fight',
   );
-  return failures.flatMap(({ detector, classification, subject, symptom, window, summary }) => {
+  return failures.flatMap((each) => {
+    const { detector, classification, subject, symptom, window, summary } = each;
     const { workload, pod } = subject;
     const named = FAMILY_OF_CLASS[classification] ?? FAMILY_OF_DETECTOR[detector];
     const known = workload === null ? undefined : flows.parties.ofWorkload(workload);
@@ -124,7 +139,7 @@ const firingFindings = (firing: readonly Evidence[], flows: SignalStore): readon
     withoutTelemetry.set(uid, at);
     return {
       at,
-      family: named ?? 'failing',
+      family: isSilentToProxy(each, use) ? 'silence' : (named ?? 'failing'),
       evidence: ESTABLISHED,
       among: 1,
       onsetMs: symptom?.sinceMs ?? window.fromMs,
@@ -207,7 +222,7 @@ export const situationOf = (use: Use, nowMs: UnixMs): Situation => {
         ),
       ),
     ...[...flows.logs.books].flatMap(([party, waits]) => logFindings(party, waits, nowMs)),
-    ...firingFindings(firing, flows),
+    ...firingFindings(firing, use),
   ].filter((finding) => strengthOf(finding) > 0);
   const calls: Situation['calls'] = flows.signals.calls();
   const rises = risesOf(flows, nowMs);

@@ -62,8 +62,14 @@ const ofRoute = (
 };
 
 /** Whether calls have failed lately. Then a workload that sends no telemetry is known to be down. */
-export const failsCallers = (ledger: RequestLedger, workloadUid: string, nowMs: UnixMs): boolean =>
-  (ledger.callers.totals(workloadUid, nowMs - MAX_AGE_MS, nowMs + 1, nowMs)?.unanswered ?? 0) > 0;
+export const failsCallers = (
+  ledger: RequestLedger,
+  workloadUid: string,
+  nowMs: UnixMs,
+  withAdvisory = true,
+): boolean =>
+  (ledger.callers.totals(workloadUid, nowMs - MAX_AGE_MS, nowMs + 1, nowMs, withAdvisory)
+    ?.unanswered ?? 0) > 0;
 
 /** Adds the requests that only the callers of the pods' workload have reported as failed. */
 const withCallers = (
@@ -76,9 +82,10 @@ const withCallers = (
   const uid = pods
     .map(({ podUid }) => directory.containersOf(podUid)[0]?.ref.workload?.uid)
     .find(Boolean);
-  const all = ledger.callers.totals(uid ?? '', fromMs, toMs + 1, toMs);
-  if (uid === undefined || all === null || own?.errors === null) return own;
-  if (own === null && !failsCallers(ledger, uid, toMs)) return null;
+  const all = ledger.callers.totals(uid ?? '', fromMs, toMs + 1, toMs, false);
+  if (uid === undefined || ledger.isAdvisory(uid) || all === null || own?.errors === null)
+    return own;
+  if (own === null && !failsCallers(ledger, uid, toMs, false)) return null;
   // The totals include deleted pods, which `own` does not.
   const requests = Math.max(
     0,
@@ -114,6 +121,7 @@ export const served = (
     // Telemetry from the workload does not prove that the remaining pods send any.
     const mayBeIdle = isWhole && heard !== null;
     const accounts = pods.flatMap(({ podUid }) => store.requests.find(podUid) ?? []);
+    if (store.requests.isAdvisory(accounts[0]?.facts.ref.workload?.uid ?? '')) return null;
     const rate = observedRate(isWhole ? withDeleted(accounts) : accounts, window, heard);
     const count = (within: MetricWindow) =>
       route === undefined

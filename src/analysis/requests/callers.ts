@@ -118,7 +118,8 @@ export class Callers {
     if (count === 0 || nowMs - toMs > MAX_AGE_MS || (isOld && point.isDelta !== true)) return;
     const callee = this.open(caller, workload, nowMs);
     if (callee === null) return;
-    this.onPoint?.({ caller, workload, source }, point, nowMs);
+    const { isAdvisory } = point.series;
+    if (!isAdvisory) this.onPoint?.({ caller, workload, source }, point, nowMs);
     const attributes = new Map(point.series.attributes);
     const end = noResponseOf(attributes);
     if (end === null && caller !== 'ingress') this.noteResponse(caller, workload);
@@ -136,6 +137,7 @@ export class Callers {
       count * Number(isFailed || isErrorResponse),
       count * Number(isFailed && hasHung),
     ];
+    if (isFailed && point.series.isOfProxy) callee.counts.silentToProxyMs = toMs;
     callee.counts.addCounted(source, {
       fromMs,
       toMs,
@@ -143,16 +145,26 @@ export class Callers {
       errors,
       hung,
       isErrorResponse,
+      isAdvisory,
     });
   }
 
   /** What a workload's pods and callers counted in a time range; `null`: no caller has reported. */
-  totals(workloadUid: string, fromMs: UnixMs, toMs: UnixMs, nowMs: UnixMs): CallerTotals | null {
+  totals(
+    workloadUid: string,
+    fromMs: UnixMs,
+    toMs: UnixMs,
+    nowMs: UnixMs,
+    withAdvisory = true,
+  ): CallerTotals | null {
     const counts = this.find(workloadUid);
     if (counts === undefined) return null;
     const stores = countingStores(this.#accountsOf(workloadUid), nowMs);
-    return counts.totals(fromMs, toMs, (from, to) =>
-      stores.reduce((sum, store) => store.sum(from, to, sum), noCounts()),
+    return counts.totals(
+      fromMs,
+      toMs,
+      (from, to) => stores.reduce((sum, store) => store.sum(from, to, sum), noCounts()),
+      withAdvisory,
     );
   }
 

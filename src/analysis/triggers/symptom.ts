@@ -15,9 +15,11 @@ import { faultSchema } from '../core/saved-schemas.ts';
 import type { Use } from '../core/stores.ts';
 import type { DetectorView } from '../core/view.ts';
 import { CounterFaults } from '../metrics/counter-faults.ts';
+import { RequestLedger } from '../requests/ledger.ts';
 import { SLICE_MS } from '../requests/traffic/slices.ts';
 import type { Rollout } from '../workloads/templates.ts';
 import { WorkloadStore } from '../workloads/workload-store.ts';
+import { withAdvisoryMark } from './advisory.ts';
 import { CONFIRMATIONS } from './confirmations.ts';
 import { RecalledFaults } from './recalled-faults.ts';
 
@@ -227,7 +229,13 @@ class BoundWatch implements BoundDetector {
       Math.abs(nowMs - this.#reported.atMs) < RENEWAL_MS;
     if (isKnown && nowMs - this.#firedMs > AFTER_FIRING_MS) return [];
     this.#reported = { state: finding.state, subject: subject.ref, atMs: nowMs };
-    return [evidenceOf(this.#source, { ...finding, endedMs: this.#lastBadMs }, subject, nowMs)];
+    const evidence = evidenceOf(
+      this.#source,
+      { ...finding, endedMs: this.#lastBadMs },
+      subject,
+      nowMs,
+    );
+    return [withAdvisoryMark(evidence, view.use(RequestLedger), nowMs)];
   }
 
   get hasFault(): boolean {

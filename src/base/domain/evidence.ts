@@ -30,6 +30,8 @@ export interface Symptom {
   readonly key?: string;
   /** The detector finds nothing itself, but has not seen a fault end that an earlier process found. */
   readonly isRecalled?: true;
+  /** It rests on requests that `actOnAllRequestSources` has not been set for, so every fix needs approval. */
+  readonly isAdvisory?: true;
 }
 
 /**
@@ -75,6 +77,9 @@ export interface Evidence {
   /** Named figures with the unit in the name; every number finite, except `Infinity` where the name ends in `TimeToOomMs`. */
   readonly measures: Readonly<Record<string, number>>;
 }
+
+export const ADVISORY_TEXT =
+  'its requests are known only from a proxy or a Prometheus client library, and the chart value actOnAllRequestSources is not set';
 
 /** Tells that there is nothing any more. No confirmation is left: one round without a finding is no all-clear. */
 export const hasCleared = ({ firing, classification, measures }: Evidence): boolean =>

@@ -89,6 +89,10 @@ export interface MetricSeries {
   readonly via?: string;
   /** It was counted for a Service, and this is one pod's even share. */
   readonly isShare?: true;
+  /** A proxy outside the pod counted it, which is used only until the pod reports itself. */
+  readonly isOfProxy?: true;
+  /** It may open Incidents and ask for approval. Scaling, gates and invariants ignore it. */
+  readonly isAdvisory?: boolean;
   /** Tells reporting processes apart, and says nothing else. */
   readonly sender: string;
   /** `service.instance.id`; empty: not said. */

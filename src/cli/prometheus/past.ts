@@ -65,6 +65,13 @@ const timeOf = ({ options: { since = '7d', until = 'now' }, now }: Asked) => {
   throw wrong(`--since must be a duration from 5m to 92d, such as 7d, not ${since}`);
 };
 
+export const trustedIn = (options: Asked['options']): readonly string[] =>
+  parsed(
+    'prometheus-trusted-namespaces',
+    namespaceNames,
+    options['prometheusTrustedNamespaces'] ?? TRUSTED_NAMESPACES.join(),
+  );
+
 /** Runs some work against the API that the flags name. */
 const withApi = async <T>(
   { options }: Asked,
@@ -74,8 +81,7 @@ const withApi = async <T>(
   const tenant = parsed('prometheus-tenant', headerValue, options['prometheusTenant']);
   const [, header = 'X-Scope-OrgID', name = ''] = /^(?:([\w-]+)=)?(.*)$/.exec(tenant) ?? [];
   const labels = parsed('prometheus-match-labels', labelValues, options['prometheusMatchLabels']);
-  const trusted = options['prometheusTrustedNamespaces'] ?? TRUSTED_NAMESPACES.join();
-  const trustedNamespaces = parsed('prometheus-trusted-namespaces', namespaceNames, trusted);
+  const trustedNamespaces = trustedIn(options);
   const access = String(options['prometheusAccess'] ?? '');
   if (access !== '' && !(await stat(access).catch(() => null))?.isDirectory())
     throw wrong(`--prometheus-access must be a directory, and ${access} is none`);

@@ -396,6 +396,7 @@ export class ClusterIndex implements ClusterState {
       ...this.#owned.takeChanges(),
       workloads: this.#workloads,
       reverts: this.#reverts.take(),
+      routes: this.routes.takeChanges(),
     };
     this.#workloads = new Map();
     return changes;

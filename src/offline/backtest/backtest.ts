@@ -24,6 +24,8 @@ export interface Report extends Outcome {
 
 /** What is played to whom. */
 export interface Question {
+  /** Those whose proxies may report on others. */
+  readonly trustedNamespaces?: readonly string[];
   readonly recording: Recording;
   readonly isFromPrometheus?: boolean;
   readonly history: History;
@@ -73,9 +75,9 @@ export const differencesOf = (
 export const backtest = async (question: Question): Promise<Report> => {
   const { recording, history, policy, against, progress, isFromPrometheus } = question;
   const { fromMs, toMs, items } = recording;
-  const own = new Replay(policy, history.changes, fromMs);
+  const own = new Replay(policy, history.changes, fromMs, question.trustedNamespaces);
   if (question.tape) own.recordOn(question.tape);
-  const other = against && new Replay(against, history.changes, fromMs);
+  const other = against && new Replay(against, history.changes, fromMs, question.trustedNamespaces);
   const total = recording.files.reduce((sum, { timesMs }) => sum + timesMs.length, 0);
   let played = 0;
   for await (const job of requestsOf(recording)) {

@@ -5,7 +5,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { createEngine, engineSink } from '../../analysis/engine.ts';
+import { type AnalysisEngine, createEngine, engineSink } from '../../analysis/engine.ts';
 import { DETECTORS } from '../../analysis/registry.ts';
 import { ResourceMetricsStore } from '../../analysis/windows/resource-metrics.ts';
 import type { HealingPolicy } from '../../api/healing-policy.ts';
@@ -84,7 +84,7 @@ const asIn = (policy: HealingPolicy | undefined, plan: Plan): Plan => ({
 const ignore = (): void => undefined;
 
 export class Replay {
-  readonly engine = createEngine({ detectors: DETECTORS });
+  readonly engine: AnalysisEngine;
   readonly #over = new AbortController();
   readonly #said = new Map<string, Hindsight>();
   readonly #sight: Sight;
@@ -99,7 +99,13 @@ export class Replay {
   #wanted: unknown;
   #tape: Tape | undefined;
 
-  constructor(manifests: readonly Manifest[], changes: readonly Change[], fromMs: UnixMs) {
+  constructor(
+    manifests: readonly Manifest[],
+    changes: readonly Change[],
+    fromMs: UnixMs,
+    trustedNamespaces: readonly string[] = [],
+  ) {
+    this.engine = createEngine({ detectors: DETECTORS, trustedNamespaces, actsOnAllSources: true });
     const clock = new VirtualClock(fromMs - ROUND_MS);
     const cluster = new PastCluster(clock, changes);
     const analysis = inProcessAnalysis(this.engine, clock);

@@ -78,6 +78,7 @@ export class AnalysisLoop {
     this.#engine = createEngine({
       detectors,
       limits: data.store,
+      ...data.sources,
       seed: randomInt(2 ** 32),
       authenticatesSenders: data.authenticatesSenders === true,
     });

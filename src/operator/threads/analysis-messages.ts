@@ -5,6 +5,7 @@
  */
 import type { MessagePort } from 'node:worker_threads';
 import type { EngineCounters } from '../../analysis/engine.ts';
+import type { SourceOptions } from '../../analysis/proxies/module.ts';
 import type { DetectorFailure } from '../../analysis/triggers/bound-trigger.ts';
 import type { StoreLimits } from '../../analysis/windows/window-store.ts';
 import type { AnalysisAnswer, AnalysisQuery, Binding } from '../../base/domain/analysis.ts';
@@ -21,6 +22,7 @@ export interface AnalysisWorkerData {
   readonly limitBytes: number;
   readonly queue: IngestQueueLimits;
   readonly store: StoreLimits;
+  readonly sources?: SourceOptions | undefined;
   /** The receiver refuses senders that do not prove who they are. */
   readonly authenticatesSenders?: boolean;
   /**

@@ -6,6 +6,7 @@
  */
 
 import { MessageChannel, Worker } from 'node:worker_threads';
+import type { SourceOptions } from '../../analysis/proxies/module.ts';
 import { DEFAULT_STORE_LIMITS, type StoreLimits } from '../../analysis/windows/window-store.ts';
 import { backoffMs } from '../../base/domain/backoff.ts';
 import type { Clock } from '../../base/domain/clock.ts';
@@ -47,6 +48,7 @@ export type TelemetryIncident =
 
 /** How to start the telemetry threads. */
 export interface TelemetryThreadsOptions {
+  readonly sources?: SourceOptions;
   readonly clock: Clock;
   readonly grpc: Endpoint;
   readonly http: Endpoint;
@@ -131,6 +133,7 @@ class Telemetry implements TelemetryThreads {
         limitBytes: receiver.bodyBytes,
         queue: queue ?? { maxJobs: 256, maxBytes: receiver.budgetBytes / 2 },
         store: store ?? DEFAULT_STORE_LIMITS,
+        sources: options.sources,
         authenticatesSenders: options.security?.sendersFile !== undefined,
       },
       spawn: spawnAnalysis ?? spawnAnalysisWorker,
@@ -332,6 +335,10 @@ export const startTelemetry = ({
     http: { ...config.otlpHttpAddress, setting: flagOf('otlpHttpAddress') },
     receiver,
     security: securityOf(config),
+    sources: {
+      trustedNamespaces: config.prometheusTrustedNamespaces,
+      actsOnAllSources: config.actOnAllRequestSources,
+    },
     onNotice: ({ level, message }) => log[level](message, { component: 'receiver' }),
     ...(peerKeys !== null && {
       peer: {

@@ -11,7 +11,7 @@ import { isUndo, restoresObjects } from '../../../../base/domain/action-traits.t
 import { blockingWorkloads, isLasting } from '../../../../base/domain/deadlock.ts';
 import { type Disturbance, disturbanceOf, visibleIn } from '../../../../base/domain/disturbance.ts';
 import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import { beganAtMs } from '../../../../base/domain/evidence.ts';
+import { ADVISORY_TEXT, beganAtMs } from '../../../../base/domain/evidence.ts';
 import { type Fact, known, unknown } from '../../../../base/domain/fact.ts';
 import type { Plan, RivalPolicy, WorkloadFacts } from '../../../../base/domain/healing.ts';
 import type { Livelock } from '../../../../base/domain/livelock.ts';
@@ -381,6 +381,7 @@ const gatherOne = async (
   // An existing record fixes the variant, so it is not chosen again.
   const choose = request.params === undefined ? resolveAndPreview : previewAction;
   const preview = choose(action, input);
+  const advisory = plan.diagnosis.evidence.symptom?.isAdvisory ? ADVISORY_TEXT : null;
   const facts: GatheredFacts = {
     nowMs,
     plan,
@@ -399,8 +400,8 @@ const gatherOne = async (
     platformCause: ports.platformCause?.(plan.target.workload.uid),
     predicted: preview.predicted,
     objection: preview.objection,
-    ...(action?.approvalReason !== undefined && {
-      approvalReason: mapFact(input, (value) => action.approvalReason?.(value) ?? null),
+    ...((action?.approvalReason ?? advisory) !== null && {
+      approvalReason: mapFact(input, (value) => action?.approvalReason?.(value) ?? advisory),
     }),
     ...(plan.together !== undefined && { together: together.map((each) => each.facts) }),
   };
