@@ -136,10 +136,8 @@ export interface ActionFacts<Params = unknown> {
   readonly argocd?:
     | { readonly namespace: string; readonly suspendable: readonly string[] }
     | undefined;
-  /** What the Incident has recorded about the release in Git, and the changes around it. */
-  readonly inGit?:
-    | Pick<IncidentStatus, 'source' | 'gitBaseline' | 'changes' | 'deploy'>
-    | undefined;
+  /** What the Incident has recorded about the release in Git. */
+  readonly inGit?: Pick<IncidentStatus, 'source' | 'gitBaseline'> | undefined;
   /** For a revert: its values, and its objects as they are now. */
   readonly revert?: RevertFacts;
   /** For a revert: the facts of its further workloads. Its preconditions cover them all, and the guards run for each. */

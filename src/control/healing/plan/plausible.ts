@@ -12,13 +12,13 @@ import {
   type PodFacts,
 } from '../../../base/domain/healing.ts';
 import { occurredAtMs } from '../../incidents/occurrences.ts';
-import type { FaultCase } from '../diagnose/causes/cases.ts';
+import type { AssessedCase } from '../diagnose/assessment/assessment.ts';
 
 /** Most doubts end by themselves within this time, and asking is not free. */
 const DOUBT_MS = 60_000;
 
 interface Input {
-  readonly found: FaultCase;
+  readonly found: AssessedCase;
   readonly policy: HealingPolicy;
   /** Those that the policy has found in the workload of the case. */
   readonly symptoms: readonly Evidence[];
@@ -42,7 +42,7 @@ const failureAfterRelease = ({
   nowMs,
 }: Input): Evidence | undefined => {
   const { incident, disturbance } = found;
-  const [only, ...others] = found.suspects ?? [];
+  const [only, ...others] = found.assessment.suspects;
   const isOnlySuspect =
     incident !== null &&
     only?.isOnlyRelease === true &&

@@ -19,7 +19,8 @@ import {
 } from '../../../kubernetes/objects/healing-action.ts';
 import { modeOf } from '../../change/watched-facts.ts';
 import { located } from '../../safety/cures.ts';
-import { type FaultCase, isAtCause, isFinding, workloadUidOf } from '../diagnose/causes/cases.ts';
+import { type AssessedCase, suspectRows } from '../diagnose/assessment/assessment.ts';
+import { isAtCause, isFinding, workloadUidOf } from '../diagnose/causes/cases.ts';
 import { isOutage } from '../diagnose/causes/outages.ts';
 import type { HealingOptions, HealingPorts } from '../ports.ts';
 import { plansFor } from './planner.ts';
@@ -51,8 +52,8 @@ const joined = ({ blockers }: Deadlock, plans: readonly Plan[]): readonly Plan[]
 };
 
 /** A request to undo a deploy must not hold up the automatic rollback of a release that has since been proven bad. */
-const isOvertaken = (record: HealingAction, { releaseVerdict }: FaultCase): boolean =>
-  releaseVerdict === 'Cause' &&
+const isOvertaken = (record: HealingAction, { assessment }: AssessedCase): boolean =>
+  assessment.releaseVerdict === 'Cause' &&
   record.spec.revert !== undefined &&
   record.spec.revert.takesBack === undefined &&
   isAwaitingApproval(record) &&
@@ -65,15 +66,6 @@ const due = (plans: readonly Plan[]): Omit<Offer, 'policy'> => {
   if (index !== 0) return { plans: index < 0 ? plans : plans.slice(0, index) };
   const message = `${summary}, which is not undone before ${waitsUntil}`;
   return { plans: [], wait: { reason: 'NotCorroborated', message } };
-};
-
-/** A trial waits for the first report, from which the suspect changes count. That report must not say that nothing helps. */
-const atFirst = (plans: readonly Plan[], ifUnchanged: readonly Plan[]): Omit<Offer, 'policy'> => {
-  const others = plans.filter(({ trial }) => !trial);
-  const message = 'Homeostat is checking whether a remedy can be tried on one pod';
-  return others.length === 0 && ifUnchanged.some(({ trial }) => trial)
-    ? { plans: [], wait: { reason: 'Detected', message } }
-    : due(others);
 };
 
 export class Proposals {
@@ -90,7 +82,7 @@ export class Proposals {
 
   /** Returns the offer of the most permissive policy that has a step; `undefined` if no policy may act. */
   offerFor(
-    found: FaultCase,
+    found: AssessedCase,
     policies: Policies,
     actions: readonly HealingAction[],
   ): Offer | undefined {
@@ -110,7 +102,7 @@ export class Proposals {
 
   #offerOn(
     workloadUid: string,
-    found: FaultCase,
+    found: AssessedCase,
     policies: Policies,
     all: readonly HealingAction[],
   ): Offer | undefined {
@@ -124,7 +116,7 @@ export class Proposals {
     const symptoms = found.symptoms.filter((each) => subjectKey(each) === workloadUid);
     const acting = this.#acting(symptoms, policies);
     const open = actions.filter(isOpen);
-    if (open.some((each) => !isOutlasted(summarise(each), found)))
+    if (open.some((each) => !isOutlasted(summarise(each), found.assessment.shortages)))
       return acting[0] && { policy: acting[0], plans: [] };
     const remedies = this.#ports.remedies.filter(
       ({ treats }) => open.length === 0 || treats === 'Trial',
@@ -147,17 +139,17 @@ export class Proposals {
             targets,
             versions,
             symptoms: own,
-            weighed: found.weighed ?? [],
+            weighed: found.assessment.weighing?.weighed ?? [],
+            suspectRows: suspectRows(found.assessment),
             disturbance: found.disturbance,
           }
         : undefined;
     const pendingAction = pending.map(summarise)[0]?.action;
     const plans = plansFor(remedies, { ...problem, changes, pendingAction });
-    if (found.incident?.status) return { policy, ...due(plans) };
-    return { policy, ...atFirst(plans, plansFor(remedies, problem)) };
+    return { policy, ...due(plans) };
   }
 
-  #trialContext(watched: WatchedPolicy | undefined, found: FaultCase): PlanInput['trial'] {
+  #trialContext(watched: WatchedPolicy | undefined, found: AssessedCase): PlanInput['trial'] {
     const { remedies, state } = this.#ports;
     const hasStep = watched?.policy.spec.actions.some((step) =>
       remedies.some(({ id, treats }) => treats === 'Trial' && id in step),
@@ -167,7 +159,7 @@ export class Proposals {
 
   #problem(
     policy: HealingPolicy,
-    found: FaultCase,
+    found: AssessedCase,
     workloadUid: string,
     actions: readonly HealingAction[],
   ): PlanInput {
@@ -177,8 +169,8 @@ export class Proposals {
       mode: modeOf(this.#ports, this.#options, policy),
       records: actions.map(summarise),
       incident: found.incident ?? undefined,
-      suspects: found.suspects,
-      releaseVerdict: found.releaseVerdict,
+      suspects: found.assessment.suspects,
+      releaseVerdict: found.assessment.releaseVerdict,
     };
     const symptoms = found.symptoms.filter((each) => subjectKey(each) === workloadUid);
     const isOwn = found.incident?.spec.subject.workload.uid === workloadUidOf(found);
@@ -213,7 +205,7 @@ export class Proposals {
   }
 
   #diagnoses(
-    found: FaultCase,
+    found: AssessedCase,
     symptoms: readonly Evidence[],
     namespace: string,
   ): readonly Diagnosis[] {

@@ -3,6 +3,7 @@
 
 import type { HealingPolicy, Mode } from '../../../api/healing-policy.ts';
 import type { Incident } from '../../../api/incident.ts';
+import type { IncidentChange } from '../../../api/incident-changes.ts';
 import type { WeighedChange } from '../../../base/domain/changes/verdict.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { Disturbance } from '../../../base/domain/disturbance.ts';
@@ -31,6 +32,8 @@ export interface ChangeContext {
   readonly symptoms: readonly Evidence[];
   /** The recent changes of the namespace, each with the part that its workload has in the fault. */
   readonly weighed: readonly WeighedChange[];
+  /** All suspects of the Incident, also those that only an earlier leader has seen. */
+  readonly suspectRows: readonly IncidentChange[];
   readonly disturbance?: Disturbance | null;
 }
 

@@ -91,9 +91,8 @@ const isUndone = ({ context: { state }, suspect: { change }, deploys }: Scope): 
     );
 
 const candidatesFor = (problem: PlanInput, step: PlanStep, scope: Scope): readonly Candidate[] => {
-  const { incident, nowMs } = problem;
-  const rows =
-    incident?.status?.changes?.filter((each) => each.suspect && each.type !== 'Flag') ?? [];
+  const { nowMs } = problem;
+  const rows = scope.context.suspectRows.filter(({ type }) => type !== 'Flag');
   const revert = proposalFor(scope, rows, nowMs);
   if (
     revert === undefined ||

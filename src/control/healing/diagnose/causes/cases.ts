@@ -2,7 +2,6 @@
 /** Groups the firing symptoms by their present cause. Pure. */
 
 import type { Incident, Violation } from '../../../../api/incident.ts';
-import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { blockingWorkloads, isConcurrencyDetector } from '../../../../base/domain/deadlock.ts';
 import {
@@ -20,8 +19,6 @@ import {
   subjectKey,
 } from '../../../../base/domain/evidence.ts';
 import type { Outage } from '../../../../base/domain/outage.ts';
-import type { CauseVerdict } from '../../../../base/domain/release.ts';
-import type { Shortages } from '../limits/shortage.ts';
 import { isOutage, placeOf, withOutages } from './outages.ts';
 
 /** Affected workloads recover a little later than the root cause does. */
@@ -36,17 +33,11 @@ export interface Fault {
 }
 
 /** A fault with its Incident. The symptoms of that Incident's workload come first. */
-export interface FaultCase extends Fault, Shortages {
+export interface FaultCase extends Fault {
   /** `null` until an Incident is opened. */
   readonly incident: Incident | null;
   /** The Incident of the quorum group or the deadlock that causes the symptoms, which then have none of their own. */
   readonly causedBy?: Incident | Violation;
-  /** Set for the planner: the changes that the Incident marks as suspects, the likeliest first. */
-  readonly suspects?: readonly WeighedChange[];
-  /** Set for the planner: all changes that were weighed. */
-  readonly weighed?: readonly WeighedChange[];
-  /** Set for the planner, while the last release of the cause is a suspect. */
-  readonly releaseVerdict?: CauseVerdict['verdict'] | undefined;
   /** Set for the report, if an outage is the cause that the Incident shows. */
   readonly outage?: Outage;
 }

@@ -21,9 +21,9 @@ import type { CauseVerdict } from '../../../../base/domain/release.ts';
 import { withoutNumbers } from '../../../../kubernetes/client/write-status.ts';
 import { isLeftOver, withoutSubject } from '../../../incidents/text/diagnosis.ts';
 import { isReplicated } from '../../../incidents/text/replication.ts';
+import { isOfEdit, type SuspectsState } from '../assessment/suspects.ts';
 import { adviceOnCause, firstCheck } from '../changes/advice.ts';
 import { concluded } from '../changes/concluded.ts';
-import { hasNews, isCauseUnseen, isOfEdit, type Stored } from '../changes/stored.ts';
 import type { Weighing } from '../changes/weighing.ts';
 import { worstImpact } from '../impact.ts';
 import { replacesVerdict, withVerdict } from '../release.ts';
@@ -73,8 +73,7 @@ interface Context {
   readonly podsOf?: AdviceFacts['podsOf'];
   readonly verdict?: CauseVerdict | undefined;
   readonly weighing?: Weighing | undefined;
-  /** The rows that the Incident has stored. */
-  readonly changes?: Stored['changes'];
+  readonly suspects?: SuspectsState;
 }
 
 const adviceOf = (
@@ -229,15 +228,15 @@ const replaces = (
 const replacesByChanges = (
   now: IncidentDiagnosis,
   diagnosis: IncidentDiagnosis,
-  { weighing, changes, stage }: Context,
+  { weighing, suspects, stage }: Context,
 ): boolean | undefined => {
   if (weighing === undefined) return undefined;
-  if (hasNews(weighing, { diagnosis, changes })) return true;
+  if (suspects === 'Revised') return true;
   // The pods that pointed to a change go as it is undone, and only the place is left.
   if (stage === 'settled' && isOfChange(diagnosis) && isLeftOver(now.cause?.kind ?? ''))
     return false;
   const isProven = stage === 'acting' || now.release?.verdict === 'Cause';
-  return !isProven && isCauseUnseen(weighing, { diagnosis, changes }) ? false : undefined;
+  return !isProven && suspects === 'Unseen' ? false : undefined;
 };
 
 /**

@@ -23,6 +23,7 @@ import { type Conclusion, conclusionOf } from './conclusion.ts';
 import type { Deployed } from './deploy.ts';
 import type { Observed } from './fault.ts';
 import type { Involved } from './involved.ts';
+import { type Lead, unloggedLead } from './leads.ts';
 import {
   isNewConfigMap,
   listed,
@@ -43,6 +44,7 @@ export interface Weighing {
   readonly deployed?: Deployed;
   /** The workloads that undoing the suspects would break. */
   readonly dependents?: readonly Dependent[];
+  readonly leads: readonly Lead[];
   readonly rows: readonly IncidentChange[];
   /** The kinds of changes that may be missing. */
   readonly unknown: readonly string[];
@@ -105,13 +107,18 @@ export const weighingOf = (
     server: place,
     template: suspects.length === 0 ? template : undefined,
   });
-  const leading = [
-    ...(unlogged ? [unloggedReleaseRow(unlogged)] : []),
-    ...[...suspects, ...suspects.flatMap((each) => newConfigMapsOf(each, weighed))].map((each) =>
-      suspectRowOf(each, fault.untilMs),
-    ),
-    ...(secrets ? secretRows(secrets) : []),
+  const leads = [
+    ...(unlogged ? [unloggedLead(unloggedReleaseRow(unlogged))] : []),
+    ...[...suspects, ...suspects.flatMap((each) => newConfigMapsOf(each, weighed))].map((each) => ({
+      change: each.change,
+      row: suspectRowOf(each, fault.untilMs),
+    })),
+    ...(secrets ? secretRows(secrets).map(unloggedLead) : []),
   ];
+  const rows = listed(
+    leads.map(({ row }) => row),
+    recentRows(weighed, fault),
+  );
   const unknown = involved
     .filter(({ role }) => role === 'cause' || role === 'caller')
     .flatMap(({ workload }) =>
@@ -128,7 +135,8 @@ export const weighingOf = (
       deploys: deploysIn(state.changes.in(namespace, 0), history),
       jobs: state.changes.jobs.in(namespace),
     },
-    rows: listed(leading, recentRows(weighed, fault)),
+    leads: leads.filter(({ row }) => rows.includes(row)),
+    rows,
     unknown: [...new Set(unknown)].sort(),
   };
 };

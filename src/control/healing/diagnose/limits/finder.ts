@@ -56,7 +56,7 @@ const isDelay = (each: Evidence): boolean =>
   isOfProbe(each) ||
   (isReportedByCallers(each) && !isRefusedToCallers(each));
 
-interface Limits extends Shortages {
+export interface Limits extends Shortages {
   readonly reached: readonly ReachedLimit[];
 }
 

@@ -10,6 +10,7 @@ import { beganAtMs } from '../../../../base/domain/evidence.ts';
 import type { Fact } from '../../../../base/domain/fact.ts';
 import type { Plan } from '../../../../base/domain/healing.ts';
 import { isHealable } from '../../../../base/domain/workload-kinds.ts';
+import { suspectRows } from '../../diagnose/assessment/assessment.ts';
 import { dependentsOf, sharedEdits } from '../../diagnose/changes/dependents.ts';
 import { raisesOn } from '../../diagnose/release/lost-limit.ts';
 import type { DeployFacts } from '../../diagnose/release/undo.ts';
@@ -54,14 +55,14 @@ export const deployFacts = (
     ({ atMs }) => Math.abs(atMs - (releasedMs ?? 0)) <= DEPLOY_MS.slow,
   );
   const onsetMs = beganAtMs(diagnosis.evidence);
-  const status = ports.inGit?.(workload.namespace, incident);
+  const findings = ports.findingsOf?.(workload.namespace, incident);
   return {
     changes,
     canRevert: canRevert(reads) && !mustSettingsStay(ports, ofDeploy),
     raises: raisesOn(workload.uid, reads.records.kind === 'known' ? reads.records.value : []),
     jobs: ports.changes.jobs.in(workload.namespace),
-    migration: status?.deploy?.migration,
-    suspects: status?.changes?.filter(({ suspect }) => suspect) ?? [],
+    migration: findings?.deploy?.migration,
+    suspects: findings ? suspectRows(findings) : [],
     knowsConfigMaps:
       releasedMs !== undefined &&
       !ports.changes
