@@ -118,8 +118,6 @@ const ranked = (remedies: readonly Remedy[], problem: PlanInput): readonly Entry
   for (const { id, treats, propose } of remedies) {
     const [first, ...later] = steps.filter(({ action }) => action === id);
     if (first === undefined) continue;
-    // The suspects, which may outrank all else, count from the first report.
-    if (treats === 'Change' && problem.changes && !problem.incident?.status) return [];
     const own = { ...problem, mode: stepMode(problem.mode, problem.policy, id) };
     for (const { ranking, ...plan } of propose(own, [first, ...later]))
       entries.push({ plan, treats, ...ranking });
