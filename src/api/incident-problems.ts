@@ -30,5 +30,5 @@ export type IncidentProblem = z.output<typeof problemSchema>;
 
 /** Schema of `Incident.status.problems`. */
 export const problemsSchema = atomicList(problemSchema, { max: MAX_PROBLEMS }).describe(
-  'The problems in this namespace that belong to the Incident. Set only if `spec.since` is.',
+  'The problems in this namespace that belong to the Incident. That of a leak lists only those that fire.',
 );

@@ -73,6 +73,8 @@ export interface Finding {
   readonly failingMs?: UnixMs;
   /** When the fault last showed. That of the last finding that fires becomes `Symptom.endedMs`. */
   readonly lastBadMs?: UnixMs;
+  /** See `Symptom.harmSeenMs`. Defaults to `lastBadMs`. */
+  readonly harmSeenMs?: UnixMs;
   readonly traceIds?: readonly string[];
   /** See `Symptom.key`. */
   readonly key?: string;
@@ -125,9 +127,11 @@ type Reported = Finding & Pick<Symptom, 'isRecalled'> & { readonly endedMs: Unix
 
 const symptomOf = (finding: Reported): Symptom => {
   const { state, sinceMs = null, traceIds = [], key, isRecalled, failingMs = 0, endedMs } = finding;
+  const { harmSeenMs = finding.lastBadMs ?? 0 } = finding;
   return {
     sinceMs,
     traceIds,
+    ...(state === 'firing' && harmSeenMs > 0 && { harmSeenMs }),
     ...(key !== undefined && { key: faultKey(key) }),
     ...(state === 'firing' && failingMs > 0 && { failingMs }),
     ...(state === 'fine' && endedMs > 0 && { endedMs }),

@@ -156,6 +156,8 @@ export interface Suspect {
   readonly ownKind?: FaultKind;
   /** Its requests take other steps than before, and nothing else speaks against it. */
   readonly isOnlyDifferent?: true;
+  /** All that speaks against it is a delay that is far shorter than usual timeouts. */
+  readonly isSlightDelay?: true;
   /** The uids of the workloads that report the fault, and whose newest pods at first did not. */
   readonly startedWell?: readonly string[];
   /** From 0 to 1. */

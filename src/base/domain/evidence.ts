@@ -20,6 +20,8 @@ export interface TriggerRef {
 export interface Symptom {
   /** When it began; `null`: nothing has. */
   readonly sinceMs: UnixMs | null;
+  /** When the detector last saw harm. Missing: what it found, such as a full volume, lasts as long as it fires. */
+  readonly harmSeenMs?: UnixMs;
   /** Requests are known to have failed until this time. An alarm itself may fire long after its fault. */
   readonly failingMs?: UnixMs;
   /** Of an all-clear: when the last fault ended, if the detector saw that. The proof of an end takes longer. */
@@ -110,7 +112,7 @@ export const beganAtMs = ({ symptom, window }: Evidence): UnixMs =>
   symptom?.sinceMs ?? window.fromMs;
 
 /** Callers notice the end of a fault late, and retries and timeouts carry it on. */
-const AFTERMATH_MS = 45_000;
+export const AFTERMATH_MS = 45_000;
 
 /** Whatever ended before the returned time cannot explain the failures of these symptoms. */
 export const outlastedMs = (symptoms: readonly Evidence[]): UnixMs =>

@@ -42,13 +42,14 @@ import { FindingsMemory } from './diagnose/assessment/memory.ts';
 import { type FaultCase, namespaceOf, workloadUidOf } from './diagnose/causes/cases.ts';
 import { updateDiagnosis, updateGroupDiagnosis } from './diagnose/causes/diagnosis.ts';
 import { type Ending, endingOf } from './diagnose/causes/ending.ts';
+import type { Observations } from './diagnose/causes/observations.ts';
 import { isNodeLoss, isOutage, withMissingPods, withSuccessor } from './diagnose/causes/outages.ts';
 import { isLeak, symptomKey } from './diagnose/causes/problems.ts';
 import { NO_MEMORY, type Opening, reconcile } from './diagnose/causes/reconcile.ts';
 import { ofOccurrence, supersedesEscalation } from './diagnose/causes/recurrence.ts';
 import { SharedCauses } from './diagnose/causes/shared-causes.ts';
 import { caseReport, inhibitedBy } from './diagnose/causes/status.ts';
-import type { Observations, Update } from './diagnose/causes/update.ts';
+import type { Update } from './diagnose/causes/update.ts';
 import { withDependents, withWholeAdvice } from './diagnose/changes/advice.ts';
 import { IncidentChanges } from './diagnose/changes/incident-changes.ts';
 import type { ChangeTracker } from './diagnose/changes/tracker.ts';
@@ -354,7 +355,7 @@ export class RootCauseController {
     const refusalOf = (evidence: Evidence) => refusals.forDisplay(runKey(evidence));
     const expectedRefusalOf = (evidence: Evidence) =>
       refusals.expected(runKey(evidence), clock.monoMs());
-    const report = leakReport({ incident, leak, recovery, ending, refusalOf, expectedRefusalOf });
+    const report = leakReport({ ...update, leak, ending, refusalOf, expectedRefusalOf });
     if (report !== null) await this.#write(incident, report);
   }
 

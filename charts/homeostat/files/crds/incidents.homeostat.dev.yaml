@@ -383,7 +383,7 @@ spec:
                       - lastTransitionTime
                   maxItems: 64
                   x-kubernetes-list-type: atomic
-                  description: The problems in this namespace that belong to the Incident. Set only if `spec.since` is.
+                  description: The problems in this namespace that belong to the Incident. That of a leak lists only those that fire.
                 harm:
                   type: object
                   properties:

@@ -15,7 +15,6 @@ import { isOpen, isTrial } from '../../../../kubernetes/objects/healing-action.t
 import { isApplied } from '../../../incidents/text/action.ts';
 import type { AdviceFacts } from '../causes/advice.ts';
 import { type FaultCase, isFinding } from '../causes/cases.ts';
-import { listingCoincidences } from '../causes/coincidence.ts';
 import { type Stage, updateDiagnosis } from '../causes/diagnosis.ts';
 import { explainedByOutage } from '../causes/outages.ts';
 import type { Update } from '../causes/update.ts';
@@ -78,7 +77,7 @@ export const suspectRows = ({ leads }: Findings): readonly IncidentChange[] =>
 
 const findingsOf = (input: AssessmentInput, previous: Findings, stage: Stage): Findings => {
   const {
-    update: { incident, found },
+    update: { incident, found, coinciding },
     actions,
     podsOf,
     verdict,
@@ -92,7 +91,7 @@ const findingsOf = (input: AssessmentInput, previous: Findings, stage: Stage): F
     namespace,
     explainedByOutage(namespace, found),
     previous.diagnosis,
-    { stage, isOnTrial, podsOf, verdict, weighing, suspects },
+    { stage, isOnTrial, podsOf, verdict, weighing, suspects, coinciding },
   );
   const leads = suspects === 'Revised' ? weighing.leads : leadsOf(diagnosis, weighing, previous);
   return { diagnosis, ...listingOf(diagnosis, leads, weighing, previous) };
@@ -112,13 +111,12 @@ export const assess = (
   previous: Findings,
   stage = stageOf(input.update, previous.diagnosis, input.actions, input.nowMs),
 ): Assessment => {
-  const { update, actions, weighing, shortages } = input;
+  const { actions, weighing, shortages } = input;
   const findings = findingsOf(input, previous, stage);
   const known = findings.diagnosis && withRollbacks(findings.diagnosis, actions);
-  const place = known?.cause?.name ?? update.incident.spec.subject.workload.name;
   return {
     ...findings,
-    diagnosis: known && listingCoincidences(known, place, update.coinciding),
+    diagnosis: known,
     stage,
     doubt: doubtOf(known, weighing),
     suspects: verdictsOnLeads(findings.leads, weighing?.weighed ?? []).filter(

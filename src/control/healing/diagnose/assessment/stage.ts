@@ -46,7 +46,9 @@ export const stageOf = (
   actions: readonly HealingAction[],
   nowMs: UnixMs,
 ): Stage => {
-  if (isCauseOutdated || needlessRollback(actions, found) !== undefined) return 'refuted';
+  if (isCauseOutdated) return 'refuted';
+  if (needlessRollback(actions, found) !== undefined)
+    return diagnosis?.cause?.kind === 'Rollout' ? 'refuted' : 'open';
   const { doubt, release } = diagnosis ?? {};
   // The approver of an unconfirmed fix should see a better diagnosis.
   const isUnconfirmed = doubt !== undefined && release === undefined;

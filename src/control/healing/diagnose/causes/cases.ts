@@ -12,13 +12,14 @@ import {
   isSure,
 } from '../../../../base/domain/disturbance.ts';
 import {
+  AFTERMATH_MS,
   beganAtMs,
   type Evidence,
   isRefusedToCallers,
   isReportedByCallers,
   subjectKey,
 } from '../../../../base/domain/evidence.ts';
-import type { Outage } from '../../../../base/domain/outage.ts';
+import { type Outage, UNAVAILABLE } from '../../../../base/domain/outage.ts';
 import { isOutage, placeOf, withOutages } from './outages.ts';
 
 /** Affected workloads recover a little later than the root cause does. */
@@ -98,6 +99,14 @@ const UNSUPPORTED = 0.3;
 export const isOfRequests = ({ detector }: { readonly detector: string }): boolean =>
   detector === 'ErrorRate' || detector === 'Latency';
 
+/** Returns whether a detector finds slowness, and no failure. */
+export const isOfDelay = ({ detector }: { readonly detector: string }): boolean =>
+  detector === 'Latency' || detector === 'SlowQuery';
+
+/** Returns whether a detector finds requests or pods that fail. */
+export const isOfFailures = ({ detector }: { readonly detector: string }): boolean =>
+  ['ErrorRate', 'CrashLoop', UNAVAILABLE].includes(detector);
+
 /** Returns whether nothing says where symptoms come from. Request metrics alone do not say who calls whom. */
 export const isUnexplained = (found: Fault): boolean => {
   const { disturbance, symptoms } = found;
@@ -116,6 +125,21 @@ export const isUnexplained = (found: Fault): boolean => {
 export const blockersOf = (evidence: Evidence): readonly string[] => {
   const blocking = evidence.deadlock === undefined ? [] : blockingWorkloads(evidence.deadlock);
   return blocking.length > 0 ? blocking : [subjectKey(evidence)];
+};
+
+/** A slight delay that had lasted without failures does not explain those that begin later. */
+const isTooSlight = ({ onsetMs, suspects: [first] }: Disturbance, symptom: Evidence): boolean =>
+  first.isSlightDelay === true &&
+  !isOfChange(first.kind) &&
+  isOfFailures(symptom) &&
+  beganAtMs(symptom) > onsetMs + AFTERMATH_MS;
+
+const withDoubtOfDelay = (fault: Fault): Fault => {
+  const { disturbance, symptoms } = fault;
+  if (disturbance === null || !symptoms.some((each) => isTooSlight(disturbance, each)))
+    return fault;
+  const doubt = 'the delay began before the failures, and is too short to explain them';
+  return { symptoms, disturbance: { ...disturbance, doubt } };
 };
 
 const causeOf = (each: Evidence, all: readonly Disturbance[]): Disturbance | string => {
@@ -139,6 +163,11 @@ const causeOf = (each: Evidence, all: readonly Disturbance[]): Disturbance | str
     placeOf(each, all) ??
     disturbanceOf(ofCallees, uid, sinceMs) ??
     cutOffBy ??
+    disturbanceOf(
+      all.filter((found) => !isTooSlight(found, each)),
+      uid,
+      sinceMs,
+    ) ??
     disturbanceOf(all, uid, sinceMs) ??
     uid
   );
@@ -172,6 +201,6 @@ export const faultsOf = (
     ...withOutages(
       faults.filter((each) => !isFinding(each)),
       outages,
-    ),
+    ).map(withDoubtOfDelay),
   ];
 };

@@ -14,10 +14,68 @@ import { workloadOfEvidence } from '../../../../kubernetes/objects/released-text
 import { symptomUidOf } from '../../../incidents/new-incident.ts';
 import { occurredAtMs, openedAtMs } from '../../../incidents/occurrences.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
-import { RECOVERY_LAG_MS } from './cases.ts';
+import { isOfDelay, RECOVERY_LAG_MS } from './cases.ts';
 
 /** After this long a higher latency is the new baseline, even for an operator process that saw it begin. */
 const NEW_BASELINE_MS = 3 * 86_400_000;
+
+/** A batch or two without harm are chance, so no alarm ends sooner after the last harm. */
+const QUIET_MS = 15_000;
+
+/** What one detector finds in one workload now. */
+export interface Problem {
+  readonly detector: string;
+  readonly workloadUid: string;
+  /** `Fading`: the harm has stopped, and only its alarm lasts. It opens no Incident, and changes no diagnosis. */
+  readonly state: 'Active' | 'Fading' | 'Clear' | 'Unknown';
+  readonly harmSeenMs: UnixMs;
+}
+
+/** Reads the evidence of an alarm. Telemetry that is late is no sign of recovery, so this reads no clock. */
+export const problemOf = (evidence: Evidence): Problem => {
+  const { detector, symptom, newestSampleMs, sampleIntervalMs } = evidence;
+  const harmSeenMs = symptom?.harmSeenMs ?? newestSampleMs;
+  const isQuiet = newestSampleMs - harmSeenMs > sampleIntervalMs + QUIET_MS;
+  return {
+    detector,
+    workloadUid: subjectKey(evidence),
+    state: isQuiet ? 'Fading' : 'Active',
+    harmSeenMs,
+  };
+};
+
+export const isFading = (symptoms: readonly Evidence[]): boolean =>
+  symptoms.every((each) => problemOf(each).state === 'Fading');
+
+/** Brings a stored problem up to date. Where several triggers look for it, the last harm counts. */
+export const currentProblem = (
+  row: IncidentProblem,
+  evidence: readonly Evidence[],
+  nowMs: UnixMs,
+): Problem => {
+  const { detector, workloadUid, state, endedAt = '', lastTransitionTime } = row;
+  const [raised] = evidence
+    .filter((each) => each.firing || (state === 'Firing' && isBeingConfirmed(each)))
+    .map(problemOf)
+    .sort((a, b) => b.harmSeenMs - a.harmSeenMs);
+  if (raised !== undefined) return raised;
+  if (state !== 'Firing')
+    return {
+      detector,
+      workloadUid,
+      state,
+      harmSeenMs: Date.parse(endedAt) || Date.parse(lastTransitionTime) - QUIET_MS,
+    };
+  const clear = evidence.find(hasCleared);
+  return {
+    detector,
+    workloadUid,
+    state: clear ? 'Clear' : 'Unknown',
+    harmSeenMs: clear?.symptom?.endedMs ?? nowMs,
+  };
+};
+
+export const subjectOf = ({ spec }: Incident): string => spec.subject.workload.uid;
 
 /** A leak is a problem of one container, in whichever pod and run it shows. All others are of a whole workload. */
 export const isLeak = ({ spec }: Incident): boolean => spec.since === undefined;
@@ -84,6 +142,21 @@ export const problemsOf = (incident: Incident): readonly IncidentProblem[] => {
   const common = { workload, workloadUid: symptomUidOf(incident), lastTransitionTime };
   return [...detectors].map((detector) => ({ ...common, detector, state: 'Unknown' }));
 };
+
+/** Returns when the workload of an Incident was seen to recover; Infinity if it was not. */
+export const recoveredAtMs = (incident: Incident, problems = problemsOf(incident)): UnixMs => {
+  const own = problems.filter(({ workloadUid }) => workloadUid === symptomUidOf(incident));
+  const hasRecovered =
+    own.some((each) => problemKey(each) === firstKeyOf(incident)) &&
+    own.some(({ state }) => state === 'Clear') &&
+    own.every(({ state }) => state !== 'Firing');
+  return hasRecovered
+    ? Math.max(...own.map((each) => Date.parse(each.lastTransitionTime)))
+    : Infinity;
+};
+
+/** Requests that fail at once are not slow, so an outage looks like the end of such an Incident. */
+export const isOnlySlow = (incident: Incident): boolean => problemsOf(incident).every(isOfDelay);
 
 /** Returns whether a problem is over for good, or may only pause. */
 export const hasEnded = ({ state, lastTransitionTime }: IncidentProblem, nowMs: UnixMs): boolean =>
