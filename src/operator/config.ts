@@ -11,6 +11,7 @@ import { redact, secretsOfUrl } from '../base/domain/redact.ts';
 import { shardObjectName } from '../base/domain/shards.ts';
 import { HomeostatError } from '../base/errors.ts';
 import { LOG_LEVELS } from '../base/instrumentation/log.ts';
+import { declaredMetrics } from '../ingestion/declared/setting.ts';
 import {
   apiUrl,
   headerValue,
@@ -171,6 +172,11 @@ export const SETTINGS = {
     schema: duration.refine((ms) => ms >= 1_000 && ms <= 60_000, 'must be from 1s to 1m'),
     default: '15s',
     help: 'interval between polls of Prometheus and Alertmanager',
+  },
+  declaredMetrics: {
+    schema: declaredMetrics,
+    default: '',
+    help: 'further metrics to read, from Prometheus or OTLP: the chart value `declaredMetrics` as JSON',
   },
   alertmanagerUrl: {
     schema: apiUrl,

@@ -123,6 +123,7 @@ prometheus:
     - ingress-nginx
     - beyla
   interval: 15s
+declaredMetrics: {}
 alertmanager:
   url: ""
   existingSecret: ""

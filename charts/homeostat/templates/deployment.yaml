@@ -80,6 +80,9 @@ spec:
             {{- if .Values.actOnAllRequestSources }}
             - --act-on-all-request-sources=true
             {{- end }}
+            {{- with .Values.declaredMetrics }}
+            - {{ printf "--declared-metrics=%s" (toJson .) | quote }}
+            {{- end }}
             {{- range $api, $values := pick .Values "alertmanager" "prometheus" }}
             {{- if $values.url }}
             - {{ printf "--%s-url=%s" $api $values.url | quote }}

@@ -73,14 +73,21 @@ export class MetricReports {
     const service = proxy && this.#routes.named(attributeOf(first, 'proxy.backend') ?? '');
     if (!service || !proxy.mayReportOn(service.namespace)) return;
     const backend = backendOf(service, this.#use);
+    // HAProxy counts only classes, so any of its errors may be a gateway error.
+    const hasClasses = points.some((each) => attributeOf(each, STATUS) === '5xx');
     const all = points.map((each) => ({
-      status: Number(attributeOf(each, STATUS)),
+      status: Number(attributeOf(each, STATUS)?.replace('xx', '00')),
       distribution: each.distribution,
     }));
     // A new series may have the start time of its process.
     const fromMs = Math.max(...points.map((each) => each.fromMs ?? 0)) || null;
     const counted = all.filter(
-      ({ status }) => !isExpected(backend, status, fromMs ?? first.timeMs),
+      ({ status }) =>
+        !isExpected(
+          backend,
+          hasClasses && isServerError(status) ? BAD_GATEWAY : status,
+          fromMs ?? first.timeMs,
+        ),
     );
     // The successes alone would look like a good start.
     if (countOf(counted) < countOf(all) && countOf(counted, isServerError) === 0) return;

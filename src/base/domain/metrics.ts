@@ -29,6 +29,13 @@ export const CALL_METRIC = 'homeostat.call.duration';
 /** The requests that a proxy's pod has passed to the backend in the attribute `proxy.backend`. */
 export const PROXY_METRIC = 'proxy.request.duration';
 
+/** The name under which a declared gauge or counter is stored and bound. It has the type, so a rule can be checked without the chart. */
+export const declaredQuantity = (type: string, name: string): string => `${type}:${name}`;
+
+/** `undefined`: it is no {@link declaredQuantity}. */
+export const declaredTypeOf = (quantity: string): string | undefined =>
+  /^(gauge|counter):[a-zA-Z_][\w:]*$/.exec(quantity)?.[1];
+
 /** What a quantity is measured of. */
 export type EntityScope = 'container' | 'pod' | 'node' | 'workload' | 'service';
 

@@ -21,6 +21,7 @@ import { recordingOfWatch, surveyRecording } from '../../offline/backtest/record
 import type { Manifest } from '../../offline/backtest/replay.ts';
 import { unpack } from '../../offline/backtest/unpack.ts';
 import { EXIT, Failure } from '../exit.ts';
+import { declaredMetricsOf } from '../prometheus/declared.ts';
 import { trustedIn } from '../prometheus/past.ts';
 import type { Asked } from '../subcommand.ts';
 import { AS_KUBECTL, readManifests } from '../verify/documents.ts';
@@ -224,6 +225,7 @@ export const questionOf = async (
     recording: { ...recording, notes: [...notes, ...recording.notes] },
     isFromPrometheus: options['prometheus'] !== undefined,
     trustedNamespaces: trustedIn(options),
+    declaredMetrics: await declaredMetricsOf(asked),
     history: historyOf(lives, recording),
     policy,
     against,

@@ -25,6 +25,7 @@ import { refusalKey } from '../../control/healing/plan/refusals.ts';
 import type { Execution } from '../../control/healing/ports.ts';
 import { createDatabases } from '../../control/quorum/adapters/databases.ts';
 import type { GuardInput } from '../../control/safety/guard.ts';
+import type { DeclaredOptions } from '../../ingestion/declared/declaration.ts';
 import { Ingest } from '../../ingestion/otlp/ingest.ts';
 import { Normaliser } from '../../ingestion/otlp/semantics/normalise.ts';
 import type { ExportJob } from '../../ingestion/otlp/server/port-messages.ts';
@@ -103,7 +104,7 @@ export class Replay {
     manifests: readonly Manifest[],
     changes: readonly Change[],
     fromMs: UnixMs,
-    trustedNamespaces: readonly string[] = [],
+    { trustedNamespaces = [], declaredMetrics }: DeclaredOptions = {},
   ) {
     this.engine = createEngine({ detectors: DETECTORS, trustedNamespaces, actsOnAllSources: true });
     const clock = new VirtualClock(fromMs - ROUND_MS);
@@ -113,7 +114,11 @@ export class Replay {
     this.#journal = new Journal(clock);
     this.#hasPolicies = manifests.some(({ kind }) => kind !== 'InvariantSpec');
     this.#ingest = new Ingest({
-      normaliser: new Normaliser({ isContainer: (claim) => this.engine.isContainer(claim) }),
+      normaliser: new Normaliser({
+        trustedNamespaces,
+        declaredMetrics,
+        isContainer: (claim) => this.engine.isContainer(claim),
+      }),
       sink: engineSink(this.engine, clock),
       limitBytes: MAX_REQUEST_BYTES,
     });

@@ -52,6 +52,7 @@ export interface TelemetryThreadsOptions {
   readonly clock: Clock;
   readonly grpc: Endpoint;
   readonly http: Endpoint;
+  readonly declared?: AnalysisWorkerData['declared'];
   /** `bodyBytes` and `budgetBytes` matter most; the rest has defaults. */
   readonly receiver: Pick<ReceiverLimits, 'bodyBytes' | 'budgetBytes'> & Partial<ReceiverLimits>;
   readonly store?: StoreLimits;
@@ -130,6 +131,7 @@ class Telemetry implements TelemetryThreads {
     this.analysis = new AnalysisHost({
       clock,
       data: {
+        declared: options.declared,
         limitBytes: receiver.bodyBytes,
         queue: queue ?? { maxJobs: 256, maxBytes: receiver.budgetBytes / 2 },
         store: store ?? DEFAULT_STORE_LIMITS,
@@ -331,6 +333,10 @@ export const startTelemetry = ({
   }
   return startTelemetryThreads({
     clock,
+    declared: {
+      declaredMetrics: config.declaredMetrics,
+      trustedNamespaces: config.prometheusTrustedNamespaces,
+    },
     grpc: { ...config.otlpGrpcAddress, setting: flagOf('otlpGrpcAddress') },
     http: { ...config.otlpHttpAddress, setting: flagOf('otlpHttpAddress') },
     receiver,

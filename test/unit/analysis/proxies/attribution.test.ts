@@ -130,3 +130,13 @@ describe('without actOnAllRequestSources', () => {
     expect(refused.served('a-1')).toMatchObject({ requests: 60, errors: 0 });
   });
 });
+
+it('counts the class 5xx as errors, except in the gap of a Recreate', () => {
+  const edge = Object.assign(new Edge(['metrics']), { hasClasses: true })
+    .run(120)
+    .remove('a-1');
+  const podTrouble = { state: 'Starting', text: '', sinceMs: edge.nowMs } as const;
+  edge.put('a-2', { templateHash: 'v2', podReady: false, podTrouble });
+  edge.run(90, (each) => each !== 'c' && { status: 503 });
+  expect(new Set(edge.fired.map(({ subject }) => subject.pod.namespace))).toEqual(new Set(['b']));
+});

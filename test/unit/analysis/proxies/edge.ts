@@ -36,6 +36,7 @@ export class Edge {
   nowMs = NOW_MS;
   speaksFor = ['edge'];
   unwatched = '';
+  hasClasses = false;
   readonly #signals: readonly Signal[];
   readonly #symbols = new TestSymbols();
   readonly #pods: string[] = [];
@@ -147,7 +148,7 @@ export class Edge {
     count: number,
   ): void {
     const proxy = { podUid: 'edge-1', speaksFor: this.speaksFor };
-    const code = [STATUS, String(status)] as const;
+    const code = [STATUS, this.hasClasses && status >= 500 ? '5xx' : String(status)] as const;
     const send = (span: Omit<TestSpan, 'trace'>): void => {
       const shared = {
         startMs: this.nowMs - 2_000,
