@@ -3,7 +3,7 @@
 
 import { imagesIn, isEdit, isOwnChange, isRestartOnly, type ObservedChange } from '../change.ts';
 import { DEPLOY_MS, isSameDeploy } from '../deploy.ts';
-import { migrationAmong } from '../migration.ts';
+import { migrationAmong, type SeenJob } from '../migration.ts';
 import {
   hasError,
   isKind,
@@ -130,16 +130,32 @@ export const sendsBadStatements = (asked: Question): boolean =>
   Number.isFinite(asked.servingMs);
 
 /** A hook changes the schema before its release is written, so the fault may be older than the release. */
-export const cameWithMigration = ({ change, role, fault }: Question): boolean =>
-  role === 'caller' &&
-  hasBadStatements(fault) &&
-  change.atMs >= fault.onsetMs - BEFORE_MS.usual &&
-  migrationAmong(fault.jobs ?? [], {
-    newImages: imagesIn([change], 'to'),
-    oldImages: imagesIn([change], 'from'),
-    fromMs: change.atMs,
-    release: change.origin?.name,
-  }) !== undefined;
+export const migrationOf = ({ change }: Candidate, fault: FaultFacts): SeenJob | undefined =>
+  change.atMs >= fault.onsetMs - BEFORE_MS.usual
+    ? migrationAmong(fault.jobs ?? [], {
+        newImages: imagesIn([change], 'to'),
+        oldImages: imagesIn([change], 'from'),
+        fromMs: change.atMs,
+        release: change.origin?.name,
+      })
+    : undefined;
+
+export const cameWithMigration = (asked: Question): boolean =>
+  asked.role === 'caller' &&
+  hasBadStatements(asked.fault) &&
+  migrationOf(asked, asked.fault) !== undefined;
+
+/** Migrated data can break the previous pods too, or new ones that had served well, so comparing them clears nothing. */
+export const failsSinceMigration = (asked: Question): boolean => {
+  const { change, fault } = asked;
+  if (!isOwnTemplate(asked) || !isKind(fault, 'Code') || !fault.isConfirmed) return false;
+  if (fault.isOfOnePod || fault.release !== undefined || asked.undoneMs !== undefined) return false;
+  if (fault.errors?.some((each) => each !== 'BadStatement' && each !== 'ProgramBug')) return false;
+  const job = migrationOf(asked, fault);
+  if (job === undefined) return false;
+  const { endedMs = Infinity } = job;
+  return fault.onsetMs <= endedMs + AFTER_MS.reported && change.atMs <= endedMs + BEFORE_MS.usual;
+};
 
 export const isReleaseBeforeOutage = (asked: Question): boolean =>
   isOwnTemplate(asked) && isRelease(asked) && asked.fault.outage !== undefined;

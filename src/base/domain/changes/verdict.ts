@@ -21,6 +21,7 @@ import type { Candidate, FaultFacts, Question } from './facts.ts';
 import { addedReplicas, hasExactReason, leadsToReason, touches } from './outage-fit.ts';
 import {
   cameWithMigration,
+  failsSinceMigration,
   holdsOwnFlag,
   isClearedByPods,
   isExplainedByServer,
@@ -104,6 +105,7 @@ const CHECKS = [
   ['StartFromZero', 'Unproven', isStartFromZero],
   ['OwnChange', 'Cleared', ({ change }) => isOwnChange(change)],
   ['BadStatements', 'Likely', cameWithMigration],
+  ['SinceMigration', 'Likely', failsSinceMigration],
   ['AfterOnset', 'Cleared', ({ change, fault }) => isAfterOnset(change, fault)],
   ['Outlasted', 'Cleared', (asked) => isOutlasted(asked, asked.fault)],
   ['LongBefore', 'Cleared', isLongBefore],

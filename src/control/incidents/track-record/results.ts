@@ -99,7 +99,7 @@ export const countsOf = (action: HealingAction): Counts<RemedyCounter> => {
   };
 };
 
-/** The first report on an Incident is written just after its first request. */
+/** The first report on an Incident may be written just after its first request. */
 const FIRST_REPORT_MS = 10_000;
 
 /** Divides a wait by the impact during it. Before the first recorded level, that is unknown. */

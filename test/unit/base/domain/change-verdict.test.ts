@@ -148,6 +148,30 @@ it.each<[string, Partial<FaultFacts>, Candidate]>([
   expect(verdictsOn([candidate], { ...FAULT, ...fault })).toMatchObject([{ check }]);
 });
 
+it.each<[boolean, number, Partial<FaultFacts>]>([
+  [true, 0, {}],
+  [false, -60_000, {}],
+  [false, 0, { isOfOnePod: true }],
+  [false, 0, { errors: ['LoginRefused'] }],
+  [false, 0, { kind: 'Slow' }],
+])(
+  'suspects a release (%s) whose migration ended at %d ms, for %j',
+  (isSuspect, endedMs, fault) => {
+    const fields = [
+      { path: 'spec.template.spec.containers[app].image', from: 'web:1', to: 'web:2' },
+    ];
+    const jobs = [
+      { name: 'migrate', images: ['web:2'], releases: [], createdMs: -90_000, endedMs },
+    ];
+    const [found] = verdictsOn([changed('Template', 'web', 'cause', { fields })], {
+      ...FAULT,
+      jobs,
+      ...fault,
+    });
+    expect(found?.check === 'SinceMigration').toBe(isSuspect);
+  },
+);
+
 it('never suspects a change that came after the fault, or that healthy pods have too', () => {
   const candidate = fc
     .tuple(

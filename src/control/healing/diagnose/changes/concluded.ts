@@ -33,6 +33,8 @@ const DOUBTS: Readonly<Record<Doubt, (objects: string, place?: string) => string
     `the pods were restarted for ${objects}, and Homeostat does not read Secrets`,
   Migrated: (job) =>
     `the database rejects statements since Job ${job} ran, which may have changed the schema`,
+  ReleaseMigrated: (job) =>
+    `Job ${job} may have migrated the data for this release, so the previous version may fail too, and a rollback is not safe`,
   OneCaller: () =>
     'its pods are Ready and only one caller fails, so DNS or the network could explain it too',
   OnlyDifferent: () =>

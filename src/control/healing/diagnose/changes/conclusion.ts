@@ -4,7 +4,7 @@
 import { hasError } from '../../../../base/domain/changes/call-fit.ts';
 import type { FaultFacts } from '../../../../base/domain/changes/facts.ts';
 import { hasExactReason } from '../../../../base/domain/changes/outage-fit.ts';
-import { hasBadStatements } from '../../../../base/domain/changes/program-fit.ts';
+import { hasBadStatements, migrationOf } from '../../../../base/domain/changes/program-fit.ts';
 import {
   isRefuted,
   isUndone,
@@ -25,6 +25,7 @@ export type Doubt =
   | 'LoginRefused'
   | 'Reloaded'
   | 'Migrated'
+  | 'ReleaseMigrated'
   | 'OneCaller'
   | 'OnlyDifferent';
 
@@ -82,6 +83,15 @@ const ofSuspects = ({ suspects, fault }: Input): Conclusion => {
   const isNamedByAnalysis = ({ change: { kind }, role }: WeighedChange): boolean =>
     kind === 'Flag' || (kind === 'Template' && role === 'cause' && isOfRelease);
   if (first === undefined || suspects.some(isNamedByAnalysis)) return {};
+  const job =
+    ['SinceMigration', 'BadStatements'].includes(first.check) && migrationOf(first, fault);
+  if (job)
+    return {
+      ...ofChange(first, fault),
+      migration: job.name,
+      doubt: 'ReleaseMigrated',
+      overrules: true,
+    };
   if (['CalleeChanged', 'OneOfReleases', 'BadStatements'].includes(first.check))
     return { ...ofChange(first, fault), overrules: true };
   const hasRival = suspects.some(
