@@ -59,7 +59,7 @@ it.each<[string, readonly Remedy[], Partial<PlanInput>, string]>([
     { ...released('Cause'), pendingAction: 'revert', mode: 'Approve' },
     '',
   ],
-  ['suspects that are not known yet', all, { changes: {} as ChangeContext }, ''],
+  ['an Incident without a status', all, { changes: {} as ChangeContext }, 'revert'],
   ['a last resort', [lastResort, release], released('Suspect'), 'rollback restart'],
   ['a last resort beside a proven release', [lastResort, release], released('Cause'), 'rollback'],
   ['a guess alone', [guessed], { unconfirmed: [guess] }, 'restart'],
