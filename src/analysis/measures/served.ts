@@ -71,6 +71,11 @@ export const failsCallers = (
   (ledger.callers.totals(workloadUid, nowMs - MAX_AGE_MS, nowMs + 1, nowMs, withAdvisory)
     ?.unanswered ?? 0) > 0;
 
+const workloadOf = (pods: readonly PodEntities[], use: Use): string | undefined =>
+  pods
+    .map(({ podUid }) => use(PodDirectory).containersOf(podUid)[0]?.ref.workload?.uid)
+    .find(Boolean);
+
 /** Adds the requests that only the callers of the pods' workload have reported as failed. */
 const withCallers = (
   own: ServedRequests | null,
@@ -78,10 +83,7 @@ const withCallers = (
   { fromMs, toMs }: MetricWindow,
   use: Use,
 ): ServedRequests | null => {
-  const [ledger, directory] = [use(RequestLedger), use(PodDirectory)];
-  const uid = pods
-    .map(({ podUid }) => directory.containersOf(podUid)[0]?.ref.workload?.uid)
-    .find(Boolean);
+  const [ledger, uid] = [use(RequestLedger), workloadOf(pods, use)];
   const all = ledger.callers.totals(uid ?? '', fromMs, toMs + 1, toMs, false);
   if (uid === undefined || ledger.isAdvisory(uid) || all === null || own?.errors === null)
     return own;
@@ -116,12 +118,20 @@ export const served = (
       others: null,
     };
   }
+  const uid = workloadOf(selected, use) ?? '';
+  const isAdvisory = store.requests.isAdvisory(uid);
+  // A proxy does not know the routes of an application.
+  const isUnknown = isAdvisory
+    ? !coverage.isHeard(podUids, toMs, 'red')
+    : route !== undefined && store.requests.isCountedByProxy(uid, toMs);
+  if (isUnknown) return { all: null, others: null };
   const read = (pods: readonly PodEntities[]): ServedRequests | null => {
     const isWhole = pods === selected;
     // Telemetry from the workload does not prove that the remaining pods send any.
     const mayBeIdle = isWhole && heard !== null;
-    const accounts = pods.flatMap(({ podUid }) => store.requests.find(podUid) ?? []);
-    if (store.requests.isAdvisory(accounts[0]?.facts.ref.workload?.uid ?? '')) return null;
+    const accounts = (isAdvisory ? [] : pods).flatMap(
+      ({ podUid }) => store.requests.find(podUid) ?? [],
+    );
     const rate = observedRate(isWhole ? withDeleted(accounts) : accounts, window, heard);
     const count = (within: MetricWindow) =>
       route === undefined

@@ -53,7 +53,12 @@ const isMixed = (point: MetricPoint, pods: readonly ContainerFacts[], use: Use):
   const fromMs = (point.kind === 'distribution' ? point.fromMs : null) ?? point.timeMs;
   // A pod that a restart has detached has lost its hash.
   const releases = new Set(pods.map(({ templateHash }) => templateHash).filter(Boolean));
-  return releases.size > 1 || fromMs < (history?.previousServedMs ?? 0);
+  // A Recreate removes the previous pods before any shows that they are the previous ones.
+  const isOfFormerPods =
+    point.series.isOfProxy &&
+    pods.length > 0 &&
+    pods.every(({ podCreatedAtMs }) => fromMs < podCreatedAtMs);
+  return isOfFormerPods || releases.size > 1 || fromMs < (history?.previousServedMs ?? 0);
 };
 
 /** Returns whether two releases served the requests of a point, so that they are counted for no pod. */

@@ -109,6 +109,10 @@ export class RequestLedger {
     );
   }
 
+  isCountedByProxy(workloadUid: string, nowMs: UnixMs): boolean {
+    return this.#sourcesOf(workloadUid).some((each) => each.metric(nowMs)?.isOfProxy);
+  }
+
   /** Whether the latest requests of a workload are known only from a source that `MetricSeries.isAdvisory` marks. */
   isAdvisory(workloadUid: string): boolean {
     const last = { advisory: 0, other: 0 };

@@ -11,8 +11,11 @@ export const isOfRequests = (classification = ''): boolean =>
 const isAdvisory = (evidence: Evidence, ledger: RequestLedger, nowMs: UnixMs): boolean => {
   const { quantity, classification, subject } = evidence;
   const uid = subject.workload?.uid ?? '';
+  // After a new log pattern, it is the requests that prove a release bad.
   if (ledger.isAdvisory(uid))
-    return quantity.startsWith('request.') || isOfRequests(classification);
+    return (
+      quantity.startsWith('request.') || quantity === 'log.records' || isOfRequests(classification)
+    );
   const failures = (withAdvisory: boolean): number => {
     const totals = ledger.callers.totals(uid, nowMs - KEPT_MS, nowMs, nowMs, withAdvisory);
     return totals === null ? 0 : totals.unanswered + totals.hung;

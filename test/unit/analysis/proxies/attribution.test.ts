@@ -85,6 +85,13 @@ it("does not blame a proxy for the backends' errors in its own request metric", 
   ]);
 });
 
+it("does not give a recreated pod a share of its predecessor's requests", () => {
+  const edge = new Edge(['metrics']).run(60).remove('a-1');
+  edge.put('a-2', { templateHash: 'v2', podCreatedAtMs: edge.nowMs + 3_000 }).run(5);
+  edge.run(60, (each) => each === 'a' && { status: 500 });
+  expect(edge.served('a-2')).toMatchObject({ requests: 60, errors: 60 });
+});
+
 it('counts a request for the pod that the span names', () => {
   const edge = new Edge(['spans'])
     .put('a-2')
