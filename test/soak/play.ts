@@ -206,9 +206,7 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
     notifier: recorder.notifier,
     git: world.git?.hosts,
     scrapes: telemetry.scrapes,
-    ...(episode.edge && {
-      sources: { trustedNamespaces: [PROXY], actsOnAllSources: !episode.edge.isAdvisory },
-    }),
+    sources: { trustedNamespaces: [PROXY], actsOnAllSources: !episode.edge?.isAdvisory },
     storesPlots: options.tape !== undefined,
     complain: (message: string) =>
       recorder.complaints.set(message, recorder.complaints.get(message) ?? world.nowS),

@@ -106,6 +106,22 @@ export class Span implements SpanIds {
     this.#firstLink = 0;
   }
 
+  /** Visits the spans of one kind whose sender has an entry, before the batch is counted. `sender` is not set. */
+  preview<Entry>(
+    rows: SpanRows,
+    kind: number,
+    bySender: readonly (Entry | undefined)[],
+    visit: (entry: Entry, row: number) => void,
+  ): void {
+    this.begin(rows, []);
+    for (let row = 0; row < rows.rows; row += 1) {
+      const entry = bySender[rows.sender[row]!];
+      if (entry === undefined || rows.isUsable[row] === 0 || rows.kind[row] !== kind) continue;
+      this.moveTo(row);
+      visit(entry, row);
+    }
+  }
+
   moveTo(row: number): void {
     const rows = this.#rows;
     this.#row = row;

@@ -68,8 +68,11 @@ export const failsCallers = (
   nowMs: UnixMs,
   withAdvisory = true,
 ): boolean =>
-  (ledger.callers.totals(workloadUid, nowMs - MAX_AGE_MS, nowMs + 1, nowMs, withAdvisory)
-    ?.unanswered ?? 0) > 0;
+  (ledger.callers.totalsOf(
+    workloadUid,
+    { fromMs: nowMs - MAX_AGE_MS, toMs: nowMs + 1, withAdvisory },
+    nowMs,
+  )?.unanswered ?? 0) > 0;
 
 const workloadOf = (pods: readonly PodEntities[], use: Use): string | undefined =>
   pods
@@ -84,7 +87,11 @@ const withCallers = (
   use: Use,
 ): ServedRequests | null => {
   const [ledger, uid] = [use(RequestLedger), workloadOf(pods, use)];
-  const all = ledger.callers.totals(uid ?? '', fromMs, toMs + 1, toMs, false);
+  const all = ledger.callers.totalsOf(
+    uid ?? '',
+    { fromMs, toMs: toMs + 1, withAdvisory: false },
+    toMs,
+  );
   if (uid === undefined || ledger.isAdvisory(uid) || all === null || own?.errors === null)
     return own;
   if (own === null && !failsCallers(ledger, uid, toMs, false)) return null;

@@ -47,7 +47,7 @@ export const proxies: Module<SourceOptions> = {
       },
       admit: (batch, nowMs) => {
         batchMs = nowMs;
-        const relayed = batch.spans && spans.find(batch.spans, nowMs);
+        const relayed = spans.find(batch, nowMs);
         if (relayed) return { ...batch, relayed };
         let { metrics } = batch;
         if (metrics === undefined) return batch;

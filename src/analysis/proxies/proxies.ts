@@ -35,12 +35,16 @@ export class Proxies {
     const proxy = this.#all.get(key) ?? new ReverseProxy(namespace, isTrusted);
     this.#all.set(key, proxy);
     proxy.heardMs = nowMs;
-    proxy.isWatched = this.#use(TrafficStore).trafficOf(ref?.pod.uid ?? '') !== null;
-    const group = this.#use(RequestLedger).groupOf(ref?.workload?.uid ?? '');
-    if (group !== undefined) group.proxy = proxy;
-    const rollout = this.#use(WorkloadStore).rolloutOf(ref?.workload?.uid ?? '');
-    if (rollout?.isReturn === false) proxy.releasedMs = rollout.sinceMs;
+    if (ref?.workload) this.#link(proxy, ref.pod.uid, ref.workload.uid);
     return proxy;
+  }
+
+  #link(proxy: ReverseProxy, podUid: string, workloadUid: string): void {
+    proxy.isWatched = this.#use(TrafficStore).trafficOf(podUid) !== null;
+    const group = this.#use(RequestLedger).groupOf(workloadUid);
+    if (group !== undefined) group.proxy = proxy;
+    const rollout = this.#use(WorkloadStore).rolloutOf(workloadUid);
+    if (rollout?.isReturn === false) proxy.releasedMs = rollout.sinceMs;
   }
 
   assess(nowMs: UnixMs): void {

@@ -7,11 +7,12 @@ import { dropOldest } from '../../base/domain/bounded-cache.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { type ContainerFacts, serviceKey } from '../../base/domain/entity.ts';
 import {
+  type Batch,
   CONCURRENCY_ATTRIBUTE,
   type Relayed,
   SPAN_KIND,
   SPAN_TRAIT,
-  type SpanRows,
+  type SpanSender,
 } from '../../base/domain/telemetry.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import { Span } from '../core/span.ts';
@@ -75,25 +76,16 @@ export class RelayedSpans {
   }
 
   /** @returns the requests by the row of their server span */
-  find(rows: SpanRows, nowMs: UnixMs): ReadonlyMap<number, RelayedRequest> | undefined {
-    if (this.#routes.isEmpty) return undefined;
+  find({ spans: rows }: Batch, nowMs: UnixMs): ReadonlyMap<number, RelayedRequest> | undefined {
+    if (rows === undefined || this.#routes.isEmpty) return undefined;
     const senders = rows.senders.map((each) => this.#senderOf(each, nowMs));
     if (!senders.some(Boolean)) return undefined;
     const [span, found] = [this.#span, new Map<number, RelayedRequest>()];
-    span.begin(rows, []);
-    const visit = (kind: number, read: (sender: ProxySender, row: number) => void): void => {
-      for (let row = 0; row < rows.rows; row += 1) {
-        const sender = rows.isUsable[row] && rows.kind[row] === kind && senders[rows.sender[row]!];
-        if (!sender) continue;
-        span.moveTo(row);
-        read(sender, row);
-      }
-    };
-    visit(SPAN_KIND.client, ({ calls }) => {
+    span.preview(rows, SPAN_KIND.client, senders, ({ calls }) => {
       const call = { host: span.peerAddress || span.peerHost, durationNs: span.durationNs };
       calls.set(span.parentId, call).set(traceKey(span), call);
     });
-    visit(SPAN_KIND.server, (sender, row) => {
+    span.preview(rows, SPAN_KIND.server, senders, (sender, row) => {
       const request = this.#read(span, sender);
       if (request !== undefined) found.set(row, request);
     });
@@ -102,10 +94,7 @@ export class RelayedSpans {
     return found;
   }
 
-  #senderOf(
-    { claim, service }: SpanRows['senders'][number],
-    nowMs: UnixMs,
-  ): ProxySender | undefined {
+  #senderOf({ claim, service }: SpanSender, nowMs: UnixMs): ProxySender | undefined {
     const pods = this.#use(PodDirectory);
     const workload = pods.containersOf(pods.podUid(claim) ?? '')[0]?.ref.workload;
     const isProxy = PROGRAMS.test(workload?.name ?? service.name);

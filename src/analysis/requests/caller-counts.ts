@@ -56,6 +56,7 @@ export interface CountedCalls extends Totals {
   /** They did get a response, which no pod has counted. */
   readonly isErrorResponse?: boolean;
   readonly isAdvisory?: boolean | undefined;
+  readonly isOfProxy?: boolean | undefined;
 }
 
 const ringOf = (columns: number): Ring =>
@@ -108,6 +109,7 @@ export class CallerCounts {
     };
     if (!this.#counted.has(name)) setNewest(this.#counted, name, source, MAX_SOURCES);
     if (calls.isErrorResponse) this.errorResponsesMs = Math.max(this.errorResponsesMs, toMs);
+    else if (calls.isOfProxy && errors > 0) this.silentToProxyMs = toMs;
     source.ring.spread(fromMs, toMs, [requests, errors, hung]);
     source.lengthMs = Math.max(
       toMs - fromMs,

@@ -118,8 +118,8 @@ export class Callers {
     if (count === 0 || nowMs - toMs > MAX_AGE_MS || (isOld && point.isDelta !== true)) return;
     const callee = this.open(caller, workload, nowMs);
     if (callee === null) return;
-    const { isAdvisory } = point.series;
-    if (!isAdvisory) this.onPoint?.({ caller, workload, source }, point, nowMs);
+    const { isAdvisory, isOfProxy } = point.series;
+    this.onPoint?.({ caller, workload, source }, point, nowMs);
     const attributes = new Map(point.series.attributes);
     const end = noResponseOf(attributes);
     if (end === null && caller !== 'ingress') this.noteResponse(caller, workload);
@@ -137,7 +137,6 @@ export class Callers {
       count * Number(isFailed || isErrorResponse),
       count * Number(isFailed && hasHung),
     ];
-    if (isFailed && point.series.isOfProxy) callee.counts.silentToProxyMs = toMs;
     callee.counts.addCounted(source, {
       fromMs,
       toMs,
@@ -146,16 +145,19 @@ export class Callers {
       hung,
       isErrorResponse,
       isAdvisory,
+      isOfProxy,
     });
   }
 
   /** What a workload's pods and callers counted in a time range; `null`: no caller has reported. */
-  totals(
+  totals(workloadUid: string, fromMs: UnixMs, toMs: UnixMs, nowMs: UnixMs): CallerTotals | null {
+    return this.totalsOf(workloadUid, { fromMs, toMs, withAdvisory: true }, nowMs);
+  }
+
+  totalsOf(
     workloadUid: string,
-    fromMs: UnixMs,
-    toMs: UnixMs,
+    { fromMs, toMs, withAdvisory }: { fromMs: UnixMs; toMs: UnixMs; withAdvisory: boolean },
     nowMs: UnixMs,
-    withAdvisory = true,
   ): CallerTotals | null {
     const counts = this.find(workloadUid);
     if (counts === undefined) return null;

@@ -17,7 +17,11 @@ const isAdvisory = (evidence: Evidence, ledger: RequestLedger, nowMs: UnixMs): b
       quantity.startsWith('request.') || quantity === 'log.records' || isOfRequests(classification)
     );
   const failures = (withAdvisory: boolean): number => {
-    const totals = ledger.callers.totals(uid, nowMs - KEPT_MS, nowMs, nowMs, withAdvisory);
+    const totals = ledger.callers.totalsOf(
+      uid,
+      { fromMs: nowMs - KEPT_MS, toMs: nowMs, withAdvisory },
+      nowMs,
+    );
     return totals === null ? 0 : totals.unanswered + totals.hung;
   };
   return isReportedByCallers(evidence) && failures(true) > 2 * failures(false);
