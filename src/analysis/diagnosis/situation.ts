@@ -14,6 +14,7 @@ import { ESTABLISHED } from '../../theory/inference/shift.ts';
 import { WaitStore } from '../concurrency/waits/wait-store.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
+import { wasStarting } from '../proxies/backend.ts';
 import { RequestLedger } from '../requests/ledger.ts';
 import type { Change } from '../signals/changes.ts';
 import type { KnownService } from '../signals/services.ts';
@@ -113,10 +114,12 @@ const withoutCallerReports = (firing: readonly Evidence[]): readonly Evidence[] 
 };
 
 /** The calls of a proxy are not among the signals, which would show this. */
-const isSilentToProxy = (evidence: Evidence, use: Use): boolean => {
+const silenceToProxy = (evidence: Evidence, use: Use): 'silence' | undefined => {
   const counts = use(RequestLedger).callers.find(subjectKey(evidence));
   const [silentMs, answeredMs] = [counts?.silentToProxyMs ?? 0, counts?.errorResponsesMs ?? 0];
-  return isReportedByCallers(evidence) && silentMs > Math.max(answeredMs, beganAtMs(evidence));
+  return isReportedByCallers(evidence) && silentMs > Math.max(answeredMs, beganAtMs(evidence))
+    ? 'silence'
+    : undefined;
 };
 
 const firingFindings = (firing: readonly Evidence[], use: Use): readonly Finding[] => {
@@ -139,7 +142,7 @@ const firingFindings = (firing: readonly Evidence[], use: Use): readonly Finding
     withoutTelemetry.set(uid, at);
     return {
       at,
-      family: isSilentToProxy(each, use) ? 'silence' : (named ?? 'failing'),
+      family: silenceToProxy(each, use) ?? named ?? 'failing',
       evidence: ESTABLISHED,
       among: 1,
       onsetMs: symptom?.sinceMs ?? window.fromMs,
@@ -210,6 +213,22 @@ const failedCallees = (
   );
 };
 
+/** The gap of a Recreate does not explain why requests were slow before it, and must not make that an outage. */
+const isOnlyStarting = (
+  party: Party,
+  seen: readonly Finding[],
+  use: Use,
+  nowMs: UnixMs,
+): boolean => {
+  const pods = containersOf(party, use(PodDirectory)).filter(({ podLeaving }) => !podLeaving);
+  return (
+    use(RequestLedger).isCountedByProxy(party.workload?.uid ?? '') &&
+    pods.every(({ lastTermination }) => lastTermination === null) &&
+    wasStarting({ pods }, nowMs) &&
+    seen.every(({ at, family }) => at !== party || family === 'slow')
+  );
+};
+
 export const situationOf = (use: Use, nowMs: UnixMs): Situation => {
   const flows = use(SignalStore);
   const firing = withoutCallerReports(use(Triggers).firing());
@@ -242,7 +261,7 @@ export const situationOf = (use: Use, nowMs: UnixMs): Situation => {
   );
   for (const each of failures.values()) each.sort((a, b) => a.onsetMs - b.onsetMs);
   const ofPods = parties
-    .filter(({ workload }) => workload !== null)
+    .filter((party) => party.workload !== null && !isOnlyStarting(party, seen, use, nowMs))
     .flatMap((party) =>
       podFindings(
         party,

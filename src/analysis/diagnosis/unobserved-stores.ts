@@ -15,7 +15,7 @@ export const withUnobservedStores = (found: Disturbance, use: Use, nowMs: UnixMs
   const [{ party, kind, probability }, second] = found.suspects;
   if (party.workload === null || kind !== 'Code' || found.doubt === null || second) return found;
   const [{ uid, namespace }, ledger] = [party.workload, use(RequestLedger)];
-  if (!ledger.isCountedByProxy(uid, nowMs)) return found;
+  if (!ledger.isCountedByProxy(uid)) return found;
   const stores = [...use(WorkloadStore).inNamespace(namespace)].filter(
     (each) => hasOrdinals(each.kind) && !ledger.hasSource(each.uid, () => true, nowMs),
   );

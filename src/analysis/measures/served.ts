@@ -130,7 +130,7 @@ export const served = (
   // A proxy does not know the routes of an application.
   const isUnknown = isAdvisory
     ? !coverage.isHeard(podUids, toMs, 'red')
-    : route !== undefined && store.requests.isCountedByProxy(uid, toMs);
+    : route !== undefined && store.requests.isCountedByProxy(uid);
   if (isUnknown) return { all: null, others: null };
   const read = (pods: readonly PodEntities[]): ServedRequests | null => {
     const isWhole = pods === selected;

@@ -42,7 +42,7 @@ export const isUnanswered = (status: number): boolean =>
   isGatewayError(status) || status === CLIENT_CLOSED;
 
 /** Whether all pods were still starting, as in a Recreate or a first install. `unavailable` reports a start that fails. */
-export const wasStarting = ({ pods }: Backend, atMs: UnixMs): boolean =>
+export const wasStarting = ({ pods }: Pick<Backend, 'pods'>, atMs: UnixMs): boolean =>
   pods.length > 0 &&
   pods.every(({ podReady, podCreatedAtMs, readyAfterMs = 0, podTrouble }) =>
     podReady

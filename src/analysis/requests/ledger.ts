@@ -109,19 +109,13 @@ export class RequestLedger {
     );
   }
 
-  isCountedByProxy(workloadUid: string, nowMs: UnixMs): boolean {
-    return this.#sourcesOf(workloadUid).some((each) => each.metric(nowMs)?.isOfProxy);
+  isCountedByProxy(workloadUid: string): boolean {
+    return this.#isLatest(workloadUid, 'isOfProxy');
   }
 
-  /** Whether the latest requests of a workload are known only from a source that `MetricSeries.isAdvisory` marks. */
+  /** See `MetricSeries.isAdvisory`. */
   isAdvisory(workloadUid: string): boolean {
-    const last = { advisory: 0, other: 0 };
-    for (const { spans, lastMetric } of this.#sourcesOf(workloadUid)) {
-      const which = lastMetric?.isAdvisory ? 'advisory' : 'other';
-      last[which] = Math.max(last[which], lastMetric?.lastMs ?? 0);
-      last.other = Math.max(last.other, spans.lastMs);
-    }
-    return last.advisory > last.other;
+    return this.#isLatest(workloadUid, 'isAdvisory');
   }
 
   withId(id: number): Account | undefined {
@@ -245,6 +239,17 @@ export class RequestLedger {
       this.#byId.delete(account.id);
       this.#leave(account);
     }
+  }
+
+  /** Whether the latest requests of a workload are known only from metrics with a mark. */
+  #isLatest(workloadUid: string, mark: 'isOfProxy' | 'isAdvisory'): boolean {
+    const last = { marked: 0, other: 0 };
+    for (const { spans, lastMetric } of this.#sourcesOf(workloadUid)) {
+      const which = lastMetric?.[mark] ? 'marked' : 'other';
+      last[which] = Math.max(last[which], lastMetric?.lastMs ?? 0);
+      last.other = Math.max(last.other, spans.lastMs);
+    }
+    return last.marked > last.other;
   }
 
   #sourcesOf(workloadUid: string): readonly RequestSources[] {

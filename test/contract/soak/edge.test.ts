@@ -180,6 +180,11 @@ describe('an application that reports nothing itself', () => {
     },
   );
 
+  it('gets no request or page for a sound Recreate while it is slow', async () => {
+    const run = await examine({ ...drawEdge(64), seconds: 400 });
+    expect([fixesOf(run), run.recorder.pages], storyOf(run)).toEqual([[], []]);
+  });
+
   it('has its database suspected when it responds with errors', async () => {
     const run = await play(event('database', 'read-only'));
     expect(run.recorder.incidents.at(-1)?.object.status?.diagnosis).toMatchObject({
