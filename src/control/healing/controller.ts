@@ -248,9 +248,17 @@ export class HealingController {
     );
     const mode = modeOf(this.#ports, this.#options, policy);
     const input = { nowMs: clock.wallMs(), policy, mode, diagnoses, records, blockers };
+    const risksData = (plan: Plan): boolean => this.#risksData(policy, plan);
     const willNeedApproval = (plan: Plan): boolean =>
       this.#earlyChecks.needsApproval(plan) || this.#needsApproval(policy, plan);
-    return plansFor(remedies, { ...input, willNeedApproval });
+    return plansFor(remedies, { ...input, willNeedApproval, risksData });
+  }
+
+  #risksData(policy: HealingPolicy, plan: Plan): boolean {
+    const target = this.#ports.state.pod(plan.target.pod.uid)?.facts;
+    const isQuorumGroup = this.#ports.group(plan.target.workload.uid) !== undefined;
+    const policyParams = policyParamsOf(plan, policy);
+    return target !== undefined && stateAtRisk({ target, isQuorumGroup, policyParams }) !== null;
   }
 
   #needsApproval(policy: HealingPolicy, plan: Plan): boolean {

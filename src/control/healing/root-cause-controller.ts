@@ -19,6 +19,7 @@ import { namespaceQueue, serveTasks, type Task } from '../../base/domain/tasks.t
 import type { WatchedPolicy } from '../../kubernetes/cache/targets.ts';
 import { isSameStatus } from '../../kubernetes/client/write-status.ts';
 import { isOpen, isSuspending } from '../../kubernetes/objects/healing-action.ts';
+import { withEscalation } from '../incidents/escalation.ts';
 import { symptomUidOf } from '../incidents/new-incident.ts';
 import {
   actionNames,
@@ -44,7 +45,7 @@ import { updateDiagnosis, updateGroupDiagnosis } from './diagnose/causes/diagnos
 import { type Ending, endingOf } from './diagnose/causes/ending.ts';
 import type { Observations } from './diagnose/causes/observations.ts';
 import { isNodeLoss, isOutage, withMissingPods, withSuccessor } from './diagnose/causes/outages.ts';
-import { isLeak, symptomKey } from './diagnose/causes/problems.ts';
+import { isFading, isLeak, symptomKey } from './diagnose/causes/problems.ts';
 import { NO_MEMORY, type Opening, reconcile } from './diagnose/causes/reconcile.ts';
 import { ofOccurrence, supersedesEscalation } from './diagnose/causes/recurrence.ts';
 import { SharedCauses } from './diagnose/causes/shared-causes.ts';
@@ -91,6 +92,7 @@ const needingNoStatus = (plans: readonly Plan[]): readonly Plan[] => {
  */
 export class RootCauseController {
   readonly #ports: HealingPorts;
+  readonly #operatorNamespace: string;
   readonly #proposals: Proposals;
   readonly #parts: HealingParts;
   readonly #incidents: IncidentWriter;
@@ -117,6 +119,7 @@ export class RootCauseController {
     changes: ChangeTracker,
   ) {
     this.#ports = ports;
+    this.#operatorNamespace = options.operatorNamespace;
     this.#proposals = new Proposals(ports, options, parts.versions);
     this.#parts = parts;
     this.#incidents = new IncidentWriter(ports);
@@ -457,11 +460,20 @@ export class RootCauseController {
       ladder: found?.incident === incident ? ladderOf(offer) : 'none',
       isLive: offer?.plans.some(({ live }) => live),
     });
-    return {
+    const whole = {
       ...withDependents(withWholeAdvice(report), assessment.weighing?.dependents),
       ...actionNames(actionsFor(state, incident)),
       harm: harmStatus(state, update, clock.wallMs()),
       reachedLimits: reached?.length ? [...reached] : undefined,
     };
+    return withEscalation(whole, {
+      incident,
+      actions,
+      symptoms: found && offer && this.#proposals.mayAct(offer) ? found.symptoms : [],
+      refusal: offer?.plans[0] && this.#parts.refusals.of(name),
+      isFading: isFading(found?.symptoms ?? []),
+      ofPlatform: state.violations(this.#operatorNamespace),
+      nowMs: clock.wallMs(),
+    });
   }
 }

@@ -250,11 +250,19 @@ export const unsentDecisions = (episode: Episode): readonly DecidedRequest[] =>
 /** Whether a decision needs a message of its own. That an applied change has helped can wait for the next message. */
 const isDecisionDue = (episode: Episode, nowMs: UnixMs): boolean => {
   const isBusy = episode.decided.some(({ result }) => result === 'Pending' || result === 'Applied');
+  // An escalation reports a failure too: it may follow once the Incident has seen the action end, or has said so early.
+  const isLeftToEscalation = episode.incidents.some(({ status: { state, reason } }) =>
+    state === 'Mitigating'
+      ? reason === 'Settling' || reason === 'Undoing'
+      : reason === 'Ineffective' &&
+        episode.lastSent?.news === 'Escalated' &&
+        episode.decided.length === 1,
+  );
   return unsentDecisions(episode).some((each) => {
     const sent = sentResultOf(episode, each);
     if (sent === undefined) return each.result !== 'Pending' || nowMs - each.atMs >= RESULT_MS;
     if (each.result === 'Succeeded') return sent === 'Pending' && !isBusy;
-    return each.result === 'Failed' || each.result === 'Rejected';
+    return (each.result === 'Failed' && !isLeftToEscalation) || each.result === 'Rejected';
   });
 };
 

@@ -181,7 +181,7 @@ describe('a cascade', () => {
     world.fail('web');
     world.disturbances = [];
     await world.pass(200);
-    expect(incidents(world)).toEqual(['stock Resolved Effective', 'web Open NotConfident']);
+    expect(incidents(world)).toEqual(['stock Resolved Effective', 'web Escalated NotConfident']);
   });
 
   it('does not hide a new fault of a victim that had got well', async () => {

@@ -68,7 +68,6 @@ const BAD_FLAG = episodeOf(360 + QUIET_S, event('bad-flag', 'errors', 240, { for
 const FIXED = episodeOf(280, event('outage', 'ServiceSelector', 90, { forS: 125 }));
 
 const FORBIDDEN: Episode = { ...episodeOf(480, RELEASE), permissions: 'default' };
-const UNANSWERED: Episode = { ...episodeOf(510, RELEASE), mode: 'Approve' };
 
 type Bug = (request: ApiRequest) => ApiRequest;
 
@@ -97,7 +96,10 @@ const PLANTED: Record<string, readonly [Episode, Bug]> = {
   'Healed leaks': [LEAK, loses(({ resource }) => resource === 'pods')],
   Reported: [BAD_RELEASE, loses(({ resource }) => resource === 'incidents')],
   'Not hidden': [FORBIDDEN, loses(({ resource }) => resource === 'incidents')],
-  'No dead end': [UNANSWERED, loses(({ resource }) => resource === 'incidents')],
+  'No dead end': [
+    FORBIDDEN,
+    loses(({ body }) => JSON.stringify(body ?? '').includes('"Escalated"')),
+  ],
   Outages: [
     episodeOf(220, event('outage', 'ServiceSelector', 90, { forS: 125 })),
     loses(({ body }) => JSON.stringify(body ?? '').includes('ServiceSelector')),
@@ -251,7 +253,7 @@ describe('the oracles of the soak', () => {
   it('counts a bad release that the default permissions cannot heal', async () => {
     const run = await soundRun(FORBIDDEN);
     expect(run.recorder.actions).toEqual([]);
-    expect(failuresOf(run).filter(({ oracle }) => oracle !== 'No dead end')).toEqual([]);
+    expect(failuresOf(run)).toEqual([]);
     expect(run.findings.filter(({ oracle }) => oracle === 'Healed releases')).toMatchObject([
       { result: 'missed' },
     ]);

@@ -82,6 +82,30 @@ const isTimeToAsk = (
       ({ phase, targetUid }) => phase === 'Expired' && targetUid === plan.target.pod.uid,
     ));
 
+/** Estimates for replicas that grow alike differ by this much. */
+const ALIKE = 0.8;
+
+/**
+ * Replicas of a data store that grow alike may only be filling with data. One request puts that question, so that
+ * nobody approves the restart of every copy at once. A pod that is clearly more urgent gets its own.
+ */
+const waitsForPeer = (
+  { plan, timeToOomMs }: Leak,
+  all: readonly Leak[],
+  { records = [], risksData }: PlanInput,
+): boolean =>
+  risksData?.(plan) === true &&
+  records.some(
+    ({ phase, action, workloadUid, targetUid }) =>
+      phase === 'AwaitingApproval' &&
+      action === plan.step.action &&
+      workloadUid === plan.target.workload.uid &&
+      targetUid !== plan.target.pod.uid &&
+      all.some(
+        (peer) => peer.plan.target.pod.uid === targetUid && ALIKE * peer.timeToOomMs <= timeToOomMs,
+      ),
+  );
+
 /**
  * Plans a step for leaking pods before they are OOMKilled, the most urgent first. The controller then
  * takes one pod of a workload at a time. A pod that has had its stopgap stays due however much time that gained,
@@ -90,6 +114,7 @@ const isTimeToAsk = (
 export const planForLeaks = (input: PlanInput, step: PlanStep): readonly Plan[] => {
   const live = input.records?.filter((record) => record.live) ?? [];
   return leaksFor(input, step)
+    .filter((leak, _, all) => !waitsForPeer(leak, all, input))
     .flatMap((leak): readonly Plan[] => {
       const { plan, timeToOomMs, horizonMs } = leak;
       if (timeToOomMs < horizonMs || stopgapOn(plan.target, live) !== undefined) return [plan];

@@ -3,7 +3,7 @@
 
 import type { Refusal } from '../../../api/container-decision.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
-import { type HealingPolicy, MODES } from '../../../api/healing-policy.ts';
+import { type HealingPolicy, isActingMode, MODES } from '../../../api/healing-policy.ts';
 import { blockingWorkloads, type Deadlock, MAX_TOGETHER } from '../../../base/domain/deadlock.ts';
 import { visibleIn } from '../../../base/domain/disturbance.ts';
 import { type Evidence, isReportedByCallers, subjectKey } from '../../../base/domain/evidence.ts';
@@ -18,6 +18,7 @@ import {
   summarise,
 } from '../../../kubernetes/objects/healing-action.ts';
 import { modeOf } from '../../change/watched-facts.ts';
+import { hasNotHelped } from '../../incidents/no-recovery.ts';
 import { located } from '../../safety/cures.ts';
 import { type AssessedCase, suspectRows } from '../diagnose/assessment/assessment.ts';
 import { isAtCause, isFinding, workloadUidOf } from '../diagnose/causes/cases.ts';
@@ -68,6 +69,9 @@ const due = (plans: readonly Plan[]): Omit<Offer, 'policy'> => {
   return { plans: [], wait: { reason: 'NotCorroborated', message } };
 };
 
+/** How the planner sees a fix that has not helped. Until its verification says so too, the next remedy needs approval. */
+const FAILED = { open: false, phase: 'Failed', reason: 'Ineffective' } as const;
+
 export class Proposals {
   readonly #ports: HealingPorts;
   readonly #options: HealingOptions;
@@ -100,6 +104,10 @@ export class Proposals {
     };
   }
 
+  mayAct({ policy }: Offer): boolean {
+    return isActingMode(modeOf(this.#ports, this.#options, policy));
+  }
+
   #offerOn(
     workloadUid: string,
     found: AssessedCase,
@@ -116,13 +124,29 @@ export class Proposals {
     const symptoms = found.symptoms.filter((each) => subjectKey(each) === workloadUid);
     const acting = this.#acting(symptoms, policies);
     const open = actions.filter(isOpen);
-    if (open.some((each) => !isOutlasted(summarise(each), found.assessment.shortages)))
+    const useless = open.filter((each) =>
+      hasNotHelped(each, found.symptoms, this.#ports.clock.wallMs()),
+    );
+    if (
+      open.some(
+        (each) =>
+          !useless.includes(each) && !isOutlasted(summarise(each), found.assessment.shortages),
+      )
+    )
       return acting[0] && { policy: acting[0], plans: [] };
+    // A rollback or the restart of one pod needs a contrast, which the new pods of the first fix blur.
     const remedies = this.#ports.remedies.filter(
-      ({ treats }) => open.length === 0 || treats === 'Trial',
+      ({ treats }) =>
+        open.length === 0 ||
+        treats === 'Trial' ||
+        (treats === 'Change' && useless.length === open.length),
     );
     const problems = acting.map((policy) => ({
-      ...this.#problem(policy, found, workloadUid, actions),
+      ...this.#problem(policy, found, workloadUid),
+      records: actions.map((each) => ({
+        ...summarise(each),
+        ...(useless.includes(each) && FAILED),
+      })),
       trials,
       trial: this.#trialContext(policies.get(policy.metadata.uid), found),
     }));
@@ -145,7 +169,9 @@ export class Proposals {
           }
         : undefined;
     const pendingAction = pending.map(summarise)[0]?.action;
-    const plans = plansFor(remedies, { ...problem, changes, pendingAction });
+    const plans = plansFor(remedies, { ...problem, changes, pendingAction }).map((plan) =>
+      useless.length > 0 ? { ...plan, needsApproval: true } : plan,
+    );
     return { policy, ...due(plans) };
   }
 
@@ -157,17 +183,11 @@ export class Proposals {
     return watched && hasStep ? trialContextOf(state, watched, found) : undefined;
   }
 
-  #problem(
-    policy: HealingPolicy,
-    found: AssessedCase,
-    workloadUid: string,
-    actions: readonly HealingAction[],
-  ): PlanInput {
+  #problem(policy: HealingPolicy, found: AssessedCase, workloadUid: string): PlanInput {
     const input = {
       nowMs: this.#ports.clock.wallMs(),
       policy,
       mode: modeOf(this.#ports, this.#options, policy),
-      records: actions.map(summarise),
       incident: found.incident ?? undefined,
       suspects: found.assessment.suspects,
       releaseVerdict: found.assessment.releaseVerdict,

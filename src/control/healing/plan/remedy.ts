@@ -63,6 +63,8 @@ export interface PlanInput {
   readonly blockers?: ReadonlyMap<Evidence, Blocker | null>;
   /** Returns whether a plan will need approval even in mode Auto. */
   readonly willNeedApproval?: (plan: Plan) => boolean;
+  /** Returns whether that is because its pod may hold data. */
+  readonly risksData?: (plan: Plan) => boolean;
 }
 
 /** What a remedy says about its place among the others. */

@@ -36,7 +36,8 @@ export interface TrialContext extends TrialSubject, Shortages {
   readonly isShownAsVictim: boolean;
   /** The trials in the namespace. */
   readonly history: readonly ActionSummary[];
-  readonly state: Pick<ClusterState, 'podsOf' | 'workloads' | 'changes' | 'incidents'>;
+  readonly state: Pick<ClusterState, 'podsOf' | 'workloads' | 'changes' | 'incidents' | 'services'>;
+  readonly subjectOf: (workloadUid?: string) => TrialSubject | undefined;
   readonly isWatched: (pod: PodFacts, container: string) => boolean;
 }
 
@@ -95,6 +96,7 @@ export const trialContextOf = (
         shown.cause.workloadUid !== subject.workload.ref.uid,
       history: state.actions(metadata.namespace).filter(isTrial).map(summarise),
       state,
+      subjectOf,
       isWatched: ({ uid }, container) => targets.containers.includes(containerKey(uid, container)),
     }
   );

@@ -20,10 +20,14 @@ export const isRecovering = (record: ActionSummary, nowMs: UnixMs): boolean =>
 export const isAttempt = ({ phase }: ActionSummary): boolean =>
   phase !== 'Blocked' && phase !== 'Expired';
 
-/** Finds the trial on another workload that may have the same fault, unless that has helped. */
+/** The remedy was applied, and did not end the fault. */
+export const wasInVain = ({ finishedAtMs, trial }: ActionSummary): boolean =>
+  finishedAtMs !== null && (trial?.verdict === 'NotBetter' || trial?.verdict === 'Unclear');
+
+/** Finds the trial on another workload that may have the same fault, unless that has helped, or has ruled out the caller. */
 export const rivalTrial = (
   records: readonly ActionSummary[],
-  { incident, step, target }: Plan,
+  { incident, step, target, trial }: Plan,
   onsetMs: UnixMs,
   nowMs: UnixMs,
 ): ActionSummary | undefined =>
@@ -33,6 +37,7 @@ export const rivalTrial = (
       record.action === step.action &&
       record.workloadUid !== target.workload.uid &&
       isAttempt(record) &&
+      !(record.workloadUid === trial?.callerUid && wasInVain(record)) &&
       (!hasHelped(record) || isRecovering(record, nowMs)) &&
       (Math.abs(record.trial.onsetMs - onsetMs) <= TOGETHER_MS ||
         (record.trial.incident === incident && (record.finishedAtMs ?? Infinity) > onsetMs)),

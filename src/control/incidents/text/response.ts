@@ -128,13 +128,17 @@ const presentText = (facts: IncidentFacts): string => {
   if (status.quorum?.question) return `waiting for approval of ${status.quorum.question.what}`;
   if ('holdRef' in spec) return 'waiting for approval of the settings';
   const running = actions.findLast((each) => isOpen(each) && !isAwaitingApproval(each));
+  const waiting = actions.filter(isAwaitingApproval);
+  const isNextRemedy =
+    !isLeak(facts) && waiting.at(-1) === actions.at(-1) && !status.harm?.recoveredAt;
+  if (running?.status?.phase === 'Verifying' && isNextRemedy)
+    return sentences('that has not ended the problem', waitingText(waiting));
   // The Incident follows its action a moment later.
   if (
     running !== undefined &&
     (status.state === 'Mitigating' || status.reason === 'AwaitingApproval')
   )
     return progressText(running, status);
-  const waiting = actions.filter(isAwaitingApproval);
   if (waiting.length > 0) return waitingText(waiting);
   if (status.reason === 'AwaitingApproval') return 'waiting for approval';
   const simulated = actions.findLast((each) => phaseOf(each) === 'Simulated');

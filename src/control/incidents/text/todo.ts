@@ -126,9 +126,16 @@ const causeStep = (facts: IncidentFacts, program: string): Step | null => {
   );
 };
 
-const undoStep = ({ status }: IncidentFacts): Step | null => {
+/** An escalation says so before the action ends. A suspect Secret is never among what was undone. */
+const isUndoneInVain = ({ status, actions }: IncidentFacts): boolean =>
+  status.state === 'Escalated' &&
+  actions.some((each) => isUndo(actionIdOf(each)) && isOpen(each) && isApplied(each)) &&
+  !status.changes?.some(({ suspect, kind }) => suspect && kind === 'Secret');
+
+const undoStep = (facts: IncidentFacts): Step | null => {
+  const { status } = facts;
   const { kind, name, undoCommand } = status.changes?.find(({ suspect }) => suspect) ?? {};
-  return undoCommand === undefined
+  return undoCommand === undefined || isUndoneInVain(facts)
     ? null
     : {
         text: `undo the change to ${kind} ${name} only if it was a mistake`,
@@ -262,7 +269,7 @@ const afterUndo = (facts: IncidentFacts): Step | null => {
       'the change stays, so deploy a fix, unless the failures are intended',
     );
   const isStillBlamed = isOfChange(facts.status.diagnosis?.cause?.kind) && !facts.status.suspension;
-  return action.status?.reason === 'Ineffective' && isStillBlamed
+  return (action.status?.reason === 'Ineffective' || isUndoneInVain(facts)) && isStillBlamed
     ? investigation(facts, 'look for another cause, beginning with the logs')
     : null;
 };

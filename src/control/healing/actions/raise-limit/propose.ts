@@ -58,7 +58,8 @@ const suspectsOnlySettings = ({ suspects = [] }: PlanInput): boolean =>
   suspects.every(({ change }) => change.kind === 'ConfigMap' || isRestartOnly(change));
 
 const suspicionOf = (problem: PlanInput, shortage: Shortage): string => {
-  if (shortage === problem.trial?.suspected) return 'WorkersKilled';
+  if (shortage === problem.trial?.suspected)
+    return shortage.resource === 'cpu' ? 'CpuBursts' : 'WorkersKilled';
   return shortage.isOutgrown && suspectsOnlySettings(problem)
     ? OUTGROWN
     : RESOURCES[shortage.resource].type;
@@ -85,8 +86,8 @@ const planFor = (problem: PlanInput, step: PlanStep): readonly Plan[] => {
     pods.some(({ uid }) => uid === pod.uid),
   );
   if (subject === undefined || (resource === 'memory' && isLeaking(trial, subject))) return [];
-  const ofResource = resource === 'memory' ? bySurvival : bySpeed;
-  const comparison = (trial.shortage ? ofResource : byErrors)(subject.symptoms, shortage, params);
+  const ofMemory = trial.shortage ? bySurvival : byErrors;
+  const comparison = (resource === 'cpu' ? bySpeed : ofMemory)(subject.symptoms, shortage, params);
   if (comparison === undefined || (params.resource ?? resource) !== resource) return [];
   // A resize that the kubelet has refused has tried nothing, so the template gets one turn.
   const refused = trial.history.find(
@@ -106,7 +107,7 @@ const planFor = (problem: PlanInput, step: PlanStep): readonly Plan[] => {
 };
 
 export const proposal: Omit<Remedy, 'id'> = {
-  fits: 'Repeated OOM kills, also suspected ones of worker processes, or a slow workload most of whose pods are at their CPU limit, unless a leak, a change or a dependency explains it.',
+  fits: 'Repeated OOM kills, also suspected ones of worker processes, or a slow workload whose pods are at or near their CPU limit, unless a leak, a change or a dependency explains it.',
   treats: 'Trial',
   propose: (problem, steps) => steps.flatMap((step) => planFor(problem, step)),
 };

@@ -49,6 +49,8 @@ const WHY: Readonly<Record<string, string>> = {
     'keeps crashing, and may be finding a lock file or a socket of its last run in an emptyDir',
   PoolExhausted:
     'gets no connection from its pool although no statement is slow, so it may have leaked them',
+  FailsCallers:
+    'fails the calls of its client, and a new pod would load its certificates and open its connections again, but lose what is only in memory',
   Failing: 'fails, and no change or dependency is known to explain it',
 } satisfies Record<Suspicion, string>;
 

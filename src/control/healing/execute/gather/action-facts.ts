@@ -135,6 +135,25 @@ const releaseOf = (
   return cause?.party.workload?.uid === target.workload.uid ? cause.release : undefined;
 };
 
+/** The next remedy is offered early, but may be automatic only once the verification of the first has ended. */
+export const whyAskedEarly = (
+  { plan, recordName: own }: GatherRequest,
+  records: Fact<readonly HealingAction[]>,
+): string | null => {
+  if (!plan.needsApproval || !plan.diagnosis.evidence.symptom || records.kind === 'unknown')
+    return null;
+  const first = records.value.find(
+    ({ metadata, spec, status }) =>
+      metadata.name !== own &&
+      spec.incidentRef.name === plan.incident &&
+      !spec.trial &&
+      status?.phase === 'Verifying',
+  );
+  return first
+    ? `HealingAction ${first.metadata.name} has not ended the problem, and is still being verified`
+    : null;
+};
+
 /** Combines the reads into the action's input, which is unknown if a required read is. */
 export const gatherActionFacts = (request: GatherRequest, read: CommonReads): Fact<ActionFacts> => {
   const { policy, target, workload, peers, records, surroundings, disturbance, nowMs } = read;

@@ -42,7 +42,12 @@ import type { GatheredFacts } from '../../../safety/gathered-facts.ts';
 import { changesAround } from '../../diagnose/release/changes.ts';
 import type { ActionFacts } from '../action.ts';
 import type { ExecutionOptions, ExecutionPorts } from '../executor-ports.ts';
-import { type GatherRequest, gatherActionFacts, withOwnReads } from './action-facts.ts';
+import {
+  type GatherRequest,
+  gatherActionFacts,
+  whyAskedEarly,
+  withOwnReads,
+} from './action-facts.ts';
 import { withClaimUsers } from './claim-users.ts';
 import { gatherCorroboration } from './corroboration.ts';
 import { deployFacts } from './deploy.ts';
@@ -381,7 +386,9 @@ const gatherOne = async (
   // An existing record fixes the variant, so it is not chosen again.
   const choose = request.params === undefined ? resolveAndPreview : previewAction;
   const preview = choose(action, input);
-  const advisory = plan.diagnosis.evidence.symptom?.isAdvisory ? ADVISORY_TEXT : null;
+  const advisory = plan.diagnosis.evidence.symptom?.isAdvisory
+    ? ADVISORY_TEXT
+    : whyAskedEarly(request, records);
   const facts: GatheredFacts = {
     nowMs,
     plan,
