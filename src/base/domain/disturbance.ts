@@ -116,6 +116,10 @@ export interface ReleaseEvidence {
   readonly text: string;
   /** Its pods are only slow, and so new that they may be warming up. */
   readonly isCold?: true;
+  /** Of its own requests and calls. What its callers report is left out. */
+  readonly errors?: readonly ErrorClass[];
+  /** Its rollout stopped all previous pods first, so its own may only suffer from the requests that have piled up. */
+  readonly followsGap?: true;
   /** Present if its pods have exited only before they were first Ready, and no request is seen to suffer. */
   readonly startupExits?: {
     /** The latest start and the latest end of the runs that have ended. */

@@ -115,5 +115,5 @@ export const beganAtMs = ({ symptom, window }: Evidence): UnixMs =>
 export const AFTERMATH_MS = 45_000;
 
 /** Whatever ended before the returned time cannot explain the failures of these symptoms. */
-export const outlastedMs = (symptoms: readonly Evidence[]): UnixMs =>
+export const outlastedMs = (symptoms: readonly Pick<Evidence, 'symptom'>[]): UnixMs =>
   Math.max(...symptoms.flatMap(({ symptom }) => symptom?.failingMs ?? [])) - AFTERMATH_MS;

@@ -268,6 +268,8 @@ export interface WorkloadFacts {
   readonly createFailure?: string;
   /** Missing: its manifest has none. */
   readonly progressDeadlineMs?: number;
+  /** Only if it is below the default. */
+  readonly revisionHistoryLimit?: number;
   readonly cron?: CronFacts;
   /** Its object is not read: all of this follows from its pods. */
   readonly isInferred?: true;

@@ -76,3 +76,7 @@ export const whyNoCure = ({ diagnosis, step, target, together = [] }: Plan): str
     ? null
     : 'a call cycle locks again unless all of its stuck pods are replaced together';
 };
+
+/** A bad release is diagnosed as one of these once a restart or a second bad release has replaced its pods. */
+export const mayHideRelease = ({ kind }: { readonly kind: FaultKind }): boolean =>
+  ['Code', 'Slow', 'Crash', 'Unavailable'].includes(kind);

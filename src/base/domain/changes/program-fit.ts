@@ -44,12 +44,19 @@ const templatesWithin = (ms: number, { all, fault }: Question) =>
     .map(({ change }) => change)
     .filter(({ atMs }) => atMs >= fault.onsetMs - ms);
 
+/** Someone has tried a restart. If the fault came well after the release, it says something only once it has not helped. */
+const isRestartAfter = (restart: ObservedChange, { change, fault }: Question): boolean =>
+  isRestartOnly(restart) &&
+  restart.atMs > Math.max(change.atMs, fault.onsetMs - AFTER_MS.clocks) &&
+  (fault.onsetMs - change.atMs <= AFTER_MS.reported || restart.atMs < (fault.outlastedMs ?? 0));
+
 /** After another recent release, this one may be its fix. */
 export const isOnlyRelease = (asked: Question): boolean =>
   isOwnTemplate(asked) &&
   asked.change.operation === 'Updated' &&
   templatesWithin(BEFORE_MS.listed, asked).every(
-    (each) => each === asked.change || isAfterOnset(each, asked.fault),
+    (each) =>
+      each === asked.change || isAfterOnset(each, asked.fault) || isRestartAfter(each, asked),
   );
 
 /** Once all pods were restarted with an edited ConfigMap, a rollback would only restart them with it again. */
@@ -76,15 +83,20 @@ export const isInverse = (one: ObservedChange, other: ObservedChange): boolean =
 export const isOneOfReleases = (asked: Question): boolean => {
   const { change, fault } = asked;
   if (!isOwnTemplate(asked) || !isRelease(asked) || change.operation !== 'Updated') return false;
-  if (!isKind(fault, 'Code', 'Slow') || !fault.isConfirmed || fault.isOfOnePod) return false;
+  // A rollout whose first pod crashes gets no further.
+  const isCrash = isKind(fault, 'Crash');
+  if (!fault.isConfirmed || !(isCrash || (isKind(fault, 'Code', 'Slow') && !fault.isOfOnePod)))
+    return false;
   return templatesWithin(BEFORE_MS.usual, asked)
     .filter((each) => each !== change && each.operation === 'Updated')
-    .filter((each) => !isOwnChange(each) && !isRestartOnly(each))
+    .filter((each) => !isOwnChange(each) && (!isRestartOnly(each) || isRestartAfter(each, asked)))
     .filter((each) => !isInverse(each, change))
     .some(
       ({ atMs }) =>
         atMs > Math.max(change.atMs, fault.onsetMs) ||
-        (Math.abs(atMs - change.atMs) <= AFTER_MS.reported && beganWithPods(asked, fault)),
+        (!isCrash &&
+          Math.abs(atMs - change.atMs) <= AFTER_MS.reported &&
+          beganWithPods(asked, fault)),
     );
 };
 

@@ -28,7 +28,11 @@ import type { AnalysisAnswer, AnalysisQuery } from '../../../base/domain/analysi
 import type { ObservedChange, WorkloadChange } from '../../../base/domain/change.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { ApiRequest } from '../../../base/domain/cluster.ts';
-import type { ReleaseEvidence } from '../../../base/domain/disturbance.ts';
+import {
+  type ErrorClass,
+  type FaultKind,
+  type ReleaseEvidence,
+} from '../../../base/domain/disturbance.ts';
 import type { Evidence } from '../../../base/domain/evidence.ts';
 import type { Fact } from '../../../base/domain/fact.ts';
 import type {
@@ -124,6 +128,10 @@ export interface ActionFacts<Params = unknown> {
     Partial<Pick<Evidence, 'quantity' | 'symptom' | 'detector'>>;
   /** What the diagnosis has for and against the workload's last release; missing: that is no suspect. */
   readonly release?: ReleaseEvidence | undefined;
+  /** The kind of the likeliest cause, and the classes of its errors. */
+  readonly diagnosed?:
+    | { readonly kind: FaultKind; readonly errors: readonly ErrorClass[] }
+    | undefined;
   /** True while the diagnosis confirms no root cause. */
   readonly isUnconfirmed?: boolean;
   /** From the log of changes. */

@@ -5,7 +5,7 @@ import { maskedTemplate } from '../../../kubernetes/objects/masked-template.ts';
 import { at, textAt } from '../../../kubernetes/objects/raw-json.ts';
 import { maskedPatch } from '../actions/rollback/masked-patch.ts';
 import { difference } from '../diagnose/release/difference.ts';
-import type { Revision } from '../diagnose/release/revisions.ts';
+import type { Revision } from '../diagnose/release/last-healthy.ts';
 
 type Change = GitRelease['changes'][number];
 

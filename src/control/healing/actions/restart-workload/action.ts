@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { at, listAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { FAILS_ALL } from '../../../safety/failing-pods.ts';
 import { refusalOf } from '../../../safety/guard-table.ts';
 import { minHealthy } from '../../../safety/guards/min-healthy.ts';
 import type { Action, ActionFacts } from '../../execute/action.ts';
@@ -31,9 +32,6 @@ const params = z
   .describe(
     'Replaces one pod of a workload whose pods all fail, and the others only if the new one does clearly better.',
   );
-
-/** From this share of failed requests on, a Ready pod is no loss. */
-const FAILS_ALL = 0.9;
 
 const isReplacementFirst = (facts: ActionFacts): boolean =>
   facts.record.spec ? startsReplacementFirst(facts.record.spec) : surgeBlocker(facts) === null;

@@ -97,7 +97,7 @@ const candidatesFor = (problem: PlanInput, step: PlanStep, scope: Scope): readon
   if (
     revert === undefined ||
     isUndone(scope) ||
-    (isForRollback(scope, revert) && !isRecalled(problem, scope))
+    (isForRollback(scope, revert, problem.policy) && !isRecalled(problem, scope))
   )
     return [];
   const waitsUntil = awaitedBy(scope, revert, nowMs);

@@ -41,7 +41,7 @@ import { masking } from './masked-patch.ts';
 import { neededByPrevious } from './other-half.ts';
 import { writtenPlan } from './partial.ts';
 import { leftBehind, preconditions, type RollbackParams, rollbackParams } from './preconditions.ts';
-import { claims, predict, settle } from './progress.ts';
+import { claims, interruption, predict, settle } from './progress.ts';
 import { proposal } from './propose.ts';
 import { tooManyInARow } from './repeated.ts';
 import { fluxChanges, revertPreconditions, suspendable, suspension } from './suspend.ts';
@@ -134,6 +134,7 @@ export const rollback: Action<'rollback', RollbackParams> = {
   claims,
   approvalReason: (facts) =>
     [
+      interruption(facts),
       doubtAboutRelease(facts),
       argoDoubt(facts),
       leftBehind(facts),

@@ -4,6 +4,7 @@
  * It names that revision in a `test` that always fails. So the API server refuses the masked patch from whoever sends
  * it as it is, such as an earlier release that takes over, and an outdated CRD cannot drop the name.
  */
+
 import { MASK } from '../../../../base/domain/redaction/rule.ts';
 import {
   maskedChangeCause,
@@ -15,10 +16,10 @@ import {
   type PatchOperation,
   valueAt,
 } from '../../diagnose/release/difference.ts';
+import type { Revision } from '../../diagnose/release/last-healthy.ts';
 import {
   CHANGE_CAUSE,
   planRollback,
-  type Revision,
   reads,
   revisionsOf,
 } from '../../diagnose/release/revisions.ts';

@@ -12,13 +12,19 @@ import { at, textAt, textsAt, timeAt } from '../../../../kubernetes/objects/raw-
 import { managersOf } from '../../../../kubernetes/objects/replica-owner.ts';
 import { ownerStep, undoWhole } from '../../diagnose/changes/owner-command.ts';
 import type { VerdictFacts } from '../../diagnose/release/facts.ts';
-import { planRollback, type RollbackPlan, undoOf } from '../../diagnose/release/revisions.ts';
+import { couldBeCause } from '../../diagnose/release/relevance.ts';
+import {
+  planRollback,
+  type RollbackPlan,
+  skippedBy,
+  undoOf,
+} from '../../diagnose/release/revisions.ts';
 import { type Undo, writeOf } from '../../diagnose/release/undo.ts';
 import { verdictOn } from '../../diagnose/release/verdict.ts';
 import type { ActionFacts } from '../../execute/action.ts';
-import { upgradedMember } from '../../execute/shared/deploy/data-upgrade.ts';
+import { skippedUpgrade, upgradedMember } from '../../execute/shared/deploy/data-upgrade.ts';
 import { onlyOfPrevious } from '../../execute/shared/deploy/dependencies.ts';
-import { migrationOf } from '../../execute/shared/deploy/migration.ts';
+import { migrationOf, skippedMigration } from '../../execute/shared/deploy/migration.ts';
 
 type Facts = Omit<VerdictFacts, 'deploy'> & Pick<ActionFacts, 'deploy'>;
 
@@ -32,11 +38,7 @@ export const lastManagerOf = ({ holder }: RollbackPlan): string =>
 
 /** The writes of the template that the rollback undoes, the newest first. */
 const releasesOf = (plan: RollbackPlan, { deploy }: Facts): readonly Write[] => {
-  const { from, to, revisions } = plan;
-  return [
-    from,
-    ...revisions.filter(({ number }) => number > to.number && number < from.number),
-  ].map(
+  return [plan.from, ...skippedBy(plan)].map(
     ({ createdAtMs }) =>
       deploy?.changes.findLast(
         ({ kind, atMs, manager }) =>
@@ -114,9 +116,11 @@ const otherSuspect = (plan: RollbackPlan, facts: Facts): string | undefined => {
 
 export const stepOfOwner = (facts: Facts) => {
   const plan = planRollback(facts);
-  return typeof plan === 'string'
-    ? undefined
-    : ownerStep(plan.holder, releasesOf(plan, facts)[0]?.manager ?? '');
+  if (typeof plan === 'string') return undefined;
+  const [last, ...earlier] = releasesOf(plan, facts).filter(
+    ({ manager }) => manager !== 'kubectl-rollout',
+  );
+  return ownerStep(plan.holder, last?.manager ?? '', earlier.length > 0);
 };
 
 const templatesOf = ({ from, to }: RollbackPlan) => ({ from: from.template, to: to.template });
@@ -127,19 +131,32 @@ export const neededByPrevious = (facts: Facts) => {
 };
 
 /** While only previous pods serve, a rollback exposes shared data to nothing new. */
-export const migrationIn = ({ isAbort, to }: RollbackPlan, undo: Undo): string | undefined => {
+export const migrationIn = (
+  { isAbort, to }: RollbackPlan,
+  undo: Undo,
+  hasStarted = true,
+): string | undefined => {
   if (isAbort) return undefined;
   const serving = undo.peers.filter(serves);
   const isUnused =
     serving.length > 0 && serving.every(({ templateHash }) => templateHash === to.hash);
-  return (isUnused ? undefined : migrationOf(undo)) ?? upgradedMember(undo);
+  if (hasStarted)
+    return (
+      (isUnused ? undefined : migrationOf(undo)) ?? upgradedMember(undo) ?? skippedUpgrade(undo)
+    );
+  // The same containers could not start before a restart either.
+  const others = {
+    ...undo,
+    skipped: undo.skipped?.filter(({ from }) => couldBeCause(from, undo.from)) ?? [],
+  };
+  return (isUnused ? undefined : skippedMigration(others)) ?? skippedUpgrade(others);
 };
 
 /** Names a migration after which the rollback needs approval at least. */
 export const possibleMigration = (plan: RollbackPlan, facts: ActionFacts & Facts) =>
-  at(facts.policyParams, 'afterMigration') === 'Allow' || verdictOn(facts).check === 'CannotStart'
+  at(facts.policyParams, 'afterMigration') === 'Allow'
     ? undefined
-    : migrationIn(plan, undoOf(plan, facts));
+    : migrationIn(plan, undoOf(plan, facts), verdictOn(facts).check !== 'CannotStart');
 
 /** Names a migration that rules the rollback out. */
 export const migrationBefore = (facts: ActionFacts & Facts): string | undefined => {
@@ -147,7 +164,10 @@ export const migrationBefore = (facts: ActionFacts & Facts): string | undefined 
   if (typeof plan === 'string') return undefined;
   const migration = possibleMigration(plan, facts);
   const isDefault = at(facts.policyParams, 'afterMigration') === undefined;
-  return migration && isDefault && verdictOn(facts).verdict === 'Cause'
+  return migration &&
+    isDefault &&
+    skippedBy(plan).length === 0 &&
+    verdictOn(facts).verdict === 'Cause'
     ? upgradedMember(undoOf(plan, facts), true)
     : migration;
 };

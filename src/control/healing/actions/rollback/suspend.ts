@@ -5,7 +5,7 @@ import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
 import { templateHashOf, unlabelledHashOf } from '../../../gitops/suspension.ts';
 import type { PatchOperation } from '../../diagnose/release/difference.ts';
-import type { Revision } from '../../diagnose/release/revisions.ts';
+import type { Revision } from '../../diagnose/release/last-healthy.ts';
 import type {
   Intent,
   IntentTarget,

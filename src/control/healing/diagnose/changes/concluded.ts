@@ -24,7 +24,8 @@ const DOUBTS: Readonly<Record<Doubt, (objects: string, place?: string) => string
   OnlyTime: (objects) => `only the time and the kind of failure point to ${objects}`,
   CalleeChanged: (objects, place) =>
     `no traced call of ${place} fails, and only the time suggests that the change to ${objects} altered the responses`,
-  OneOfReleases: () => 'two releases came shortly after each other, and either may be at fault',
+  OneOfReleases: () =>
+    'the fault began with a release, but another rollout has followed, so no healthy pods are left to compare',
   CalleeMayHaveFailed: () => 'the service that it cannot reach may have failed by itself',
   ChangeCompetes: (objects) => `the change to ${objects} could explain it too`,
   LoginRefused: () =>

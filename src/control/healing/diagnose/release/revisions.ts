@@ -2,7 +2,6 @@
 /** The templates that a workload has had, and the one to return to. */
 
 import { restoresTemplate } from '../../../../base/domain/action-traits.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
 import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
 import {
   collectionOf,
@@ -26,30 +25,13 @@ import type { Place } from '../../../gather/reads.ts';
 import { labelled } from '../../../gather/workloads.ts';
 import { difference, type PatchOperation, rebased } from './difference.ts';
 import type { VerdictFacts } from './facts.ts';
+import { furtherBack, type HealthFacts, type Revision, revisionBefore } from './last-healthy.ts';
 import type { Undo } from './undo.ts';
-
-/** A template that was replaced sooner was one step of a release, such as `set image` before `set env`. */
-const MIN_REVISION_AGE_MS = 60_000;
 
 /** What `kubectl rollout history` shows of a revision. */
 export const CHANGE_CAUSE = 'kubernetes.io/change-cause';
 
 const NO_PREVIOUS = 'has no previous revision (see `revisionHistoryLimit`)';
-
-export interface Revision {
-  readonly number: number;
-  /** What its pods have as their `templateHash`. */
-  readonly hash: string;
-  readonly createdAtMs: UnixMs;
-  /** How many pods its ReplicaSet wants; 0 for a StatefulSet. */
-  readonly replicas: number;
-  /** When its replicas were last set; 0 if unknown, as for a StatefulSet. */
-  readonly scaledAtMs: UnixMs;
-  /** Whether the workload left this revision and later returned to it. */
-  readonly isReused: boolean;
-  readonly template: unknown;
-  readonly changeCause: string | undefined;
-}
 
 /** The source and target revisions of a rollback, and the patch between them. */
 export interface RollbackPlan {
@@ -62,6 +44,8 @@ export interface RollbackPlan {
   readonly isGuess?: boolean;
   readonly from: Revision;
   readonly to: Revision;
+  /** The revision that the fault began with, if more than the last release is undone. That needs approval. */
+  readonly beganWith?: Revision;
   /** All revisions that the workload keeps, newest first. */
   readonly revisions: readonly Revision[];
   readonly changes: readonly PatchOperation[];
@@ -223,25 +207,29 @@ export const wasRolledBack = (revision: Revision, { history = [], record }: Reco
 
 /** Plans the rollback, or returns why there is none, as a clause about the workload. */
 export const planRollback = ({
-  read,
-  workload: { ref },
+  read = {},
+  workload: { ref, update },
   peers = [],
   ...records
 }: Pick<VerdictFacts, 'read'> &
-  Partial<Pick<VerdictFacts, 'peers'>> &
-  Records & { readonly workload: Pick<WorkloadFacts, 'ref'> }): RollbackPlan | string => {
+  HealthFacts &
+  Records & { readonly workload: Pick<WorkloadFacts, 'ref'> & Partial<WorkloadFacts> }):
+  | RollbackPlan
+  | string => {
   const raw = at(read, 'workload');
   const revisions = revisionsOf(listAt(read, 'revisions'), ref.uid);
   if (isUndoneByAbort(ref.kind)) return planForArgo(raw, at(read, 'holder'), revisions);
   const [newest, ...previous] = revisions;
-  const hasLasted = ({ createdAtMs }: Revision, index: number): boolean =>
-    (revisions[index]?.createdAtMs ?? 0) - createdAtMs >= MIN_REVISION_AGE_MS;
-  const to = previous.find(hasLasted) ?? previous[0];
-  if (newest === undefined || to === undefined) return NO_PREVIOUS;
+  const before = newest && revisionBefore(newest, revisions);
+  if (newest === undefined || before === undefined) return NO_PREVIOUS;
   const isReused =
     newest.isReused ||
     wasRolledBack(newest, records) ||
     previous.some(({ createdAtMs }) => createdAtMs > newest.createdAtMs);
+  // Pods below a partition are old on purpose.
+  const further =
+    isReused || update?.partition ? undefined : furtherBack(revisions, { ...records, read, peers });
+  const to = further?.to ?? before;
   const changes = [
     ...difference(at(raw, 'spec', 'template'), to.template, '/spec/template'),
     ...(hasOrdinals(ref.kind) ? recreateFromTemplate(raw, to) : changeCauseBack(raw, to)),
@@ -253,11 +241,20 @@ export const planRollback = ({
     .map(({ createdAtMs }) => createdAtMs);
   const createdAtMs =
     started.length === 0 ? newest.createdAtMs : started.reduce((a, b) => Math.min(a, b));
-  return { raw, holder: raw, from: { ...newest, isReused, createdAtMs }, to, revisions, changes };
+  const from = { ...newest, isReused, createdAtMs };
+  return { raw, holder: raw, from, to, revisions, changes, ...further };
 };
 
+/** The revisions between the present one and the one that a rollback returns to, newest first. */
+export const skippedBy = ({
+  from,
+  to,
+  revisions,
+}: Pick<RollbackPlan, 'from' | 'to' | 'revisions'>): readonly Revision[] =>
+  revisions.filter(({ number }) => number > to.number && number < from.number);
+
 export const undoOf = (
-  { from, to, raw }: RollbackPlan,
+  { from, to, raw, revisions }: RollbackPlan,
   facts: Pick<Undo, 'nowMs' | 'workload' | 'peers' | 'release' | 'deploy' | 'rawTarget'>,
 ): Undo => ({
   ...facts,
@@ -266,5 +263,10 @@ export const undoOf = (
   to: to.template,
   fromMs: from.createdAtMs,
   previousMs: to.createdAtMs,
+  skipped: skippedBy({ from, to, revisions }).map(({ template, createdAtMs }, index, all) => ({
+    from: template,
+    fromMs: createdAtMs,
+    untilMs: (all[index - 1] ?? from).createdAtMs,
+  })),
   isNew: ({ templateHash }) => templateHash === from.hash,
 });

@@ -12,9 +12,10 @@ const WITHIN = '1h';
 const ONSET_SLACK_MS = 60_000;
 
 const mistimed = (
-  { from }: RollbackPlan,
+  plan: RollbackPlan,
   { sinceMs = Number.NaN, release, params: { within = WITHIN } }: VerdictFacts,
 ): string | null => {
+  const from = plan.beganWith ?? plan.from;
   const afterMs = sinceMs - from.createdAtMs;
   // An onset in metrics is the start of an export, and a contrast shows that the previous pods were well during that.
   const slackMs = release?.kind === 'Contrast' ? 2 * ONSET_SLACK_MS : ONSET_SLACK_MS;

@@ -33,6 +33,12 @@ export interface Undo extends Templates {
   readonly fromMs: UnixMs;
   /** When the previous template was new; 0: not known. */
   readonly previousMs: UnixMs;
+  /** The templates in between, each with the time when the next one replaced it. */
+  readonly skipped?: readonly {
+    readonly from: unknown;
+    readonly fromMs: UnixMs;
+    readonly untilMs: UnixMs;
+  }[];
   readonly nowMs: UnixMs;
   readonly workload: WorkloadFacts;
   /** The workload as the API server returned it. */

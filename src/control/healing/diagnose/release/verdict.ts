@@ -168,14 +168,17 @@ const DECISIONS: Partial<Record<ReleaseEvidence['kind'], Decision['kind']>> = {
   Pending: 'wait',
 };
 
+const decisionOn = ({ kind, text, followsGap }: Input['release']): Decision =>
+  kind === 'Contrast' && followsGap
+    ? { kind: 'ask', text: `${text}, but no previous pod ran beside them` }
+    : { kind: DECISIONS[kind] ?? 'ask', text };
+
 export const verdictOn = (facts: VerdictFacts): CauseVerdict<Check> => {
   const planned = planRollback(facts);
   const plan = typeof planned === 'string' ? null : planned;
   const release = evidenceOf(facts, plan);
   const own =
-    release.kind === 'NotReady' && plan !== null
-      ? whyNotReady(plan, facts)
-      : { kind: DECISIONS[release.kind] ?? 'ask', text: release.text };
+    release.kind === 'NotReady' && plan !== null ? whyNotReady(plan, facts) : decisionOn(release);
   const name = plan === null ? 'the last release' : `revision ${plan.from.number}`;
   for (const [check, verdict, reasonOf] of CHECKS) {
     const text = reasonOf({ facts, plan, release, own, name });

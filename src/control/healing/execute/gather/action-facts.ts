@@ -18,6 +18,7 @@ import {
   readObject,
 } from '../../../gather/reads.ts';
 import type { GatheredFacts } from '../../../safety/gathered-facts.ts';
+import { errorsIn } from '../../diagnose/changes/fault.ts';
 import { JobReader } from '../../diagnose/release/jobs.ts';
 import type { Action, ActionFacts } from '../action.ts';
 import type { ExecutionPorts } from '../executor-ports.ts';
@@ -154,6 +155,19 @@ export const whyAskedEarly = (
     : null;
 };
 
+const diagnosedIn = (
+  { target }: Plan,
+  found: GatheredFacts['disturbance'],
+): ActionFacts['diagnosed'] => {
+  if (found.kind === 'unknown' || found.value === null) return undefined;
+  const [{ kind, party, release, signs }] = found.value.suspects;
+  const own = release ? (release.errors ?? []) : signs.flatMap(({ errors = [] }) => errors);
+  return {
+    kind,
+    errors: party.workload?.uid === target.workload.uid ? own : errorsIn(found.value),
+  };
+};
+
 /** Combines the reads into the action's input, which is unknown if a required read is. */
 export const gatherActionFacts = (request: GatherRequest, read: CommonReads): Fact<ActionFacts> => {
   const { policy, target, workload, peers, records, surroundings, disturbance, nowMs } = read;
@@ -192,6 +206,7 @@ export const gatherActionFacts = (request: GatherRequest, read: CommonReads): Fa
       sinceMs: beganAtMs(request.plan.diagnosis.evidence),
       evidence: request.plan.diagnosis.evidence,
       release: releaseOf(request.plan, read.disturbance),
+      diagnosed: diagnosedIn(request.plan, disturbance),
       isUnconfirmed:
         disturbance.kind === 'known' && (disturbance.value === null || !isSure(disturbance.value)),
       trial: request.plan.trial,

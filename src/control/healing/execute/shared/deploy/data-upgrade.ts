@@ -98,3 +98,21 @@ export const upgradedMember = (undo: Undo, needsSign = false): string | undefine
     .find((pod) => hasInit || writers.some((spec) => hasWorked(pod, spec)));
   return member && `the new image of pod ${member.name}`;
 };
+
+/** The same for the templates in between. Once a member has been replaced, nothing shows what its image did. */
+export const skippedUpgrade = (undo: Undo): string | undefined =>
+  undo.skipped
+    ?.map(({ from, fromMs, untilMs }) => {
+      const since = (ms: number): Undo => ({
+        ...undo,
+        from,
+        isNew: ({ createdAtMs }) => createdAtMs > ms - 1_000,
+      });
+      const [writer] = newWriters(since(fromMs), 'containers');
+      const isReplaced = undo.peers.some((pod) => isNewMember(pod, since(untilMs)));
+      if (!isReplaced) return upgradedMember(since(fromMs));
+      return writer !== undefined && untilMs - fromMs >= MIN_UPGRADE_MS
+        ? `image ${textAt(writer, 'image')}`
+        : undefined;
+    })
+    .find(Boolean);
