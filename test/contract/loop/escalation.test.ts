@@ -21,40 +21,40 @@ describe('requests that keep failing', () => {
     world.keepsFailing = true;
     world.fail('stock');
     world.blame({ kind: 'Code' }, ['stock']);
-    const after = async (seconds: number) => {
+    const statusAfter = async (seconds: number) => {
       await world.pass(seconds);
       return world.server.peek(ours('incidents'))[0]!.status;
     };
-    return { world, after };
+    return { world, statusAfter };
   };
 
   it('escalate without a remedy, and still get one that is found later', async () => {
-    const { world, after } = await failing();
-    expect(await after(100)).toMatchObject({ state: 'Open' });
-    expect(await after(45)).toMatchObject({ state: 'Escalated', reason: 'NoRemedy' });
+    const { world, statusAfter } = await failing();
+    expect(await statusAfter(100)).toMatchObject({ state: 'Open' });
+    expect(await statusAfter(45)).toMatchObject({ state: 'Escalated', reason: 'NoRemedy' });
     world.restart();
-    const { state, closedAt } = await after(10);
+    const { state, closedAt } = await statusAfter(10);
     expect([state, closedAt]).toEqual(['Escalated', undefined]);
     const { onsetMs } = world.disturbances[0]!;
     world.blame({}, ['stock']);
     world.disturbances = world.disturbances.map((each) => ({ ...each, onsetMs }));
-    expect(await after(30)).toMatchObject({ state: 'Mitigating' });
+    expect(await statusAfter(30)).toMatchObject({ state: 'Mitigating' });
   });
 
   it('call nobody in a dry run', async () => {
-    const { after } = await failing({ mode: 'DryRun' });
-    expect(await after(150)).toMatchObject({ state: 'Open' });
+    const { statusAfter } = await failing({ mode: 'DryRun' });
+    expect(await statusAfter(150)).toMatchObject({ state: 'Open' });
   });
 
   it('escalate soon after a rollback, which is still being verified', async () => {
-    const { world, after } = await failing({ verify: {} });
+    const { world, statusAfter } = await failing({ verify: {} });
     world.blame({}, ['stock']);
-    expect(await after(60)).toMatchObject({ state: 'Mitigating', reason: 'Verifying' });
-    const status = await after(60);
+    expect(await statusAfter(60)).toMatchObject({ state: 'Mitigating', reason: 'Verifying' });
+    const status = await statusAfter(60);
     expect(status).toMatchObject({ state: 'Escalated', reason: 'Ineffective' });
     expect(status.summary.todo).not.toMatch(/wait|revert/i);
     world.recover();
-    expect(await after(10)).toMatchObject({ state: 'Mitigating', reason: 'Verifying' });
+    expect(await statusAfter(10)).toMatchObject({ state: 'Mitigating', reason: 'Verifying' });
   });
 });
 

@@ -28,11 +28,7 @@ import type { AnalysisAnswer, AnalysisQuery } from '../../../base/domain/analysi
 import type { ObservedChange, WorkloadChange } from '../../../base/domain/change.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { ApiRequest } from '../../../base/domain/cluster.ts';
-import {
-  type ErrorClass,
-  type FaultKind,
-  type ReleaseEvidence,
-} from '../../../base/domain/disturbance.ts';
+import type { ErrorClass, FaultKind, ReleaseEvidence } from '../../../base/domain/disturbance.ts';
 import type { Evidence } from '../../../base/domain/evidence.ts';
 import type { Fact } from '../../../base/domain/fact.ts';
 import type {

@@ -77,7 +77,6 @@ const startedAsUsual = (pod: PodFacts, spec: unknown): boolean => {
 export const upgradedMember = (undo: Undo, needsSign = false): string | undefined => {
   const { nowMs, release } = undo;
   const hasWorked = (pod: PodFacts, spec: unknown): boolean => {
-    if (needsSign && startedAsUsual(pod, spec)) return false;
     const { startedAtMs, lastTermination: last } = runOf(pod, spec) ?? {};
     // With a startup probe, the owner has said how long a start can take. Past that it has failed.
     const hasLimit = Boolean(at(spec, 'startupProbe'));
@@ -95,7 +94,11 @@ export const upgradedMember = (undo: Undo, needsSign = false): string | undefine
   );
   const member = withTimeToUpgrade(undo)
     .filter((pod) => pod.phase !== 'Pending' && isNewMember(pod, undo))
-    .find((pod) => hasInit || writers.some((spec) => hasWorked(pod, spec)));
+    .find(
+      (pod) =>
+        hasInit ||
+        writers.some((spec) => hasWorked(pod, spec) && !(needsSign && startedAsUsual(pod, spec))),
+    );
   return member && `the new image of pod ${member.name}`;
 };
 
