@@ -214,6 +214,7 @@ const MAY_IMPORT = {
     'control/quorum/adapters/patroni/layout.ts',
     'control/quorum/adapters/sentinel/layout.ts',
     'offline',
+    'ingestion/declared',
     'ingestion/prometheus',
     'control/verify',
     'console',

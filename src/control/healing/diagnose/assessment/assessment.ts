@@ -22,7 +22,7 @@ import { concluded } from '../changes/concluded.ts';
 import { unloggedLead } from '../changes/leads.ts';
 import { isNewConfigMap } from '../changes/rows.ts';
 import type { Weighing } from '../changes/weighing.ts';
-import type { Limits } from '../limits/finder.ts';
+import type { Limits } from '../limits/shortage.ts';
 import { withRollbacks } from '../release.ts';
 import { type Listing, listingOf } from './listing.ts';
 import { stageOf } from './stage.ts';

@@ -33,9 +33,9 @@ import { probeEdit } from './probe.ts';
 import {
   cpuShortage,
   isCpuDue,
+  type Limits,
   memoryShortage,
   type Shortage,
-  type Shortages,
   workerShortage,
 } from './shortage.ts';
 import { CORE, dependencies, reads } from './target.ts';
@@ -57,10 +57,6 @@ const isDelay = (each: Evidence): boolean =>
   each.detector === 'Latency' ||
   isOfProbe(each) ||
   (isReportedByCallers(each) && !isRefusedToCallers(each));
-
-export interface Limits extends Shortages {
-  readonly reached: readonly ReachedLimit[];
-}
 
 export class LimitFinder {
   readonly #ports: HealingPorts;

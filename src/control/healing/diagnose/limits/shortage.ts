@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the container of a workload that lacks memory or CPU. Pure. */
 
+import type { ReachedLimit } from '../../../../api/reached-limit.ts';
 import { AT_ONCE_MS } from '../../../../base/domain/changes/timing.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import type { PodFacts } from '../../../../base/domain/healing.ts';
@@ -32,6 +33,10 @@ export interface Shortages {
   readonly suspected?: Shortage | undefined;
   /** The workload is slow, and the measurement that may show a lack of CPU is due shortly. */
   readonly awaitsCpu?: boolean;
+}
+
+export interface Limits extends Shortages {
+  readonly reached: readonly ReachedLimit[];
 }
 
 /** A symptom is dated by telemetry, which shows the end of a container this much later. */
