@@ -16,7 +16,8 @@ import {
   type Suspect,
   visibleIn,
 } from '../../../../base/domain/disturbance.ts';
-import { beganAtMs, type Evidence } from '../../../../base/domain/evidence.ts';
+import { AFTERMATH_MS, beganAtMs, type Evidence } from '../../../../base/domain/evidence.ts';
+import { isOfProgram, isTotal } from '../../../../base/domain/outage.ts';
 import type { CauseVerdict } from '../../../../base/domain/release.ts';
 import { withoutNumbers } from '../../../../kubernetes/client/write-status.ts';
 import { isLeftOver, withoutSubject } from '../../../incidents/text/diagnosis.ts';
@@ -216,7 +217,28 @@ const isPinned = (
     (isOnTrial === true && now.cause?.name === before.cause?.name) ||
     (isOfChange(before.cause?.kind) && isLeftOver(now.cause?.kind ?? '')));
 
-/** An Incident shows the strongest diagnosis that has not expired. One of slowness expires when failures begin. */
+/** Failures are worse than slowness, and a later outage with a reason of its own is worse than failures. */
+const isWorseHarm = (
+  now: IncidentDiagnosis,
+  before: IncidentDiagnosis,
+  { outage }: FaultCase,
+  stage: Stage,
+): boolean => {
+  const isCutOff =
+    outage !== undefined &&
+    isTotal(outage) &&
+    !isOfProgram(outage.reason) &&
+    outage.reason !== 'NodeLost';
+  const isLater = Date.parse(now.since) > Date.parse(before.since) + AFTERMATH_MS;
+  return (
+    (isCutOff && isLater && stage !== 'settled') ||
+    (before.symptoms.every(isOfDelay) &&
+      now.symptoms.some(isOfFailures) &&
+      !isOfChange(before.cause?.kind))
+  );
+};
+
+/** An Incident shows the strongest diagnosis of its worst harm that has not expired. */
 const showsNewest = (
   now: IncidentDiagnosis,
   before: IncidentDiagnosis,
@@ -232,11 +254,7 @@ const showsNewest = (
       found.outage !== undefined && before.evidence[0]?.text !== now.evidence[0]?.text;
     return stage !== 'settled' && (isNewReason || hasMoreToShow(now, before, stage));
   }
-  const isWorse =
-    before.symptoms.every(isOfDelay) &&
-    now.symptoms.some(isOfFailures) &&
-    !isOfChange(before.cause?.kind);
-  if (stage === 'refuted' || isWorse) return true;
+  if (stage === 'refuted' || isWorseHarm(now, before, found, stage)) return true;
   const workload = found.disturbance?.suspects[0].party.workload;
   const pods = (workload && workload.uid === before.cause?.workloadUid && podsOf?.(workload)) || [];
   const isReplaced =

@@ -70,7 +70,7 @@ export const outlastsDiagnosis = (fault: Fault, cause: Cause, nowMs: UnixMs): bo
     ({ suspect, type }) => suspect && type === 'ConfigMap',
   );
   return (
-    (!isPending && failsAfter(fault, observedMs)) ||
+    failsAfter(fault, observedMs + (isPending ? RECOVERY_LAG_MS : 0)) ||
     (hasOtherRoot(fault, cause) && nowMs > observedMs + AFTERMATH_MS) ||
     ownSymptoms(fault).some(
       (each) => isOfDelay(each) && problemOf(each).harmSeenMs > observedMs + WARM_UP_MS,

@@ -203,7 +203,10 @@ const open = (
     const seenMs = earliest(fault, 'seenMs');
     // What an earlier Incident has reported all along has had its wait, and must not drop out of sight.
     const isHandedOver = local
-      .filter(({ incident, endedMs }) => follows.includes(incident) || outlasts(fault, endedMs))
+      .filter(
+        ({ incident, endedMs }) =>
+          follows.includes(incident) || (!isLeak(incident) && outlasts(fault, endedMs)),
+      )
       .flatMap(({ incident }) => problemsOf(incident))
       .some(
         (each) => each.state === 'Firing' && problemKey(each) === problemKey(fault.symptoms[0]),

@@ -191,7 +191,7 @@ export const bySuitability = (a: Incident, b: Incident): number => {
   );
 };
 
-/** Returns whether the workload of a fault was changed just before it, and not in one deploy with that of the cause. */
+/** Returns whether the workload of a fault was changed just before it or since, and not in one deploy with the cause. */
 const followsOwnChange = ({ fault, incident, seen }: Pair): boolean => {
   const timesAt = (workload: WorkloadRef | null): readonly UnixMs[] =>
     (workload ? seen.changesOf(workload, onsetOf(fault) - SAME_TIME_MS) : [])
@@ -203,7 +203,7 @@ const followsOwnChange = ({ fault, incident, seen }: Pair): boolean => {
   });
   return timesAt(fault.symptoms[0].subject.workload).some(
     (atMs) =>
-      atMs <= onsetOf(fault) + SAME_DEPLOY_MS &&
+      (atMs <= onsetOf(fault) + SLACK_MS || failsAfter(fault, atMs)) &&
       ofCause.every((other) => Math.abs(other - atMs) > SAME_DEPLOY_MS),
   );
 };
@@ -341,7 +341,12 @@ export const RULES = {
     holds: (pair) => {
       const { fault, incident, endedMs } = pair;
       const hasOwnCause =
-        standsAlone(fault) || (!namesCause(pair) && (hasOwnReason(fault) || isSettled(fault)));
+        standsAlone(fault) ||
+        (isUnexplained(fault) &&
+          !namesCause(pair) &&
+          endedMs === Infinity &&
+          followsOwnChange(pair)) ||
+        (!namesCause(pair) && (hasOwnReason(fault) || isSettled(fault)));
       const isVictim = (each: Evidence): boolean =>
         subjectKey(each) !== symptomUidOf(incident) &&
         lists(pair, each) &&

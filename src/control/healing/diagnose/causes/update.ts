@@ -284,7 +284,11 @@ export const update = (
   return {
     incident,
     found: own ?? (isLater(firstKeyOf(incident)) ? null : caseOf(firstKeyOf(incident))) ?? null,
-    isCauseOutdated: own !== undefined && outlastsDiagnosis(own, cause, seen.nowMs),
+    isCauseOutdated:
+      own !== undefined &&
+      members.some(
+        (each) => namespaceOf(each) === namespace && outlastsDiagnosis(each, cause, seen.nowMs),
+      ),
     coinciding: members.filter(
       (each) =>
         !continues(incident, each) && namespaceOf(each) === namespace && isUnexplained(each),

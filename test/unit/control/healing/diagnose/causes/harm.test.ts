@@ -65,6 +65,23 @@ it.each([
   expect(afterJitter(next, disturbances)).toBe(expected);
 });
 
+it('lets a later outage replace the confirmed cause of errors', () => {
+  const context = { stage: 'open' } as const;
+  const disturbance = disturbanceAt([web], { kind: 'Configuration' });
+  const before = updateDiagnosis(
+    'shop',
+    { symptoms: [failing], disturbance, incident: null },
+    undefined,
+    context,
+  );
+  const [stopped] = faultsOf(
+    [{ ...symptom('Unavailable', 100_000), outage: { ...outage, reason: 'ScaledToZero' } }],
+    [],
+  );
+  const found = explainedByOutage('shop', { ...stopped!, incident: null });
+  expect(updateDiagnosis('shop', found, before, context).cause?.kind).toBe('Unavailable');
+});
+
 it('keeps a diagnosis while only the alarm is left', () => {
   const fading = { ...slow, symptom: { ...slow.symptom!, harmSeenMs: 100_000 } };
   const diagnose = (disturbance: Disturbance, before?: ReturnType<typeof updateDiagnosis>) =>
