@@ -247,14 +247,15 @@ const showsNewest = (
 ): boolean => {
   const { stage, suspects, podsOf } = context;
   if (suspects === 'Revised' || stage === 'acting') return true;
-  if (isFading(found.symptoms) || (suspects === 'Unseen' && now.release?.verdict !== 'Cause'))
-    return false;
+  if (isFading(found.symptoms)) return false;
+  if (!isSameClaim(now, before) && isWorseHarm(now, before, found, stage)) return true;
+  if (suspects === 'Unseen' && now.release?.verdict !== 'Cause') return false;
   if (isSameClaim(now, before)) {
     const isNewReason =
       found.outage !== undefined && before.evidence[0]?.text !== now.evidence[0]?.text;
     return stage !== 'settled' && (isNewReason || hasMoreToShow(now, before, stage));
   }
-  if (stage === 'refuted' || isWorseHarm(now, before, found, stage)) return true;
+  if (stage === 'refuted') return true;
   const workload = found.disturbance?.suspects[0].party.workload;
   const pods = (workload && workload.uid === before.cause?.workloadUid && podsOf?.(workload)) || [];
   const isReplaced =

@@ -35,7 +35,8 @@ export interface Problem {
 export const problemOf = (evidence: Evidence): Problem => {
   const { detector, symptom, newestSampleMs, sampleIntervalMs } = evidence;
   const harmSeenMs = symptom?.harmSeenMs ?? newestSampleMs;
-  const isQuiet = newestSampleMs - harmSeenMs > sampleIntervalMs + QUIET_MS;
+  // Pods are scraped at different moments, so the newest batch may reach back two intervals.
+  const isQuiet = newestSampleMs - harmSeenMs > 2 * sampleIntervalMs + QUIET_MS;
   return {
     detector,
     workloadUid: subjectKey(evidence),

@@ -205,7 +205,8 @@ const open = (
     const isHandedOver = local
       .filter(
         ({ incident, endedMs }) =>
-          follows.includes(incident) || (!isLeak(incident) && outlasts(fault, endedMs)),
+          follows.includes(incident) ||
+          (!isLeak(incident) && (outlasts(fault, endedMs) || isUnexplained(fault))),
       )
       .flatMap(({ incident }) => problemsOf(incident))
       .some(

@@ -5,6 +5,7 @@ import type { Evidence } from '../../../../../../src/base/domain/evidence.ts';
 import { faultsOf } from '../../../../../../src/control/healing/diagnose/causes/cases.ts';
 import { updateDiagnosis } from '../../../../../../src/control/healing/diagnose/causes/diagnosis.ts';
 import { explainedByOutage } from '../../../../../../src/control/healing/diagnose/causes/outages.ts';
+import { problemOf } from '../../../../../../src/control/healing/diagnose/causes/problems.ts';
 import { disturbanceAt, errorsIn } from '../../../../../model/disturbances.ts';
 import { Watched } from '../../../../analysis/watched.ts';
 
@@ -89,6 +90,14 @@ it('keeps a diagnosis while only the alarm is left', () => {
       stage: 'open',
     });
   expect(diagnose(jitter, diagnose(refusal)).cause?.name).toBe('db');
+});
+
+it.each([
+  [5_000, 'Fading'],
+  [60_000, 'Active'],
+])('with a sample every %i ms, takes harm of 100 s ago for %s', (sampleIntervalMs, state) => {
+  const earlier = { ...failing.symptom!, harmSeenMs: 200_000 };
+  expect(problemOf({ ...failing, symptom: earlier, sampleIntervalMs }).state).toBe(state);
 });
 
 it('dates the last harm while the alarm still fires', () => {
