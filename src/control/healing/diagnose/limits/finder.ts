@@ -2,7 +2,6 @@
 /** Gathers what shows that the workload of an Incident has run into a limit. */
 
 import type { Incident } from '../../../../api/incident.ts';
-import type { ReachedLimit } from '../../../../api/reached-limit.ts';
 import {
   type Disturbance,
   isOfChange,
