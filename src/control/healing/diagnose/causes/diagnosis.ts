@@ -238,6 +238,16 @@ const isWorseHarm = (
   );
 };
 
+const isBeingReplaced = (
+  { cause, release }: IncidentDiagnosis,
+  { disturbance }: FaultCase,
+  { podsOf }: Context,
+): boolean => {
+  const workload = disturbance?.suspects[0].party.workload;
+  const pods = (workload && workload.uid === cause?.workloadUid && podsOf?.(workload)) || [];
+  return release !== undefined && pods.some(({ facts }) => facts.templateHash !== release.template);
+};
+
 /** An Incident shows the strongest diagnosis of its worst harm that has not expired. */
 const showsNewest = (
   now: IncidentDiagnosis,
@@ -245,7 +255,7 @@ const showsNewest = (
   found: FaultCase,
   context: Context,
 ): boolean => {
-  const { stage, suspects, podsOf } = context;
+  const { stage, suspects } = context;
   if (suspects === 'Revised' || stage === 'acting') return true;
   if (isFading(found.symptoms)) return false;
   if (!isSameClaim(now, before) && isWorseHarm(now, before, found, stage)) return true;
@@ -256,12 +266,7 @@ const showsNewest = (
     return stage !== 'settled' && (isNewReason || hasMoreToShow(now, before, stage));
   }
   if (stage === 'refuted') return true;
-  const workload = found.disturbance?.suspects[0].party.workload;
-  const pods = (workload && workload.uid === before.cause?.workloadUid && podsOf?.(workload)) || [];
-  const isReplaced =
-    before.release !== undefined &&
-    !now.release &&
-    pods.some(({ facts }) => facts.templateHash !== before.release?.template);
+  const isReplaced = !now.release && isBeingReplaced(before, found, context);
   return (
     !isPinned(now, before, context) &&
     isAsStrong(

@@ -266,7 +266,7 @@ export const explainedByOutage = <Case extends Group>(
       : isRoot || !isConfirmed) && !(isConfirmed && ['Rollout', 'Configuration'].includes(kind));
   const isAlone = symptoms.every(isOutage);
   const isWorse = disturbance?.suspects[0].isSlightDelay && !isOfChange(kind);
-  if (!saysMore && !isAlone && !isWorse) return found;
+  if (![saysMore, isAlone, isWorse].includes(true)) return found;
   // Callers that fail are the proof that the objects lack.
   const { doubt: _, ...proven } = outage;
   const shown = isAlone || !isRoot ? first : { ...first, outage: proven };

@@ -190,6 +190,8 @@ const open = (
     isUnexplained(found) ? 1 + Number(found.symptoms.every(isReportedByCallers)) : 0;
   const waiting = new Map<string, { seenMs: MonoMs; dueMs: MonoMs }>();
   const [openings, busy] = [[] as Opening[], new Set<string>()];
+  // Unexplained faults open last, and one after the other, because each may join an earlier one.
+  const isNext = (fault: Fault): boolean => rank(fault) === 0 || !busy.has(namespaceOf(fault));
   for (const fault of faults.toSorted(
     (a, b) => rank(a) - rank(b) || earliest(a, 'seenMs') - earliest(b, 'seenMs'),
   )) {
@@ -215,10 +217,8 @@ const open = (
     const dueMs = isHandedOver || monoMs - seenMs >= waitMs ? earliest(fault, 'dueMs') : Infinity;
     for (const each of fault.symptoms) waiting.set(problemKey(each), { seenMs, dueMs });
     if (isFading(fault.symptoms)) continue;
-    // Unexplained faults open last, and one after the other, because each may join an earlier one.
-    const isNext = rank(fault) === 0 || !busy.has(namespaceOf(fault));
     if (monoMs - dueMs >= 2 * GRACE_MS) openings.push(opening, ...elsewhere(opening, seen));
-    else if (monoMs >= dueMs && isNext) openings.push(opening);
+    else if (monoMs >= dueMs && isNext(fault)) openings.push(opening);
     if (!isLeaking(fault)) busy.add(namespaceOf(fault));
   }
   return { openings, waiting };
