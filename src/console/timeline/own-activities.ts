@@ -141,7 +141,7 @@ const fromIncident = (
     sees !== ''
       ? `reports ${sees}`
       : state === 'Escalated'
-        ? `needs manual intervention for ${pod}`
+        ? [`needs manual intervention for ${pod}`, facts].filter(Boolean).join('. ')
         : withFacts(`${omits} ${pod}`);
   return [
     {
