@@ -76,7 +76,11 @@ spec:
             - --prometheus-interval={{ .Values.prometheus.interval }}
             - --prometheus-tenant-header={{ .Values.prometheus.tenantHeader }}
             {{- end }}
-            - --prometheus-trusted-namespaces={{ join "," .Values.prometheus.trustedNamespaces }}
+            {{- /* The flag overrides the environment variable, so the operator's own default is left out. */}}
+            {{- $trusted := join "," .Values.prometheus.trustedNamespaces }}
+            {{- if or .Values.prometheus.url .Values.alertmanager.url (ne $trusted "kube-system,monitoring,observability,telemetry,ingress-nginx,beyla") }}
+            - --prometheus-trusted-namespaces={{ $trusted }}
+            {{- end }}
             {{- if .Values.actOnAllRequestSources }}
             - --act-on-all-request-sources=true
             {{- end }}
