@@ -12,7 +12,7 @@ import { API_VERSION, type ObjectMeta, objectNameSchema } from './scalars.ts';
 import type { StructuralSchema } from './structural-schema.ts';
 
 /** One thing that is wrong with an object. */
-export interface ParseProblem {
+export interface Problem {
   /** Place as the API server writes it, for example `spec.targets[0].name`. */
   readonly path: string;
   /** What must be, for example `must be one of Observe, DryRun, Auto, not "Always"`. */
@@ -22,10 +22,10 @@ export interface ParseProblem {
 /** An object, or what is wrong with it. */
 export type Parsed<T> =
   | { readonly kind: 'ok'; readonly value: T }
-  | { readonly kind: 'problems'; readonly problems: readonly [ParseProblem, ...ParseProblem[]] };
+  | { readonly kind: 'problems'; readonly problems: readonly [Problem, ...Problem[]] };
 
 /** Writes a problem as one sentence: `spec.mode` must be ... */
-export const problemText = ({ path, message }: ParseProblem): string =>
+export const problemText = ({ path, message }: Problem): string =>
   `\`${path}\`${message.startsWith('`') ? ': ' : ' '}${message}`;
 
 const MAX_QUOTED = 64;
@@ -100,7 +100,7 @@ const unknownFields = (
   value: unknown,
   schema: StructuralSchema | undefined,
   path: string,
-): readonly ParseProblem[] => {
+): readonly Problem[] => {
   if (schema === undefined) return [];
   if (Array.isArray(value)) {
     return value.flatMap((each, i) => unknownFields(each, schema.items, `${path}[${i}]`));
@@ -167,7 +167,7 @@ export const parseObject = <Spec>(
     })),
   ];
   if (!parsed.success || first !== undefined) {
-    return { kind: 'problems', problems: [first as ParseProblem, ...rest] };
+    return { kind: 'problems', problems: [first as Problem, ...rest] };
   }
   const { metadata, spec: filledIn, status } = parsed.data;
   return {

@@ -11,7 +11,6 @@ watchNamespaces: []
 logLevel: info
 traceEndpoint: ""
 offerFixes: false
-actOnAllRequestSources: false
 revert:
   enabled: false
   kinds:
@@ -123,7 +122,6 @@ prometheus:
     - ingress-nginx
     - beyla
   interval: 15s
-declaredMetrics: {}
 alertmanager:
   url: ""
   existingSecret: ""

@@ -22,6 +22,6 @@ export const isLeftToUser = (reason: string | undefined): boolean => LEVELS.has(
 /** Crashing pods are Ready now and then, so an escalation lasts as long as the refusal. */
 export const needsUserNow = (incident: Incident, reason: string, nowMs: UnixMs): boolean =>
   isLeftToUser(reason) &&
-  (incident.status?.closedAt !== undefined ||
+  (incident.status?.state === 'Escalated' ||
     (nowMs - occurredAtMs(incident) >= PATIENCE_MS &&
       LEVELS.get(reason)?.includes(impactLevelOf(incident, nowMs)) === true));

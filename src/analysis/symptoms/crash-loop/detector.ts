@@ -11,7 +11,6 @@ import {
 } from '../../triggers/symptom.ts';
 import {
   CRASHES,
-  type Crashed,
   Crashes,
   crashText,
   evaluationsSince,
@@ -19,10 +18,6 @@ import {
   hasRun,
   MAX_CRASHES,
 } from '../crashes.ts';
-
-/** A loop goes on between its crashes, until a Ready container has outlived its previous run. */
-const nextCrashDueMs = ({ facts, calmMs }: Crashed): UnixMs =>
-  facts.podReady && facts.startedAtMs !== null ? facts.startedAtMs + calmMs / 2 : Infinity;
 
 class CrashWatch implements Watch {
   readonly #crashes = new Crashes();
@@ -56,7 +51,6 @@ class CrashWatch implements Watch {
         seen,
         sinceMs,
         lastBadMs: Math.max(...crashed.map(({ facts }) => facts.startedAtMs ?? nowMs)),
-        harmSeenMs: Math.min(nowMs, Math.max(...crashed.map(nextCrashDueMs))),
         measures: {
           crashes: worst.timesMs.length,
           loopingContainers: looping.length,

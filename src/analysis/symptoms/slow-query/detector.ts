@@ -79,7 +79,6 @@ class Pools {
     return {
       state,
       sinceMs,
-      harmSeenMs: this.#alarm.seenMs,
       seen,
       classification: 'pool-exhausted',
       summary: `its connection pool is exhausted, with ${waitingRequests} waiting`,

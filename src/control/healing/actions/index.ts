@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { ActionId } from '../../../base/domain/action-traits.ts';
 import type { Action } from '../execute/action.ts';
 import { raiseLimit } from './raise-limit/action.ts';
 import { resize } from './resize/action.ts';
@@ -9,7 +8,7 @@ import { restartWorkload } from './restart-workload/action.ts';
 import { revert } from './revert/action.ts';
 import { rollback } from './rollback/action.ts';
 
-/** Every action, sorted by id. One without traits does not compile. */
+/** Every action, sorted by id. */
 export const actions = [
   raiseLimit,
   resize,
@@ -17,4 +16,4 @@ export const actions = [
   restartWorkload,
   revert,
   rollback,
-] as const satisfies readonly Action<ActionId>[];
+] as const satisfies readonly Action[];

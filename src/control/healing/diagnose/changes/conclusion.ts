@@ -2,9 +2,9 @@
 /** Decides what the cause of a fault is, from the analysis and the verdicts on its changes. Pure. */
 
 import { hasError } from '../../../../base/domain/changes/call-fit.ts';
-import type { FaultFacts } from '../../../../base/domain/changes/facts.ts';
+import type { Fault } from '../../../../base/domain/changes/facts.ts';
 import { hasExactReason } from '../../../../base/domain/changes/outage-fit.ts';
-import { hasBadStatements, migrationOf } from '../../../../base/domain/changes/program-fit.ts';
+import { hasBadStatements } from '../../../../base/domain/changes/program-fit.ts';
 import {
   isRefuted,
   isUndone,
@@ -25,7 +25,6 @@ export type Doubt =
   | 'LoginRefused'
   | 'Reloaded'
   | 'Migrated'
-  | 'ReleaseMigrated'
   | 'OneCaller'
   | 'OnlyDifferent';
 
@@ -44,7 +43,7 @@ export interface Conclusion {
 
 interface Input {
   readonly observed: Observed;
-  readonly fault: FaultFacts;
+  readonly fault: Fault;
   readonly weighed: readonly WeighedChange[];
   readonly suspects: readonly WeighedChange[];
   readonly secrets: SecretsToCheck | undefined;
@@ -55,7 +54,7 @@ const isTemplate = ({ change }: WeighedChange): boolean =>
 
 const doubtOf = (
   { verdict, check, role, change }: WeighedChange,
-  fault: FaultFacts,
+  fault: Fault,
 ): Doubt | undefined => {
   if (verdict === 'Certain') return undefined;
   if (check === 'CalleeChanged' || check === 'OneOfReleases') return check;
@@ -68,7 +67,7 @@ const doubtOf = (
   return isUncompared && hasError(fault, 'Unreachable') ? 'CalleeMayHaveFailed' : undefined;
 };
 
-const ofChange = (suspect: WeighedChange, fault: FaultFacts): Conclusion => {
+const ofChange = (suspect: WeighedChange, fault: Fault): Conclusion => {
   const ofEdit = suspect.change.kind === 'Replicas' ? 'Scaling' : 'Configuration';
   const cause = {
     workload: suspect.workload,
@@ -83,15 +82,6 @@ const ofSuspects = ({ suspects, fault }: Input): Conclusion => {
   const isNamedByAnalysis = ({ change: { kind }, role }: WeighedChange): boolean =>
     kind === 'Flag' || (kind === 'Template' && role === 'cause' && isOfRelease);
   if (first === undefined || suspects.some(isNamedByAnalysis)) return {};
-  const job =
-    ['SinceMigration', 'BadStatements'].includes(first.check) && migrationOf(first, fault);
-  if (job)
-    return {
-      ...ofChange(first, fault),
-      migration: job.name,
-      doubt: 'ReleaseMigrated',
-      overrules: true,
-    };
   if (['CalleeChanged', 'OneOfReleases', 'BadStatements'].includes(first.check))
     return { ...ofChange(first, fault), overrules: true };
   const hasRival = suspects.some(

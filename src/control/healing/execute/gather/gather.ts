@@ -7,13 +7,17 @@
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { HealingPolicy } from '../../../../api/healing-policy.ts';
 import { rivalPolicies } from '../../../../api/policy-target.ts';
-import { isUndo, restoresObjects } from '../../../../base/domain/action-traits.ts';
 import { blockingWorkloads, isLasting } from '../../../../base/domain/deadlock.ts';
 import { type Disturbance, disturbanceOf, visibleIn } from '../../../../base/domain/disturbance.ts';
 import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import { ADVISORY_TEXT, beganAtMs } from '../../../../base/domain/evidence.ts';
+import { beganAtMs } from '../../../../base/domain/evidence.ts';
 import { type Fact, known, unknown } from '../../../../base/domain/fact.ts';
-import type { Plan, RivalPolicy, WorkloadFacts } from '../../../../base/domain/healing.ts';
+import {
+  changesWorkload,
+  type Plan,
+  type RivalPolicy,
+  type WorkloadFacts,
+} from '../../../../base/domain/healing.ts';
 import type { Livelock } from '../../../../base/domain/livelock.ts';
 import { summarise } from '../../../../kubernetes/objects/healing-action.ts';
 import { parseHealingPolicy } from '../../../../kubernetes/objects/parse-kinds.ts';
@@ -39,15 +43,10 @@ import {
   walkOwners,
 } from '../../../gather/workloads.ts';
 import type { GatheredFacts } from '../../../safety/gathered-facts.ts';
-import { changesAround } from '../../diagnose/release/changes.ts';
 import type { ActionFacts } from '../action.ts';
 import type { ExecutionOptions, ExecutionPorts } from '../executor-ports.ts';
-import {
-  type GatherRequest,
-  gatherActionFacts,
-  whyAskedEarly,
-  withOwnReads,
-} from './action-facts.ts';
+import { type GatherRequest, gatherActionFacts, withOwnReads } from './action-facts.ts';
+import { changesAround } from './changes.ts';
 import { withClaimUsers } from './claim-users.ts';
 import { gatherCorroboration } from './corroboration.ts';
 import { deployFacts } from './deploy.ts';
@@ -82,7 +81,7 @@ const gatherTarget = async (
   }
   if (raw.value === null) {
     const workload = await readWorkload(ports, plan.target.workload);
-    if (!restoresObjects(plan.step.action)) return { target: { ...raw, value: null }, workload };
+    if (plan.step.action !== 'revert') return { target: { ...raw, value: null }, workload };
     // It is about no pod in particular, and its request must outlast a rollout.
     const owned = await gatherOwned(ports, plan, workload);
     if (owned.kind === 'known' && owned.value.length === 0)
@@ -95,7 +94,7 @@ const gatherTarget = async (
     return { target, workload: target };
   }
   // The pod of a revert is a caller's if its workload has none.
-  const workload = await (restoresObjects(plan.step.action)
+  const workload = await (plan.step.action === 'revert'
     ? readWorkload(ports, plan.target.workload)
     : walkOwners(ports, pod));
   return { target: { ...raw, value: pod.facts }, workload, rawTarget: raw.value };
@@ -147,7 +146,7 @@ const isFixedByPlan = (
   if (isLasting(deadlock))
     return [...blockingWorkloads(deadlock), ...deadlock.witnesses].includes(ref.uid);
   if (trial !== undefined) return ref.uid === target.workload.uid;
-  if (!isUndo(step.action) || disturbance.kind === 'unknown') return false;
+  if (!changesWorkload(step.action) || disturbance.kind === 'unknown') return false;
   const victims = disturbance.value?.victims ?? [];
   return (
     [{ target }, ...together].some((each) => each.target.workload.uid === ref.uid) ||
@@ -386,9 +385,6 @@ const gatherOne = async (
   // An existing record fixes the variant, so it is not chosen again.
   const choose = request.params === undefined ? resolveAndPreview : previewAction;
   const preview = choose(action, input);
-  const advisory = plan.diagnosis.evidence.symptom?.isAdvisory
-    ? ADVISORY_TEXT
-    : whyAskedEarly(request, records);
   const facts: GatheredFacts = {
     nowMs,
     plan,
@@ -407,8 +403,8 @@ const gatherOne = async (
     platformCause: ports.platformCause?.(plan.target.workload.uid),
     predicted: preview.predicted,
     objection: preview.objection,
-    ...((action?.approvalReason ?? advisory) !== null && {
-      approvalReason: mapFact(input, (value) => action?.approvalReason?.(value) ?? advisory),
+    ...(action?.approvalReason !== undefined && {
+      approvalReason: mapFact(input, (value) => action.approvalReason?.(value) ?? null),
     }),
     ...(plan.together !== undefined && { together: together.map((each) => each.facts) }),
   };
