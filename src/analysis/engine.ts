@@ -28,6 +28,7 @@ import { PodDirectory } from './core/pod-directory.ts';
 import { Stores } from './core/stores.ts';
 import { GraphStore, type TraceLimits } from './graph/graph-store.ts';
 import { type MetricLimits, MetricStore } from './metrics/metric-store.ts';
+import type { SourceOptions } from './proxies/module.ts';
 import { QueueStore } from './queues/queue-store.ts';
 import { MODULES } from './registry.ts';
 import { SignalStore } from './signals/signal-store.ts';
@@ -35,7 +36,7 @@ import type { DetectorFailure } from './triggers/bound-trigger.ts';
 import { Triggers } from './triggers/triggers.ts';
 import { type StoreLimits, WindowStore } from './windows/window-store.ts';
 
-export interface EngineOptions {
+export interface EngineOptions extends SourceOptions {
   /** The detectors that triggers may name. */
   readonly detectors: readonly Detector[];
   readonly limits?: StoreLimits;
@@ -99,7 +100,8 @@ export class AnalysisEngine {
     // A point that is kept as a sample of a window and in a series is one item.
     this.#kept += Math.min(batch.items, Math.max(accepted, metrics.accepted - points));
     // Last, and unable to fail: nothing may refuse a batch whose spans were counted.
-    if (batch.spans !== undefined) this.use(GraphStore).apply(batch.spans, nowMs, this.#spanHooks);
+    if (batch.spans !== undefined)
+      this.use(GraphStore).apply(batch.spans, nowMs, this.#spanHooks, batch.relayed);
     return { accepted, dropped };
   }
 
@@ -110,6 +112,9 @@ export class AnalysisEngine {
 
   /** To be called about once a second, also when no telemetry arrives. */
   expire(nowMs: UnixMs): void {
+    for (const source of this.#modules)
+      for (const batch of source.derived?.(nowMs) ?? [])
+        for (const each of this.#modules) each.batch?.(batch, nowMs, {});
     for (const each of this.#modules) each.expire?.(nowMs);
   }
 

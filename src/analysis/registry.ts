@@ -12,6 +12,7 @@ import { leaks } from './leaks/module.ts';
 import { measures } from './measures/module.ts';
 import { metrics } from './metrics/module.ts';
 import { polled } from './polled/module.ts';
+import { proxies } from './proxies/module.ts';
 import { queues } from './queues/module.ts';
 import { quorum } from './quorum/module.ts';
 import { releases } from './releases/module.ts';
@@ -35,6 +36,7 @@ export const MODULES = [
   signals,
   triggers,
   polled,
+  proxies,
   queues,
   symptoms,
   leaks,

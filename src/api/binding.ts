@@ -46,7 +46,7 @@ const metricSchema = z.object({
     .min(1)
     .max(128)
     .describe(
-      'Canonical name of the metric, such as `container.memory.working_set` or `log.records`.',
+      'Canonical name of the metric, such as `container.memory.working_set` or `log.records`; `gauge:NAME` or `counter:NAME` for one that the chart declares.',
     ),
   attributes: mapOf(z.string().min(1).max(128), z.string().max(256), 8)
     .optional()

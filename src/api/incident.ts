@@ -368,7 +368,9 @@ export const incidentStatusSchema = z.object({
   openedAt: timeSchema.describe('When the problem was detected.'),
   closedAt: timeSchema
     .optional()
-    .describe('When the Incident was resolved or escalated. An escalated problem is not over.'),
+    .describe(
+      'When the Incident was resolved or escalated. An escalated problem is not over. Unset while it is Escalated only because the harm lasts.',
+    ),
   cause: z
     .object({
       type: z.string().max(63).describe('The suspected cause.'),

@@ -12,7 +12,7 @@ import { API_VERSION, type ObjectMeta, objectNameSchema } from './scalars.ts';
 import type { StructuralSchema } from './structural-schema.ts';
 
 /** One thing that is wrong with an object. */
-export interface Problem {
+export interface ParseProblem {
   /** Place as the API server writes it, for example `spec.targets[0].name`. */
   readonly path: string;
   /** What must be, for example `must be one of Observe, DryRun, Auto, not "Always"`. */
@@ -22,10 +22,10 @@ export interface Problem {
 /** An object, or what is wrong with it. */
 export type Parsed<T> =
   | { readonly kind: 'ok'; readonly value: T }
-  | { readonly kind: 'problems'; readonly problems: readonly [Problem, ...Problem[]] };
+  | { readonly kind: 'problems'; readonly problems: readonly [ParseProblem, ...ParseProblem[]] };
 
 /** Writes a problem as one sentence: `spec.mode` must be ... */
-export const problemText = ({ path, message }: Problem): string =>
+export const problemText = ({ path, message }: ParseProblem): string =>
   `\`${path}\`${message.startsWith('`') ? ': ' : ' '}${message}`;
 
 const MAX_QUOTED = 64;
@@ -100,7 +100,7 @@ const unknownFields = (
   value: unknown,
   schema: StructuralSchema | undefined,
   path: string,
-): readonly Problem[] => {
+): readonly ParseProblem[] => {
   if (schema === undefined) return [];
   if (Array.isArray(value)) {
     return value.flatMap((each, i) => unknownFields(each, schema.items, `${path}[${i}]`));
@@ -167,7 +167,7 @@ export const parseObject = <Spec>(
     })),
   ];
   if (!parsed.success || first !== undefined) {
-    return { kind: 'problems', problems: [first as Problem, ...rest] };
+    return { kind: 'problems', problems: [first as ParseProblem, ...rest] };
   }
   const { metadata, spec: filledIn, status } = parsed.data;
   return {

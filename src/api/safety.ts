@@ -104,7 +104,7 @@ export const safetySchema = ruled(
     minHealthy: countOrPercentSchema
       .default(DEFAULT_MIN_HEALTHY)
       .describe(
-        'Ready replicas that must remain throughout an action. A percentage refers to the desired replicas and is rounded up. A pod that holds a database lock or is stuck in a call cycle does not count as ready. With the default, a leaking pod of one or two that cannot be replaced first is restarted after approval.',
+        'Ready replicas that must remain throughout an action. A percentage refers to the desired replicas and is rounded up. A pod that holds a database lock or is stuck in a call cycle does not count as ready. With the default, a leaking pod of one or two that cannot be replaced first is restarted after approval, and an approved rollback or revert may stop pods of which nearly all requests fail.',
       ),
     storm: stormSchema
       .prefault({})

@@ -11,6 +11,7 @@ import { redact, secretsOfUrl } from '../base/domain/redact.ts';
 import { shardObjectName } from '../base/domain/shards.ts';
 import { HomeostatError } from '../base/errors.ts';
 import { LOG_LEVELS } from '../base/instrumentation/log.ts';
+import { declaredMetrics } from '../ingestion/declared/setting.ts';
 import {
   apiUrl,
   headerValue,
@@ -160,12 +161,22 @@ export const SETTINGS = {
   prometheusTrustedNamespaces: {
     schema: namespaces,
     default: TRUSTED_NAMESPACES.join(),
-    help: 'namespaces whose exporters may speak for other namespaces, separated by commas',
+    help: 'namespaces whose exporters and proxies may speak for other namespaces, separated by commas',
+  },
+  actOnAllRequestSources: {
+    schema: z.enum(['true', 'false']).transform((text) => text === 'true'),
+    default: 'false',
+    help: 'whether requests that Traefik, Envoy, HAProxy, Prometheus client libraries or declared metrics count may lead to automatic actions, scaling, verdicts and invariants',
   },
   prometheusInterval: {
     schema: duration.refine((ms) => ms >= 1_000 && ms <= 60_000, 'must be from 1s to 1m'),
     default: '15s',
     help: 'interval between polls of Prometheus and Alertmanager',
+  },
+  declaredMetrics: {
+    schema: declaredMetrics,
+    default: '',
+    help: 'further metrics to read, from Prometheus or OTLP: the chart value `declaredMetrics` as JSON',
   },
   alertmanagerUrl: {
     schema: apiUrl,

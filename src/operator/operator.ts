@@ -142,6 +142,7 @@ const createLoop = (
       isDeadlockVictim: (uid) => loop.isDeadlockVictim(uid),
       sharedFault: (uid) => loop.sharedFault(uid),
       inGit: (namespace, incident) => loop.inGit(namespace, incident),
+      findingsOf: (namespace, incident) => loop.findingsOf(namespace, incident),
     },
     {
       operatorNamespace: config.namespace,

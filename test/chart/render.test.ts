@@ -85,6 +85,18 @@ describe('the chart', () => {
     );
   });
 
+  it('passes `declaredMetrics` as the operator reads them', async () => {
+    const all = await objects([
+      '--set-json',
+      'declaredMetrics.api_total={"type":"counter","statusLabel":"code"}',
+    ]);
+    const pod = all.find(({ kind }) => kind === 'Deployment')?.spec.template.spec;
+    const flags = pod?.containers[0]?.args.filter((each) =>
+      each.startsWith(flagOf('declaredMetrics')),
+    );
+    expect(readConfig(flags ?? [], {}).declaredMetrics).toMatchObject([{ name: 'api_total' }]);
+  });
+
   it('mounts the Secret of `quorum.existingSecret` where the operator is told to read it', async () => {
     const all = await objects(['--set', 'quorum.existingSecret=etcd-access']);
     const pod = all.find(({ kind }) => kind === 'Deployment')?.spec.template.spec;
@@ -402,6 +414,7 @@ describe('values', () => {
 
   it.each([
     ['replica=1', "additional properties 'replica' not allowed"],
+    ['declaredMetrics.api_seconds.type=histogram', "at '/declaredMetrics/api_seconds': missing"],
     ['replicas=3', "at '/replicas': maximum: got 3, want 2"],
     ['replicas=-1', "at '/replicas': minimum: got -1, want 0"],
     ['maxMode=auto', "at '/maxMode': value must be one of 'Observe', 'DryRun', 'Approve', 'Auto'"],

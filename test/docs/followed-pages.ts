@@ -53,13 +53,12 @@ export interface Followed {
   remove(): Promise<void>;
 }
 
-/** Inserts each added line of a diff after the line above it. */
+/** Inserts each run of added lines of a diff after the line above it. */
 const patched = (text: string, diff: string): string =>
-  diff.split('\n').reduce((result, line, at, lines) => {
-    if (!line.startsWith('+')) return result;
-    const above = `\n${lines[at - 1]?.slice(1)}\n`;
+  [...`${diff}\n`.matchAll(/^ (.*\n)((?:\+.*\n)+)/gm)].reduce((result, [, line, added = '']) => {
+    const above = `\n${line}`;
     if (!result.includes(above)) throw new Error(`the file has no line ${above.trim()}`);
-    return result.replace(above, `${above}${line.slice(1)}\n`);
+    return result.replace(above, () => above + added.replace(/^\+/gm, ''));
   }, text);
 
 /** Writes the files of a page into the copy; returns their paths. */

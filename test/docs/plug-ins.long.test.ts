@@ -9,7 +9,7 @@ beforeAll(async () => {
 });
 afterAll(() => followed?.remove());
 
-it('each adds a folder, a test and a line, nothing else', () => {
+it('each adds a folder, a test and its registration, nothing else', () => {
   expect(followed.files).toEqual([
     [
       'src/analysis/new-statement/statement-store.ts',
@@ -21,6 +21,7 @@ it('each adds a folder, a test and a line, nothing else', () => {
     [
       'src/control/healing/actions/remove-first/action.ts',
       'test/unit/control/healing/actions/remove-first/action.test.ts',
+      'src/base/domain/action-traits.ts',
       'src/control/healing/actions/index.ts',
     ],
   ]);

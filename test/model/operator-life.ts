@@ -118,6 +118,7 @@ export class OperatorLife {
         isDeadlockVictim: (uid) => this.loop.isDeadlockVictim(uid),
         sharedFault: (uid) => this.loop.sharedFault(uid),
         inGit: (namespace, incident) => this.loop.inGit(namespace, incident),
+        findingsOf: (namespace, incident) => this.loop.findingsOf(namespace, incident),
       },
       {
         operatorNamespace: 'homeostat-system',

@@ -48,6 +48,8 @@ export interface EdgeSpec {
   readonly addRoutersLabels: boolean;
   /** A ServiceMonitor sets `service` itself, so Prometheus renames Traefik's label. */
   readonly serviceLabel: 'service' | 'exported_service';
+  /** The chart value `actOnAllRequestSources` is not set. */
+  readonly isAdvisory?: true;
 }
 
 /** A workload with its Service and its program. */

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** One process of the real operator, without its threads and sockets: decoder, poller, engine, loop and executor. */
 import { isDeepStrictEqual } from 'node:util';
-import { createEngine, engineSink } from '../../src/analysis/engine.ts';
+import { type AnalysisEngine, createEngine, engineSink } from '../../src/analysis/engine.ts';
+import type { SourceOptions } from '../../src/analysis/proxies/module.ts';
 import { DETECTORS } from '../../src/analysis/registry.ts';
 import { ResourceMetricsStore } from '../../src/analysis/windows/resource-metrics.ts';
 import type { ClusterPort } from '../../src/base/domain/cluster.ts';
@@ -54,6 +55,7 @@ export interface Surroundings {
   readonly onOutput?: (...output: unknown[]) => void;
   /** Whether its Incidents get plots, which only the console needs. */
   readonly storesPlots: boolean;
+  readonly sources?: SourceOptions;
   readonly platformKinds?: readonly string[];
 }
 
@@ -67,7 +69,7 @@ const WAKING = ['pods', 'replicasets', APPROVALS.resource];
 const ignore = (): void => undefined;
 
 export class Operator {
-  readonly engine = createEngine({ detectors: DETECTORS });
+  readonly engine: AnalysisEngine;
   readonly #around: Surroundings;
   readonly #over = new AbortController();
   readonly #port: FaultPort;
@@ -87,7 +89,8 @@ export class Operator {
       storesPlots,
       onOutput = ignore,
     } = around;
-    const { engine } = this;
+    const engine = createEngine({ detectors: DETECTORS, ...around.sources });
+    this.engine = engine;
     [this.#around, this.#baselines] = [around, baselines];
     this.#port = new FaultPort(around.port);
     this.#analysis = inProcessAnalysis(engine, clock);
@@ -141,6 +144,7 @@ export class Operator {
         isDeadlockVictim: (uid) => this.#loop.isDeadlockVictim(uid),
         sharedFault: (uid) => this.#loop.sharedFault(uid),
         inGit: (namespace, incident) => this.#loop.inGit(namespace, incident),
+        findingsOf: (namespace, incident) => this.#loop.findingsOf(namespace, incident),
       },
       {
         ...OPTIONS,

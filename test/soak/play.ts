@@ -10,7 +10,7 @@ import { NEWEST_POLICY } from '../../tools/generate/newest-policy.ts';
 import { installAdmission, installRevert, say } from '../model/people.ts';
 import { QUIET_S } from './draw.ts';
 import type { Truth } from './edge/truth.ts';
-import { type Episode, type Event, namespacesOf, START_MS } from './episode.ts';
+import { type Episode, type Event, namespacesOf, PROXY, START_MS } from './episode.ts';
 import { kindOf, scheduleEvents } from './events/index.ts';
 import type { NeighborSpec } from './neighbor/draw.ts';
 import { type Neighborhood, neighborOf } from './neighbor/neighbor.ts';
@@ -206,6 +206,7 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
     notifier: recorder.notifier,
     git: world.git?.hosts,
     scrapes: telemetry.scrapes,
+    sources: { trustedNamespaces: [PROXY], actsOnAllSources: !episode.edge?.isAdvisory },
     storesPlots: options.tape !== undefined,
     complain: (message: string) =>
       recorder.complaints.set(message, recorder.complaints.get(message) ?? world.nowS),

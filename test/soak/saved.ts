@@ -30,9 +30,10 @@ const without = (entries: readonly string[], others: readonly string[]): string[
     [...entries],
   );
 
-/** The other episodes are older than this oracle, and the known failures cannot grow. */
+/** The other episodes are older than these oracles, and the known failures cannot grow. */
 const applies = (oracle: string, file: string): boolean =>
-  oracle !== 'Not hidden' || file.includes('second-fault');
+  (oracle !== 'Not hidden' || file.includes('second-fault')) &&
+  (oracle !== 'No dead end' || file.includes('dead-end'));
 
 /** Describes how the failures of a saved episode differ from its known ones. */
 export const surprisesOf = (

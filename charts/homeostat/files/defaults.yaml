@@ -11,6 +11,7 @@ watchNamespaces: []
 logLevel: info
 traceEndpoint: ""
 offerFixes: false
+actOnAllRequestSources: false
 revert:
   enabled: false
   kinds:
@@ -122,6 +123,7 @@ prometheus:
     - ingress-nginx
     - beyla
   interval: 15s
+declaredMetrics: {}
 alertmanager:
   url: ""
   existingSecret: ""

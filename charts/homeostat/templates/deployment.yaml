@@ -75,7 +75,17 @@ spec:
             {{- if or .Values.prometheus.url .Values.alertmanager.url }}
             - --prometheus-interval={{ .Values.prometheus.interval }}
             - --prometheus-tenant-header={{ .Values.prometheus.tenantHeader }}
-            - --prometheus-trusted-namespaces={{ join "," .Values.prometheus.trustedNamespaces }}
+            {{- end }}
+            {{- /* The flag overrides the environment variable, so the operator's own default is left out. */}}
+            {{- $trusted := join "," .Values.prometheus.trustedNamespaces }}
+            {{- if or .Values.prometheus.url .Values.alertmanager.url (ne $trusted "kube-system,monitoring,observability,telemetry,ingress-nginx,beyla") }}
+            - --prometheus-trusted-namespaces={{ $trusted }}
+            {{- end }}
+            {{- if .Values.actOnAllRequestSources }}
+            - --act-on-all-request-sources=true
+            {{- end }}
+            {{- with .Values.declaredMetrics }}
+            - {{ printf "--declared-metrics=%s" (toJson .) | quote }}
             {{- end }}
             {{- range $api, $values := pick .Values "alertmanager" "prometheus" }}
             {{- if $values.url }}

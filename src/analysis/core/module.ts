@@ -38,6 +38,8 @@ export interface Hooks {
   span?(span: Span): void;
   /** Called about once a second, also when no telemetry arrives. */
   expire?(nowMs: UnixMs): void;
+  /** Called before `expire`. Returns telemetry that the module has computed, for the `batch` of all modules. */
+  derived?(nowMs: UnixMs): Iterable<Batch>;
   /** Called with all triggers whenever one changes. */
   bind?(bindings: readonly Binding[]): void;
   /** Called with the result of each round of a trigger. */

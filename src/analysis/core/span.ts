@@ -10,6 +10,7 @@ import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
 import {
   type LogLine,
   PEER_KIND,
+  type Relayed,
   SPAN_STATUS,
   SPAN_TRAIT,
   type SpanRows,
@@ -85,6 +86,7 @@ export class Span implements SpanIds {
   peerId = 0;
   #rows!: SpanRows;
   #senders: readonly Sender[] = [];
+  #relayed: ReadonlyMap<number, Relayed> | undefined;
   #row = 0;
   #firstLink = 0;
   #name: string | null = null;
@@ -97,10 +99,27 @@ export class Span implements SpanIds {
   }
 
   /** Begins a batch, whose rows must be visited in order. */
-  begin(rows: SpanRows, senders: readonly Sender[]): void {
+  begin(rows: SpanRows, senders: readonly Sender[], relayed?: ReadonlyMap<number, Relayed>): void {
+    this.#relayed = relayed;
     this.#rows = rows;
     this.#senders = senders;
     this.#firstLink = 0;
+  }
+
+  /** Visits the spans of one kind whose sender has an entry, before the batch is counted. `sender` is not set. */
+  preview<Entry>(
+    rows: SpanRows,
+    kind: number,
+    bySender: readonly (Entry | undefined)[],
+    visit: (entry: Entry, row: number) => void,
+  ): void {
+    this.begin(rows, []);
+    for (let row = 0; row < rows.rows; row += 1) {
+      const entry = bySender[rows.sender[row]!];
+      if (entry === undefined || rows.isUsable[row] === 0 || rows.kind[row] !== kind) continue;
+      this.moveTo(row);
+      visit(entry, row);
+    }
   }
 
   moveTo(row: number): void {
@@ -113,6 +132,10 @@ export class Span implements SpanIds {
     this.requestKind = 'none';
     this.durationNs = Math.max(0, rows.durationNs[row]!);
     this.endMs = (this.#startNs + this.durationNs) / 1e6;
+  }
+
+  get relayed(): Relayed | undefined {
+    return this.#relayed?.get(this.#row);
   }
 
   get id(): number {

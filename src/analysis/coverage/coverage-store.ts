@@ -85,11 +85,13 @@ export class CoverageStore {
    * Whether any of these pods recently sent anything. Memory from Prometheus does not count: it comes from another
    * query than requests, so it does not show that missing requests mean zero.
    */
-  isHeard(podUids: readonly string[], nowMs: UnixMs): boolean {
+  isHeard(podUids: readonly string[], nowMs: UnixMs, besides?: CoverageSignal): boolean {
     return podUids.some((uid) => {
       const { heard = [], sentMs: newestMs = Number.NEGATIVE_INFINITY } = this.#pods.get(uid) ?? {};
-      return [...heard].some(([signal, each]) =>
-        isRecent(signal === 'resources' ? { ...each, newestMs } : each, nowMs),
+      return [...heard].some(
+        ([signal, each]) =>
+          signal !== besides &&
+          isRecent(signal === 'resources' ? { ...each, newestMs } : each, nowMs),
       );
     });
   }

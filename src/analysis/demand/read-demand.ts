@@ -5,6 +5,7 @@
  */
 
 import type { UnixMs } from '../../base/domain/clock.ts';
+import { ADVISORY_TEXT } from '../../base/domain/evidence.ts';
 import { type Fact, known, unknown } from '../../base/domain/fact.ts';
 import {
   DEMAND_STEP_MS,
@@ -253,6 +254,8 @@ export const readDemand = (use: Use, query: DemandQuestion): Fact<DemandFigure> 
   const queue =
     queueSeconds === undefined ? undefined : use(QueueStore).sample(podUids, queueSeconds, nowMs);
   const present = podUids.flatMap((uid) => use(RequestLedger).open(uid) ?? []);
+  const workload = present[0]?.facts.ref.workload;
+  if (workload && use(RequestLedger).isAdvisory(workload.uid)) return unknown(ADVISORY_TEXT);
   const groups = [...new Set(present.map(({ group }) => group))];
   for (const group of groups) group.scaledMs = nowMs;
   const gone = groups.flatMap(({ accounts }) =>
@@ -263,7 +266,6 @@ export const readDemand = (use: Use, query: DemandQuestion): Fact<DemandFigure> 
   if (found === null) return unknown(whyUnknown(present, nowMs));
   const { weight: _, silentPods, ...figure } = found;
   const callee = figure.isSlow || figure.errorShare > 0 ? troubledCallee(use, query) : undefined;
-  const workload = present[0]?.facts.ref.workload;
   const lastDay = workload && use(PolledStore).histories.askToScale(workload, nowMs)?.lastDay;
   const more = { troubledCallee: callee?.text ?? null, ...(lastDay && { lastDay }) };
   const forSurge = queue && { queue, ...(silentPods && figure.doubt !== null && { silentPods }) };

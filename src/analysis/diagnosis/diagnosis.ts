@@ -14,6 +14,7 @@ import { releaseEvidence, whyCleared } from './release/evidence.ts';
 import { releaseFactsOf } from './release/facts.ts';
 import type { Situation } from './situation.ts';
 import { situationOf } from './situation.ts';
+import { withUnobservedStores } from './unobserved-stores.ts';
 
 /** How long a diagnosis is cached. Signals change in slots of 5 s. */
 const KEPT_MS = 2_500;
@@ -131,7 +132,9 @@ export class DiagnosisCache {
     if (Math.abs(nowMs - this.#madeMs) >= keptMs) {
       const situation = situationOf(this.#use, nowMs);
       this.#situation = situation;
-      this.#disturbances = disturbancesOf(situation).map((each) => this.#alternatives.addTo(each));
+      this.#disturbances = disturbancesOf(situation).map((each) =>
+        withUnobservedStores(this.#alternatives.addTo(each), this.#use, nowMs),
+      );
       this.#madeMs = nowMs;
       this.#firing = firing;
     }

@@ -6,7 +6,7 @@ import {
   type ObservedChange,
   type WorkloadChange,
 } from '../../base/domain/change.ts';
-import type { Candidate, Fault } from '../../base/domain/changes/facts.ts';
+import type { Candidate, FaultFacts } from '../../base/domain/changes/facts.ts';
 import { AFTER_MS } from '../../base/domain/changes/timing.ts';
 import { isNotCleared, verdictsOn } from '../../base/domain/changes/verdict.ts';
 import type { Change } from '../signals/changes.ts';
@@ -55,7 +55,7 @@ export const asLogged = (change: Omit<Change, 'text'>): WorkloadChange => {
 
 /** Returns whether the verdict leaves one change as a possible cause. */
 export const mayHaveCaused = (
-  fault: Fault,
+  fault: FaultFacts,
   change: Omit<Change, 'text'>,
   place: Omit<Candidate, 'change'>,
 ): boolean => verdictsOn([{ ...place, change: asLogged(change) }], fault).some(isNotCleared);

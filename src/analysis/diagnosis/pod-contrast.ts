@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Compares the pods that have a change with those that have a finding, and asks for the verdict on the change. */
-import type { Candidate, Fault } from '../../base/domain/changes/facts.ts';
+import type { Candidate, FaultFacts } from '../../base/domain/changes/facts.ts';
 import { AFTER_MS, AT_ONCE_MS, POD_CLOCK_MS } from '../../base/domain/changes/timing.ts';
 import { isNotCleared, verdictsOn } from '../../base/domain/changes/verdict.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
@@ -82,7 +82,7 @@ export const changesBehind = (
   {
     goodStart = GOOD_START,
     symptom,
-  }: { readonly goodStart?: number } & Pick<Fault, 'symptom'> = {},
+  }: { readonly goodStart?: number } & Pick<FaultFacts, 'symptom'> = {},
 ): readonly Change[] => {
   if (changes.length === 0) return changes;
   const release = changes.find(({ kind }) => kind === 'Rollout');

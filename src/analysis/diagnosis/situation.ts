@@ -4,11 +4,18 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { Party } from '../../base/domain/disturbance.ts';
 import type { ContainerFacts } from '../../base/domain/entity.ts';
-import { type Evidence, isReportedByCallers } from '../../base/domain/evidence.ts';
+import {
+  beganAtMs,
+  type Evidence,
+  isReportedByCallers,
+  subjectKey,
+} from '../../base/domain/evidence.ts';
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
 import { WaitStore } from '../concurrency/waits/wait-store.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
+import { wasStarting } from '../proxies/backend.ts';
+import { RequestLedger } from '../requests/ledger.ts';
 import type { Change } from '../signals/changes.ts';
 import type { KnownService } from '../signals/services.ts';
 import { SignalStore } from '../signals/signal-store.ts';
@@ -106,14 +113,25 @@ const withoutCallerReports = (firing: readonly Evidence[]): readonly Evidence[] 
   );
 };
 
-const firingFindings = (firing: readonly Evidence[], flows: SignalStore): readonly Finding[] => {
+/** The calls of a proxy are not among the signals, which would show this. */
+const silenceToProxy = (evidence: Evidence, use: Use): 'silence' | undefined => {
+  const counts = use(RequestLedger).callers.find(subjectKey(evidence));
+  const [silentMs, answeredMs] = [counts?.silentToProxyMs ?? 0, counts?.errorResponsesMs ?? 0];
+  return isReportedByCallers(evidence) && silentMs > Math.max(answeredMs, beganAtMs(evidence))
+    ? 'silence'
+    : undefined;
+};
+
+const firingFindings = (firing: readonly Evidence[], use: Use): readonly Finding[] => {
+  const flows = use(SignalStore);
   const withoutTelemetry = new Map<string, Party>();
   // Controllers can conflict for weeks while every request succeeds.
   const failures = firing.filter(
     ({ detector, classification }) =>
       !OF_DATA.has(detector) && classification !== 'controller-fight',
   );
-  return failures.flatMap(({ detector, classification, subject, symptom, window, summary }) => {
+  return failures.flatMap((each) => {
+    const { detector, classification, subject, symptom, window, summary } = each;
     const { workload, pod } = subject;
     const named = FAMILY_OF_CLASS[classification] ?? FAMILY_OF_DETECTOR[detector];
     const known = workload === null ? undefined : flows.parties.ofWorkload(workload);
@@ -124,7 +142,7 @@ const firingFindings = (firing: readonly Evidence[], flows: SignalStore): readon
     withoutTelemetry.set(uid, at);
     return {
       at,
-      family: named ?? 'failing',
+      family: silenceToProxy(each, use) ?? named ?? 'failing',
       evidence: ESTABLISHED,
       among: 1,
       onsetMs: symptom?.sinceMs ?? window.fromMs,
@@ -195,6 +213,22 @@ const failedCallees = (
   );
 };
 
+/** The gap of a Recreate does not explain why requests were slow before it, and must not make that an outage. */
+const isOnlyStarting = (
+  party: Party,
+  seen: readonly Finding[],
+  use: Use,
+  nowMs: UnixMs,
+): boolean => {
+  const pods = containersOf(party, use(PodDirectory)).filter(({ podLeaving }) => !podLeaving);
+  return (
+    use(RequestLedger).isCountedByProxy(party.workload?.uid ?? '') &&
+    pods.every(({ lastTermination }) => lastTermination === null) &&
+    wasStarting({ pods }, nowMs) &&
+    seen.every(({ at, family }) => at !== party || family === 'slow')
+  );
+};
+
 export const situationOf = (use: Use, nowMs: UnixMs): Situation => {
   const flows = use(SignalStore);
   const firing = withoutCallerReports(use(Triggers).firing());
@@ -207,7 +241,7 @@ export const situationOf = (use: Use, nowMs: UnixMs): Situation => {
         ),
       ),
     ...[...flows.logs.books].flatMap(([party, waits]) => logFindings(party, waits, nowMs)),
-    ...firingFindings(firing, flows),
+    ...firingFindings(firing, use),
   ].filter((finding) => strengthOf(finding) > 0);
   const calls: Situation['calls'] = flows.signals.calls();
   const rises = risesOf(flows, nowMs);
@@ -227,7 +261,7 @@ export const situationOf = (use: Use, nowMs: UnixMs): Situation => {
   );
   for (const each of failures.values()) each.sort((a, b) => a.onsetMs - b.onsetMs);
   const ofPods = parties
-    .filter(({ workload }) => workload !== null)
+    .filter((party) => party.workload !== null && !isOnlyStarting(party, seen, use, nowMs))
     .flatMap((party) =>
       podFindings(
         party,

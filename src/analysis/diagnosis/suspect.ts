@@ -16,6 +16,7 @@ import {
   natureOf,
   SIGNIFICANT_PART,
   strengthOf,
+  TIMEOUT_MS,
 } from './finding.ts';
 import { kindOf } from './kind.ts';
 import { changesBehind, GOOD_START, isAccumulating } from './pod-contrast.ts';
@@ -147,6 +148,9 @@ const contrastsOf = ({ leading }: Candidate): Pick<Suspect, 'isOnlyDifferent' | 
   };
 };
 
+const isSlightDelay = (finding: Finding): boolean =>
+  natureOf(finding) === 'delay' && (finding.excessMs ?? Infinity) < SIGNIFICANT_PART * TIMEOUT_MS;
+
 export const suspectOf = (candidate: Candidate): Omit<Suspect, 'probability'> => {
   const { party, findings, leading } = candidate;
   const fault = kindOf(candidate);
@@ -181,6 +185,7 @@ export const suspectOf = (candidate: Candidate): Omit<Suspect, 'probability'> =>
       : OF_PODS.some((each) => each === family);
   return {
     ...(isFact && { isFact }),
+    ...(leading.every(isSlightDelay) && { isSlightDelay: true }),
     ...(pods && { pods }),
     ...(release && { release }),
     ...(flag && { flag }),

@@ -59,6 +59,7 @@ export class ClusterAddresses {
 
   apply(deltas: readonly ServiceDelta[]): void {
     for (const delta of deltas) {
+      if (delta.kind === 'routes') continue;
       const key = serviceKey(delta.service);
       const before = this.#services.get(key);
       const orphan = delta.kind === 'delete' ? this.#workloadOf(before) : null;

@@ -10,7 +10,7 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { ObjectDelta, ServiceDelta, WorkloadRef } from '../../base/domain/entity.ts';
 import type { GraphNode, ServiceId } from '../../base/domain/service-graph.ts';
-import { PEER_KIND, SPAN_KIND, type SpanRows } from '../../base/domain/telemetry.ts';
+import { type Batch, PEER_KIND, SPAN_KIND, type SpanRows } from '../../base/domain/telemetry.ts';
 import type { Hooks } from '../core/module.ts';
 import type { PodDirectory } from '../core/pod-directory.ts';
 import { withReserve } from '../core/quota.ts';
@@ -194,7 +194,12 @@ export class GraphStore {
   }
 
   /** Counts the spans of a batch and passes the new ones to the hooks. Never throws. @returns how many were new */
-  apply(spans: SpanRows, nowMs: UnixMs, hooks: Pick<Hooks, 'senders' | 'span'> = {}): number {
+  apply(
+    spans: SpanRows,
+    nowMs: UnixMs,
+    hooks: Pick<Hooks, 'senders' | 'span'> = {},
+    relayed?: Batch['relayed'],
+  ): number {
     this.#begin(nowMs);
     const before = this.#spans;
     this.#ring.load(spans);
@@ -203,7 +208,7 @@ export class GraphStore {
     const span = this.#span;
     const senders = this.#readSenders(spans);
     hooks.senders?.(senders, nowMs);
-    span.begin(spans, senders);
+    span.begin(spans, senders, relayed);
     this.#requests.begin(spans, span, senders, nowMs);
     for (let row = 0; row < spans.rows; row += 1) {
       if (row % BLOCK === 0) this.#ring.prepare(row, Math.min(BLOCK, spans.rows - row));
@@ -262,6 +267,11 @@ export class GraphStore {
   /** The same for a host that a pod in the namespace `home` calls. */
   workloadOfHost(host: string, home: string): WorkloadRef | null {
     return this.#cluster.workloadOfHost(canonicalHost(host), home);
+  }
+
+  /** The uid of the pod with an IP address. */
+  podAt(ip: string): string | undefined {
+    return this.#addresses.uidAt(canonicalHost(ip));
   }
 
   /** The only workload behind a Kubernetes Service; `null`: none, or several. */

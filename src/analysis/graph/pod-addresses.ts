@@ -203,6 +203,10 @@ export class PodAddresses {
     return this.#pods.get(this.#byIp.get(ip) ?? '');
   }
 
+  uidAt(ip: string): string | undefined {
+    return this.#byIp.get(ip);
+  }
+
   selected(namespace: string, selector: Selector): readonly OwnedPod[] {
     return this.#labels.select(namespace, selector);
   }

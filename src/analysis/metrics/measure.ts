@@ -7,7 +7,7 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { type Fact, known, unknown } from '../../base/domain/fact.ts';
 import { countFigure, type Figures, isLongEnough, rateOf } from '../../base/domain/measured.ts';
-import type { Distribution } from '../../base/domain/metrics.ts';
+import { type Distribution, declaredTypeOf } from '../../base/domain/metrics.ts';
 import { Histogram } from '../histograms/histogram.ts';
 import type { EntityKey } from './entity.ts';
 import type { MetricView, MetricWindow, Selector } from './metric-view.ts';
@@ -125,6 +125,23 @@ const summarizeCounts = (
   };
 };
 
+/** No rule can be checked against the chart, and an attribute that is not kept would select nothing, which counts as 0. */
+const undeclaredLabel = (
+  view: MetricView,
+  pods: readonly PodEntities[],
+  { quantity, attributes = {} }: Metric,
+  window: MetricWindow,
+): string | undefined => {
+  if (declaredTypeOf(quantity) !== 'counter') return undefined;
+  const all = pods.flatMap(({ entities }) =>
+    entities.flatMap((entity) => view.counts({ entity, quantity }, window)),
+  );
+  const kept = new Set(
+    all.flatMap((each) => each.attributes.flatMap(([key, value]) => (value === '' ? [] : key))),
+  );
+  return Object.keys(attributes).find((key) => !kept.has(key));
+};
+
 /** Aggregates a metric over pods in a window, or returns why it is unknown. */
 export const measure = (
   view: MetricView,
@@ -145,6 +162,11 @@ export const measure = (
   }
   if (levels.length + counts.length === 0)
     return unknown(`\`${metric.quantity}\` is not received from any sender`);
+  const label = undeclaredLabel(view, pods, metric, window);
+  if (label !== undefined)
+    return unknown(
+      `\`${metric.quantity}\` has no label \`${label}\`: check \`labels\` in its declaration`,
+    );
   const missing = answers.filter(
     ({ pod: { isReady, isYoung }, result: { kind } }) =>
       isReady &&

@@ -22,8 +22,16 @@ const calleeOf = (series: MetricSeries, use: Use): WorkloadRef | null => {
   return pods.containersOf(pod)[0]?.ref.workload ?? null;
 };
 
-/** Takes the calls of pods, and the requests that an ingress controller reports for a Service. */
-export const countForCallees = (points: readonly MetricPoint[], use: Use, nowMs: UnixMs): void => {
+/**
+ * Takes the calls of pods, and the requests that an ingress controller reports for a Service.
+ * @param isSplit false: the controller also reports them by pod
+ */
+export const countForCallees = (
+  points: readonly MetricPoint[],
+  use: Use,
+  nowMs: UnixMs,
+  isSplit = true,
+): void => {
   const [ledger, pods, graph] = [use(RequestLedger), use(PodDirectory), use(GraphStore)];
   for (const point of points) {
     if (point.kind !== 'distribution') continue;
@@ -36,7 +44,7 @@ export const countForCallees = (points: readonly MetricPoint[], use: Use, nowMs:
       ? calleeOf(point.series, use)
       : (graph.workloadOfService(namespace, serviceName) ??
         graph.workloadOfDeleted(namespace, serviceName));
-    const isUncounted = () => !isCall && isOfTwoReleases(point, use, nowMs);
+    const isUncounted = () => !isCall && isSplit && isOfTwoReleases(point, use, nowMs);
     // An ingress controller in the workload's own namespace reports the same requests in both forms.
     if (workload !== null)
       ledger.callers.takePoint(

@@ -10,11 +10,8 @@ import type { Distribution, MetricPoint, MetricSeries } from '../../base/domain/
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { GraphStore } from '../graph/graph-store.ts';
-import { RequestLedger } from '../requests/ledger.ts';
+import { RequestLedger, TRACED_MS } from '../requests/ledger.ts';
 import { WorkloadStore } from '../workloads/workload-store.ts';
-
-/** Pods that sent a span within this time count their own requests. */
-const TRACED_MS = 180_000;
 
 const divided = ({ count, sum, buckets }: Distribution, by: number): Distribution => ({
   count: count / by,
@@ -29,7 +26,7 @@ const divided = ({ count, sum, buckets }: Distribution, by: number): Distributio
 
 /** Empty if the Service selects several workloads, or its pods have a better source. */
 const podsBehind = (
-  { claim: { namespace = '', serviceName = '' }, via }: MetricSeries,
+  { claim: { namespace = '', serviceName = '' }, via, isAdvisory }: MetricSeries,
   use: Use,
   nowMs: UnixMs,
 ): readonly ContainerFacts[] => {
@@ -41,7 +38,9 @@ const podsBehind = (
   const isCounted = all.some(({ ref }) => {
     const sources = use(RequestLedger).find(ref.pod.uid)?.sources.get('requests');
     if (sources === undefined) return false;
-    const others = [...sources.metrics()].filter((counts) => counts.via !== via);
+    const others = [...sources.metrics()].filter(
+      (counts) => counts.via !== via && (isAdvisory || !counts.isAdvisory),
+    );
     return (
       nowMs - sources.spans.lastMs < TRACED_MS || others.some((counts) => counts.isFresh(nowMs))
     );
@@ -54,7 +53,12 @@ const isMixed = (point: MetricPoint, pods: readonly ContainerFacts[], use: Use):
   const fromMs = (point.kind === 'distribution' ? point.fromMs : null) ?? point.timeMs;
   // A pod that a restart has detached has lost its hash.
   const releases = new Set(pods.map(({ templateHash }) => templateHash).filter(Boolean));
-  return releases.size > 1 || fromMs < (history?.previousServedMs ?? 0);
+  // A Recreate removes the previous pods before any shows that they are the previous ones.
+  const isOfFormerPods =
+    point.series.isOfProxy &&
+    pods.length > 0 &&
+    pods.every(({ podCreatedAtMs }) => fromMs < podCreatedAtMs);
+  return isOfFormerPods || releases.size > 1 || fromMs < (history?.previousServedMs ?? 0);
 };
 
 /** Returns whether two releases served the requests of a point, so that they are counted for no pod. */

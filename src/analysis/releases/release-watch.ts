@@ -15,6 +15,7 @@ import {
   type WatchedRelease,
 } from '../../base/domain/release.ts';
 import type { Tally } from '../histograms/tally.ts';
+import { RequestLedger } from '../requests/ledger.ts';
 import { TrafficStore } from '../requests/traffic/traffic-store.ts';
 import { SliceReader } from '../symptoms/slice-reader.ts';
 import type { Finding, WorkloadView } from '../triggers/symptom.ts';
@@ -178,6 +179,7 @@ export class ReleaseWatch {
       finding,
       trial,
       after,
+      isAdvisory: view.use(RequestLedger).isAdvisory(view.workload.uid),
       withinMs: this.#watch.withinMs,
       isServing: reader.seen(nowMs) !== null,
       ranMs: attempt.ranAtMs === null ? null : nowMs - attempt.ranAtMs,

@@ -3,10 +3,12 @@
  * Turns the state of a comparison into a verdict. The detector merely stays quiet without evidence, but Good needs
  * positive evidence: enough requests on both sides, over a long enough time, and still arriving.
  */
+import { ADVISORY_TEXT } from '../../base/domain/evidence.ts';
 import type { ReleaseReason } from '../../base/domain/reasons/releases.ts';
 import type { ReleaseResult } from '../../base/domain/release.ts';
 import { WARM_UP } from '../../base/domain/warm-up.ts';
 import type { Tally } from '../histograms/tally.ts';
+import { isOfRequests } from '../triggers/advisory.ts';
 import type { Finding } from '../triggers/symptom.ts';
 import type { TemplateComparison } from './regression/template-comparison.ts';
 
@@ -42,6 +44,8 @@ export interface ComparisonState {
   /** Time since one of its pods was first seen to work; `null`: none was. */
   readonly ranMs: number | null;
   readonly withinMs: number;
+  /** Its requests must not decide a gate. */
+  readonly isAdvisory?: boolean;
 }
 
 type Verdict = Pick<ReleaseResult, 'verdict' | 'reason' | 'message'>;
@@ -67,9 +71,14 @@ const noWorseText = ({ trial, after }: ComparisonState): string | null => {
   return `errors are no worse than before; latency was not compared, because ${why}`;
 };
 
+const isIgnored = ({ isAdvisory = false, finding }: ComparisonState): boolean =>
+  isAdvisory && isOfRequests(finding.classification);
+
 const blockerOf = (state: ComparisonState): Blocker | null => {
   const { finding, trial, after, isServing } = state;
-  if (finding.state === 'suspect') return { reason: 'Unclear', message: finding.summary };
+  if (finding.state === 'suspect' && !isIgnored(state))
+    return { reason: 'Unclear', message: finding.summary };
+  if (state.isAdvisory) return { reason: 'NoBaseline', message: ADVISORY_TEXT };
   if (trial?.hasOtherFault === true || isFailing(after)) {
     const message = 'requests fail or are slow, but that cannot be attributed to this release';
     return { reason: 'OtherFault', message };
@@ -107,7 +116,7 @@ const timeoutMs = ({ reason }: Blocker, { finding, withinMs }: ComparisonState):
 
 export const verdictOf = (state: ComparisonState): Verdict => {
   const { finding, ranMs, withinMs } = state;
-  if (finding.state === 'firing') {
+  if (finding.state === 'firing' && !isIgnored(state)) {
     const reason = FAULTS[finding.classification ?? ''] ?? 'Errors';
     return { verdict: 'Bad', reason, message: finding.summary };
   }

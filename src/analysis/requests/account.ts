@@ -5,6 +5,7 @@ import type { ContainerFacts } from '../../base/domain/entity.ts';
 import { DEMAND_STEP_MS } from '../../base/domain/scaling.ts';
 import { SPAN_KIND } from '../../base/domain/telemetry.ts';
 import { isRequest, type RequestKind, type Span } from '../core/span.ts';
+import { Tally } from '../histograms/tally.ts';
 import { isOnProbePath, kindOfSpan, learnRoute, type ServingPod } from './definition.ts';
 import { type Counts, KEPT_MS } from './request-counts.ts';
 import { Routes } from './routes.ts';
@@ -44,6 +45,8 @@ export class AccountGroup {
     requests: new SpanCompleteness(),
     messages: new SpanCompleteness(),
   };
+  /** Present if the workload may be a proxy. The errors and durations in its metrics are then those of its backends. */
+  proxy?: { readonly isOnlyWitness: boolean };
   /** Time of the last query that needs durations in short steps. */
   scaledMs: UnixMs = Number.NEGATIVE_INFINITY;
 
@@ -173,7 +176,8 @@ export class Account implements ServingPod {
 
   readonly #passOn = (exported: CountedExport, uncounted: number | null, nowMs: UnixMs): void => {
     const { uid } = this.facts.ref.pod;
-    this.#readers.trafficOf(uid)?.addExport(this.facts, exported, nowMs);
+    const own = this.group.proxy?.isOnlyWitness ? asSuccesses(exported) : exported;
+    this.#readers.trafficOf(uid)?.addExport(this.facts, own, nowMs);
     const { fromMs, toMs, stampMs, counts } = exported;
     const addLoad = this.#readers.loadOf(uid, nowMs);
     if (uncounted === null) {
@@ -196,6 +200,12 @@ export class Account implements ServingPod {
     this.isProbePathShared = this.#surplus.requests > capacity;
   }
 }
+
+const asSuccesses = (exported: CountedExport): CountedExport => {
+  const tally = new Tally();
+  tally.addCounted(exported.counts.requests, false);
+  return { ...exported, tally, counts: { ...exported.counts, errors: 0 } };
+};
 
 /** Sampled spans that take over from a metric would look like less load; unknown load is less misleading. */
 const isUsableAsLoad = (sources: RequestSources): boolean =>

@@ -55,6 +55,8 @@ export interface CountedCalls extends Totals {
   readonly hung: number;
   /** They did get a response, which no pod has counted. */
   readonly isErrorResponse?: boolean;
+  readonly isAdvisory?: boolean | undefined;
+  readonly isOfProxy?: boolean | undefined;
 }
 
 const ringOf = (columns: number): Ring =>
@@ -63,9 +65,14 @@ const ringOf = (columns: number): Ring =>
 export class CallerCounts {
   /** Until when the failures include error responses. */
   errorResponsesMs: UnixMs = 0;
+  /** Until when a proxy that is in no call graph got no response. */
+  silentToProxyMs: UnixMs = 0;
   readonly #traced = ringOf(5);
   readonly #awaited = new Map<number, { readonly timeMs: UnixMs; readonly weight: number }>();
-  readonly #counted = new Map<string, { readonly ring: Ring; lastMs: UnixMs; lengthMs: number }>();
+  readonly #counted = new Map<
+    string,
+    { readonly ring: Ring; lastMs: UnixMs; lengthMs: number; readonly isAdvisory: boolean }
+  >();
 
   addCall({ endMs, weight, hasHung, served }: UnansweredCall, nowMs: UnixMs): void {
     if (nowMs - endMs > MAX_AGE_MS) return;
@@ -93,10 +100,16 @@ export class CallerCounts {
 
   /** The calls of all callers are summed within one source, but never across sources. */
   addCounted(name: string, calls: CountedCalls): void {
-    const { fromMs, toMs, requests, errors, hung } = calls;
-    const source = this.#counted.get(name) ?? { ring: ringOf(3), lastMs: 0, lengthMs: 0 };
+    const { fromMs, toMs, requests, errors, hung, isAdvisory = false } = calls;
+    const source = this.#counted.get(name) ?? {
+      ring: ringOf(3),
+      lastMs: 0,
+      lengthMs: 0,
+      isAdvisory,
+    };
     if (!this.#counted.has(name)) setNewest(this.#counted, name, source, MAX_SOURCES);
     if (calls.isErrorResponse) this.errorResponsesMs = Math.max(this.errorResponsesMs, toMs);
+    else if (calls.isOfProxy && errors > 0) this.silentToProxyMs = toMs;
     source.ring.spread(fromMs, toMs, [requests, errors, hung]);
     source.lengthMs = Math.max(
       toMs - fromMs,
@@ -124,6 +137,7 @@ export class CallerCounts {
     fromMs: UnixMs,
     toMs: UnixMs,
     served: (fromMs: UnixMs, toMs: UnixMs) => Counts,
+    withAdvisory = true,
   ): CallerTotals {
     const sum = (ring: Ring, column: number, marginMs = 0): number =>
       ring.sumOverlapping(fromMs - marginMs, toMs + marginMs, column);
@@ -132,7 +146,8 @@ export class CallerCounts {
     const own = served(fromMs, toMs);
     const known = own.requests + sum(this.#traced, REQUESTS);
     let [requests, more, hung] = [known, 0, sum(this.#traced, HUNG)];
-    for (const { ring } of this.#counted.values()) {
+    for (const { ring, isAdvisory } of this.#counted.values()) {
+      if (isAdvisory && !withAdvisory) continue;
       hung = Math.max(hung, sum(ring, HUNG));
       if (sum(ring, ERRORS) <= 0) continue;
       // An export spreads its failures evenly, so the pods may have reported the same ones a little earlier or later.

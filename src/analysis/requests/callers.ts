@@ -118,6 +118,7 @@ export class Callers {
     if (count === 0 || nowMs - toMs > MAX_AGE_MS || (isOld && point.isDelta !== true)) return;
     const callee = this.open(caller, workload, nowMs);
     if (callee === null) return;
+    const { isAdvisory, isOfProxy } = point.series;
     this.onPoint?.({ caller, workload, source }, point, nowMs);
     const attributes = new Map(point.series.attributes);
     const end = noResponseOf(attributes);
@@ -143,16 +144,29 @@ export class Callers {
       errors,
       hung,
       isErrorResponse,
+      isAdvisory,
+      isOfProxy,
     });
   }
 
   /** What a workload's pods and callers counted in a time range; `null`: no caller has reported. */
   totals(workloadUid: string, fromMs: UnixMs, toMs: UnixMs, nowMs: UnixMs): CallerTotals | null {
+    return this.totalsOf(workloadUid, { fromMs, toMs, withAdvisory: true }, nowMs);
+  }
+
+  totalsOf(
+    workloadUid: string,
+    { fromMs, toMs, withAdvisory }: { fromMs: UnixMs; toMs: UnixMs; withAdvisory: boolean },
+    nowMs: UnixMs,
+  ): CallerTotals | null {
     const counts = this.find(workloadUid);
     if (counts === undefined) return null;
     const stores = countingStores(this.#accountsOf(workloadUid), nowMs);
-    return counts.totals(fromMs, toMs, (from, to) =>
-      stores.reduce((sum, store) => store.sum(from, to, sum), noCounts()),
+    return counts.totals(
+      fromMs,
+      toMs,
+      (from, to) => stores.reduce((sum, store) => store.sum(from, to, sum), noCounts()),
+      withAdvisory,
     );
   }
 

@@ -32,7 +32,7 @@ export type Measured = MetricPoint & { readonly kind: 'distribution' };
 
 /** One export of a request histogram, or the sum of several. */
 export interface Histogram {
-  readonly series: Pick<MetricSeries, 'quantity' | 'attributes' | 'isShare'>;
+  readonly series: Pick<MetricSeries, 'quantity' | 'attributes' | 'isShare' | 'isOfProxy'>;
   readonly distribution: Pick<Distribution, 'count' | 'sum'>;
 }
 
@@ -168,7 +168,8 @@ export const readHistogram = <Point extends Histogram>(
   const method = attributes.get('http.request.method') ?? 'GET';
   const isGet = routeKey === 'http.route' && method === 'GET';
   // Probes do not pass through an ingress controller.
-  const paths = (isGet && !point.series.isShare && facts.probePaths) || [];
+  const paths =
+    (isGet && !point.series.isShare && !point.series.isOfProxy && facts.probePaths) || [];
   return {
     point,
     route,

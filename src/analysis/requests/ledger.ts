@@ -40,6 +40,9 @@ const NO_REQUESTS: MeasuredRequests = {
   route: '',
 };
 
+/** Pods that sent a span within this time count their own requests. */
+export const TRACED_MS = 180_000;
+
 type Pods = Pick<PodDirectory, 'podUid' | 'podsOf' | 'containersOf'>;
 
 const groupKey = ({ ref }: ContainerFacts): string => ref.workload?.uid ?? ref.pod.uid;
@@ -95,6 +98,24 @@ export class RequestLedger {
 
   groupOf(workloadUid: string): AccountGroup | undefined {
     return this.#groups.get(workloadUid);
+  }
+
+  /** Whether a workload's pods have lately sent spans of requests, or have a metric that passes a test. */
+  hasSource(workloadUid: string, test: (metric: MetricCounts) => boolean, nowMs: UnixMs): boolean {
+    return this.#sourcesOf(workloadUid).some(
+      (each) =>
+        nowMs - each.spans.lastMs < TRACED_MS ||
+        [...each.metrics()].some((metric) => metric.isFresh(nowMs) && test(metric)),
+    );
+  }
+
+  isCountedByProxy(workloadUid: string): boolean {
+    return this.#isLatest(workloadUid, 'isOfProxy');
+  }
+
+  /** See `MetricSeries.isAdvisory`. */
+  isAdvisory(workloadUid: string): boolean {
+    return this.#isLatest(workloadUid, 'isAdvisory');
   }
 
   withId(id: number): Account | undefined {
@@ -197,9 +218,13 @@ export class RequestLedger {
     if (this.#hasDeltas) this.#takeIdleExports(points, nowMs);
   }
 
-  /** Drops the points that count the same requests as another metric of their pod. Call it after `takePoints`. */
+  /**
+   * Drops the points that count the same requests as another metric of their pod, and those that only the ledger keeps.
+   * Call it after `takePoints`.
+   */
   withoutRepeats(points: readonly MetricPoint[]): readonly MetricPoint[] {
-    const repeats = (point: MetricPoint): boolean => this.#repeats(point);
+    const repeats = (point: MetricPoint): boolean =>
+      point.series.isOfProxy || point.series.isAdvisory || this.#repeats(point);
     return points.some(repeats) ? points.filter((point) => !repeats(point)) : points;
   }
 
@@ -214,6 +239,22 @@ export class RequestLedger {
       this.#byId.delete(account.id);
       this.#leave(account);
     }
+  }
+
+  /** Whether the latest requests of a workload are known only from metrics with a mark. */
+  #isLatest(workloadUid: string, mark: 'isOfProxy' | 'isAdvisory'): boolean {
+    const last = { marked: 0, other: 0 };
+    for (const { spans, lastMetric } of this.#sourcesOf(workloadUid)) {
+      const which = lastMetric?.[mark] ? 'marked' : 'other';
+      last[which] = Math.max(last[which], lastMetric?.lastMs ?? 0);
+      last.other = Math.max(last.other, spans.lastMs);
+    }
+    return last.marked > last.other;
+  }
+
+  #sourcesOf(workloadUid: string): readonly RequestSources[] {
+    const accounts = [...(this.#groups.get(workloadUid)?.accounts ?? [])];
+    return accounts.flatMap(({ sources }) => sources.get('requests') ?? []);
   }
 
   #repeats({ series }: MetricPoint): boolean {
@@ -232,6 +273,8 @@ export class RequestLedger {
     if (store === null) return;
     store.via = first.series.via;
     store.isShare = first.series.isShare === true;
+    store.isOfProxy = first.series.isOfProxy === true;
+    store.isAdvisory = first.series.isAdvisory === true;
     store.isPolled = first.series.claim.polled !== undefined;
     // The scrape before the first usable one gave only a total: the pod served an unknown number of requests then.
     if (store.isPolled && store.isEmpty && first.kind === 'distribution')

@@ -30,6 +30,9 @@ export class MetricCounts extends RequestCounts {
   isPolled = false;
   /** The counts are the pod's share of its Service's requests. */
   isShare = false;
+  /** See `MetricSeries`. */
+  isOfProxy = false;
+  isAdvisory = false;
   intervalMs = DEFAULT_INTERVAL_MS;
   /** When the last export arrived. */
   heardMs: UnixMs = Number.NEGATIVE_INFINITY;

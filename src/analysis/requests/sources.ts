@@ -43,6 +43,13 @@ export interface CountedExport {
  */
 type PassOn = (exported: CountedExport, uncounted: number | null, nowMs: UnixMs) => void;
 
+const isStandIn = ({ isOfProxy, isAdvisory }: MetricCounts): boolean => isOfProxy || isAdvisory;
+
+/** Such a metric stops once the other has begun, so waiting for it to go stale would leave a gap. */
+const givesWay = (present: MetricCounts, other: MetricCounts): boolean =>
+  (present.isAdvisory && !other.isAdvisory) ||
+  (present.isOfProxy && !other.isShare && (present.isShare || !other.isOfProxy));
+
 /** The sources of one pod's requests, or of its messages. */
 export class RequestSources {
   readonly spans = new RequestCounts();
@@ -100,6 +107,7 @@ export class RequestSources {
 
   /** True when a span that ended at `endMs` is passed on; otherwise the detectors get its request from the metric. */
   passesSpan(endMs: UnixMs, nowMs: UnixMs): boolean {
+    if (this.#metric !== null && isStandIn(this.#metric)) this.#isByMetric = false;
     const isAwaited = this.#metric === null && nowMs - this.#sinceMs < FIRST_EXPORT_MS;
     if (this.#isByMetric && (isAwaited || this.metric(nowMs) !== null)) return false;
     if (endMs <= this.#metricUntilMs && this.#metricUntilMs <= nowMs) return false;
@@ -139,7 +147,7 @@ export class RequestSources {
   take(store: MetricCounts, exported: CountedExport, nowMs: UnixMs): void {
     this.#precedent.measuredMs = nowMs;
     const present = this.metric(nowMs);
-    if (present !== null && present !== store) {
+    if (present !== null && present !== store && !givesWay(present, store)) {
       // A proxy counts the same requests as the application behind it.
       const toMs = Math.min(present.completeMs, store.completeMs);
       const fromMs = Math.max(toMs - COMPARED_MS, present.firstMs, store.firstMs);
@@ -148,6 +156,12 @@ export class RequestSources {
       return;
     }
     this.#metric = store;
+    // It stops when the pods report themselves, so new pods must not learn to wait for it.
+    if (isStandIn(store)) {
+      this.#isByMetric = true;
+      this.#pass(exported, nowMs);
+      return;
+    }
     const isPassedOn = this.#isByMetric;
     if (isPassedOn) this.#pass(exported, nowMs);
     // Switch only here, after an export, so that spans continue exactly from its end.

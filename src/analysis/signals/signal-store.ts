@@ -185,7 +185,8 @@ export class SignalStore {
       place: origin.service,
       podUid: origin.podUid,
       release: origin.release,
-      kind: span.requestKind,
+      // Like a probe, it says nothing about its server. As a common caller, a proxy would join unrelated faults.
+      kind: span.relayed ? 'probe' : span.requestKind,
       role: ROLES[span.kind] ?? 'works',
       name: this.#nameOf(span),
       startMs: span.startMs,

@@ -15,9 +15,11 @@ import { faultSchema } from '../core/saved-schemas.ts';
 import type { Use } from '../core/stores.ts';
 import type { DetectorView } from '../core/view.ts';
 import { CounterFaults } from '../metrics/counter-faults.ts';
+import { RequestLedger } from '../requests/ledger.ts';
 import { SLICE_MS } from '../requests/traffic/slices.ts';
 import type { Rollout } from '../workloads/templates.ts';
 import { WorkloadStore } from '../workloads/workload-store.ts';
+import { withAdvisoryMark } from './advisory.ts';
 import { CONFIRMATIONS } from './confirmations.ts';
 import { RecalledFaults } from './recalled-faults.ts';
 
@@ -71,6 +73,8 @@ export interface Finding {
   readonly failingMs?: UnixMs;
   /** When the fault last showed. That of the last finding that fires becomes `Symptom.endedMs`. */
   readonly lastBadMs?: UnixMs;
+  /** See `Symptom.harmSeenMs`. Defaults to `lastBadMs`. */
+  readonly harmSeenMs?: UnixMs;
   readonly traceIds?: readonly string[];
   /** See `Symptom.key`. */
   readonly key?: string;
@@ -123,9 +127,11 @@ type Reported = Finding & Pick<Symptom, 'isRecalled'> & { readonly endedMs: Unix
 
 const symptomOf = (finding: Reported): Symptom => {
   const { state, sinceMs = null, traceIds = [], key, isRecalled, failingMs = 0, endedMs } = finding;
+  const { harmSeenMs = finding.lastBadMs ?? 0 } = finding;
   return {
     sinceMs,
     traceIds,
+    ...(state === 'firing' && harmSeenMs > 0 && { harmSeenMs }),
     ...(key !== undefined && { key: faultKey(key) }),
     ...(state === 'firing' && failingMs > 0 && { failingMs }),
     ...(state === 'fine' && endedMs > 0 && { endedMs }),
@@ -227,7 +233,13 @@ class BoundWatch implements BoundDetector {
       Math.abs(nowMs - this.#reported.atMs) < RENEWAL_MS;
     if (isKnown && nowMs - this.#firedMs > AFTER_FIRING_MS) return [];
     this.#reported = { state: finding.state, subject: subject.ref, atMs: nowMs };
-    return [evidenceOf(this.#source, { ...finding, endedMs: this.#lastBadMs }, subject, nowMs)];
+    const evidence = evidenceOf(
+      this.#source,
+      { ...finding, endedMs: this.#lastBadMs },
+      subject,
+      nowMs,
+    );
+    return [withAdvisoryMark(evidence, view.use(RequestLedger), nowMs)];
   }
 
   get hasFault(): boolean {

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+import type { ActionSummary } from './healing.ts';
+
 /** An action can pass its verification and still get no credit, because the recovery did not follow it. */
 
 interface Result {
@@ -12,3 +14,6 @@ export const isUncredited = ({ phase, reason }: Result): boolean =>
 /** The phase that decides what a policy may do next. Credit is an estimate for people, and must not stop a policy. */
 export const verifiedPhase = (result: Result): string =>
   isUncredited(result) ? 'Succeeded' : result.phase;
+
+export const hasHelped = ({ trial, reason }: ActionSummary): boolean =>
+  trial?.verdict === 'Better' && reason !== 'Ineffective';

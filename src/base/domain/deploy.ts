@@ -70,7 +70,7 @@ const joined = (parts: readonly Deploy[], pauseMs: (a: Deploy, b: Deploy) => num
   return deploys;
 };
 
-const alone = (change: ObservedChange): Deploy => {
+export const alone = (change: ObservedChange): Deploy => {
   const { manager, origin, atMs } = change;
   return { manager, origin, fromMs: atMs, toMs: atMs, changes: [change] };
 };

@@ -116,6 +116,10 @@ export interface ReleaseEvidence {
   readonly text: string;
   /** Its pods are only slow, and so new that they may be warming up. */
   readonly isCold?: true;
+  /** Of its own requests and calls. What its callers report is left out. */
+  readonly errors?: readonly ErrorClass[];
+  /** Its rollout stopped all previous pods first, so its own may only suffer from the requests that have piled up. */
+  readonly followsGap?: true;
   /** Present if its pods have exited only before they were first Ready, and no request is seen to suffer. */
   readonly startupExits?: {
     /** The latest start and the latest end of the runs that have ended. */
@@ -156,6 +160,8 @@ export interface Suspect {
   readonly ownKind?: FaultKind;
   /** Its requests take other steps than before, and nothing else speaks against it. */
   readonly isOnlyDifferent?: true;
+  /** All that speaks against it is a delay that is far shorter than usual timeouts. */
+  readonly isSlightDelay?: true;
   /** The uids of the workloads that report the fault, and whose newest pods at first did not. */
   readonly startedWell?: readonly string[];
   /** From 0 to 1. */

@@ -127,14 +127,28 @@ export interface ServiceFacts {
   readonly protocol?: string;
 }
 
-/** A change of the Services that the analysis worker may know of. */
+export type ServiceName = Pick<ServiceFacts, 'name' | 'namespace'>;
+
+/** One host, path and backend of an Ingress or an HTTPRoute. */
+export interface RouteRule {
+  /** Empty: any. */
+  readonly host: string;
+  /** What all paths that match begin with. */
+  readonly path: string;
+  /** Empty: the backend is no Service of the route's namespace. */
+  readonly service: string;
+  readonly port: string;
+  readonly httpRoute?: { readonly name: string; readonly index: number };
+}
+
+/** A change of the Services that the analysis worker may know of, or all routes to those of a namespace. */
 export type ServiceDelta =
+  | { readonly kind: 'routes'; readonly namespace: string; readonly rules: readonly RouteRule[] }
   | { readonly kind: 'upsert'; readonly service: ServiceFacts }
-  | { readonly kind: 'delete'; readonly service: Pick<ServiceFacts, 'namespace' | 'name'> };
+  | { readonly kind: 'delete'; readonly service: ServiceName };
 
 /** Names a Service in maps; no two that live have the same. */
-export const serviceKey = ({ namespace, name }: Pick<ServiceFacts, 'namespace' | 'name'>): string =>
-  `${namespace}/${name}`;
+export const serviceKey = ({ namespace, name }: ServiceName): string => `${namespace}/${name}`;
 
 /** Names a container's life in maps: pod uid and container name. Joined, it is kept as one text and not as its parts. */
 export const containerKey = (podUid: string, container: string): string =>

@@ -20,6 +20,8 @@ export interface TriggerRef {
 export interface Symptom {
   /** When it began; `null`: nothing has. */
   readonly sinceMs: UnixMs | null;
+  /** When the detector last saw harm. Missing: what it found, such as a full volume, lasts as long as it fires. */
+  readonly harmSeenMs?: UnixMs;
   /** Requests are known to have failed until this time. An alarm itself may fire long after its fault. */
   readonly failingMs?: UnixMs;
   /** Of an all-clear: when the last fault ended, if the detector saw that. The proof of an end takes longer. */
@@ -30,6 +32,8 @@ export interface Symptom {
   readonly key?: string;
   /** The detector finds nothing itself, but has not seen a fault end that an earlier process found. */
   readonly isRecalled?: true;
+  /** It rests on requests that `actOnAllRequestSources` has not been set for, so every fix needs approval. */
+  readonly isAdvisory?: true;
 }
 
 /**
@@ -76,6 +80,9 @@ export interface Evidence {
   readonly measures: Readonly<Record<string, number>>;
 }
 
+export const ADVISORY_TEXT =
+  'its requests are known only from a proxy or a Prometheus client library, and the chart value actOnAllRequestSources is not set';
+
 /** Tells that there is nothing any more. No confirmation is left: one round without a finding is no all-clear. */
 export const hasCleared = ({ firing, classification, measures }: Evidence): boolean =>
   !firing && classification !== 'unknown' && (measures['confirmations'] ?? 0) === 0;
@@ -105,8 +112,8 @@ export const beganAtMs = ({ symptom, window }: Evidence): UnixMs =>
   symptom?.sinceMs ?? window.fromMs;
 
 /** Callers notice the end of a fault late, and retries and timeouts carry it on. */
-const AFTERMATH_MS = 45_000;
+export const AFTERMATH_MS = 45_000;
 
 /** Whatever ended before the returned time cannot explain the failures of these symptoms. */
-export const outlastedMs = (symptoms: readonly Evidence[]): UnixMs =>
+export const outlastedMs = (symptoms: readonly Pick<Evidence, 'symptom'>[]): UnixMs =>
   Math.max(...symptoms.flatMap(({ symptom }) => symptom?.failingMs ?? [])) - AFTERMATH_MS;

@@ -43,16 +43,6 @@ export interface PlanStep {
   readonly action: string;
 }
 
-/**
- * Tells whether an action only gains time for the one that cures. It runs beside that one, is counted apart from
- * it, and ends no incident.
- */
-export const isStopgap = (action: string): boolean => action === 'resize';
-
-/** Tells whether an action is done to a whole workload; the pod of its plan only shows the trouble. */
-export const changesWorkload = (action: string): boolean =>
-  action === 'rollback' || action === 'revert';
-
 /** What is proposed for one target: judged by the guards, rehearsed, then recorded. */
 export interface Plan {
   readonly policyUid: string;
@@ -187,6 +177,8 @@ export interface PodFacts {
   readonly claims: readonly string[];
   /** The first of its volumes that is a claim to which it can write; missing: it has none. */
   readonly writableVolume?: string;
+  /** Only with such a volume, while the pod is Ready. */
+  readonly becameReadyMs?: UnixMs;
   /** It has files that outlast a restart of its containers, and end with the pod. */
   readonly hasEmptyDir?: true;
   /** What no second pod can have at the same time, in words: `host port 80`. Volume claims are told apart. */
@@ -276,6 +268,8 @@ export interface WorkloadFacts {
   readonly createFailure?: string;
   /** Missing: its manifest has none. */
   readonly progressDeadlineMs?: number;
+  /** Only if it is below the default. */
+  readonly revisionHistoryLimit?: number;
   readonly cron?: CronFacts;
   /** Its object is not read: all of this follows from its pods. */
   readonly isInferred?: true;
@@ -399,3 +393,5 @@ export const isOnlyUnready = (pod: PodFacts, peers: readonly PodFacts[]): boolea
     others.every(({ ready, templateHash }) => ready && templateHash === pod.templateHash)
   );
 };
+
+export const serves = ({ ready, deleting }: PodFacts): boolean => ready && !deleting;

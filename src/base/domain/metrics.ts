@@ -26,6 +26,16 @@ export const SEVERITIES = ['TRACE', 'DEBUG', 'INFO', 'WARN', 'ERROR', 'FATAL'] a
 /** The histogram of the calls that a workload makes, as a proxy or a connector counts them. */
 export const CALL_METRIC = 'homeostat.call.duration';
 
+/** The requests that a proxy's pod has passed to the backend in the attribute `proxy.backend`. */
+export const PROXY_METRIC = 'proxy.request.duration';
+
+/** The name under which a declared gauge or counter is stored and bound. It has the type, so a rule can be checked without the chart. */
+export const declaredQuantity = (type: string, name: string): string => `${type}:${name}`;
+
+/** `undefined`: it is no {@link declaredQuantity}. */
+export const declaredTypeOf = (quantity: string): string | undefined =>
+  /^(gauge|counter):[a-zA-Z_][\w:]*$/.exec(quantity)?.[1];
+
 /** What a quantity is measured of. */
 export type EntityScope = 'container' | 'pod' | 'node' | 'workload' | 'service';
 
@@ -86,6 +96,10 @@ export interface MetricSeries {
   readonly via?: string;
   /** It was counted for a Service, and this is one pod's even share. */
   readonly isShare?: true;
+  /** A proxy outside the pod counted it, which is used only until the pod reports itself. */
+  readonly isOfProxy?: true;
+  /** It may open Incidents and ask for approval. Scaling, gates and invariants ignore it. */
+  readonly isAdvisory?: boolean;
   /** Tells reporting processes apart, and says nothing else. */
   readonly sender: string;
   /** `service.instance.id`; empty: not said. */

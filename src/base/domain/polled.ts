@@ -36,6 +36,12 @@ export interface StoreBuild {
   readonly version: string;
 }
 
+/** An entry for the chart value `declaredMetrics`. */
+export interface ProposedMetric {
+  readonly name: string;
+  readonly fields: Readonly<Record<string, string | undefined>>;
+}
+
 /** How the polling of Prometheus goes. */
 export interface PrometheusStatus {
   /** False: Prometheus has not said yet which sources it has. */
@@ -45,6 +51,10 @@ export interface PrometheusStatus {
   readonly sources: readonly SourceStatus[];
   /** Absent: the store does not say. */
   readonly build?: StoreBuild;
+  /** Request metrics that Prometheus has, and that are not read. */
+  readonly proposed?: readonly ProposedMetric[];
+  /** Declared metrics of which Prometheus has no series with the declared labels. */
+  readonly unmatched?: readonly string[];
 }
 
 /** Says why Prometheus cannot be read, in whole or in part; `null`: it can. */

@@ -199,6 +199,14 @@ export interface SpanRows {
   parameters?(row: number): readonly string[];
 }
 
+/** A request that a proxy has passed on, and that counts for the workload behind its route. */
+export interface Relayed {
+  /** The time that it spent in the proxy. */
+  readonly ownNs: number;
+  /** The proxy is suspected of the failures on its routes. */
+  readonly isAtFault: boolean;
+}
+
 /** Attributes of spans that hold a statement, the new name first. */
 export const STATEMENT_ATTRIBUTES: readonly string[] = ['db.query.text', 'db.statement'];
 
@@ -287,6 +295,8 @@ export interface Batch {
   readonly metrics?: readonly MetricPoint[];
   /** The spans of a traces request. */
   readonly spans?: SpanRows;
+  /** By the row of their server span. */
+  readonly relayed?: ReadonlyMap<number, Relayed>;
   /** The records of a logs request that have not come before. */
   readonly lines?: readonly LogLine[];
   readonly changes?: readonly ReportedChange[];

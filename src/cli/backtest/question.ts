@@ -21,12 +21,14 @@ import { recordingOfWatch, surveyRecording } from '../../offline/backtest/record
 import type { Manifest } from '../../offline/backtest/replay.ts';
 import { unpack } from '../../offline/backtest/unpack.ts';
 import { EXIT, Failure } from '../exit.ts';
+import { declaredMetricsOf } from '../prometheus/declared.ts';
+import { trustedIn } from '../prometheus/past.ts';
 import type { Asked } from '../subcommand.ts';
 import { AS_KUBECTL, readManifests } from '../verify/documents.ts';
 import { verifyObjects } from '../verify/verify.ts';
 
 const GET =
-  '`kubectl get ns,deploy,rs,sts,ds,controllerrevisions,cj,jobs,pods,svc,pdb -o yaml --show-managed-fields`';
+  '`kubectl get ns,deploy,rs,sts,ds,controllerrevisions,cj,jobs,pods,svc,ing,pdb -o yaml --show-managed-fields`';
 const PLAYED = kinds(registered).filter(({ kind }) => /Policy$|^InvariantSpec$/.test(kind));
 
 /** Before a marker, and where `>>` or `--watch -o json` have put one output behind the other. */
@@ -222,6 +224,8 @@ export const questionOf = async (
   return {
     recording: { ...recording, notes: [...notes, ...recording.notes] },
     isFromPrometheus: options['prometheus'] !== undefined,
+    trustedNamespaces: trustedIn(options),
+    declaredMetrics: await declaredMetricsOf(asked),
     history: historyOf(lives, recording),
     policy,
     against,

@@ -55,7 +55,7 @@ export const backtest: Subcommand = {
     ],
   ],
   more: `No cluster is needed. Telemetry is the output of the Collector's file exporter, which may be rotated or compressed. Objects are the
-output of \`kubectl get ns,deploy,rs,sts,ds,controllerrevisions,cj,jobs,pods,svc,pdb -o yaml --show-managed-fields\`, taken at the end of the recording.
+output of \`kubectl get ns,deploy,rs,sts,ds,controllerrevisions,cj,jobs,pods,svc,ing,pdb -o yaml --show-managed-fields\`, taken at the end of the recording.
 Without --objects, each service is taken to be a Deployment.
 With -n, the policy is tried in that namespace instead of its own.`,
   options: [
@@ -66,6 +66,7 @@ With -n, the policy is tried in that namespace instead of its own.`,
     ],
     ...PROMETHEUS_OPTIONS,
     ['--objects <paths...>', 'files or directories with the output of kubectl get'],
+    ['--declared-metrics <path>', "the chart's values file, from which declaredMetrics is read"],
     ['--against <path>', 'an earlier version of the policy, to compare with'],
     ...RECORDING_OPTIONS,
   ],

@@ -8,6 +8,7 @@ import { concurrency } from './concurrency.ts';
 import { databases } from './databases.ts';
 import { etcdTokens } from './etcd-tokens.ts';
 import { gitops, unlistedRepositories } from './gitops.ts';
+import { ingress } from './ingress.ts';
 import { kinds } from './kinds.ts';
 import { leader } from './leader.ts';
 import { leftoverScaling } from './leftover-scaling.ts';
@@ -40,6 +41,7 @@ export const checks: readonly Check[] = [
   raisedLimits,
   metricsServer,
   prometheus,
+  ingress,
   telemetry,
   traces,
   clocks,

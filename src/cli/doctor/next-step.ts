@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Says what comes next on the way from an installation to its first fix. */
+import { UNDO_OF } from '../../base/domain/action-traits.ts';
 import { chartUpgrade, isOfChart } from '../../console/views/policy-state.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
@@ -19,7 +20,7 @@ const stepFor = (policy: KubeObject, hasReverts: boolean) => {
       values: `offerFixes=true,${NEWEST}`,
     };
   const permission = mode === 'Approve' ? ',rbac.rollback=true' : '';
-  const hasStep = listAt(policy, 'spec', 'actions').some((each) => at(each, 'revert'));
+  const hasStep = listAt(policy, 'spec', 'actions').some((each) => at(each, UNDO_OF.Objects));
   return mode !== 'Observe' && hasStep && !hasReverts
     ? {
         why: 'a bad Helm upgrade or ConfigMap cannot be undone yet. To be offered that',

@@ -27,7 +27,7 @@ const CAPABILITIES: readonly Capability[] = [
     provides: 'requests',
     what: 'requests',
     allows: 'errorRate, requestRate, rolloutRegression and autoscale',
-    from: 'scrape Istio, Linkerd, ingress-nginx, Micrometer, Beyla or the spanmetrics connector',
+    from: 'scrape your ingress controller, mesh or applications, or name their metric in the chart value declaredMetrics',
   },
   {
     provides: 'requests',
@@ -115,6 +115,18 @@ const leftOut = ({ sources }: PrometheusStatus): readonly Finding[] => {
   }));
 };
 
+const ofDeclarations = ({ proposed = [], unmatched = [] }: PrometheusStatus): readonly Finding[] =>
+  [
+    ...unmatched.map(
+      (name) =>
+        `the declared metric ${name} has no series in Prometheus for a namespace with a policy. Unless OTLP brings it, check its name, type and labels in the chart value declaredMetrics`,
+    ),
+    ...proposed.map(
+      ({ name, fields }) =>
+        `Prometheus has ${name}, which is not read. If it counts the requests that its pods serve, add to helm upgrade: --set-json 'declaredMetrics.${name}=${JSON.stringify(fields)}'`,
+    ),
+  ].map((says) => ({ state: 'warning', says }));
+
 const ofPrometheus = (status: PrometheusStatus): readonly Finding[] => {
   const problem = problemOf(status);
   if (problem !== null) {
@@ -152,6 +164,7 @@ const findingsOf = ({ page, problem }: PodReply): readonly Finding[] => {
   return [
     ...(status.prometheus?.build ? [ofBuild(status.prometheus.build)] : []),
     ...(status.prometheus ? ofPrometheus(status.prometheus) : []),
+    ...(status.prometheus ? ofDeclarations(status.prometheus) : []),
     ...(status.alertmanager ? [ofAlertmanager(status.alertmanager)] : []),
   ];
 };

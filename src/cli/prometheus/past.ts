@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the past from Prometheus, in the forms that `backtest` and `simulate` take from files. */
+
 import { createWriteStream } from 'node:fs';
 import { mkdtemp, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -24,9 +25,11 @@ import {
   TRUSTED_NAMESPACES,
 } from '../../ingestion/prometheus/settings.ts';
 import type { SeriesFilter } from '../../ingestion/prometheus/source.ts';
-import { SOURCES } from '../../ingestion/prometheus/sources.ts';
+import { isOfProxy } from '../../ingestion/prometheus/source.ts';
+import { sourcesWith } from '../../ingestion/prometheus/sources.ts';
 import { EXIT, Failure } from '../exit.ts';
 import type { Asked } from '../subcommand.ts';
+import { declaredMetricsOf } from './declared.ts';
 
 const [MINUTE_MS, DAY_MS] = [60_000, 86_400_000];
 const SINCE = { leastMs: 5 * MINUTE_MS, mostMs: 92 * DAY_MS } as const;
@@ -65,6 +68,13 @@ const timeOf = ({ options: { since = '7d', until = 'now' }, now }: Asked) => {
   throw wrong(`--since must be a duration from 5m to 92d, such as 7d, not ${since}`);
 };
 
+export const trustedIn = (options: Asked['options']): readonly string[] =>
+  parsed(
+    'prometheus-trusted-namespaces',
+    namespaceNames,
+    options['prometheusTrustedNamespaces'] ?? TRUSTED_NAMESPACES.join(),
+  );
+
 /** Runs some work against the API that the flags name. */
 const withApi = async <T>(
   { options }: Asked,
@@ -74,8 +84,7 @@ const withApi = async <T>(
   const tenant = parsed('prometheus-tenant', headerValue, options['prometheusTenant']);
   const [, header = 'X-Scope-OrgID', name = ''] = /^(?:([\w-]+)=)?(.*)$/.exec(tenant) ?? [];
   const labels = parsed('prometheus-match-labels', labelValues, options['prometheusMatchLabels']);
-  const trusted = options['prometheusTrustedNamespaces'] ?? TRUSTED_NAMESPACES.join();
-  const trustedNamespaces = parsed('prometheus-trusted-namespaces', namespaceNames, trusted);
+  const trustedNamespaces = trustedIn(options);
   const access = String(options['prometheusAccess'] ?? '');
   if (access !== '' && !(await stat(access).catch(() => null))?.isDirectory())
     throw wrong(`--prometheus-access must be a directory, and ${access} is none`);
@@ -108,8 +117,13 @@ const record = (asked: Asked, namespaces: readonly string[], folder: string) => 
     const omissions: Omissions = { untrusted: new Set(), bucketless: new Set() };
     const reading = { namespaces, omissions, ...filter };
     const files: string[] = [];
-    for (const source of SOURCES) {
-      const file = join(folder, `${source.id}.jsonl.gz`);
+    for (const source of sourcesWith(await declaredMetricsOf(asked))) {
+      // Only the objects say which workload is behind a route.
+      if (isOfProxy(source) && asked.options['objects'] === undefined) continue;
+      const file = join(
+        folder,
+        `${source.declaration ? 'declared-' : ''}${encodeURIComponent(source.id)}.jsonl.gz`,
+      );
       asked.progress(`reading ${source.id} from Prometheus`);
       let requests = 0;
       const lines = async function* () {

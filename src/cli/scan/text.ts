@@ -3,7 +3,7 @@
 import { humanDuration } from '../../base/domain/duration.ts';
 import { countedWithCommas } from '../../base/domain/format.ts';
 import { objectText } from '../../base/domain/platform.ts';
-import type { Problem, ScanReport } from '../../offline/scan/report.ts';
+import type { ScanProblem, ScanReport } from '../../offline/scan/report.ts';
 import type { Page } from '../page.ts';
 
 /** Of each list, without `-o wide`. */
@@ -22,14 +22,14 @@ const some = (names: readonly string[], limit: number): readonly string[] => [
   ...(names.length > limit ? [`and ${names.length - limit} more`] : []),
 ];
 
-const printTitle = (page: Page, { impact: { level }, title }: Problem): void => {
+const printTitle = (page: Page, { impact: { level }, title }: ScanProblem): void => {
   const word = (LEVELS[level] ?? level).toUpperCase();
   page.beside(MARGIN, [level === 'Outage' ? { bad: word } : { warn: word }], { strong: title });
 };
 
 const printProblem = (
   page: Page,
-  problem: Problem,
+  problem: ScanProblem,
   alike: readonly string[],
   report: ScanReport,
 ): void => {
@@ -69,7 +69,7 @@ const printProblems = (page: Page, report: ScanReport, isWide: boolean): void =>
         ? each.nodes[0]
         : objectText(each.causedBy ?? each.workload);
     }).values(),
-  ] as [Problem, ...Problem[]][];
+  ] as [ScanProblem, ...ScanProblem[]][];
   const rest = isWide ? [] : faults.splice(SHOWN.problems);
   for (const [first, ...others] of faults) {
     const names = [

@@ -23,11 +23,11 @@ export interface Written {
   /** Finds where a field stands, such as `spec.targets[0].name`; of one that is missing, where it should be. */
   placeOf(path: string | readonly (string | number)[]): Place;
   /** A pasted character in its document: the likely cause if the object turns out to be invalid. */
-  readonly pasted?: Fault | undefined;
+  readonly pasted?: DocumentError | undefined;
 }
 
 /** What is wrong, where, and what to do about it. */
-export interface Fault extends Place {
+export interface DocumentError extends Place {
   /** Kind and name, as `HealingPolicy shop/web`; empty: the file itself. */
   readonly object: string;
   readonly message: string;
@@ -95,8 +95,8 @@ export const parseManifest = (file: string, saved: string) => {
   const text = withLineFeeds(saved);
   const lines = new LineCounter();
   const objects: Written[] = [];
-  const faults: Fault[] = [];
-  const faultAt = (offset: number, message: string): Fault => ({
+  const faults: DocumentError[] = [];
+  const faultAt = (offset: number, message: string): DocumentError => ({
     file,
     line: lines.linePos(offset).line,
     object: '',

@@ -12,7 +12,7 @@ import {
 import { isUsable } from '../../control/verify/inventory.ts';
 import type { Manifest } from '../../control/verify/manifest.ts';
 import type { Report } from '../../control/verify/report.ts';
-import type { Fault, Place, Written } from './documents.ts';
+import type { DocumentError, Place, Written } from './documents.ts';
 
 /** A field with its place. Objects of a cluster have line 0, and their kind and name as the file. */
 type Located<T extends Field> = Omit<T, 'object' | 'path'> &
@@ -30,7 +30,7 @@ export interface Result extends Omit<Report, 'findings' | 'unchecked'> {
   readonly files: number;
   readonly objects: number;
   /** What the API server or the operator would reject. These always fail the command. */
-  readonly faults: readonly Fault[];
+  readonly faults: readonly DocumentError[];
   /** Kinds that `--cluster` was not allowed to list. */
   readonly unread: readonly string[];
   readonly unchecked: readonly Located<Unchecked>[];

@@ -14,7 +14,7 @@ import { registered } from '../../control/registered.ts';
 import { faultOf, faultPathOf, isAlwaysTrue } from '../../control/safety/evaluate-invariants.ts';
 import { textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';
 import { DEFAULT_PLACE } from '../operator-pages.ts';
-import type { Fault, Written } from './documents.ts';
+import type { DocumentError, Written } from './documents.ts';
 import { findRivalries, type Imagined, meantBy } from './rivals.ts';
 
 const nameOf = ({ raw }: Written): string => {
@@ -22,7 +22,7 @@ const nameOf = ({ raw }: Written): string => {
   return `${textAt(raw, 'kind')} ${namespace === '' ? '' : `${namespace}/`}${textAt(raw, 'metadata', 'name')}`;
 };
 
-const faultAt = (written: Written, path: string, message: string): Fault => ({
+const faultAt = (written: Written, path: string, message: string): DocumentError => ({
   ...written.placeOf(path),
   object: nameOf(written),
   message,
@@ -36,7 +36,7 @@ interface Sound {
 
 const ownKinds = kinds(registered);
 
-const parse = (written: Written): Sound | readonly Fault[] => {
+const parse = (written: Written): Sound | readonly DocumentError[] => {
   const kind = textAt(written.raw, 'kind');
   const known = ownKinds.find((each) => each.kind === kind);
   if (known === undefined) {
@@ -49,12 +49,12 @@ const parse = (written: Written): Sound | readonly Fault[] => {
     : parsed.problems.map((problem) => faultAt(written, problem.path, problemText(problem)));
 };
 
-const parseOrBlamePaste = (written: Written): Sound | readonly Fault[] => {
+const parseOrBlamePaste = (written: Written): Sound | readonly DocumentError[] => {
   const parsed = parse(written);
   return 'value' in parsed || written.pasted === undefined ? parsed : [written.pasted];
 };
 
-const evaluateInvariant = ({ written, value }: Sound): readonly Fault[] => {
+const evaluateInvariant = ({ written, value }: Sound): readonly DocumentError[] => {
   const spec = value as InvariantSpec;
   const fault = faultOf(spec);
   if (fault !== null) return [faultAt(written, faultPathOf(spec), fault)];
@@ -70,7 +70,7 @@ const evaluateInvariant = ({ written, value }: Sound): readonly Fault[] => {
 };
 
 /** Targets that select nothing, whatever there is, and policies where nothing is ever healed. */
-const judgePolicy = ({ written, value }: Sound): readonly Fault[] => {
+const judgePolicy = ({ written, value }: Sound): readonly DocumentError[] => {
   const policy = value as HealingPolicy;
   const { namespace } = policy.metadata;
   // A policy that only reports is of use in a provider's namespace.
@@ -91,7 +91,7 @@ const judgePolicy = ({ written, value }: Sound): readonly Fault[] => {
 const judgeRivals = (
   policies: readonly Sound[],
   workloads: readonly Imagined[],
-): readonly Fault[] => {
+): readonly DocumentError[] => {
   // Files have no uids, and one policy must be told from the other.
   const known = policies.map(({ value }, i) => {
     const policy = value as HealingPolicy;
@@ -119,7 +119,7 @@ const namespacesOf = ({ value }: Sound) => {
 };
 
 /** Files do not tell the labels of namespaces: each meets those that ask nothing more of a namespace than itself. */
-const judgeClusterRivals = (policies: readonly Sound[]): readonly Fault[] =>
+const judgeClusterRivals = (policies: readonly Sound[]): readonly DocumentError[] =>
   policies.flatMap((policy) => {
     const own = namespacesOf(policy);
     const met = policies.filter((other) =>
@@ -148,7 +148,7 @@ const isOurs = ({ raw }: Written): boolean =>
   ownKinds.some(({ kind }) => kind !== 'Incident' && kind === textAt(raw, 'kind'));
 
 /** Finds what is wrong with these objects, each alone and all together. */
-export const verifyObjects = (objects: readonly Written[]): readonly Fault[] => {
+export const verifyObjects = (objects: readonly Written[]): readonly DocumentError[] => {
   const parsed = objects.filter(isOurs).map(parseOrBlamePaste);
   const sound = parsed.filter((each): each is Sound => 'value' in each);
   const of = (kind: string): readonly Sound[] =>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What Homeostat did, requested or refused, from the HealingActions and Incidents in the cluster. */
 
-import { changesWorkload, isStopgap } from '../../base/domain/healing.ts';
+import { changesWorkload, isStopgap } from '../../base/domain/action-traits.ts';
 import { urgencyText } from '../../control/incidents/text/action.ts';
 import { observedText } from '../../control/incidents/text/exhaustion.ts';
 import type { Reading } from '../../control/incidents/text/time.ts';
@@ -141,7 +141,7 @@ const fromIncident = (
     sees !== ''
       ? `reports ${sees}`
       : state === 'Escalated'
-        ? `needs manual intervention for ${pod}`
+        ? [`needs manual intervention for ${pod}`, facts].filter(Boolean).join('. ')
         : withFacts(`${omits} ${pod}`);
   return [
     {

@@ -3,6 +3,7 @@ import type { HealingAction } from '../../api/healing-action.ts';
 import type { HealingApproval } from '../../api/healing-approval.ts';
 import type { QuorumGroup } from '../../api/quorum-group.ts';
 import type { ReplicaHold } from '../../api/replica-hold.ts';
+import { traitsOf } from '../../base/domain/action-traits.ts';
 import {
   approvalReasonText,
   dueMs,
@@ -18,6 +19,7 @@ import {
   type RequestKind,
   requestOf,
 } from '../../kubernetes/objects/approval-request.ts';
+import { actionIdOf } from '../../kubernetes/objects/healing-action.ts';
 import type { ApprovalDetail, ApprovalRow, DecisionRow } from '../model/approvals.ts';
 import { msOf } from './parts.ts';
 
@@ -67,29 +69,17 @@ const predictionsOf = ({ spec: { predicted, limits } }: HealingAction): readonly
   );
 };
 
-/** What each request of an action does. */
-const STEPS: ReadonlyMap<string, string> = new Map([
-  [
-    'release',
-    'take the pod out of its ReplicaSet, so that a replacement starts while it still serves',
-  ],
-  ['evict', 'evict the old pod'],
-  ['resize', 'raise the memory limit in place'],
-  ['suspend', 'suspend Flux or Argo CD, so that it does not apply the bad release again'],
-  ['revert', 'restore the previous pod template'],
-  ['handBack', 'let your next deploy change these fields again'],
-  ['abort', 'abort the Rollout'],
-  ['promote', 'promote that template fully, without the steps and analyses of the Rollout'],
-]);
-
-const stepText = ({ spec }: HealingAction, verb: string, path: string): string => {
+const stepText = (action: HealingAction, verb: string, path: string): string => {
+  const { spec } = action;
+  const { steps = {} } = traitsOf(actionIdOf(action)).words;
+  const text = new Map(Object.entries(steps)).get(verb) ?? verb;
   if (spec.raisedLimit && verb !== 'handBack') {
     const { field, current, proposed } = spec.raisedLimit;
     return `raise ${field} from ${current} to ${proposed} in ${verb === 'resize' ? 'one running pod' : 'the pod template'}`;
   }
   if (spec.trial && (verb === 'release' || verb === 'evict'))
-    return `${STEPS.get(verb)}; the other pods follow one by one, only if the new one does clearly better`;
-  if (spec.revert === undefined || verb === 'handBack') return STEPS.get(verb) ?? verb;
+    return `${text}; the other pods follow one by one, only if the new one does clearly better`;
+  if (spec.revert === undefined || verb === 'handBack') return text;
   const object = path.split('/').slice(-2).join('/');
   if (verb === 'promote') return `promote ${object} fully, without its steps and analyses`;
   return verb === 'restore'

@@ -23,7 +23,7 @@ import type { Variables } from './schema.ts';
 import { offsetOf, readSyntax } from './syntax.ts';
 
 /** What is wrong with an expression, where, and what to write instead. */
-export interface Fault {
+export interface CompileError {
   /** Both from 1. */
   readonly line: number;
   readonly column: number;
@@ -35,7 +35,7 @@ export interface Fault {
 /** Either a program or at least one fault. */
 export type Compiled =
   | { readonly program: Program; readonly faults?: never }
-  | { readonly program?: never; readonly faults: readonly Fault[] };
+  | { readonly program?: never; readonly faults: readonly CompileError[] };
 
 /**
  * - `unknown`: `missing` says which telemetry would have to be there for a verdict.
@@ -58,7 +58,7 @@ export interface Options extends Partial<Limits> {
   readonly isChecked?: boolean;
 }
 
-const faultAt = (text: string, { offset, ...rest }: Slip): Fault => {
+const faultAt = (text: string, { offset, ...rest }: Slip): CompileError => {
   const before = text.slice(0, offset).split('\n');
   return { line: before.length, column: (before.at(-1)?.length ?? 0) + 1, ...rest };
 };

@@ -7,8 +7,9 @@
 import type { HealingAction } from '../../api/healing-action.ts';
 import { actionOf, type HealingPolicy } from '../../api/healing-policy.ts';
 import { policyUidOf } from '../../api/policy-ref.ts';
+import { isStopgap } from '../../base/domain/action-traits.ts';
 import type { Evidence } from '../../base/domain/evidence.ts';
-import { type Diagnosis, diagnosisOf, isStopgap, type Plan } from '../../base/domain/healing.ts';
+import { type Diagnosis, diagnosisOf, type Plan } from '../../base/domain/healing.ts';
 import { oncePer } from '../../base/domain/once-per.ts';
 import { stackOf } from '../../base/domain/tasks.ts';
 import { WorkerPool } from '../../base/domain/worker-pool.ts';
@@ -247,9 +248,17 @@ export class HealingController {
     );
     const mode = modeOf(this.#ports, this.#options, policy);
     const input = { nowMs: clock.wallMs(), policy, mode, diagnoses, records, blockers };
+    const risksData = (plan: Plan): boolean => this.#risksData(policy, plan);
     const willNeedApproval = (plan: Plan): boolean =>
       this.#earlyChecks.needsApproval(plan) || this.#needsApproval(policy, plan);
-    return plansFor(remedies, { ...input, willNeedApproval });
+    return plansFor(remedies, { ...input, willNeedApproval, risksData });
+  }
+
+  #risksData(policy: HealingPolicy, plan: Plan): boolean {
+    const target = this.#ports.state.pod(plan.target.pod.uid)?.facts;
+    const isQuorumGroup = this.#ports.group(plan.target.workload.uid) !== undefined;
+    const policyParams = policyParamsOf(plan, policy);
+    return target !== undefined && stateAtRisk({ target, isQuorumGroup, policyParams }) !== null;
   }
 
   #needsApproval(policy: HealingPolicy, plan: Plan): boolean {

@@ -5,10 +5,13 @@ import type { HealingAction } from '../../api/healing-action.ts';
 import { actionOf } from '../../api/healing-policy.ts';
 import type { Incident, Violation } from '../../api/incident.ts';
 import { policyUidOf } from '../../api/policy-ref.ts';
+import { restoresTemplate } from '../../base/domain/action-traits.ts';
+import { FairMap } from '../../base/domain/bounded-cache.ts';
 import type { MonoMs } from '../../base/domain/clock.ts';
 import { isConcurrencyDetector } from '../../base/domain/deadlock.ts';
 import { type Disturbance, isRootOf, isShared, isSure } from '../../base/domain/disturbance.ts';
 import { type Evidence, subjectKey } from '../../base/domain/evidence.ts';
+import type { Plan } from '../../base/domain/healing.ts';
 import type { NamespaceQueue } from '../../base/domain/namespace-queue.ts';
 import { oncePer } from '../../base/domain/once-per.ts';
 import { suspicionOf } from '../../base/domain/release.ts';
@@ -16,6 +19,7 @@ import { namespaceQueue, serveTasks, type Task } from '../../base/domain/tasks.t
 import type { WatchedPolicy } from '../../kubernetes/cache/targets.ts';
 import { isSameStatus } from '../../kubernetes/client/write-status.ts';
 import { isOpen, isSuspending } from '../../kubernetes/objects/healing-action.ts';
+import { withEscalation } from '../incidents/escalation.ts';
 import { symptomUidOf } from '../incidents/new-incident.ts';
 import {
   actionNames,
@@ -28,34 +32,44 @@ import { isOfTrigger } from '../incidents/text/facts.ts';
 import { IncidentWriter } from '../incidents/writer.ts';
 import type { HealingParts } from './controller.ts';
 import { hasTriggerFor } from './detect/triggers.ts';
+import {
+  type Assessment,
+  type AssessmentInput,
+  assess,
+  assessedCase,
+  type Findings,
+} from './diagnose/assessment/assessment.ts';
+import { FindingsMemory } from './diagnose/assessment/memory.ts';
 import { type FaultCase, namespaceOf, workloadUidOf } from './diagnose/causes/cases.ts';
 import { updateDiagnosis, updateGroupDiagnosis } from './diagnose/causes/diagnosis.ts';
 import { type Ending, endingOf } from './diagnose/causes/ending.ts';
+import type { Observations } from './diagnose/causes/observations.ts';
 import { isNodeLoss, isOutage, withMissingPods, withSuccessor } from './diagnose/causes/outages.ts';
-import { isLeak, symptomKey } from './diagnose/causes/problems.ts';
+import { isFading, isLeak, symptomKey } from './diagnose/causes/problems.ts';
 import { NO_MEMORY, type Opening, reconcile } from './diagnose/causes/reconcile.ts';
 import { ofOccurrence, supersedesEscalation } from './diagnose/causes/recurrence.ts';
 import { SharedCauses } from './diagnose/causes/shared-causes.ts';
 import { caseReport, inhibitedBy } from './diagnose/causes/status.ts';
-import type { Observations, Update } from './diagnose/causes/update.ts';
+import type { Update } from './diagnose/causes/update.ts';
 import { withDependents, withWholeAdvice } from './diagnose/changes/advice.ts';
-import { concluded } from './diagnose/changes/concluded.ts';
 import { IncidentChanges } from './diagnose/changes/incident-changes.ts';
-import { suspectsFor } from './diagnose/changes/stored.ts';
 import type { ChangeTracker } from './diagnose/changes/tracker.ts';
-import { changesBefore, type Weighing } from './diagnose/changes/weighing.ts';
+import { changesBefore } from './diagnose/changes/weighing.ts';
 import { harmStatus } from './diagnose/harm.ts';
 import { leakFactsOf, leakingRuns } from './diagnose/leaks/runs.ts';
 import { leakReport } from './diagnose/leaks/status.ts';
 import { LimitFinder } from './diagnose/limits/finder.ts';
+import { VerdictReader } from './diagnose/release/reader.ts';
 import { actionsFor, actionsOn, containersOf, historiesIn } from './diagnose/workload-history.ts';
-import { VerdictReader } from './execute/gather/release-verdict.ts';
 import { Submissions } from './execute/submissions.ts';
 import { type Offer, type Policies, Proposals } from './plan/proposals.ts';
 import { runKey } from './plan/refusals.ts';
 import type { HealingOptions, HealingPorts } from './ports.ts';
 
 const INTERVAL_MS = 1_000;
+/** A fix waits for the status that explains it, but a status that cannot be written must not stop all healing. */
+const MAX_FAILED_WRITES = 3;
+const MAX_INCIDENTS = 1_024;
 
 const replicasOf = (incident: Incident, by: WatchedPolicy | undefined): number | undefined =>
   by?.policy.metadata.namespace === incident.metadata.namespace &&
@@ -66,19 +80,10 @@ const replicasOf = (incident: Incident, by: WatchedPolicy | undefined): number |
 const ladderOf = (offer: Offer | undefined) =>
   offer === undefined ? 'observed' : offer.plans.length === 0 && !offer.wait ? 'none' : 'step';
 
-/** The case as the planner gets it. */
-const withSuspects = (found: FaultCase, weighing: Weighing | undefined): FaultCase => {
-  if (weighing === undefined) return found;
-  const [{ conclusion, fault }, stored] = [weighing, found.incident?.status];
-  return {
-    ...found,
-    suspects: suspectsFor(weighing, stored ?? {}),
-    weighed: weighing.weighed,
-    releaseVerdict: conclusion.cause
-      ? undefined
-      : (stored?.diagnosis?.release?.verdict ?? fault.release),
-    ...(conclusion.overrules && { disturbance: concluded(found.disturbance, weighing) }),
-  };
+/** An approver must be able to read in the Incident why a change is reverted or a remedy is tried. */
+const needingNoStatus = (plans: readonly Plan[]): readonly Plan[] => {
+  const index = plans.findIndex(({ revert, trial }) => revert ?? trial);
+  return index < 0 ? plans : plans.slice(0, index);
 };
 
 /**
@@ -87,6 +92,7 @@ const withSuspects = (found: FaultCase, weighing: Weighing | undefined): FaultCa
  */
 export class RootCauseController {
   readonly #ports: HealingPorts;
+  readonly #operatorNamespace: string;
   readonly #proposals: Proposals;
   readonly #parts: HealingParts;
   readonly #incidents: IncidentWriter;
@@ -97,6 +103,9 @@ export class RootCauseController {
   readonly #releases: VerdictReader;
   readonly #limits: LimitFinder;
   readonly #queue: NamespaceQueue;
+  readonly #findings = new FindingsMemory();
+  /** How often in a row the write before a request has failed, by the uid of the Incident. */
+  readonly #failedWrites = new FairMap<number>(MAX_INCIDENTS);
   #memory = NO_MEMORY;
   /** The case of each firing symptom. */
   #cases = new Map<string, FaultCase>();
@@ -110,6 +119,7 @@ export class RootCauseController {
     changes: ChangeTracker,
   ) {
     this.#ports = ports;
+    this.#operatorNamespace = options.operatorNamespace;
     this.#proposals = new Proposals(ports, options, parts.versions);
     this.#parts = parts;
     this.#incidents = new IncidentWriter(ports);
@@ -188,6 +198,13 @@ export class RootCauseController {
     );
   }
 
+  findingsOf(namespace: string, name: string): Findings | undefined {
+    const incident = this.#ports.state
+      .incidents(namespace)
+      .find(({ metadata }) => metadata.name === name);
+    return incident && this.#findings.of(incident);
+  }
+
   async #analyze(watched: readonly WatchedPolicy[], signal: AbortSignal): Promise<void> {
     const policies = new Map(watched.map((each) => [each.policy.metadata.uid, each]));
     const seen = await this.#observe(watched, policies);
@@ -197,6 +214,7 @@ export class RootCauseController {
     const runs = [...policies.keys()].flatMap((uid) => evidenceStore.firing(uid)).map(runKey);
     refusals.retain(new Set([...seen.incidents.map(({ metadata }) => metadata.name), ...runs]));
     this.#limits.retain(seen.incidents);
+    this.#findings.retain(seen.incidents);
     const tasks: readonly Task[] = [
       ...openings.map((each) => ({
         namespace: namespaceOf(each),
@@ -256,7 +274,7 @@ export class RootCauseController {
       replicasOf: (incident) => replicasOf(incident, policies.get(policyUidOf(incident))),
       hasRollbackStep: ({ trigger }) =>
         (policies.get(trigger.policyUid)?.policy.spec.actions ?? []).some(
-          (step) => actionOf(step).type === 'rollback' && step.mode !== 'Observe',
+          (step) => restoresTemplate(actionOf(step).type) && step.mode !== 'Observe',
         ),
       nowMs: clock.wallMs(),
       monoMs: clock.monoMs(),
@@ -336,76 +354,126 @@ export class RootCauseController {
       leak?.status ?? (incident.status && { ...incident.status, problems: update.problems });
     const counted = status ? { ...incident, status } : incident;
     const ending = () => endingOf(counted, historiesIn(state, incident, clock.wallMs()), clearedMs);
+    if (!leak) return this.#respond(update, ending, policies, signal);
     const refusalOf = (evidence: Evidence) => refusals.forDisplay(runKey(evidence));
     const expectedRefusalOf = (evidence: Evidence) =>
       refusals.expected(runKey(evidence), clock.monoMs());
-    const report = leak
-      ? leakReport({ incident, leak, recovery, ending, refusalOf, expectedRefusalOf })
-      : await this.#respond(update, ending, policies, signal);
-    if (report === null) return;
+    const report = leakReport({ ...update, leak, ending, refusalOf, expectedRefusalOf });
+    if (report !== null) await this.#write(incident, report);
+  }
+
+  #write(incident: Incident, report: IncidentReport): Promise<Incident | null> {
+    const { state } = this.#ports;
     const listed = report.diagnosis ? {} : changesBefore(state, incident);
     // A notification that was recorded meanwhile would make the write fail with a conflict.
     const newest = state
-      .incidents(namespace)
+      .incidents(incident.metadata.namespace)
       .find(
         ({ metadata, status }) =>
           metadata.uid === incident.metadata.uid &&
           isSameStatus({ ...status, notices: {} }, { ...incident.status, notices: {} }),
       );
-    await this.#incidents.report(newest ?? incident, { ...report, ...listed });
+    return this.#incidents.stored(newest ?? incident, { ...report, ...listed });
   }
 
-  /** Proposes the next step for a fault of a whole workload, and returns the report on it. */
+  async #gather(update: Update, policies: Policies): Promise<AssessmentInput> {
+    const [{ state, clock }, { incident, found }] = [this.#ports, update];
+    const actions = ofOccurrence(incident, actionsFor(state, incident));
+    const suspicion = suspicionOf(found?.disturbance, found?.symptoms ?? []);
+    const verdict = await this.#releases.verdictOn(suspicion, policies.values());
+    return {
+      update,
+      actions,
+      verdict,
+      weighing: await this.#changes.weigh(incident, found, verdict),
+      shortages:
+        found?.incident === incident ? await this.#limits.find(incident, found) : { reached: [] },
+      podsOf: ({ uid }) => state.podsOf(uid),
+      nowMs: clock.wallMs(),
+    };
+  }
+
+  /** Assesses a fault of a whole workload, reports on it, and then proposes the next step. */
   async #respond(
     update: Update,
     ending: () => Ending,
     policies: Policies,
     signal: AbortSignal,
-  ): Promise<IncidentReport> {
-    const { state, clock } = this.#ports;
-    const { refusals } = this.#parts;
+  ): Promise<void> {
     const { incident, found } = update;
-    const { name, namespace } = incident.metadata;
-    const own = found?.incident === incident ? found : undefined;
-    const all = actionsFor(state, incident);
-    const actions = ofOccurrence(incident, all);
-    const suspicion = suspicionOf(found?.disturbance, found?.symptoms ?? []);
-    const verdict = await this.#releases.verdictOn(suspicion, policies.values());
-    const weighing = await this.#changes.weigh(incident, found, verdict);
-    const { reached, ...shortages } = (own && (await this.#limits.find(incident, own))) ?? {};
+    const input = await this.#gather(update, policies);
+    const assessment = assess(input, this.#findings.of(incident));
     const offer =
-      own &&
-      this.#proposals.offerFor({ ...withSuspects(own, weighing), ...shortages }, policies, actions);
-    const [plan, ...later] = offer?.plans ?? [];
-    if (
-      offer !== undefined &&
-      !isGivenUp(incident.status) &&
-      plan !== undefined &&
-      (refusals.isNewOffer(name, offer.plans) ||
-        !refusals.isBackingOff(name, offer.policy.metadata.generation, clock.monoMs()))
-    ) {
-      await this.#submissions.submit(offer.policy, plan, signal, later);
-      refusals.noteOffer(name, offer.plans);
-    }
+      found?.incident === incident
+        ? this.#proposals.offerFor(assessedCase(found, assessment), policies, input.actions)
+        : undefined;
+    const write = (to: Incident, own: Assessment) => {
+      const report = this.#report(input, own, offer, ending);
+      // Their advice takes the refusal into account, and stays as it is once the fault has ended.
+      const { diagnosis = own.diagnosis, deploy = own.deploy } = report;
+      this.#findings.keep(incident, { ...own, diagnosis, deploy }, signal);
+      return this.#write(to, report);
+    };
+    const stored = await write(incident, assessment);
+    if (offer === undefined) return;
+    const [plan, ...later] = this.#duePlans(incident, offer, stored !== null);
+    if (plan === undefined) return;
+    const isRecorded = await this.#submissions.submit(offer.policy, plan, signal, later);
+    this.#parts.refusals.noteOffer(incident.metadata.name, [plan, ...later]);
+    await write(stored ?? incident, isRecorded ? assess(input, assessment, 'acting') : assessment);
+  }
+
+  #duePlans(
+    { metadata, status }: Incident,
+    { plans, policy }: Offer,
+    isStored: boolean,
+  ): readonly Plan[] {
+    const [{ refusals }, { namespace, name, uid }] = [this.#parts, metadata];
+    const failures = isStored ? 0 : (this.#failedWrites.get(uid) ?? 0) + 1;
+    if (isStored) this.#failedWrites.delete(uid);
+    else this.#failedWrites.set(namespace, uid, failures);
+    if (isGivenUp(status) || (!isStored && failures < MAX_FAILED_WRITES)) return [];
+    const possible = isStored ? plans : needingNoStatus(plans);
+    const isDue =
+      refusals.isNewOffer(name, possible) ||
+      !refusals.isBackingOff(name, policy.metadata.generation, this.#ports.clock.monoMs());
+    return isDue ? possible : [];
+  }
+
+  #report(
+    { update, actions }: AssessmentInput,
+    assessment: Assessment,
+    offer: Offer | undefined,
+    ending: () => Ending,
+  ): IncidentReport {
+    const [{ state, clock }, { incident, found }] = [this.#ports, update];
+    const [{ name, namespace }, { reached }] = [incident.metadata, assessment.shortages];
     const report = caseReport({
       ...update,
+      assessment,
       actions,
-      podsOf: ({ uid }) => state.podsOf(uid),
       containers: containersOf(state, incident),
       ending,
       workloadActions: actionsOn(state, namespace, incident.spec.subject.workload.uid),
-      refusal: offer?.wait ?? refusals.of(name),
+      refusal: offer?.wait ?? this.#parts.refusals.of(name),
       nowMs: clock.wallMs(),
-      verdict,
-      weighing,
-      ladder: own === undefined ? 'none' : ladderOf(offer),
+      ladder: found?.incident === incident ? ladderOf(offer) : 'none',
       isLive: offer?.plans.some(({ live }) => live),
     });
-    return {
-      ...withDependents(withWholeAdvice(report), weighing?.dependents),
-      ...actionNames(all),
+    const whole = {
+      ...withDependents(withWholeAdvice(report), assessment.weighing?.dependents),
+      ...actionNames(actionsFor(state, incident)),
       harm: harmStatus(state, update, clock.wallMs()),
       reachedLimits: reached?.length ? [...reached] : undefined,
     };
+    return withEscalation(whole, {
+      incident,
+      actions,
+      symptoms: found && offer && this.#proposals.mayAct(offer) ? found.symptoms : [],
+      refusal: offer?.plans[0] && this.#parts.refusals.of(name),
+      isFading: isFading(found?.symptoms ?? []),
+      ofPlatform: state.violations(this.#operatorNamespace),
+      nowMs: clock.wallMs(),
+    });
   }
 }

@@ -4,7 +4,7 @@
  * ended for any reason. The results of HealingActions and the outcomes of Incidents share this rule. Pure.
  */
 import type { HealingAction } from '../../api/healing-action.ts';
-import type { Problem } from '../../api/incident-problems.ts';
+import type { IncidentProblem } from '../../api/incident-problems.ts';
 import { isUncredited } from '../../base/domain/action-result.ts';
 import {
   changeText,
@@ -18,9 +18,9 @@ import { UNAVAILABLE } from '../../base/domain/outage.ts';
 import { WARM_UP } from '../../base/domain/warm-up.ts';
 
 /** Requests in flight still time out after a fix, and old pods drain. */
-const DRAIN_MS = 30_000;
+export const DRAIN_MS = 30_000;
 /** The longest back-off of the kubelet. */
-const BACK_OFF_MS = 300_000;
+export const BACK_OFF_MS = 300_000;
 /** Where the end of a symptom was not seen, its detector may have fired for this much longer. */
 const DETECTOR_LAG_MS = 120_000;
 /** The precision of an end. */
@@ -29,8 +29,8 @@ const SLACK_MS = 10_000;
 const PROMPT_MS = 60_000;
 
 const OF_PODS = [UNAVAILABLE, 'CrashLoop'];
-const OF_DELAY = ['Latency', 'SlowQuery'];
-const OF_FAILURES = [...OF_PODS, 'ErrorRate'];
+export const OF_DELAY = ['Latency', 'SlowQuery'];
+export const OF_FAILURES = [...OF_PODS, 'ErrorRate'];
 /** The other detectors, such as that of alerts, may fire for any time after a fault. */
 const TIMELY = [...OF_FAILURES, ...OF_DELAY, 'Deadlock', 'Livelock'];
 
@@ -38,7 +38,7 @@ export interface CreditFacts {
   /** The detector that found the symptom. */
   readonly detector: string;
   /** Those of the workload that had it. */
-  readonly problems: readonly Problem[];
+  readonly problems: readonly IncidentProblem[];
   readonly changes: readonly ObservedChange[];
   /** One process has watched since the action, so a late all-clear is not due to its absence. */
   readonly wasWatched: boolean;
@@ -49,29 +49,29 @@ export type NoCredit =
   | { readonly kind: 'late'; readonly afterMs: number }
   | { readonly kind: 'contested'; readonly change: ObservedChange };
 
+export const waitsForMount = ({ spec }: HealingAction): boolean =>
+  spec.revert?.objects.some(({ resource }) => resource === 'configmaps') === true &&
+  spec.intents.every(({ verb }) => verb !== 'restart');
+
 /** How much longer than a restart an action may take to end a problem. */
-const extraMs = ({ spec }: HealingAction, { detector }: Problem): number => {
+const extraMs = (action: HealingAction, { detector }: IncidentProblem): number => {
   const warmUpMs = OF_DELAY.includes(detector) ? WARM_UP.ms : 0;
-  const restored = spec.revert?.objects.map(({ resource }) => resource);
-  if (restored === undefined) return warmUpMs;
+  if (action.spec.revert === undefined) return warmUpMs;
   // A revert need not replace the pods that fail. They wait for a mounted file, or for their next start.
-  const isMounted =
-    restored.includes('configmaps') && spec.intents.every(({ verb }) => verb !== 'restart');
-  return (
-    warmUpMs + (isMounted ? MOUNT_DELAY_MS : 0) + (OF_PODS.includes(detector) ? BACK_OFF_MS : 0)
-  );
+  const mountMs = waitsForMount(action) ? MOUNT_DELAY_MS : 0;
+  return warmUpMs + mountMs + (OF_PODS.includes(detector) ? BACK_OFF_MS : 0);
 };
 
 /** Most of the proof of its end is older than the action. A container that has not crashed again yet proves nothing. */
 const endedBefore = (
   actedMs: UnixMs,
-  { detector, endedAt = '', lastTransitionTime }: Problem,
+  { detector, endedAt = '', lastTransitionTime }: IncidentProblem,
 ): boolean =>
   detector !== 'CrashLoop' &&
   actedMs - Date.parse(endedAt) > Math.max(SLACK_MS, Date.parse(lastTransitionTime) - actedMs);
 
 /** A comparison of releases ends with the new pods, even if the failures go on. */
-const decidingIn = ({ detector, problems }: CreditFacts): readonly Problem[] => {
+const decidingIn = ({ detector, problems }: CreditFacts): readonly IncidentProblem[] => {
   const ended = problems.filter(
     (each) => each.state !== 'Firing' && TIMELY.includes(each.detector),
   );

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Durations end when the harm did, not when the detectors were sure of that. Pure. */
 import type { IncidentStatus } from '../../api/incident.ts';
-import type { Problem } from '../../api/incident-problems.ts';
+import type { IncidentProblem } from '../../api/incident-problems.ts';
 
-export const endOfProblem = ({ endedAt, lastTransitionTime }: Problem): string =>
+export const endOfProblem = ({ endedAt, lastTransitionTime }: IncidentProblem): string =>
   endedAt ?? lastTransitionTime;
 
 /** `undefined` until the recovery is confirmed. */

@@ -22,6 +22,6 @@ export const isLeftToUser = (reason: string | undefined): boolean => LEVELS.has(
 /** Crashing pods are Ready now and then, so an escalation lasts as long as the refusal. */
 export const needsUserNow = (incident: Incident, reason: string, nowMs: UnixMs): boolean =>
   isLeftToUser(reason) &&
-  (incident.status?.state === 'Escalated' ||
+  (incident.status?.closedAt !== undefined ||
     (nowMs - occurredAtMs(incident) >= PATIENCE_MS &&
       LEVELS.get(reason)?.includes(impactLevelOf(incident, nowMs)) === true));

@@ -13,16 +13,12 @@ import {
   OCCURRENCE_LIMITS as MAX,
   type Occurrences,
 } from '../../api/incident-occurrences.ts';
+import { restoresTemplate, traitsOf } from '../../base/domain/action-traits.ts';
 import { timeText, type UnixMs } from '../../base/domain/clock.ts';
 import { containerKey } from '../../base/domain/entity.ts';
-import { changesWorkload, type PodFacts } from '../../base/domain/healing.ts';
+import type { PodFacts } from '../../base/domain/healing.ts';
 import { isSameStatus } from '../../kubernetes/client/write-status.ts';
-import {
-  actionIdOf,
-  isOpen,
-  isStopgapRecord,
-  phaseOf,
-} from '../../kubernetes/objects/healing-action.ts';
+import { actionIdOf, isOpen, phaseOf } from '../../kubernetes/objects/healing-action.ts';
 import { placeOf } from './text/facts.ts';
 
 type Place = NonNullable<IncidentStatus['current']>;
@@ -68,7 +64,7 @@ export const hasActed = (record: HealingAction): boolean =>
 
 /** Returns whether a HealingAction has rolled its workload back. */
 export const hasRolledBack = (record: HealingAction): boolean =>
-  actionIdOf(record) === 'rollback' && hasActed(record);
+  restoresTemplate(actionIdOf(record)) && hasActed(record);
 
 /** Returns whether a rollback may still be removing pods at a time. Its verification begins when the last one is terminating. */
 const isRollingBack = (record: HealingAction, atMs: UnixMs): boolean => {
@@ -82,9 +78,7 @@ const isRollingBack = (record: HealingAction, atMs: UnixMs): boolean => {
 const replacesPod = (record: HealingAction): boolean =>
   record.spec.mode !== 'DryRun' &&
   record.status?.trial?.stop?.putsBack !== true &&
-  record.spec.raisedLimit === undefined &&
-  !isStopgapRecord(record) &&
-  !changesWorkload(actionIdOf(record));
+  ['Replaced', 'Unknown'].includes(traitsOf(actionIdOf(record)).effect);
 
 const keyOf = ({ pod, container }: PodContainer): string => containerKey(pod.uid, container.name);
 

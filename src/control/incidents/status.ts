@@ -33,9 +33,12 @@ export type IncidentReport = Pick<IncidentStatus, 'state' | 'reason'> &
       | 'previousRefusal'
       | 'conditions'
     >
-  >;
+  > & {
+    /** Of an escalation: Homeostat still looks for a fix, so the Incident gets no `closedAt`. */
+    readonly keepsTrying?: true;
+  };
 
-/** Returns whether the problem of an Incident goes on. That of an Escalated one does, although it has `closedAt`. */
+/** Returns whether the problem of an Incident goes on. That of an Escalated one does, even if it has `closedAt`. */
 export const isUnresolved = ({ status }: Optional<Pick<Incident, 'status'>>): boolean =>
   status?.state !== 'Resolved';
 
@@ -56,9 +59,13 @@ export const refused = ({ until, remedy, ...refusal }: Refusal) => ({
   ...(remedy?.isRequired && { state: 'Escalated' as const }),
 });
 
+/** Returns whether an Incident was escalated for a refusal or a failed action, and not only because its harm lasts. */
+export const isHandedOver = (status: Partial<IncidentStatus> | undefined): boolean =>
+  status?.state === 'Escalated' && status.closedAt !== undefined;
+
 /** Returns whether an escalation outlasts the refusal that caused it. One that asks for a manual fix ends with that. */
 export const isGivenUp = (status: Partial<IncidentStatus> | undefined): boolean =>
-  status?.state === 'Escalated' && status.manualStep === undefined && !isLeftToUser(status.reason);
+  isHandedOver(status) && status?.manualStep === undefined && !isLeftToUser(status?.reason);
 
 /** Builds `status.actions`. */
 export const actionNames = (actions: readonly HealingAction[]): Pick<IncidentReport, 'actions'> =>
@@ -79,7 +86,7 @@ const closedAtOf = (
 /** Computes the status that follows from a report. */
 export const nextStatus = (
   { metadata, status: before }: Pick<Incident, 'metadata'> & Optional<Pick<Incident, 'status'>>,
-  report: IncidentReport,
+  { keepsTrying, ...report }: IncidentReport,
   nowMs: UnixMs,
 ): IncidentStatus => {
   const merged = { ...before, ...report };
@@ -101,7 +108,7 @@ export const nextStatus = (
         ? { reason: before.reason, message: before.message ?? '' }
         : before?.previousRefusal,
     openedAt: before?.openedAt ?? report.openedAt ?? timeText(nowMs),
-    closedAt: closedAtOf(before, report, nowMs),
+    closedAt: keepsTrying ? undefined : closedAtOf(before, report, nowMs),
     observedGeneration: metadata.generation,
   };
   return Object.fromEntries(

@@ -14,6 +14,7 @@ import { isOpen, isSuspending } from '../../kubernetes/objects/healing-action.ts
 import { textAt } from '../../kubernetes/objects/raw-json.ts';
 import { readList, readObject } from '../gather/reads.ts';
 import type { IncidentPorts } from './ports.ts';
+import { isHandedOver } from './status.ts';
 import { IncidentWriter } from './writer.ts';
 
 /** The uids of all policy objects, including those that are invalid: a typo is no deletion. */
@@ -54,7 +55,7 @@ export const unwatchedTasks = (ports: ControllerPorts & IncidentPorts): readonly
   const unresolved = state
     .incidents()
     .filter(({ spec, status }) =>
-      spec.since === undefined ? status?.state !== 'Resolved' : status?.state === 'Escalated',
+      spec.since === undefined ? status?.state !== 'Resolved' : isHandedOver(status),
     );
   if (unresolved.length === 0) return [];
   const uids = policyUidsOf(state);

@@ -13,7 +13,7 @@ import { FairMap } from '../../base/domain/bounded-cache.ts';
 import type { MonoMs } from '../../base/domain/clock.ts';
 import type { ApiReply, ClusterPort } from '../../base/domain/cluster.ts';
 import { isSameStatus, writeStatus } from '../../kubernetes/client/write-status.ts';
-import { at } from '../../kubernetes/objects/raw-json.ts';
+import { at, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { eventFor } from './events.ts';
 import { impactLevelsOf } from './impact-level.ts';
 import { type Detection, newIncident } from './new-incident.ts';
@@ -76,7 +76,12 @@ export class IncidentWriter {
   }
 
   /** Records the state of an Incident, which may resolve or escalate it. A failed write is repeated by the next report. */
-  report(incident: Incident | Violation, report: IncidentReport): Promise<void> {
+  async report(incident: Incident | Violation, report: IncidentReport): Promise<void> {
+    await this.stored(incident, report);
+  }
+
+  /** Reports, and returns the Incident for a further write, which cannot wait for the watch; `null`: the write failed. */
+  stored<T extends Incident | Violation>(incident: T, report: IncidentReport): Promise<T | null> {
     return this.#write(incident, nextStatus(incident, report, this.#ports.clock.wallMs()));
   }
 
@@ -115,25 +120,37 @@ export class IncidentWriter {
     return this.#retryAtMs.has(namespace);
   }
 
-  async #write(incident: Incident | Violation, next: IncidentStatus): Promise<void> {
-    const { cluster, clock, events, log, observer, state } = this.#ports;
+  async #write<T extends Incident | Violation>(
+    incident: T,
+    next: IncidentStatus,
+  ): Promise<T | null> {
+    const { cluster, clock, state } = this.#ports;
     // A CRD that was not upgraded drops the text and the problems, so their absence is no reason to write.
     const comparable = ({ problems, ...status }: IncidentStatus) =>
       incident.status?.problems && problems ? { ...status, problems } : status;
     if (incident.status?.summary === undefined && isSameStatus(incident.status, comparable(next)))
-      return;
+      return incident;
     const isCountOnly = isSameStatus(incident.status, withoutCounts(comparable(next)));
-    if (isCountOnly && clock.monoMs() < (countsRetryAtMs.get(cluster) ?? -Infinity)) return;
+    if (isCountOnly && clock.monoMs() < (countsRetryAtMs.get(cluster) ?? -Infinity))
+      return incident;
     const facts = factsOf(
       { ...incident, status: next },
       state.actions(incident.metadata.namespace),
     );
     const status = withText(facts, clock.wallMs());
-    if (isSameStatus(incident.status, comparable(status))) return;
+    if (isSameStatus(incident.status, comparable(status))) return incident;
     const reply = await this.#send(incident, status);
-    if (reply?.kind !== 'ok') return;
+    if (reply?.kind !== 'ok') return reply === null ? incident : null;
     if (status.occurrences && at(reply.body, 'status', 'occurrences') === undefined)
       countsRetryAtMs.set(cluster, clock.monoMs() + RETRY_MS);
+    this.#announce(incident, status);
+    const resourceVersion = textAt(reply.body, 'metadata', 'resourceVersion');
+    const metadata = { ...incident.metadata, resourceVersion };
+    return { ...incident, metadata, status: at(reply.body, 'status') ?? status };
+  }
+
+  #announce(incident: Incident | Violation, status: IncidentStatus): void {
+    const { events, log, observer } = this.#ports;
     if (incident.status?.state !== status.state) observer?.incident?.(status.state);
     const event = eventFor(incident, status);
     if (event === null) return;

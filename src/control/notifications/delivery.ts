@@ -25,8 +25,8 @@ import type { NotificationPorts } from './ports.ts';
 import {
   type Audience,
   causeNamespaceOf,
+  type IncidentGroup,
   isUrgent,
-  type Problem,
   REPLACED_MS,
   type TrackedIncident,
 } from './problems.ts';
@@ -39,8 +39,8 @@ import { ReceiverThrottle } from './throttle.ts';
 /** Messages for one namespace in one pass. An urgent message waits behind at most this many. */
 const PASS_SIZE = 32;
 
-const namespaceOf = ({ incidents }: Problem): string => incidents[0].metadata.namespace;
-const labelsOf = ({ incidents }: Problem): string => JSON.stringify(subjectOf(incidents[0]));
+const namespaceOf = ({ incidents }: IncidentGroup): string => incidents[0].metadata.namespace;
+const labelsOf = ({ incidents }: IncidentGroup): string => JSON.stringify(subjectOf(incidents[0]));
 
 /** Differs between two messages about a problem that say something else. */
 const contentOf = ({ news, episode, problem }: DueMessage): string =>
@@ -65,8 +65,8 @@ export class Delivery {
   #file: Receivers;
   #shared: SharedCauses | undefined;
   /** The problems of its namespaces as last seen, by id and by labels. */
-  #problems: ReadonlyMap<string, Problem> = new Map();
-  #byLabels: ReadonlyMap<string, readonly Problem[]> = new Map();
+  #problems: ReadonlyMap<string, IncidentGroup> = new Map();
+  #byLabels: ReadonlyMap<string, readonly IncidentGroup[]> = new Map();
   /** By problem: when a message was last tried, and when a request was last pending. */
   readonly #triedAtMs = new Map<string, MonoMs>();
   readonly #askingAtMs = new Map<string, MonoMs>();
@@ -102,7 +102,7 @@ export class Delivery {
   }
 
   /** Starts sending what is due, without waiting. */
-  round(all: readonly Problem[], signal: AbortSignal, shared?: SharedCauses): void {
+  round(all: readonly IncidentGroup[], signal: AbortSignal, shared?: SharedCauses): void {
     this.#shared = shared;
     // A pager gets the end of its open alerts even if their namespace is no longer listed. That message has only the key.
     const problems = all.filter((each) => this.#format.isPager || this.#covers(namespaceOf(each)));
@@ -134,7 +134,7 @@ export class Delivery {
   }
 
   /** Pages first, the worst impact leading, then other new messages, then the least recently tried, so that a refused message does not block the others. */
-  #mostUrgent(problems: readonly Problem[]): readonly Problem[] {
+  #mostUrgent(problems: readonly IncidentGroup[]): readonly IncidentGroup[] {
     const ranked = problems.flatMap((problem) => {
       const message = this.#due(problem);
       if (message === null && this.#moveTarget(problem) === undefined) return [];
@@ -150,7 +150,7 @@ export class Delivery {
       .map(({ problem }) => problem);
   }
 
-  #audienceOf(problem: Problem): Audience {
+  #audienceOf(problem: IncidentGroup): Audience {
     const { incidents } = problem;
     const [receiver, nowMs] = [this.#receiver, this.#ports.clock.wallMs()];
     // Alertmanager passes the alerts of each namespace to other people.
@@ -172,11 +172,11 @@ export class Delivery {
     };
   }
 
-  #due(problem: Problem | undefined): DueMessage | null {
+  #due(problem: IncidentGroup | undefined): DueMessage | null {
     if (problem === undefined || this.#throttle.isPaused(namespaceOf(problem))) return null;
     const { clock } = this.#ports;
     const { renewEveryMs } = this.#format;
-    const lastSentOf = (each: Problem) =>
+    const lastSentOf = (each: IncidentGroup) =>
       this.#sentLog.entryOf(each, this.#receiver.name)?.lastSent ?? null;
     const agoMs = (times: ReadonlyMap<string, MonoMs>): number =>
       clock.monoMs() - (times.get(problem.id) ?? Number.NEGATIVE_INFINITY);
@@ -216,7 +216,7 @@ export class Delivery {
   }
 
   /** Returns the Incident to which the entry of a deleted one should move, so that the next leader finds it. */
-  #moveTarget(problem: Problem): TrackedIncident | undefined {
+  #moveTarget(problem: IncidentGroup): TrackedIncident | undefined {
     const entry = this.#sentLog.entryOf(problem, this.#receiver.name);
     return entry?.holder.isDeleted
       ? problem.incidents.findLast(({ isDeleted }) => !isDeleted)
@@ -224,7 +224,7 @@ export class Delivery {
   }
 
   /** Every shard has Incidents of the platform in the operator's namespace, which only one of them owns. */
-  #maySend(problem: Problem): boolean {
+  #maySend(problem: IncidentGroup): boolean {
     const namespace = namespaceOf(problem);
     const isShared =
       namespace === this.#shared?.namespace && 'objectRef' in problem.incidents[0].spec;

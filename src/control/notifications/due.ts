@@ -12,11 +12,11 @@ import {
   episodeOf,
   expectsKill,
   hasRecovered,
+  type IncidentGroup,
   isEscalated,
   killsIn,
   needsCodeFixSince,
   newsOf,
-  type Problem,
   stageOf,
   suspendedSince,
 } from './problems.ts';
@@ -30,7 +30,7 @@ const ONE_PAGE_MS = 10 * 60_000;
 
 /** Something to send to one receiver. */
 export interface DueMessage {
-  readonly problem: Problem;
+  readonly problem: IncidentGroup;
   readonly episode: Episode;
   readonly news: News | Update;
   readonly audience: Audience;
@@ -42,7 +42,7 @@ export interface DueMessage {
 
 /** Returns the message for a receiver that gets each update once; `null` if none is due. */
 export const dueMessage = (
-  problem: Problem,
+  problem: IncidentGroup,
   lastSent: Told | null,
   audience: Audience,
 ): DueMessage | null => {
@@ -61,7 +61,7 @@ export interface AlertContext {
 }
 
 /** Rebuilds a resolved episode, so that its resolution can be repeated. */
-const endedEpisode = ({ incidents }: Problem, lastSent: Told): Episode => ({
+const endedEpisode = ({ incidents }: IncidentGroup, lastSent: Told): Episode => ({
   incidents,
   lastSent,
   decided: [],
@@ -72,7 +72,7 @@ const endedEpisode = ({ incidents }: Problem, lastSent: Told): Episode => ({
 
 /** Returns the message, possibly only a renewal, for a receiver that keeps alerts; `null` if it has none. */
 export const dueAlerts = (
-  problem: Problem,
+  problem: IncidentGroup,
   lastSent: Told | null,
   audience: Audience,
   { wasAsking, isShared }: AlertContext,

@@ -4,6 +4,7 @@ import type { HealingAction } from '../../api/healing-action.ts';
 import type { Incident, Violation } from '../../api/incident.ts';
 import { isAwaitingDecision } from '../../api/replica-hold.ts';
 import type { ObjectMeta } from '../../api/scalars.ts';
+import { traitsOf } from '../../base/domain/action-traits.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
 import {
@@ -43,13 +44,7 @@ const byName = <T extends { readonly metadata: ObjectMeta }>(records: readonly T
 const effectOf = (action: HealingAction): string | undefined => {
   const { kind, name } = actedOn(action);
   const { keepsReady, readyReplicas, desiredReplicas } = action.spec.predicted;
-  const change = {
-    raiseLimit: `raises the memory or CPU limit of ${kind} ${name}`,
-    restart: `replaces ${kind} ${name}`,
-    restartWorkload: `replaces one pod of ${kind} ${name}, and the others if that helps`,
-    rollback: `rolls ${kind} ${name} back to an earlier revision`,
-    resize: `raises the memory limit of ${kind} ${name}`,
-  }[actionIdOf(action)];
+  const change = traitsOf(actionIdOf(action)).words.will?.(`${kind} ${name}`);
   const least = Math.min(desiredReplicas, ...readyReplicas);
   const cost = keepsReady
     ? 'No Ready replica is lost'

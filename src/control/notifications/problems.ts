@@ -69,7 +69,7 @@ export type TrackedIncident = (Incident | Violation) & {
 };
 
 /** Incidents that belong together, the oldest first, and their pending requests. */
-export interface Problem {
+export interface IncidentGroup {
   readonly id: string;
   readonly incidents: readonly [TrackedIncident, ...TrackedIncident[]];
   readonly waiting: readonly PendingApproval[];
@@ -149,7 +149,7 @@ export const problemsOf = (
   incidents: readonly (Incident | Violation)[],
   pendingOf: PendingLookup,
   decidedOf: DecisionLookup,
-): readonly Problem[] => {
+): readonly IncidentGroup[] => {
   const known = incidents
     .filter((each): each is TrackedIncident => each.status !== undefined)
     // The root cause is announced instead, but a receiver that was notified of the symptom also gets its resolution.
@@ -175,7 +175,7 @@ export const problemsOf = (
 
 /** Returns the current episode of a problem, or `null` if there is none. */
 export const episodeOf = (
-  { incidents, decided }: Problem,
+  { incidents, decided }: IncidentGroup,
   before: Told | null,
   { nowMs, quietMs, medium }: Audience,
 ): Episode | null => {
@@ -250,11 +250,19 @@ export const unsentDecisions = (episode: Episode): readonly DecidedRequest[] =>
 /** Whether a decision needs a message of its own. That an applied change has helped can wait for the next message. */
 const isDecisionDue = (episode: Episode, nowMs: UnixMs): boolean => {
   const isBusy = episode.decided.some(({ result }) => result === 'Pending' || result === 'Applied');
+  // An escalation reports a failure too: it may follow once the Incident has seen the action end, or has said so early.
+  const isLeftToEscalation = episode.incidents.some(({ status: { state, reason } }) =>
+    state === 'Mitigating'
+      ? reason === 'Settling' || reason === 'Undoing'
+      : reason === 'Ineffective' &&
+        episode.lastSent?.news === 'Escalated' &&
+        episode.decided.length === 1,
+  );
   return unsentDecisions(episode).some((each) => {
     const sent = sentResultOf(episode, each);
     if (sent === undefined) return each.result !== 'Pending' || nowMs - each.atMs >= RESULT_MS;
     if (each.result === 'Succeeded') return sent === 'Pending' && !isBusy;
-    return each.result === 'Failed' || each.result === 'Rejected';
+    return (each.result === 'Failed' && !isLeftToEscalation) || each.result === 'Rejected';
   });
 };
 
@@ -315,7 +323,11 @@ const isAnotherKill = ({ incidents, lastSent }: Episode, nowMs: UnixMs): boolean
   incidents.some(expectsKill) && nowMs - Date.parse(lastSent?.time ?? '') >= RECURRENCE_WINDOW_MS;
 
 /** An expected kill is an escalation for the receivers that hear nothing else of the leak. A request goes first. */
-const isEscalationDue = ({ waiting }: Problem, episode: Episode, audience: Audience): boolean => {
+const isEscalationDue = (
+  { waiting }: IncidentGroup,
+  episode: Episode,
+  audience: Audience,
+): boolean => {
   const { incidents, lastSent } = episode;
   const { hears, severityAt, nowMs } = audience;
   if (incidents.some(isEscalated)) return lastSent?.news !== 'Escalated';
@@ -383,7 +395,7 @@ export const hasRecovered = (
 
 /** Returns how far a problem has come. */
 export const stageOf = (
-  { waiting }: Pick<Problem, 'waiting'>,
+  { waiting }: Pick<IncidentGroup, 'waiting'>,
   { incidents }: Episode,
 ): AlertKind => {
   if (incidents.some(isEscalated)) return 'Escalated';
@@ -392,7 +404,7 @@ export const stageOf = (
 
 /** Returns what only a receiver with `onePage` hears of a problem that goes on. */
 const setbackOf = (
-  problem: Problem,
+  problem: IncidentGroup,
   episode: Episode,
   audience: Audience,
 ): 'Found' | Update | null => {
@@ -407,7 +419,7 @@ const setbackOf = (
 
 /** Returns what is due about a problem that is not resolved, and has no new request or escalation. */
 const sequelOf = (
-  problem: Problem,
+  problem: IncidentGroup,
   episode: Episode,
   audience: Audience,
 ): 'Found' | Update | null => {
@@ -428,7 +440,7 @@ const sequelOf = (
 
 /** Returns the kind of update to send now, or `null` if nothing has changed. */
 export const newsOf = (
-  problem: Problem,
+  problem: IncidentGroup,
   episode: Episode,
   audience: Audience,
 ): News | Update | null => {

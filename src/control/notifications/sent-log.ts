@@ -4,7 +4,7 @@ import type { Told } from '../../api/incident.ts';
 import { isSameStatus } from '../../kubernetes/client/write-status.ts';
 import { recordNotification } from '../incidents/writer.ts';
 import type { NotificationPorts } from './ports.ts';
-import type { Problem, TrackedIncident } from './problems.ts';
+import type { IncidentGroup, TrackedIncident } from './problems.ts';
 
 const WRITE_AGAIN_MS = 1_000;
 
@@ -27,7 +27,7 @@ export class SentLog {
   }
 
   /** Returns the newest entry of a receiver, if any. On a tie, an Incident that still exists wins. */
-  entryOf({ incidents }: Problem, receiver: string): SentEntry | null {
+  entryOf({ incidents }: IncidentGroup, receiver: string): SentEntry | null {
     const entries = incidents.flatMap((holder) => {
       const lastSent = this.#recordedIn(holder).get(receiver);
       return lastSent === undefined ? [] : [{ lastSent, holder }];

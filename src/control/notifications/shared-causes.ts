@@ -4,7 +4,7 @@ import type { UnixMs } from '../../base/domain/clock.ts';
 import { isAtLeast } from '../../base/domain/impact-level.ts';
 import { PLATFORM } from '../../base/domain/platform.ts';
 import { occurredAtMs } from '../incidents/occurrences.ts';
-import { closedMs, type Problem, type TrackedIncident } from './problems.ts';
+import { closedMs, type IncidentGroup, type TrackedIncident } from './problems.ts';
 import { isRouted, type Routing } from './routing.ts';
 
 /** The Incident of the cause opens at the same time. If it cannot, the victim pages after all. */
@@ -31,7 +31,7 @@ const explains = ({ spec, status }: TrackedIncident, victim: TrackedIncident): b
 };
 
 export const isPagedElsewhere = (
-  { incidents }: Problem,
+  { incidents }: IncidentGroup,
   shared: SharedCauses,
   routing: Routing,
   nowMs: UnixMs,

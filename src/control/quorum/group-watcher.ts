@@ -6,6 +6,7 @@ import { policyUidOf } from '../../api/policy-ref.ts';
 import { SYSTEM_KINDS } from '../../api/quorum.ts';
 import type { QuorumGroup, QuorumGroupStatus } from '../../api/quorum-group.ts';
 import { stepMode } from '../../api/step-mode.ts';
+import { isReplacement } from '../../base/domain/action-traits.ts';
 import { UNKNOWN_ABILITIES } from '../../theory/replication/abilities.ts';
 import type { OperatorSettings } from '../change/watched-facts.ts';
 import { modeOf, watchedFacts } from '../change/watched-facts.ts';
@@ -129,7 +130,8 @@ export class GroupWatcher {
     const owner = this.#ports.state
       .policies()
       .find(({ metadata }) => metadata.uid === policyUidOf(incident));
-    return owner !== undefined && (acts(owner, 'restart') || !acts(policy, 'moveLeader'));
+    const replacement = owner?.spec.actions.flatMap(Object.keys).find(isReplacement) ?? '';
+    return owner !== undefined && (acts(owner, replacement) || !acts(policy, 'moveLeader'));
   }
 
   async #step(signal: AbortSignal): Promise<void> {

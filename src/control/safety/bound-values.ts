@@ -3,7 +3,7 @@
 import { type Binding, bindingKey, isTelemetry } from '../../api/binding.ts';
 import { boundsText } from '../../base/domain/bounds.ts';
 import { type Figures, requestFigures, SERVED_MS } from '../../base/domain/measured.ts';
-import { isLogCount, LOG_COUNTS, SEVERITIES } from '../../base/domain/metrics.ts';
+import { declaredTypeOf, isLogCount, LOG_COUNTS, SEVERITIES } from '../../base/domain/metrics.ts';
 import { metricName, QUANTITIES } from '../../ingestion/otlp/semantics/metrics/metric-names.ts';
 import { kubernetesKind } from '../expression/kubernetes-kinds.ts';
 import { remedyFor } from '../expression/nearest-name.ts';
@@ -59,7 +59,11 @@ const metricOf = ({ name, attributes = {} }: NonNullable<Binding['metric']>): Ty
       renamed !== undefined && NAMES.includes(renamed)
         ? `it is called \`${renamed}\` here`
         : remedyFor(name, NAMES);
-    return { fault: `no metric \`${name}\` is stored for pods: ${remedy}` };
+    const declared =
+      renamed === undefined && /^\w+_\w+$/.test(name)
+        ? `; for one of the chart's declaredMetrics, write \`gauge:${name}\` or \`counter:${name}\``
+        : '';
+    return { fault: `no metric \`${name}\` is stored for pods: ${remedy}${declared}` };
   }
   const quantity = metricName(name)?.quantity;
   const known = isLogCount(name) ? [LOG_COUNTS[name].attribute] : quantity?.attributes;
@@ -80,7 +84,10 @@ const metricOf = ({ name, attributes = {} }: NonNullable<Binding['metric']>): Ty
 /** Finds the type that a binding has in an expression. */
 export const boundType = ({ kind, resourceName, metric, requests }: Binding): Typed => {
   if (requests !== undefined) return { schema: REQUESTS };
-  if (metric !== undefined) return metricOf(metric);
+  if (metric !== undefined) {
+    const type = declaredTypeOf(metric.name);
+    return type ? { schema: figures(type, type === 'gauge' ? LEVEL : COUNTED) } : metricOf(metric);
+  }
   if (kind === undefined) return { fault: 'this version of the operator does not support it' };
   const element = kubernetesKind(kind);
   return {

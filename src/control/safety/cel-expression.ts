@@ -5,7 +5,7 @@ import { MAX_TESTS_LENGTH } from '../../api/invariant-spec.ts';
 import { BoundedCache } from '../../base/domain/bounded-cache.ts';
 import { oncePer } from '../../base/domain/once-per.ts';
 import { explain } from '../expression/explain.ts';
-import { compile, type Fault, type Verdict } from '../expression/expression.ts';
+import { type CompileError, compile, type Verdict } from '../expression/expression.ts';
 import type { Spend } from '../expression/meter.ts';
 import { remedyFor } from '../expression/nearest-name.ts';
 import type { Program, Values } from '../expression/program.ts';
@@ -43,7 +43,10 @@ export const explanation = (
 /** Within braces YAML drops the rest without a word, and kubectl with it. */
 const CUT = '. If more is written in the file, put quotes around all of it: YAML has cut it off';
 
-const faultText = (expression: string, { line, column, message, isCutShort }: Fault): string => {
+const faultText = (
+  expression: string,
+  { line, column, message, isCutShort }: CompileError,
+): string => {
   // Quoted as it arrived: YAML ends a text without quotes at ` #`, and within braces at a comma.
   const written = (expression.split('\n')[line - 1] ?? '').trim().slice(0, 80);
   const isCut = isCutShort === true && !expression.includes('\n');
@@ -52,7 +55,7 @@ const faultText = (expression: string, { line, column, message, isCutShort }: Fa
 
 /** Why an expression has no program. */
 interface Faults {
-  readonly faults: readonly Fault[];
+  readonly faults: readonly CompileError[];
   readonly bindingFault?: string;
 }
 

@@ -1,12 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { isStopgap, isUndo } from '../../base/domain/action-traits.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
-import {
-  type ActionSummary,
-  changesWorkload,
-  isStopgap,
-  type Plan,
-} from '../../base/domain/healing.ts';
+import type { ActionSummary, Plan } from '../../base/domain/healing.ts';
 import type { GatheredFacts } from './gathered-facts.ts';
 
 /** A restart of a call cycle counts once for each of its workloads and policies. */
@@ -26,7 +22,7 @@ const asSeenBy = ({ policyUid, target }: Plan, record: ActionSummary): ActionSum
 const yieldsTo = ({ trial, step }: Plan, record: ActionSummary): boolean =>
   record.trial !== undefined &&
   trial === undefined &&
-  (changesWorkload(step.action) || !isDisturbing(record));
+  (isUndo(step.action) || !isDisturbing(record));
 
 /**
  * Selects the records that a plan is checked against: live plans by live records, simulated plans by

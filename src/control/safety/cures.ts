@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which action can cure which fault. No action fixes a query, a network or an external service. */
+import { isReplacement, restoresTemplate } from '../../base/domain/action-traits.ts';
 import { isBlocker } from '../../base/domain/deadlock.ts';
 import type { Disturbance, FaultKind } from '../../base/domain/disturbance.ts';
 import {
@@ -9,7 +10,7 @@ import {
   type PodFacts,
 } from '../../base/domain/healing.ts';
 
-type Fault = NonNullable<Diagnosis['fault']>;
+type DiagnosedFault = NonNullable<Diagnosis['fault']>;
 
 /** Faults that may be the state of one process, and end with it. */
 const OF_A_PROCESS: ReadonlySet<FaultKind> = new Set([
@@ -23,10 +24,10 @@ const OF_A_PROCESS: ReadonlySet<FaultKind> = new Set([
 ] as const);
 
 /** Returns whether an action on a pod, or on its workload, can end a fault of that workload. */
-export const cures = (action: string, fault: Fault, targetUid: string): boolean =>
-  action === 'rollback'
+export const cures = (action: string, fault: DiagnosedFault, targetUid: string): boolean =>
+  restoresTemplate(action)
     ? fault.kind === 'Rollout' || fault.release !== undefined
-    : action === 'restart' &&
+    : isReplacement(action) &&
       OF_A_PROCESS.has(fault.kind) &&
       fault.podUid === targetUid &&
       !fault.isProcessNew;
@@ -42,7 +43,7 @@ const ONSET_LAG_MS = 60_000;
 export const located = (
   { onsetMs, suspects: [{ kind, release, ...cause }] }: Disturbance,
   pods: readonly PodFacts[],
-): Fault => {
+): DiagnosedFault => {
   const [only] = pods.length === 1 ? pods : [];
   const needsContrast = kind === 'PoolExhausted' || (cause.flag !== undefined && kind !== 'Silent');
   const podUid = only && needsContrast ? null : (cause.podUid ?? only?.uid ?? null);
@@ -63,7 +64,7 @@ export const located = (
 export const whyNoCure = ({ diagnosis, step, target, together = [] }: Plan): string | null => {
   const { deadlock, detector } = diagnosis.evidence;
   if (deadlock === undefined) return `a ${step.action} does not fix this ${detector} finding`;
-  if (step.action !== (deadlock.kind === 'Database' ? 'rollback' : 'restart'))
+  if (!(deadlock.kind === 'Database' ? restoresTemplate(step.action) : isReplacement(step.action)))
     return `a ${step.action} does not fix this kind of deadlock (${deadlock.kind})`;
   if (deadlock.kind === 'Database') return null;
   const pods = [target, ...together.map((plan) => plan.target)].map(({ pod }) => pod);
@@ -75,3 +76,7 @@ export const whyNoCure = ({ diagnosis, step, target, together = [] }: Plan): str
     ? null
     : 'a call cycle locks again unless all of its stuck pods are replaced together';
 };
+
+/** A bad release is diagnosed as one of these once a restart or a second bad release has replaced its pods. */
+export const mayHideRelease = ({ kind }: { readonly kind: FaultKind }): boolean =>
+  ['Code', 'Slow', 'Crash', 'Unavailable'].includes(kind);

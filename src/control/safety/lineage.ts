@@ -11,9 +11,10 @@
  */
 
 import type { HealingPolicy } from '../../api/healing-policy.ts';
+import { isStopgap } from '../../base/domain/action-traits.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { durationMs } from '../../base/domain/duration.ts';
-import { type ActionSummary, isStopgap, type PodFacts } from '../../base/domain/healing.ts';
+import type { ActionSummary, PodFacts } from '../../base/domain/healing.ts';
 import { countedRecords } from './counted-records.ts';
 import type { GatheredFacts } from './gathered-facts.ts';
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import { isReplacement, restoresTemplate } from '../../base/domain/action-traits.ts';
 import type { Plan } from '../../base/domain/healing.ts';
 import { isOverTemplate, type Livelock } from '../../base/domain/livelock.ts';
 import { workloadText } from './object-names.ts';
@@ -12,14 +13,14 @@ export const livelockObjection = (
   livelocks: readonly Livelock[],
 ): string | null => {
   const name = workloadText(target.workload);
-  if (step.action === 'rollback') {
+  if (restoresTemplate(step.action)) {
     const fight = livelocks.find(isOverTemplate);
     return fight === undefined ? null : `a rollback of ${name} would be undone: ${fight.summary}`;
   }
   // A fight can go on for weeks, and does not explain a fault in one pod.
   const first = livelocks.find(({ kind }) => kind !== 'ControllerFight');
   const isForSymptom = evidence.symptom !== undefined && evidence.detector !== 'Deadlock';
-  return (step.action === 'restart' || trial) && isForSymptom && first !== undefined
+  return (isReplacement(step.action) || trial) && isForSymptom && first !== undefined
     ? `a ${step.action} does not end the livelock of ${name}: ${first.summary}`
     : null;
 };

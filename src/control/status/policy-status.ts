@@ -15,6 +15,7 @@ import {
 } from '../../api/healing-policy.ts';
 import { limitsFor } from '../../api/limits.ts';
 import { CONCERNS } from '../../api/policy-target.ts';
+import { isStopgap } from '../../base/domain/action-traits.ts';
 import { timeText, type UnixMs } from '../../base/domain/clock.ts';
 import {
   type OtherCluster,
@@ -23,7 +24,7 @@ import {
 } from '../../base/domain/cluster-labels.ts';
 import { type SpanLimit, whyInapplicable } from '../../base/domain/coverage.ts';
 import { durationMs } from '../../base/domain/duration.ts';
-import { type ActionSummary, isStopgap } from '../../base/domain/healing.ts';
+import type { ActionSummary } from '../../base/domain/healing.ts';
 import { type IgnoredCounters, ignoredCountersText } from '../../base/domain/ignored-counters.ts';
 import type { Charge } from '../../base/domain/scaling.ts';
 import { type ExceededShare, exceededShareTexts } from '../../base/domain/shares.ts';

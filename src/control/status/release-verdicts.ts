@@ -29,7 +29,7 @@ import type { WatchedPolicy } from '../../kubernetes/cache/targets.ts';
 import { healableIn } from '../../kubernetes/cache/targets.ts';
 import { writeStatus } from '../../kubernetes/client/write-status.ts';
 import { parseReleaseVerdict } from '../../kubernetes/objects/parse-kinds.ts';
-import { VerdictReader } from '../healing/execute/gather/release-verdict.ts';
+import { VerdictReader } from '../healing/diagnose/release/reader.ts';
 import { deletion } from '../incidents/retention.ts';
 import { gateResult } from './gate-result.ts';
 import type { StatusPorts } from './ports.ts';

@@ -2,6 +2,7 @@
 
 import type { HealingPolicy } from '../../api/healing-policy.ts';
 import { isActingMode } from '../../api/healing-policy.ts';
+import { restoresTemplate } from '../../base/domain/action-traits.ts';
 import type { Clock, MonoMs } from '../../base/domain/clock.ts';
 import type { ClusterPort } from '../../base/domain/cluster.ts';
 import {
@@ -28,7 +29,11 @@ export class RequestedPermissions {
 
   /** Lists the opt-in permissions that a policy needs in order to act, and that the operator lacks. */
   async missingFor({ metadata: { namespace }, spec }: HealingPolicy): Promise<readonly string[]> {
-    if (!spec.actions.some((step) => 'rollback' in step && isActingMode(step.mode ?? 'Auto')))
+    if (
+      !spec.actions.some(
+        (step) => Object.keys(step).some(restoresTemplate) && isActingMode(step.mode ?? 'Auto'),
+      )
+    )
       return [];
     // Roles from before a kind was supported must not make a policy for all workloads unready.
     const isBroad = spec.targets.some(({ kind }) => !isOptionalKind(kind));

@@ -43,7 +43,7 @@ export interface Subject extends SeriesFilter {
 }
 
 /** The sources that count requests. */
-export const REQUEST_SOURCES = SOURCES.filter((each) => each.kind === 'requests');
+export const REQUEST_SOURCES = SOURCES.filter((each) => 'history' in each);
 
 const windowMsOf = (stepMs: number): number => Math.max(LEAST_WINDOW_MS, stepMs);
 

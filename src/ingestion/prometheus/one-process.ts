@@ -31,12 +31,15 @@ export interface Interval {
   readonly after: Totals;
 }
 
-const valueIn = (totals: Totals, key: string, part: Part = 'count'): number =>
+const valueIn = (totals: Totals, key: string, part: Part): number =>
   totals.get(key)?.values.get(part) ?? 0;
+
+const requestsIn = (values: Series['values']): number =>
+  values.get('count') ?? values.get('timed') ?? 0;
 
 /** The requests of all series. */
 export const countOf = (totals: Totals): number =>
-  [...totals.keys()].reduce((sum, key) => sum + valueIn(totals, key), 0);
+  [...totals.values()].reduce((sum, { values }) => sum + requestsIn(values), 0);
 
 const lengthOf = ({ fromMs, timeMs }: Interval): number => timeMs - fromMs;
 
@@ -45,7 +48,7 @@ const byStatus = ({ grown }: Interval): ReadonlyMap<string, number> => {
   const counts = new Map<string, number>();
   for (const { labels, values } of grown.values()) {
     const status = Object.keys(labels).flatMap((name) => (STATUS.test(name) ? labels[name] : []));
-    counts.set(`${status}`, (counts.get(`${status}`) ?? 0) + (values.get('count') ?? 0));
+    counts.set(`${status}`, (counts.get(`${status}`) ?? 0) + requestsIn(values));
   }
   return counts;
 };

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Writes scrapes as OTLP requests, so that they pass the same checks as what is sent. */
+
 import type { UnixMs } from '../../base/domain/clock.ts';
 import {
   LABEL_ATTRIBUTE,
@@ -8,10 +9,20 @@ import {
 } from '../../base/domain/identity-claim.ts';
 import { IGNORED_METRIC } from '../../base/domain/ignored-counters.ts';
 import { CALL_METRIC } from '../../base/domain/metrics.ts';
+import { histogramOf } from '../declared/declaration.ts';
+import { declaredAttributes, statusOf } from '../declared/labels.ts';
 import type { ExportJob } from '../otlp/server/port-messages.ts';
 import type { Series } from './growth.ts';
 import type { Scrape } from './scrapes.ts';
-import { type Labels, type Named, namedBy, type Source } from './source.ts';
+import {
+  type DeclaredRequests,
+  isOfProxy,
+  type Labels,
+  type Named,
+  namedBy,
+  type Requests,
+  type Source,
+} from './source.ts';
 
 const DELTA = 1;
 /** The analysis takes a request in one piece, and OTLP waits meanwhile. */
@@ -82,7 +93,11 @@ const durationPoints = (scrape: Scrape, series: Series, attributes: Labels): obj
   return [...point(all - failed, attributes), ...point(failed, failure)];
 };
 
-const histogram = (name: string, { unit }: Durations, dataPoints: readonly object[]) => ({
+const histogram = (
+  name: string,
+  { unit }: { readonly unit?: string | undefined },
+  dataPoints: readonly object[],
+) => ({
   name,
   unit,
   histogram: { aggregationTemporality: DELTA, dataPoints },
@@ -105,7 +120,7 @@ const resourceOf = (source: Source, scrape: Scrape, named: Named, metrics: objec
   metrics,
 });
 
-const requests = (source: Source & { kind: 'requests' }, scrape: Scrape): object[] => {
+const requests = (source: Requests, scrape: Scrape): object[] => {
   const points = scrape.series.flatMap((each) =>
     durationPoints(scrape, each, attributesOf(source, each)),
   );
@@ -114,6 +129,41 @@ const requests = (source: Source & { kind: 'requests' }, scrape: Scrape): object
     .slice(0, 1)
     .map((each) => pointOf(scrape, attributesOf(source, each), { count: 0 }));
   return [histogram(source.metric, source, points.length > 0 ? points : idle)];
+};
+
+const SUM = { aggregationTemporality: DELTA, isMonotonic: true };
+
+/** Leaves out the series that did not grow, except one: no request is not the same as no report. */
+const declaredRequests = (source: DeclaredRequests, scrape: Scrape): object[] => {
+  const { declaration } = source;
+  const { name, type, requests: of } = declaration;
+  const counts = ({ labels }: Series): boolean =>
+    of !== undefined &&
+    statusOf(of, labels) !== '' &&
+    declaredAttributes(declaration, labels) !== undefined;
+  const points = (part: string, fields: (count: number, series: Series) => object): object[] => {
+    const first = scrape.series.find(
+      (each) =>
+        (each.values.has(part) || (part === 'count' && each.values.size === 0)) && counts(each),
+    );
+    return scrape.series.flatMap((each) => {
+      const count = Math.round(each.values.get(part) ?? 0);
+      return count > 0 || each === first
+        ? pointOf(scrape, attributesOf(source, each), fields(count, each))
+        : [];
+    });
+  };
+  const timed = points(type === 'histogram' ? 'count' : 'timed', (count, each) => {
+    const sum = each.values.get('sum') ?? -1;
+    return { count, ...(sum >= 0 && { sum }), ...bucketsOf(each, count) };
+  });
+  const durations =
+    timed.length > 0 ? [histogram(histogramOf(declaration) ?? name, declaration, timed)] : [];
+  if (type === 'histogram') return durations;
+  return [
+    ...durations,
+    { name, sum: { ...SUM, dataPoints: points('count', (asDouble) => ({ asDouble })) } },
+  ];
 };
 
 const calls = (source: Source & { kind: 'calls' }, scrape: Scrape): Resource[] => {
@@ -158,23 +208,27 @@ const numbers = (source: Exclude<Source, Durations>, scrape: Scrape): object[] =
       const dataPoints = points(count > 0 ? Math.min(1, marked / count) : 0);
       return { name: source.metric, gauge: { dataPoints } };
     }
-    const sum = { aggregationTemporality: DELTA, isMonotonic: true };
-    return [...series.values].map(([name, value]) =>
-      source.kind === 'levels'
-        ? { name, gauge: { dataPoints: points(value) } }
-        : { name, sum: { ...sum, dataPoints: points(value) } },
-    );
+    return [...series.values].map(([part, value]) => {
+      const [name, dataPoints] = [source.declaration?.name ?? part, points(value)];
+      return source.kind === 'levels'
+        ? { name, gauge: { dataPoints } }
+        : { name, sum: { ...SUM, dataPoints } };
+    });
   });
 
 /** Returns what a scrape says of each object. */
 const resourcesOf = (source: Source, scrape: Scrape): readonly Resource[] => {
   if (scrape.fault !== undefined) {
+    // The fault of one backend says nothing about the proxy's workload, or about its other backends.
+    if (isOfProxy(source)) return [];
     const point = pointOf(scrape, { fault: scrape.fault, counts: source.kind }, { asDouble: 1 });
     const metric = { name: IGNORED_METRIC, gauge: { dataPoints: [point] } };
     return [resourceOf(source, scrape, scrape.subject, [metric])];
   }
   if (source.kind === 'calls') return calls(source, scrape);
-  const metrics = source.kind === 'requests' ? requests(source, scrape) : numbers(source, scrape);
+  if (source.kind !== 'requests')
+    return [resourceOf(source, scrape, scrape.subject, numbers(source, scrape))];
+  const metrics = 'metric' in source ? requests(source, scrape) : declaredRequests(source, scrape);
   return [resourceOf(source, scrape, scrape.subject, metrics)];
 };
 

@@ -8,7 +8,7 @@ import { isScrapedTogether, queryOf } from './promql.ts';
 import { queryRange, type Range, type RangeRow, type Row } from './query-api.ts';
 import { QueryPlan } from './query-plan.ts';
 import { RECALLED_MS, Scrapes } from './scrapes.ts';
-import { type SeriesFilter, type Source, withoutBuckets } from './source.ts';
+import { namespacesFor, type SeriesFilter, type Source, withoutBuckets } from './source.ts';
 
 /** Steps of one query, until a response is too large. */
 const STEPS = 720;
@@ -48,7 +48,7 @@ export async function* pastRequests(
 ): AsyncGenerator<string> {
   let read = source;
   const scrapes = new Scrapes(source, filter.trustedNamespaces);
-  const groups = new QueryPlan(source, filter).groups(namespaces);
+  const groups = new QueryPlan(source, filter).groups(namespacesFor(source, namespaces, filter));
   let [fromMs, steps] = [startMs - recalledMs(source, stepMs), STEPS];
   while (fromMs <= endMs) {
     const toMs = Math.min(endMs, fromMs + (steps - 1) * stepMs);

@@ -3,11 +3,11 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { PrometheusStatus, SourceReading } from '../../base/domain/polled.ts';
 import { ApiFailure, type JsonApi } from './http-api.ts';
-import { bucketsPart, PART, surveyOf } from './promql.ts';
-import { queryAt } from './query-api.ts';
-import type { SeriesFilter } from './source.ts';
+import { bucketsPart, PART, surveysOf } from './promql.ts';
+import { queryAt, type Row } from './query-api.ts';
+import type { SeriesFilter, Source } from './source.ts';
 import { SourceReader } from './source-reader.ts';
-import { SOURCES } from './sources.ts';
+import { sourcesWith } from './sources.ts';
 
 /** Queries are evaluated this far back, so that a scrape has been stored whole, also through remote write. */
 const SETTLE_MS = 3_000;
@@ -19,6 +19,7 @@ export class PrometheusPoller {
   readonly #api: JsonApi;
   readonly #filter: SeriesFilter;
   readonly #send: (request: string) => Promise<unknown>;
+  readonly #sources: readonly Source[];
   readonly #readers: readonly SourceReader[];
   readonly #readings = new Map<string, SourceReading>();
   readonly #running = new Set<SourceReader | 'survey'>();
@@ -32,7 +33,8 @@ export class PrometheusPoller {
     this.#api = api;
     this.#filter = filter;
     this.#send = send;
-    this.#readers = SOURCES.map((source) => new SourceReader(source, api, filter));
+    this.#sources = sourcesWith(filter.declaredMetrics);
+    this.#readers = this.#sources.map((source) => new SourceReader(source, api, filter));
   }
 
   /** Reads what is new in some namespaces. What an earlier call is still reading is skipped. */
@@ -54,10 +56,14 @@ export class PrometheusPoller {
 
   /** What was found, and what went wrong. */
   status(): PrometheusStatus {
-    const found = SOURCES.filter(
+    const found = this.#sources.filter(
       ({ id }) => this.#found?.has(id) ?? this.#readings.get(id)?.series,
     );
+    const unmatched = (this.#filter.declaredMetrics ?? [])
+      .map(({ name }) => name)
+      .filter((id) => this.#found?.has(id) === false || this.#readings.get(id)?.series === 0);
     return {
+      ...(unmatched.length > 0 && { unmatched }),
       isSurveyed: this.#found !== null || this.#isReading,
       problem: this.#isReading ? this.#readProblem : (this.#problem ?? this.#limitProblem),
       sources: found.map((source) => ({
@@ -108,7 +114,9 @@ export class PrometheusPoller {
   async #survey(atMs: UnixMs): Promise<void> {
     this.#surveyedMs = atMs;
     try {
-      const rows = await queryAt(this.#api, surveyOf(SOURCES, this.#filter.matchLabels), atMs);
+      const rows: Row[] = [];
+      for (const query of surveysOf(this.#sources, this.#filter.matchLabels))
+        rows.push(...(await queryAt(this.#api, query, atMs)));
       this.#found = new Set(rows.map(({ labels }) => labels[PART]));
       this.#problem = null;
     } catch (error) {

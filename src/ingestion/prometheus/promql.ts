@@ -3,13 +3,23 @@
  * Writes the query of a source. It asks for totals as they were scraped, added up by Prometheus, and for the time of
  * that scrape. `rate` would extrapolate, miss the first requests of a new status code, and hide a silent target.
  */
+
 import {
   CLUSTER_NAMES,
   ENVIRONMENTS,
   LOCATIONS,
   SCRAPER,
 } from '../../base/domain/cluster-labels.ts';
-import type { Labels, Place, Selector, SeriesFilter, Source } from './source.ts';
+import type { Matcher } from '../declared/declaration.ts';
+import { backendLabels } from '../declared/labels.ts';
+import {
+  isOfProxy,
+  type Labels,
+  type Place,
+  type Selector,
+  type SeriesFilter,
+  type Source,
+} from './source.ts';
 
 /** The label that says which of a source's series a row is. */
 export const PART = 'homeostat_part';
@@ -54,6 +64,10 @@ export const literally = (text: string): string => text.replace(/[\\.+*?()|[\]{}
 export const equalTo = (labels: Labels): readonly string[] =>
   Object.entries(labels).map(([name, value]) => `${name}=${quoted(value)}`);
 
+/** Writes the matchers of a declaration. */
+export const matching = (matchers: readonly Matcher[]): string =>
+  matchers.map(([label, operator, pattern]) => label + operator + quoted(pattern)).join();
+
 const absentOrAnyOf = (names: readonly string[]): string =>
   quoted(['', ...names].map(literally).join('|'));
 
@@ -77,14 +91,15 @@ const labelsOf = (places: readonly Place[]): readonly string[] =>
 const unique = (labels: readonly string[]): readonly string[] => [...new Set(labels)];
 
 /** Returns whether all series of a target come with one timestamp. cAdvisor has one for each container. */
-export const isScrapedTogether = ({ kind }: Source): boolean =>
-  kind === 'requests' || kind === 'calls';
+export const isScrapedTogether = ({ kind, declaration }: Source): boolean =>
+  kind === 'requests' || kind === 'calls' || declaration?.type === 'counter';
 
 /** The labels that tell apart what has its own scrape time. */
 export const targetLabels = (source: Source): readonly string[] =>
   unique([
     ...labelsOf([...source.subject, ...(source.reporter ?? [])]),
     ...(isScrapedTogether(source) ? [] : Object.keys(source.labels)),
+    ...(source.declaration ? backendLabels(source.declaration) : []),
     ...ORIGINS,
     'job',
     'instance',
@@ -115,6 +130,12 @@ const inNamespaces = ({ subject }: Source, namespaces: readonly string[]): strin
 export const hasNameless = ({ subject }: Source): boolean =>
   subject.some(({ namespace }) => namespace === undefined);
 
+/** The series of which every target has at least one. */
+const leadingSeries = (source: Source): readonly Selector[] => [
+  ...Object.values(source.series).slice(0, 1),
+  ...('timed' in source.series && source.series.timed ? [source.series.timed] : []),
+];
+
 /** Writes the query of a source for some namespaces. What untrusted others say of them takes none of their rows. */
 export const queryOf = (
   source: Source,
@@ -142,17 +163,22 @@ export const queryOf = (
     `${aggregation} by(${join ? [...join.on, ...APART] : labels})(${series})`;
   const parts = Object.entries(source.series).map(([part, selector]) => {
     const labels = unique([...target, ...seriesLabels(source), 'le']);
-    if (source.kind === 'levels') return asPart(part, by('max', labels, all(selector)));
+    if (source.kind === 'levels' && !source.declaration)
+      return asPart(part, by('max', labels, all(selector)));
     return asPart(part, by('sum', labels, withoutCopies(source, all(selector))));
   });
   if (join) parts.push(asPart(INFO, `group by(${join.on},${APART},pod)(${all(join.info)})`));
   const [first = ''] = Object.values(source.series);
-  const times = all(first, (series) => `timestamp(${series})`);
+  const times = leadingSeries(source)
+    .map((each) => all(each, (series) => `timestamp(${series})`))
+    .join(' or ');
   // Known copies are scraped at times of their own, and must not look like unknown ones.
   if (isScrapedTogether(source))
     parts.push(asPart(OLDEST, by('min', target, withoutCopies(source, times))));
+  // A proxy in any namespace may count for these.
+  const anywhere = { matchers: [source.where, ...equalTo(matchLabels)], open: [...ORIGINS] };
   const foreign = ORIGINS.flatMap((label) => {
-    const series = ways
+    const series = (isOfProxy(source) ? [anywhere] : ways)
       .filter(({ open }) => open.includes(label))
       .map(({ matchers }) => select(first, [...matchers, `${label}!~${absentOrAnyOf(origins)}`]))
       .join(' or ');
@@ -174,18 +200,30 @@ export const roomForNames = (source: Source, filter: SeriesFilter): number => {
 export const bucketsPart = ({ id }: Source): string => `${id} buckets`;
 
 /** Writes the query whose rows say which sources Prometheus has, in any namespace. */
-export const surveyOf = (sources: readonly Source[], matchLabels: Labels): string =>
+const surveyOf = (sources: readonly Source[], matchLabels: Labels): string =>
   sources
     .flatMap((source) => {
       const has = (selector: Selector, ...more: readonly string[]): string =>
         `group(${select(selector, [source.where, ...more, ...equalTo(matchLabels)])})`;
-      const [first = ''] = Object.values(source.series);
+      const [status, other] = source.declaration?.requests?.status ?? [];
+      const coded = status !== undefined && other === undefined ? `${status}!=""` : '';
+      const any = leadingSeries(source).map((each) => has(each, coded));
       const info = 'join' in source && source.join ? ` and ${has(source.join.info)}` : '';
       const bucket = source.kind === 'requests' ? source.series.bucket : undefined;
       const le = 'mayLackBounds' in source ? 'le!="+Inf"' : 'le="+Inf"';
       return [
-        asPart(source.id, has(first) + info),
+        asPart(source.id, any.join(' or ') + info),
         ...(bucket === undefined ? [] : [asPart(bucketsPart(source), has(bucket, le))]),
       ];
     })
     .join(' or ');
+
+/** Splits the survey into queries that are short enough. */
+export const surveysOf = (sources: readonly Source[], matchLabels: Labels): readonly string[] => {
+  const query = surveyOf(sources, matchLabels);
+  if (sources.length === 1 || Buffer.byteLength(query) <= MAX_QUERY_BYTES) return [query];
+  const half = sources.length >> 1;
+  return [sources.slice(0, half), sources.slice(half)].flatMap((each) =>
+    surveysOf(each, matchLabels),
+  );
+};

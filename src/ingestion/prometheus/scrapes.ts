@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Follows the targets of one source from query to query, and finds what each new scrape adds. */
+
 import { isIP } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { ADDRESS, type ClusterLabels, SCRAPER } from '../../base/domain/cluster-labels.ts';
 import type { CounterFault } from '../../base/domain/ignored-counters.ts';
+import { backendOf } from '../declared/labels.ts';
 import { Copies, hostOf, jobOf, type Tracked } from './copies.ts';
 import { type Counted, Counters } from './counters.ts';
 import { boundOf, type Part, type Series } from './growth.ts';
@@ -75,10 +77,16 @@ const clusterOf = ({ labels, scraper }: Target): ClusterLabels =>
   ]);
 
 /** Several agents may report on one pod, but it has one address and one kubelet. */
-const hasAddress = ({ subject, labels }: Target): boolean =>
+const hasAddress = ({ subject, labels }: Target, { declaration }: Source): boolean =>
   subject.kind === 'pod' &&
+  declaration?.pod === undefined &&
   labels['k8s_pod_name'] === undefined &&
   isIP(hostOf(labels['instance'])) !== 0;
+
+const withBackend = (subject: Named, { declaration }: Source, labels: Labels): Named =>
+  declaration?.requests?.backend
+    ? { ...subject, backend: backendOf(declaration, labels) }
+    : subject;
 
 const addBucket = (series: Collected, le: string, total: number): void => {
   const bound = boundOf(le);
@@ -195,7 +203,7 @@ export class Scrapes {
       timeMs,
       cluster: {
         ...clusterOf(target),
-        ...(hasAddress(target) && { [ADDRESS]: hostOf(labels['instance']) }),
+        ...(hasAddress(target, this.#source) && { [ADDRESS]: hostOf(labels['instance']) }),
       },
       reporter: mayReport ? reporter : undefined,
     };
@@ -232,7 +240,7 @@ export class Scrapes {
     const countsRequests = isScrapedTogether(this.#source);
     const found = {
       countsRequests,
-      isScrapedPod: countsRequests && hasAddress(target),
+      isScrapedPod: countsRequests && hasAddress(target, this.#source),
       hasJustAppeared: nowMs - sinceMs >= APPEARED_MS,
     };
     return {
@@ -255,7 +263,7 @@ export class Scrapes {
       if (subject === undefined || !this.#maySpeak(labels, subject)) continue;
       const key = keyOf(ofTarget, labels);
       const target = targets.get(key) ?? {
-        subject,
+        subject: withBackend(subject, source, labels),
         labels,
         timeMs: 0,
         oldestMs: 0,

@@ -10,7 +10,13 @@ import { FOREIGN, hasNameless, isScrapedTogether, PART, queryOf } from './promql
 import { queryAt } from './query-api.ts';
 import { QueryPlan } from './query-plan.ts';
 import { RECALLED_MS, Scrapes } from './scrapes.ts';
-import { namedBy, type SeriesFilter, type Source, withoutBuckets } from './source.ts';
+import {
+  namedBy,
+  namespacesFor,
+  type SeriesFilter,
+  type Source,
+  withoutBuckets,
+} from './source.ts';
 
 /** Rows of one source in all namespaces together. The smallest namespaces are read first. */
 const MAX_SOURCE_ROWS = 150_000;
@@ -59,7 +65,9 @@ export class SourceReader {
   /** Reads what is new in some namespaces at a time. After a failure the rest is left for the next call. */
   async read(watched: readonly string[], atMs: UnixMs, deliver: Deliver): Promise<SourceReading> {
     const isNameless = hasNameless(this.source) && watched.length > 0;
-    const namespaces = new Set(isNameless ? ['', ...watched] : watched);
+    const namespaces = new Set(
+      isNameless ? ['', ...watched] : namespacesFor(this.source, watched, this.#filter),
+    );
     this.#expire(namespaces, atMs);
     const queue = this.#plan.groups([...namespaces].filter((name) => !this.#oversized.has(name)));
     const round: Round = { atMs, deliver, series: 0, unclear: 0, problem: null };

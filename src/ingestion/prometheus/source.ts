@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The vocabulary of the table of sources: which series an exporter writes, and what their labels mean. */
+import type { Declaration } from '../declared/declaration.ts';
 
 /** The labels that name an object. */
 export interface Place {
@@ -25,6 +26,8 @@ interface Common {
   readonly where?: string;
   /** The labels that are kept, each with the attribute that it becomes. Series are added up over all others. */
   readonly labels: Readonly<Record<string, string>>;
+  /** Its series are passed on under their own names and labels, and read like those that a Collector forwards. */
+  readonly declaration?: Declaration;
 }
 
 /** Gauges or counters, by their canonical names. */
@@ -63,6 +66,18 @@ export interface Requests extends Durations {
   readonly history: { readonly failed: readonly string[]; readonly work?: string };
 }
 
+/** Requests by a declaration. `timed` is the count of the histogram beside a counter; a target may have either. */
+export interface DeclaredRequests extends Common {
+  readonly kind: 'requests';
+  readonly declaration: Declaration;
+  readonly series: {
+    readonly count: Selector;
+    readonly timed?: Selector;
+    readonly sum?: Selector;
+    readonly bucket?: Selector;
+  };
+}
+
 /** The calls that the subject makes to a peer, or gets from it. */
 interface Calls extends Durations {
   readonly kind: 'calls';
@@ -71,13 +86,27 @@ interface Calls extends Durations {
 }
 
 /** One row of the table. */
-export type Source = Values | Share | Requests | Calls;
+export type Source = Values | Share | Requests | DeclaredRequests | Calls;
+
+/** Returns whether the subject of a source is a proxy that counts for its backends. */
+export const isOfProxy = ({ declaration }: Source): boolean =>
+  declaration?.requests?.backend !== undefined;
+
+/** The namespaces in which a source is read. A proxy's own may have no policy. */
+export const namespacesFor = (
+  source: Source,
+  watched: readonly string[],
+  { trustedNamespaces }: SeriesFilter,
+): readonly string[] =>
+  isOfProxy(source) && watched.length > 0
+    ? [...new Set([...watched, ...trustedNamespaces])]
+    : watched;
 
 /** Returns a source that leaves out the buckets of its histogram; `null`: it reads none. */
 export const withoutBuckets = (source: Source): Source | null => {
   if (source.kind !== 'requests') return null;
   const { bucket, ...series } = source.series;
-  return bucket === undefined ? null : { ...source, series };
+  return bucket === undefined ? null : ({ ...source, series } as Source);
 };
 
 /** The labels of one series. */
@@ -89,6 +118,8 @@ export interface SeriesFilter {
   readonly matchLabels: Labels;
   /** Namespaces whose exporters may speak for any other. */
   readonly trustedNamespaces: readonly string[];
+  /** Besides the built-in ones. */
+  readonly declaredMetrics?: readonly Declaration[];
 }
 
 /** An object that labels name. */
@@ -97,6 +128,8 @@ export interface Named {
   /** Empty: not said. */
   readonly namespace: string;
   readonly name: string;
+  /** Each backend of a proxy is followed on its own, so that a reset of one costs the others nothing. */
+  readonly backend?: string;
 }
 
 /** Istio's word for a label without a value. */

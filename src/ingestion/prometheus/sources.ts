@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What is read from Prometheus. A new exporter is a row here, and one in docs/howto/use-prometheus.md. */
+/** What is read from Prometheus. The rows here need more than a declaration can say; see ../declared/built-in.ts for the others. */
+import { withBuiltIn } from '../declared/built-in.ts';
+import { type Declaration, histogramOf } from '../declared/declaration.ts';
+import { usedLabels } from '../declared/labels.ts';
+import { matching } from './promql.ts';
 import type { Place, Requests, Source } from './source.ts';
 
 const places = (kind: Place['kind'], ...pairs: readonly (readonly [string, string])[]): Place[] =>
@@ -145,7 +149,7 @@ const graphEnd = (end: 'client' | 'server'): readonly Place[] => [
   { kind: 'workload', name: end },
 ];
 
-/** Every source. Of those that count the same requests, `simulate` takes the first that has any. */
+/** Of those that count the same requests, `simulate` takes the first that has any. */
 export const SOURCES: readonly Source[] = [
   {
     ...CADVISOR,
@@ -346,4 +350,51 @@ export const SOURCES: readonly Source[] = [
     series: { count: NGINX_SERIES.count, sum: NGINX_SERIES.sum },
     peer: CONTROLLER,
   },
+];
+
+/** Returns whether one of {@link SOURCES} reads a metric. */
+export const isFixedMetric = (name: string): boolean =>
+  SOURCES.some(({ series }) =>
+    Object.values(series).some((each) => each === name || each === `${name}_sum`),
+  );
+
+const subjectOf = ({ pod, namespace = [], requests }: Declaration): readonly Place[] => {
+  if (pod !== undefined)
+    return namespace.flatMap((of) => pod.flatMap((name) => places('pod', [of, name])));
+  // Of a proxy only the namespace matters, so it may be scraped through its Service.
+  return [
+    ...ATTRIBUTED,
+    ...SCRAPED,
+    ...(requests?.backend ? places('pod', ['namespace', 'instance']) : []),
+  ];
+};
+
+const sourceOf = (declaration: Declaration): Source => {
+  const { name, type, exporter, where, requests } = declaration;
+  const labels = Object.fromEntries(usedLabels(declaration).map((label) => [label, label]));
+  const common = {
+    id: name,
+    exporter,
+    declaration,
+    labels,
+    subject: subjectOf(declaration),
+    where: matching(where),
+    ...(requests?.backend && { reporter: [...ATTRIBUTED, ...SCRAPED] }),
+  };
+  if (requests === undefined)
+    return { ...common, kind: type === 'gauge' ? 'levels' : 'counters', series: { value: name } };
+  const timed = histogramOf(declaration);
+  if (timed === undefined) return { ...common, kind: 'requests', series: { count: name } };
+  const series = histogram(timed);
+  return {
+    ...common,
+    kind: 'requests',
+    series: timed === name ? series : { ...series, count: name, timed: series.count },
+  };
+};
+
+/** Every source: the rows above, the built-in declarations, and those of the chart. */
+export const sourcesWith = (declared: readonly Declaration[] = []): readonly Source[] => [
+  ...SOURCES,
+  ...withBuiltIn(declared).map(sourceOf),
 ];

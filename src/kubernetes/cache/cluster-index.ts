@@ -376,6 +376,10 @@ export class ClusterIndex implements ClusterState {
     return this.#owned.forced();
   }
 
+  replicaSetCount(workloadUid: string): number {
+    return this.#owned.replicaSetCount(workloadUid);
+  }
+
   podsOf(workloadUid: string): readonly ObservedPod[] {
     const pods = this.#owned.of(workloadUid);
     const { ref, isInferred } = this.#byUid.get(workloadUid) ?? {};
@@ -396,6 +400,7 @@ export class ClusterIndex implements ClusterState {
       ...this.#owned.takeChanges(),
       workloads: this.#workloads,
       reverts: this.#reverts.take(),
+      routes: this.routes.takeChanges(),
     };
     this.#workloads = new Map();
     return changes;

@@ -16,7 +16,7 @@ import { type ReleaseVerdict, VERDICTS } from '../../api/release-verdict.ts';
 import { HOLDS, type ReplicaHold } from '../../api/replica-hold.ts';
 import type { ObjectMeta } from '../../api/scalars.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ServiceFacts, WorkloadRef } from '../../base/domain/entity.ts';
+import type { ServiceDelta, ServiceFacts, WorkloadRef } from '../../base/domain/entity.ts';
 import type { WorkloadFacts } from '../../base/domain/healing.ts';
 import type { FieldRevert } from '../../base/domain/livelock.ts';
 import type { ReleaseId } from '../../base/domain/release.ts';
@@ -197,6 +197,7 @@ export interface ClusterState {
   forcedPods(): readonly ObservedPod[];
   /** The pods that a workload owns, directly or through its ReplicaSets. */
   podsOf(workloadUid: string): readonly ObservedPod[];
+  replicaSetCount(workloadUid: string): number;
   /** The Services of all namespaces that select pods; each the same object until it changes. */
   services(): readonly ServiceFacts[];
   /** Whether these resources of a namespace are being watched, so that what is missing does not exist. */
@@ -213,6 +214,7 @@ export interface StateChanges extends PodChanges {
   readonly workloads: ReadonlyMap<string, WorkloadFacts | null>;
   /** Writes to workloads that undid those of another field manager, oldest first. */
   readonly reverts: readonly FieldRevert[];
+  readonly routes?: readonly ServiceDelta[];
 }
 
 /** Pods as the watches saw them, proven to be a few seconds old at most; `null` instead: not proven. */

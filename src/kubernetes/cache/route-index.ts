@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the backends of routes that do not exist, and remembers where their requests went before. */
+import type { RouteRule, ServiceDelta } from '../../base/domain/entity.ts';
 import { at, listAt, textAt, textsAt } from '../objects/raw-json.ts';
 import { type Backend, backendKey, backendsOf } from '../objects/route-backends.ts';
+import { rulesOf } from '../objects/route-rules.ts';
 import { ObjectStore } from './object-store.ts';
 
 type Labels = Readonly<Record<string, string>>;
@@ -9,6 +11,7 @@ type Labels = Readonly<Record<string, string>>;
 interface Route {
   readonly kind: string;
   readonly name: string;
+  readonly rules: readonly RouteRule[];
   /** `ledTo`: the selector of its Service before that was deleted, or of the backend that it replaced. */
   readonly backends: readonly (Backend & { ledTo?: Labels | undefined })[];
 }
@@ -42,6 +45,7 @@ export class RouteIndex {
   readonly #services = new ObjectStore<Service>();
   /** By namespace, until one of its routes or Services changes. */
   readonly #broken = new Map<string, readonly BrokenBackend[]>();
+  readonly #changed = new Set<string>();
 
   seeService(namespace: string, name: string, raw: object | null): void {
     const before = this.#services.set(namespace, name, raw && serviceOf(raw));
@@ -62,8 +66,20 @@ export class RouteIndex {
     const backends = now.map(
       (each) => before.find((old) => backendKey(old) === backendKey(each)) ?? { ...each, ledTo },
     );
-    this.#routes.set(namespace, key, raw && { kind, name, backends });
+    this.#routes.set(namespace, key, raw && { kind, name, backends, rules: rulesOf(raw) });
+    this.#changed.add(namespace);
     this.#broken.delete(namespace);
+  }
+
+  /** The rules of the namespaces whose routes have changed since the last call. */
+  takeChanges(): readonly ServiceDelta[] {
+    const namespaces = [...this.#changed];
+    this.#changed.clear();
+    return namespaces.map((namespace) => ({
+      kind: 'routes',
+      namespace,
+      rules: this.in(namespace).flatMap(({ rules }) => rules),
+    }));
   }
 
   in(namespace: string): readonly Route[] {

@@ -9,8 +9,8 @@
 
 import type { HealingApproval } from '../../api/healing-approval.ts';
 import { revertedText, revertSchema, type WrittenObject } from '../../api/revert.ts';
+import { changesWorkload } from '../../base/domain/action-traits.ts';
 import { hashName } from '../../base/domain/hash-name.ts';
-import { changesWorkload } from '../../base/domain/healing.ts';
 import { at, listAt, textAt } from './raw-json.ts';
 
 /** The kinds that ask for approvals, as kubectl spells them. */

@@ -2,7 +2,8 @@
 /** Reads a HealingAction as limits, statuses and notifications see it. */
 import { type HealingAction, OPEN_PHASES, type Phase } from '../../api/healing-action.ts';
 import { policyUidOf } from '../../api/policy-ref.ts';
-import { type ActionSummary, changesWorkload, isStopgap } from '../../base/domain/healing.ts';
+import { changesWorkload, isReplacement, isStopgap } from '../../base/domain/action-traits.ts';
+import type { ActionSummary } from '../../base/domain/healing.ts';
 
 /** Where records live in the API. */
 export const RECORDS = {
@@ -136,7 +137,7 @@ export const summarise = (record: HealingAction): ActionSummary => {
 
 /** Returns whether a restart for a symptom asks because of a doubt, which new evidence may remove at any moment. */
 export const isDoubtedRestart = (record: HealingAction): boolean =>
-  actionIdOf(record) === 'restart' &&
+  isReplacement(actionIdOf(record)) &&
   isAwaitingApproval(record) &&
   record.spec.approvalReason !== undefined &&
   record.spec.cause.since !== undefined;

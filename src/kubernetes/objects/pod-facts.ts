@@ -236,14 +236,15 @@ export const podFacts = (raw: unknown): PodFacts | null => {
   const annotations = textsAt(raw, 'metadata', 'annotations');
   const nodeName = textAt(raw, 'spec', 'nodeName');
   const ready = textAt(podCondition(raw, 'Ready'), 'status') === 'True';
-  const notReadySinceMs = ready ? null : timeAt(podCondition(raw, 'Ready'), 'lastTransitionTime');
+  const sinceMs = timeAt(podCondition(raw, 'Ready'), 'lastTransitionTime');
   const writable = listAt(raw, 'spec', 'volumes').find((volume) => isWritableClaim(raw, volume));
   return {
     ...id,
     createdAtMs,
     deleting: at(raw, 'metadata', 'deletionTimestamp') !== undefined,
     ready,
-    ...(notReadySinceMs !== null && { notReadySinceMs }),
+    ...(!ready && sinceMs !== null && { notReadySinceMs: sinceMs }),
+    ...(ready && sinceMs !== null && writable !== undefined && { becameReadyMs: sinceMs }),
     ...startupOf(raw),
     ...waitsOf(raw),
     phase: textAt(raw, 'status', 'phase'),
@@ -423,13 +424,15 @@ const updateFacts = (raw: unknown, kind: string): UpdateFacts => {
 
 const progressFacts = (
   raw: unknown,
-): Pick<WorkloadFacts, 'createFailure' | 'progressDeadlineMs'> => {
+): Pick<WorkloadFacts, 'createFailure' | 'progressDeadlineMs' | 'revisionHistoryLimit'> => {
   const failure = listAt(raw, 'status', 'conditions').find(
     (each) => textAt(each, 'status') === 'True' && textAt(each, 'reason') === 'FailedCreate',
   );
   const createFailure = messageOf(failure).slice(0, MAX_STATUS_MESSAGE);
   const progressDeadlineMs = 1_000 * countAt(raw, 0, 'spec', 'progressDeadlineSeconds');
+  const revisionHistoryLimit = countAt(raw, 10, 'spec', 'revisionHistoryLimit');
   return {
+    ...(revisionHistoryLimit < 10 && { revisionHistoryLimit }),
     ...(failure !== undefined && { createFailure }),
     ...(progressDeadlineMs > 0 && { progressDeadlineMs }),
   };

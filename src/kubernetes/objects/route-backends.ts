@@ -26,17 +26,15 @@ export const ingressBackends = (raw: object): readonly Backend[] =>
       return { service: textAt(each, 'name'), port, ...(isIdle && { isIdle }) };
     });
 
+export const isOwnService = (httpRoute: object, backendRef: unknown): boolean =>
+  ['', 'Service'].includes(textAt(backendRef, 'kind')) &&
+  ['', 'core'].includes(textAt(backendRef, 'group')) &&
+  ['', textAt(httpRoute, 'metadata', 'namespace')].includes(textAt(backendRef, 'namespace'));
+
 export const httpRouteBackends = (raw: object): readonly Backend[] =>
   listAt(raw, 'spec', 'rules')
     .flatMap((rule) => listAt(rule, 'backendRefs'))
-    .filter(
-      (each) =>
-        ['', 'Service'].includes(textAt(each, 'kind')) &&
-        ['', 'core'].includes(textAt(each, 'group')),
-    )
-    .filter((each) =>
-      ['', textAt(raw, 'metadata', 'namespace')].includes(textAt(each, 'namespace')),
-    )
+    .filter((each) => isOwnService(raw, each))
     .map((each) => ({
       service: textAt(each, 'name'),
       port: at(each, 'port'),
@@ -47,7 +45,7 @@ const MAX_BACKENDS = 64;
 
 export const backendKey = ({ service, port }: Backend): string => `${service}:${port ?? ''}`;
 
-/** The distinct backends that get requests. A watch keeps only these of a route. */
+/** The distinct backends that get requests. */
 export const backendsOf = (raw: object): { readonly backends: readonly Backend[] } => {
   if (!('spec' in raw)) return { backends: listAt(raw, 'backends') as readonly Backend[] };
   const used = [...ingressBackends(raw), ...httpRouteBackends(raw)].filter(({ isIdle }) => !isIdle);

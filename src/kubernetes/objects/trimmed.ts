@@ -31,6 +31,7 @@ import { gatedMsOf, startupOf, waitsOf } from './pod-startup.ts';
 import { isStuck, MAX_STATUS_MESSAGE, PROBE_TIMING, podCondition } from './pod-trouble.ts';
 import { at, listAt, textAt } from './raw-json.ts';
 import { backendsOf } from './route-backends.ts';
+import { rulesOf } from './route-rules.ts';
 import { cronFacts, finalCondition } from './run-facts.ts';
 import { writtenFieldsOf } from './written-fields.ts';
 
@@ -377,7 +378,11 @@ const watchedJob = (raw: object): Fields => {
   };
 };
 
-const watchedRoute = (raw: object): Fields => ({ ...identityOf(raw), ...backendsOf(raw) });
+const watchedRoute = (raw: object): Fields => ({
+  ...identityOf(raw),
+  ...backendsOf(raw),
+  rules: rulesOf(raw),
+});
 
 /** What the cache reads of these collections, where that differs from what decisions read of their lists. */
 const WATCHED_PARTS: Readonly<Record<string, (raw: object) => Fields>> = {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Plays a recording to versions of a policy, side by side, and compares what they would have done. */
 import { timeText } from '../../base/domain/clock.ts';
+import type { DeclaredOptions } from '../../ingestion/declared/declaration.ts';
 import type { History } from './history.ts';
 import type { Planned } from './journal.ts';
 import { type Recording, requestsOf } from './recording.ts';
@@ -23,7 +24,7 @@ export interface Report extends Outcome {
 }
 
 /** What is played to whom. */
-export interface Question {
+export interface Question extends DeclaredOptions {
   readonly recording: Recording;
   readonly isFromPrometheus?: boolean;
   readonly history: History;
@@ -73,9 +74,9 @@ export const differencesOf = (
 export const backtest = async (question: Question): Promise<Report> => {
   const { recording, history, policy, against, progress, isFromPrometheus } = question;
   const { fromMs, toMs, items } = recording;
-  const own = new Replay(policy, history.changes, fromMs);
+  const own = new Replay(policy, history.changes, fromMs, question);
   if (question.tape) own.recordOn(question.tape);
-  const other = against && new Replay(against, history.changes, fromMs);
+  const other = against && new Replay(against, history.changes, fromMs, question);
   const total = recording.files.reduce((sum, { timesMs }) => sum + timesMs.length, 0);
   let played = 0;
   for await (const job of requestsOf(recording)) {

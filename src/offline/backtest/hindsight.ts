@@ -4,6 +4,7 @@
  * and hide what the guards after it say: so it is named as not judged, and the next one is asked.
  */
 
+import { restoresTemplate } from '../../base/domain/action-traits.ts';
 import { NOT_ASKED } from '../../control/gather/invariants.ts';
 import type { Action } from '../../control/healing/execute/action.ts';
 import type { GuardInput } from '../../control/safety/guard.ts';
@@ -55,7 +56,7 @@ const blindSpots = (
   const marks = `Namespaces, which may carry a protection label or annotation, ${NOT_RECORDED}`;
   return {
     ...(!recorded.has('namespaces') && { notPaused: marks, protected: marks }),
-    ...(plan.step.action === 'rollback' &&
+    ...(restoresTemplate(plan.step.action) &&
       !hasManagers && {
         ownership: 'GitOps ownership of the template is visible only with --show-managed-fields',
       }),

@@ -2,9 +2,10 @@
 /** What a policy would have done, written down as it happens: incidents and records expire within a long recording. */
 import type { Incident } from '../../api/incident.ts';
 import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
+import { isStopgap, restoresTemplate } from '../../base/domain/action-traits.ts';
 import type { Clock } from '../../base/domain/clock.ts';
 import { timeText } from '../../base/domain/clock.ts';
-import { isStopgap, type Plan } from '../../base/domain/healing.ts';
+import type { Plan } from '../../base/domain/healing.ts';
 import type { Submission } from '../../control/healing/execute/executor-ports.ts';
 import { refusalOf } from '../../control/healing/execute/submissions.ts';
 import { refusalKey } from '../../control/healing/plan/refusals.ts';
@@ -98,7 +99,7 @@ export class Journal {
       action: step.action,
       target: named(
         target.pod.namespace,
-        step.action === 'rollback' ? target.workload : target.pod,
+        restoresTemplate(step.action) ? target.workload : target.pod,
       ),
       needsApproval: plan.needsApproval === true,
       notJudged: said?.notJudged ?? {},

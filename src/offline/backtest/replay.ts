@@ -5,12 +5,13 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { createEngine, engineSink } from '../../analysis/engine.ts';
+import { type AnalysisEngine, createEngine, engineSink } from '../../analysis/engine.ts';
 import { DETECTORS } from '../../analysis/registry.ts';
 import { ResourceMetricsStore } from '../../analysis/windows/resource-metrics.ts';
 import type { HealingPolicy } from '../../api/healing-policy.ts';
 import type { Incident } from '../../api/incident.ts';
 import { asksFirst } from '../../api/step-mode.ts';
+import { isReplacement } from '../../base/domain/action-traits.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { Plan } from '../../base/domain/healing.ts';
 import type { Log } from '../../base/instrumentation/log.ts';
@@ -24,6 +25,7 @@ import { refusalKey } from '../../control/healing/plan/refusals.ts';
 import type { Execution } from '../../control/healing/ports.ts';
 import { createDatabases } from '../../control/quorum/adapters/databases.ts';
 import type { GuardInput } from '../../control/safety/guard.ts';
+import type { DeclaredOptions } from '../../ingestion/declared/declaration.ts';
 import { Ingest } from '../../ingestion/otlp/ingest.ts';
 import { Normaliser } from '../../ingestion/otlp/semantics/normalise.ts';
 import type { ExportJob } from '../../ingestion/otlp/server/port-messages.ts';
@@ -83,7 +85,7 @@ const asIn = (policy: HealingPolicy | undefined, plan: Plan): Plan => ({
 const ignore = (): void => undefined;
 
 export class Replay {
-  readonly engine = createEngine({ detectors: DETECTORS });
+  readonly engine: AnalysisEngine;
   readonly #over = new AbortController();
   readonly #said = new Map<string, Hindsight>();
   readonly #sight: Sight;
@@ -98,7 +100,13 @@ export class Replay {
   #wanted: unknown;
   #tape: Tape | undefined;
 
-  constructor(manifests: readonly Manifest[], changes: readonly Change[], fromMs: UnixMs) {
+  constructor(
+    manifests: readonly Manifest[],
+    changes: readonly Change[],
+    fromMs: UnixMs,
+    { trustedNamespaces = [], declaredMetrics }: DeclaredOptions = {},
+  ) {
+    this.engine = createEngine({ detectors: DETECTORS, trustedNamespaces, actsOnAllSources: true });
     const clock = new VirtualClock(fromMs - ROUND_MS);
     const cluster = new PastCluster(clock, changes);
     const analysis = inProcessAnalysis(this.engine, clock);
@@ -106,7 +114,11 @@ export class Replay {
     this.#journal = new Journal(clock);
     this.#hasPolicies = manifests.some(({ kind }) => kind !== 'InvariantSpec');
     this.#ingest = new Ingest({
-      normaliser: new Normaliser({ isContainer: (claim) => this.engine.isContainer(claim) }),
+      normaliser: new Normaliser({
+        trustedNamespaces,
+        declaredMetrics,
+        isContainer: (claim) => this.engine.isContainer(claim),
+      }),
       sink: engineSink(this.engine, clock),
       limitBytes: MAX_REQUEST_BYTES,
     });
@@ -225,7 +237,7 @@ export class Replay {
     const { policy, approvalReason: why } = input;
     // Approval of a restart is also the second source for a symptom.
     const plan =
-      (input.plan.step.action === 'restart' || input.plan.trial) &&
+      (isReplacement(input.plan.step.action) || input.plan.trial) &&
       why?.kind === 'known' &&
       why.value !== null
         ? { ...input.plan, needsApproval: true }

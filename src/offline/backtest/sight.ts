@@ -5,6 +5,7 @@ import { scalingStepOf } from '../../api/autoscale.ts';
 import type { HealingPolicy } from '../../api/healing-policy.ts';
 import { actionOf, detectorOf } from '../../api/healing-policy.ts';
 import type { InvariantSpec } from '../../api/invariant-spec.ts';
+import { restoresObjects } from '../../base/domain/action-traits.ts';
 import type { OtherCluster } from '../../base/domain/cluster-labels.ts';
 import { type WorkloadCoverage, whyInapplicable } from '../../base/domain/coverage.ts';
 import type { Evidence } from '../../base/domain/evidence.ts';
@@ -138,7 +139,7 @@ export class Sight {
       });
     });
     const changed = revertibleIn(this.#state, metadata.namespace);
-    if (changed !== '' && spec.actions.some((step) => actionOf(step).type === 'revert'))
+    if (changed !== '' && spec.actions.some((step) => restoresObjects(actionOf(step).type)))
       notes.push(
         `revert is not evaluated, because a replay keeps no values; it might be offered for ${changed}`,
       );

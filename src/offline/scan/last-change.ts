@@ -2,7 +2,7 @@
 /** Finds the changes that the objects still show, and weighs them as the operator does. */
 
 import { isRestartOnly, type WorkloadChange } from '../../base/domain/change.ts';
-import type { Fault } from '../../base/domain/changes/facts.ts';
+import type { FaultFacts } from '../../base/domain/changes/facts.ts';
 import { suspectsAmong, verdictsOn } from '../../base/domain/changes/verdict.ts';
 import { DEPLOY_MS, isSameDeploy } from '../../base/domain/deploy.ts';
 import { isOfProgram } from '../../base/domain/outage.ts';
@@ -14,15 +14,15 @@ import {
   migrationIn,
   usedBy,
 } from '../../control/healing/actions/rollback/other-half.ts';
+import type { Finding } from '../../control/healing/detect/availability/finding.ts';
+import { lostLimit } from '../../control/healing/diagnose/release/lost-limit.ts';
 import {
   planRollback,
   type RollbackPlan,
   reads,
   undoOf,
-} from '../../control/healing/actions/rollback/revisions.ts';
-import type { Finding } from '../../control/healing/detect/availability/finding.ts';
+} from '../../control/healing/diagnose/release/revisions.ts';
 import { withTimeToUpgrade } from '../../control/healing/execute/shared/deploy/data-upgrade.ts';
-import { lostLimit } from '../../control/healing/execute/shared/deploy/lost-limit.ts';
 import { startingWithData } from '../../control/safety/pod-data.ts';
 import { ADAPTERS } from '../../kubernetes/objects/changes/adapters.ts';
 import { changedFields } from '../../kubernetes/objects/changes/fields.ts';
@@ -144,7 +144,7 @@ export const readLastChange = async (
   const isOlderFailing = older.some(({ trouble }) => trouble !== undefined);
   const isStuckRelease =
     release !== undefined && !isOlderFailing && older.some(({ facts }) => facts.ready);
-  const fault: Fault = {
+  const fault: FaultFacts = {
     onsetMs: finding.sinceMs,
     untilMs: finding.sinceMs + SLACK_MS,
     kind: isStuckRelease && isOfProgram(finding.reason) ? 'Rollout' : 'Unavailable',

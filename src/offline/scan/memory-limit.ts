@@ -11,14 +11,14 @@ import {
   templateFields,
 } from '../../control/healing/diagnose/limits/target.ts';
 import type { Inventory } from './inventory.ts';
-import type { Problem } from './report.ts';
+import type { ScanProblem } from './report.ts';
 import type { Subject } from './subjects.ts';
 
 export const readMemoryFix = async (
   inventory: Inventory,
   { workload, pods }: Subject,
   { reason, fix, container = '', pods: [target] = [] }: Finding,
-): Promise<Problem['fix'] | undefined> => {
+): Promise<ScanProblem['fix'] | undefined> => {
   const { apiVersion, kind, name, namespace } = workload.ref;
   const isLimited = target?.containers.some(
     (each) => each.name === container && each.memoryLimitBytes,

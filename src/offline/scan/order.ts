@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 import { worstImpactFirst, worstLevel } from '../../base/domain/impact-level.ts';
 import { keyOf } from './inventory.ts';
-import type { Problem } from './report.ts';
+import type { ScanProblem } from './report.ts';
 
 /** Everything depends on the DNS, on what has no namespace, and on the system's own workloads. */
-const reachOf = ({ reason, workload: { namespace } }: Problem): number =>
+const reachOf = ({ reason, workload: { namespace } }: ScanProblem): number =>
   reason === 'DnsUnavailable' ? 3 : namespace === '' ? 2 : Number(namespace === 'kube-system');
 
 /**
@@ -12,9 +12,9 @@ const reachOf = ({ reason, workload: { namespace } }: Problem): number =>
  * @param served by `keyOf`: the object that a workload should serve, and is listed with
  */
 export const inOrder = (
-  problems: readonly Problem[],
+  problems: readonly ScanProblem[],
   served: ReadonlyMap<string, string> = new Map(),
-): readonly Problem[] => {
+): readonly ScanProblem[] => {
   const groups = Map.groupBy(problems, ({ causedBy, workload }) =>
     causedBy ? keyOf(causedBy) : (served.get(keyOf(workload)) ?? keyOf(workload)),
   );

@@ -17,7 +17,7 @@ import {
 import { isCustomGroup } from '../../kubernetes/objects/platform/kinds.ts';
 import type { Evaluated, Timing } from './evaluate.ts';
 import { type Inventory, keyOf, nameIn } from './inventory.ts';
-import type { Problem, ScanReport } from './report.ts';
+import type { ScanProblem, ScanReport } from './report.ts';
 
 interface Scope extends Timing {
   readonly namespace?: string | undefined;
@@ -55,7 +55,7 @@ const isUnwatched = ({ object: { kind }, reason }: PlatformFinding): boolean =>
   (kind === 'Ingress' && reason !== 'NoBackend') ||
   (reason === 'DeletionStuck' && isHealable(kind));
 
-const problemOf = (found: PlatformFinding, nowMs: number): Problem => {
+const problemOf = (found: PlatformFinding, nowMs: number): ScanProblem => {
   const { object, reason, level, victims = [] } = found;
   return {
     workload: nameIn(object),

@@ -12,7 +12,7 @@ import { type Inventory, keyOf, nameIn } from './inventory.ts';
 import { readLastChange } from './last-change.ts';
 import { readMemoryFix } from './memory-limit.ts';
 import { fixOf, ifInstalled, inspectCommand } from './remedy.ts';
-import type { Problem } from './report.ts';
+import type { ScanProblem } from './report.ts';
 
 export type Broken = Evaluated & {
   readonly finding: Finding;
@@ -38,7 +38,7 @@ const doubtOf = ({ unseen }: Inventory, { reason, message, doubt }: Finding): st
     ? 'only the Nodes, which were not read, show which of these reasons matters'
     : doubt;
 
-export const impactOf = ({ workload, ready, finding, isLone }: Broken): Problem['impact'] => {
+export const impactOf = ({ workload, ready, finding, isLone }: Broken): ScanProblem['impact'] => {
   const { service, doubt, pods = [] } = finding;
   const desired = workload.desiredReplicas;
   if (isBatch(workload.ref) || workload.ref.kind === JOBS.kind || desired === 0) {
@@ -118,7 +118,7 @@ export const problemOf = async (
   inventory: Inventory,
   broken: Broken,
   mayRead: boolean,
-): Promise<Problem> => {
+): Promise<ScanProblem> => {
   const {
     finding,
     workload: { ref },

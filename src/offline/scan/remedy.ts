@@ -10,22 +10,22 @@ import {
   podBeforeCorrection,
 } from '../../control/healing/actions/restart-workload/pods.ts';
 import { lastManagerOf } from '../../control/healing/actions/rollback/other-half.ts';
-import type { RollbackPlan } from '../../control/healing/actions/rollback/revisions.ts';
 import type { Finding } from '../../control/healing/detect/availability/finding.ts';
 import { kubectl as commandLine } from '../../control/healing/detect/platform/finding.ts';
 import { ownerStep } from '../../control/healing/diagnose/changes/owner-command.ts';
+import type { RollbackPlan } from '../../control/healing/diagnose/release/revisions.ts';
 import { startingWithData } from '../../control/safety/pod-data.ts';
 import { isSelectedNode } from '../../control/safety/spread.ts';
 import { isControlPlane } from '../../kubernetes/objects/placement.ts';
 import type { Inventory } from './inventory.ts';
 import type { LastChange } from './last-change.ts';
-import type { Problem } from './report.ts';
+import type { ScanProblem } from './report.ts';
 import type { Subject } from './subjects.ts';
 
 interface Case extends Subject {
   readonly finding: Finding;
   readonly last: LastChange | undefined;
-  readonly memoryFix?: Problem['fix'] | undefined;
+  readonly memoryFix?: ScanProblem['fix'] | undefined;
 }
 
 type Words = readonly string[];
@@ -121,7 +121,7 @@ export const inspectCommand = (of: Case): string =>
     of.workload.ref.namespace,
   );
 
-const fixOfRelease = (of: Case, plan: RollbackPlan): Problem['fix'] => {
+const fixOfRelease = (of: Case, plan: RollbackPlan): ScanProblem['fix'] => {
   const { finding, last, workload } = of;
   if (last?.obstacle) return { text: `${finding.fix}; ${last.obstacle}`, commands: [] };
   if (last?.otherHalf === undefined)
@@ -144,7 +144,7 @@ const awaitedPod = ({ workload, pods, finding }: Case) =>
         pods.map(({ facts }) => facts).filter(({ templateHash }) => templateHash !== ''),
       );
 
-export const fixOf = (of: Case, inventory: Inventory): Problem['fix'] => {
+export const fixOf = (of: Case, inventory: Inventory): ScanProblem['fix'] => {
   const { finding, last, workload } = of;
   const command = (words: Words) => kubectl(words, workload.ref.namespace);
   const awaited = awaitedPod(of);
@@ -181,7 +181,7 @@ const restartOffer = (of: Case): string | undefined => {
 };
 
 /** With the recommended policy. Its guards need live facts and a history, so they are not evaluated. */
-export const ifInstalled = (of: Case): Problem['ifInstalled'] => {
+export const ifInstalled = (of: Case): ScanProblem['ifInstalled'] => {
   const [{ ref }, { finding }] = [of.workload, of];
   // The last change of a StatefulSet that waits has not reached any pod.
   const last = awaitedPod(of) ? undefined : of.last;

@@ -6,7 +6,7 @@ import type { ImpactLevel } from '../../base/domain/impact-level.ts';
 import type { OutageReason } from '../../base/domain/outage.ts';
 import type { PlatformReason } from '../../base/domain/platform.ts';
 
-export interface Problem {
+export interface ScanProblem {
   /** The object, which may be of any kind. The namespace is empty if it has none. */
   readonly workload: ObjectName;
   readonly reason: OutageReason | PlatformReason;
@@ -68,7 +68,7 @@ export interface ScanReport {
     /** Of any other kind. */
     readonly otherObjects: number;
   };
-  readonly problems: readonly Problem[];
+  readonly problems: readonly ScanProblem[];
   readonly waiting: readonly Waiting[];
   /** States that may be intended, and so are no problems. */
   readonly notes: readonly { readonly what: string; readonly names: readonly string[] }[];

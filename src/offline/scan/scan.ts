@@ -16,7 +16,7 @@ import { notesOf } from './notes.ts';
 import { inOrder } from './order.ts';
 import { scanPlatform } from './platform.ts';
 import { type Broken, impactOf, problemOf } from './problem.ts';
-import type { Problem, ScanReport } from './report.ts';
+import type { ScanProblem, ScanReport } from './report.ts';
 import type { Source } from './source.ts';
 import { strayRoutes } from './stray-routes.ts';
 import { creatorsOf, subjectsIn } from './subjects.ts';
@@ -100,7 +100,7 @@ const brokenIn = ({ state }: Inventory, all: readonly Evaluated[]): readonly Bro
 };
 
 /** No change of a victim helps, least of all a rollback. */
-const asVictim = (problem: Problem, causedBy: ObjectName | undefined): Problem =>
+const asVictim = (problem: ScanProblem, causedBy: ObjectName | undefined): ScanProblem =>
   causedBy === undefined
     ? problem
     : {

@@ -4,7 +4,7 @@ import { routeFinding } from '../../control/healing/detect/availability/routes.t
 import type { Evaluated, Timing } from './evaluate.ts';
 import { type Inventory, keyOf } from './inventory.ts';
 import { kubectl } from './remedy.ts';
-import type { Problem } from './report.ts';
+import type { ScanProblem } from './report.ts';
 
 /** Charts have paths for components that are turned off, so only a route without any other backend is a problem. */
 export const strayRoutes = (
@@ -15,7 +15,7 @@ export const strayRoutes = (
   const reported = new Set(
     all.map(({ workload, finding }) => `${workload.ref.namespace}: ${finding?.message}`),
   );
-  const problems: Problem[] = [];
+  const problems: ScanProblem[] = [];
   const others: string[] = [];
   const backends = [...namespaces].flatMap((namespace) =>
     state.routes.brokenIn(namespace).map((each) => ({ ...each, namespace })),

@@ -88,7 +88,7 @@ export class Bindings {
     const changes = state.takeChanges();
     // All pods are sent, those too that no policy selects: telemetry names them, and calls go to them.
     const deltas = this.#deltas.next(changes.pods);
-    const services = this.#changedServices(state.services());
+    const services = [...this.#changedServices(state.services()), ...(changes.routes ?? [])];
     if (deltas.length + services.length > 0) analysis.apply(deltas, services);
     const { reverts } = changes;
     // A worker that is not ready has lost the earlier reverts too. A fight that goes on shows again.

@@ -147,6 +147,9 @@ export class Loop {
 
   readonly sharedFault = (uid: string) => this.#causes.sharedFault(uid);
 
+  readonly findingsOf = (namespace: string, name: string) =>
+    this.#causes.findingsOf(namespace, name);
+
   /** Returns the fault of the platform that explains the symptoms of a workload. */
   readonly platformCause = (uid: string): string | undefined => this.#platform.causeOf(uid);
 

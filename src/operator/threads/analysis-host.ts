@@ -119,8 +119,9 @@ export class AnalysisHost implements Analysis {
       else this.#objects.set(delta.podUid, delta);
     }
     for (const delta of services) {
-      const key = serviceKey(delta.service);
-      if (delta.kind === 'delete') this.#services.delete(key);
+      const key = delta.kind === 'routes' ? delta.namespace : serviceKey(delta.service);
+      if (delta.kind === 'delete' || (delta.kind === 'routes' && delta.rules.length === 0))
+        this.#services.delete(key);
       else this.#services.set(key, delta);
     }
     this.#thread.post({ kind: 'objects', deltas, services });

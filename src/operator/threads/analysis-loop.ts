@@ -64,6 +64,7 @@ export class AnalysisLoop {
   readonly #answers: Record<string, number> = {};
   #receiver: MessagePort | null = null;
   #poller: MessagePort | null = null;
+  readonly #declared: AnalysisWorkerData['declared'];
   readonly #limitBytes: number;
   #isStopping: boolean = false;
   /** Set only while the loop sleeps: an abort is too slow to make one for each request. */
@@ -74,14 +75,19 @@ export class AnalysisLoop {
   constructor({ port, data, detectors, clock }: AnalysisLoopParts) {
     this.#port = port;
     this.#clock = clock;
+    this.#declared = data.declared;
     this.#limitBytes = data.limitBytes;
     this.#engine = createEngine({
       detectors,
       limits: data.store,
+      ...data.sources,
       seed: randomInt(2 ** 32),
       authenticatesSenders: data.authenticatesSenders === true,
     });
-    this.#normaliser = new Normaliser({ isContainer: (claim) => this.#engine.isContainer(claim) });
+    this.#normaliser = new Normaliser({
+      ...data.declared,
+      isContainer: (claim) => this.#engine.isContainer(claim),
+    });
     this.#ingest = new Ingest({
       normaliser: this.#normaliser,
       sink: engineSink(this.#engine, clock),
@@ -174,7 +180,10 @@ export class AnalysisLoop {
     this.#poller?.close();
     this.#poller = port;
     const ingest = new Ingest({
-      normaliser: new Normaliser({ isContainer: (claim) => this.#engine.isContainer(claim) }),
+      normaliser: new Normaliser({
+        ...this.#declared,
+        isContainer: (claim) => this.#engine.isContainer(claim),
+      }),
       sink: engineSink(this.#engine, this.#clock),
       limitBytes: this.#limitBytes,
     });

@@ -3,8 +3,10 @@
  * The messages between the main thread and the analysis worker. The port to the receiver speaks
  * `monitor/otlp/server/port-messages.ts`.
  */
+
 import type { MessagePort } from 'node:worker_threads';
 import type { EngineCounters } from '../../analysis/engine.ts';
+import type { SourceOptions } from '../../analysis/proxies/module.ts';
 import type { DetectorFailure } from '../../analysis/triggers/bound-trigger.ts';
 import type { StoreLimits } from '../../analysis/windows/window-store.ts';
 import type { AnalysisAnswer, AnalysisQuery, Binding } from '../../base/domain/analysis.ts';
@@ -12,6 +14,7 @@ import type { ObjectDelta, ServiceDelta } from '../../base/domain/entity.ts';
 import type { Evidence } from '../../base/domain/evidence.ts';
 import type { OpenFault } from '../../base/domain/open-fault.ts';
 import type { ResourceReading } from '../../base/domain/telemetry.ts';
+import type { DeclaredOptions } from '../../ingestion/declared/declaration.ts';
 import type { IngestQueueLimits } from '../../ingestion/ingest-queue.ts';
 import type { NormaliserCounters } from '../../ingestion/otlp/semantics/normaliser-counters.ts';
 
@@ -19,8 +22,10 @@ import type { NormaliserCounters } from '../../ingestion/otlp/semantics/normalis
 export interface AnalysisWorkerData {
   /** Limit of an OTLP body in bytes, before and after decompression. */
   readonly limitBytes: number;
+  readonly declared?: DeclaredOptions | undefined;
   readonly queue: IngestQueueLimits;
   readonly store: StoreLimits;
+  readonly sources?: SourceOptions | undefined;
   /** The receiver refuses senders that do not prove who they are. */
   readonly authenticatesSenders?: boolean;
   /**

@@ -36,6 +36,7 @@ const dataOf = (config: Config): PollingWorkerData => ({
           access: config.prometheusAccess,
           headers: tenantHeader(config, config.prometheusTenant),
           matchLabels: config.prometheusMatchLabels,
+          declaredMetrics: config.declaredMetrics,
           trustedNamespaces: config.prometheusTrustedNamespaces,
         },
   alertmanager:

@@ -3,8 +3,14 @@
  * Entry of the thread that polls Prometheus and Alertmanager. Their responses are large, and neither the Lease nor OTLP
  * may wait for them.
  */
+
 import { parentPort, workerData } from 'node:worker_threads';
-import { type HistoryRequest, problemOf, type StoreBuild } from '../../base/domain/polled.ts';
+import {
+  type HistoryRequest,
+  type ProposedMetric,
+  problemOf,
+  type StoreBuild,
+} from '../../base/domain/polled.ts';
 import { systemClock } from '../../base/instrumentation/system-clock.ts';
 import { AnalysisLink } from '../../ingestion/otlp/server/analysis-link.ts';
 import { readAlerts } from '../../ingestion/prometheus/alerts.ts';
@@ -13,10 +19,12 @@ import { readHistory } from '../../ingestion/prometheus/history.ts';
 import { ApiFailure, HttpApi } from '../../ingestion/prometheus/http-api.ts';
 import { exportJobOf } from '../../ingestion/prometheus/otlp-form.ts';
 import { PrometheusPoller } from '../../ingestion/prometheus/poller.ts';
+import { readProposals } from '../../ingestion/prometheus/proposals.ts';
 import type { PollingCommand, PollingReport, PollingWorkerData } from './polling-messages.ts';
 
 const HISTORY_TIMEOUT_MS = 60_000;
 const BUILD_INTERVAL_MS = 300_000;
+const PROPOSAL_INTERVAL_MS = 900_000;
 
 const port = parentPort;
 if (port === null) throw new Error('must run as a worker thread');
@@ -44,11 +52,25 @@ const refreshBuild = async (): Promise<void> => {
   store.build = await readBuild(archive);
 };
 
+const proposals = { found: [] as readonly ProposedMetric[], dueMs: 0 };
+
+const refreshProposals = async (): Promise<void> => {
+  if (!archive || !prometheus || namespaces.length === 0 || systemClock.monoMs() < proposals.dueMs)
+    return;
+  proposals.dueMs = systemClock.monoMs() + PROPOSAL_INTERVAL_MS;
+  proposals.found = await readProposals(archive, namespaces, prometheus, systemClock.wallMs());
+};
+
 const pollMetrics = async (from: PrometheusPoller): Promise<void> => {
   void refreshBuild();
   await from.poll(namespaces, systemClock.wallMs());
-  const { build } = store;
-  report({ kind: 'status', status: { prometheus: { ...from.status(), ...(build && { build }) } } });
+  const [{ build }, status] = [store, from.status()];
+  if (problemOf(status) === null) void refreshProposals();
+  const proposed = proposals.found.length > 0 && { proposed: proposals.found };
+  report({
+    kind: 'status',
+    status: { prometheus: { ...status, ...proposed, ...(build && { build }) } },
+  });
 };
 
 const pollAlerts = async (api: HttpApi): Promise<void> => {

@@ -6,6 +6,7 @@
  */
 
 import { MessageChannel, Worker } from 'node:worker_threads';
+import type { SourceOptions } from '../../analysis/proxies/module.ts';
 import { DEFAULT_STORE_LIMITS, type StoreLimits } from '../../analysis/windows/window-store.ts';
 import { backoffMs } from '../../base/domain/backoff.ts';
 import type { Clock } from '../../base/domain/clock.ts';
@@ -47,9 +48,11 @@ export type TelemetryIncident =
 
 /** How to start the telemetry threads. */
 export interface TelemetryThreadsOptions {
+  readonly sources?: SourceOptions;
   readonly clock: Clock;
   readonly grpc: Endpoint;
   readonly http: Endpoint;
+  readonly declared?: AnalysisWorkerData['declared'];
   /** `bodyBytes` and `budgetBytes` matter most; the rest has defaults. */
   readonly receiver: Pick<ReceiverLimits, 'bodyBytes' | 'budgetBytes'> & Partial<ReceiverLimits>;
   readonly store?: StoreLimits;
@@ -128,9 +131,11 @@ class Telemetry implements TelemetryThreads {
     this.analysis = new AnalysisHost({
       clock,
       data: {
+        declared: options.declared,
         limitBytes: receiver.bodyBytes,
         queue: queue ?? { maxJobs: 256, maxBytes: receiver.budgetBytes / 2 },
         store: store ?? DEFAULT_STORE_LIMITS,
+        sources: options.sources,
         authenticatesSenders: options.security?.sendersFile !== undefined,
       },
       spawn: spawnAnalysis ?? spawnAnalysisWorker,
@@ -328,10 +333,18 @@ export const startTelemetry = ({
   }
   return startTelemetryThreads({
     clock,
+    declared: {
+      declaredMetrics: config.declaredMetrics,
+      trustedNamespaces: config.prometheusTrustedNamespaces,
+    },
     grpc: { ...config.otlpGrpcAddress, setting: flagOf('otlpGrpcAddress') },
     http: { ...config.otlpHttpAddress, setting: flagOf('otlpHttpAddress') },
     receiver,
     security: securityOf(config),
+    sources: {
+      trustedNamespaces: config.prometheusTrustedNamespaces,
+      actsOnAllSources: config.actOnAllRequestSources,
+    },
     onNotice: ({ level, message }) => log[level](message, { component: 'receiver' }),
     ...(peerKeys !== null && {
       peer: {

@@ -42,6 +42,7 @@ export class Alarm {
   #outageSum = 0;
   #isRaised = false;
   #sinceMs = 0;
+  #seenMs = 0;
 
   get state(): 'fine' | 'suspect' | 'firing' {
     if (this.#isRaised) return 'firing';
@@ -59,6 +60,11 @@ export class Alarm {
   /** Start of the batch with which it ceased to be calm. */
   get sinceMs(): number {
     return this.#sinceMs;
+  }
+
+  /** End of the last batch that pointed to the fault. */
+  get seenMs(): number {
+    return this.#seenMs;
   }
 
   /** True when it fires, and not even the newest observations point to an end. */
@@ -82,6 +88,7 @@ export class Alarm {
   add(ratio: number, { fromMs, lengthMs }: BatchTime, further: Further = {}): void {
     const { outageRatio = 0, isLasting = false } = further;
     if (this.isCalm) this.#sinceMs = fromMs;
+    if (ratio > 0) this.#seenMs = fromMs + lengthMs;
     const batches = this.#isRaised ? TO_END : TO_RAISE;
     const most = THRESHOLD / (isLasting ? 1 : lengthMs >= LONG_MS ? 2 : batches);
     const added = (sum: number, more: number): number =>

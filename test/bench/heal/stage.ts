@@ -75,7 +75,9 @@ const install = async (cluster: RealNodeCluster, checkout: string, options: Stag
   await cluster.importImage(archive);
   const [repository, tag] = image.split(/:(?=[^:/]*$)/);
   const chart = join(checkout, 'charts/homeostat');
-  const { rbac, revert } = parse(await readFile(join(chart, 'values.yaml'), 'utf8'));
+  const { rbac, revert, actOnAllRequestSources } = parse(
+    await readFile(join(chart, 'values.yaml'), 'utf8'),
+  );
   const version = options.version === 'newest' ? await newestVersion(chart) : options.version;
   const values = [
     `image.repository=${repository},image.tag=${tag},image.pullPolicy=Never`,
@@ -85,6 +87,7 @@ const install = async (cluster: RealNodeCluster, checkout: string, options: Stag
       .filter((role) => rbac[role] === false)
       .map((role) => `rbac.${role}=true`),
     ...(revert ? ['revert.enabled=true'] : []),
+    ...(actOnAllRequestSources === false ? ['actOnAllRequestSources=true'] : []),
     ...options.values,
   ];
   await mustHelm(

@@ -65,8 +65,8 @@ describe('a cascade', () => {
     expect(page.toString().replaceAll(/\d\d(:\d\d)+/g, 'hh:mm')).toMatchInlineSnapshot(`
       "Bad release of stock (Deployment shop/stock): Healed by Homeostat
 
-      Impact    stock was affected for less than a minute (hh:mm to hh:mm): 40 % of requests fail. Also
-                affected: cart, web.
+      Impact    stock was affected for 1 minute (hh:mm to hh:mm): 40 % of requests fail. Also affected:
+                cart, web.
       Cause     The release of stock (image shop:77aa01): its own errors began with a rollout. Confidence:
                 97 %.
       Done      Homeostat rolled back Deployment stock at hh:mm, which helped. The Incident was closed at
@@ -181,7 +181,7 @@ describe('a cascade', () => {
     world.fail('web');
     world.disturbances = [];
     await world.pass(200);
-    expect(incidents(world)).toEqual(['stock Resolved Effective', 'web Open NotConfident']);
+    expect(incidents(world)).toEqual(['stock Resolved Effective', 'web Escalated NotConfident']);
   });
 
   it('does not hide a new fault of a victim that had got well', async () => {

@@ -211,6 +211,33 @@ it('suspects the release whose hook broke the statements before any workload was
   expect(result()).toMatchObject({ cause: 'web Rollout?', suspects: ['Deployment/web'] });
 });
 
+// As in evoila/meho#1607, the previous version does not work with the migrated data.
+it.each(['before', 'after'])(
+  'names the release whose hook %s the rollout breaks all pods',
+  async (when) => {
+    const { server, web, serve, result } = await shop(HTTP);
+    if (when === 'after') {
+      web.rollOut('next');
+      await serve(60);
+    }
+    server.put(
+      { group: 'batch', resource: 'jobs' },
+      {
+        metadata: { namespace, name: 'migrate' },
+        spec: { template: { spec: { containers: [{ image: 'flyway' }] } } },
+      },
+    );
+    await serve(20, OWN_ERROR);
+    if (when === 'before') web.rollOut('next');
+    await serve(70, OWN_ERROR);
+    expect(result()).toMatchObject({ cause: 'web Rollout?', suspects: ['Deployment/web'] });
+    const job = expect.stringContaining('Job migrate');
+    expect(server.peek({ group: 'homeostat.dev', resource: 'incidents' })).toMatchObject([
+      { status: { diagnosis: { doubt: job, advice: job } } },
+    ]);
+  },
+);
+
 it('suspects a bad release that another bad one has replaced', async () => {
   const { web, serve, result } = await shop(HTTP);
   web.rollOut('bad');

@@ -238,15 +238,20 @@ describe.each([
     },
   );
 
-  it('while a member converts its files, and if it crashes after that', async () => {
+  it.each([
+    ['crashes after that', 170, 1],
+    ['crashes soon', 25, 1],
+    ['is stopped by its liveness probe', 50, 137],
+    ['outlasts the deadline of its rollout', 200, 0],
+  ])('if a member converts its files, and %s', async (_, seconds, exitCode) => {
     const pod = { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] };
     const { stage, deploy, run, undos } = await installed({ replicas: 1, pod });
     stage.startS = () => 999;
     deploy(2, data);
-    await run(170);
+    await run(seconds);
     expect(undos()).toEqual([]);
     const [member] = stage.cluster.podsOf('web');
-    await run(100, () => void (member!.process && member!.kill('Error', 1)));
+    await run(130, () => void (exitCode && member!.process && member!.kill('Error', exitCode)));
     expect([undos(), stage.incident.reason], stage.incident.message).toEqual([[], 'NoWayBack']);
   });
 

@@ -40,13 +40,13 @@ it('announces a victim that keeps failing after its cause has ended', async () =
 it('announces a fault behind an open Incident, and later the end of both', async () => {
   const { world, sent, failFrom } = notifying();
   await failFrom('web', 150);
-  await failFrom('stock', 45);
-  expect(sent).toEqual(['Found web', 'Found stock']);
+  await failFrom('stock', 55);
+  expect(sent).toEqual(['Found web', 'Escalated web', 'Found stock', 'Escalated stock']);
   world.recover();
   await world.pass(10);
   await world.clock.advance(600_000);
   await world.pass(40);
-  expect(sent.slice(2)).toHaveLength(2);
+  expect(sent.slice(4)).toHaveLength(2);
 });
 
 // HenriWahl/Nagstamon#738

@@ -21,7 +21,11 @@ it('pages as the Incident opens, and plots the fall and the recovery across a re
   stage.restart();
   await stage.run(60);
   await stage.pod('web-1').run(120);
-  expect(stage.notified).toMatchObject([{ event_action: 'trigger' }, { event_action: 'resolve' }]);
+  // The escalation updates the same alert.
+  const { dedup_key } = Object(stage.notified[0]);
+  expect(stage.notified).toMatchObject(
+    ['trigger', 'trigger', 'resolve'].map((action) => ({ dedup_key, event_action: action })),
+  );
   const [plot] = replicaPlots(stage.incidents[0]!, [], stage.clock.wallMs());
   const steps = plot?.series[0]?.values.filter(
     (value, at, all) => value !== null && value !== all[at - 1],

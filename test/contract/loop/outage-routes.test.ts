@@ -49,7 +49,7 @@ it('names the edit, and stays open across a restart until the route is repaired'
     (await stage.run(90)).incidents[0]?.status?.changes?.filter(({ suspect }) => suspect),
   ).toMatchObject([{ kind: 'Ingress', name: 'public' }]);
   stage.restart();
-  expect((await stage.run(120)).incidents).toMatchObject([{ status: { state: 'Open' } }]);
+  expect((await stage.run(120)).incidents).toMatchObject([{ status: { state: 'Escalated' } }]);
   ingress('public', 'front');
   expect((await stage.run(45)).incidents).toMatchObject([{ status: { state: 'Resolved' } }]);
 });

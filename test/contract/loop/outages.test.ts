@@ -66,7 +66,7 @@ describe('an outage', () => {
     stage.pod('web-1', { ageS: 0 }).restart();
     await stage.run(120);
     expect(stage.incidents).toMatchObject([
-      { status: { state: 'Open', outage: { reason: 'ImageUnavailable' } } },
+      { status: { state: 'Escalated', outage: { reason: 'ImageUnavailable' } } },
     ]);
     await stage.pod('web-1').run(45);
     expect(stage.incidents).toMatchObject([{ status: { state: 'Resolved' } }]);
@@ -74,7 +74,7 @@ describe('an outage', () => {
 
   it('costs no write and few reads while it lasts', async () => {
     only(pending('3 Insufficient cpu'))(begin());
-    const before = (await stage.run(120)).requests.length;
+    const before = (await stage.run(150)).requests.length;
     const later = (await stage.run(180)).requests.slice(before);
     expect(later.filter(({ resource }) => resource === 'incidents')).toEqual([]);
     expect(later.filter(({ resource }) => resource === 'events').length).toBeLessThan(9);
@@ -157,7 +157,7 @@ describe('an outage', () => {
       await served(begin()).service('front', { app: 'web' }, 8080).run(20);
       (await stage.service('front', selector, port).run(100)).restart();
       expect((await stage.run(120)).incidents).toMatchObject([
-        { status: { state: 'Open', outage: { reason, service: 'front' } } },
+        { status: { state: 'Escalated', outage: { reason, service: 'front' } } },
       ]);
       await stage.service('front', { app: 'web' }, 8080).run(45);
       expect(stage.incidents).toMatchObject([{ status: { state: 'Resolved' } }]);

@@ -39,6 +39,18 @@ describe('a leak in mode Auto', () => {
     expect(world.evicted()).toEqual(['web-0']);
   });
 
+  it('asks about one of the replicas that grow alike, and then about the next', async () => {
+    await leak('StatefulSet', { stateful: 'RequireApproval' });
+    world.leak(world.web.pods()[1]!);
+    expect(await until('AwaitingApproval')).toBe(true);
+    await world.clock.advance(15_000);
+    expect(world.all('healingactions')).toHaveLength(1);
+    say(world.server, last());
+    expect(
+      await world.clock.until(() => world.all('healingactions').length === 2, 12 * MINUTE),
+    ).toBe(true);
+  });
+
   it('stops waiting when the policy allows the restart', async () => {
     await leak('StatefulSet', { stateful: 'RequireApproval' });
     expect(await until('AwaitingApproval')).toBe(true);

@@ -40,6 +40,22 @@ it('does not blame a restarted neighbor for statements that are only slow', asyn
   expect(await phasesAfter(world, 55)).toEqual([]);
 });
 
+it('asks for no restart while a database outside the cluster refuses connections', async () => {
+  const world = await failing(
+    { kind: 'Database' },
+    'db.example.com',
+    'Unreachable',
+    'StoppedListening',
+  );
+  expect(await phasesAfter(world, 130)).toEqual([]);
+});
+
+it('asks for no restart of a workload that its callers may never have reached', async () => {
+  const world = await failing({});
+  Object.assign(world, { disturbances: [], unanswered: ['cart'], measures: { refused: 1 } });
+  expect(await phasesAfter(world, 80)).toEqual([]);
+});
+
 it('gives a host outside the cluster two minutes to come back', async () => {
   const world = await failing({ kind: 'Upstream' }, 'api.example.com', 'Unreachable');
   expect(await phasesAfter(world, 110)).toEqual([]);
@@ -48,6 +64,7 @@ it('gives a host outside the cluster two minutes to come back', async () => {
 
 it.each([
   ['Rollout', []],
+  ['Crash', []],
   ['Volume', ['AwaitingApproval']],
 ] as const)('weighs a simultaneous fault of a possible callee: %s', async (kind, phases) => {
   const world = await failing({ kind: 'Silent' });
@@ -59,7 +76,7 @@ it.each([
 });
 
 it.each([
-  [0.1, []],
+  [0.3, []],
   [0.5, ['AwaitingApproval']],
 ])('weighs how likely it is that the fault is its own: %d', async (probability, phases) => {
   expect(await phasesAfter(await failing({ kind: 'Code', probability }), 70)).toEqual(phases);

@@ -328,7 +328,7 @@ describe('Ready pods whose requests fail', () => {
       ['try web Undone NotBetter'],
       { ...KEPT, old: 1 },
     ]);
-    expect(stage.incident).toMatchObject({ state: 'Open', reason: 'Ineffective' });
+    expect(stage.incident).toMatchObject({ state: 'Escalated', reason: 'Ineffective' });
   });
 
   it('need no second approval if they stop being Ready meanwhile', async () => {

@@ -9,6 +9,7 @@ import { growing, histogram, openMetrics, series } from '../../fixtures/promethe
 import { webDeployment } from '../../rig/operator/objects.ts';
 import { type Prometheus, startPrometheus } from '../../rig/prometheus.ts';
 import { CannedTransport, say } from '../../unit/cli/canned-cluster.ts';
+import { DECLARED } from './declared-cases.ts';
 
 const START_MS = Date.parse('2026-03-01T00:00:00Z');
 const [MIB, SECONDS, FAULT] = [2 ** 20, 7_200, 6_600];
@@ -27,8 +28,8 @@ const POLICY = {
   },
 };
 
-const objects = () => {
-  const web = webDeployment('shop');
+const objects = (namespace = 'shop') => {
+  const web = webDeployment(namespace);
   const spec = { ...web.spec, replicas: 1 };
   const made = {
     ...web.metadata,
@@ -43,6 +44,12 @@ const objects = () => {
   const owner = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web', uid: 'web' };
   const ownerReferences = [{ ...owner, controller: true }];
   const items = [
+    {
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata: { ...made, uid: 'service' },
+      spec: { selector: { app: 'web' }, ports: [{ port: 80 }] },
+    },
     { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { ...made, uid: 'web' }, spec, status },
     {
       apiVersion: 'apps/v1',
@@ -72,7 +79,15 @@ const backtest = (...args: string[]) =>
 beforeAll(async () => {
   const name = 'http_server_requests_seconds';
   const memory = (at: number) => MIB * (60 + (at % 5_800) / 30 + ((at / 30) % 3) / 4);
+  const gateway = { namespace: 'monitoring', pod: 'gateway-0', in: 'quiet', to: 'web' };
   const all = [
+    series('gateway_calls_total', { ...gateway, code: '200' }, growing(40)),
+    series('gateway_calls_total', { ...gateway, code: '500' }, growing(20, FAULT)),
+    series(
+      'container_memory_working_set_bytes',
+      { ...POD, namespace: 'quiet', container: 'web', id: '/2' },
+      () => MIB,
+    ),
     ...histogram(name, { ...POD, status: '200' }, growing(40)),
     ...histogram(name, { ...POD, status: '500' }, growing(20, FAULT)),
     series('container_memory_working_set_bytes', { ...POD, container: 'web', id: '/1' }, memory),
@@ -97,6 +112,22 @@ describe('backtest --prometheus', () => {
     const afterMs = Date.parse(incidents[0]?.time ?? '') - START_MS - 1_000 * FAULT;
     expect(afterMs).toBeGreaterThan(0);
     expect(afterMs).toBeLessThan(120_000);
+  });
+
+  it('finds the errors that only a declared metric of a proxy counts', async () => {
+    const [values, listed] = [join(folder, 'values.json'), join(folder, 'quiet.json')];
+    await writeFile(values, JSON.stringify({ declaredMetrics: DECLARED }));
+    await writeFile(listed, JSON.stringify(objects('quiet')));
+    const { out, complaint } = await backtest(
+      '--since',
+      '20m',
+      '--objects',
+      listed,
+      '--declared-metrics',
+      values,
+    );
+    expect(out, complaint).not.toBe('');
+    expect(JSON.parse(out).incidents, out).toMatchObject([{ target: 'quiet/deployment/web' }]);
   });
 
   it('would restart the only replica before it reaches the limit in the objects', async () => {

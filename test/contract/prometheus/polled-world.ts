@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The real poller, decoder and engine on a virtual clock, against a Prometheus that holds the past. */
 
-import { createEngine, engineSink } from '../../../src/analysis/engine.ts';
+import { type AnalysisEngine, createEngine, engineSink } from '../../../src/analysis/engine.ts';
 import { DETECTORS } from '../../../src/analysis/registry.ts';
 import type { ContainerFacts } from '../../../src/base/domain/entity.ts';
 import type { Evidence } from '../../../src/base/domain/evidence.ts';
@@ -15,20 +15,22 @@ const POLL_MS = 30_000;
 
 /** The uid of a workload is `namespace/name`, and its pods are `name-0` and so on. */
 export class PolledWorld {
-  readonly engine = createEngine({ detectors: DETECTORS });
+  readonly engine: AnalysisEngine;
   readonly poller: PrometheusPoller;
   readonly evidence: Evidence[] = [];
   readonly #pods = new Map<string, string[]>();
   nowMs: number;
 
-  constructor(api: JsonApi, startMs: number, matchLabels = {}) {
+  constructor(api: JsonApi, startMs: number, matchLabels = {}, actsOnAllSources = false) {
+    const trustedNamespaces = ['monitoring', 'ingress-nginx'];
+    this.engine = createEngine({ detectors: DETECTORS, trustedNamespaces, actsOnAllSources });
     this.nowMs = startMs;
     const ingest = new Ingest({
       normaliser: new Normaliser({ isContainer: (claim) => this.engine.isContainer(claim) }),
       sink: engineSink(this.engine, { wallMs: () => this.nowMs }),
       limitBytes: 2 ** 24,
     });
-    const filter = { matchLabels, trustedNamespaces: ['monitoring', 'ingress-nginx'] };
+    const filter = { matchLabels, trustedNamespaces };
     this.poller = new PrometheusPoller(api, filter, async (request) => {
       const answer = await ingest.accept(exportJobOf(request, this.nowMs));
       if (answer.kind !== 'accepted' && answer.kind !== 'partial') throw new Error(answer.kind);

@@ -11,10 +11,10 @@ import { problemOf } from '../../../src/base/domain/polled.ts';
 import { HttpApi } from '../../../src/ingestion/prometheus/http-api.ts';
 import { pastRequests } from '../../../src/ingestion/prometheus/past-scrapes.ts';
 import { PrometheusPoller } from '../../../src/ingestion/prometheus/poller.ts';
-import { queryOf, surveyOf } from '../../../src/ingestion/prometheus/promql.ts';
+import { queryOf, surveysOf } from '../../../src/ingestion/prometheus/promql.ts';
 import { QueryPlan } from '../../../src/ingestion/prometheus/query-plan.ts';
 import { TRUSTED_NAMESPACES } from '../../../src/ingestion/prometheus/settings.ts';
-import { SOURCES } from '../../../src/ingestion/prometheus/sources.ts';
+import { SOURCES, sourcesWith } from '../../../src/ingestion/prometheus/sources.ts';
 import { ModelPrometheus } from '../../soak/telemetry/model-prometheus.ts';
 
 const START_MS = 1_699_999_200_000;
@@ -83,10 +83,14 @@ describe('queries', () => {
       maxLength: 150,
       size: 'max',
     });
-    expect(surveyOf(SOURCES, FILTER.matchLabels).length).toBeLessThanOrEqual(16_384);
+    for (const { length } of surveysOf(
+      [1, 2, 3, 4].flatMap(() => sourcesWith()),
+      FILTER.matchLabels,
+    ))
+      expect(length).toBeLessThanOrEqual(16_384);
     fc.assert(
       fc.property(names, (all) => {
-        for (const source of SOURCES) {
+        for (const source of sourcesWith()) {
           const groups = new QueryPlan(source, FILTER).groups(all);
           const lengths = groups.map((group) => queryOf(source, group, FILTER).length);
           expect(groups.flat()).toEqual(all);

@@ -11,36 +11,39 @@ import { OutageStage } from '../loop/outage-stage.ts';
 import { ours, RevertStage, SERVICES } from '../loop/revert-stage.ts';
 import { placeOf } from './upgraded-world.ts';
 
-// d81a48d stored no `status.problems`. It has left the Incidents of a cause and of a victim, and a request for approval.
-it('open Incidents and a pending approval carry on after an upgrade', async () => {
-  const { items, savedAt } = releasedSnapshot('d81a48d', 'simulated/cascade');
-  const world = new CauseWorld({ mode: 'Approve' });
-  world.operator.stop();
-  await world.clock.advance(120_000);
-  world.workloads.get('stock')!.rollOut();
-  await world.clock.advance(Date.parse(savedAt) - world.clock.wallMs());
-  for (const item of items) world.server.put(placeOf(item), item);
-  const expectStored = (...statuses: object[]) =>
-    expect([...world.state.incidents(), ...world.state.actions()]).toMatchObject(
-      items.map(({ metadata: { uid } }, at) => ({ metadata: { uid }, status: statuses[at] })),
+// d81a48d stored no `status.problems`. Each has left the Incidents of a cause and of a victim, and a request for approval.
+it.each(['d81a48d', 'ec66517'] as const)(
+  'open Incidents and a pending approval of %s carry on',
+  async (release) => {
+    const { items, savedAt } = releasedSnapshot(release, 'simulated/cascade');
+    const world = new CauseWorld({ mode: 'Approve' });
+    world.operator.stop();
+    await world.clock.advance(120_000);
+    world.workloads.get('stock')!.rollOut();
+    await world.clock.advance(Date.parse(savedAt) - world.clock.wallMs());
+    for (const item of items) world.server.put(placeOf(item), item);
+    const expectStored = (...statuses: object[]) =>
+      expect([...world.state.incidents(), ...world.state.actions()]).toMatchObject(
+        items.map(({ metadata: { uid } }, at) => ({ metadata: { uid }, status: statuses[at] })),
+      );
+    world.fail(...CHAIN);
+    world.blame();
+    world.restart();
+    await world.pass(45);
+    expectStored(
+      { reason: 'Inhibited' },
+      { reason: 'AwaitingApproval' },
+      { phase: 'AwaitingApproval' },
     );
-  world.fail(...CHAIN);
-  world.blame();
-  world.restart();
-  await world.pass(45);
-  expectStored(
-    { reason: 'Inhibited' },
-    { reason: 'AwaitingApproval' },
-    { phase: 'AwaitingApproval' },
-  );
-  say(world.server, world.server.all(ACTIONS)[0]!);
-  await world.pass(10);
-  world.recover();
-  await world.pass(45);
-  const problems = CHAIN.map((workload) => ({ workload, state: 'Clear' }));
-  expectStored({ outcome: 'Merged' }, { outcome: 'Healed', problems }, { phase: 'Succeeded' });
-  expect(world.writes()).toEqual(['deployments stock']);
-});
+    say(world.server, world.server.all(ACTIONS)[0]!);
+    await world.pass(10);
+    world.recover();
+    await world.pass(45);
+    const problems = CHAIN.map((workload) => ({ workload, state: 'Clear' }));
+    expectStored({ outcome: 'Merged' }, { outcome: 'Healed', problems }, { phase: 'Succeeded' });
+    expect(world.writes()).toEqual(['deployments stock']);
+  },
+);
 
 it('a leak of 81d9290 keeps its Incident, its counts and its request, and is healed', async () => {
   const { items, savedAt } = releasedSnapshot('81d9290', 'simulated/leak');

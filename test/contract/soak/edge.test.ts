@@ -3,6 +3,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { ApiRequest } from '../../../src/base/domain/cluster.ts';
 import type { Json } from '../../soak/cluster/objects.ts';
+import { fixesOf } from '../../soak/edge/cases.ts';
 import { drawEdge } from '../../soak/edge/draw.ts';
 import { playUnattended } from '../../soak/edge/edge.ts';
 import { EDGE_KINDS, FAULT_KINDS, operation } from '../../soak/edge/events.ts';
@@ -149,6 +150,47 @@ describe('the world behind a shared ingress', () => {
     expect(answer.data.result.map(({ value }: Json) => Number(value[1]))).toEqual([
       truth.statuses('docs', 0, 200).filter((status) => status === 500).length,
     ]);
+  });
+});
+
+describe('an application that reports nothing itself', () => {
+  const play = (fault: Event, edge?: { isAdvisory: true }) => {
+    const episode = episodeOf([{ ...fault, atS: 150, forS: 100 }], {
+      telemetry: 'none',
+      calls: [DATABASE.name],
+    });
+    return examine({ ...episode, edge: { ...episode.edge!, ...edge } });
+  };
+
+  it.each([
+    [undefined, true],
+    [{ isAdvisory: true } as const, false],
+  ])(
+    'with %j has a bad release rolled back, and judged Bad, without approval: %s',
+    async (edge, isAutomatic) => {
+      const run = await play(event('failing-image', ''), edge);
+      expect(fixesOf(run), storyOf(run)).toMatchObject([
+        { type: 'rollback', service: 'wiki', isAutomatic },
+      ]);
+      const verdicts = run.world.cluster.server.all({
+        group: 'homeostat.dev',
+        resource: 'releaseverdicts',
+      });
+      expect(JSON.stringify(verdicts).includes('"reason":"Errors"')).toBe(isAutomatic);
+    },
+  );
+
+  it('gets no request or page for a sound Recreate while it is slow', async () => {
+    const run = await examine({ ...drawEdge(64), seconds: 400 });
+    expect([fixesOf(run), run.recorder.pages], storyOf(run)).toEqual([[], []]);
+  });
+
+  it('has its database suspected when it responds with errors', async () => {
+    const run = await play(event('database', 'read-only'));
+    expect(run.recorder.incidents.at(-1)?.object.status?.diagnosis).toMatchObject({
+      cause: { name: 'wiki', kind: 'Code' },
+      others: [{ name: 'wiki-db' }],
+    });
   });
 });
 

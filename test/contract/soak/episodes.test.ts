@@ -51,10 +51,11 @@ describe('the soak', () => {
 
   it('does not ask to take back a sound revert when other faults began just before it', async () => {
     const run = await examine(SUITES.changes(1025797445));
+    // The second action restores a Service, whose deletion is one of those faults.
     expect(
       run.recorder.actions.map(({ ends }) => ends.length),
       storyOf(run),
-    ).toEqual([1]);
+    ).toEqual([1, 1]);
   });
 
   // Hard cases too. The first pod is replaced before anything can tell a cache from a leak.

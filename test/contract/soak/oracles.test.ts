@@ -96,6 +96,10 @@ const PLANTED: Record<string, readonly [Episode, Bug]> = {
   'Healed leaks': [LEAK, loses(({ resource }) => resource === 'pods')],
   Reported: [BAD_RELEASE, loses(({ resource }) => resource === 'incidents')],
   'Not hidden': [FORBIDDEN, loses(({ resource }) => resource === 'incidents')],
+  'No dead end': [
+    FORBIDDEN,
+    loses(({ body }) => JSON.stringify(body ?? '').includes('"Escalated"')),
+  ],
   Outages: [
     episodeOf(220, event('outage', 'ServiceSelector', 90, { forS: 125 })),
     loses(({ body }) => JSON.stringify(body ?? '').includes('ServiceSelector')),

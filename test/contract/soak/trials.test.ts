@@ -9,13 +9,14 @@ import { trialEpisode } from '../../soak/draw-trial.ts';
 import { shortage } from '../../soak/events/trials.ts';
 import { examine, failuresOf } from '../../soak/examine.ts';
 import { harmlessTrials, healedByTrial, uselessTrials } from '../../soak/oracles/trials.ts';
+import type { PlayOptions } from '../../soak/play.ts';
 
-const play = (variant: string, replicas = 2) => {
+const play = (variant: string, replicas = 2, options?: PlayOptions) => {
   const episode = trialEpisode(3, shortage, variant);
   const services = [
     { ...episode.services.at(-1)!, telemetry: 'traces', replicas, rps: 1 } as const,
   ];
-  return examine({ ...episode, services, events: [{ ...episode.events[0]!, forS: 900 }] });
+  return examine({ ...episode, services, events: [{ ...episode.events[0]!, forS: 900 }] }, options);
 };
 
 it('raises a CPU limit that is too low, and plots the trial', async () => {
@@ -31,6 +32,15 @@ it('raises a CPU limit that is too low, and plots the trial', async () => {
 
   run.world.cluster.podsOf(run.episode.services[0]!.name)[0]!.limits = { cpu: '100m' };
   expect(healedByTrial.check(run)).toMatchObject([{ result: 'failed' }]);
+});
+
+it('raises it for bursts whose mean stays below the limit', async () => {
+  const run = await play('cpu', 2, {
+    watch: ({ services }) => {
+      for (const live of services.values()) live.millicores &&= 0.6 * live.spec.limitMillicores!;
+    },
+  });
+  expect(healedByTrial.check(run)).toMatchObject([{ result: 'passed' }]);
 });
 
 it('sets it back for a program that uses whatever it gets', async () => {

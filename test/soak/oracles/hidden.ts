@@ -16,7 +16,7 @@ import {
 import { overlaps, type Scheduled } from './schedule.ts';
 
 const WITHIN_S = 120;
-const WINDOW = WITHIN_S / BUCKET_S;
+export const WINDOW = WITHIN_S / BUCKET_S;
 const FAILING_SHARE = 0.1;
 /** An edit and the restart that loads it are one event. */
 const SAME_CHANGE_S = 5;
@@ -27,7 +27,7 @@ interface Facts extends Run {
 }
 
 /** The indexes of the buckets of each unbroken period in which observed requests fail. */
-const periodsOf = (buckets: readonly Bucket[]): number[][] => {
+export const periodsOf = (buckets: readonly Bucket[]): number[][] => {
   const periods: number[][] = [[]];
   for (const [index, { requests, failed, observed }] of buckets.entries())
     if (observed > 0 && failed >= FAILING_SHARE * requests) periods.at(-1)!.push(index);
@@ -77,7 +77,7 @@ const blamedBy = ({ spec, status }: Incident, begun: readonly Problem[]): readon
 const isFault = ({ event: { kind } }: Problem): boolean =>
   STEADY.has(kind) || kind === 'scale-to-zero' || kind === 'intended-change';
 
-const whyHard = (
+export const whyHard = (
   { failures, schedule, episode }: Run,
   service: string,
   index: number,
@@ -125,7 +125,7 @@ const checkMoment = (facts: Facts, service: string, index: number): Check => {
 };
 
 const WORST_FIRST = ['failed', 'missed', 'unchecked', 'passed'];
-const rankOf = ({ result, part }: Check): number =>
+export const rankOf = ({ result, part }: Check): number =>
   2 * WORST_FIRST.indexOf(result) + (part ? 1 : 0);
 
 /**

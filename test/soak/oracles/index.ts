@@ -3,6 +3,7 @@
 import { EDGE_ORACLES } from '../edge/oracles.ts';
 import type { Episode } from '../episode.ts';
 import { askedInTime, current } from './current.ts';
+import { noDeadEnd } from './dead-end.ts';
 import { wholeDeploys } from './deploys.ts';
 import { attributed, trulyResolved } from './ended.ts';
 import { grouped, quiet } from './grouped.ts';
@@ -51,6 +52,7 @@ export const ORACLES: readonly Oracle[] = [
   helpful,
   reported,
   notHidden,
+  noDeadEnd,
   outages,
   platform,
   jobs,

@@ -75,6 +75,26 @@ describe('doctor with Prometheus', () => {
       expect(findings).toContainEqual({ state: 'warning', says: expect.stringContaining(name) });
   });
 
+  it('prints the value that declares a metric, and names a declaration without series', async () => {
+    const proposed = [
+      { name: 'api_requests_total', fields: { type: 'counter', statusLabel: 'code' } },
+    ];
+    const findings = await added(['--prometheus-url=http://prometheus'], {
+      prometheus: {
+        isSurveyed: true,
+        problem: null,
+        sources: [],
+        proposed,
+        unmatched: ['misspelled'],
+      },
+    });
+    for (const text of [
+      'misspelled',
+      'declaredMetrics.api_requests_total={"type":"counter","statusLabel":"code"}',
+    ])
+      expect(findings).toContainEqual({ state: 'warning', says: expect.stringContaining(text) });
+  });
+
   it('finds a problem in a Prometheus that is away, or has nothing', async () => {
     expect(await withSources([source('memory')], 'HTTP 401')).toMatchObject([{ state: 'problem' }]);
     expect(await withSources([])).toMatchObject([{ state: 'problem' }]);

@@ -762,7 +762,7 @@ spec:
                             enum:
                               - Refuse
                               - Allow
-                            description: "What to do if the new image may have migrated data: on the volume claim of a pod or, once new pods have taken over, in a Job or an init container. By default, the rollback is refused unless the verdict on the release is `Cause`."
+                            description: "What to do if the new image may have migrated data: on the volume claim of a pod or, once new pods have taken over, in a Job or an init container. By default, the rollback is refused unless the verdict on the release is `Cause` and no pod shows a sign of having converted its files; it then needs approval."
                           criticalDaemonSets:
                             type: string
                             enum:
@@ -1149,7 +1149,7 @@ spec:
                         - rule: "type(self) == int ? int(self) >= 0 : string(self).matches(r'^((100|[0-9]{1,2})%|[0-9]+)$')"
                           message: must be a count such as 2 or a percentage from 0% to 100%, such as "40%"
                       default: 51%
-                      description: Ready replicas that must remain throughout an action. A percentage refers to the desired replicas and is rounded up. A pod that holds a database lock or is stuck in a call cycle does not count as ready. With the default, a leaking pod of one or two that cannot be replaced first is restarted after approval.
+                      description: Ready replicas that must remain throughout an action. A percentage refers to the desired replicas and is rounded up. A pod that holds a database lock or is stuck in a call cycle does not count as ready. With the default, a leaking pod of one or two that cannot be replaced first is restarted after approval, and an approved rollback or revert may stop pods of which nearly all requests fail.
                     storm:
                       type: object
                       properties:

@@ -383,7 +383,7 @@ spec:
                       - lastTransitionTime
                   maxItems: 64
                   x-kubernetes-list-type: atomic
-                  description: The problems in this namespace that belong to the Incident. Set only if `spec.since` is.
+                  description: The problems in this namespace that belong to the Incident. That of a leak lists only those that fire.
                 harm:
                   type: object
                   properties:
@@ -756,7 +756,7 @@ spec:
                   maxLength: 40
                   pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
                   format: date-time
-                  description: When the Incident was resolved or escalated. An escalated problem is not over.
+                  description: When the Incident was resolved or escalated. An escalated problem is not over. Unset while it is Escalated only because the harm lasts.
                 cause:
                   type: object
                   properties:

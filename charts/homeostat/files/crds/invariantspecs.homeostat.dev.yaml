@@ -393,7 +393,7 @@ spec:
                                 type: string
                                 minLength: 1
                                 maxLength: 128
-                                description: Canonical name of the metric, such as `container.memory.working_set` or `log.records`.
+                                description: Canonical name of the metric, such as `container.memory.working_set` or `log.records`; `gauge:NAME` or `counter:NAME` for one that the chart declares.
                               attributes:
                                 type: object
                                 additionalProperties:
@@ -651,7 +651,7 @@ spec:
                                 type: string
                                 minLength: 1
                                 maxLength: 128
-                                description: Canonical name of the metric, such as `container.memory.working_set` or `log.records`.
+                                description: Canonical name of the metric, such as `container.memory.working_set` or `log.records`; `gauge:NAME` or `counter:NAME` for one that the chart declares.
                               attributes:
                                 type: object
                                 additionalProperties:

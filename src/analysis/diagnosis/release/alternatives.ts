@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds what else could explain a fault of a release's pods: other faults, and changes that their verdict does not clear. */
 
-import type { Fault } from '../../../base/domain/changes/facts.ts';
+import type { FaultFacts } from '../../../base/domain/changes/facts.ts';
 import { AFTER_MS, BEFORE_MS } from '../../../base/domain/changes/timing.ts';
 import { WARM_UP } from '../../../base/domain/warm-up.ts';
 import type { CountedStep } from '../../requests/read-ledger.ts';
@@ -44,7 +44,7 @@ type Check = (suspected: SuspectedRelease) => readonly Alternative[];
 const otherChange = (text: string): Alternative => ({ kind: 'change', text });
 const otherFault = (text: string): Alternative => ({ kind: 'fault', text });
 
-const faultOf = ({ fromMs, toMs }: Comparison): Fault => ({
+const faultOf = ({ fromMs, toMs }: Comparison): FaultFacts => ({
   onsetMs: fromMs,
   untilMs: toMs + AFTER_MS.steps,
   isOnsetExact: true,
@@ -141,13 +141,35 @@ const ofLoss = ({ how, nodeName }: Loss, owner: string): Alternative =>
     NotReady: otherFault(`a pod of ${owner} stopped being Ready`),
   })[how];
 
+/** A rollout that stops its pods first does so before any pod shows that there is a new template. */
+export const stoppedByRollout = ({
+  facts,
+  comparison,
+}: Pick<SuspectedRelease, 'facts' | 'comparison'>): readonly Loss[] => {
+  const { history, rollout } = facts;
+  if (history.recoveredMs < rollout.sinceMs || !isOfRequests(comparison)) return [];
+  return lossesNear(facts, comparison).filter(
+    ({ how, template }) => how === 'Removed' && template !== rollout.template,
+  );
+};
+
+const isOfRequests = ({ fault }: Comparison): boolean => fault === 'errors' || fault === 'latency';
+
+/** The same release has run before, and was rolled back. */
+const isOfEarlierUndo = ({ how, template, atMs }: Loss, { rollout }: ReleaseFacts): boolean =>
+  how === 'Removed' && template === rollout.template && atMs < rollout.sinceMs;
+
 /** Fewer pods get more load each. Unready pods do not count, because the release may be the reason. */
 const ownCapacity: Check = ({ facts, comparison }) =>
-  comparison.fault === 'readiness' || comparison.fault === 'crashes'
+  !isOfRequests(comparison)
     ? []
     : [
         ...lossesNear(facts, comparison)
-          .filter(({ how }) => how !== 'NotReady')
+          .filter(
+            (loss) =>
+              loss.how !== 'NotReady' && !stoppedByRollout({ facts, comparison }).includes(loss),
+          )
+          .filter((loss) => !isOfEarlierUndo(loss, facts))
           .map((loss) => ofLoss(loss, facts.workload.name)),
         ...facts.containers
           .filter(({ podTrouble }) => podTrouble?.state === 'Unschedulable')

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Collects what speaks for and against a release. The verdict is in control/healing/actions/rollback/verdict.ts. */
+/** Collects what speaks for and against a release. The verdict is in control/healing/diagnose/release/verdict.ts. */
 
 import type { ReleaseEvidence } from '../../../base/domain/disturbance.ts';
 import { percent } from '../../../base/domain/format.ts';
 import { type Family, type Finding, isEstablished } from '../finding.ts';
-import { alternativesTo, type SuspectedRelease } from './alternatives.ts';
+import { alternativesTo, type SuspectedRelease, stoppedByRollout } from './alternatives.ts';
 import {
   type Comparison,
   compare,
@@ -144,6 +144,17 @@ const hasUnknownCallees = (suspected: SuspectedRelease): boolean => {
   return !facts.isTraced && !isRuledOut && harmsRequests(suspected);
 };
 
+/** A server also logs the mistakes of its clients, so logs count only for a crash. */
+const ownErrors = ({ facts, findings, comparison }: SuspectedRelease) => {
+  const errors = findings
+    .filter(({ at, call }) => (call?.caller ?? at).workload?.uid === facts.workload.uid)
+    .filter(({ family, isFading }) =>
+      family === 'logs' ? comparison.fault === 'crashes' : !isFading,
+    )
+    .flatMap((each) => each.errors ?? []);
+  return errors.length > 0 && { errors: [...new Set(errors)] };
+};
+
 /** What the API server no longer shows. */
 const fromHistory = ({ history, rollout, containers }: ReleaseFacts) => {
   const own = containers.filter(({ templateHash }) => templateHash === rollout.template);
@@ -208,9 +219,12 @@ export const releaseEvidence = (
       )
       .map(({ workload }) => workload),
     ...fromHistory(facts),
+    ...ownErrors(suspected),
     ...(compared && { fault: compared.fault }),
     ...(hasUnknownCallees(suspected) && { hasUnknownCallees: true as const }),
     ...(isCold && { isCold }),
+    ...(comparison.kind !== 'sideBySide' &&
+      stoppedByRollout(suspected).length > 0 && { followsGap: true as const }),
     ...(startupExits &&
       (harmsRequests(suspected) ? { failsDuringStartup: true as const } : { startupExits })),
   };

@@ -103,6 +103,8 @@ export class RolloutRequests {
   #comparison: RolloutComparison | null = null;
   /** Intermediate templates, which are neither the new nor the previous release. */
   #steps: readonly string[] = [];
+  /** From before the last release. If that is undone and comes back, the recent blocks have its own faults. */
+  #baseline: { readonly rollout: Rollout; readonly blocks: readonly BaselineBlock[] } | null = null;
 
   /** `null`: no requests were seen for this rollout, or it is too old. */
   of(rollout: Rollout): Pick<RolloutComparison, 'usual' | 'pods' | 'series'> | null {
@@ -112,6 +114,7 @@ export class RolloutRequests {
   /** @param members one container of each pod of the workload, by the pod's uid */
   add(slice: Slice, rollout: Rollout | null, members: ReadonlyMap<string, ContainerFacts>): void {
     const isRecent = rollout?.isReturn === false && slice.toMs - rollout.sinceMs < KEPT_MS;
+    if (slice.toMs - (this.#baseline?.rollout.sinceMs ?? 0) > KEPT_MS) this.#baseline = null;
     if (!isRecent) this.#comparison = null;
     else if (this.#comparison?.rollout.template !== rollout.template) this.#begin(rollout);
     this.#remember(slice);
@@ -137,7 +140,9 @@ export class RolloutRequests {
     const before = this.#comparison?.rollout;
     const isStep = before !== undefined && rollout.sinceMs - before.sinceMs < STEP_MS;
     this.#steps = isStep ? [...this.#steps.slice(-3), before.template] : [];
-    this.#comparison = new RolloutComparison(rollout, this.#blocks);
+    if (this.#baseline?.rollout.template !== rollout.template)
+      this.#baseline = { rollout, blocks: this.#blocks };
+    this.#comparison = new RolloutComparison(rollout, this.#baseline.blocks);
   }
 
   #remember({ fromMs, toMs, parts }: Slice): void {

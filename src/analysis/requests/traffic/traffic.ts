@@ -31,9 +31,9 @@ export interface PodCall extends Call {
 /** @param endMs the span's end by our clock */
 export const callOf = (span: Span, endMs: UnixMs): PodCall => ({
   endMs,
-  durationNs: span.durationNs,
+  durationNs: span.relayed?.ownNs ?? span.durationNs,
   weight: span.weight,
-  isError: span.isFailed,
+  isError: span.isFailed && span.relayed?.isAtFault !== false,
   isStream: span.requestKind === 'stream',
   traceHash: span.traceWord(0) ^ Math.imul(31, span.traceWord(3)),
   traceId: span.traceId,

@@ -11,6 +11,7 @@ import {
 } from '../../triggers/symptom.ts';
 import {
   CRASHES,
+  type Crashed,
   Crashes,
   crashText,
   evaluationsSince,
@@ -18,6 +19,10 @@ import {
   hasRun,
   MAX_CRASHES,
 } from '../crashes.ts';
+
+/** A loop goes on between its crashes, until a Ready container has outlived its previous run. */
+const nextCrashDueMs = ({ facts, calmMs }: Crashed): UnixMs =>
+  facts.podReady && facts.startedAtMs !== null ? facts.startedAtMs + calmMs / 2 : Infinity;
 
 class CrashWatch implements Watch {
   readonly #crashes = new Crashes();
@@ -51,6 +56,7 @@ class CrashWatch implements Watch {
         seen,
         sinceMs,
         lastBadMs: Math.max(...crashed.map(({ facts }) => facts.startedAtMs ?? nowMs)),
+        harmSeenMs: Math.min(nowMs, Math.max(...crashed.map(nextCrashDueMs))),
         measures: {
           crashes: worst.timesMs.length,
           loopingContainers: looping.length,

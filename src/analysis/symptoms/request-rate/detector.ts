@@ -100,7 +100,13 @@ class RateTest {
     const alarm = mostSevere([this.#drop, this.#surge]);
     if (alarm === undefined) return { state: 'fine', ...report };
     const classification = alarm === this.#drop ? 'drop' : 'surge';
-    const finding = { state: alarm.state, classification, sinceMs: alarm.sinceMs, ...report };
+    const finding = {
+      state: alarm.state,
+      classification,
+      sinceMs: alarm.sinceMs,
+      harmSeenMs: alarm.seenMs,
+      ...report,
+    };
     if (alarm === this.#surge) return finding;
     // Spans also become fewer when sampling is switched on, so a metric must show the drop too.
     if (

@@ -79,6 +79,7 @@ class Pools {
     return {
       state,
       sinceMs,
+      harmSeenMs: this.#alarm.seenMs,
       seen,
       classification: 'pool-exhausted',
       summary: `its connection pool is exhausted, with ${waitingRequests} waiting`,

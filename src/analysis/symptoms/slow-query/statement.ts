@@ -144,6 +144,7 @@ export class Statement {
       {
         state,
         sinceMs,
+        harmSeenMs: this.#repeated.seenMs,
         traceIds,
         classification: 'n-plus-one',
         summary: `\`${this.#text}\` is repeated in ${percent(share)} of its traces, up to ${most} times`,

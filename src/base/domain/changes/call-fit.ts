@@ -2,22 +2,22 @@
 /** How a change can keep calls from arriving. Pure. */
 import { isEdit, isRemoval } from '../change.ts';
 import type { ErrorClass, FaultKind } from '../disturbance.ts';
-import type { Fault, Question } from './facts.ts';
+import type { FaultFacts, Question } from './facts.ts';
 import { touches } from './outage-fit.ts';
 import { AFTER_MS, AT_ONCE_MS, BEFORE_MS } from './timing.ts';
 
-export const isKind = ({ kind }: Fault, ...kinds: readonly FaultKind[]): boolean =>
+export const isKind = ({ kind }: FaultFacts, ...kinds: readonly FaultKind[]): boolean =>
   kind !== undefined && kinds.includes(kind);
 
-export const hasError = ({ errors = [] }: Fault, error: ErrorClass): boolean =>
+export const hasError = ({ errors = [] }: FaultFacts, error: ErrorClass): boolean =>
   errors.includes(error);
 
 /** The cause is known only by the calls to it. */
-export const isOfServer = (fault: Fault): boolean =>
+export const isOfServer = (fault: FaultFacts): boolean =>
   isKind(fault, 'Database', 'Upstream', 'Silent');
 
 /** Calls do not arrive, though nothing says that the callee is down. */
-export const isOfConnections = (fault: Fault): boolean => {
+export const isOfConnections = (fault: FaultFacts): boolean => {
   const { outage, detectors = [] } = fault;
   if (outage !== undefined) return false;
   if (isKind(fault, 'Database')) return hasError(fault, 'Unreachable');
@@ -28,14 +28,14 @@ export const isOfConnections = (fault: Fault): boolean => {
 };
 
 /** The program fails, and nothing shows why: it may be on a call that has no span. */
-export const isUnexplained = (fault: Fault): boolean =>
+export const isUnexplained = (fault: FaultFacts): boolean =>
   fault.outage?.reason !== 'OOMKilled' &&
   (!fault.isConfirmed ||
     fault.outage !== undefined ||
     isKind(fault, 'Code', 'Crash', 'Slow', 'Unavailable'));
 
 /** Without traces, what a workload depends on is unknown. A program that cannot reach it may exit, or fail its probe. */
-const mayBeAnywhere = ({ isConfirmed, outage }: Fault): boolean =>
+const mayBeAnywhere = ({ isConfirmed, outage }: FaultFacts): boolean =>
   !isConfirmed || ['Crashing', 'KilledByProbe', 'NotReady'].includes(outage?.reason ?? '');
 
 /** A caller with a wrong address or password makes its callee look broken. */
@@ -61,7 +61,7 @@ const lacksPods = ({ change, role, fault }: Question): boolean =>
     (isKind(fault, 'Rollout') && change.kind === 'Replicas'));
 
 /** The analysis blames a caller's recent setting for calls that do not arrive. */
-const isOfCallersSetting = (fault: Fault): boolean =>
+const isOfCallersSetting = (fault: FaultFacts): boolean =>
   isKind(fault, 'Configuration') && hasError(fault, 'Unreachable');
 
 const isUnanswered = (asked: Question): boolean =>

@@ -11,7 +11,7 @@ import type { ExternalWait } from '../pod-wait.ts';
 import type { CAUSE_VERDICTS } from '../release.ts';
 
 /** What is known of a fault. A missing field rules nothing out. */
-export interface Fault {
+export interface FaultFacts {
   readonly onsetMs: UnixMs;
   /** The latest time at which a change counts as made before it. */
   readonly untilMs: UnixMs;
@@ -81,7 +81,7 @@ export interface Candidate {
 
 /** The input of one check. */
 export interface Question extends Candidate {
-  readonly fault: Fault;
+  readonly fault: FaultFacts;
   /** Every candidate, this one among them. */
   readonly all: readonly Candidate[];
   /** Those that took effect just before the fault, and were neither replaced nor made by Homeostat. */

@@ -2,7 +2,7 @@
 /** Which changes lead to which of the reasons that Kubernetes gives for an outage. Pure. */
 import { isEdit, isRemoval, type WorkloadChange } from '../change.ts';
 import { isOfProgram, type OutageReason } from '../outage.ts';
-import type { Fault, Question } from './facts.ts';
+import type { FaultFacts, Question } from './facts.ts';
 
 export const touches = ({ fields }: WorkloadChange, paths: RegExp): boolean =>
   fields.some(({ path }) => paths.test(path));
@@ -10,7 +10,7 @@ export const touches = ({ fields }: WorkloadChange, paths: RegExp): boolean =>
 export const addedReplicas = ({ fields: [field] }: Pick<WorkloadChange, 'fields'>): number =>
   Number(field?.to) - Number(field?.from);
 
-type Explains = (change: WorkloadChange, fault: Fault) => boolean;
+type Explains = (change: WorkloadChange, fault: FaultFacts) => boolean;
 
 const template =
   (paths: RegExp): Explains =>
@@ -67,7 +67,7 @@ const OF_OUTAGES: Readonly<Record<string, readonly Explains[]>> = {
 } satisfies Partial<Record<OutageReason, readonly Explains[]>>;
 
 /** Kubernetes says more than that the program fails. */
-export const hasExactReason = ({ outage }: Fault): boolean =>
+export const hasExactReason = ({ outage }: FaultFacts): boolean =>
   outage !== undefined && !isOfProgram(outage.reason);
 
 export const leadsToReason = ({ change, role, fault }: Question): boolean =>

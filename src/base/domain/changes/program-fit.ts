@@ -3,7 +3,7 @@
 
 import { imagesIn, isEdit, isOwnChange, isRestartOnly, type ObservedChange } from '../change.ts';
 import { DEPLOY_MS, isSameDeploy } from '../deploy.ts';
-import { migrationAmong } from '../migration.ts';
+import { migrationAmong, type SeenJob } from '../migration.ts';
 import {
   hasError,
   isKind,
@@ -12,7 +12,7 @@ import {
   isUnexplained,
   mayMisdial,
 } from './call-fit.ts';
-import type { Candidate, Fault, Question } from './facts.ts';
+import type { Candidate, FaultFacts, Question } from './facts.ts';
 import { touches } from './outage-fit.ts';
 import {
   AFTER_MS,
@@ -44,12 +44,19 @@ const templatesWithin = (ms: number, { all, fault }: Question) =>
     .map(({ change }) => change)
     .filter(({ atMs }) => atMs >= fault.onsetMs - ms);
 
+/** Someone has tried a restart. If the fault came well after the release, it says something only once it has not helped. */
+const isRestartAfter = (restart: ObservedChange, { change, fault }: Question): boolean =>
+  isRestartOnly(restart) &&
+  restart.atMs > Math.max(change.atMs, fault.onsetMs - AFTER_MS.clocks) &&
+  (fault.onsetMs - change.atMs <= AFTER_MS.reported || restart.atMs < (fault.outlastedMs ?? 0));
+
 /** After another recent release, this one may be its fix. */
 export const isOnlyRelease = (asked: Question): boolean =>
   isOwnTemplate(asked) &&
   asked.change.operation === 'Updated' &&
   templatesWithin(BEFORE_MS.listed, asked).every(
-    (each) => each === asked.change || isAfterOnset(each, asked.fault),
+    (each) =>
+      each === asked.change || isAfterOnset(each, asked.fault) || isRestartAfter(each, asked),
   );
 
 /** Once all pods were restarted with an edited ConfigMap, a rollback would only restart them with it again. */
@@ -76,15 +83,20 @@ export const isInverse = (one: ObservedChange, other: ObservedChange): boolean =
 export const isOneOfReleases = (asked: Question): boolean => {
   const { change, fault } = asked;
   if (!isOwnTemplate(asked) || !isRelease(asked) || change.operation !== 'Updated') return false;
-  if (!isKind(fault, 'Code', 'Slow') || !fault.isConfirmed || fault.isOfOnePod) return false;
+  // A rollout whose first pod crashes gets no further.
+  const isCrash = isKind(fault, 'Crash');
+  if (!fault.isConfirmed || !(isCrash || (isKind(fault, 'Code', 'Slow') && !fault.isOfOnePod)))
+    return false;
   return templatesWithin(BEFORE_MS.usual, asked)
     .filter((each) => each !== change && each.operation === 'Updated')
-    .filter((each) => !isOwnChange(each) && !isRestartOnly(each))
+    .filter((each) => !isOwnChange(each) && (!isRestartOnly(each) || isRestartAfter(each, asked)))
     .filter((each) => !isInverse(each, change))
     .some(
       ({ atMs }) =>
         atMs > Math.max(change.atMs, fault.onsetMs) ||
-        (Math.abs(atMs - change.atMs) <= AFTER_MS.reported && beganWithPods(asked, fault)),
+        (!isCrash &&
+          Math.abs(atMs - change.atMs) <= AFTER_MS.reported &&
+          beganWithPods(asked, fault)),
     );
 };
 
@@ -118,7 +130,7 @@ export const mayChangeResponses = (asked: Question): boolean => {
   );
 };
 
-export const hasBadStatements = (fault: Fault): boolean =>
+export const hasBadStatements = (fault: FaultFacts): boolean =>
   isKind(fault, 'Database') && hasError(fault, 'BadStatement');
 
 /** The database answers, and finds fault with what the new pods ask of it. */
@@ -130,16 +142,32 @@ export const sendsBadStatements = (asked: Question): boolean =>
   Number.isFinite(asked.servingMs);
 
 /** A hook changes the schema before its release is written, so the fault may be older than the release. */
-export const cameWithMigration = ({ change, role, fault }: Question): boolean =>
-  role === 'caller' &&
-  hasBadStatements(fault) &&
-  change.atMs >= fault.onsetMs - BEFORE_MS.usual &&
-  migrationAmong(fault.jobs ?? [], {
-    newImages: imagesIn([change], 'to'),
-    oldImages: imagesIn([change], 'from'),
-    fromMs: change.atMs,
-    release: change.origin?.name,
-  }) !== undefined;
+export const migrationOf = ({ change }: Candidate, fault: FaultFacts): SeenJob | undefined =>
+  change.atMs >= fault.onsetMs - BEFORE_MS.usual
+    ? migrationAmong(fault.jobs ?? [], {
+        newImages: imagesIn([change], 'to'),
+        oldImages: imagesIn([change], 'from'),
+        fromMs: change.atMs,
+        release: change.origin?.name,
+      })
+    : undefined;
+
+export const cameWithMigration = (asked: Question): boolean =>
+  asked.role === 'caller' &&
+  hasBadStatements(asked.fault) &&
+  migrationOf(asked, asked.fault) !== undefined;
+
+/** Migrated data can break the previous pods too, or new ones that had served well, so comparing them clears nothing. */
+export const failsSinceMigration = (asked: Question): boolean => {
+  const { change, fault } = asked;
+  if (!isOwnTemplate(asked) || !isKind(fault, 'Code') || !fault.isConfirmed) return false;
+  if (fault.isOfOnePod || fault.release !== undefined || asked.undoneMs !== undefined) return false;
+  if (fault.errors?.some((each) => each !== 'BadStatement' && each !== 'ProgramBug')) return false;
+  const job = migrationOf(asked, fault);
+  if (job === undefined) return false;
+  const { endedMs = Infinity } = job;
+  return fault.onsetMs <= endedMs + AFTER_MS.reported && change.atMs <= endedMs + BEFORE_MS.usual;
+};
 
 export const isReleaseBeforeOutage = (asked: Question): boolean =>
   isOwnTemplate(asked) && isRelease(asked) && asked.fault.outage !== undefined;

@@ -2,7 +2,7 @@
 /** When a change is near enough to a fault to be weighed. Pure. */
 import { isEdit, type WorkloadChange } from '../change.ts';
 import type { UnixMs } from '../clock.ts';
-import type { Candidate, Fault } from './facts.ts';
+import type { Candidate, FaultFacts } from './facts.ts';
 
 /** How long before the onset a change counts. Open connections outlive a Service, and the rule that allowed them. */
 export const BEFORE_MS = {
@@ -37,7 +37,10 @@ export const latestMs = (
   return Math.min(onsetMs + (isCounted ? AFTER_MS.counted : AFTER_MS.reported), detectedMs);
 };
 
-export const earliestOf = ({ kind }: WorkloadChange, { onsetMs, isOnsetExact }: Fault): UnixMs => {
+export const earliestOf = (
+  { kind }: WorkloadChange,
+  { onsetMs, isOnsetExact }: FaultFacts,
+): UnixMs => {
   if (isOnsetExact) return onsetMs - BEFORE_MS.exact;
   return (
     onsetMs -
@@ -45,15 +48,17 @@ export const earliestOf = ({ kind }: WorkloadChange, { onsetMs, isOnsetExact }: 
   );
 };
 
-export const isAfterOnset = ({ atMs, earliestMs = atMs }: WorkloadChange, fault: Fault): boolean =>
-  earliestMs > fault.untilMs;
+export const isAfterOnset = (
+  { atMs, earliestMs = atMs }: WorkloadChange,
+  fault: FaultFacts,
+): boolean => earliestMs > fault.untilMs;
 
-export const isLoadedJustBefore = (change: WorkloadChange, fault: Fault): boolean => {
+export const isLoadedJustBefore = (change: WorkloadChange, fault: FaultFacts): boolean => {
   const { loadedMs = Infinity } = change;
   return loadedMs >= earliestOf(change, fault) && loadedMs <= fault.untilMs;
 };
 
-export const isJustBefore = (change: WorkloadChange, fault: Fault): boolean => {
+export const isJustBefore = (change: WorkloadChange, fault: FaultFacts): boolean => {
   const { kind, atMs, lagMs } = change;
   const needsStart = kind === 'ConfigMap' && lagMs === undefined;
   return (
@@ -63,14 +68,18 @@ export const isJustBefore = (change: WorkloadChange, fault: Fault): boolean => {
 };
 
 /** The fault began as the pods with a change took their first requests. Pooled connections move to them late. */
-export const beganWithPods = ({ servingMs = Infinity }: Candidate, { onsetMs }: Fault): boolean =>
-  servingMs <= onsetMs + AFTER_MS.steps && onsetMs <= servingMs + AFTER_MS.reported;
+export const beganWithPods = (
+  { servingMs = Infinity }: Candidate,
+  { onsetMs }: FaultFacts,
+): boolean => servingMs <= onsetMs + AFTER_MS.steps && onsetMs <= servingMs + AFTER_MS.reported;
 
-export const cameWith = ({ atMs, loadedMs = atMs }: WorkloadChange, { onsetMs }: Fault): boolean =>
-  onsetMs >= atMs - AFTER_MS.clocks && onsetMs <= loadedMs + AFTER_MS.reported;
+export const cameWith = (
+  { atMs, loadedMs = atMs }: WorkloadChange,
+  { onsetMs }: FaultFacts,
+): boolean => onsetMs >= atMs - AFTER_MS.clocks && onsetMs <= loadedMs + AFTER_MS.reported;
 
 /** A quick fix may come before the detection. But the gap in a recreation is not the fault that lasts. */
-const isSettled = (change: WorkloadChange, fault: Fault): boolean =>
+const isSettled = (change: WorkloadChange, fault: FaultFacts): boolean =>
   change.atMs <= fault.onsetMs ||
   (change.operation === 'Recreated' && isEdit(change) && !isAfterOnset(change, fault));
 
@@ -78,7 +87,7 @@ const isSettled = (change: WorkloadChange, fault: Fault): boolean =>
 export const isSuperseded = (
   { change }: Candidate,
   all: readonly Candidate[],
-  fault: Fault,
+  fault: FaultFacts,
 ): boolean =>
   all.some(
     ({ change: later }) =>

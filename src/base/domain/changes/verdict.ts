@@ -17,10 +17,11 @@ import {
   precedesCutOff,
   removesCallee,
 } from './call-fit.ts';
-import type { Candidate, Fault, Question } from './facts.ts';
+import type { Candidate, FaultFacts, Question } from './facts.ts';
 import { addedReplicas, hasExactReason, leadsToReason, touches } from './outage-fit.ts';
 import {
   cameWithMigration,
+  failsSinceMigration,
   holdsOwnFlag,
   isClearedByPods,
   isExplainedByServer,
@@ -88,7 +89,7 @@ const mayLimitPods = ({ change, role, fault }: Question): boolean =>
 
 const isOutlasted = (
   { undoneMs = Infinity }: Candidate,
-  { outlastedMs = -Infinity }: Fault,
+  { outlastedMs = -Infinity }: FaultFacts,
 ): boolean => undoneMs < outlastedMs;
 
 /** The pods wait for something that the change has not touched, or the verdict on their release has another explanation. */
@@ -104,6 +105,7 @@ const CHECKS = [
   ['StartFromZero', 'Unproven', isStartFromZero],
   ['OwnChange', 'Cleared', ({ change }) => isOwnChange(change)],
   ['BadStatements', 'Likely', cameWithMigration],
+  ['SinceMigration', 'Likely', failsSinceMigration],
   ['AfterOnset', 'Cleared', ({ change, fault }) => isAfterOnset(change, fault)],
   ['Outlasted', 'Cleared', (asked) => isOutlasted(asked, asked.fault)],
   ['LongBefore', 'Cleared', isLongBefore],
@@ -178,7 +180,7 @@ export type WeighedChange = Candidate & Required<Pick<Candidate, 'workload'>> & 
 
 export const verdictsOn = <Own extends Candidate>(
   all: readonly Own[],
-  fault: Fault,
+  fault: FaultFacts,
 ): readonly (Own & ChangeVerdict)[] => {
   const recent = all
     .filter(({ change }) => !isAfterOnset(change, fault) && isJustBefore(change, fault))
@@ -209,7 +211,7 @@ export const isUndone = ({ check }: ChangeVerdict): boolean =>
 /** Returns the changes with the strongest verdict, one of each object, the last before the onset first. */
 export const suspectsAmong = <Own extends Candidate & ChangeVerdict>(
   weighed: readonly Own[],
-  { onsetMs }: Fault,
+  { onsetMs }: FaultFacts,
 ): readonly Own[] => {
   const best = OF_SUSPECTS.find((each) => weighed.some(({ verdict }) => verdict === each));
   const distance = ({ change }: Candidate): number =>

@@ -28,7 +28,7 @@ export const FrameContext = createContext({
 
 const DISCONNECTED: Failure = { kind: 'unreachable', message: 'The console does not respond.' };
 
-const Problem = ({ failure, shownMs }: { failure: Failure; shownMs: number | undefined }) => {
+const LoadFailure = ({ failure, shownMs }: { failure: Failure; shownMs: number | undefined }) => {
   const isRecording = useContext(FrameContext).recording !== null;
   const age =
     shownMs === undefined || isRecording
@@ -152,7 +152,7 @@ export const Screen = <View extends ViewBase>(props: ScreenProps<View>) => {
       {frame.banner}
       {failure && (
         <div role="alert">
-          <Problem failure={failure} shownMs={view?.nowMs} />
+          <LoadFailure failure={failure} shownMs={view?.nowMs} />
         </div>
       )}
       <div class="gaps">

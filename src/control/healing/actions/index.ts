@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import type { ActionId } from '../../../base/domain/action-traits.ts';
 import type { Action } from '../execute/action.ts';
 import { raiseLimit } from './raise-limit/action.ts';
 import { resize } from './resize/action.ts';
@@ -8,7 +9,7 @@ import { restartWorkload } from './restart-workload/action.ts';
 import { revert } from './revert/action.ts';
 import { rollback } from './rollback/action.ts';
 
-/** Every action, sorted by id. */
+/** Every action, sorted by id. One without traits does not compile. */
 export const actions = [
   raiseLimit,
   resize,
@@ -16,4 +17,4 @@ export const actions = [
   restartWorkload,
   revert,
   rollback,
-] as const satisfies readonly Action[];
+] as const satisfies readonly Action<ActionId>[];

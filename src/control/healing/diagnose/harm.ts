@@ -4,7 +4,7 @@
  * workload is down, or back. Only texts, notifications and statistics read the result: no action depends on it.
  */
 import type { IncidentHarm } from '../../../api/incident-harm.ts';
-import type { Problem } from '../../../api/incident-problems.ts';
+import type { IncidentProblem } from '../../../api/incident-problems.ts';
 import { timeText, type UnixMs } from '../../../base/domain/clock.ts';
 import { getsTraffic } from '../../../base/domain/healing.ts';
 import { UNAVAILABLE } from '../../../base/domain/outage.ts';
@@ -104,7 +104,7 @@ const podsOf = (
 };
 
 /** The comparison of a release is about its pods or about its requests. Ready pods say nothing of the latter. */
-const isOfPods = ({ incident }: Input, { detector, workload }: Problem): boolean =>
+const isOfPods = ({ incident }: Input, { detector, workload }: IncidentProblem): boolean =>
   detector === 'CrashLoop' ||
   (detector === 'RolloutRegression' &&
     (incident.status?.evidence ?? []).some(
@@ -121,7 +121,7 @@ const recoveryTime = (input: Input, replicas: Lookup, pods: IncidentHarm['pods']
   if (known !== undefined || supersededBy !== undefined) return known;
   if (recovery.state === 'Firing' || recovery.state === 'Gone' || pods?.ready === 0)
     return undefined;
-  const isOver = (problem: Problem): boolean => {
+  const isOver = (problem: IncidentProblem): boolean => {
     const { state, detector, workloadUid: uid } = problem;
     if (state === 'Clear') return true;
     const own = replicas(uid);
@@ -167,7 +167,7 @@ export const harmStatus = (state: State, input: Input, nowMs: UnixMs): IncidentH
       incident.spec.subject.workload.uid,
   );
   const pods = isFollowed ? own && podsOf(input, own, nowMs) : before?.pods;
-  const isSpared = (problem: Problem): boolean => {
+  const isSpared = (problem: IncidentProblem): boolean => {
     const its = isOfPods(input, problem) ? replicas(problem.workloadUid) : undefined;
     return its?.isSteady === true && (its.pods.length > its.desired || before?.contained === true);
   };

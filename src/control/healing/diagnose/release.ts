@@ -3,6 +3,7 @@
 
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { IncidentDiagnosis } from '../../../api/incident-diagnosis.ts';
+import { restoresTemplate } from '../../../base/domain/action-traits.ts';
 import type { Disturbance } from '../../../base/domain/disturbance.ts';
 import type { CauseVerdict } from '../../../base/domain/release.ts';
 import { actionIdOf, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
@@ -32,40 +33,6 @@ export const withVerdict = (
   return { release, disturbance: first.kind === 'Rollout' ? { ...found, doubt: text } : found };
 };
 
-/** The contrast fades as the fault ends, which is no argument for the release. */
-const FADING: readonly string[] = ['EvidenceDue', 'NoContrast'];
-
-/**
- * Returns whether a diagnosis replaces one of the same workload because of its release; `undefined`: other rules decide.
- * @param templates those that the workload's pods have
- */
-export const replacesVerdict = (
-  now: IncidentDiagnosis,
-  before: IncidentDiagnosis,
-  templates: readonly string[],
-): boolean | undefined => {
-  const [own, stored] = [now.release, before.release];
-  // The workload has just got another template.
-  if (own?.check === 'NotCompared') return false;
-  // An earlier version stored no verdict.
-  const wasConfirmed = before.cause?.kind === 'Rollout' && before.doubt === undefined;
-  const isNews = !wasConfirmed || !FADING.includes(own?.check ?? '');
-  if (stored === undefined) return own && isNews;
-  if (now.cause?.name !== before.cause?.name) return own !== undefined || now.doubt === undefined;
-  // A release that was reverted is no longer a suspect, but only one that still runs can be cleared.
-  if (own === undefined) {
-    if (before.doubt === undefined) return undefined;
-    return (
-      now.doubt === undefined &&
-      templates.length > 0 &&
-      templates.every((each) => each === stored.template)
-    );
-  }
-  if (own.template !== stored.template) return true;
-  if (own.check === stored.check) return undefined;
-  return isNews;
-};
-
 /** A rollback that helped settles the question. */
 export const withRollbacks = (
   diagnosis: IncidentDiagnosis,
@@ -73,7 +40,7 @@ export const withRollbacks = (
 ): IncidentDiagnosis => {
   const { doubt, release, ...rest } = diagnosis;
   const hasHelped = actions.some(
-    (each) => actionIdOf(each) === 'rollback' && phaseOf(each) === 'Succeeded',
+    (each) => restoresTemplate(actionIdOf(each)) && phaseOf(each) === 'Succeeded',
   );
   if (doubt === undefined || release === undefined || !hasHelped) return diagnosis;
   const advice = `${rest.cause?.name}: ${REVERT}.`;

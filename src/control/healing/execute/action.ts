@@ -28,7 +28,7 @@ import type { AnalysisAnswer, AnalysisQuery } from '../../../base/domain/analysi
 import type { ObservedChange, WorkloadChange } from '../../../base/domain/change.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { ApiRequest } from '../../../base/domain/cluster.ts';
-import type { ReleaseEvidence } from '../../../base/domain/disturbance.ts';
+import type { ErrorClass, FaultKind, ReleaseEvidence } from '../../../base/domain/disturbance.ts';
 import type { Evidence } from '../../../base/domain/evidence.ts';
 import type { Fact } from '../../../base/domain/fact.ts';
 import type {
@@ -49,8 +49,8 @@ import type { Objection } from '../../safety/gathered-facts.ts';
 import type { GuardInput } from '../../safety/guard.ts';
 import type { GuardedAction, Refusal } from '../../safety/guard-table.ts';
 import type { Reversal, RevertFacts } from '../actions/revert/edits.ts';
+import type { DeployFacts } from '../diagnose/release/undo.ts';
 import type { Remedy } from '../plan/remedy.ts';
-import type { DeployFacts } from './shared/deploy/facts.ts';
 import type { TrialRemedy } from './trial/remedy.ts';
 
 /** One rule of a (Cluster)Role. */
@@ -124,6 +124,10 @@ export interface ActionFacts<Params = unknown> {
     Partial<Pick<Evidence, 'quantity' | 'symptom' | 'detector'>>;
   /** What the diagnosis has for and against the workload's last release; missing: that is no suspect. */
   readonly release?: ReleaseEvidence | undefined;
+  /** The kind of the likeliest cause, and the classes of its errors. */
+  readonly diagnosed?:
+    | { readonly kind: FaultKind; readonly errors: readonly ErrorClass[] }
+    | undefined;
   /** True while the diagnosis confirms no root cause. */
   readonly isUnconfirmed?: boolean;
   /** From the log of changes. */
@@ -136,10 +140,8 @@ export interface ActionFacts<Params = unknown> {
   readonly argocd?:
     | { readonly namespace: string; readonly suspendable: readonly string[] }
     | undefined;
-  /** What the Incident has recorded about the release in Git, and the changes around it. */
-  readonly inGit?:
-    | Pick<IncidentStatus, 'source' | 'gitBaseline' | 'changes' | 'deploy'>
-    | undefined;
+  /** What the Incident has recorded about the release in Git. */
+  readonly inGit?: Pick<IncidentStatus, 'source' | 'gitBaseline'> | undefined;
   /** For a revert: its values, and its objects as they are now. */
   readonly revert?: RevertFacts;
   /** For a revert: the facts of its further workloads. Its preconditions cover them all, and the guards run for each. */

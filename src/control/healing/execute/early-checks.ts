@@ -7,16 +7,17 @@ import type { Refusal } from '../../../api/container-decision.ts';
 import { actionOf, isActingMode } from '../../../api/healing-policy.ts';
 import { limitsFor } from '../../../api/limits.ts';
 import { stepMode } from '../../../api/step-mode.ts';
+import { isReplacement, isStopgap } from '../../../base/domain/action-traits.ts';
 import type { MonoMs } from '../../../base/domain/clock.ts';
 import { durationMs, humanDuration } from '../../../base/domain/duration.ts';
 import type { Evidence } from '../../../base/domain/evidence.ts';
-import { isDisruptive, isStopgap, type Plan } from '../../../base/domain/healing.ts';
+import { isDisruptive, type Plan } from '../../../base/domain/healing.ts';
 import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
 import { warningMs } from '../diagnose/leaks/expected-kill.ts';
 import { fixesInProgress, fixKey } from '../plan/decisions.ts';
 import { type Leak, leaksFor } from '../plan/leaks.ts';
 import { aheadKey, type Refusals, runKey } from '../plan/refusals.ts';
-import type { Problem } from '../plan/remedy.ts';
+import type { PlanInput } from '../plan/remedy.ts';
 import type { HealingPorts } from '../ports.ts';
 import { refusalOf } from './submissions.ts';
 
@@ -77,15 +78,14 @@ export class EarlyChecks {
   }
 
   /** Checks at most one workload, so that no restart that is due waits long. */
-  async round(problem: Problem): Promise<void> {
+  async round(problem: PlanInput): Promise<void> {
     const { policy, diagnoses } = problem;
     const nowMs = this.#ports.clock.monoMs();
     for (const [key, { untilMs }] of this.#checked) if (untilMs <= nowMs) this.#checked.delete(key);
-    const index = policy.spec.actions.findIndex((each) => actionOf(each).type === 'restart');
-    const [name, mode] = [
-      policy.spec.actions[index]?.name,
-      stepMode(problem.mode, policy, 'restart'),
-    ];
+    const actions = policy.spec.actions.map((each) => actionOf(each).type);
+    const index = actions.findIndex(isReplacement);
+    const [name, action = ''] = [policy.spec.actions[index]?.name, actions[index]];
+    const mode = stepMode(problem.mode, policy, action);
     if (name === undefined || !isActingMode(mode)) {
       const message =
         name === undefined ? 'the policy has no `restart` step' : `the mode is ${mode}`;
@@ -94,7 +94,7 @@ export class EarlyChecks {
       return;
     }
     const inProgress = fixesInProgress(this.#ports.state.actions(policy.metadata.namespace));
-    const leaks = leaksFor({ ...problem, mode }, { index, name, action: 'restart' });
+    const leaks = leaksFor({ ...problem, mode }, { index, name, action });
     const early = leaks.filter(
       ({
         plan: {
@@ -116,7 +116,7 @@ export class EarlyChecks {
   }
 
   async #check(
-    { policy }: Problem,
+    { policy }: PlanInput,
     { plan, timeToOomMs }: Leak,
     ofWorkload: readonly Leak[],
   ): Promise<Refusal | null> {
@@ -132,7 +132,7 @@ export class EarlyChecks {
     return tooManyAtOnce(ofWorkload, pods, durationMs(perTarget.value));
   }
 
-  #note({ policy, mode }: Problem, evidence: Evidence, refusal: Refusal | null): void {
+  #note({ policy, mode }: PlanInput, evidence: Evidence, refusal: Refusal | null): void {
     const key = aheadKey(runKey(evidence));
     // A resize is there to outlast a refusal without waking anybody. If it cannot, the restart's own refusal pages.
     const mayResize =

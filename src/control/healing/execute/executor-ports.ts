@@ -17,8 +17,9 @@ import type { GatheredFacts } from '../../safety/gathered-facts.ts';
 import type { GuardInput } from '../../safety/guard.ts';
 import type { Refusal } from '../../safety/guard-table.ts';
 import type { StoreOptions } from '../actions/revert/value-store.ts';
+import type { Findings } from '../diagnose/assessment/assessment.ts';
+import type { JobReader } from '../diagnose/release/jobs.ts';
 import type { Action, ActionFacts, ObjectPreconditions } from './action.ts';
-import type { JobReader } from './gather/jobs.ts';
 
 /** Callbacks for the progress of execution; they must not block or throw. */
 export interface ExecutionObserver {
@@ -63,6 +64,7 @@ export interface ExecutionPorts {
   readonly group?: GroupLookup;
   /** What an Incident has recorded about its release in Git. Without it, reconciliation is never suspended. */
   readonly inGit?: (namespace: string, incident: string) => ActionFacts['inGit'];
+  readonly findingsOf?: (namespace: string, incident: string) => Findings | undefined;
   /** The fault of the platform that explains the symptoms of a workload. */
   readonly platformCause?: (workloadUid: string) => string | undefined;
   /** The node or zone behind the symptoms of a workload. The analysis does not know where pods run. */

@@ -23,6 +23,7 @@ import type { GatheredFacts } from '../../safety/gathered-facts.ts';
 import { verdictOf } from '../../safety/guard-table.ts';
 import { actions as registered } from '../actions/index.ts';
 import { needsValues, withStoredValues } from '../actions/revert/stored-values.ts';
+import { JobReader } from '../diagnose/release/jobs.ts';
 import type { Action } from './action.ts';
 import { admitPlan, changeOf, isOutdated } from './admission.ts';
 import type {
@@ -33,7 +34,6 @@ import type {
   Submission,
 } from './executor-ports.ts';
 import { type GatheredPlan, gather } from './gather/gather.ts';
-import { JobReader } from './gather/jobs.ts';
 import { decideByMs, isLeakOver } from './leak-request.ts';
 import { type Adoption, adoptOpenRecords } from './protocol/adopt.ts';
 import { type DriverPorts, driveRecord } from './protocol/driver.ts';

@@ -3,8 +3,9 @@
 import type { Refusal } from '../../../api/container-decision.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { HealingPolicy } from '../../../api/healing-policy.ts';
+import { isUndo } from '../../../base/domain/action-traits.ts';
 import { endText } from '../../../base/domain/clock.ts';
-import { changesWorkload, type Plan } from '../../../base/domain/healing.ts';
+import type { Plan } from '../../../base/domain/healing.ts';
 import type { BlockReason } from '../../../base/domain/verdict.ts';
 import { plannedRevert } from '../plan/planned-revert.ts';
 import { type Refusals, refusalKey } from '../plan/refusals.ts';
@@ -48,8 +49,7 @@ const givesWay = (plan: Plan, reason: string, next: Plan): boolean => {
   // What a revert waits for, such as another request for the same deploy, a rollback must wait for too.
   if (plan.revert !== undefined) return reason !== 'TargetBusy';
   // What follows a trial that is not possible is another remedy, with guards of its own.
-  if (plan.trial && (next.trial || changesWorkload(next.step.action)))
-    return reason !== 'FactMissing';
+  if (plan.trial && (next.trial || isUndo(next.step.action))) return reason !== 'FactMissing';
   const hasYielded = next.step.index < plan.step.index;
   return (
     plan.isOnlyAutomatic === true ||
@@ -141,7 +141,7 @@ export class Submissions {
       reason: submission.kind,
       durationMs: Math.round(clock.monoMs() - startedAtMs),
     });
-    if (changesWorkload(plan.step.action)) this.#noteRevert(policy, plan, submission);
+    if (isUndo(plan.step.action)) this.#noteRevert(policy, plan, submission);
     if (submission.kind === 'recorded') {
       this.#ports.observer?.decided?.('recorded', '');
       this.#parts.refusals.clear(refusalKey(plan));
@@ -156,8 +156,7 @@ export class Submissions {
     const isForGit = reason === 'OwnedByGit' && this.#parts.refusals.reverts.get(plan.incident);
     const shown =
       before?.plan.revert && (reason === 'NoWayBack' || isForGit) ? before : { plan, submission };
-    const awaitsSources =
-      changesWorkload(plan.step.action) && objectionOf(submission) === 'FactMissing';
+    const awaitsSources = isUndo(plan.step.action) && objectionOf(submission) === 'FactMissing';
     if (next !== undefined && !awaitsSources && givesWay(plan, reason, next))
       return this.#submit(policy, [next, ...rest], signal, shown);
     this.#notActed(policy, shown.plan, shown.submission);
@@ -180,7 +179,7 @@ export class Submissions {
 
   /** Warns early, once for each chain of replacements, that restarts only gain time and do not fix the cause. */
   #warnOfRecurrence({ target, step }: Plan, { spec }: HealingAction): void {
-    if (spec.lineageGeneration !== 2 || changesWorkload(step.action)) return;
+    if (spec.lineageGeneration !== 2 || isUndo(step.action)) return;
     const { namespace, ...workload } = target.workload;
     this.#ports.events.emit({
       type: 'Warning',

@@ -5,7 +5,7 @@ import { verifiedPhase } from '../../../base/domain/action-result.ts';
 import type { ActionSummary, Diagnosis, Plan, PlanStep } from '../../../base/domain/healing.ts';
 import { isWarmingUp } from '../../../base/domain/warm-up.ts';
 import { cures } from '../../safety/cures.ts';
-import type { Problem } from './remedy.ts';
+import type { PlanInput } from './remedy.ts';
 
 /** After these phases the next step is tried. A blocked or expired action does not count as an attempt. */
 const SPENT: ReadonlySet<string> = new Set(['Succeeded', 'Failed', 'Undone', 'Rejected']);
@@ -13,17 +13,17 @@ const SPENT: ReadonlySet<string> = new Set(['Succeeded', 'Failed', 'Undone', 'Re
 const LAST: ReadonlySet<string> = new Set(['Inconclusive', 'Simulated']);
 
 /** Simulated and real actions do not count for each other. */
-export const attemptsOf = ({ mode, records = [] }: Problem): readonly ActionSummary[] =>
+export const attemptsOf = ({ mode, records = [] }: PlanInput): readonly ActionSummary[] =>
   records.filter(({ live }) => live === isActingMode(mode));
 
-export const wasTried = (problem: Problem, step: PlanStep): boolean =>
+export const wasTried = (problem: PlanInput, step: PlanStep): boolean =>
   attemptsOf(problem).some(
     ({ action, phase }) => action === step.action && phase !== 'Blocked' && phase !== 'Expired',
   );
 
 /** Returns one plan, or none for a pod without a workload. */
 export const planOn = (
-  { policy, mode, unconfirmed = [] }: Problem,
+  { policy, mode, unconfirmed = [] }: PlanInput,
   step: PlanStep,
   diagnosis: Diagnosis,
   { workload, ...container } = diagnosis.subject,
@@ -43,7 +43,7 @@ export const planOn = (
       ];
 
 /** Plans a step for the root cause of a symptom, if it can cure that and was not tried yet. */
-export const planForCause = (problem: Problem, step: PlanStep): readonly Plan[] => {
+export const planForCause = (problem: PlanInput, step: PlanStep): readonly Plan[] => {
   const isOver = attemptsOf(problem).some(
     (each) =>
       LAST.has(verifiedPhase(each)) ||
@@ -60,5 +60,5 @@ export const planForCause = (problem: Problem, step: PlanStep): readonly Plan[] 
   return isOver || diagnosis === undefined ? [] : planOn(problem, step, diagnosis);
 };
 
-export const deadlockIn = ({ diagnoses }: Problem): Diagnosis | undefined =>
+export const deadlockIn = ({ diagnoses }: PlanInput): Diagnosis | undefined =>
   diagnoses.find(({ evidence }) => evidence.firing && evidence.deadlock);

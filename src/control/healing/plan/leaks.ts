@@ -6,7 +6,7 @@ import type { ContainerRef, WorkloadRef } from '../../../base/domain/entity.ts';
 import type { Diagnosis, Plan, PlanStep } from '../../../base/domain/healing.ts';
 import { stopgapOn } from '../../safety/counted-records.ts';
 import { hasTriggerFor } from '../detect/triggers.ts';
-import type { Problem } from './remedy.ts';
+import type { PlanInput } from './remedy.ts';
 
 /** A firing leak, with the plan that one step of the policy would make for it. */
 export interface Leak {
@@ -32,7 +32,10 @@ const byUrgency = (a: Leak, b: Leak): number =>
   a.timeToOomMs - b.timeToOomMs || (a.plan.target.pod.uid < b.plan.target.pod.uid ? -1 : 1);
 
 /** Lists the leaks, the most urgent first. */
-export const leaksFor = ({ policy, mode, diagnoses }: Problem, step: PlanStep): readonly Leak[] => {
+export const leaksFor = (
+  { policy, mode, diagnoses }: PlanInput,
+  step: PlanStep,
+): readonly Leak[] => {
   const common = { policyUid: policy.metadata.uid, step, live: isActingMode(mode) };
   return diagnoses
     .filter((each) => isLeakOf(policy, each))
@@ -52,7 +55,7 @@ const SIMULATE_AGAIN_MS = 600_000;
 /** A dry run leaves the leak in place, and no default cooldown limits an action that keeps every replica Ready. */
 const wasJustSimulated = (
   { policyUid, target, step }: Plan,
-  { records = [], nowMs }: Problem,
+  { records = [], nowMs }: PlanInput,
 ): boolean =>
   records.some(
     (record) =>
@@ -71,7 +74,7 @@ const wasJustSimulated = (
  */
 const isTimeToAsk = (
   { plan, timeToOomMs }: Leak,
-  { mode, policy, records = [], willNeedApproval }: Problem,
+  { mode, policy, records = [], willNeedApproval }: PlanInput,
 ): boolean =>
   (mode === 'Approve' || (mode === 'Auto' && willNeedApproval?.(plan) === true)) &&
   (timeToOomMs < durationMs(policy.spec.approval?.timeout ?? APPROVAL_TIMEOUT) ||
@@ -79,14 +82,39 @@ const isTimeToAsk = (
       ({ phase, targetUid }) => phase === 'Expired' && targetUid === plan.target.pod.uid,
     ));
 
+/** Estimates for replicas that grow alike differ by this much. */
+const ALIKE = 0.8;
+
+/**
+ * Replicas of a data store that grow alike may only be filling with data. One request puts that question, so that
+ * nobody approves the restart of every copy at once. A pod that is clearly more urgent gets its own.
+ */
+const waitsForPeer = (
+  { plan, timeToOomMs }: Leak,
+  all: readonly Leak[],
+  { records = [], risksData }: PlanInput,
+): boolean =>
+  risksData?.(plan) === true &&
+  records.some(
+    ({ phase, action, workloadUid, targetUid }) =>
+      phase === 'AwaitingApproval' &&
+      action === plan.step.action &&
+      workloadUid === plan.target.workload.uid &&
+      targetUid !== plan.target.pod.uid &&
+      all.some(
+        (peer) => peer.plan.target.pod.uid === targetUid && ALIKE * peer.timeToOomMs <= timeToOomMs,
+      ),
+  );
+
 /**
  * Plans a step for leaking pods before they are OOMKilled, the most urgent first. The controller then
  * takes one pod of a workload at a time. A pod that has had its stopgap stays due however much time that gained,
  * because the next chance to replace it may be the only one.
  */
-export const planForLeaks = (input: Problem, step: PlanStep): readonly Plan[] => {
+export const planForLeaks = (input: PlanInput, step: PlanStep): readonly Plan[] => {
   const live = input.records?.filter((record) => record.live) ?? [];
   return leaksFor(input, step)
+    .filter((leak, _, all) => !waitsForPeer(leak, all, input))
     .flatMap((leak): readonly Plan[] => {
       const { plan, timeToOomMs, horizonMs } = leak;
       if (timeToOomMs < horizonMs || stopgapOn(plan.target, live) !== undefined) return [plan];

@@ -3,8 +3,9 @@
 
 import { actionOf, isActingMode } from '../../../api/healing-policy.ts';
 import { stepMode } from '../../../api/step-mode.ts';
-import { isStopgap, type Plan } from '../../../base/domain/healing.ts';
-import type { Problem, Ranking, Remedy } from './remedy.ts';
+import { isStopgap } from '../../../base/domain/action-traits.ts';
+import type { Plan } from '../../../base/domain/healing.ts';
+import type { PlanInput, Ranking, Remedy } from './remedy.ts';
 import { defersUndo } from './trials.ts';
 
 interface Entry extends Ranking {
@@ -13,7 +14,7 @@ interface Entry extends Ranking {
 }
 
 /** Returns the entries that remain, in their new order. */
-type Rule = (entries: readonly Entry[], problem: Problem) => readonly Entry[];
+type Rule = (entries: readonly Entry[], problem: PlanInput) => readonly Entry[];
 
 const treating = (entries: readonly Entry[], cause: Remedy['treats']) =>
   entries.filter(({ treats }) => treats === cause);
@@ -93,7 +94,7 @@ const RULES = [
 const withTrials = (
   others: readonly Entry[],
   trials: readonly Entry[],
-  problem: Problem,
+  problem: PlanInput,
 ): readonly Entry[] => {
   const rollbacks = ifAutomatic(treating(others, 'Release'));
   if (defersUndo(problem)) return rollbacks;
@@ -107,7 +108,7 @@ const withTrials = (
   ];
 };
 
-const ranked = (remedies: readonly Remedy[], problem: Problem): readonly Entry[] => {
+const ranked = (remedies: readonly Remedy[], problem: PlanInput): readonly Entry[] => {
   const steps = problem.policy.spec.actions.map((step, index) => ({
     index,
     name: step.name,
@@ -117,8 +118,6 @@ const ranked = (remedies: readonly Remedy[], problem: Problem): readonly Entry[]
   for (const { id, treats, propose } of remedies) {
     const [first, ...later] = steps.filter(({ action }) => action === id);
     if (first === undefined) continue;
-    // The suspects, which may outrank all else, count from the first report.
-    if (treats === 'Change' && problem.changes && !problem.incident?.status) return [];
     const own = { ...problem, mode: stepMode(problem.mode, problem.policy, id) };
     for (const { ranking, ...plan } of propose(own, [first, ...later]))
       entries.push({ plan, treats, ...ranking });
@@ -133,7 +132,7 @@ const ranked = (remedies: readonly Remedy[], problem: Problem): readonly Entry[]
 };
 
 /** Returns the plans to try, the best first. A simulated step neither delays one that acts, nor hides how that ended. */
-export const plansFor = (remedies: readonly Remedy[], problem: Problem): readonly Plan[] => {
+export const plansFor = (remedies: readonly Remedy[], problem: PlanInput): readonly Plan[] => {
   const { mode, policy, incident, records = [], pendingAction } = problem;
   const { acting = [], DryRun: simulated = [] } = Object.groupBy(remedies, ({ id }) => {
     const own = stepMode(mode, policy, id);

@@ -2,8 +2,12 @@
 /** Faults that the analysis does not confirm, but for which one fix is plausible enough to ask for approval. Pure. */
 
 import { actionOf, type HealingPolicy } from '../../../api/healing-policy.ts';
+import { restoresTemplate } from '../../../base/domain/action-traits.ts';
+import { isOwnChange } from '../../../base/domain/change.ts';
+import { POD_CLOCK_MS } from '../../../base/domain/changes/timing.ts';
+import type { WeighedChange } from '../../../base/domain/changes/verdict.ts';
 import { isSure } from '../../../base/domain/disturbance.ts';
-import type { Evidence } from '../../../base/domain/evidence.ts';
+import { type Evidence, outlastedMs } from '../../../base/domain/evidence.ts';
 import {
   type Diagnosis,
   diagnosisOf,
@@ -11,13 +15,14 @@ import {
   type PodFacts,
 } from '../../../base/domain/healing.ts';
 import { occurredAtMs } from '../../incidents/occurrences.ts';
-import type { FaultCase } from '../diagnose/causes/cases.ts';
+import { allCrash } from '../../safety/failing-pods.ts';
+import type { AssessedCase } from '../diagnose/assessment/assessment.ts';
 
 /** Most doubts end by themselves within this time, and asking is not free. */
 const DOUBT_MS = 60_000;
 
 interface Input {
-  readonly found: FaultCase;
+  readonly found: AssessedCase;
   readonly policy: HealingPolicy;
   /** Those that the policy has found in the workload of the case. */
   readonly symptoms: readonly Evidence[];
@@ -32,30 +37,49 @@ const unreadyPod = ({ symptoms, pods }: Input): Evidence | undefined =>
       pods.some((pod) => pod.uid === subject.pod.uid && isOnlyUnready(pod, pods)),
   );
 
+/** The last of several rollouts may be the fix. */
+const outlastsRollout = (symptoms: readonly Evidence[], pods: readonly PodFacts[]): boolean =>
+  pods.some(({ createdAtMs }) => createdAtMs < outlastedMs(symptoms));
+
+/** The crashes are older than the last rollout, so the analysis suspects no release. But its pods crash too. */
+const crashesAgain = ({ change, verdict }: WeighedChange, { found, pods }: Input): boolean => {
+  const last = found.assessment.weighing?.weighed.findLast(
+    (each) => each.role === 'cause' && each.change.kind === 'Template',
+  )?.change;
+  return (
+    change.kind === 'Template' &&
+    verdict === 'Likely' &&
+    last !== undefined &&
+    last.atMs > change.atMs &&
+    !isOwnChange(last) &&
+    !['Memory', 'Volume'].includes(found.disturbance?.suspects[0].kind ?? '') &&
+    allCrash(pods.filter(({ createdAtMs }) => createdAtMs >= last.atMs - POD_CLOCK_MS))
+  );
+};
+
 /** A request leads to a pull request, where the policy has those, and that needs a confirmed cause. */
-const failureAfterRelease = ({
-  found,
-  policy,
-  symptoms,
-  pods,
-  nowMs,
-}: Input): Evidence | undefined => {
+const failureAfterRelease = (input: Input): Evidence | undefined => {
+  const { found, policy, symptoms, pods, nowMs } = input;
   const { incident, disturbance } = found;
-  const [only, ...others] = found.suspects ?? [];
+  const [only, ...others] = found.assessment.suspects;
   const isOnlySuspect =
     incident !== null &&
-    only?.isOnlyRelease === true &&
-    only.check !== 'OneOfReleases' &&
+    only !== undefined &&
     only.workload.uid === incident.spec.subject.workload.uid &&
     others.length === 0 &&
-    pods.every(({ templateHash }) => templateHash === pods[0]?.templateHash) &&
-    (disturbance === null || !isSure(disturbance)) &&
     nowMs - occurredAtMs(incident) >= DOUBT_MS &&
     !policy.spec.actions.some(
       (step) =>
-        actionOf(step).type === 'rollback' && Object(actionOf(step).params).pullRequest === true,
+        restoresTemplate(actionOf(step).type) && Object(actionOf(step).params).pullRequest === true,
     );
-  return isOnlySuspect ? symptoms.find(({ detector }) => detector === 'ErrorRate') : undefined;
+  if (!isOnlySuspect) return undefined;
+  const crashes = symptoms.find(({ detector }) => detector === 'CrashLoop');
+  if (crashes && crashesAgain(only, input)) return crashes;
+  const isPlausible =
+    (only.check === 'OneOfReleases' ? outlastsRollout(symptoms, pods) : only.isOnlyRelease) &&
+    pods.every(({ templateHash }) => templateHash === pods[0]?.templateHash) &&
+    (disturbance === null || !isSure(disturbance));
+  return isPlausible ? symptoms.find(({ detector }) => detector === 'ErrorRate') : undefined;
 };
 
 export const plausibleDiagnoses = (input: Input): readonly Diagnosis[] => {

@@ -3,7 +3,7 @@
 
 import type { Refusal } from '../../../api/container-decision.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
-import { type HealingPolicy, MODES } from '../../../api/healing-policy.ts';
+import { type HealingPolicy, isActingMode, MODES } from '../../../api/healing-policy.ts';
 import { blockingWorkloads, type Deadlock, MAX_TOGETHER } from '../../../base/domain/deadlock.ts';
 import { visibleIn } from '../../../base/domain/disturbance.ts';
 import { type Evidence, isReportedByCallers, subjectKey } from '../../../base/domain/evidence.ts';
@@ -18,13 +18,15 @@ import {
   summarise,
 } from '../../../kubernetes/objects/healing-action.ts';
 import { modeOf } from '../../change/watched-facts.ts';
+import { hasNotHelped } from '../../incidents/no-recovery.ts';
 import { located } from '../../safety/cures.ts';
-import { type FaultCase, isAtCause, isFinding, workloadUidOf } from '../diagnose/causes/cases.ts';
+import { type AssessedCase, suspectRows } from '../diagnose/assessment/assessment.ts';
+import { isAtCause, isFinding, workloadUidOf } from '../diagnose/causes/cases.ts';
 import { isOutage } from '../diagnose/causes/outages.ts';
 import type { HealingOptions, HealingPorts } from '../ports.ts';
 import { plansFor } from './planner.ts';
 import { plausibleDiagnoses } from './plausible.ts';
-import type { ChangeContext, Problem } from './remedy.ts';
+import type { ChangeContext, PlanInput } from './remedy.ts';
 import { trialContextOf } from './trial-context.ts';
 import { isOutlasted } from './trials.ts';
 
@@ -51,8 +53,8 @@ const joined = ({ blockers }: Deadlock, plans: readonly Plan[]): readonly Plan[]
 };
 
 /** A request to undo a deploy must not hold up the automatic rollback of a release that has since been proven bad. */
-const isOvertaken = (record: HealingAction, { releaseVerdict }: FaultCase): boolean =>
-  releaseVerdict === 'Cause' &&
+const isOvertaken = (record: HealingAction, { assessment }: AssessedCase): boolean =>
+  assessment.releaseVerdict === 'Cause' &&
   record.spec.revert !== undefined &&
   record.spec.revert.takesBack === undefined &&
   isAwaitingApproval(record) &&
@@ -67,14 +69,8 @@ const due = (plans: readonly Plan[]): Omit<Offer, 'policy'> => {
   return { plans: [], wait: { reason: 'NotCorroborated', message } };
 };
 
-/** A trial waits for the first report, from which the suspect changes count. That report must not say that nothing helps. */
-const atFirst = (plans: readonly Plan[], ifUnchanged: readonly Plan[]): Omit<Offer, 'policy'> => {
-  const others = plans.filter(({ trial }) => !trial);
-  const message = 'Homeostat is checking whether a remedy can be tried on one pod';
-  return others.length === 0 && ifUnchanged.some(({ trial }) => trial)
-    ? { plans: [], wait: { reason: 'Detected', message } }
-    : due(others);
-};
+/** How the planner sees a fix that has not helped. Until its verification says so too, the next remedy needs approval. */
+const FAILED = { open: false, phase: 'Failed', reason: 'Ineffective' } as const;
 
 export class Proposals {
   readonly #ports: HealingPorts;
@@ -90,7 +86,7 @@ export class Proposals {
 
   /** Returns the offer of the most permissive policy that has a step; `undefined` if no policy may act. */
   offerFor(
-    found: FaultCase,
+    found: AssessedCase,
     policies: Policies,
     actions: readonly HealingAction[],
   ): Offer | undefined {
@@ -108,9 +104,13 @@ export class Proposals {
     };
   }
 
+  mayAct({ policy }: Offer): boolean {
+    return isActingMode(modeOf(this.#ports, this.#options, policy));
+  }
+
   #offerOn(
     workloadUid: string,
-    found: FaultCase,
+    found: AssessedCase,
     policies: Policies,
     all: readonly HealingAction[],
   ): Offer | undefined {
@@ -124,13 +124,29 @@ export class Proposals {
     const symptoms = found.symptoms.filter((each) => subjectKey(each) === workloadUid);
     const acting = this.#acting(symptoms, policies);
     const open = actions.filter(isOpen);
-    if (open.some((each) => !isOutlasted(summarise(each), found)))
+    const useless = open.filter((each) =>
+      hasNotHelped(each, found.symptoms, this.#ports.clock.wallMs()),
+    );
+    if (
+      open.some(
+        (each) =>
+          !useless.includes(each) && !isOutlasted(summarise(each), found.assessment.shortages),
+      )
+    )
       return acting[0] && { policy: acting[0], plans: [] };
+    // A rollback or the restart of one pod needs a contrast, which the new pods of the first fix blur.
     const remedies = this.#ports.remedies.filter(
-      ({ treats }) => open.length === 0 || treats === 'Trial',
+      ({ treats }) =>
+        open.length === 0 ||
+        treats === 'Trial' ||
+        (treats === 'Change' && useless.length === open.length),
     );
     const problems = acting.map((policy) => ({
-      ...this.#problem(policy, found, workloadUid, actions),
+      ...this.#problem(policy, found, workloadUid),
+      records: actions.map((each) => ({
+        ...summarise(each),
+        ...(useless.includes(each) && FAILED),
+      })),
       trials,
       trial: this.#trialContext(policies.get(policy.metadata.uid), found),
     }));
@@ -147,17 +163,19 @@ export class Proposals {
             targets,
             versions,
             symptoms: own,
-            weighed: found.weighed ?? [],
+            weighed: found.assessment.weighing?.weighed ?? [],
+            suspectRows: suspectRows(found.assessment),
             disturbance: found.disturbance,
           }
         : undefined;
     const pendingAction = pending.map(summarise)[0]?.action;
-    const plans = plansFor(remedies, { ...problem, changes, pendingAction });
-    if (found.incident?.status) return { policy, ...due(plans) };
-    return { policy, ...atFirst(plans, plansFor(remedies, problem)) };
+    const plans = plansFor(remedies, { ...problem, changes, pendingAction }).map((plan) =>
+      useless.length > 0 ? { ...plan, needsApproval: true } : plan,
+    );
+    return { policy, ...due(plans) };
   }
 
-  #trialContext(watched: WatchedPolicy | undefined, found: FaultCase): Problem['trial'] {
+  #trialContext(watched: WatchedPolicy | undefined, found: AssessedCase): PlanInput['trial'] {
     const { remedies, state } = this.#ports;
     const hasStep = watched?.policy.spec.actions.some((step) =>
       remedies.some(({ id, treats }) => treats === 'Trial' && id in step),
@@ -165,20 +183,14 @@ export class Proposals {
     return watched && hasStep ? trialContextOf(state, watched, found) : undefined;
   }
 
-  #problem(
-    policy: HealingPolicy,
-    found: FaultCase,
-    workloadUid: string,
-    actions: readonly HealingAction[],
-  ): Problem {
+  #problem(policy: HealingPolicy, found: AssessedCase, workloadUid: string): PlanInput {
     const input = {
       nowMs: this.#ports.clock.wallMs(),
       policy,
       mode: modeOf(this.#ports, this.#options, policy),
-      records: actions.map(summarise),
       incident: found.incident ?? undefined,
-      suspects: found.suspects,
-      releaseVerdict: found.releaseVerdict,
+      suspects: found.assessment.suspects,
+      releaseVerdict: found.assessment.releaseVerdict,
     };
     const symptoms = found.symptoms.filter((each) => subjectKey(each) === workloadUid);
     const isOwn = found.incident?.spec.subject.workload.uid === workloadUidOf(found);
@@ -213,7 +225,7 @@ export class Proposals {
   }
 
   #diagnoses(
-    found: FaultCase,
+    found: AssessedCase,
     symptoms: readonly Evidence[],
     namespace: string,
   ): readonly Diagnosis[] {

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Refusal } from '../../../api/container-decision.ts';
+import { isStopgap } from '../../../base/domain/action-traits.ts';
 import { nextBackoffMs } from '../../../base/domain/backoff.ts';
 import type { MonoMs } from '../../../base/domain/clock.ts';
 import type { Evidence } from '../../../base/domain/evidence.ts';
-import { isStopgap, type Plan } from '../../../base/domain/healing.ts';
+import type { Plan } from '../../../base/domain/healing.ts';
 import type { PlannedRevert } from './planned-revert.ts';
 import type { Blocker } from './remedy.ts';
 

@@ -3,6 +3,7 @@
 
 import type { HealingPolicy, Mode } from '../../../api/healing-policy.ts';
 import type { Incident } from '../../../api/incident.ts';
+import type { IncidentChange } from '../../../api/incident-changes.ts';
 import type { WeighedChange } from '../../../base/domain/changes/verdict.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { Disturbance } from '../../../base/domain/disturbance.ts';
@@ -31,10 +32,12 @@ export interface ChangeContext {
   readonly symptoms: readonly Evidence[];
   /** The recent changes of the namespace, each with the part that its workload has in the fault. */
   readonly weighed: readonly WeighedChange[];
+  /** All suspects of the Incident, also those that only an earlier leader has seen. */
+  readonly suspectRows: readonly IncidentChange[];
   readonly disturbance?: Disturbance | null;
 }
 
-export interface Problem {
+export interface PlanInput {
   readonly nowMs: UnixMs;
   readonly policy: HealingPolicy;
   /** The mode in force, see `effectiveMode`. */
@@ -60,6 +63,8 @@ export interface Problem {
   readonly blockers?: ReadonlyMap<Evidence, Blocker | null>;
   /** Returns whether a plan will need approval even in mode Auto. */
   readonly willNeedApproval?: (plan: Plan) => boolean;
+  /** Returns whether that is because its pod may hold data. */
+  readonly risksData?: (plan: Plan) => boolean;
 }
 
 /** What a remedy says about its place among the others. */
@@ -95,5 +100,5 @@ export interface Remedy {
   /** What it takes for the cause: the state of a pod, a release, or another change. A trial assumes none. Remedies are ranked by this. */
   readonly treats: 'Pod' | 'Release' | 'Change' | 'Trial';
   /** The most urgent first. It need not consider other remedies. */
-  propose(problem: Problem, steps: Steps): readonly Candidate[];
+  propose(problem: PlanInput, steps: Steps): readonly Candidate[];
 }

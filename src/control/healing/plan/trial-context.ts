@@ -11,7 +11,8 @@ import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
 import { healableIn, type WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import { isTrial, summarise } from '../../../kubernetes/objects/healing-action.ts';
 import { isLiving } from '../../gather/population.ts';
-import { type FaultCase, isFinding, workloadUidOf } from '../diagnose/causes/cases.ts';
+import { type AssessedCase, suspectRows } from '../diagnose/assessment/assessment.ts';
+import { isFinding, workloadUidOf } from '../diagnose/causes/cases.ts';
 import type { Shortages } from '../diagnose/limits/shortage.ts';
 
 /** A workload that the policy can heal. */
@@ -35,7 +36,8 @@ export interface TrialContext extends TrialSubject, Shortages {
   readonly isShownAsVictim: boolean;
   /** The trials in the namespace. */
   readonly history: readonly ActionSummary[];
-  readonly state: Pick<ClusterState, 'podsOf' | 'workloads' | 'changes' | 'incidents'>;
+  readonly state: Pick<ClusterState, 'podsOf' | 'workloads' | 'changes' | 'incidents' | 'services'>;
+  readonly subjectOf: (workloadUid?: string) => TrialSubject | undefined;
   readonly isWatched: (pod: PodFacts, container: string) => boolean;
 }
 
@@ -49,7 +51,7 @@ const isOpenEdit = ({ verdict, change, isUnrelated }: WeighedChange): boolean =>
 export const trialContextOf = (
   state: ClusterState,
   { policy: { metadata }, targets }: WatchedPolicy,
-  found: FaultCase,
+  found: AssessedCase,
 ): TrialContext | undefined => {
   if (isFinding(found) || found.incident?.metadata.namespace !== metadata.namespace)
     return undefined;
@@ -57,7 +59,7 @@ export const trialContextOf = (
   const cause = disturbance?.suspects[0];
   const all = found.symptoms.filter(({ trigger }) => trigger.policyUid === metadata.uid);
   const byWorkload = Map.groupBy(all, subjectKey);
-  const shown = found.incident.status?.diagnosis;
+  const shown = found.assessment.diagnosis;
   const healable = healableIn(targets);
   const subjectOf = (uid = ''): TrialSubject | undefined => {
     const workload = healable.find(({ ref }) => ref.uid === uid);
@@ -72,28 +74,29 @@ export const trialContextOf = (
     subject && {
       ...subject,
       disturbance,
-      shortage: found.shortage,
-      suspected: found.suspected,
-      awaitsCpu: found.awaitsCpu === true,
+      shortage: found.assessment.shortages.shortage,
+      suspected: found.assessment.shortages.suspected,
+      awaitsCpu: found.assessment.shortages.awaitsCpu === true,
       affected: [...byWorkload.keys()].flatMap((uid) => subjectOf(uid) ?? []),
       isOfChange:
-        found.suspects?.some(isStrong) === true ||
-        (found.releaseVerdict !== 'Cleared' &&
+        found.assessment.suspects.some(isStrong) ||
+        (found.assessment.releaseVerdict !== 'Cleared' &&
           (cause?.kind === 'Rollout' ||
             all.some(({ detector }) => detector === 'RolloutRegression'))) ||
         cause?.flag !== undefined ||
-        found.releaseVerdict === 'Pending' ||
-        found.releaseVerdict === 'Cause',
+        found.assessment.releaseVerdict === 'Pending' ||
+        found.assessment.releaseVerdict === 'Cause',
       followsEdit: Boolean(
-        found.incident.status?.changes?.some(({ suspect }) => suspect) ||
-          found.weighed?.some(isOpenEdit),
+        suspectRows(found.assessment).length > 0 ||
+          found.assessment.weighing?.weighed.some(isOpenEdit),
       ),
       isShownAsVictim:
         shown?.cause !== undefined &&
-        shown.doubt === undefined &&
+        found.assessment.doubt === undefined &&
         shown.cause.workloadUid !== subject.workload.ref.uid,
       history: state.actions(metadata.namespace).filter(isTrial).map(summarise),
       state,
+      subjectOf,
       isWatched: ({ uid }, container) => targets.containers.includes(containerKey(uid, container)),
     }
   );

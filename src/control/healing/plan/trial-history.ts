@@ -1,15 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What earlier trials say about the next. Their HealingActions are all the memory that there is. Pure. */
-import { isUncredited } from '../../../base/domain/action-result.ts';
+import { hasHelped, isUncredited } from '../../../base/domain/action-result.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { ActionSummary, Plan } from '../../../base/domain/healing.ts';
 import type { TrialSpec } from '../../../base/domain/trial.ts';
 
 /** Failures that begin within this time of each other may be one fault. */
 export const TOGETHER_MS = 120_000;
-
-export const hasHelped = ({ trial, reason }: ActionSummary): boolean =>
-  trial?.verdict === 'Better' && reason !== 'Ineffective';
 
 /** The callers of a workload that was cured show their symptoms for this long. */
 const RECOVERY_MS = 90_000;
@@ -23,10 +20,14 @@ export const isRecovering = (record: ActionSummary, nowMs: UnixMs): boolean =>
 export const isAttempt = ({ phase }: ActionSummary): boolean =>
   phase !== 'Blocked' && phase !== 'Expired';
 
-/** Finds the trial on another workload that may have the same fault, unless that has helped. */
+/** The remedy was applied, and did not end the fault. */
+export const wasInVain = ({ finishedAtMs, trial }: ActionSummary): boolean =>
+  finishedAtMs !== null && (trial?.verdict === 'NotBetter' || trial?.verdict === 'Unclear');
+
+/** Finds the trial on another workload that may have the same fault, unless that has helped, or has ruled out the caller. */
 export const rivalTrial = (
   records: readonly ActionSummary[],
-  { incident, step, target }: Plan,
+  { incident, step, target, trial }: Plan,
   onsetMs: UnixMs,
   nowMs: UnixMs,
 ): ActionSummary | undefined =>
@@ -36,6 +37,7 @@ export const rivalTrial = (
       record.action === step.action &&
       record.workloadUid !== target.workload.uid &&
       isAttempt(record) &&
+      !(record.workloadUid === trial?.callerUid && wasInVain(record)) &&
       (!hasHelped(record) || isRecovering(record, nowMs)) &&
       (Math.abs(record.trial.onsetMs - onsetMs) <= TOGETHER_MS ||
         (record.trial.incident === incident && (record.finishedAtMs ?? Infinity) > onsetMs)),

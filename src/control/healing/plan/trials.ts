@@ -2,10 +2,11 @@
 /** Plans a trial, and says which other remedies it takes the place of. Pure. */
 
 import { isActingMode } from '../../../api/healing-policy.ts';
+import { hasHelped } from '../../../base/domain/action-result.ts';
+import { isUndo } from '../../../base/domain/action-traits.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../../base/domain/evidence.ts';
 import {
   type ActionSummary,
-  changesWorkload,
   diagnosisOf,
   type Plan,
   type PlanStep,
@@ -17,8 +18,8 @@ import { MIN_TRIAL_SECONDS, type TrialSpec } from '../../../base/domain/trial.ts
 import { occurredAtMs } from '../../incidents/occurrences.ts';
 import type { Shortages } from '../diagnose/limits/shortage.ts';
 import { attemptsOf, planOn } from './candidates.ts';
-import type { Candidate, Problem } from './remedy.ts';
-import { hadTrial, hasHelped, helpedBefore, isAttempt, isRecovering } from './trial-history.ts';
+import type { Candidate, PlanInput } from './remedy.ts';
+import { hadTrial, helpedBefore, isAttempt, isRecovering } from './trial-history.ts';
 
 /** The suspicion that the pods ran well with a suspect setting, and have needed more since. It is tried before the undo. */
 export const OUTGROWN = 'Outgrown';
@@ -52,14 +53,14 @@ export const isOutlasted = (
   { action, phase, actedAtMs }: ActionSummary,
   { shortage }: Shortages,
 ): boolean =>
-  changesWorkload(action) &&
+  isUndo(action) &&
   (phase === 'Verifying' || phase === 'Failed') &&
   shortage?.resource === 'memory' &&
   shortage.pod.createdAtMs > (actedAtMs ?? Infinity) - 2_000;
 
 /** Returns one plan, or none if a change explains the fault or the problem has had its trial. */
 export const planTrial = (
-  problem: Problem,
+  problem: PlanInput,
   step: PlanStep,
   proposal: TrialProposal,
 ): readonly Candidate[] => {
@@ -67,8 +68,7 @@ export const planTrial = (
   if (context === undefined || context.awaitsCpu || incident === undefined) return [];
   const { evidence, pod, suspicion, workload = context.workload } = proposal;
   const hasUndoFailed = attemptsOf(problem).some(
-    (each) =>
-      (changesWorkload(each.action) && each.reason === 'Ineffective') || isOutlasted(each, context),
+    (each) => (isUndo(each.action) && each.reason === 'Ineffective') || isOutlasted(each, context),
   );
   const isDespiteChange = hasUndoFailed || proposal.followsFix || suspicion === OUTGROWN;
   if (context.isOfChange && !isDespiteChange) return [];
@@ -110,15 +110,15 @@ export const planTrial = (
 };
 
 /** Returns whether a remedy for one pod has only telemetry for it, and so would ask for approval too. */
-export const isGuess = ({ trial }: Problem, { target }: Plan): boolean =>
+export const isGuess = ({ trial }: PlanInput, { target }: Plan): boolean =>
   trial?.pods.some(({ uid, ready }) => ready && uid === target.pod.uid) === true;
 
 /** A new pod would have the same limits. */
-const mayLackResources = ({ trial }: Problem): boolean =>
+const mayLackResources = ({ trial }: PlanInput): boolean =>
   Boolean(trial?.shortage ?? trial?.awaitsCpu);
 
 /** Returns whether a trial of the Incident has answered, or is about to answer, what a remedy for one pod would. */
-export const isLeftToTrial = (problem: Problem, plan: Plan): boolean =>
+export const isLeftToTrial = (problem: PlanInput, plan: Plan): boolean =>
   ((problem.incident?.status === undefined || mayLackResources(problem)) &&
     isGuess(problem, plan)) ||
   attemptsOf({ ...problem, records: problem.trials ?? [] })
@@ -135,7 +135,7 @@ export const isLeftToTrial = (problem: Problem, plan: Plan): boolean =>
     });
 
 /** Returns whether a trial that goes before the undo is requested, runs or has helped. A later deploy does not wait for it. */
-export const defersUndo = (problem: Problem): boolean =>
+export const defersUndo = (problem: PlanInput): boolean =>
   attemptsOf({ ...problem, records: problem.trials ?? [] }).some(
     (each) =>
       each.trial?.suspicion === OUTGROWN &&

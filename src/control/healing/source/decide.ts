@@ -8,6 +8,7 @@ import {
   MAX_LISTED,
   type PullRequestStatus,
 } from '../../../api/incident-source.ts';
+import { restoresObjects, restoresTemplate, UNDO_OF } from '../../../base/domain/action-traits.ts';
 import { isSuspending } from '../../../kubernetes/objects/healing-action.ts';
 import { deployHashOf } from '../../gitops/suspension.ts';
 import type { PlannedRevert } from '../plan/planned-revert.ts';
@@ -28,7 +29,7 @@ const suspectOf = ({ status }: Incident) => status?.changes?.find(({ suspect }) 
 
 /** A rollback that suspends reconciliation waits for its release to be recorded. */
 const isAwaited = ({ incident, refusedAction }: SourceFacts): boolean =>
-  incident.status?.reason === 'FactMissing' && refusedAction === 'rollback';
+  incident.status?.reason === 'FactMissing' && restoresTemplate(refusedAction ?? '');
 
 const isForRollback = (facts: SourceFacts): boolean =>
   facts.actions.some(isLiveRollback) || isAwaited(facts);
@@ -49,7 +50,7 @@ export const isAboutRelease = (facts: SourceFacts): boolean => {
     (status?.cause?.type === 'Rollout' ||
       (status?.diagnosis?.cause?.kind === 'Rollout' && status.diagnosis.release !== undefined) ||
       (status?.reason === 'OwnedByGit' &&
-        (refusedAction !== 'revert' || suspectOf(incident) !== undefined)) ||
+        (!restoresObjects(refusedAction ?? '') || suspectOf(incident) !== undefined)) ||
       isForRollback(facts) ||
       deployOf(facts) !== undefined)
   );
@@ -140,7 +141,7 @@ export const isRevertDue = (facts: SourceFacts, policy: HealingPolicy): boolean 
   const awaitsRevert =
     status?.manualStep &&
     !facts.isRevertDecided &&
-    policy.spec.actions.some(asksForPullRequest('revert'));
+    policy.spec.actions.some(asksForPullRequest(UNDO_OF.Objects));
   const isLeftToGit = source.deploy
     ? planned?.isLeftToGit
     : status?.reason === 'OwnedByGit' && !awaitsRevert;

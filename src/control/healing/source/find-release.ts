@@ -10,7 +10,7 @@ import { readApplication } from '../../gitops/application.ts';
 import { type EarlierRelease, originAfter } from '../../gitops/next-release.ts';
 import { type Origin, readOrigin } from '../../gitops/read-release.ts';
 import { revertCommand } from '../../gitops/source-text.ts';
-import { planRollback, type RollbackPlan, reads } from '../actions/rollback/revisions.ts';
+import { planRollback, type RollbackPlan, reads } from '../diagnose/release/revisions.ts';
 import { templateChanges } from './template-changes.ts';
 
 /** An onset is the start of a bucket, and comes from a different clock than the API server's. */

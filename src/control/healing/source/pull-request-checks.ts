@@ -11,6 +11,7 @@ import {
 } from '../../../api/healing-policy.ts';
 import type { IncidentSource } from '../../../api/incident-source.ts';
 import { rivalPolicies } from '../../../api/policy-target.ts';
+import { restoresTemplate, UNDO_OF } from '../../../base/domain/action-traits.ts';
 import type { Leadership } from '../../../base/domain/cluster.ts';
 import type { WorkloadFacts } from '../../../base/domain/healing.ts';
 import { protectingMark } from '../../../base/domain/marks.ts';
@@ -45,7 +46,7 @@ export interface Subject {
 
 /** Returns the action that undoes a release in the cluster. Only the settings of its own step count for the release. */
 export const actionFor = (source: IncidentSource | undefined) =>
-  source?.deploy ? 'revert' : 'rollback';
+  source?.deploy ? UNDO_OF.Objects : UNDO_OF.Template;
 
 /** Returns whether a step of a policy is this action, and asks for pull requests. */
 export const asksForPullRequest =
@@ -60,7 +61,7 @@ const isLive = (action: HealingAction): boolean =>
 
 /** Returns whether a HealingAction is a real rollback that nothing has stopped. */
 export const isLiveRollback = (action: HealingAction): boolean =>
-  actionIdOf(action) === 'rollback' && isLive(action);
+  restoresTemplate(actionIdOf(action)) && isLive(action);
 
 /** One that is older than a deploy was about another. */
 export const actionsAbout = (source: IncidentSource, actions: readonly HealingAction[]) =>

@@ -3,9 +3,9 @@
 import { type GitRelease, MAX_LISTED, MAX_SOURCE_PATCH } from '../../../api/incident-source.ts';
 import { maskedTemplate } from '../../../kubernetes/objects/masked-template.ts';
 import { at, textAt } from '../../../kubernetes/objects/raw-json.ts';
-import { difference } from '../actions/rollback/difference.ts';
 import { maskedPatch } from '../actions/rollback/masked-patch.ts';
-import type { Revision } from '../actions/rollback/revisions.ts';
+import { difference } from '../diagnose/release/difference.ts';
+import type { Revision } from '../diagnose/release/last-healthy.ts';
 
 type Change = GitRelease['changes'][number];
 

@@ -26,6 +26,7 @@ import {
 import { readObject } from '../../gather/reads.ts';
 import { type BadTemplateAnswer, holdsBadTemplate } from '../../gitops/bad-template.ts';
 import { holdOf, partsOf, placeOf } from '../../gitops/suspension.ts';
+import { isHandedOver } from '../../incidents/status.ts';
 import { IncidentWriter } from '../../incidents/writer.ts';
 import type { HealingPorts } from '../ports.ts';
 import { baselineTasks } from './baselines.ts';
@@ -94,7 +95,7 @@ export class SuspensionController {
     const isOurs = incident.status.reason === 'SuspensionOverdue';
     const isLate =
       state === 'Overdue' || (error !== undefined && isOverdue(record, this.#ports.clock.wallMs()));
-    if (isLate && (isOurs || incident.status.state !== 'Escalated')) {
+    if (isLate && (isOurs || !isHandedOver(incident.status))) {
       const report = { state: 'Escalated', reason: 'SuspensionOverdue' } as const;
       await this.#incidents.report(incident, { ...report, message: error ?? message });
     }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { UNDO_OF } from '../../../base/domain/action-traits.ts';
 import { SUSPENDED_BY } from '../../../base/domain/marks.ts';
 import { isSuspendable } from '../../../base/domain/workload-kinds.ts';
 import type { ControllerPorts } from '../../../kubernetes/cache/ports.ts';
@@ -50,7 +51,7 @@ export const reportOrphans = async (
     ports.events.emit({
       type: 'Warning',
       reason: 'SuspensionLeftOver',
-      action: 'rollback',
+      action: UNDO_OF.Template,
       note: note.slice(0, 1024),
       regarding: { ...hold.object, apiVersion: `${place.group}/${place.version}` },
     });

@@ -3,27 +3,15 @@
 
 import type { HealingAction } from '../../../api/healing-action.ts';
 import { revertedText } from '../../../api/revert.ts';
+import { traitsOf } from '../../../base/domain/action-traits.ts';
 import type { ApprovalRequest } from '../../../kubernetes/objects/approval-request.ts';
 import { actedOn, actionIdOf, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
 import { clockText, deadlineText, type Reading } from './time.ts';
 import { sentences } from './words.ts';
 
-const PAST: ReadonlyMap<string, string> = new Map([
-  ['raiseLimit', 'raised a limit of'],
-  ['restart', 'replaced'],
-  ['restartWorkload', 'restarted pods of'],
-  ['revert', 'reverted the change to'],
-  ['rollback', 'rolled back'],
-  ['resize', 'raised the memory limit of'],
-]);
-
-const NOUNS: ReadonlyMap<string, string> = new Map([
-  ['raiseLimit', 'limit increase'],
-  ['restartWorkload', 'trial restart'],
-]);
-
 /** Puts an ordinary noun in place of the API name with which a text begins, as in `raiseLimit of Deployment web`. */
-export const withNoun = (what: string): string => what.replace(/^\w+/, (id) => NOUNS.get(id) ?? id);
+export const withNoun = (what: string): string =>
+  what.replace(/^\w+/, (id) => traitsOf(id).words.noun);
 
 export const objectText = (action: HealingAction): string =>
   action.spec.revert
@@ -36,7 +24,7 @@ export const actionText = (action: HealingAction): string =>
 
 /** Such as `replaced pod web-1`. */
 export const appliedText = (action: HealingAction): string =>
-  `${PAST.get(actionIdOf(action)) ?? `applied ${actionIdOf(action)} to`} ${objectText(action)}`;
+  `${traitsOf(actionIdOf(action)).words.did} ${objectText(action)}`;
 
 /** Says why an action asks, without the change that it undoes: the cause and the restored fields both name that. */
 export const approvalReasonText = ({ spec }: HealingAction): string | undefined =>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The first sentences about an Incident: what users suffer, and since when. */
-import type { Problem } from '../../../api/incident-problems.ts';
+import type { IncidentProblem } from '../../../api/incident-problems.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import { isBatch } from '../../../base/domain/workloads/batch.ts';
 import { endOfHarm, endOfProblem } from '../harm-end.ts';
@@ -26,7 +26,7 @@ const onsetOf = ({ spec, status }: IncidentFacts): UnixMs => {
 };
 
 /** Returns when the last of some problems ended; `undefined` while one fires, or none is clear. */
-const endOf = (problems: readonly Problem[]): string | undefined =>
+const endOf = (problems: readonly IncidentProblem[]): string | undefined =>
   problems.some(({ state }) => state === 'Firing')
     ? undefined
     : problems

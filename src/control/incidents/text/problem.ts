@@ -2,6 +2,7 @@
 /** The first two lines about an Incident: its impact and its cause. */
 
 import type { IncidentDiagnosis } from '../../../api/incident-diagnosis.ts';
+import { isReplacement } from '../../../base/domain/action-traits.ts';
 import { counted } from '../../../base/domain/format.ts';
 import { actionIdOf, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
 import { isApplied } from './action.ts';
@@ -130,7 +131,7 @@ const UNCONFIRMED: readonly (string | undefined)[] = ['RecoveryUnconfirmed', 'No
 const isPodReplaced = (facts: IncidentFacts): boolean =>
   facts.actions.some(
     (each) =>
-      actionIdOf(each) === 'restart' &&
+      isReplacement(actionIdOf(each)) &&
       ['Verifying', 'Succeeded'].includes(phaseOf(each)) &&
       [each.spec.target, ...(each.spec.together ?? [])].some(
         ({ uid }) => uid === placeOf(facts)?.pod.uid,

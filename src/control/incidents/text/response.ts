@@ -2,6 +2,7 @@
 /** The third line about an Incident: what was done, and why nothing more is. */
 import { type HealingAction, OPEN_PHASES } from '../../../api/healing-action.ts';
 import type { IncidentOutcome, IncidentStatus } from '../../../api/incident.ts';
+import { isReplacement, traitsOf } from '../../../base/domain/action-traits.ts';
 import { counted } from '../../../base/domain/format.ts';
 import { isRefusalReason } from '../../../base/domain/verdict.ts';
 import {
@@ -40,14 +41,17 @@ const changesText = ({ status, actions }: IncidentFacts, reading: Reading): stri
     isApplied(action) &&
     (!isOpen(action) || phaseOf(action) === 'Verifying') &&
     // A restart that failed may have left its pod in place.
-    (actionIdOf(action) !== 'restart' || phaseOf(action) !== 'Failed' || replacements > 0);
+    (!isReplacement(actionIdOf(action)) || phaseOf(action) !== 'Failed' || replacements > 0);
   const last = new Map(actions.filter(isDone).map((each) => [actionIdOf(each), each]));
   const at = (action: HealingAction): string =>
     clockText(Date.parse(action.status?.actedAt ?? ''), reading);
   const texts = new Map([...last].map(([id, each]) => [id, `${appliedText(each)} at ${at(each)}`]));
-  const restart = last.get('restart');
+  const [key = '', restart] = [...last].find(([id]) => isReplacement(id)) ?? [];
   const isByTrial =
-    restart === undefined && actions.some((each) => actionIdOf(each) === 'restartWorkload');
+    restart === undefined &&
+    actions
+      .map((each) => traitsOf(actionIdOf(each)))
+      .some(({ role, effect }) => role === 'Trial' && effect === 'Replaced');
   if (
     !isByTrial &&
     replacements > (restart === undefined ? 0 : 1 + (restart.spec.together?.length ?? 0))
@@ -56,7 +60,7 @@ const changesText = ({ status, actions }: IncidentFacts, reading: Reading): stri
       restart === undefined || restart !== actions.findLast(isApplied)
         ? ''
         : `, the last at ${at(restart)}`;
-    texts.set('restart', `replaced ${counted(replacements, 'pod')}${when}`);
+    texts.set(key, `replaced ${counted(replacements, 'pod')}${when}`);
   }
   if (texts.size === 0) return '';
   const which = replacements > 1 ? `${late} of the replacements` : 'The replacement';
@@ -124,13 +128,17 @@ const presentText = (facts: IncidentFacts): string => {
   if (status.quorum?.question) return `waiting for approval of ${status.quorum.question.what}`;
   if ('holdRef' in spec) return 'waiting for approval of the settings';
   const running = actions.findLast((each) => isOpen(each) && !isAwaitingApproval(each));
+  const waiting = actions.filter(isAwaitingApproval);
+  const isNextRemedy =
+    !isLeak(facts) && waiting.at(-1) === actions.at(-1) && !status.harm?.recoveredAt;
+  if (running?.status?.phase === 'Verifying' && isNextRemedy)
+    return sentences('that has not ended the problem', waitingText(waiting));
   // The Incident follows its action a moment later.
   if (
     running !== undefined &&
     (status.state === 'Mitigating' || status.reason === 'AwaitingApproval')
   )
     return progressText(running, status);
-  const waiting = actions.filter(isAwaitingApproval);
   if (waiting.length > 0) return waitingText(waiting);
   if (status.reason === 'AwaitingApproval') return 'waiting for approval';
   const simulated = actions.findLast((each) => phaseOf(each) === 'Simulated');

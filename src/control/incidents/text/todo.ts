@@ -3,6 +3,7 @@
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { ReachedLimit } from '../../../api/reached-limit.ts';
 import type { ManualStep } from '../../../api/replication.ts';
+import { isUndo } from '../../../base/domain/action-traits.ts';
 import { isOfChange } from '../../../base/domain/disturbance.ts';
 import { counted } from '../../../base/domain/format.ts';
 import { NOT_ALONE } from '../../../base/domain/revert.ts';
@@ -125,9 +126,16 @@ const causeStep = (facts: IncidentFacts, program: string): Step | null => {
   );
 };
 
-const undoStep = ({ status }: IncidentFacts): Step | null => {
+/** An escalation says so before the action ends. A suspect Secret is never among what was undone. */
+const isUndoneInVain = ({ status, actions }: IncidentFacts): boolean =>
+  status.state === 'Escalated' &&
+  actions.some((each) => isUndo(actionIdOf(each)) && isOpen(each) && isApplied(each)) &&
+  !status.changes?.some(({ suspect, kind }) => suspect && kind === 'Secret');
+
+const undoStep = (facts: IncidentFacts): Step | null => {
+  const { status } = facts;
   const { kind, name, undoCommand } = status.changes?.find(({ suspect }) => suspect) ?? {};
-  return undoCommand === undefined
+  return undoCommand === undefined || isUndoneInVain(facts)
     ? null
     : {
         text: `undo the change to ${kind} ${name} only if it was a mistake`,
@@ -210,15 +218,12 @@ const replacesAdvice = ({ status: { manualStep, reason, source } }: IncidentFact
   (reason === 'TargetBusy' ||
     (source === undefined && (reason === 'NoWayBack' || reason === 'OwnedByGit')));
 
-const isUndo = (action: HealingAction): boolean =>
-  ['revert', 'rollback'].includes(actionIdOf(action));
-
 /** A restart or an undo ends a failure, but leaves its cause in the code or in the manifests. */
 const afterCure = (facts: IncidentFacts, cure: HealingAction | undefined, program: string) => {
   const { concurrency, source } = facts.status;
   if (cure?.status?.suspension?.reason === 'FixedInGit') return [];
   if (cure?.status?.changeReturned) return [{ text: cure.status.changeReturned.message }];
-  if (cure === undefined || !isUndo(cure) || cure.spec.revert?.takesBack)
+  if (cure === undefined || !isUndo(actionIdOf(cure)) || cure.spec.revert?.takesBack)
     return [concurrency ? causeStep(facts, program) : null, codeStep(facts)];
   const what =
     cure.spec.revert?.deploy?.origin?.kind === 'Helm' ? 'values or the chart' : 'manifest';
@@ -257,14 +262,14 @@ const duringAction = (facts: IncidentFacts, program: string): readonly (Step | n
 /** An undo that was rejected, or did not help, is not advised again. */
 const afterUndo = (facts: IncidentFacts): Step | null => {
   const action = lastAction(facts);
-  if (action === undefined || !isUndo(action) || isLeak(facts)) return null;
+  if (action === undefined || !isUndo(actionIdOf(action)) || isLeak(facts)) return null;
   if (phaseOf(action) === 'Rejected')
     return investigation(
       facts,
       'the change stays, so deploy a fix, unless the failures are intended',
     );
   const isStillBlamed = isOfChange(facts.status.diagnosis?.cause?.kind) && !facts.status.suspension;
-  return action.status?.reason === 'Ineffective' && isStillBlamed
+  return (action.status?.reason === 'Ineffective' || isUndoneInVain(facts)) && isStillBlamed
     ? investigation(facts, 'look for another cause, beginning with the logs')
     : null;
 };

@@ -3,6 +3,7 @@
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { IncidentStatus } from '../../../api/incident.ts';
 import type { ManualFix } from '../../../api/incident-course.ts';
+import { traitsOf } from '../../../base/domain/action-traits.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import { isAtLeast } from '../../../base/domain/impact-level.ts';
 import type { Counts, RemedyCounter } from '../../../base/domain/track-record.ts';
@@ -37,11 +38,12 @@ export const returnsOf = ({
 /** `undefined`: it is not known whether the fixes are what the action would have done. */
 const isSameFix = (action: HealingAction, fixes: readonly ManualFix[]): boolean | undefined => {
   const { workload, revert } = action.spec;
-  const id = actionIdOf(action);
+  const { effect } = traitsOf(actionIdOf(action));
+  if (effect === 'Other') return undefined;
   const own = fixes.filter(({ name = workload.name }) => name === workload.name);
-  if (id === 'restart' || id === 'restartWorkload')
+  if (effect === 'Replaced')
     return own.filter(({ type }) => type === 'Restart').length === fixes.length;
-  if (id === 'resize' || id === 'raiseLimit') return own.some(({ type }) => type === 'Resources');
+  if (effect === 'LimitRaised') return own.some(({ type }) => type === 'Resources');
   const edits = revert
     ? fixes.filter(
         ({ type, name }) => type !== 'Restart' && revert.objects.some((each) => each.name === name),
@@ -97,7 +99,7 @@ export const countsOf = (action: HealingAction): Counts<RemedyCounter> => {
   };
 };
 
-/** The first report on an Incident is written just after its first request. */
+/** The first report on an Incident may be written just after its first request. */
 const FIRST_REPORT_MS = 10_000;
 
 /** Divides a wait by the impact during it. Before the first recorded level, that is unknown. */

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { isReplacement, restoresTemplate } from '../../../base/domain/action-traits.ts';
 import { isConcurrencyDetector } from '../../../base/domain/deadlock.ts';
 import { type Disturbance, isRootOf, isSure, SURE } from '../../../base/domain/disturbance.ts';
 import type { Plan } from '../../../base/domain/healing.ts';
 import { UNAVAILABLE } from '../../../base/domain/outage.ts';
 import { PASS, type Verdict } from '../../../base/domain/verdict.ts';
-import { cures, located, whyNoCure } from '../cures.ts';
+import { cures, located, mayHideRelease, whyNoCure } from '../cures.ts';
 import type { Guard } from '../guard.ts';
 import { livelockObjection } from '../livelock-rule.ts';
 import { workloadText } from '../object-names.ts';
@@ -20,12 +21,16 @@ const checkFinding = (plan: Plan): Verdict => {
 
 /** The restart of a pod that is not Ready always asks. */
 const isLeftToApprover = (
-  { diagnosis, step, needsApproval }: Plan,
+  { diagnosis, step, needsApproval, target }: Plan,
   found: Disturbance | null,
 ): boolean =>
-  step.action === 'restart'
+  isReplacement(step.action)
     ? diagnosis.cause === UNAVAILABLE
-    : step.action === 'rollback' && needsApproval === true && (found === null || !isSure(found));
+    : restoresTemplate(step.action) &&
+      needsApproval === true &&
+      (found === null ||
+        !isSure(found) ||
+        (isRootOf(found, target.workload.uid) && mayHideRelease(found.suspects[0])));
 
 /** A symptom says that something is wrong, not where. A leak or a deadlock is its own diagnosis. */
 export const confident: Guard<'confident'> = {

@@ -4,10 +4,11 @@
  * the claim is compared with what the kubelet measured: metrics.k8s.io, read by ourselves from the
  * API server.
  */
+import { isReplacement, isUndo } from '../../../base/domain/action-traits.ts';
 import { SEND_MEMORY } from '../../../base/domain/coverage.ts';
 import { DEADLOCK } from '../../../base/domain/deadlock.ts';
 import { unknown } from '../../../base/domain/fact.ts';
-import { changesWorkload, type Plan } from '../../../base/domain/healing.ts';
+import type { Plan } from '../../../base/domain/healing.ts';
 import { RESOURCE_METRICS } from '../../../base/domain/telemetry.ts';
 import { PASS, type Verdict } from '../../../base/domain/verdict.ts';
 import type { Guard, GuardInput } from '../guard.ts';
@@ -17,7 +18,7 @@ import { withFacts } from '../required-facts.ts';
 
 /** Without memory telemetry, metrics.k8s.io is the only source, and it cannot corroborate itself. A restart asks for approval instead. */
 const checkSingleSource = ({ live, target, step }: Plan): Verdict =>
-  live && step.action !== 'restart'
+  live && !isReplacement(step.action)
     ? {
         kind: 'Refuse',
         reason: 'NotCorroborated',
@@ -31,11 +32,7 @@ const checkSingleSource = ({ live, target, step }: Plan): Verdict =>
  */
 const checkSymptom = ({ plan, target, peers }: GuardInput): Verdict =>
   withFacts({ target }, (known) => {
-    if (
-      changesWorkload(plan.step.action) ||
-      plan.needsApproval === true ||
-      known.target?.ready === false
-    )
+    if (isUndo(plan.step.action) || plan.needsApproval === true || known.target?.ready === false)
       return PASS;
     // Only healthy replicas of the same code and configuration show that the fault would end with the process.
     const advice =
@@ -61,8 +58,7 @@ export const corroborated: Guard<'corroborated'> = {
     'Does metrics.k8s.io show the same growth, or was the container OOMKilled in that time? If it is the only source: is the action a restart, which then asks? For a symptom: is the pod not Ready, is approval required, or is the action a rollback? For a deadlock: does a probe fail, do authenticated senders of two workloads agree, or is approval required?',
   check: (input) => {
     const { nowMs, plan, corroboration } = input;
-    if (plan.diagnosis.cause === DEADLOCK && !changesWorkload(plan.step.action))
-      return checkDeadlock(input);
+    if (plan.diagnosis.cause === DEADLOCK && !isUndo(plan.step.action)) return checkDeadlock(input);
     if (plan.diagnosis.evidence.symptom !== undefined) return checkSymptom(input);
     if (plan.diagnosis.evidence.quantity === RESOURCE_METRICS) return checkSingleSource(plan);
     return withFacts({ corroboration }, ({ corroboration: series }) => {

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { HealingPolicy } from '../../../api/healing-policy.ts';
+import { actionOf, type HealingPolicy } from '../../../api/healing-policy.ts';
+import { isUndo } from '../../../base/domain/action-traits.ts';
 import { blocksReplacement, isBlocker } from '../../../base/domain/deadlock.ts';
+import { subjectKey } from '../../../base/domain/evidence.ts';
 import {
   isLeakPlan,
   type Plan,
@@ -10,6 +12,7 @@ import {
 } from '../../../base/domain/healing.ts';
 import { UNAVAILABLE } from '../../../base/domain/outage.ts';
 import { PASS } from '../../../base/domain/verdict.ts';
+import { servesNothing } from '../failing-pods.ts';
 import type { Guard, GuardInput } from '../guard.ts';
 import { healthyFloor } from '../healthy-floor.ts';
 import { nameList, workloadText } from '../object-names.ts';
@@ -33,11 +36,20 @@ const mayInterrupt = ({ plan, approvalReason }: Asked): boolean => {
   return isWorthIt && (plan.needsApproval === true || !plan.live);
 };
 
+/** Telemetry can be wrong or forged, so only an approver decides that Ready pods are not worth keeping. */
+const mayStopAll = (plan: Plan, { spec }: HealingPolicy, pods: PredictedState['pods']): boolean =>
+  isUndo(plan.step.action) &&
+  (plan.needsApproval === true || !plan.live) &&
+  subjectKey(plan.diagnosis.evidence) === plan.target.workload.uid &&
+  servesNothing(plan.diagnosis.evidence, pods, spec.safety.minHealthy) &&
+  spec.actions.every((step) => Object(actionOf(step).params).fewReplicas !== 'Refuse');
+
 const limitFor = (
   asked: Asked,
   policy: HealingPolicy,
-  { desiredReplicas, mayStopOne }: PredictedState,
+  { desiredReplicas, mayStopOne, pods }: PredictedState,
 ) => {
+  if (mayStopAll(asked.plan, policy, pods)) return 0;
   const { minHealthy: limit } = policy.spec.safety;
   return desiredReplicas > 0 && desiredReplicas <= 2 && mayStopOne && mayInterrupt(asked)
     ? Math.min(desiredReplicas - 1, healthyFloor(limit, desiredReplicas))
@@ -59,7 +71,7 @@ const remedyFor = ({ pods }: PredictedState): string => {
 export const minHealthy: Guard<'minHealthy'> = {
   id: 'minHealthy',
   title:
-    'Do at least `minHealthy` replicas, or as many as now, stay ready throughout the action, not counting a lock holder or the pods of a call cycle?',
+    'Do at least `minHealthy` replicas, or as many as now, stay ready throughout the action, not counting a lock holder, the pods of a call cycle or, for an approved undo under the default value, pods of which nearly all requests fail?',
   check: ({ plan, policy, predicted, objection, approvalReason }) =>
     withFacts({ policy, predicted }, (known) => {
       const name = workloadText(plan.target.workload);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { HealingPolicy } from '../../../api/healing-policy.ts';
+import { isUndo } from '../../../base/domain/action-traits.ts';
 import { endText, type UnixMs } from '../../../base/domain/clock.ts';
 import { isLasting } from '../../../base/domain/deadlock.ts';
 import { durationMs } from '../../../base/domain/duration.ts';
-import { changesWorkload } from '../../../base/domain/healing.ts';
 import { PASS, type Verdict } from '../../../base/domain/verdict.ts';
 import type { Guard } from '../guard.ts';
 import { isHarmlessLeakCure } from '../harmless-cure.ts';
@@ -55,7 +55,7 @@ export const noStorm: Guard<'noStorm'> = {
       const { total, healthy } = known.population;
       // Its population is without those that it is to cure, and the storm that is remembered may be theirs.
       const isCure =
-        changesWorkload(plan.step.action) ||
+        isUndo(plan.step.action) ||
         plan.trial !== undefined ||
         isLasting(plan.diagnosis.evidence.deadlock);
       if (isCure && total === 0) return PASS;

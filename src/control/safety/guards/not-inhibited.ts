@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { isReplacement } from '../../../base/domain/action-traits.ts';
 import { endText } from '../../../base/domain/clock.ts';
 import { blocksReplacement, DEADLOCK } from '../../../base/domain/deadlock.ts';
 import { isRootOf, isSure } from '../../../base/domain/disturbance.ts';
@@ -29,7 +30,7 @@ export const notInhibited: Guard<'notInhibited'> = {
       const { plan, isDeadlockVictim, nowMs } = input;
       const { target, diagnosis, step } = plan;
       const isForSymptom = diagnosis.evidence.symptom !== undefined && diagnosis.cause !== DEADLOCK;
-      if (isDeadlockVictim && isForSymptom && step.action === 'restart') {
+      if (isDeadlockVictim && isForSymptom && isReplacement(step.action)) {
         const message = `the symptoms of ${workloadText(target.workload)} come from a deadlock, for which only its blocker is restarted`;
         return { kind: 'Refuse', reason: 'Inhibited', message };
       }

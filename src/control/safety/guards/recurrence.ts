@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { limitsFor } from '../../../api/limits.ts';
+import { changesWorkload } from '../../../base/domain/action-traits.ts';
 import { DEADLOCK } from '../../../base/domain/deadlock.ts';
 import { durationMs, humanDuration } from '../../../base/domain/duration.ts';
 import {
   type ActionSummary,
-  changesWorkload,
   isDisruptive,
   isLeakPlan,
   type Plan,

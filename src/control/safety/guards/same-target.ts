@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import { actionOf, detectorOf, type HealingPolicy } from '../../../api/healing-policy.ts';
 import { ownPolicyOf, selectingTarget } from '../../../api/policy-target.ts';
+import { changesWorkload } from '../../../base/domain/action-traits.ts';
 import { DEADLOCK } from '../../../base/domain/deadlock.ts';
 import {
-  changesWorkload,
   isLeakPlan,
   type Plan,
   type PodFacts,

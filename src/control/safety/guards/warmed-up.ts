@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+import { isStopgap } from '../../../base/domain/action-traits.ts';
 import { humanDuration } from '../../../base/domain/duration.ts';
-import { isLeakPlan, isNotReadyYet, isStopgap } from '../../../base/domain/healing.ts';
+import { isLeakPlan, isNotReadyYet } from '../../../base/domain/healing.ts';
 import { PASS, type Verdict } from '../../../base/domain/verdict.ts';
 import { isWarmingUp, WARM_UP } from '../../../base/domain/warm-up.ts';
 import type { Guard } from '../guard.ts';

@@ -5,7 +5,7 @@ import { durationMs } from '../../../base/domain/duration.ts';
 import type { Formula } from '../../../theory/temporal/formula.ts';
 import type { Truth } from '../../../theory/temporal/monitor.ts';
 import { constant, signalOf } from '../../../theory/temporal/signal.ts';
-import { evaluate, type Fault, type Verdict } from '../../expression/expression.ts';
+import { type CompileError, evaluate, type Verdict } from '../../expression/expression.ts';
 import type { Spend } from '../../expression/meter.ts';
 import type { Program, Values } from '../../expression/program.ts';
 import { compiledExpression, type Expression, faultsText } from '../cel-expression.ts';
@@ -46,7 +46,7 @@ export const faultAt = (
   field: string,
   source: string,
   offset: number,
-  fault: Pick<Fault, 'message' | 'isCutShort'>,
+  fault: Pick<CompileError, 'message' | 'isCutShort'>,
 ): RuleFault => {
   const lines = source.slice(0, offset).split('\n');
   const place = { line: lines.length, column: (lines.at(-1)?.length ?? 0) + 1 };

@@ -2,7 +2,7 @@
 /** Model of the environment: it changes the load, causes one problem at a time, and one fault while that is being healed. */
 import { counted } from '../../../base/domain/format.ts';
 import type { Snapshots } from './snapshots.ts';
-import type { Actor, Outage, Problem, State, Step } from './state.ts';
+import type { Actor, ModelProblem, Outage, State, Step } from './state.ts';
 import { type World, ZONES } from './world.ts';
 
 const step = (to: State, event: () => string): Step => ({
@@ -28,7 +28,7 @@ export const loadActor =
       );
 
 /** Says what is wrong, as a clause. */
-export const problemText = ({ pods }: World, { kind, pod }: Problem): string => {
+export const problemText = ({ pods }: World, { kind, pod }: ModelProblem): string => {
   const name = pods(pod + 1)[pod]?.name;
   return {
     leak: `pod ${name} leaks memory`,
@@ -40,7 +40,7 @@ export const problemText = ({ pods }: World, { kind, pod }: Problem): string => 
 
 /** Causes problems. */
 export const problemActor =
-  (world: World, problems: readonly Problem[]): Actor =>
+  (world: World, problems: readonly ModelProblem[]): Actor =>
   (state) =>
     (isQuiet(state) ? problems : [])
       .filter(({ pod }) => pod < state.replicas)

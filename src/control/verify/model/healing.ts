@@ -3,12 +3,8 @@
 
 import type { InvariantSpec } from '../../../api/invariant-spec.ts';
 import { asksFirst } from '../../../api/step-mode.ts';
-import {
-  isStopgap,
-  type Plan,
-  type PredictedState,
-  readyReplicasIn,
-} from '../../../base/domain/healing.ts';
+import { isStopgap } from '../../../base/domain/action-traits.ts';
+import { type Plan, type PredictedState, readyReplicasIn } from '../../../base/domain/healing.ts';
 import type { ActionFacts } from '../../healing/execute/action.ts';
 import { resolveAndPreview } from '../../healing/execute/gather/preview.ts';
 import { stateAtRisk } from '../../healing/execute/shared/state-at-risk.ts';
@@ -19,7 +15,14 @@ import { type GuardId, guards } from '../../safety/guards/index.ts';
 import { budgetStatus } from './disruption-budget.ts';
 import { healingRivals } from './problems.ts';
 import { actionFor, NOT_MODELLED, type Snapshots } from './snapshots.ts';
-import { type Actor, cachedBy, type Problem, podsKey, type State, type Step } from './state.ts';
+import {
+  type Actor,
+  cachedBy,
+  type ModelProblem,
+  podsKey,
+  type State,
+  type Step,
+} from './state.ts';
 import type { World } from './world.ts';
 
 /**
@@ -79,7 +82,7 @@ const admit = (
   plan: Plan,
 ): Admission => {
   const { world } = snapshots;
-  const policy = (state.problem as Problem).policy.value;
+  const policy = (state.problem as ModelProblem).policy.value;
   const action = actionFor(plan);
   const input = snapshots.actionFacts(state, plan);
   const { actFacts, predicted, objection } = resolveAndPreview(action, snapshots.seen(input));
@@ -113,7 +116,7 @@ const admit = (
 };
 
 /** Names the policy of a problem as an actor. */
-export const policyActor = ({ policy: { id } }: Pick<Problem, 'policy'>): string =>
+export const policyActor = ({ policy: { id } }: Pick<ModelProblem, 'policy'>): string =>
   `${id.kind} ${id.name}`;
 
 /** The healing controller for one workload. */
@@ -152,7 +155,7 @@ export class Healing {
   #resize(state: State, { step }: Plan): readonly Step[] {
     if (!this.#isResizeContested || state.resources !== 'Declared' || state.outage !== null)
       return [];
-    const actor = policyActor(state.problem as Problem);
+    const actor = policyActor(state.problem as ModelProblem);
     const event = () => `step ${step.name} raises the memory limit of the pod in place`;
     return [{ to: { ...state, resources: 'Raised' }, label: { actor, event } }];
   }
@@ -171,6 +174,6 @@ export class Healing {
       const pods = this.#snapshots.podsIn(to);
       return `step ${action.plan.step.name} ${isOver ? 'ends' : verb}: ${readyReplicasIn(pods)} of ${pods.desiredReplicas} replicas are Ready`;
     };
-    return { to, label: { actor: policyActor(state.problem as Problem), event } };
+    return { to, label: { actor: policyActor(state.problem as ModelProblem), event } };
   }
 }

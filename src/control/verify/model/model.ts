@@ -9,7 +9,7 @@ import { type Invariants, invariantsOf } from './invariants.ts';
 import { problemsOf } from './problems.ts';
 import { type ReplicaLimit, replicaLimitOf } from './replica-limit.ts';
 import { Snapshots } from './snapshots.ts';
-import { type Actor, type Label, type Problem, type State, stateKey } from './state.ts';
+import { type Actor, type Label, type ModelProblem, type State, stateKey } from './state.ts';
 import {
   evictingActor,
   resizingActor,
@@ -28,7 +28,7 @@ export interface Model extends System<State, Label> {
   readonly isAmbiguous: boolean;
   readonly verticals: readonly Vertical[];
   readonly invariants: Invariants;
-  readonly problems: readonly Problem[];
+  readonly problems: readonly ModelProblem[];
   readonly healing: Healing;
   readonly scaling: ReturnType<typeof scalingOf> | null;
   readonly limit: ReplicaLimit;

@@ -13,7 +13,7 @@ import type { Diagnosis, PodFacts } from '../../../base/domain/healing.ts';
 import { UNAVAILABLE } from '../../../base/domain/outage.ts';
 import { actions } from '../../healing/actions/index.ts';
 import { plansFor } from '../../healing/plan/planner.ts';
-import type { Problem } from './state.ts';
+import type { ModelProblem } from './state.ts';
 import { type World, ZONES } from './world.ts';
 
 /** Lists the policies that compete with one for healing the workload. */
@@ -39,7 +39,7 @@ export const isOutranked = (
   );
 };
 
-const kindsOf = (trigger: PolicyTrigger): readonly Problem['kind'][] => {
+const kindsOf = (trigger: PolicyTrigger): readonly ModelProblem['kind'][] => {
   const { type } = detectorOf(trigger);
   if (type === 'MemoryLeak') return ['leak'];
   if (type === UNAVAILABLE) return [];
@@ -52,7 +52,7 @@ const diagnosisOf = (
   { metadata }: HealingPolicy,
   found: {
     readonly trigger: PolicyTrigger;
-    readonly kind: Problem['kind'];
+    readonly kind: ModelProblem['kind'];
     readonly pod: PodFacts;
   },
 ): Diagnosis => {
@@ -85,7 +85,10 @@ const diagnosisOf = (
 };
 
 /** Pods differ only in their zone and in leading the group. A follower comes first, as the more ordinary case. */
-const distinctPods = ({ hasZones, isQuorum }: World, kind: Problem['kind']): readonly number[] => {
+const distinctPods = (
+  { hasZones, isQuorum }: World,
+  kind: ModelProblem['kind'],
+): readonly number[] => {
   if (kind === 'release' || kind === 'crashingRelease') return [0];
   if (isQuorum) return hasZones ? [1, 2, 3, 0] : [1, 0];
   return hasZones ? ZONES.map((_, index) => index) : [0];
@@ -100,7 +103,7 @@ const withoutDryRuns = (policy: HealingPolicy): HealingPolicy => {
 };
 
 /** Lists the problems. Of those with the same steps and effects, only the first is kept. */
-export const problemsOf = (world: World): readonly Problem[] => {
+export const problemsOf = (world: World): readonly ModelProblem[] => {
   const all = world.policies
     .filter(({ value }) => !isOutranked(world, value, healingRivals(world, value)))
     .flatMap((policy) =>

@@ -30,7 +30,7 @@ import { windowBlockOf } from '../../safety/window-state.ts';
 import { hasPrimary, minReadyOf } from '../group-kind.ts';
 import type { Manifest } from '../manifest.ts';
 import { budgetStatus } from './disruption-budget.ts';
-import { cachedBy, type Problem, podsKey, type State } from './state.ts';
+import { cachedBy, type ModelProblem, podsKey, type State } from './state.ts';
 import { CURRENT_HASH, type World, ZONES } from './world.ts';
 
 /** A fact that the model does not have. */
@@ -199,7 +199,7 @@ export class Snapshots {
 
   /** The input of an action for the problem of a state. */
   actionFacts(state: State, plan: Plan): ActionFacts {
-    const { policy, pod } = state.problem as Problem;
+    const { policy, pod } = state.problem as ModelProblem;
     const { nowMs, rawPod, container } = this.world;
     const { pods: peers } = this.podsIn(state);
     const action = actionFor(plan);

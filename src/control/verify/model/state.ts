@@ -9,7 +9,7 @@ import type { Move } from '../../../theory/checking/search.ts';
 import type { Parsed } from '../rules.ts';
 
 /** Something that a trigger of a policy detects. */
-export interface Problem {
+export interface ModelProblem {
   readonly id: number;
   readonly kind: 'leak' | 'symptom' | 'release' | 'crashingRelease';
   readonly policy: Parsed<HealingPolicy>;
@@ -42,7 +42,7 @@ export interface State {
   readonly replicas: number;
   /** The minimum that `autoscale` has set on the autoscaler; 0: none. */
   readonly floor: number;
-  readonly problem: Problem | null;
+  readonly problem: ModelProblem | null;
   readonly action: Running | null;
   readonly outage: Outage | null;
   /**

@@ -12,7 +12,7 @@ import type { InvariantResult } from '../../safety/invariant.ts';
 import type { Field, Rule } from '../finding.ts';
 import { policyActor } from '../model/healing.ts';
 import type { Model } from '../model/model.ts';
-import type { Problem, State } from '../model/state.ts';
+import type { ModelProblem, State } from '../model/state.ts';
 import {
   type Explored,
   type Property,
@@ -75,7 +75,7 @@ const blameSize = ({ rule, resultIn }: Requirement, state: State, model: Model):
 };
 
 const blameAction = ({ toleratedMs }: Requirement, state: State): Blame | null => {
-  const problem = state.problem as Problem;
+  const problem = state.problem as ModelProblem;
   const { index, name } = (state.action as NonNullable<State['action']>).plan.step;
   if (toleratedMs >= durationMs(problem.policy.value.spec.actions[index]?.settle ?? '0s'))
     return null;

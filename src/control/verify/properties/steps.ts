@@ -8,8 +8,8 @@ import {
 } from '../../../api/healing-policy.ts';
 import { selectingTarget } from '../../../api/policy-target.ts';
 import { DEFAULT_MIN_HEALTHY } from '../../../api/safety.ts';
+import { isStopgap } from '../../../base/domain/action-traits.ts';
 import { isConcurrencyDetector } from '../../../base/domain/deadlock.ts';
-import { isStopgap } from '../../../base/domain/healing.ts';
 import { UNAVAILABLE } from '../../../base/domain/outage.ts';
 import { findLasso } from '../../../theory/checking/lasso.ts';
 import { shortestTrace } from '../../../theory/checking/search.ts';
@@ -20,7 +20,7 @@ import { problemText } from '../model/environment.ts';
 import { type Admission, policyActor } from '../model/healing.ts';
 import type { Model } from '../model/model.ts';
 import { healingRivals, isOutranked } from '../model/problems.ts';
-import { controllerOf, type Problem, type State } from '../model/state.ts';
+import { controllerOf, type ModelProblem, type State } from '../model/state.ts';
 import type { Parsed } from '../rules.ts';
 import {
   type Explored,
@@ -97,7 +97,7 @@ const tie = (
   message: `no policy acts on ${workloadText(model)}: ${message}`,
 });
 
-const unhealed = ({ model, graph }: Explored, problem: Problem): readonly Violation[] => {
+const unhealed = ({ model, graph }: Explored, problem: ModelProblem): readonly Violation[] => {
   const curesIn = (state: State) =>
     model.healing.admissionsIn(state).filter(({ plan }) => !isStopgap(plan.step.action));
   const trace = findLasso(graph, {

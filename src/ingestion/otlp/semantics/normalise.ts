@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { IdentityClaim } from '../../../base/domain/identity-claim.ts';
 import type { Batch } from '../../../base/domain/telemetry.ts';
+import type { DeclaredOptions } from '../../declared/declaration.ts';
 import type { Columns } from '../decode/columns.ts';
 import { BatchDraft } from './batch-draft.ts';
 import { normaliseSpanFlags } from './flags.ts';
@@ -24,7 +26,7 @@ const DEFAULTS = {
   maxResources: 22_000,
 };
 
-export interface NormaliserOptions extends Partial<typeof DEFAULTS> {
+export interface NormaliserOptions extends Partial<typeof DEFAULTS>, DeclaredOptions {
   /**
    * Says whether a claim names a container that there is. A container's own figures take the place of
    * the sum over its pod only then; missing: always.

@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { IdentityClaim } from '../../../base/domain/identity-claim.ts';
+import type { DeclaredOptions } from '../../declared/declaration.ts';
 import type { BatchDraft } from './batch-draft.ts';
 import { SourceCache } from './identity-claim.ts';
 import { Journal } from './journal.ts';
 import { JournaledLru } from './journaled-lru.ts';
 import type { ContainerLives } from './metrics/container-lives.ts';
+import { declaredNames } from './metrics/declared-names.ts';
 import type { GaugeOwner } from './metrics/gauge-owner.ts';
 import { SeriesCache, type SeriesState } from './metrics/known-series.ts';
+import type { MetricName } from './metrics/metric-names.ts';
 import type { NormaliserCounters } from './normaliser-counters.ts';
 
 export interface Context {
@@ -17,7 +21,7 @@ export interface Context {
 }
 
 /** Caps of the tables. */
-export interface StateBounds {
+export interface StateBounds extends DeclaredOptions {
   readonly maxSeries: number;
   readonly maxResources: number;
   /** Says whether a claim names a container that there is; missing: all do. */
@@ -35,6 +39,9 @@ export class NormaliserState {
   readonly sources: SourceCache;
   /** Series of wanted metrics. */
   readonly known: SeriesCache;
+  /** Series of declared metrics. A Collector may forward very many, which must not displace the others. */
+  readonly #declared: SeriesCache;
+  readonly declaredNames: ReadonlyMap<string, MetricName>;
   /** What the last batch changed in {@link known}. */
   readonly journal = new Journal<SeriesState | undefined>();
   readonly gaugeOwners: JournaledLru<GaugeOwner>;
@@ -50,6 +57,11 @@ export class NormaliserState {
   constructor(bounds: StateBounds) {
     this.sources = new SourceCache(bounds.maxResources);
     this.known = new SeriesCache(bounds.maxSeries);
+    this.#declared = new SeriesCache(bounds.maxSeries);
+    this.declaredNames = declaredNames(
+      bounds.declaredMetrics ?? [],
+      bounds.trustedNamespaces ?? [],
+    );
     this.isContainer = bounds.isContainer ?? (() => true);
     this.exceptions = new JournaledLru(MAX_EXCEPTIONS);
     this.gaugeOwners = new JournaledLru(bounds.maxSeries);
@@ -63,19 +75,24 @@ export class NormaliserState {
    * they are meant to go.
    */
   get evicted(): number {
-    const tables = [...this.#tables(), this.sources.table, this.known.table];
+    const tables = [...this.#tables(), this.sources.table, this.known.table, this.#declared.table];
     return tables.reduce((sum, table) => sum + table.evicted, 0);
+  }
+
+  seriesOf({ declared }: MetricName): SeriesCache {
+    return declared === undefined ? this.known : this.#declared;
   }
 
   /** Sets the time at which the next batch was received. */
   begin(nowMs: UnixMs): void {
     this.sources.table.nowMs = nowMs;
     this.known.table.nowMs = nowMs;
+    this.#declared.table.nowMs = nowMs;
   }
 
   /** The tenants that have lost current resources or series since the last call. */
   takeCrowded(): readonly string[] {
-    const sets = [this.sources.table.crowded, this.known.table.crowded];
+    const sets = [this.sources, this.known, this.#declared].map(({ table }) => table.crowded);
     const tenants = sets.flatMap((each) => [...each]);
     for (const each of sets) each.clear();
     return tenants;

@@ -7,11 +7,11 @@ import {
   type ChangeKind,
   type WorkloadChange,
 } from '../../../../src/base/domain/change.ts';
-import type { Candidate, Fault, Role } from '../../../../src/base/domain/changes/facts.ts';
+import type { Candidate, FaultFacts, Role } from '../../../../src/base/domain/changes/facts.ts';
 import { suspectsAmong, verdictsOn } from '../../../../src/base/domain/changes/verdict.ts';
 import type { OutageReason } from '../../../../src/base/domain/outage.ts';
 
-const FAULT: Fault = {
+const FAULT: FaultFacts = {
   onsetMs: 30_000,
   untilMs: 60_000,
   kind: 'Code',
@@ -45,7 +45,7 @@ const cordon = (how: 'added' | 'removed') =>
   changed('Node', how, 'cause', { fields: [{ path: 'spec.unschedulable', how }] });
 const outage = (reason: OutageReason) => ({ kind: 'Unavailable', outage: { reason } }) as const;
 
-it.each<[string, Partial<Fault>, readonly Candidate[], readonly string[]]>([
+it.each<[string, Partial<FaultFacts>, readonly Candidate[], readonly string[]]>([
   [
     'its deleted Service before a release that only the time points to',
     { kind: 'Rollout', isConfirmed: false, detectors: ['ErrorRate'] },
@@ -115,7 +115,7 @@ const deletion = changed('Service', 'cart', 'other', { operation: 'Deleted' });
 const missing = (kind: string) =>
   ({ outage: { reason: 'ConfigMissing', object: { kind, name: 'web' } } }) as const;
 
-it.each<[string, Partial<Fault>, Candidate]>([
+it.each<[string, Partial<FaultFacts>, Candidate]>([
   ['NotWhatPodsDifferIn', outage('Crashing'), { ...edit, pods: 'HealthyHaveIt' }],
   ['LeadsToReason', missing('ConfigMap'), { ...edit, pods: 'HealthyHaveIt' }],
   ['OtherReason', missing('Secret'), edit],
@@ -147,6 +147,30 @@ it.each<[string, Partial<Fault>, Candidate]>([
 ])('decides by %s for %j', (check, fault, candidate) => {
   expect(verdictsOn([candidate], { ...FAULT, ...fault })).toMatchObject([{ check }]);
 });
+
+it.each<[boolean, number, Partial<FaultFacts>]>([
+  [true, 0, {}],
+  [false, -60_000, {}],
+  [false, 0, { isOfOnePod: true }],
+  [false, 0, { errors: ['LoginRefused'] }],
+  [false, 0, { kind: 'Slow' }],
+])(
+  'suspects a release (%s) whose migration ended at %d ms, for %j',
+  (isSuspect, endedMs, fault) => {
+    const fields = [
+      { path: 'spec.template.spec.containers[app].image', from: 'web:1', to: 'web:2' },
+    ];
+    const jobs = [
+      { name: 'migrate', images: ['web:2'], releases: [], createdMs: -90_000, endedMs },
+    ];
+    const [found] = verdictsOn([changed('Template', 'web', 'cause', { fields })], {
+      ...FAULT,
+      jobs,
+      ...fault,
+    });
+    expect(found?.check === 'SinceMigration').toBe(isSuspect);
+  },
+);
 
 it('never suspects a change that came after the fault, or that healthy pods have too', () => {
   const candidate = fc

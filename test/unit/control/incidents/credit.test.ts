@@ -7,7 +7,7 @@ import { timeText } from '../../../../src/base/domain/clock.ts';
 import { FIELD_MANAGER } from '../../../../src/base/domain/cluster.ts';
 import type { ActionSummary } from '../../../../src/base/domain/healing.ts';
 import { proposal } from '../../../../src/control/healing/actions/restart/propose.ts';
-import type { Problem } from '../../../../src/control/healing/plan/remedy.ts';
+import type { PlanInput } from '../../../../src/control/healing/plan/remedy.ts';
 import { helpedBefore } from '../../../../src/control/healing/plan/trial-history.ts';
 import { whyNoCredit } from '../../../../src/control/incidents/credit.ts';
 import { deadlineText, lengthText } from '../../../../src/control/incidents/text/time.ts';
@@ -102,7 +102,7 @@ describe('an action without credit for the recovery', () => {
         diagnoses: [{ cause: 'Deadlock', subject, evidence: { firing: true, deadlock } }],
         records: [{ ...record, action: 'restart', live: true, ...ending }],
       };
-      return proposal.propose(problem as Problem, [{ index: 0, name: 'a', action: 'restart' }]);
+      return proposal.propose(problem as PlanInput, [{ index: 0, name: 'a', action: 'restart' }]);
     };
     expect([EFFECTIVE, DENIED, UNVERIFIED].map((each) => plansAfter(each).length)).toEqual([
       1, 1, 0,

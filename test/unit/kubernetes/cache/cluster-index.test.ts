@@ -220,7 +220,7 @@ describe('ClusterIndex', () => {
     put('pods', 'a', 'a');
     put('deployments', 'a', '');
     const nothing = { pods: new Map(), owners: new Set(), workloads: new Map(), reverts: [] };
-    expect(index.takeChanges()).toEqual(nothing);
+    expect(index.takeChanges()).toEqual({ ...nothing, routes: [] });
     put('healingpolicies', 'b', '');
     index.apply({ resource: 'healingpolicies', namespace: 'shop', name: 'b', object: null });
     bindings.refresh(index, analysis);

@@ -92,7 +92,7 @@ const Line = (props: { label: string; text: string; lines: number; class?: strin
 type WithLog = IncidentDetail & { readonly logLine: string | undefined };
 
 /** The first two of the four lines. */
-const Problem = ({ cause, impact, logLine }: WithLog) => (
+const ProblemSummary = ({ cause, impact, logLine }: WithLog) => (
   <>
     <Line label="Impact" text={impact} lines={3} class="harm" />
     <Line label="Cause" text={cause} lines={logLine ? 3 : 5} class="cause" />
@@ -201,7 +201,7 @@ const Lead = (incident: WithLog) => {
   return (
     <>
       <dl class="four-lines">
-        <Problem {...incident} />
+        <ProblemSummary {...incident} />
       </dl>
       {cards(outcomes.filter((each) => !isHistory(each)))}
       {undecided.length > 0 && (

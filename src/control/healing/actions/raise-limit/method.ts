@@ -44,6 +44,8 @@ export const whyNotTemplate = (facts: Facts): string | null => {
   const { ref, update } = facts.workload;
   if (facts.trial?.suspicion === 'WorkersKilled')
     return 'OOM kills that are only suspected do not justify a new template';
+  if (facts.trial?.suspicion === 'CpuBursts')
+    return 'throttling that is only suspected does not justify a new template';
   const owner = ownerOf(facts.read?.['workload'], 'template');
   if (owner !== undefined) return `its template belongs to ${owner.name}`;
   if (isUndoneByAbort(ref.kind))

@@ -6,7 +6,7 @@ import type { Plan, PlanStep } from '../../../../base/domain/healing.ts';
 import { isLeak } from '../../diagnose/causes/problems.ts';
 import { RESOURCES } from '../../diagnose/limits/resources.ts';
 import type { Shortage } from '../../diagnose/limits/shortage.ts';
-import type { Problem, Remedy } from '../../plan/remedy.ts';
+import type { PlanInput, Remedy } from '../../plan/remedy.ts';
 import type { TrialContext, TrialSubject } from '../../plan/trial-context.ts';
 import { OUTGROWN, planTrial, type TrialProposal } from '../../plan/trials.ts';
 import { type Params, raiseLimitParams } from './params.ts';
@@ -53,12 +53,13 @@ const withReachableGoal = (plan: Plan): Plan => {
 };
 
 /** Nothing but the time points to a setting, while new code or a lower limit is a likely cause of any OOM kill. */
-const suspectsOnlySettings = ({ suspects = [] }: Problem): boolean =>
+const suspectsOnlySettings = ({ suspects = [] }: PlanInput): boolean =>
   suspects.length > 0 &&
   suspects.every(({ change }) => change.kind === 'ConfigMap' || isRestartOnly(change));
 
-const suspicionOf = (problem: Problem, shortage: Shortage): string => {
-  if (shortage === problem.trial?.suspected) return 'WorkersKilled';
+const suspicionOf = (problem: PlanInput, shortage: Shortage): string => {
+  if (shortage === problem.trial?.suspected)
+    return shortage.resource === 'cpu' ? 'CpuBursts' : 'WorkersKilled';
   return shortage.isOutgrown && suspectsOnlySettings(problem)
     ? OUTGROWN
     : RESOURCES[shortage.resource].type;
@@ -75,7 +76,7 @@ const isLeaking = ({ state }: TrialContext, { workload: { ref } }: TrialSubject)
         each.spec.subject.workload.uid === ref.uid,
     );
 
-const planFor = (problem: Problem, step: PlanStep): readonly Plan[] => {
+const planFor = (problem: PlanInput, step: PlanStep): readonly Plan[] => {
   const { trial, policy, incident } = problem;
   const [shortage, stated] = [trial?.shortage ?? trial?.suspected, policy.spec.actions[step.index]];
   const params = stated && raiseLimitParams.safeParse(actionOf(stated).params).data;
@@ -85,8 +86,8 @@ const planFor = (problem: Problem, step: PlanStep): readonly Plan[] => {
     pods.some(({ uid }) => uid === pod.uid),
   );
   if (subject === undefined || (resource === 'memory' && isLeaking(trial, subject))) return [];
-  const ofResource = resource === 'memory' ? bySurvival : bySpeed;
-  const comparison = (trial.shortage ? ofResource : byErrors)(subject.symptoms, shortage, params);
+  const ofMemory = trial.shortage ? bySurvival : byErrors;
+  const comparison = (resource === 'cpu' ? bySpeed : ofMemory)(subject.symptoms, shortage, params);
   if (comparison === undefined || (params.resource ?? resource) !== resource) return [];
   // A resize that the kubelet has refused has tried nothing, so the template gets one turn.
   const refused = trial.history.find(
@@ -106,7 +107,7 @@ const planFor = (problem: Problem, step: PlanStep): readonly Plan[] => {
 };
 
 export const proposal: Omit<Remedy, 'id'> = {
-  fits: 'Repeated OOM kills, also suspected ones of worker processes, or a slow workload most of whose pods are at their CPU limit, unless a leak, a change or a dependency explains it.',
+  fits: 'Repeated OOM kills, also suspected ones of worker processes, or a slow workload whose pods are at or near their CPU limit, unless a leak, a change or a dependency explains it.',
   treats: 'Trial',
   propose: (problem, steps) => steps.flatMap((step) => planFor(problem, step)),
 };

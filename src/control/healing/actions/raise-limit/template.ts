@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The higher limit as a change of the pod template, which the workload's controller rolls out. */
-import { MAX_PODS_TO_COME, type PredictedState } from '../../../../base/domain/healing.ts';
+import { MAX_PODS_TO_COME, type PredictedState, serves } from '../../../../base/domain/healing.ts';
 import { parseQuantity } from '../../../../base/domain/quantity-text.ts';
 import { collectionOf } from '../../../../base/domain/workload-kinds.ts';
 import { unavailable } from '../../../../kubernetes/objects/max-unavailable.ts';
@@ -9,7 +9,6 @@ import { settingFields } from '../../diagnose/limits/edit.ts';
 import { inTemplate, templateFields } from '../../diagnose/limits/target.ts';
 import type { Intent, ProbeResult } from '../../execute/action.ts';
 import { handBack } from '../../execute/shared/rollout/hand-back.ts';
-import { serves } from '../../execute/shared/rollout/progress.ts';
 import { replacementOf } from '../../execute/shared/writes.ts';
 import { operationsOf } from './in-place.ts';
 import type { Facts } from './params.ts';

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-import { type ActionSummary, isStopgap } from '../../../../base/domain/healing.ts';
+import { isStopgap } from '../../../../base/domain/action-traits.ts';
+import type { ActionSummary } from '../../../../base/domain/healing.ts';
 import { isDisturbing, stopgapOn } from '../../../safety/counted-records.ts';
 import { type Leak, leaksFor } from '../../plan/leaks.ts';
-import type { Problem, Remedy } from '../../plan/remedy.ts';
+import type { PlanInput, Remedy } from '../../plan/remedy.ts';
 
 /** The first half of the horizon is left to the fix, because most refusals clear on their own. */
 const HORIZON_SHARE = 0.5;
@@ -17,7 +18,7 @@ const claimsPod = ({ open, phase, actedAtMs }: ActionSummary): boolean =>
 
 const isDue = (
   { plan, timeToOomMs, horizonMs }: Leak,
-  { records = [], blockers }: Problem,
+  { records = [], blockers }: PlanInput,
 ): boolean => {
   const { target, diagnosis } = plan;
   // A higher limit does not enlarge a heap that has its own ceiling.

@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { at, listAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { FAILS_ALL } from '../../../safety/failing-pods.ts';
 import { refusalOf } from '../../../safety/guard-table.ts';
 import { minHealthy } from '../../../safety/guards/min-healthy.ts';
 import type { Action, ActionFacts } from '../../execute/action.ts';
@@ -32,9 +33,6 @@ const params = z
     'Replaces one pod of a workload whose pods all fail, and the others only if the new one does clearly better.',
   );
 
-/** From this share of failed requests on, a Ready pod is no loss. */
-const FAILS_ALL = 0.9;
-
 const isReplacementFirst = (facts: ActionFacts): boolean =>
   facts.record.spec ? startsReplacementFirst(facts.record.spec) : surgeBlocker(facts) === null;
 
@@ -49,6 +47,8 @@ const WHY: Readonly<Record<string, string>> = {
     'keeps crashing, and may be finding a lock file or a socket of its last run in an emptyDir',
   PoolExhausted:
     'gets no connection from its pool although no statement is slow, so it may have leaked them',
+  FailsCallers:
+    'fails the calls of its client, and a new pod would load its certificates and open its connections again, but lose what is only in memory',
   Failing: 'fails, and no change or dependency is known to explain it',
 } satisfies Record<Suspicion, string>;
 

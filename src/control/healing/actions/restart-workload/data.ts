@@ -15,6 +15,15 @@ const localData = ({ rawTarget, container }: ActionFacts): string | undefined =>
     .find((name) => ['emptyDir', 'hostPath'].some((type) => at(named('volumes', name), type)));
 };
 
+const STORE_IMAGE =
+  /(?:^|\/)(?:redis(?:-stack(?:-server)?)?|valkey|keydb|dragonfly|postgres(?:ql)?|mysql|mariadb|mongo(?:db)?|etcd|rabbitmq|kafka)(?:[:@][^/]*)?$/;
+
+/** Without a volume, a new pod of a data store is empty. It would answer without errors, and so pass its trial. */
+export const emptiedStore = ({ rawTarget, target }: ActionFacts): string | null =>
+  listAt(rawTarget, 'spec', 'containers').some((each) => STORE_IMAGE.test(textAt(each, 'image')))
+    ? `pod ${target.name} runs a data store, so a restart may lose data`
+    : null;
+
 /** Says why a pod may hold data; `null`: nothing suggests it. */
 export const dataAtRisk = (facts: ActionFacts): string | null => {
   const [{ target }, volume] = [facts, localData(facts)];

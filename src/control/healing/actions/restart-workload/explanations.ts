@@ -4,7 +4,7 @@
  * One that is only likely delays it, until it has had the time to show or to be fixed. Pure.
  */
 import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { isShared, isSure } from '../../../../base/domain/disturbance.ts';
+import { isOfChange, isShared, isSure } from '../../../../base/domain/disturbance.ts';
 import {
   beganAtMs,
   isRefusedToCallers,
@@ -41,7 +41,9 @@ type Explanation = readonly [forMs: number, applies: (input: Input, lead: Lead) 
 const REPAIR_MS = 600_000;
 
 /** Below this probability, the first suspect is only where the fault shows most. */
-const UNLIKELY = 0.2;
+const UNLIKELY = 0.4;
+
+const FAILS_CALLERS = ['Crash', 'Database', 'Unavailable', 'Upstream'];
 
 const isConfirmed = ({ disturbance }: Input): boolean =>
   disturbance !== null && isSure(disturbance);
@@ -99,6 +101,11 @@ const OF_FAILED_CONNECTIONS = {
   sharedFault: [Infinity, coincides],
   notReportedYet: [DOUBT_MS, () => true],
   serverDown: [2 * DOUBT_MS, (_, { unreached }) => unreached !== 'Ready'],
+  // An address that was given up does not respond. A host that refuses is there, and its database is not running.
+  serverStopped: [
+    REPAIR_MS,
+    (input, { unreached }) => unreached === 'Outside' && hasError(input, 'StoppedListening'),
+  ],
 } satisfies Record<string, Explanation>;
 
 /** For a workload that fails without an error that points to its state. */
@@ -110,6 +117,11 @@ const OF_PLAIN_FAILURE = {
   wrongAddress: [
     Infinity,
     (input) => answersOnlyProbes(input) && input.symptoms.some(isRefusedToCallers),
+  ],
+  // Calls that are refused, for a reason that is not known, may never have reached it.
+  notReached: [
+    REPAIR_MS,
+    (input) => input.disturbance === null && input.symptoms.every(isRefusedToCallers),
   ],
   otherCause: [Infinity, (input) => !isConfirmed(input) && input.isShownAsVictim],
   // A fault of a callee, of DNS or of the network takes a while to show.
@@ -129,7 +141,9 @@ const OF_PLAIN_FAILURE = {
       (!isConfirmed(input) || isSilent(input)) &&
       simultaneousIncidents(input)
         .map(({ status }) => status?.diagnosis?.cause?.kind)
-        .some((kind) => kind === 'Rollout' || isOfEnvironment(kind)),
+        .some(
+          (kind) => isOfChange(kind) || isOfEnvironment(kind) || FAILS_CALLERS.includes(kind ?? ''),
+        ),
   ],
   // Replicas that run into a bug together share what sets it off: a flag, data or a request.
   sharedInput: [REPAIR_MS, (input) => input.pods.length > 1 && hasError(input, 'ProgramBug')],

@@ -11,7 +11,7 @@ import {
   withinMaxUnavailable,
 } from '../../execute/shared/replacement/preconditions.ts';
 import { surgeBlocker } from '../../execute/shared/replacement/surge.ts';
-import { dataAtRisk } from './data.ts';
+import { dataAtRisk, emptiedStore } from './data.ts';
 import { hasStoppedServing, isCrashing } from './pods.ts';
 import { startsReplacementFirst } from './remedy.ts';
 
@@ -61,6 +61,12 @@ export const preconditions: readonly Precondition[] = [
     title: 'For a crash loop: is the pod free of volumes that may hold data?',
     reason: 'NotConfident',
     objection: (facts) => (facts.trial?.suspicion === 'LeftoverFiles' ? dataAtRisk(facts) : null),
+  },
+  {
+    title: 'For a server whose client reports the errors: does nothing suggest that it holds data?',
+    reason: 'NotConfident',
+    objection: (facts) =>
+      facts.trial?.suspicion === 'FailsCallers' ? (dataAtRisk(facts) ?? emptiedStore(facts)) : null,
   },
   notBusyWorker(({ trial }) => trial?.suspicion !== 'StuckUpdate'),
   {

@@ -13,10 +13,12 @@ import { isOnlyUnready } from '../../../../base/domain/healing.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import { callersIn } from '../../diagnose/changes/fault.ts';
 import type { TrialContext, TrialSubject } from '../../plan/trial-context.ts';
+import { wasInVain } from '../../plan/trial-history.ts';
 import type { TrialProposal } from '../../plan/trials.ts';
 import { isExplained, isOfEnvironment, isOfLimit, type Lead } from './explanations.ts';
 import { DOUBT_MS, hasError, type Input, serverOf } from './neighbors.ts';
 import { hasStoppedServing, inOrder, isCrashing, podBeforeCorrection } from './pods.ts';
+import { restartableServer } from './server.ts';
 
 export type Suspicion =
   | 'StuckUpdate'
@@ -26,6 +28,7 @@ export type Suspicion =
   | 'CertificateExpired'
   | 'LeftoverFiles'
   | 'PoolExhausted'
+  | 'FailsCallers'
   | 'Failing';
 
 type Proposals = readonly (TrialProposal & { readonly suspicion: Suspicion })[];
@@ -176,7 +179,25 @@ const ofConnections = (input: Input): Proposals => {
   });
 };
 
-/** The first check that finds something decides. */
+/** The server is next when a new pod of its client fails too, and first if nothing points to the client. */
+const ofServers = (input: Input, isClientSuspect: boolean): Proposals =>
+  clientsOf(input).flatMap((client) => {
+    const { history, disturbance, onsetMs, nowMs } = input;
+    const isNext = history.some(
+      (each) =>
+        each.workloadUid === client.workload.ref.uid &&
+        (each.actedAtMs ?? 0) >= onsetMs &&
+        wasInVain(each),
+    );
+    const isFirst =
+      !isClientSuspect &&
+      disturbance?.suspects[0].kind === 'Database' &&
+      nowMs - onsetMs >= 2 * DOUBT_MS;
+    const subject = (isNext || isFirst) && restartableServer(input, client);
+    return subject ? unexplained(input, { subject }, trialOf(subject, 'FailsCallers')) : [];
+  });
+
+/** The first check that finds something decides, unless it is the turn of a server. */
 export const restartsFor = (context: TrialContext, nowMs: UnixMs): Proposals => {
   const { disturbance, symptoms } = context;
   if (isOfEnvironment(disturbance?.suspects[0].kind)) return [];
@@ -185,9 +206,9 @@ export const restartsFor = (context: TrialContext, nowMs: UnixMs): Proposals => 
     nowMs,
     onsetMs: disturbance?.onsetMs ?? Math.min(...symptoms.map(beganAtMs)),
   };
-  return (
+  const first =
     [ofStuckUpdate, ofClients, ofOwnFault, ofConnections]
       .map((check) => check(input))
-      .find((found) => found.length > 0) ?? []
-  );
+      .find((found) => found.length > 0) ?? [];
+  return [...ofServers(input, first.length > 0), ...first];
 };

@@ -3,14 +3,14 @@ import { verifiedPhase } from '../../../../base/domain/action-result.ts';
 import type { Plan, PlanStep } from '../../../../base/domain/healing.ts';
 import { attemptsOf, deadlockIn, planForCause, planOn } from '../../plan/candidates.ts';
 import { planForLeaks } from '../../plan/leaks.ts';
-import type { Candidate, Problem, Remedy, Steps } from '../../plan/remedy.ts';
+import type { Candidate, PlanInput, Remedy, Steps } from '../../plan/remedy.ts';
 import { isGuess, isLeftToTrial } from '../../plan/trials.ts';
 
 /** After these phases nobody knows that another restart would help. A rejection is left to the guard `notRejected`. */
 const LAST_RESTART: ReadonlySet<string> = new Set(['Failed', 'Inconclusive', 'Simulated']);
 
 /** A call cycle gets one plan for each stuck pod, which are later joined with those of its other sides. */
-const forDeadlock = (problem: Problem, step: PlanStep): readonly Plan[] => {
+const forDeadlock = (problem: PlanInput, step: PlanStep): readonly Plan[] => {
   const diagnosis = deadlockIn(problem);
   const [deadlock, workload] = [diagnosis?.evidence.deadlock, diagnosis?.subject.workload];
   if (!diagnosis || !deadlock || !workload || deadlock.kind === 'Database') return [];
@@ -30,7 +30,7 @@ const forDeadlock = (problem: Problem, step: PlanStep): readonly Plan[] => {
     );
 };
 
-const forSymptom = (problem: Problem, steps: Steps): readonly Candidate[] => {
+const forSymptom = (problem: PlanInput, steps: Steps): readonly Candidate[] => {
   // The kubelet has already restarted a crashing container, without success.
   const isCrashing = problem.diagnoses.some(({ cause }) => cause === 'CrashLoop');
   const plans = steps

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A quarantine or a kill switch looks exactly like a fault, so a revert asks, except in one case. Pure. */
 
-import { readyReplicasIn } from '../../../../base/domain/healing.ts';
+import { readyReplicasIn, serves } from '../../../../base/domain/healing.ts';
 import { AUTO_REVERT, RESTARTED_BY } from '../../../../base/domain/marks.ts';
 import { isUndoneByAbort } from '../../../../base/domain/workload-kinds.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
@@ -10,7 +10,6 @@ import { whyStateful } from '../../../safety/pod-data.ts';
 import { undoStep } from '../../diagnose/changes/owner-command.ts';
 import { unreadableDependencies } from '../../execute/shared/deploy/dependencies.ts';
 import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
-import { serves } from '../../execute/shared/rollout/progress.ts';
 import { addsSomething } from './edits.ts';
 import { fieldsText, writtenFields } from './fields.ts';
 import { gitNote } from './git.ts';

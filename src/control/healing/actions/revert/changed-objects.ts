@@ -4,13 +4,12 @@
 import { isOwnChange, isRestartOnly, type ObservedChange } from '../../../../base/domain/change.ts';
 import { addedReplicas } from '../../../../base/domain/changes/outage-fit.ts';
 import { DEPLOY_MS, isOfSamePart } from '../../../../base/domain/deploy.ts';
-import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
+import { serves, type WorkloadFacts } from '../../../../base/domain/healing.ts';
 import type { ChangedObject } from '../../../../base/domain/revert.ts';
 import { hasOrdinals } from '../../../../base/domain/workload-kinds.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { configMapsOf } from '../../../../kubernetes/objects/configuration.ts';
 import { nameList } from '../../../safety/object-names.ts';
-import { serves } from '../../execute/shared/rollout/progress.ts';
 import { ADAPTERS } from './adapters.ts';
 import { checksumAt } from './fields.ts';
 import { IN_A_ROW_MS, isOf, matters, type Scope } from './scope.ts';

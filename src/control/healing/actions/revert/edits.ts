@@ -2,7 +2,7 @@
 /** The fields in which an object differs from its healthy version, with both values. Pure. */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Problem } from '../../../../api/incident-problems.ts';
+import type { IncidentProblem } from '../../../../api/incident-problems.ts';
 import { isDeployTool } from '../../../../base/domain/deploy.ts';
 import { isRecord, parseJson } from '../../../../base/domain/json.ts';
 import type { ChangedObject, RevertProposal } from '../../../../base/domain/revert.ts';
@@ -48,7 +48,7 @@ export interface RevertFacts extends Reversal {
   /** The key of that digest. */
   readonly key: string;
   /** Those of the Incident. */
-  readonly problems: readonly Problem[];
+  readonly problems: readonly IncidentProblem[];
 }
 
 /** A list is one field, as in a merge patch. */

@@ -4,16 +4,17 @@
  * One that has merely not helped stays: a second fault may hide its effect, and taking it back would add the first again.
  */
 
-import { type Problem, problemsSchema } from '../../../../api/incident-problems.ts';
+import { type IncidentProblem, problemsSchema } from '../../../../api/incident-problems.ts';
 import { MOUNT_DELAY_MS } from '../../../../base/domain/change.ts';
 import { durationMs } from '../../../../base/domain/duration.ts';
+import { serves } from '../../../../base/domain/healing.ts';
 import { phaseOf, RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { SeenWorkload } from '../../../gather/workloads.ts';
 import { nameList } from '../../../safety/object-names.ts';
 import { startingWithData } from '../../../safety/pod-data.ts';
 import type { SettleInput, SettleResult, VerifyInput, VerifyResult } from '../../execute/action.ts';
-import { serves, settleRollout } from '../../execute/shared/rollout/progress.ts';
+import { settleRollout } from '../../execute/shared/rollout/progress.ts';
 import { unlessSuperseded } from '../../execute/shared/symptom-check.ts';
 import { MIN_CRASHES } from './approval.ts';
 import { ifWorse, isComparisonDue } from './take-back.ts';
@@ -158,7 +159,7 @@ export const verify = (check: VerifyInput): VerifyResult => {
   return (compares ? ifWorse(check, problems) : undefined) ?? verdictOn(check, problems);
 };
 
-const verdictOn = (check: VerifyInput, problems: readonly Problem[]): VerifyResult => {
+const verdictOn = (check: VerifyInput, problems: readonly IncidentProblem[]): VerifyResult => {
   const { elapsedMs, watchedMs, windowMs } = check;
   const observedMs = Math.min(elapsedMs, watchedMs);
   if (observedMs < windowMs) return { kind: 'continue' };

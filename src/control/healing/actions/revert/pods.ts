@@ -1,23 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a revert does to the pods of each of its workloads. Pure. */
 
+import type { ObservedChange } from '../../../../base/domain/change.ts';
 import {
   MAX_PODS_TO_COME,
   type PodFacts,
   type PredictedState,
+  serves,
 } from '../../../../base/domain/healing.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { claimsOfWorkload } from '../../../../kubernetes/objects/claims.ts';
+import { releaseTraits } from '../../../../kubernetes/objects/job-facts.ts';
 import { unavailable } from '../../../../kubernetes/objects/max-unavailable.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
-import { at } from '../../../../kubernetes/objects/raw-json.ts';
+import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import type { Templates, Undo } from '../../diagnose/release/undo.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 import { onlyOfPrevious } from '../../execute/shared/deploy/dependencies.ts';
-import type { Templates, Undo } from '../../execute/shared/deploy/facts.ts';
-import { serves } from '../../execute/shared/rollout/progress.ts';
 import { replacementOf } from '../../execute/shared/writes.ts';
 import { type Edit, isOfTemplate, withValues } from './edits.ts';
 import type { RevertParams } from './params.ts';
+import { IN_A_ROW_MS } from './scope.ts';
 
 export type Facts = ActionFacts<RevertParams>;
 
@@ -71,6 +74,41 @@ export const templatesOf = (facts: Facts): Templates => {
   };
 };
 
+const withPreviousImages = (template: unknown, { fields }: ObservedChange): unknown => {
+  const containers = (field: string) =>
+    listAt(template, 'spec', field).map((each) => {
+      const path = `.${field}[${textAt(each, 'name')}].image`;
+      const image = fields.find((one) => one.path.endsWith(path))?.from ?? at(each, 'image');
+      return { ...Object(each), image };
+    });
+  const spec = {
+    ...Object(at(template, 'spec')),
+    containers: containers('containers'),
+    initContainers: containers('initContainers'),
+  };
+  return { ...Object(template), spec };
+};
+
+/** The templates since the healthy one. Of their values, the change log has only the images. */
+const skippedOf = (facts: Facts): NonNullable<Undo['skipped']> => {
+  const changes = (facts.deploy?.changes ?? [])
+    .filter(({ kind }) => kind === 'Template')
+    .toReversed();
+  const skipped = [];
+  const templates = templatesOf(facts);
+  const healthy = releaseTraits(null, templates.to).images;
+  const sinceMs = Math.min(...editsOf(facts).map(({ atMs }) => atMs)) - IN_A_ROW_MS;
+  let { from } = templates;
+  const isHealthy = () => healthy.every((each) => releaseTraits(null, from).images.includes(each));
+  for (const [index, change] of isHealthy() ? [] : changes.entries()) {
+    from = withPreviousImages(from, change);
+    const fromMs = changes[index + 1]?.atMs ?? 0;
+    if (fromMs < sinceMs || isHealthy()) break;
+    skipped.push({ from, fromMs, untilMs: change.atMs });
+  }
+  return skipped;
+};
+
 export const undoOf = (facts: Facts): Undo => {
   const fromMs = Math.min(...editsOf(facts).map(({ atMs }) => atMs));
   const previous = facts.deploy?.changes.findLast(
@@ -84,6 +122,7 @@ export const undoOf = (facts: Facts): Undo => {
     ...templatesOf(facts),
     raw: at(facts.read, 'workload'),
     fromMs,
+    skipped: skippedOf(facts),
     previousMs: previous?.atMs ?? 0,
     isNew: ({ templateHash }) => !older.has(templateHash),
   };

@@ -14,7 +14,7 @@ import { isWarmingUp } from '../../../../base/domain/warm-up.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { healableIn } from '../../../../kubernetes/cache/targets.ts';
 import { planOn, wasTried } from '../../plan/candidates.ts';
-import type { Candidate, ChangeContext, Problem, Remedy } from '../../plan/remedy.ts';
+import type { Candidate, ChangeContext, PlanInput, Remedy } from '../../plan/remedy.ts';
 import { proposalFor } from './proposal.ts';
 import { Scope } from './scope.ts';
 import { takeBackFor } from './take-back.ts';
@@ -41,7 +41,7 @@ const targetFor = (
 
 /** One plan for each workload, joined. */
 const planFor = (
-  problem: Problem,
+  problem: PlanInput,
   step: PlanStep,
   revert: RevertProposal,
   first: WorkloadFacts,
@@ -74,7 +74,7 @@ const planFor = (
 
 /** A process that started after a release may have no previous pods to compare it with, and then proposes no rollback. */
 const isRecalled = (
-  { releaseVerdict, nowMs }: Problem,
+  { releaseVerdict, nowMs }: PlanInput,
   { context, first, suspect }: Scope,
 ): boolean =>
   releaseVerdict === undefined &&
@@ -90,15 +90,14 @@ const isUndone = ({ context: { state }, suspect: { change }, deploys }: Scope): 
         spec.revert?.fields?.some((each) => keyOf(each) === keyOf(change.object)),
     );
 
-const candidatesFor = (problem: Problem, step: PlanStep, scope: Scope): readonly Candidate[] => {
-  const { incident, nowMs } = problem;
-  const rows =
-    incident?.status?.changes?.filter((each) => each.suspect && each.type !== 'Flag') ?? [];
+const candidatesFor = (problem: PlanInput, step: PlanStep, scope: Scope): readonly Candidate[] => {
+  const { nowMs } = problem;
+  const rows = scope.context.suspectRows.filter(({ type }) => type !== 'Flag');
   const revert = proposalFor(scope, rows, nowMs);
   if (
     revert === undefined ||
     isUndone(scope) ||
-    (isForRollback(scope, revert) && !isRecalled(problem, scope))
+    (isForRollback(scope, revert, problem.policy) && !isRecalled(problem, scope))
   )
     return [];
   const waitsUntil = awaitedBy(scope, revert, nowMs);
@@ -115,7 +114,7 @@ const candidatesFor = (problem: Problem, step: PlanStep, scope: Scope): readonly
 };
 
 const takingBack = (
-  problem: Problem,
+  problem: PlanInput,
   step: PlanStep,
   { targets }: ChangeContext,
 ): readonly Plan[] => {

@@ -13,8 +13,10 @@ import {
 import { AFTER_MS } from '../../../../base/domain/changes/timing.ts';
 import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
 import {
+  alone,
   type Deploy,
   deploysIn,
+  isDeployTool,
   isDuring,
   isOfSamePart,
   isSameDeployer,
@@ -96,7 +98,10 @@ export class Scope {
       toMs: atMs,
       changes,
     };
-    this.#series = all.includes(own) ? all.filter((each) => isSameDeployer(each, own)) : [own];
+    this.#series = [
+      ...(all.includes(own) ? all.filter((each) => isSameDeployer(each, own)) : [own]),
+      ...this.#laterByHand().map(alone),
+    ].sort((a, b) => a.fromMs - b.fromMs);
     this.deploys = this.#series.filter((each) => each.changes.some((one) => this.isSuspect(one)));
     this.suspected = this.deploys[0] ?? own;
     this.#sharing.add(first);
@@ -150,6 +155,27 @@ export class Scope {
       !this.log.some(
         (each) => isOwnChange(each) && isOfSamePart(each, change) && each.atMs > change.atMs,
       )
+    );
+  }
+
+  /** The revision from before the suspect has been deleted, so no rollback leads to it. */
+  lacksHistory(): boolean {
+    const { ref, revisionHistoryLimit = Infinity } = this.first;
+    const kept = this.context.state.replicaSetCount(ref.uid) || revisionHistoryLimit + 1;
+    return this.suspect.change.kind === 'Template' && kept <= this.#templatesSince().length;
+  }
+
+  #templatesSince(): readonly ObservedChange[] {
+    return this.log.filter(
+      (each) =>
+        each.kind === 'Template' && isOf(each, this.first) && each.atMs >= this.suspect.change.atMs,
+    );
+  }
+
+  /** Further releases by hand are left to `rollback`, if that can go past them. */
+  #laterByHand(): readonly ObservedChange[] {
+    return (this.lacksHistory() ? this.#templatesSince().slice(1) : []).filter(
+      (each) => matters(each) && each.manager !== '' && !isDeployTool(each.manager),
     );
   }
 

@@ -4,7 +4,7 @@
  * A second revert then writes the values of the deploy again. That brings the first fault back, so it always asks. Pure.
  */
 import type { HealingAction } from '../../../../api/healing-action.ts';
-import type { Problem as IncidentProblem } from '../../../../api/incident-problems.ts';
+import type { IncidentProblem } from '../../../../api/incident-problems.ts';
 import {
   isOwnChange,
   MOUNT_DELAY_MS,
@@ -21,7 +21,7 @@ import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
 import { at, listAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { VerifyInput, VerifyResult } from '../../execute/action.ts';
-import type { Problem } from '../../plan/remedy.ts';
+import type { PlanInput } from '../../plan/remedy.ts';
 import { placeOf } from './adapters.ts';
 import { type Edit, isDeleted, type Reversal } from './edits.ts';
 import { matters } from './scope.ts';
@@ -204,7 +204,7 @@ export const takeBackFor = ({
   incident,
   suspects = [],
   nowMs,
-}: Problem): RevertProposal | undefined => {
+}: PlanInput): RevertProposal | undefined => {
   const records = (incident && changes?.state.actions(incident.metadata.namespace)) ?? [];
   const failing = new Set(changes?.symptoms.map(subjectKey));
   const wasAsked = ({ metadata }: HealingAction): boolean =>

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** When it is too early to ask for a revert, and when a rollback is the better way back. No I/O. */
 
+import type { HealingPolicy } from '../../../../api/healing-policy.ts';
+import { DEFAULT_MIN_HEALTHY } from '../../../../api/safety.ts';
 import { BEFORE_MS } from '../../../../base/domain/changes/timing.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import {
@@ -12,9 +14,12 @@ import {
 import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
 import type { RevertProposal } from '../../../../base/domain/revert.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
+import { unavailable } from '../../../../kubernetes/objects/max-unavailable.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+import { FAILS_ALL } from '../../../safety/failing-pods.ts';
 import { RECOVERY_LAG_MS } from '../../diagnose/causes/cases.ts';
 import { MIN_CRASHES } from './approval.ts';
+import { revertStepOf } from './healthy-versions.ts';
 import { isOf, isOfRequests, matters, type Scope } from './scope.ts';
 
 /** A poll of the ConfigMaps is due by then. */
@@ -67,6 +72,9 @@ const mayBeFixed = (scope: Scope, onsetMs: UnixMs, nowMs: UnixMs): boolean => {
   return !times.includes(-Infinity) && !outlasts(scope, Math.max(last.toMs, ...times), nowMs);
 };
 
+const stopsFirst = ({ rollout, desiredReplicas }: WorkloadFacts): boolean =>
+  rollout === null ? desiredReplicas === 1 : rollout.strategy === 'Recreate';
+
 /** Requests fail during any rollout that stops its pods first. */
 const mayBeRolloutGap = (scope: Scope, onsetMs: UnixMs, nowMs: UnixMs): boolean => {
   const { state, symptoms } = scope.context;
@@ -74,9 +82,8 @@ const mayBeRolloutGap = (scope: Scope, onsetMs: UnixMs, nowMs: UnixMs): boolean 
     .flatMap(({ changes }) => changes)
     .filter(({ kind }) => kind === 'Template');
   return state.workloads(scope.first.ref.namespace).some((workload) => {
-    const { ref, rollout, desiredReplicas } = workload;
-    const stopsFirst = rollout === null ? desiredReplicas === 1 : rollout.strategy === 'Recreate';
-    if (!stopsFirst || !templates.some((each) => isOf(each, workload))) return false;
+    const { ref } = workload;
+    if (!stopsFirst(workload) || !templates.some((each) => isOf(each, workload))) return false;
     const explainsAll = symptoms.every((each) =>
       subjectKey(each) === ref.uid
         ? isReportedByCallers(each) ||
@@ -154,8 +161,26 @@ const isLongAfter = ({ context: { symptoms } }: Scope, releasedMs: UnixMs): bool
     (each) => each.outage === undefined && beganAtMs(each) > releasedMs + BEFORE_MS.usual,
   );
 
-/** One new template alone is left to `rollback`, unless that cannot see a fault that came with it. */
-export const isForRollback = (scope: Scope, { objects }: RevertProposal): boolean => {
+/** `minHealthy` keeps a rollback from stopping one of one or two pods while some requests work, but the policy lets a revert ask. */
+const needsFewReplicas = ({ first, context }: Scope, policy: HealingPolicy): boolean =>
+  Object(revertStepOf(policy)?.params).fewReplicas === 'RequireApproval' &&
+  policy.spec.safety.minHealthy === DEFAULT_MIN_HEALTHY &&
+  first.desiredReplicas <= 2 &&
+  first.readyReplicas === first.desiredReplicas &&
+  unavailable(first, undefined) === 1 &&
+  context.symptoms.some(
+    (each) =>
+      each.detector === 'ErrorRate' &&
+      subjectKey(each) === first.ref.uid &&
+      (each.measures['errorShare'] ?? 0) < FAILS_ALL,
+  );
+
+/** One new template alone is left to `rollback`, unless that cannot see a fault that came with it, or cannot go back. */
+export const isForRollback = (
+  scope: Scope,
+  { objects }: RevertProposal,
+  policy: HealingPolicy,
+): boolean => {
   const [only, ...others] = scope.changes.filter(matters);
   return (
     only?.kind === 'Template' &&
@@ -164,7 +189,8 @@ export const isForRollback = (scope: Scope, { objects }: RevertProposal): boolea
     objects.every(
       (each) => isOf(each, scope.first) && each.kinds.length === 1 && each.keptPaths.length === 0,
     ) &&
-    (mayBeRolledBack(scope) || isLongAfter(scope, only.atMs))
+    ((mayBeRolledBack(scope) && !scope.lacksHistory() && !needsFewReplicas(scope, policy)) ||
+      isLongAfter(scope, only.atMs))
   );
 };
 

@@ -15,14 +15,24 @@ import {
   undoWhole,
   withRestart,
 } from '../../diagnose/changes/owner-command.ts';
+import { lostLimit } from '../../diagnose/release/lost-limit.ts';
 import type { Precondition } from '../../execute/action.ts';
-import { upgradedMember } from '../../execute/shared/deploy/data-upgrade.ts';
+import { skippedUpgrade, upgradedMember } from '../../execute/shared/deploy/data-upgrade.ts';
 import { missingDependencies } from '../../execute/shared/deploy/dependencies.ts';
-import { lostLimit, previousLimitSuffices } from '../../execute/shared/deploy/lost-limit.ts';
 import { migrationOf } from '../../execute/shared/deploy/migration.ts';
+import { previousLimitSuffices } from '../../execute/shared/deploy/previous-limit.ts';
+import { refusedLogin } from '../../execute/shared/deploy/refused-login.ts';
 import { isOfTemplate } from './edits.ts';
 import type { RevertParams } from './params.ts';
-import { editsOf, type Facts, liveOf, neededByPrevious, undoOf, workloadsOf } from './pods.ts';
+import {
+  editsOf,
+  type Facts,
+  liveOf,
+  neededByPrevious,
+  restoresTemplate,
+  undoOf,
+  workloadsOf,
+} from './pods.ts';
 import { writtenObjects } from './requests.ts';
 
 type Check = Precondition<RevertParams>;
@@ -47,7 +57,7 @@ const migration = (facts: Facts): string | undefined => {
   const { revert, deploy } = facts;
   if (revert?.refusal) return deploy?.migration && `Job ${deploy.migration}`;
   const undo = undoOf(facts);
-  return migrationOf(undo) ?? upgradedMember(undo);
+  return migrationOf(undo) ?? upgradedMember(undo) ?? skippedUpgrade(undo);
 };
 
 /** The request may be older than the wait. The previous pods that still serve may have a fault of their own. */
@@ -64,6 +74,14 @@ const unrelatedWait = (facts: Facts): string | null => {
   return isExplained
     ? null
     : `${facts.revert?.summary}, but ${wait.text}, which that does not explain`;
+};
+
+/** A ConfigMap or a Service may lead to another server or user. */
+const onlyImages = (facts: Facts): string | null => {
+  const isOfTemplates = editsOf(facts).every(({ kinds }) => kinds.includes('Template'));
+  if (!isOfTemplates || !restoresTemplate(facts) || facts.revert?.takesBack) return null;
+  const clauses = workloadsOf(facts).map((each) => refusedLogin(undoOf(each), facts));
+  return clauses.includes(null) ? null : `${workloadText(facts.workload.ref)} ${clauses[0]}`;
 };
 
 const immutable = (facts: Facts) =>
@@ -130,6 +148,12 @@ export const wayBack: readonly Check[] = [
     objection: unrelatedWait,
   },
   ofEachWorkload(previousLimitSuffices(undoOf)),
+  {
+    title: 'If logins are refused: could what goes back change that?',
+    reason: 'NoWayBack',
+    objection: onlyImages,
+    manualStep: stepOfOwner,
+  },
   {
     title: 'Is all of the previous state known, and within what a revert may write?',
     reason: 'NoWayBack',

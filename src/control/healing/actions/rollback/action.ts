@@ -9,6 +9,10 @@ import {
 } from '../../../../base/domain/workload-kinds.ts';
 import { DEPLOYMENTS } from '../../../../base/domain/workloads/deployment.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { hasChange, type PatchOperation } from '../../diagnose/release/difference.ts';
+import { planRollback, reads, undoCommand } from '../../diagnose/release/revisions.ts';
+import { jobsOfRelease } from '../../diagnose/release/slow-start.ts';
+import { verdictOn } from '../../diagnose/release/verdict.ts';
 import type { Action, ActionFacts, Intent, IntentTarget } from '../../execute/action.ts';
 import { dependencies, unreadableDependencies } from '../../execute/shared/deploy/dependencies.ts';
 import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
@@ -32,20 +36,16 @@ import {
   probeEviction,
 } from '../../execute/shared/writes.ts';
 import { argoDoubt, probePromotion, promotion, promotionRequest } from './argo.ts';
-import { hasChange, type PatchOperation } from './difference.ts';
 import { guards } from './guards.ts';
 import { masking } from './masked-patch.ts';
 import { neededByPrevious } from './other-half.ts';
 import { writtenPlan } from './partial.ts';
 import { leftBehind, preconditions, type RollbackParams, rollbackParams } from './preconditions.ts';
-import { claims, predict, settle } from './progress.ts';
+import { claims, interruption, predict, settle } from './progress.ts';
 import { proposal } from './propose.ts';
 import { tooManyInARow } from './repeated.ts';
-import { planRollback, reads, undoCommand } from './revisions.ts';
-import { jobsOfRelease } from './slow-start.ts';
 import { fluxChanges, revertPreconditions, suspendable, suspension } from './suspend.ts';
 import { unreadConfigMaps } from './unread-config-maps.ts';
-import { verdictOn } from './verdict.ts';
 import { verify } from './verify.ts';
 
 /** The most intents that a record stores; further pods are evicted while the rollback settles. */
@@ -134,6 +134,7 @@ export const rollback: Action<'rollback', RollbackParams> = {
   claims,
   approvalReason: (facts) =>
     [
+      interruption(facts),
       doubtAboutRelease(facts),
       argoDoubt(facts),
       leftBehind(facts),

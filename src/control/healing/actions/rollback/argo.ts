@@ -6,6 +6,7 @@ import { protectingMark } from '../../../../base/domain/marks.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at, countAt, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { Place } from '../../../gather/reads.ts';
+import { planRollback, type RollbackPlan } from '../../diagnose/release/revisions.ts';
 import type {
   ActionFacts,
   Intent,
@@ -14,7 +15,6 @@ import type {
   SettleInput,
   SettleResult,
 } from '../../execute/action.ts';
-import { planRollback, type RollbackPlan } from './revisions.ts';
 
 /** Says why it needs approval. Earlier versions only aborted, so `Auto` alone is no consent to more. */
 export const argoDoubt = (facts: ActionFacts): string | null => {

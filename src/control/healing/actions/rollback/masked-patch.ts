@@ -4,15 +4,26 @@
  * It names that revision in a `test` that always fails. So the API server refuses the masked patch from whoever sends
  * it as it is, such as an earlier release that takes over, and an outdated CRD cannot drop the name.
  */
+
 import { MASK } from '../../../../base/domain/redaction/rule.ts';
 import {
   maskedChangeCause,
   maskedTemplate,
 } from '../../../../kubernetes/objects/masked-template.ts';
+import {
+  difference,
+  hasChange,
+  type PatchOperation,
+  valueAt,
+} from '../../diagnose/release/difference.ts';
+import type { Revision } from '../../diagnose/release/last-healthy.ts';
+import {
+  CHANGE_CAUSE,
+  planRollback,
+  reads,
+  revisionsOf,
+} from '../../diagnose/release/revisions.ts';
 import type { Intent, Masking } from '../../execute/action.ts';
-import { CHANGE_CAUSE } from '../../execute/shared/rollout/hand-back.ts';
-import { difference, hasChange, type PatchOperation, valueAt } from './difference.ts';
-import { planRollback, type Revision, reads, revisionsOf } from './revisions.ts';
 
 type Patch = readonly PatchOperation[];
 

@@ -5,20 +5,26 @@
 
 import { isOwnChange } from '../../../../base/domain/change.ts';
 import { checksumOf, DEPLOY_MS, isSameDeploy, type Write } from '../../../../base/domain/deploy.ts';
+import { serves } from '../../../../base/domain/healing.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { configurationOf, usesOf } from '../../../../kubernetes/objects/configuration.ts';
 import { at, textAt, textsAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { managersOf } from '../../../../kubernetes/objects/replica-owner.ts';
 import { ownerStep, undoWhole } from '../../diagnose/changes/owner-command.ts';
+import type { VerdictFacts } from '../../diagnose/release/facts.ts';
+import { couldBeCause } from '../../diagnose/release/relevance.ts';
+import {
+  planRollback,
+  type RollbackPlan,
+  skippedBy,
+  undoOf,
+} from '../../diagnose/release/revisions.ts';
+import { type Undo, writeOf } from '../../diagnose/release/undo.ts';
+import { verdictOn } from '../../diagnose/release/verdict.ts';
 import type { ActionFacts } from '../../execute/action.ts';
-import { upgradedMember } from '../../execute/shared/deploy/data-upgrade.ts';
+import { skippedUpgrade, upgradedMember } from '../../execute/shared/deploy/data-upgrade.ts';
 import { onlyOfPrevious } from '../../execute/shared/deploy/dependencies.ts';
-import { type Undo, writeOf } from '../../execute/shared/deploy/facts.ts';
-import { migrationOf } from '../../execute/shared/deploy/migration.ts';
-import { serves } from '../../execute/shared/rollout/progress.ts';
-import type { VerdictFacts } from './facts.ts';
-import { planRollback, type RollbackPlan, undoOf } from './revisions.ts';
-import { verdictOn } from './verdict.ts';
+import { migrationOf, skippedMigration } from '../../execute/shared/deploy/migration.ts';
 
 type Facts = Omit<VerdictFacts, 'deploy'> & Pick<ActionFacts, 'deploy'>;
 
@@ -32,11 +38,7 @@ export const lastManagerOf = ({ holder }: RollbackPlan): string =>
 
 /** The writes of the template that the rollback undoes, the newest first. */
 const releasesOf = (plan: RollbackPlan, { deploy }: Facts): readonly Write[] => {
-  const { from, to, revisions } = plan;
-  return [
-    from,
-    ...revisions.filter(({ number }) => number > to.number && number < from.number),
-  ].map(
+  return [plan.from, ...skippedBy(plan)].map(
     ({ createdAtMs }) =>
       deploy?.changes.findLast(
         ({ kind, atMs, manager }) =>
@@ -114,9 +116,11 @@ const otherSuspect = (plan: RollbackPlan, facts: Facts): string | undefined => {
 
 export const stepOfOwner = (facts: Facts) => {
   const plan = planRollback(facts);
-  return typeof plan === 'string'
-    ? undefined
-    : ownerStep(plan.holder, releasesOf(plan, facts)[0]?.manager ?? '');
+  if (typeof plan === 'string') return undefined;
+  const [last, ...earlier] = releasesOf(plan, facts).filter(
+    ({ manager }) => manager !== 'kubectl-rollout',
+  );
+  return ownerStep(plan.holder, last?.manager ?? '', earlier.length > 0);
 };
 
 const templatesOf = ({ from, to }: RollbackPlan) => ({ from: from.template, to: to.template });
@@ -127,22 +131,45 @@ export const neededByPrevious = (facts: Facts) => {
 };
 
 /** While only previous pods serve, a rollback exposes shared data to nothing new. */
-export const migrationIn = ({ isAbort, to }: RollbackPlan, undo: Undo): string | undefined => {
+export const migrationIn = (
+  { isAbort, to }: RollbackPlan,
+  undo: Undo,
+  hasStarted = true,
+): string | undefined => {
   if (isAbort) return undefined;
   const serving = undo.peers.filter(serves);
   const isUnused =
     serving.length > 0 && serving.every(({ templateHash }) => templateHash === to.hash);
-  return (isUnused ? undefined : migrationOf(undo)) ?? upgradedMember(undo);
+  if (hasStarted)
+    return (
+      (isUnused ? undefined : migrationOf(undo)) ?? upgradedMember(undo) ?? skippedUpgrade(undo)
+    );
+  // The same containers could not start before a restart either.
+  const others = {
+    ...undo,
+    skipped: undo.skipped?.filter(({ from }) => couldBeCause(from, undo.from)) ?? [],
+  };
+  return (isUnused ? undefined : skippedMigration(others)) ?? skippedUpgrade(others);
 };
+
+/** Names a migration after which the rollback needs approval at least. */
+export const possibleMigration = (plan: RollbackPlan, facts: ActionFacts & Facts) =>
+  at(facts.policyParams, 'afterMigration') === 'Allow'
+    ? undefined
+    : migrationIn(plan, undoOf(plan, facts), verdictOn(facts).check !== 'CannotStart');
 
 /** Names a migration that rules the rollback out. */
 export const migrationBefore = (facts: ActionFacts & Facts): string | undefined => {
-  const [plan, consent] = [planRollback(facts), at(facts.policyParams, 'afterMigration')];
-  if (typeof plan === 'string' || consent === 'Allow') return undefined;
-  const { verdict, check } = verdictOn(facts);
-  return check === 'CannotStart' || (verdict === 'Cause' && consent === undefined)
-    ? undefined
-    : migrationIn(plan, undoOf(plan, facts));
+  const plan = planRollback(facts);
+  if (typeof plan === 'string') return undefined;
+  const migration = possibleMigration(plan, facts);
+  const isDefault = at(facts.policyParams, 'afterMigration') === undefined;
+  return migration &&
+    isDefault &&
+    skippedBy(plan).length === 0 &&
+    verdictOn(facts).verdict === 'Cause'
+    ? upgradedMember(undoOf(plan, facts), true)
+    : migration;
 };
 
 /** Names what the rollback would leave of its deploy, and may be the cause. `isSetting`: pods read it when they start. */

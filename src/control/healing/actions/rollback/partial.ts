@@ -6,14 +6,14 @@
  */
 
 import { checksumOf } from '../../../../base/domain/deploy.ts';
+import { serves } from '../../../../base/domain/healing.ts';
 import { at, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { undoWhole } from '../../diagnose/changes/owner-command.ts';
+import { difference, type PatchOperation } from '../../diagnose/release/difference.ts';
+import type { VerdictFacts } from '../../diagnose/release/facts.ts';
+import { planRollback, type RollbackPlan } from '../../diagnose/release/revisions.ts';
 import type { ActionFacts } from '../../execute/action.ts';
-import { serves } from '../../execute/shared/rollout/progress.ts';
-import { difference, type PatchOperation } from './difference.ts';
-import type { VerdictFacts } from './facts.ts';
 import { leftOfDeploy, otherHalf, stepOfOwner } from './other-half.ts';
-import { planRollback, type RollbackPlan } from './revisions.ts';
 
 type Facts = ActionFacts & VerdictFacts;
 

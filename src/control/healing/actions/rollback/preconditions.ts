@@ -9,37 +9,42 @@ import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-
 import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
 import { startingWithData } from '../../../safety/pod-data.ts';
 import { afterMigration } from '../../diagnose/changes/owner-command.ts';
-import type { ActionFacts, Precondition } from '../../execute/action.ts';
-import { dataPreconditions } from '../../execute/shared/data-safety.ts';
-import { withTimeToUpgrade } from '../../execute/shared/deploy/data-upgrade.ts';
-import { missingDependencies } from '../../execute/shared/deploy/dependencies.ts';
-import { lostLimit, previousLimitSuffices } from '../../execute/shared/deploy/lost-limit.ts';
-import { criticalDaemonSets } from '../../execute/shared/node-at-risk.ts';
-import { baselineMissing, SUSPEND_FOR, suspensionChanged } from '../../execute/shared/suspend.ts';
-import { holderBlocked } from './argo.ts';
-import { maskedPatch } from './masked-patch.ts';
-import { unrelatedWait } from './not-ready.ts';
-import {
-  leftOfDeploy,
-  migrationBefore,
-  neededByPrevious,
-  otherHalf,
-  stepOfOwner,
-} from './other-half.ts';
-import { dropsChecksum, halfWarning, whyNotHalf, writtenPlan } from './partial.ts';
-import { couldBeCause } from './relevance.ts';
-import { isMadeByRevert, isReleasedAgain } from './repeated.ts';
+import { servedInstead } from '../../diagnose/release/last-healthy.ts';
+import { lostLimit } from '../../diagnose/release/lost-limit.ts';
+import { unrelatedWait } from '../../diagnose/release/not-ready.ts';
+import { couldBeCause } from '../../diagnose/release/relevance.ts';
 import {
   planRollback,
   type RollbackPlan,
   undoCommand,
   undoOf,
   wasRolledBack,
-} from './revisions.ts';
-import { manualRollback } from './slow-start.ts';
+} from '../../diagnose/release/revisions.ts';
+import { manualRollback } from '../../diagnose/release/slow-start.ts';
+import { timingParams, whyMistimed } from '../../diagnose/release/timing.ts';
+import { verdictOn } from '../../diagnose/release/verdict.ts';
+import type { ActionFacts, Precondition } from '../../execute/action.ts';
+import { dataPreconditions } from '../../execute/shared/data-safety.ts';
+import { withTimeToUpgrade } from '../../execute/shared/deploy/data-upgrade.ts';
+import { missingDependencies } from '../../execute/shared/deploy/dependencies.ts';
+import { previousLimitSuffices } from '../../execute/shared/deploy/previous-limit.ts';
+import { refusedLogin } from '../../execute/shared/deploy/refused-login.ts';
+import { criticalDaemonSets } from '../../execute/shared/node-at-risk.ts';
+import { baselineMissing, SUSPEND_FOR, suspensionChanged } from '../../execute/shared/suspend.ts';
+import { holderBlocked } from './argo.ts';
+import { maskedPatch } from './masked-patch.ts';
+import {
+  leftOfDeploy,
+  migrationBefore,
+  neededByPrevious,
+  otherHalf,
+  possibleMigration,
+  stepOfOwner,
+} from './other-half.ts';
+import { dropsChecksum, halfWarning, whyNotHalf, writtenPlan } from './partial.ts';
+import { cameBack, isMadeByRevert, isReleasedAgain } from './repeated.ts';
+import { clearedRelease, mayBeFix, skipWarning } from './skipped.ts';
 import { cannotSuspend, fluxChanges, suspendable, unrecognizable } from './suspend.ts';
-import { WITHIN, whyMistimed } from './timing.ts';
-import { verdictOn } from './verdict.ts';
 
 /** The longest request body that a record stores. */
 const MAX_PATCH = 8192;
@@ -47,16 +52,7 @@ const MAX_PATCH = 8192;
 /** Schema of `rollback` in a step. */
 export const rollbackParams = z
   .object({
-    within: durationFrom('1s')
-      .optional()
-      .describe(
-        `A failure that begins later than this after a rollout is not attributed to it. Defaults to ${WITHIN}.`,
-      ),
-    startupGrace: durationFrom('1s', '1h')
-      .optional()
-      .describe(
-        'For this long after a rollout begins, pods that exit before they have been Ready are not rolled back automatically, as long as the previous pods serve and no requests fail. Without it, they are waited for only while a Job of the same release runs.',
-      ),
+    ...timingParams.shape,
     git: z
       .enum(['Advise', 'Override', 'Suspend'])
       .optional()
@@ -84,7 +80,7 @@ export const rollbackParams = z
       .enum(['Refuse', 'Allow'])
       .optional()
       .describe(
-        'What to do if the new image may have migrated data: on the volume claim of a pod or, once new pods have taken over, in a Job or an init container. By default, the rollback is refused unless the verdict on the release is `Cause`.',
+        'What to do if the new image may have migrated data: on the volume claim of a pod or, once new pods have taken over, in a Job or an init container. By default, the rollback is refused unless the verdict on the release is `Cause` and no pod shows a sign of having converted its files; it then needs approval.',
       ),
     criticalDaemonSets,
     argoRollouts: z
@@ -138,8 +134,8 @@ const returnText = ({ holder, from, to }: RollbackPlan): string => {
 
 const ineffective = (plan: RollbackPlan, facts: Facts): string | null => {
   const { from, to, changes } = plan;
-  if ((from.isReused || wasRolledBack(from, facts)) && !isReleasedAgain(plan, facts))
-    return returnText(plan);
+  const isAgain = isReleasedAgain(plan, facts) || cameBack(plan, facts) !== null;
+  if ((from.isReused || wasRolledBack(from, facts)) && !isAgain) return returnText(plan);
   if (!from.isReused && isMadeByRevert(plan, facts))
     return `got revision ${from.number} from a fix by Homeostat, so a rollback would bring the earlier fault back`;
   if (!plan.isAbort && !couldBeCause(from.template, to.template)) {
@@ -151,22 +147,11 @@ const ineffective = (plan: RollbackPlan, facts: Facts): string | null => {
     : null;
 };
 
-/**
- * A stuck release is often followed by a fix that is bad too. Returning to the stuck template would replace
- * serving pods with pods that never start. The revision before it may have the defect that it was meant to fix, so
- * a user has to choose.
- */
+/** Where a rollback cannot go further back, it must not replace serving pods with pods that never start. */
 const neverRolledOut = (plan: RollbackPlan, facts: Facts): string | null => {
-  const { from, to, revisions } = plan;
-  const { peers, workload, nowMs } = facts;
-  const serves = ({ hash }: RollbackPlan['to']): boolean =>
-    peers.some(({ templateHash, ready, deleting }) => templateHash === hash && ready && !deleting);
-  if (workload.argo || workload.update.partition > 0 || serves(to)) return null;
-  const older = revisions
-    .filter(({ number, createdAtMs }) => number < to.number && createdAtMs < to.createdAtMs)
-    .find(
-      (each) => serves(each) || (each.scaledAtMs >= from.createdAtMs && each.scaledAtMs <= nowMs),
-    );
+  const [{ to }, { workload }] = [plan, facts];
+  if (workload.argo || workload.update.partition > 0) return null;
+  const older = servedInstead(plan, facts);
   if (older === undefined) return null;
   const next =
     otherHalf({ ...plan, to: older }, facts) === null
@@ -195,6 +180,9 @@ const notRestored = (plan: RollbackPlan, facts: Facts): string | null => {
       claims.length > 0 && templateHash === from.hash && phase !== 'Pending',
   );
   if (hasRunOnClaim) return `has persistent data that revision ${from.number} may have changed`;
+  const migration = possibleMigration(plan, facts);
+  if (migration)
+    return `was released with ${migration}, which may have migrated its data: check that the previous image still works with it`;
   if (leftOfDeploy(plan, facts) !== undefined) return null;
   const sum = Object.entries(annotationsOf(from.template)).find(
     ([name, value]) => /checksum/i.test(name) && annotationsOf(to.template)[name] !== value,
@@ -204,11 +192,16 @@ const notRestored = (plan: RollbackPlan, facts: Facts): string | null => {
     : `also has a changed configuration (\`${sum[0]}\`), which would not be reverted`;
 };
 
-/** Says what an approver has to weigh because a rollback leaves it as it is; `null`: nothing. */
+/** Says what an approver has to weigh about what a rollback undoes and leaves; `null`: nothing. */
 export const leftBehind = (facts: Facts): string | null => {
   const plan = planRollback(facts);
   if (typeof plan === 'string') return null;
-  const clauses = [notRestored(plan, facts), halfWarning(plan, facts)].filter(Boolean);
+  const clauses = [
+    cameBack(plan, facts),
+    skipWarning(plan, facts),
+    notRestored(plan, facts),
+    halfWarning(plan, facts),
+  ].filter(Boolean);
   return sentence(facts, clauses.join(', and ') || null);
 };
 
@@ -274,13 +267,21 @@ const stepIfHalf = (facts: Facts) => {
     return undefined;
   // The owner may have just rolled back, and a second rollback would bring the bad release again.
   return !plan.from.isReused &&
-    (otherHalf(plan, facts) ?? missingDependencies(neededByPrevious(facts), facts))
+    (otherHalf(plan, facts) ??
+      refusedLogin(undoOf(plan, facts), facts) ??
+      missingDependencies(neededByPrevious(facts), facts))
     ? stepOfOwner(facts)
     : undefined;
 };
 
 /** What must hold before a template is rolled back. */
 export const preconditions: readonly Precondition<RollbackParams>[] = [
+  {
+    title:
+      'If the diagnosis has cleared the last release: does the rollback go past an earlier one?',
+    reason: 'NotConfident',
+    objection: (facts) => sentence(facts, clearedRelease(facts)),
+  },
   {
     title: 'Is the workload free of an owning controller?',
     reason: 'OwnedByController',
@@ -293,7 +294,7 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
   },
   {
     title:
-      'Is there a previous, rolled-out template with different containers, and is the current template in use for the first time, or again after a fix in Git?',
+      'Is there a previous, rolled-out template with different containers, and is the current template in use for the first time, or deployed again after an undo?',
     reason: 'NoWayBack',
     objection: withPlan((plan, facts) => ineffective(plan, facts) ?? neverRolledOut(plan, facts)),
     manualStep: stepIfHalf,
@@ -330,6 +331,11 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
     objection: withPlan(whyMistimed),
   },
   {
+    title: 'Before several releases are undone: does the last one have the fault too?',
+    reason: 'NotCorroborated',
+    objection: withPlan(mayBeFix),
+  },
+  {
     title:
       'Is more wrong with the new pods than a wait for a node or a readiness gate, or the loss of a raised limit?',
     reason: 'NoWayBack',
@@ -359,6 +365,14 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
     const plan = planRollback(facts);
     return typeof plan === 'string' ? undefined : undoOf(plan, facts);
   }),
+  {
+    title: 'If logins are refused: could the previous template change that?',
+    reason: 'NoWayBack',
+    objection: withPlan((plan, facts) =>
+      plan.isAbort ? null : refusedLogin(undoOf(plan, facts), facts),
+    ),
+    manualStep: stepIfHalf,
+  },
   // Before the next check, whose refusal leads to a pull request.
   {
     title:

@@ -1,11 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The progress of a rollback: predicted beforehand, and observed while it settles. */
 
-import { MAX_PODS_TO_COME, type PredictedState } from '../../../../base/domain/healing.ts';
+import {
+  MAX_PODS_TO_COME,
+  type PredictedState,
+  readyReplicasIn,
+  serves,
+} from '../../../../base/domain/healing.ts';
 import { claimsOfWorkload } from '../../../../kubernetes/objects/claims.ts';
 import { unavailable } from '../../../../kubernetes/objects/max-unavailable.ts';
+import { servesNothing } from '../../../safety/failing-pods.ts';
+import { healthyFloor } from '../../../safety/healthy-floor.ts';
 import type { ActionFacts, SettleInput, SettleResult } from '../../execute/action.ts';
-import { serves, settleRollout } from '../../execute/shared/rollout/progress.ts';
+import { settleRollout } from '../../execute/shared/rollout/progress.ts';
 import { replacementOf } from '../../execute/shared/writes.ts';
 import { settleBeforePromotion } from './argo.ts';
 import { writtenPlan } from './partial.ts';
@@ -52,4 +59,14 @@ export const claims = (facts: ActionFacts) => {
   return staying.length >= desiredReplicas
     ? []
     : claimsOfWorkload(plan.raw, plan.to.template, desiredReplicas);
+};
+
+/** Says that the rollback stops more Ready pods than `minHealthy` allows, where an approver may accept that. */
+export const interruption = (facts: ActionFacts): string | null => {
+  const { evidence, peers, workload, minHealthy = 0 } = facts;
+  if (!evidence || !servesNothing(evidence, peers, minHealthy)) return null;
+  const [now = 0, worst = 0] = predict(facts).map(readyReplicasIn);
+  return worst < Math.min(now, healthyFloor(minHealthy, workload.desiredReplicas))
+    ? `${workload.ref.name} has to stop pods first, which leaves ${worst} of ${workload.desiredReplicas} Ready meanwhile, but nearly all of their requests fail already`
+    : null;
 };

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Revisions that follow an undo. After a suspension, the first bad one is rolled back like any other; then a user decides. Pure. */
+
 import { isOwnChange } from '../../../../base/domain/change.ts';
 import type { ActionSummary } from '../../../../base/domain/healing.ts';
+import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
+import { planRollback, type RollbackPlan } from '../../diagnose/release/revisions.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 import { sharesChecksum } from './partial.ts';
-import { planRollback, type RollbackPlan } from './revisions.ts';
 
 /** Bad releases in a row that are rolled back without approval. */
 const MAX_IN_A_ROW = 2;
@@ -64,4 +66,22 @@ export const tooManyInARow = (facts: ActionFacts): string | null => {
   return length < MAX_IN_A_ROW
     ? null
     : `the last ${length} releases from Git were bad too, and were rolled back: check what keeps releasing, such as image automation`;
+};
+
+/**
+ * Says that a release has been deployed again after its undo, as a clause about the workload. A pipeline does that without
+ * anybody's decision. But Git would do it at every sync, and after a rollback that did not help it is the right thing to do.
+ */
+export const cameBack = (plan: RollbackPlan, facts: ActionFacts): string | null => {
+  const { from, to, holder, revisions } = plan;
+  const isBack =
+    from.isReused &&
+    to === revisions[1] &&
+    (revisions[0]?.createdAtMs ?? 0) > to.createdAtMs &&
+    gitToolOf(holder, 'template') === null &&
+    !isMadeByRevert(plan, facts) &&
+    earlierRollbacks(plan, facts).at(-1)?.reason !== 'Ineffective';
+  return isBack
+    ? `has a template that came back after it had been rolled back (revision ${from.number}): if that was not intended, also stop what deploys it`
+    : null;
 };

@@ -4,6 +4,8 @@ import { isSuspendable } from '../../../../base/domain/workload-kinds.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
 import { templateHashOf, unlabelledHashOf } from '../../../gitops/suspension.ts';
+import type { PatchOperation } from '../../diagnose/release/difference.ts';
+import type { Revision } from '../../diagnose/release/last-healthy.ts';
 import type {
   Intent,
   IntentTarget,
@@ -20,8 +22,6 @@ import {
   whyNotSuspended,
   whyUnrecognizable,
 } from '../../execute/shared/suspend.ts';
-import type { PatchOperation } from './difference.ts';
-import type { Revision } from './revisions.ts';
 
 /** A template that has changed fails every attempt; a race with the workload's controller fails few. */
 const MAX_FAILED_TESTS = 3;

@@ -126,6 +126,7 @@ const evidenceOf = (
       sinceMs: finding?.sinceMs ?? null,
       traceIds: [],
       ...(state === 'available' && endedMs && { endedMs }),
+      ...(state === 'waiting' && endedMs && { harmSeenMs: endedMs }),
     },
     ...(finding && { outage: outageOf(finding, ready, workload) }),
     classification: state === 'available' ? 'healthy' : state,

@@ -2,7 +2,6 @@
 /** Groups the firing symptoms by their present cause. Pure. */
 
 import type { Incident, Violation } from '../../../../api/incident.ts';
-import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { blockingWorkloads, isConcurrencyDetector } from '../../../../base/domain/deadlock.ts';
 import {
@@ -13,15 +12,14 @@ import {
   isSure,
 } from '../../../../base/domain/disturbance.ts';
 import {
+  AFTERMATH_MS,
   beganAtMs,
   type Evidence,
   isRefusedToCallers,
   isReportedByCallers,
   subjectKey,
 } from '../../../../base/domain/evidence.ts';
-import type { Outage } from '../../../../base/domain/outage.ts';
-import type { CauseVerdict } from '../../../../base/domain/release.ts';
-import type { Shortages } from '../limits/shortage.ts';
+import { type Outage, UNAVAILABLE } from '../../../../base/domain/outage.ts';
 import { isOutage, placeOf, withOutages } from './outages.ts';
 
 /** Affected workloads recover a little later than the root cause does. */
@@ -36,17 +34,11 @@ export interface Fault {
 }
 
 /** A fault with its Incident. The symptoms of that Incident's workload come first. */
-export interface FaultCase extends Fault, Shortages {
+export interface FaultCase extends Fault {
   /** `null` until an Incident is opened. */
   readonly incident: Incident | null;
   /** The Incident of the quorum group or the deadlock that causes the symptoms, which then have none of their own. */
   readonly causedBy?: Incident | Violation;
-  /** Set for the planner: the changes that the Incident marks as suspects, the likeliest first. */
-  readonly suspects?: readonly WeighedChange[];
-  /** Set for the planner: all changes that were weighed. */
-  readonly weighed?: readonly WeighedChange[];
-  /** Set for the planner, while the last release of the cause is a suspect. */
-  readonly releaseVerdict?: CauseVerdict['verdict'] | undefined;
   /** Set for the report, if an outage is the cause that the Incident shows. */
   readonly outage?: Outage;
 }
@@ -107,6 +99,14 @@ const UNSUPPORTED = 0.3;
 export const isOfRequests = ({ detector }: { readonly detector: string }): boolean =>
   detector === 'ErrorRate' || detector === 'Latency';
 
+/** Returns whether a detector finds slowness, and no failure. */
+export const isOfDelay = ({ detector }: { readonly detector: string }): boolean =>
+  detector === 'Latency' || detector === 'SlowQuery';
+
+/** Returns whether a detector finds requests or pods that fail. */
+export const isOfFailures = ({ detector }: { readonly detector: string }): boolean =>
+  ['ErrorRate', 'CrashLoop', UNAVAILABLE].includes(detector);
+
 /** Returns whether nothing says where symptoms come from. Request metrics alone do not say who calls whom. */
 export const isUnexplained = (found: Fault): boolean => {
   const { disturbance, symptoms } = found;
@@ -125,6 +125,21 @@ export const isUnexplained = (found: Fault): boolean => {
 export const blockersOf = (evidence: Evidence): readonly string[] => {
   const blocking = evidence.deadlock === undefined ? [] : blockingWorkloads(evidence.deadlock);
   return blocking.length > 0 ? blocking : [subjectKey(evidence)];
+};
+
+/** A slight delay that had lasted without failures does not explain those that begin later. */
+const isTooSlight = ({ onsetMs, suspects: [first] }: Disturbance, symptom: Evidence): boolean =>
+  first.isSlightDelay === true &&
+  !isOfChange(first.kind) &&
+  isOfFailures(symptom) &&
+  beganAtMs(symptom) > onsetMs + AFTERMATH_MS;
+
+const withDoubtOfDelay = (fault: Fault): Fault => {
+  const { disturbance, symptoms } = fault;
+  if (disturbance === null || !symptoms.some((each) => isTooSlight(disturbance, each)))
+    return fault;
+  const doubt = 'the delay began before the failures, and is too short to explain them';
+  return { symptoms, disturbance: { ...disturbance, doubt } };
 };
 
 const causeOf = (each: Evidence, all: readonly Disturbance[]): Disturbance | string => {
@@ -148,6 +163,11 @@ const causeOf = (each: Evidence, all: readonly Disturbance[]): Disturbance | str
     placeOf(each, all) ??
     disturbanceOf(ofCallees, uid, sinceMs) ??
     cutOffBy ??
+    disturbanceOf(
+      all.filter((found) => !isTooSlight(found, each)),
+      uid,
+      sinceMs,
+    ) ??
     disturbanceOf(all, uid, sinceMs) ??
     uid
   );
@@ -181,6 +201,6 @@ export const faultsOf = (
     ...withOutages(
       faults.filter((each) => !isFinding(each)),
       outages,
-    ),
+    ).map(withDoubtOfDelay),
   ];
 };

@@ -9,35 +9,37 @@ import {
 import { timeText } from '../../../../base/domain/clock.ts';
 import {
   type Disturbance,
-  isShared,
+  isOfChange,
   isSure,
   percentOf,
   SURE,
   type Suspect,
   visibleIn,
 } from '../../../../base/domain/disturbance.ts';
-import { beganAtMs, type Evidence } from '../../../../base/domain/evidence.ts';
+import { AFTERMATH_MS, beganAtMs, type Evidence } from '../../../../base/domain/evidence.ts';
+import { isOfProgram, isTotal } from '../../../../base/domain/outage.ts';
 import type { CauseVerdict } from '../../../../base/domain/release.ts';
 import { withoutNumbers } from '../../../../kubernetes/client/write-status.ts';
 import { isLeftOver, withoutSubject } from '../../../incidents/text/diagnosis.ts';
 import { isReplicated } from '../../../incidents/text/replication.ts';
+import { isOfEdit, type SuspectsState } from '../assessment/suspects.ts';
 import { adviceOnCause, firstCheck } from '../changes/advice.ts';
 import { concluded } from '../changes/concluded.ts';
-import { hasNews, isCauseUnseen, isOfEdit, type Stored } from '../changes/stored.ts';
 import type { Weighing } from '../changes/weighing.ts';
 import { worstImpact } from '../impact.ts';
-import { replacesVerdict, withVerdict } from '../release.ts';
+import { withVerdict } from '../release.ts';
 import { type AdviceFacts, adviceFor } from './advice.ts';
-import { type FaultCase, symptomsIn } from './cases.ts';
+import { type FaultCase, isOfDelay, isOfFailures, symptomsIn } from './cases.ts';
 import { outagesIn } from './outages.ts';
+import { isFading } from './problems.ts';
+import { isAsStrong, isSameClaim } from './strength.ts';
 
 /**
- * How far an Incident has come, which decides whether a newer diagnosis replaces the stored one.
- * - `early`: if it is better, or has new evidence: probes and metrics are later than traces.
- * - `open`: if it is better.
- * - `acting`: always, because an action has just been recorded on it.
- * - `settled`: no, the Incident keeps the diagnosis that led to the action.
- * - `refuted`: an undo did not help, so any diagnosis replaces that of a release, and another confirmed cause any other.
+ * How far an Incident has come.
+ * - `early`: evidence still arrives, as probes and metrics are later than traces.
+ * - `acting`: an action is being recorded on the newest diagnosis.
+ * - `settled`: its diagnosis has led to an action.
+ * - `refuted`: the harm has outlasted the cause in its diagnosis.
  */
 export type Stage = 'early' | 'open' | 'acting' | 'settled' | 'refuted';
 
@@ -51,6 +53,19 @@ const suspectRow = (suspect: Suspect) => ({
   percent: percentOf(suspect),
   ...(suspect.isFact && { fact: true }),
 });
+
+const symptomRow = ({ subject, detector }: Evidence) => ({
+  workload: `${subject.pod.namespace}/${subject.workload?.name}`,
+  detector,
+});
+
+const unlinkedRow = ({ subject: { workload }, summary }: Evidence, through: string) => {
+  const name = workload?.name ?? '';
+  const suffers = clause(
+    `began at the same time, though no telemetry links the two: ${withoutSubject(name, summary)}`,
+  );
+  return { name, workloadUid: workload?.uid, through, suffers };
+};
 
 const uniqueBy = <T>(rows: readonly T[], keyOf: (row: T) => string, max: number): T[] =>
   [...Map.groupBy(rows, keyOf).values()].flatMap((same) => same.slice(0, 1)).slice(0, max);
@@ -70,11 +85,12 @@ interface Context {
   readonly stage: Stage;
   /** A trial has changed pods, whose start and recovery look like new evidence about the same workload. */
   readonly isOnTrial?: boolean;
+  /** Faults of other workloads that only their time links to it. */
+  readonly coinciding?: readonly FaultCase[];
   readonly podsOf?: AdviceFacts['podsOf'];
   readonly verdict?: CauseVerdict | undefined;
   readonly weighing?: Weighing | undefined;
-  /** The rows that the Incident has stored. */
-  readonly changes?: Stored['changes'];
+  readonly suspects?: SuspectsState;
 }
 
 const adviceOf = (
@@ -162,10 +178,7 @@ const buildDiagnosis = (
       text: clause(text),
       traceIds: traceIds.slice(0, MAX.traces),
     })),
-    symptoms: symptoms.map(({ subject, detector }) => ({
-      workload: `${subject.pod.namespace}/${subject.workload?.name}`,
-      detector,
-    })),
+    symptoms: symptoms.map(symptomRow),
     advice: advice.slice(0, MAX.text),
   };
 };
@@ -173,71 +186,94 @@ const buildDiagnosis = (
 const hasSameDoubt = (a: IncidentDiagnosis, b: IncidentDiagnosis): boolean =>
   withoutNumbers(a.doubt ?? '') === withoutNumbers(b.doubt ?? '');
 
-const isOfChange = ({ cause }: IncidentDiagnosis): boolean =>
-  cause?.kind === 'Rollout' || cause?.kind === 'Configuration';
-
-/**
- * Values change all the time, and the evidence of a fault fades as it ends, so only a better diagnosis replaces one.
- */
-const isBetter = (now: IncidentDiagnosis, before: IncidentDiagnosis, stage: Stage): boolean => {
-  if ((now.doubt === undefined) !== (before.doubt === undefined)) return now.doubt === undefined;
-  const gain = (now.cause?.percent ?? 0) - (before.cause?.percent ?? 0);
-  if (now.cause?.name !== before.cause?.name) return now.doubt === undefined || gain > 0;
-  // A change that was reverted is no longer a suspect, but it was still the cause.
-  if (isOfChange(before) && !isOfChange(now)) return false;
-  // Callers still report failures for a while after the pods are back.
-  if (before.cause?.kind === 'Unavailable' && now.cause?.kind === 'Silent') return false;
-  const isFading = now.symptoms.length < before.symptoms.length;
-  if (gain > 0 || (!hasSameDoubt(now, before) && !isFading)) return true;
-  const known = new Set(before.evidence.map(factOf));
-  const addsEvidence =
-    stage === 'early' &&
-    !isFading &&
-    now.evidence.length >= before.evidence.length &&
-    now.evidence.some((each) => !known.has(factOf(each)));
-  return (
-    gain === 0 &&
-    (addsEvidence ||
-      now.cause?.kind !== before.cause?.kind ||
-      now.symptoms.length > before.symptoms.length)
-  );
-};
-
-const covers = ({ cause, chain }: IncidentDiagnosis, other: IncidentDiagnosis): boolean =>
-  isShared(cause?.kind) && chain.some(({ name }) => name === other.cause?.name);
-
-const replaces = (
+/** Values change all the time, so the same cause is written again only with more to show. */
+const hasMoreToShow = (
   now: IncidentDiagnosis,
   before: IncidentDiagnosis,
   stage: Stage,
-  templates: readonly string[],
 ): boolean => {
-  if (stage === 'acting' || (stage === 'refuted' && before.cause?.kind === 'Rollout')) return true;
-  if (stage === 'refuted' && now.doubt === undefined && now.cause?.name !== before.cause?.name)
-    return true;
-  // No action follows from a doubt: the write that went with the action was lost.
-  if (stage === 'settled' && before.release === undefined)
-    return before.doubt !== undefined && now.doubt === undefined;
-  const byVerdict = replacesVerdict(now, before, templates);
-  if (stage === 'settled') return before.doubt !== undefined && byVerdict === true;
-  // Before a shared cause shows and as it ends, each of its victims looks like a cause.
-  if (covers(before, now)) return isOfChange(now) && now.doubt === undefined;
-  return covers(now, before) || (byVerdict ?? isBetter(now, before, stage));
+  const gain = (now.cause?.percent ?? 0) - (before.cause?.percent ?? 0);
+  if (gain > 0 || now.symptoms.length < before.symptoms.length) return gain > 0;
+  const known = new Set(before.evidence.map(factOf));
+  const addsEvidence =
+    stage === 'early' &&
+    now.evidence.length >= before.evidence.length &&
+    now.evidence.some((each) => !known.has(factOf(each)));
+  return (
+    !hasSameDoubt(now, before) ||
+    (gain === 0 && (addsEvidence || now.symptoms.length > before.symptoms.length))
+  );
 };
 
-/** Returns whether the verdicts on changes replace a diagnosis; `undefined`: other rules decide. */
-const replacesByChanges = (
+/** An action is judged by the diagnosis that led to it. Only its doubt may still be settled. */
+const isPinned = (
   now: IncidentDiagnosis,
-  diagnosis: IncidentDiagnosis,
-  { weighing, changes, stage }: Context,
-): boolean | undefined => {
-  if (weighing === undefined) return undefined;
-  if (hasNews(weighing, { diagnosis, changes })) return true;
-  // The pods that pointed to a change go as it is undone, and only the place is left.
-  if (stage === 'settled' && isOfChange(diagnosis) && isLeftOver(now.cause?.kind ?? ''))
-    return false;
-  const isProven = stage === 'acting' || now.release?.verdict === 'Cause';
-  return !isProven && isCauseUnseen(weighing, { diagnosis, changes }) ? false : undefined;
+  before: IncidentDiagnosis,
+  { stage, isOnTrial }: Context,
+): boolean =>
+  stage === 'settled' &&
+  (before.doubt === undefined ||
+    (now.doubt !== undefined && !(now.release && before.release)) ||
+    (isOnTrial === true && now.cause?.name === before.cause?.name) ||
+    (isOfChange(before.cause?.kind) && isLeftOver(now.cause?.kind ?? '')));
+
+/** Failures are worse than slowness, and a later outage with a reason of its own is worse than failures. */
+const isWorseHarm = (
+  now: IncidentDiagnosis,
+  before: IncidentDiagnosis,
+  { outage }: FaultCase,
+  stage: Stage,
+): boolean => {
+  const isCutOff =
+    outage !== undefined &&
+    isTotal(outage) &&
+    !isOfProgram(outage.reason) &&
+    outage.reason !== 'NodeLost';
+  const isLater = Date.parse(now.since) > Date.parse(before.since) + AFTERMATH_MS;
+  return (
+    (isCutOff && isLater && stage !== 'settled') ||
+    (before.symptoms.every(isOfDelay) &&
+      now.symptoms.some(isOfFailures) &&
+      !isOfChange(before.cause?.kind))
+  );
+};
+
+const isBeingReplaced = (
+  { cause, release }: IncidentDiagnosis,
+  { disturbance }: FaultCase,
+  { podsOf }: Context,
+): boolean => {
+  const workload = disturbance?.suspects[0].party.workload;
+  const pods = (workload && workload.uid === cause?.workloadUid && podsOf?.(workload)) || [];
+  return release !== undefined && pods.some(({ facts }) => facts.templateHash !== release.template);
+};
+
+/** An Incident shows the strongest diagnosis of its worst harm that has not expired. */
+const showsNewest = (
+  now: IncidentDiagnosis,
+  before: IncidentDiagnosis,
+  found: FaultCase,
+  context: Context,
+): boolean => {
+  const { stage, suspects } = context;
+  if (suspects === 'Revised' || stage === 'acting') return true;
+  if (isFading(found.symptoms)) return false;
+  if (!isSameClaim(now, before) && isWorseHarm(now, before, found, stage)) return true;
+  if (suspects === 'Unseen' && now.release?.verdict !== 'Cause') return false;
+  if (isSameClaim(now, before)) {
+    const isNewReason =
+      found.outage !== undefined && before.evidence[0]?.text !== now.evidence[0]?.text;
+    return stage !== 'settled' && (isNewReason || hasMoreToShow(now, before, stage));
+  }
+  if (stage === 'refuted') return true;
+  const isReplaced = !now.release && isBeingReplaced(before, found, context);
+  return (
+    !isPinned(now, before, context) &&
+    isAsStrong(
+      { ...now, isInObjects: found.outage !== undefined },
+      { ...before, isInObjects: isReplaced },
+    )
+  );
 };
 
 /**
@@ -250,26 +286,12 @@ export const updateDiagnosis = (
   before: IncidentDiagnosis | undefined,
   context: Context,
 ): IncidentDiagnosis => {
-  const { stage, podsOf = () => null } = context;
   const latest = buildDiagnosis(namespace, found, context);
-  const workload = found.disturbance?.suspects[0].party.workload;
-  const templates = (workload && podsOf(workload))?.map(({ facts }) => facts.templateHash) ?? [];
   const symptomsOf = (rows: IncidentDiagnosis['symptoms']) =>
     uniqueBy(rows, ({ workload, detector }) => `${workload} ${detector}`, MAX.rows);
   const now = { ...latest, symptoms: symptomsOf(latest.symptoms) };
-  // What Kubernetes says does not fade, so its newest words count, unless a change or an action was explained.
-  const isNewOutage = (stored: IncidentDiagnosis): boolean =>
-    found.outage !== undefined &&
-    !(found.outage.reason === 'NodeLost' && covers(stored, now)) &&
-    stage !== 'settled' &&
-    !(isOfChange(stored) && stored.doubt === undefined) &&
-    stored.evidence[0]?.text !== now.evidence[0]?.text;
-  const isOfTrial =
-    context.isOnTrial && stage === 'settled' && now.cause?.name === before?.cause?.name;
   const [kept, other] =
-    before === undefined ||
-    (replacesByChanges(now, before, context) ??
-      (isNewOutage(before) || (!isOfTrial && replaces(now, before, stage, templates))))
+    before === undefined || showsNewest(now, before, found, context)
       ? [now, before]
       : [before, now];
   const both =
@@ -280,8 +302,13 @@ export const updateDiagnosis = (
     now.cause?.kind === kept.cause?.kind &&
     hasSameDoubt(now, kept) &&
     (!isOfEdit(kept) || context.weighing?.conclusion.cause !== undefined);
+  const unlinked = (context.coinciding ?? []).map(({ symptoms }) => symptoms[0]);
+  const through = kept.cause?.name ?? found.symptoms[0].subject.workload?.name ?? '';
   const chain = uniqueBy(
-    both.flatMap((each) => each.chain),
+    [
+      ...both.flatMap((each) => each.chain),
+      ...unlinked.map((each) => unlinkedRow(each, through)).filter(({ name }) => name !== through),
+    ],
     ({ name }) => name,
     MAX.rows,
   );
@@ -291,7 +318,10 @@ export const updateDiagnosis = (
     ...(impact && { impact }),
     ...(isSame && kept.cause?.kind !== 'SlowQuery' && { advice: now.advice }),
     chain,
-    symptoms: symptomsOf(both.flatMap(({ symptoms }) => symptoms)),
+    symptoms: symptomsOf([
+      ...both.flatMap(({ symptoms }) => symptoms),
+      ...unlinked.map(symptomRow),
+    ]),
   };
 };
 

@@ -327,6 +327,7 @@ const endingOfRuns = (incident: Incident, [own]: readonly WorkloadHistory[]): En
 /** Returns whether a fix must have been in the workload of an Incident or in that of its cause. */
 const isLocated = (incident: Incident): boolean => {
   const { cause } = incident.status?.diagnosis ?? {};
+  if (isLeak(incident)) return true;
   // A service without telemetry may only have passed on the failures of one that it calls, or look like a slow network.
   const hasOwnSymptom = [
     undefined,

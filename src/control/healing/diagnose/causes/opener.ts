@@ -10,8 +10,7 @@ import type { IncidentPorts } from '../../../incidents/ports.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
 import { IncidentWriter } from '../../../incidents/writer.ts';
 import { type Fault, isLeaking, namespaceOf, symptomsIn } from './cases.ts';
-import { subjectOf } from './membership.ts';
-import { firstKeyOf, problemKey } from './problems.ts';
+import { firstKeyOf, problemKey, subjectOf } from './problems.ts';
 import type { Opening } from './reconcile.ts';
 import { recurringOf, reopened } from './recurrence.ts';
 

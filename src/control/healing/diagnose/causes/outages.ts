@@ -5,6 +5,7 @@ import { AFTER_MS } from '../../../../base/domain/changes/timing.ts';
 import {
   type Disturbance,
   type FaultKind,
+  isOfChange,
   isRootOf,
   isSure,
 } from '../../../../base/domain/disturbance.ts';
@@ -264,7 +265,8 @@ export const explainedByOutage = <Case extends Group>(
       ? ['OOMKilled', 'KilledByProbe'].includes(outage.reason) && isRoot
       : isRoot || !isConfirmed) && !(isConfirmed && ['Rollout', 'Configuration'].includes(kind));
   const isAlone = symptoms.every(isOutage);
-  if (!saysMore && !isAlone) return found;
+  const isWorse = disturbance?.suspects[0].isSlightDelay && !isOfChange(kind);
+  if (![saysMore, isAlone, isWorse].includes(true)) return found;
   // Callers that fail are the proof that the objects lack.
   const { doubt: _, ...proven } = outage;
   const shown = isAlone || !isRoot ? first : { ...first, outage: proven };

@@ -3,7 +3,7 @@
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { Incident, Violation } from '../../../../api/incident.ts';
-import { MAX_PROBLEMS, type Problem } from '../../../../api/incident-problems.ts';
+import { type IncidentProblem, MAX_PROBLEMS } from '../../../../api/incident-problems.ts';
 import { timeText, type UnixMs } from '../../../../base/domain/clock.ts';
 import { type Evidence, hasCleared, subjectKey } from '../../../../base/domain/evidence.ts';
 import { outageLevel } from '../../../../base/domain/impact-level.ts';
@@ -14,10 +14,69 @@ import { workloadOfEvidence } from '../../../../kubernetes/objects/released-text
 import { symptomUidOf } from '../../../incidents/new-incident.ts';
 import { occurredAtMs, openedAtMs } from '../../../incidents/occurrences.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
-import { RECOVERY_LAG_MS } from './cases.ts';
+import { isOfDelay, RECOVERY_LAG_MS } from './cases.ts';
 
 /** After this long a higher latency is the new baseline, even for an operator process that saw it begin. */
 const NEW_BASELINE_MS = 3 * 86_400_000;
+
+/** A batch or two without harm are chance, so no alarm ends sooner after the last harm. */
+const QUIET_MS = 15_000;
+
+/** What one detector finds in one workload now. */
+export interface Problem {
+  readonly detector: string;
+  readonly workloadUid: string;
+  /** `Fading`: the harm has stopped, and only its alarm lasts. It opens no Incident, and changes no diagnosis. */
+  readonly state: 'Active' | 'Fading' | 'Clear' | 'Unknown';
+  readonly harmSeenMs: UnixMs;
+}
+
+/** Reads the evidence of an alarm. Telemetry that is late is no sign of recovery, so this reads no clock. */
+export const problemOf = (evidence: Evidence): Problem => {
+  const { detector, symptom, newestSampleMs, sampleIntervalMs } = evidence;
+  const harmSeenMs = symptom?.harmSeenMs ?? newestSampleMs;
+  // Pods are scraped at different moments, so the newest batch may reach back two intervals.
+  const isQuiet = newestSampleMs - harmSeenMs > 2 * sampleIntervalMs + QUIET_MS;
+  return {
+    detector,
+    workloadUid: subjectKey(evidence),
+    state: isQuiet ? 'Fading' : 'Active',
+    harmSeenMs,
+  };
+};
+
+export const isFading = (symptoms: readonly Evidence[]): boolean =>
+  symptoms.every((each) => problemOf(each).state === 'Fading');
+
+/** Brings a stored problem up to date. Where several triggers look for it, the last harm counts. */
+export const currentProblem = (
+  row: IncidentProblem,
+  evidence: readonly Evidence[],
+  nowMs: UnixMs,
+): Problem => {
+  const { detector, workloadUid, state, endedAt = '', lastTransitionTime } = row;
+  const [raised] = evidence
+    .filter((each) => each.firing || (state === 'Firing' && isBeingConfirmed(each)))
+    .map(problemOf)
+    .sort((a, b) => b.harmSeenMs - a.harmSeenMs);
+  if (raised !== undefined) return raised;
+  if (state !== 'Firing')
+    return {
+      detector,
+      workloadUid,
+      state,
+      harmSeenMs: Date.parse(endedAt) || Date.parse(lastTransitionTime) - QUIET_MS,
+    };
+  const clear = evidence.find(hasCleared);
+  return {
+    detector,
+    workloadUid,
+    state: clear ? 'Clear' : 'Unknown',
+    harmSeenMs: clear?.symptom?.endedMs ?? nowMs,
+  };
+};
+
+export const subjectOf = ({ spec }: Incident): string => spec.subject.workload.uid;
 
 /** A leak is a problem of one container, in whichever pod and run it shows. All others are of a whole workload. */
 export const isLeak = ({ spec }: Incident): boolean => spec.since === undefined;
@@ -25,7 +84,7 @@ export const isLeak = ({ spec }: Incident): boolean => spec.since === undefined;
 const keyOf = (detector: string, workloadUid: string, container = ''): string =>
   `${detector}/${workloadUid}/${container}`;
 
-export const problemKey = (each: Evidence | Problem): string => {
+export const problemKey = (each: Evidence | IncidentProblem): string => {
   if ('workloadUid' in each) return keyOf(each.detector, each.workloadUid);
   const { detector, subject, symptom } = each;
   return symptom === undefined
@@ -72,7 +131,7 @@ export const ongoingOf = (
 };
 
 /** Earlier releases and their CRDs store no problems, but name the detectors that have fired. */
-export const problemsOf = (incident: Incident): readonly Problem[] => {
+export const problemsOf = (incident: Incident): readonly IncidentProblem[] => {
   const { metadata, spec, status } = incident;
   if (status?.problems !== undefined) return status.problems;
   const { name: workload } = spec.subject.workload;
@@ -85,8 +144,23 @@ export const problemsOf = (incident: Incident): readonly Problem[] => {
   return [...detectors].map((detector) => ({ ...common, detector, state: 'Unknown' }));
 };
 
+/** Returns when the workload of an Incident was seen to recover; Infinity if it was not. */
+export const recoveredAtMs = (incident: Incident, problems = problemsOf(incident)): UnixMs => {
+  const own = problems.filter(({ workloadUid }) => workloadUid === symptomUidOf(incident));
+  const hasRecovered =
+    own.some((each) => problemKey(each) === firstKeyOf(incident)) &&
+    own.some(({ state }) => state === 'Clear') &&
+    own.every(({ state }) => state !== 'Firing');
+  return hasRecovered
+    ? Math.max(...own.map((each) => Date.parse(each.lastTransitionTime)))
+    : Infinity;
+};
+
+/** Requests that fail at once are not slow, so an outage looks like the end of such an Incident. */
+export const isOnlySlow = (incident: Incident): boolean => problemsOf(incident).every(isOfDelay);
+
 /** Returns whether a problem is over for good, or may only pause. */
-export const hasEnded = ({ state, lastTransitionTime }: Problem, nowMs: UnixMs): boolean =>
+export const hasEnded = ({ state, lastTransitionTime }: IncidentProblem, nowMs: UnixMs): boolean =>
   state !== 'Firing' && nowMs - Date.parse(lastTransitionTime) >= RECOVERY_LAG_MS;
 
 /** Returns whether a workload is a victim, which it can be before a trigger fires there, and in another namespace. */
@@ -100,7 +174,7 @@ export const isConfirmed = ({ status }: Incident): boolean =>
 
 /** The state of a problem, and what shows it. */
 export interface Reading {
-  readonly state: Problem['state'];
+  readonly state: IncidentProblem['state'];
   readonly message: string;
 }
 
@@ -131,18 +205,21 @@ export const readingOf = (
 };
 
 /** Several triggers may look for one problem. It has ended when the last of them saw it end. */
-const endIn = (evidence: readonly Evidence[]): Pick<Problem, 'endedAt'> => {
+const endIn = (evidence: readonly Evidence[]): Pick<IncidentProblem, 'endedAt'> => {
   const times = evidence.flatMap(({ symptom }) => symptom?.endedMs ?? []);
   return times.length === 0 ? {} : { endedAt: timeText(Math.max(...times)) };
 };
 
 /** Adds problems to the stored ones, and brings their states up to date. */
 export const nextProblems = (
-  stored: readonly Problem[],
+  stored: readonly IncidentProblem[],
   joining: readonly Evidence[],
-  read: (problem: Problem) => { state: Problem['state']; evidence?: readonly Evidence[] },
+  read: (problem: IncidentProblem) => {
+    state: IncidentProblem['state'];
+    evidence?: readonly Evidence[];
+  },
   nowMs: UnixMs,
-): Problem[] => {
+): IncidentProblem[] => {
   const all = new Map(stored.map((each) => [problemKey(each), each]));
   const lastTransitionTime = timeText(nowMs);
   for (const each of joining) {

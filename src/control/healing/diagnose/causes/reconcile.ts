@@ -26,13 +26,23 @@ import {
   RECOVERY_LAG_MS,
   workloadUidOf,
 } from './cases.ts';
+import { type Cause, causeKey, causeOf } from './cause.ts';
+import { outlasts, succeeds } from './expiry.ts';
+import { type Explanation, explain, explainByItself, type RecentFinding } from './explain.ts';
 import { awaitsInstallation } from './installation.ts';
-import { isOfDeadlock, isOfGroup } from './known-causes.ts';
-import { isLaterFault } from './later-faults.ts';
-import { incidentOf, subjectOf } from './membership.ts';
+import type { Observations } from './observations.ts';
 import { hasOwnReason, isNodeLoss } from './outages.ts';
-import { isBeingConfirmed, isLeak, problemKey, problemsOf, symptomKey } from './problems.ts';
-import { type Observations, update } from './update.ts';
+import {
+  isBeingConfirmed,
+  isFading,
+  isLeak,
+  problemKey,
+  problemsOf,
+  subjectOf,
+  symptomKey,
+} from './problems.ts';
+import { bySuitability } from './rules.ts';
+import { update } from './update.ts';
 
 /** A symptom often fires before its root cause. After this wait the Incident is opened for the affected workload. */
 const GRACE_MS = 20_000;
@@ -44,10 +54,12 @@ export interface Memory {
   /** When each problem without an Incident was first seen, and when one was first due. */
   readonly waiting: ReadonlyMap<string, { readonly seenMs: MonoMs; readonly dueMs: MonoMs }>;
   /** The concurrency findings of the last minutes, whose victims may still be recovering. */
-  readonly findings: readonly (Fault & { readonly incident: Incident; readonly seenMs: UnixMs })[];
+  readonly findings: readonly RecentFinding[];
+  /** `Cause.observedMs`, by {@link causeKey}. */
+  readonly observed: ReadonlyMap<string, UnixMs>;
 }
 
-export const NO_MEMORY: Memory = { waiting: new Map(), findings: [] };
+export const NO_MEMORY: Memory = { waiting: new Map(), findings: [], observed: new Map() };
 
 /** An Incident to open or reopen for the first symptom. */
 export interface Opening extends Fault {
@@ -62,36 +74,43 @@ const withFirst = (found: Fault, isFirst: (each: Evidence) => boolean): Fault =>
   return { ...found, symptoms: [first, ...found.symptoms.filter((each) => each !== first)] };
 };
 
-const join = (seen: Observations, memory: Memory) => {
+const caseOf = (fault: Fault, explanation: Explanation): FaultCase & Explanation => {
+  const uid = explanation.incident && subjectOf(explanation.incident);
+  return { ...withFirst(fault, (each) => subjectKey(each) === uid), ...explanation };
+};
+
+const explainAll = (seen: Observations, memory: Memory) => {
   const { nowMs } = seen;
   const isRecent = (each: Incident | Violation): boolean =>
     nowMs - closedAtMs(each) < RECOVERY_LAG_MS;
-  const incidents = seen.incidents.filter((each) => isUnresolved(each) || isRecent(each));
+  const causes = seen.incidents
+    .filter((each) => isUnresolved(each) || isRecent(each))
+    .map((each) => causeOf(each, seen, memory.observed.get(causeKey(each))));
   const groups = seen.groups.filter(isRecent).sort((a, b) => closedAtMs(b) - closedAtMs(a));
-  const context = { ...seen, incidents, firing: Map.groupBy(seen.firing, subjectKey) };
-  const placed = faultsOf(seen.firing, seen.disturbances).map((found): FaultCase => {
-    const incident = incidentOf(found, context) ?? null;
-    const uid = incident && subjectOf(incident);
-    return { ...withFirst(found, (each) => subjectKey(each) === uid), incident };
+  const faults = faultsOf(seen.firing, seen.disturbances);
+  const present = faults.filter(isFinding).flatMap((fault) => {
+    const { incident, ...found } = caseOf(fault, explainByItself(fault, seen));
+    return incident ? { ...found, incident, seenMs: nowMs } : [];
   });
-  const present = placed
-    .filter(isFinding)
-    .flatMap(({ incident, ...found }) => (incident ? { ...found, incident, seenMs: nowMs } : []));
   const uids = new Set(present.map(({ incident }) => incident.metadata.uid));
   const findings = memory.findings
     .filter(
       (each) => nowMs - each.seenMs < RECOVERY_LAG_MS && !uids.has(each.incident.metadata.uid),
     )
     .concat(present);
-  const cases = placed.map((found): FaultCase => {
-    if (isFinding(found) || isLeaking(found)) return found;
-    const beganMs = beganAtMs(found.symptoms[0]);
-    const causedBy =
-      groups.find((each) => isOfGroup(found, each)) ??
-      findings.find((each) => beganMs <= each.seenMs && isOfDeadlock(found, each))?.incident;
-    return causedBy === undefined ? found : { ...found, incident: null, causedBy };
-  });
-  return { cases, findings };
+  const ofIncidents = causes.toSorted(
+    ({ incident: a }, { incident: b }) =>
+      Number(isUnresolved(b)) - Number(isUnresolved(a)) || bySuitability(a, b),
+  );
+  const cases = faults.map((fault) =>
+    caseOf(
+      fault,
+      isFinding(fault) || isLeaking(fault)
+        ? explainByItself(fault, seen)
+        : explain(fault, { groups, findings, ofIncidents }, seen),
+    ),
+  );
+  return { cases, causes, findings };
 };
 
 /** The first scrape of a new pod shows no rate yet, so its callers fail visibly before it does. */
@@ -158,7 +177,12 @@ const elsewhere = (
     .map((own) => ({ disturbance, symptoms: own as [Evidence, ...Evidence[]] }));
 };
 
-const open = (faults: readonly Fault[], seen: Observations, before: Memory['waiting']) => {
+const open = (
+  faults: readonly Fault[],
+  causes: readonly Cause[],
+  seen: Observations,
+  before: Memory['waiting'],
+) => {
   const { monoMs } = seen;
   const earliest = ({ symptoms }: Fault, time: 'seenMs' | 'dueMs'): MonoMs =>
     Math.min(monoMs, ...symptoms.map((each) => before.get(problemKey(each))?.[time] ?? monoMs));
@@ -166,26 +190,35 @@ const open = (faults: readonly Fault[], seen: Observations, before: Memory['wait
     isUnexplained(found) ? 1 + Number(found.symptoms.every(isReportedByCallers)) : 0;
   const waiting = new Map<string, { seenMs: MonoMs; dueMs: MonoMs }>();
   const [openings, busy] = [[] as Opening[], new Set<string>()];
+  // Unexplained faults open last, and one after the other, because each may join an earlier one.
+  const isNext = (fault: Fault): boolean => rank(fault) === 0 || !busy.has(namespaceOf(fault));
   for (const fault of faults.toSorted(
     (a, b) => rank(a) - rank(b) || earliest(a, 'seenMs') - earliest(b, 'seenMs'),
   )) {
-    const follows = seen.incidents
-      .filter((each) => each.metadata.namespace === namespaceOf(fault) && isUnresolved(each))
-      .filter((each) => isLaterFault(each, fault, seen));
+    const local = causes.filter(
+      ({ incident }) => incident.metadata.namespace === namespaceOf(fault),
+    );
+    const follows = local
+      .filter((each) => succeeds(fault, each, seen))
+      .map(({ incident }) => incident);
     const { waitMs, ...opening } = { ...openingOf(fault, seen), follows };
     const seenMs = earliest(fault, 'seenMs');
     // What an earlier Incident has reported all along has had its wait, and must not drop out of sight.
-    const isHandedOver = follows
-      .flatMap(problemsOf)
+    const isHandedOver = local
+      .filter(
+        ({ incident, endedMs }) =>
+          follows.includes(incident) ||
+          (!isLeak(incident) && (outlasts(fault, endedMs) || isUnexplained(fault))),
+      )
+      .flatMap(({ incident }) => problemsOf(incident))
       .some(
         (each) => each.state === 'Firing' && problemKey(each) === problemKey(fault.symptoms[0]),
       );
     const dueMs = isHandedOver || monoMs - seenMs >= waitMs ? earliest(fault, 'dueMs') : Infinity;
     for (const each of fault.symptoms) waiting.set(problemKey(each), { seenMs, dueMs });
-    // Unexplained faults open last, and one after the other, because each may join an earlier one.
-    const isNext = rank(fault) === 0 || !busy.has(namespaceOf(fault));
+    if (isFading(fault.symptoms)) continue;
     if (monoMs - dueMs >= 2 * GRACE_MS) openings.push(opening, ...elsewhere(opening, seen));
-    else if (monoMs >= dueMs && isNext) openings.push(opening);
+    else if (monoMs >= dueMs && isNext(fault)) openings.push(opening);
     if (!isLeaking(fault)) busy.add(namespaceOf(fault));
   }
   return { openings, waiting };
@@ -193,25 +226,25 @@ const open = (faults: readonly Fault[], seen: Observations, before: Memory['wait
 
 /** Runs one pass. `cases` has the case of each firing symptom, by {@link symptomKey}. */
 export const reconcile = (seen: Observations, memory: Memory) => {
-  const { cases: all, findings } = join(seen, memory);
+  const { cases: all, causes, findings } = explainAll(seen, memory);
+  const unresolved = causes.filter(({ incident }) => isUnresolved(incident));
   const cases = new Map(
     all.flatMap((found) => found.symptoms.map((each) => [symptomKey(each), found] as const)),
   );
   const members = Map.groupBy(all, (found) => found.causedBy ?? found.incident);
   const unreported = (members.get(null) ?? []).filter((each) => !awaitsInstallation(each, seen));
-  const { openings, waiting } = open(unreported, seen, memory.waiting);
+  const { openings, waiting } = open(unreported, unresolved, seen, memory.waiting);
   const byWorkload = Map.groupBy(seen.firing, subjectKey);
   const casesAt = (uid: string) =>
     (byWorkload.get(uid) ?? []).flatMap((each) => cases.get(symptomKey(each)) ?? []);
-  const updates = seen.incidents
-    .filter(isUnresolved)
-    .map((each) =>
-      update(
-        each,
-        members.get(each)?.filter(({ incident }) => incident) ?? [],
-        { cases, casesAt },
-        seen,
-      ),
-    );
-  return { cases, members, openings, updates, memory: { waiting, findings } };
+  const updates = unresolved.map((each) =>
+    update(
+      each,
+      members.get(each.incident)?.filter(({ incident }) => incident) ?? [],
+      { cases, casesAt },
+      seen,
+    ),
+  );
+  const observed = new Map(causes.map((each) => [causeKey(each.incident), each.observedMs]));
+  return { cases, members, openings, updates, memory: { waiting, findings, observed } };
 };

@@ -13,7 +13,7 @@ import { isLeftToUser } from '../../../incidents/left-to-user.ts';
 import { symptomUidOf } from '../../../incidents/new-incident.ts';
 import { occurredAtMs } from '../../../incidents/occurrences.ts';
 import { isRecent } from '../../../incidents/recurrence.ts';
-import type { IncidentReport } from '../../../incidents/status.ts';
+import { type IncidentReport, isHandedOver } from '../../../incidents/status.ts';
 import { fillingMs } from '../leaks/growth.ts';
 import { closedAtMs, type Fault } from './cases.ts';
 import { firstKeyOf, isLeak, problemKey } from './problems.ts';
@@ -78,10 +78,10 @@ export const recurringOf = (
  * deadlock turns out to be a call cycle, for which there is another step.
  */
 export const supersedesEscalation = (incident: Incident, { symptoms: [first] }: Fault): boolean =>
-  incident.status?.state === 'Escalated' &&
-  !isLeftToUser(incident.status.reason) &&
+  isHandedOver(incident.status) &&
+  !isLeftToUser(incident.status?.reason) &&
   (beganAtMs(first) > closedAtMs(incident) ||
-    (first.deadlock?.kind === 'Cycle' && incident.status.cause?.type !== 'CallCycle'));
+    (first.deadlock?.kind === 'Cycle' && incident.status?.cause?.type !== 'CallCycle'));
 
 /** Builds the report that begins another occurrence, which gets its own evidence and diagnosis. */
 export const reopened = (

@@ -23,22 +23,14 @@ import { verifiedPhase } from '../../../../base/domain/action-result.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { MAX_TOGETHER } from '../../../../base/domain/deadlock.ts';
 import { isRootOf, isSure } from '../../../../base/domain/disturbance.ts';
-import {
-  beganAtMs,
-  type Evidence,
-  isRefusedToCallers,
-  subjectKey,
-} from '../../../../base/domain/evidence.ts';
+import { type Evidence, isRefusedToCallers, subjectKey } from '../../../../base/domain/evidence.ts';
 import type { IncidentReason } from '../../../../base/domain/reasons/status.ts';
-import type { CauseVerdict } from '../../../../base/domain/release.ts';
 import { isOnlyWatched, whyOnlyWatched } from '../../../../base/domain/workload-kinds.ts';
 import { withoutNumbers } from '../../../../kubernetes/client/write-status.ts';
 import {
-  actionIdOf,
   isAwaitingApproval,
   isOpen,
   isSuspending,
-  isTrial,
   phaseOf,
 } from '../../../../kubernetes/objects/healing-action.ts';
 import { updateConcurrency } from '../../../incidents/concurrency.ts';
@@ -48,7 +40,6 @@ import {
   areCountsDue,
   countOccurrences,
   hasActed,
-  occurredAtMs,
   type PodContainer,
 } from '../../../incidents/occurrences.ts';
 import {
@@ -58,7 +49,6 @@ import {
   mergedInto,
   refused,
 } from '../../../incidents/status.ts';
-import { isApplied } from '../../../incidents/text/action.ts';
 import {
   faultText,
   kindText,
@@ -66,10 +56,9 @@ import {
   withoutSubject,
 } from '../../../incidents/text/diagnosis.ts';
 import { withReplicas } from '../../detect/availability/replica-history.ts';
-import { addsSuspect, changeFields, isOfEdit } from '../changes/stored.ts';
-import type { Weighing } from '../changes/weighing.ts';
-import { withRollbacks } from '../release.ts';
-import type { AdviceFacts } from './advice.ts';
+import type { Assessment } from '../assessment/assessment.ts';
+import { needlessRollback } from '../assessment/stage.ts';
+import { isOfEdit } from '../assessment/suspects.ts';
 import {
   type FaultCase,
   isFinding,
@@ -77,8 +66,7 @@ import {
   symptomsIn,
   workloadUidOf,
 } from './cases.ts';
-import { listingCoincidences } from './coincidence.ts';
-import { doubtAbout, type Stage, updateDiagnosis } from './diagnosis.ts';
+import { doubtAbout } from './diagnosis.ts';
 import { describeAction, type Ending, resolutionOf } from './ending.ts';
 import { explainedByOutage, isOutage, outageStatus } from './outages.ts';
 import { isLeak } from './problems.ts';
@@ -86,7 +74,7 @@ import { noticeOf, suspensionOf } from './suspension-text.ts';
 import type { Update } from './update.ts';
 
 /** Everything that the status is computed from. */
-export interface FaultCaseInput extends Pick<AdviceFacts, 'podsOf'>, Update {
+export interface FaultCaseInput extends Update {
   readonly ending: () => Ending;
   /** The HealingActions on its workload, for any Incident. */
   readonly workloadActions: readonly HealingAction[];
@@ -99,8 +87,7 @@ export interface FaultCaseInput extends Pick<AdviceFacts, 'podsOf'>, Update {
   /** That step would not be simulated. */
   readonly isLive?: boolean | undefined;
   readonly refusal: Refusal | null;
-  readonly verdict?: CauseVerdict | undefined;
-  readonly weighing?: Weighing | undefined;
+  readonly assessment: Assessment;
   readonly nowMs: UnixMs;
 }
 
@@ -226,18 +213,16 @@ const whyNoStep = (found: FaultCase, shown: IncidentDiagnosis | null): Standing 
 
 /** Why nothing is done must agree with the cause that is shown, which the analysis alone may not have found. */
 const whyNoUndo = (
-  { weighing, incident }: FaultCaseInput,
+  { assessment: { weighing, doubt } }: FaultCaseInput,
   shown: IncidentDiagnosis | null,
 ): Standing | undefined => {
-  if (weighing && addsSuspect(weighing, incident.status ?? {}))
-    return open('Detected', 'Homeostat is checking whether the policy can undo the suspect change');
-  if (shown === null || (!isOfEdit(shown) && !(weighing?.conclusion.doubt && shown.doubt)))
-    return undefined;
-  if (shown.doubt !== undefined)
+  if (shown === null) return undefined;
+  if (doubt === 'Change')
     return open(
       'NotConfident',
       `no action is taken, because the root cause is not confirmed: ${shown.doubt}`,
     );
+  if (!isOfEdit(shown)) return undefined;
   const isOfAnalysis =
     weighing?.place === shown.cause?.name && weighing?.fault.kind === shown.cause?.kind;
   return isOfAnalysis ? undefined : open('NoRemedy', 'no action of the policy undoes this change');
@@ -331,26 +316,6 @@ const causeOf = (diagnosis: IncidentDiagnosis) => {
       };
 };
 
-/** For so long after an Incident is opened, evidence that arrives late is added to its diagnosis. */
-const EARLY_MS = 180_000;
-
-/** Finds a rollback that has finished and was verified, while a symptom from before it still fires. */
-const needlessRollback = (
-  actions: readonly HealingAction[],
-  found: FaultCase | null,
-): HealingAction | undefined =>
-  actions.findLast((record) => {
-    const { phase, reason, verification } = record.status ?? {};
-    const finishedMs = Date.parse(verification?.startedAt ?? '');
-    return (
-      actionIdOf(record) === 'rollback' &&
-      (reason === 'Ineffective' || phase === 'Inconclusive') &&
-      found?.symptoms.some(
-        (each) => subjectKey(each) === record.spec.workload.uid && beganAtMs(each) < finishedMs,
-      ) === true
-    );
-  });
-
 /** Ends the message of an Incident with the admission, and with how to bring the release back. */
 const withMistake = (message: string, rollback: HealingAction | undefined): string => {
   if (rollback === undefined) return message.slice(0, MAX_MESSAGE);
@@ -358,23 +323,6 @@ const withMistake = (message: string, rollback: HealingAction | undefined): stri
   const advice = undoCommand === undefined ? 'deploy it again' : `run: ${undoCommand}`;
   const admission = `; the rollback did not help, so the release was not the cause. To bring it back, ${advice}`;
   return message.replace(admission, '').slice(0, MAX_MESSAGE - admission.length) + admission;
-};
-
-const stageOf = (input: FaultCaseInput): Stage => {
-  const { incident, found, actions, ladder, refusal, isCauseOutdated, nowMs } = input;
-  if (ladder === 'step' && refusal === null) return 'acting';
-  if (isCauseOutdated || needlessRollback(actions, found) !== undefined) return 'refuted';
-  const { doubt, release } = incident.status?.diagnosis ?? {};
-  // The approver of an unconfirmed fix should see a better diagnosis.
-  const isUnconfirmed = doubt !== undefined && release === undefined;
-  const hasLedToAction = actions
-    .filter((each) => !isTrial(each) || isApplied(each))
-    .filter((each) => !(isUnconfirmed && isAwaitingApproval(each)))
-    .some(
-      (each) => isOpen(each) || phaseOf(each) === 'Simulated' || each.status?.actedAt !== undefined,
-    );
-  if (hasLedToAction) return 'settled';
-  return incident.status && nowMs - occurredAtMs(incident) < EARLY_MS ? 'early' : 'open';
 };
 
 /** An escalation lasts until the fault is over. That of an overdue suspension is ended by the suspension controller. */
@@ -419,27 +367,14 @@ const messageOf = (standing: Standing, { incident, found, actions }: FaultCaseIn
 };
 
 const ownReport = (input: FaultCaseInput): IncidentReport => {
-  const { incident, found, podsOf, verdict, weighing } = input;
+  const { incident, found, assessment } = input;
+  const { diagnosis, stage, weighing, changes, deploy, unknownChanges } = assessment;
   const before: Partial<IncidentStatus> = incident.status ?? {};
   const { namespace } = incident.metadata;
-  const stage = stageOf(input);
   const finding = found !== null && isFinding(found) ? found.symptoms[0] : null;
-  const diagnosis =
-    found && !finding
-      ? updateDiagnosis(namespace, found, before.diagnosis, {
-          stage,
-          isOnTrial: input.actions.some((each) => isTrial(each) && isOpen(each) && isApplied(each)),
-          podsOf,
-          verdict,
-          weighing,
-          changes: before.changes,
-        })
-      : null;
-  const last = diagnosis ?? before.diagnosis;
-  const known = last && withRollbacks(last, input.actions);
   const symptoms = found && symptomsIn(namespace, found);
   const findings = symptoms?.flatMap(({ concurrency = [] }) => concurrency) ?? [];
-  const standing = withHistory(standingOf(input, diagnosis), before);
+  const standing = withHistory(standingOf(input, (weighing && diagnosis) ?? null), before);
   return {
     problems: input.problems,
     supersededBy: input.supersededBy,
@@ -454,15 +389,9 @@ const ownReport = (input: FaultCaseInput): IncidentReport => {
     foldedInto: found === null ? before.foldedInto : undefined,
     ...standing,
     message: messageOf(standing, input),
-    ...(known && known !== before.diagnosis && { cause: causeOf(known) }),
-    diagnosis:
-      known &&
-      listingCoincidences(
-        known,
-        known.cause?.name ?? incident.spec.subject.workload.name,
-        input.coinciding,
-      ),
-    ...changeFields(weighing, before, diagnosis),
+    ...(diagnosis && { cause: causeOf(diagnosis) }),
+    diagnosis,
+    ...(weighing && { changes, deploy, unknownChanges }),
     ...(finding && { cause: causeOfFinding(finding, before.cause) }),
     ...countsOf(input, before.reason !== standing.reason),
   };

@@ -1,42 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Decides which problems one unresolved Incident has now, and whether it ends. Pure. */
-import type { Incident, Violation } from '../../../../api/incident.ts';
-import type { Problem } from '../../../../api/incident-problems.ts';
-import type { MonoMs, UnixMs } from '../../../../base/domain/clock.ts';
-import { type Disturbance, isRootOf } from '../../../../base/domain/disturbance.ts';
+import type { Incident } from '../../../../api/incident.ts';
+import type { IncidentProblem } from '../../../../api/incident-problems.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { isRootOf } from '../../../../base/domain/disturbance.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence.ts';
-import { oncePer } from '../../../../base/domain/once-per.ts';
 import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
 import { symptomUidOf } from '../../../incidents/new-incident.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
-import { type Leak, type LeakFacts, leakOf, recoveryOfLeak } from '../leaks/recovery.ts';
+import { type Leak, leakOf, recoveryOfLeak } from '../leaks/recovery.ts';
 import {
   type Fault,
   type FaultCase,
   isAtCause,
+  isOfFailures,
   isUnexplained,
   namespaceOf,
   RECOVERY_LAG_MS,
   symptomsIn,
   workloadUidOf,
 } from './cases.ts';
-import type { Workloads } from './installation.ts';
-import {
-  fixOf,
-  type History,
-  isLaterFault,
-  isOnlySlow,
-  outlastsCause,
-  recoveredAtMs,
-} from './later-faults.ts';
-import { beganWithLoss, type Context, subjectOf } from './membership.ts';
+import type { Cause } from './cause.ts';
+import { outlastsDiagnosis, succeeds } from './expiry.ts';
+import { evidenceFor, type Observations } from './observations.ts';
 import { isNodeLoss, isOutage } from './outages.ts';
 import {
   firstKeyOf,
   hasEnded,
   isAffected,
   isBeingConfirmed,
+  isFading,
   isLeak,
+  isOnlySlow,
   nextProblems,
   ongoingOf,
   openedFor,
@@ -45,22 +40,11 @@ import {
   type Reading,
   type Recovery,
   readingOf,
+  recoveredAtMs,
+  subjectOf,
   symptomKey,
 } from './problems.ts';
-
-/** What is known in one pass. */
-export interface Observations extends History, Workloads, Pick<Context, 'hasRollbackStep'> {
-  readonly incidents: readonly Incident[];
-  readonly groups: readonly Violation[];
-  readonly firing: readonly Evidence[];
-  readonly disturbances: readonly Disturbance[];
-  /** The newest evidence about the workloads of a namespace, firing or not. */
-  readonly evidenceIn: (namespace: string) => readonly Evidence[];
-  /** The desired replicas where an Incident's trigger fired; `undefined` if that is no longer watched. */
-  readonly replicasOf: (incident: Incident) => number | undefined;
-  readonly leakFactsOf: (incident: Incident) => LeakFacts;
-  readonly monoMs: MonoMs;
-}
+import { beganWithLoss } from './rules.ts';
 
 /** How an unresolved Incident stands. */
 export interface Update {
@@ -69,7 +53,7 @@ export interface Update {
   readonly found: FaultCase | null;
   /** Unexplained faults of other workloads that it lists. */
   readonly coinciding: readonly FaultCase[];
-  readonly problems: Problem[];
+  readonly problems: IncidentProblem[];
   /** The newest evidence about the availability of its workloads, firing or not. */
   readonly availability?: readonly Evidence[];
   /** When the problems of its workload ceased to fire. */
@@ -80,7 +64,7 @@ export interface Update {
   readonly isCauseOutdated?: boolean;
   /** Counts while there is no fault. */
   readonly recovery: Recovery;
-  /** Of a leak, which has container runs in place of a fault and problems. */
+  /** Of a leak, which has container runs in place of a fault. */
   readonly leak?: Leak;
   /** The Incident that carries on the same problem. */
   readonly duplicateOf?: Incident | undefined;
@@ -130,7 +114,7 @@ const maskingFailureOf = (incident: Incident, seen: Observations): Evidence | un
 
 const recoveryOf = (
   incident: Incident,
-  problems: readonly Problem[],
+  problems: readonly IncidentProblem[],
   read: (key: string) => Reading,
   seen: Observations,
 ): Recovery => {
@@ -160,7 +144,16 @@ const recoveryOf = (
   return node ? { state: 'Firing', message } : first;
 };
 
-const byProblem = oncePer((evidence: readonly Evidence[]) => Map.groupBy(evidence, problemKey));
+/** No Incident ends while a problem that it explains does harm. That either stops, or gets an Incident of its own. */
+const unlessActive = (recovery: Recovery, symptoms: readonly Evidence[]): Recovery => {
+  const active = symptoms.find((each) => !isFading([each]));
+  return active && recovery.state === 'Clear'
+    ? {
+        state: 'Firing',
+        message: `waiting for the affected workloads to recover: ${active.summary}`,
+      }
+    : recovery;
+};
 
 /** The case of each firing symptom, and the cases with a symptom in one workload. */
 interface Cases {
@@ -169,24 +162,25 @@ interface Cases {
 }
 
 /** Lists the later faults that hide whether the problem of an Incident stays away. */
-const laterFaultsAt = (incident: Incident, { casesAt }: Cases, seen: Observations) => {
-  const isMaskable = isOnlySlow(incident) && fixOf(incident, seen) === undefined;
+const laterFaultsAt = (cause: Cause, { casesAt }: Cases, seen: Observations) => {
+  const { incident, fix } = cause;
+  const isMaskable = isOnlySlow(incident) && fix === undefined;
   const victims = isMaskable ? (incident.status?.diagnosis?.chain ?? []) : [];
   return [symptomUidOf(incident), ...victims.flatMap((each) => each.workloadUid ?? [])]
     .flatMap(casesAt)
     .filter((each) => symptomsIn(incident.metadata.namespace, each).length > 0)
-    .filter((each) => isLaterFault(incident, each, seen));
+    .filter((each) => succeeds(each, cause, seen));
 };
 
 /** Ends an Incident with its problems as they were when the later fault took over. */
 const superseded = (
-  incident: Incident,
+  { incident, fix }: Cause,
   supersededBy: string,
-  problems: readonly Problem[],
+  problems: readonly IncidentProblem[],
   seen: Observations,
 ): Update => {
   const clearedMs = recoveredAtMs(incident, problems);
-  const isFixed = clearedMs < Infinity && fixOf(incident, seen) !== undefined;
+  const isFixed = clearedMs < Infinity && fix !== undefined;
   const message = `what has failed since is Incident ${supersededBy}`;
   return {
     incident,
@@ -199,10 +193,11 @@ const superseded = (
   };
 };
 
-/** A confirmed cause in the workload itself says most, and an outage says more than a doubtful cause. */
+/** The worst harm names an Incident. Then a confirmed cause in the workload says most, and an outage more than a doubt. */
 const weightIn = (incident: Incident, found: Fault): number => {
   const isOwn = workloadUidOf(found) === subjectOf(incident);
   return (
+    8 * Number(!isFading(found.symptoms.filter(isOfFailures))) +
     4 * Number(isOwn && isAtCause(found) && !found.symptoms.every(isOutage)) +
     2 * Number(found.symptoms.some(isOutage)) +
     Number(isOwn)
@@ -210,50 +205,54 @@ const weightIn = (incident: Incident, found: Fault): number => {
 };
 
 /** A kill silences the detector too, so the end of a leak needs a proof of its own. */
-const ofLeak = (incident: Incident, seen: Observations): Update => {
+const ofLeak = (incident: Incident, symptoms: readonly Evidence[], seen: Observations): Update => {
   const leak = leakOf(incident, seen.leakFactsOf(incident), seen.nowMs);
   const same = openedFor(seen.incidents, incident.metadata.namespace, firstKeyOf(incident));
   const ongoing = ongoingOf(same, seen.actionsOf);
+  const keys = symptoms.map(problemKey);
+  const problems = nextProblems(
+    // A leak lasts for days, so it lists only what it explains now.
+    problemsOf(incident).filter((each) => keys.includes(problemKey(each))),
+    symptoms,
+    () => ({ state: 'Firing' }),
+    seen.nowMs,
+  );
   return {
     incident,
     leak,
     duplicateOf: ongoing === incident ? undefined : ongoing,
     found: null,
     coinciding: [],
-    problems: [],
+    problems,
     clearedMs: Date.parse(leak.status.occurrences.lastSeenAt),
-    recovery: recoveryOfLeak(leak),
+    recovery: unlessActive(recoveryOfLeak(leak), symptoms),
   };
 };
 
 export const update = (
-  incident: Incident,
+  cause: Cause,
   members: readonly FaultCase[],
   all: Cases,
   seen: Observations,
 ): Update => {
-  const {
-    metadata: { namespace },
-    spec,
-    status,
-  } = incident;
-  if (isLeak(incident)) return ofLeak(incident, seen);
-  if (status?.supersededBy !== undefined)
-    return superseded(incident, status.supersededBy, problemsOf(incident), seen);
-  const later = laterFaultsAt(incident, all, seen);
-  const evidenceOf = (key: string) =>
-    (byProblem(seen.evidenceIn(namespace)).get(key) ?? []).filter(
-      ({ trigger }) =>
-        key !== firstKeyOf(incident) ||
-        (trigger.trigger === spec.trigger && trigger.policyName === spec.policyRef.name),
-    );
+  const { incident, fix } = cause;
+  const [{ namespace }, supersededBy] = [incident.metadata, incident.status?.supersededBy];
+  const symptoms = members
+    .flatMap((found) => symptomsIn(namespace, found))
+    .filter(({ symptom }) => symptom);
+  if (isLeak(incident)) return ofLeak(incident, symptoms, seen);
+  if (supersededBy !== undefined)
+    return superseded(cause, supersededBy, problemsOf(incident), seen);
+  const later = laterFaultsAt(cause, all, seen);
+  const evidenceOf = (key: string) => evidenceFor(incident, key, seen);
   const caseOf = (key: string) =>
     evidenceOf(key).flatMap((each) => all.cases.get(symptomKey(each)) ?? [])[0];
   const read = (key: string): Reading => readingOf(incident, evidenceOf(key), seen.nowMs);
   const isLater = (key: string): boolean => later.some((each) => each === caseOf(key));
-  const isOwn = ({ workloadUid }: Problem): boolean => workloadUid === symptomUidOf(incident);
-  const fixedMs = fixOf(incident, seen)?.atMs ?? Infinity;
-  const stateOf = (problem: Problem): Problem['state'] => {
+  const isOwn = ({ workloadUid }: IncidentProblem): boolean =>
+    workloadUid === symptomUidOf(incident);
+  const fixedMs = fix?.atMs ?? Infinity;
+  const stateOf = (problem: IncidentProblem): IncidentProblem['state'] => {
     const key = problemKey(problem);
     // A symptom that has begun again had ended, even if no pass saw that.
     if (isLater(key))
@@ -268,7 +267,7 @@ export const update = (
         (isOwn(each) && isLater(problemKey(each))) ||
         (caseOf(problemKey(each)) ?? { incident }).incident === incident,
     ),
-    members.flatMap((found) => symptomsIn(namespace, found)),
+    symptoms,
     (each) => ({ state: stateOf(each), evidence: evidenceOf(problemKey(each)) }),
     seen.nowMs,
   );
@@ -277,7 +276,7 @@ export const update = (
     (each) => isOwn(each) && each.state === 'Firing' && !isLater(problemKey(each)),
   );
   if (next !== undefined && !lasts)
-    return superseded(incident, `${next.metadata.namespace}/${next.metadata.name}`, problems, seen);
+    return superseded(cause, `${next.metadata.namespace}/${next.metadata.name}`, problems, seen);
   const [own] = members
     .filter((each) => continues(incident, each))
     .sort((a, b) => weightIn(incident, b) - weightIn(incident, a));
@@ -285,7 +284,11 @@ export const update = (
   return {
     incident,
     found: own ?? (isLater(firstKeyOf(incident)) ? null : caseOf(firstKeyOf(incident))) ?? null,
-    isCauseOutdated: own !== undefined && outlastsCause(incident, own, seen),
+    isCauseOutdated:
+      own !== undefined &&
+      members.some(
+        (each) => namespaceOf(each) === namespace && outlastsDiagnosis(each, cause, seen.nowMs),
+      ),
     coinciding: members.filter(
       (each) =>
         !continues(incident, each) && namespaceOf(each) === namespace && isUnexplained(each),
@@ -295,6 +298,6 @@ export const update = (
       evidenceOf(problemKey({ ...each, detector: UNAVAILABLE })),
     ),
     clearedMs: Math.max(0, ...times) || seen.nowMs,
-    recovery: recoveryOf(incident, problems, read, seen),
+    recovery: unlessActive(recoveryOf(incident, problems, read, seen), symptoms),
   };
 };

@@ -13,6 +13,7 @@ import type { IncidentReport } from '../../../incidents/status.ts';
 import { objectsOf } from './concluded.ts';
 import type { Conclusion } from './conclusion.ts';
 import { dependentsText, forwardStep, isCreatedBy } from './dependents.ts';
+import { afterMigration } from './owner-command.ts';
 
 const BREAKS = 'first check that this breaks no other workload: ';
 const MAX_PURPOSE = 1_024;
@@ -64,9 +65,13 @@ const remedyOf = ({
 
 /** Returns `undefined` unless a change or a Secret is the cause. */
 export const adviceOnCause = (conclusion: Conclusion): string | undefined => {
-  const { cause, suspect, secrets, doubt } = conclusion;
+  const { cause, suspect, secrets, doubt, migration } = conclusion;
   if (cause === undefined) return undefined;
   const { name, namespace } = cause.workload;
+  if (migration !== undefined) {
+    const { purpose, command } = afterMigration(`Job ${migration}`, undefined, namespace);
+    return withCommand(`${name}: ${purpose}`, command.replace('kubectl ', ''));
+  }
   if (suspect !== undefined) {
     const [remedy, command] = remedyOf(suspect);
     return withCommand(

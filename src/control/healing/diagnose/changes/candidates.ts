@@ -7,7 +7,7 @@ import {
   isRestartOnly,
   type WorkloadChange,
 } from '../../../../base/domain/change.ts';
-import type { Candidate, Fault } from '../../../../base/domain/changes/facts.ts';
+import type { Candidate, FaultFacts } from '../../../../base/domain/changes/facts.ts';
 import { isInverse } from '../../../../base/domain/changes/program-fit.ts';
 import { AT_ONCE_MS, BEFORE_MS, POD_CLOCK_MS } from '../../../../base/domain/changes/timing.ts';
 import { FIELD_MANAGER } from '../../../../base/domain/cluster.ts';
@@ -28,7 +28,7 @@ const PROVEN_MS = 30_000;
 export type LoggedState = Pick<ClusterState, 'actions' | 'changes' | 'podsOf' | 'workloads'>;
 
 interface Context extends Involved {
-  readonly fault: Fault;
+  readonly fault: FaultFacts;
   readonly cause: Suspect | undefined;
   readonly pods: readonly ObservedPod[];
   readonly changes: readonly WorkloadChange[];
@@ -146,7 +146,7 @@ const withOwnManager = (change: WorkloadChange, state: LoggedState): WorkloadCha
 export const candidatesOf = (
   state: LoggedState,
   involved: readonly Involved[],
-  fault: Fault,
+  fault: FaultFacts,
   cause?: Suspect,
 ): readonly (Candidate & Involved)[] =>
   involved.flatMap((each) => {

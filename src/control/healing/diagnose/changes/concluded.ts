@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Builds the cause that an Incident shows from a conclusion, with the sentences for its doubt and its change. Pure. */
 import { changeText } from '../../../../base/domain/change.ts';
-import type { Fault } from '../../../../base/domain/changes/facts.ts';
+import type { FaultFacts } from '../../../../base/domain/changes/facts.ts';
 import {
   isRefuted,
   isUndone,
@@ -24,7 +24,8 @@ const DOUBTS: Readonly<Record<Doubt, (objects: string, place?: string) => string
   OnlyTime: (objects) => `only the time and the kind of failure point to ${objects}`,
   CalleeChanged: (objects, place) =>
     `no traced call of ${place} fails, and only the time suggests that the change to ${objects} altered the responses`,
-  OneOfReleases: () => 'two releases came shortly after each other, and either may be at fault',
+  OneOfReleases: () =>
+    'the fault began with a release, but another rollout has followed, so no healthy pods are left to compare',
   CalleeMayHaveFailed: () => 'the service that it cannot reach may have failed by itself',
   ChangeCompetes: (objects) => `the change to ${objects} could explain it too`,
   LoginRefused: () =>
@@ -33,13 +34,15 @@ const DOUBTS: Readonly<Record<Doubt, (objects: string, place?: string) => string
     `the pods were restarted for ${objects}, and Homeostat does not read Secrets`,
   Migrated: (job) =>
     `the database rejects statements since Job ${job} ran, which may have changed the schema`,
+  ReleaseMigrated: (job) =>
+    `Job ${job} may have migrated the data for this release, so the previous version may fail too, and a rollback is not safe`,
   OneCaller: () =>
     'its pods are Ready and only one caller fails, so DNS or the network could explain it too',
   OnlyDifferent: () =>
     'its requests only take other steps than before, as they also do once a cache is warm',
 };
 
-const signOf = ({ change, workload }: WeighedChange, { onsetMs }: Fault): Sign => {
+const signOf = ({ change, workload }: WeighedChange, { onsetMs }: FaultFacts): Sign => {
   const seconds = Math.round((onsetMs - change.atMs) / 1_000);
   const recent = seconds > 0 ? `${seconds} s before the fault` : 'as the fault began';
   const earlier =

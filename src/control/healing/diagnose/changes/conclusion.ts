@@ -2,9 +2,9 @@
 /** Decides what the cause of a fault is, from the analysis and the verdicts on its changes. Pure. */
 
 import { hasError } from '../../../../base/domain/changes/call-fit.ts';
-import type { Fault } from '../../../../base/domain/changes/facts.ts';
+import type { FaultFacts } from '../../../../base/domain/changes/facts.ts';
 import { hasExactReason } from '../../../../base/domain/changes/outage-fit.ts';
-import { hasBadStatements } from '../../../../base/domain/changes/program-fit.ts';
+import { hasBadStatements, migrationOf } from '../../../../base/domain/changes/program-fit.ts';
 import {
   isRefuted,
   isUndone,
@@ -25,6 +25,7 @@ export type Doubt =
   | 'LoginRefused'
   | 'Reloaded'
   | 'Migrated'
+  | 'ReleaseMigrated'
   | 'OneCaller'
   | 'OnlyDifferent';
 
@@ -43,7 +44,7 @@ export interface Conclusion {
 
 interface Input {
   readonly observed: Observed;
-  readonly fault: Fault;
+  readonly fault: FaultFacts;
   readonly weighed: readonly WeighedChange[];
   readonly suspects: readonly WeighedChange[];
   readonly secrets: SecretsToCheck | undefined;
@@ -54,7 +55,7 @@ const isTemplate = ({ change }: WeighedChange): boolean =>
 
 const doubtOf = (
   { verdict, check, role, change }: WeighedChange,
-  fault: Fault,
+  fault: FaultFacts,
 ): Doubt | undefined => {
   if (verdict === 'Certain') return undefined;
   if (check === 'CalleeChanged' || check === 'OneOfReleases') return check;
@@ -67,7 +68,7 @@ const doubtOf = (
   return isUncompared && hasError(fault, 'Unreachable') ? 'CalleeMayHaveFailed' : undefined;
 };
 
-const ofChange = (suspect: WeighedChange, fault: Fault): Conclusion => {
+const ofChange = (suspect: WeighedChange, fault: FaultFacts): Conclusion => {
   const ofEdit = suspect.change.kind === 'Replicas' ? 'Scaling' : 'Configuration';
   const cause = {
     workload: suspect.workload,
@@ -82,6 +83,15 @@ const ofSuspects = ({ suspects, fault }: Input): Conclusion => {
   const isNamedByAnalysis = ({ change: { kind }, role }: WeighedChange): boolean =>
     kind === 'Flag' || (kind === 'Template' && role === 'cause' && isOfRelease);
   if (first === undefined || suspects.some(isNamedByAnalysis)) return {};
+  const job =
+    ['SinceMigration', 'BadStatements'].includes(first.check) && migrationOf(first, fault);
+  if (job)
+    return {
+      ...ofChange(first, fault),
+      migration: job.name,
+      doubt: 'ReleaseMigrated',
+      overrules: true,
+    };
   if (['CalleeChanged', 'OneOfReleases', 'BadStatements'].includes(first.check))
     return { ...ofChange(first, fault), overrules: true };
   const hasRival = suspects.some(

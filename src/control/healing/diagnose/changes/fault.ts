@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Collects the fields of a case that its changes are weighed against. Pure. */
 
-import type { Fault } from '../../../../base/domain/changes/facts.ts';
+import type { FaultFacts } from '../../../../base/domain/changes/facts.ts';
 import { AFTER_MS, latestMs } from '../../../../base/domain/changes/timing.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import type { ServingHistory } from '../../../../base/domain/deploy.ts';
@@ -43,11 +43,17 @@ const serviceIn = (namespace: string, host: string): string | [] => {
   return place === namespace ? name : [];
 };
 
-export const faultOf = (observed: Observed): Fault => {
+/** The names of the Services of a namespace that the failing calls may go to. */
+export const calledServices = (namespace: string, found: Disturbance | null): string[] => {
+  const party = found?.suspects[0].party;
+  const hosts = quotesIn(found).flatMap((each) => each.hosts ?? []);
+  if (party?.workload === null) hosts.push(party.name);
+  return hosts.flatMap((host) => serviceIn(namespace, host));
+};
+
+export const faultOf = (observed: Observed): FaultFacts => {
   const { namespace, disturbance, symptoms, release, detectedMs } = observed;
   const cause = disturbance?.suspects[0];
-  const hosts = quotesIn(disturbance).flatMap((each) => each.hosts ?? []);
-  if (cause?.party.workload === null) hosts.push(cause.party.name);
   const onsetMs = disturbance?.onsetMs ?? beganAtMs(symptoms[0]);
   const detectors = symptoms.map(({ detector }) => detector);
   const pods = observed.pods.filter(({ facts }) => !facts.deleting);
@@ -86,7 +92,7 @@ export const faultOf = (observed: Observed): Fault => {
     )?.outage,
     detectors,
     errors: errorsIn(disturbance),
-    called: hosts.flatMap((host) => serviceIn(namespace, host)),
+    called: calledServices(namespace, disturbance),
     flag: cause?.flag?.key,
     jobs: observed.jobs?.filter(
       (job) => isRecentAt(job, onsetMs) && job.createdMs <= onsetMs + AFTER_MS.steps,

@@ -64,8 +64,16 @@ export const withRestart = (
 };
 
 /** After an edit by hand there is none: `helm rollback` would undo a good upgrade. @param manager it has made the change */
-export const ownerStep = (object: unknown, manager: string): ManualStep | undefined =>
-  undoStep({ manager, origin: originOf(object, manager) }, textAt(object, 'metadata', 'namespace'));
+export const ownerStep = (
+  object: unknown,
+  manager: string,
+  isRepeated = false,
+): ManualStep | undefined =>
+  undoStep(
+    { manager, origin: originOf(object, manager) },
+    textAt(object, 'metadata', 'namespace'),
+    isRepeated,
+  );
 
 /** The end of a refusal, for Events and HealingActions, which have no manual step. */
 export const undoWhole = (own: ManualStep | undefined): string =>

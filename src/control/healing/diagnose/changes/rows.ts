@@ -3,17 +3,15 @@
 
 import { type IncidentChange, CHANGE_LIMITS as MAX } from '../../../../api/incident-changes.ts';
 import { fieldText, type ObservedChange } from '../../../../base/domain/change.ts';
-import type { Candidate, Fault } from '../../../../base/domain/changes/facts.ts';
+import type { Candidate, FaultFacts } from '../../../../base/domain/changes/facts.ts';
 import { BEFORE_MS, isAfterOnset } from '../../../../base/domain/changes/timing.ts';
 import { timeText } from '../../../../base/domain/clock.ts';
 import type { Involved } from './involved.ts';
+import { idOf, isSameWrite } from './leads.ts';
 import type { SecretsToCheck } from './secrets.ts';
 import { undoCommandOf } from './undo-command.ts';
 
-/** Two replicas see the same change at about the same time. */
-const SAME_MS = 2_000;
-
-export const rowOf = (
+const rowOf = (
   { change, workload }: Pick<Candidate & Involved, 'change' | 'workload'>,
   untilMs = Infinity,
 ): IncidentChange => {
@@ -64,7 +62,7 @@ export const secretRows = ({ workload, names }: SecretsToCheck): readonly Incide
 /** The rows of the recent changes to the workloads that take part in a fault. */
 export const recentRows = (
   candidates: readonly (Candidate & Involved)[],
-  fault: Fault,
+  fault: FaultFacts,
 ): readonly IncidentChange[] =>
   candidates
     .filter(({ role, change }) => role !== 'other' && !isAfterOnset(change, fault))
@@ -76,16 +74,11 @@ export const recentRows = (
 
 const msOf = ({ time }: IncidentChange): number => Date.parse(time ?? '') || 0;
 
-export const isSameChange = (a: IncidentChange, b: IncidentChange): boolean =>
-  a.type === b.type &&
-  a.kind === b.kind &&
-  a.name === b.name &&
-  a.operation === b.operation &&
-  Math.abs(msOf(a) - msOf(b)) <= SAME_MS;
+export const isListed = (rows: readonly IncidentChange[], row: IncidentChange): boolean =>
+  rows.some((each) => isSameWrite(idOf(each), idOf(row)));
 
 export const isRowOf = (change: ObservedChange, row: IncidentChange): boolean =>
-  change.object.name === row.name &&
-  isSameChange(rowOf({ change: { ...change, effectiveMs: null }, workload: change.object }), row);
+  change.object.name === row.name && isSameWrite(change, idOf(row));
 
 /** Lists each change once: the leading ones, then the newest of the others. */
 export const listed = (
@@ -94,6 +87,6 @@ export const listed = (
 ): IncidentChange[] => {
   const rows: IncidentChange[] = [];
   for (const row of [...leading, ...others.toSorted((a, b) => msOf(b) - msOf(a))])
-    if (rows.length < MAX.rows && !rows.some((each) => isSameChange(each, row))) rows.push(row);
+    if (rows.length < MAX.rows && !isListed(rows, row)) rows.push(row);
   return rows;
 };

@@ -2,7 +2,7 @@
 /** Finds the Secrets that are worth a look. Homeostat reads none, so they get no verdict. No I/O. */
 import { isRestartOnly, type ObservedChange } from '../../../../base/domain/change.ts';
 import { hasError, isOfServer } from '../../../../base/domain/changes/call-fit.ts';
-import type { Fault } from '../../../../base/domain/changes/facts.ts';
+import type { FaultFacts } from '../../../../base/domain/changes/facts.ts';
 import { isJustBefore } from '../../../../base/domain/changes/timing.ts';
 import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
@@ -43,7 +43,7 @@ export const reloadedSecrets = (
 export const secretsToCheck = (
   state: Pick<ClusterState, 'podsOf'>,
   involved: readonly Involved[],
-  fault: Fault,
+  fault: FaultFacts,
   {
     server = '',
     template,

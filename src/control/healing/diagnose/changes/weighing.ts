@@ -3,7 +3,7 @@
 
 import type { Incident, IncidentStatus } from '../../../../api/incident.ts';
 import type { IncidentChange } from '../../../../api/incident-changes.ts';
-import type { Fault } from '../../../../base/domain/changes/facts.ts';
+import type { FaultFacts } from '../../../../base/domain/changes/facts.ts';
 import { touches } from '../../../../base/domain/changes/outage-fit.ts';
 import { BEFORE_MS, cameWith, isAfterOnset } from '../../../../base/domain/changes/timing.ts';
 import {
@@ -23,6 +23,7 @@ import { type Conclusion, conclusionOf } from './conclusion.ts';
 import type { Deployed } from './deploy.ts';
 import type { Observed } from './fault.ts';
 import type { Involved } from './involved.ts';
+import { type Lead, unloggedLead } from './leads.ts';
 import {
   isNewConfigMap,
   listed,
@@ -34,7 +35,7 @@ import {
 import { secretsToCheck } from './secrets.ts';
 
 export interface Weighing {
-  readonly fault: Fault;
+  readonly fault: FaultFacts;
   /** The name of what the analysis has found as the cause. */
   readonly place: string | undefined;
   readonly weighed: readonly WeighedChange[];
@@ -43,6 +44,7 @@ export interface Weighing {
   readonly deployed?: Deployed;
   /** The workloads that undoing the suspects would break. */
   readonly dependents?: readonly Dependent[];
+  readonly leads: readonly Lead[];
   readonly rows: readonly IncidentChange[];
   /** The kinds of changes that may be missing. */
   readonly unknown: readonly string[];
@@ -51,7 +53,7 @@ export interface Weighing {
 /** Of two suspect deploys, the first is cleared if it has served, and the fault came with the second. */
 const verdictsWith = (
   candidates: ReturnType<typeof candidatesOf>,
-  fault: Fault,
+  fault: FaultFacts,
   history: ServingHistory | undefined,
 ): readonly WeighedChange[] => {
   const weighed = verdictsOn(candidates, fault);
@@ -86,7 +88,7 @@ export const weighingOf = (
   state: LoggedState,
   observed: Observed,
   involved: readonly Involved[],
-  fault: Fault,
+  fault: FaultFacts,
 ): Weighing => {
   const cause = observed.disturbance?.suspects[0];
   const [{ namespace, history }, place] = [observed, cause?.party.name];
@@ -105,13 +107,18 @@ export const weighingOf = (
     server: place,
     template: suspects.length === 0 ? template : undefined,
   });
-  const leading = [
-    ...(unlogged ? [unloggedReleaseRow(unlogged)] : []),
-    ...[...suspects, ...suspects.flatMap((each) => newConfigMapsOf(each, weighed))].map((each) =>
-      suspectRowOf(each, fault.untilMs),
-    ),
-    ...(secrets ? secretRows(secrets) : []),
+  const leads = [
+    ...(unlogged ? [unloggedLead(unloggedReleaseRow(unlogged))] : []),
+    ...[...suspects, ...suspects.flatMap((each) => newConfigMapsOf(each, weighed))].map((each) => ({
+      change: each.change,
+      row: suspectRowOf(each, fault.untilMs),
+    })),
+    ...(secrets ? secretRows(secrets).map(unloggedLead) : []),
   ];
+  const rows = listed(
+    leads.map(({ row }) => row),
+    recentRows(weighed, fault),
+  );
   const unknown = involved
     .filter(({ role }) => role === 'cause' || role === 'caller')
     .flatMap(({ workload }) =>
@@ -128,7 +135,8 @@ export const weighingOf = (
       deploys: deploysIn(state.changes.in(namespace, 0), history),
       jobs: state.changes.jobs.in(namespace),
     },
-    rows: listed(leading, recentRows(weighed, fault)),
+    leads: leads.filter(({ row }) => rows.includes(row)),
+    rows,
     unknown: [...new Set(unknown)].sort(),
   };
 };

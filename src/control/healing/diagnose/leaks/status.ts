@@ -33,6 +33,8 @@ export interface LeakInput {
   readonly incident: Incident;
   readonly leak: Leak;
   readonly recovery: Recovery;
+  /** What its kills or its full memory cause now. */
+  readonly problems?: IncidentStatus['problems'];
   readonly ending: () => Ending;
   /** Returns the last refusal to heal a run. */
   readonly refusalOf: (evidence: Evidence) => Refusal | null;
@@ -176,6 +178,10 @@ const isCurrent = (before: IncidentStatus, message: string, { firing, nowMs }: L
   return ageMs < Math.max(MAX_AGE_MS.wording, isSameWording && before.occurrences ? numbersMs : 0);
 };
 
+/** A CRD that drops the problems drops the levels too, and must not cause a write in each pass. */
+const hasSameProblems = (before: IncidentStatus, { problems }: IncidentReport): boolean =>
+  before.impactLevels === undefined || before.problems?.length === problems?.length;
+
 /** A pod may be evicted before the first report, and then only its HealingAction has the evidence. */
 const recordedBy = (record: HealingAction | undefined): Partial<IncidentReport> => {
   if (record === undefined) return {};
@@ -196,7 +202,7 @@ const recordedBy = (record: HealingAction | undefined): Partial<IncidentReport> 
  * always those of a run that leaked, so they stay when the leak ends.
  */
 export const leakReport = (input: LeakInput): IncidentReport | null => {
-  const { leak } = input;
+  const { leak, problems = [] } = input;
   const before = input.incident.status;
   const { openedAt, occurrences, current, needsCodeFixSince } = leak.status;
   const standing = standingOf(input);
@@ -210,6 +216,7 @@ export const leakReport = (input: LeakInput): IncidentReport | null => {
     current,
     needsCodeFixSince,
     ...(standing.state === 'Open' && hasReturned && { state: 'Flapping' }),
+    problems: problems.length > 0 ? problems : undefined,
     leaderToMove: leaderToMoveOf(input),
     expectedKill:
       standing.state === 'Resolved' ? undefined : expectedKillOf(leak, input.expectedRefusalOf),
@@ -223,6 +230,7 @@ export const leakReport = (input: LeakInput): IncidentReport | null => {
   const isSame =
     before?.state === report.state &&
     before.reason === report.reason &&
+    hasSameProblems(before, report) &&
     before.blockedUntil === report.blockedUntil &&
     (before.expectedKill === undefined) === (report.expectedKill === undefined) &&
     before.leaderToMove === report.leaderToMove &&

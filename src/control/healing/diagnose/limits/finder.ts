@@ -2,7 +2,6 @@
 /** Gathers what shows that the workload of an Incident has run into a limit. */
 
 import type { Incident } from '../../../../api/incident.ts';
-import type { ReachedLimit } from '../../../../api/reached-limit.ts';
 import {
   type Disturbance,
   isOfChange,
@@ -33,9 +32,9 @@ import { probeEdit } from './probe.ts';
 import {
   cpuShortage,
   isCpuDue,
+  type Limits,
   memoryShortage,
   type Shortage,
-  type Shortages,
   workerShortage,
 } from './shortage.ts';
 import { CORE, dependencies, reads } from './target.ts';
@@ -47,6 +46,8 @@ const SAMPLE_MS = 60_000;
 /** The kubelet limits how often it repeats an Event. */
 const EVENT_SLACK_MS = 300_000;
 
+const OF_SLOWNESS = ['Slow', 'Cpu', 'Network', 'Upstream'];
+
 const isOfProbe = ({ outage }: Evidence): boolean =>
   outage?.reason === 'NotReady' || outage?.reason === 'KilledByProbe';
 
@@ -55,10 +56,6 @@ const isDelay = (each: Evidence): boolean =>
   each.detector === 'Latency' ||
   isOfProbe(each) ||
   (isReportedByCallers(each) && !isRefusedToCallers(each));
-
-interface Limits extends Shortages {
-  readonly reached: readonly ReachedLimit[];
-}
 
 export class LimitFinder {
   readonly #ports: HealingPorts;
@@ -97,8 +94,22 @@ export class LimitFinder {
   async find(incident: Incident, found: FaultCase): Promise<Limits> {
     return {
       ...(await this.#observed(incident, found)),
-      suspected: this.#ofWorkers(incident, found),
+      suspected: this.#ofWorkers(incident, found) ?? this.#ofBursts(incident, found),
     };
+  }
+
+  /** The cause is slow, which perhaps only its callers report, and uses much of its CPU limit. */
+  #ofBursts({ metadata }: Incident, { disturbance, symptoms }: FaultCase) {
+    if (disturbance === null || !symptoms.some(isDelay)) return undefined;
+    const [{ kind, party, podUid }] = disturbance.suspects;
+    if (!OF_SLOWNESS.includes(kind) || party.workload?.namespace !== metadata.namespace)
+      return undefined;
+    const { state, clock } = this.#ports;
+    const pods = state.podsOf(party.workload.uid);
+    // A pod that is slower than its peers has the same limit as they have.
+    if (podUid && pods.length > 1) return undefined;
+    const times = { sinceMs: disturbance.onsetMs, nowMs: clock.wallMs() };
+    return cpuShortage(pods, this.#polled(party.workload.uid), times, true);
   }
 
   /** A server accepts connections and drops them without a response. */

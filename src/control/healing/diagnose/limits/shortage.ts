@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the container of a workload that lacks memory or CPU. Pure. */
 
+import type { ReachedLimit } from '../../../../api/reached-limit.ts';
 import { AT_ONCE_MS } from '../../../../base/domain/changes/timing.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import type { PodFacts } from '../../../../base/domain/healing.ts';
@@ -34,10 +35,16 @@ export interface Shortages {
   readonly awaitsCpu?: boolean;
 }
 
+export interface Limits extends Shortages {
+  readonly reached: readonly ReachedLimit[];
+}
+
 /** A symptom is dated by telemetry, which shows the end of a container this much later. */
 const ONSET_LAG_MS = 60_000;
 /** The kernel enforces a limit in periods of 100 ms, so a container whose mean is this close is often throttled. */
 const AT_LIMIT = 0.8;
+/** With a mean of this share, each request may still use up the quota, and wait for the next period. */
+const IN_BURSTS = 0.5;
 /** Short bursts throttle many healthy containers in a few periods. */
 const OFTEN_THROTTLED = 0.5;
 /** Most programs use all that they get while they start. */
@@ -118,12 +125,17 @@ export const workerShortage = (
   return fullest && { ...fullest, resource: 'memory', runMs: 0, observed: 'it drops connections' };
 };
 
-/** If most replicas have enough, the fault is in the few that do not, and their limit is not too low. */
+/**
+ * If most replicas have enough, the fault is in the few that do not, and their limit is not too low.
+ * @param isSuspicion less is enough: samples are short, and connections spread the load unevenly
+ */
 export const cpuShortage = (
   pods: readonly ObservedPod[],
   readings: readonly CpuReading[],
   { sinceMs, nowMs }: { readonly sinceMs: UnixMs; readonly nowMs: UnixMs },
+  isSuspicion = false,
 ): Shortage | undefined => {
+  const share = isSuspicion ? IN_BURSTS : AT_LIMIT;
   const byPod = Map.groupBy(readings, ({ podUid }) => podUid);
   for (const [container, all] of limited(pods, 'cpu')) {
     const short = all.flatMap(({ pod, each: { startedAtMs }, limit }) => {
@@ -132,17 +144,16 @@ export const cpuShortage = (
         .get(pod.facts.uid)
         ?.filter((each) => each.container === container && each.timeMs >= fromMs)
         .find(
-          ({ cores = 0, throttled = 0 }) =>
-            throttled >= OFTEN_THROTTLED || cores >= AT_LIMIT * limit,
+          ({ cores = 0, throttled = 0 }) => throttled >= OFTEN_THROTTLED || cores >= share * limit,
         );
       return reading ? { pod: pod.facts, limit, reading } : [];
     });
-    if (short[0] === undefined || 2 * short.length <= all.length) continue;
+    if (short[0] === undefined || 2 * short.length + Number(isSuspicion) <= all.length) continue;
     const { reading, pod, limit } = short[0];
     const how =
       reading.cores === undefined
         ? 'is throttled most of the time at'
-        : `uses ${100 * AT_LIMIT} % or more of`;
+        : `uses ${100 * share} % or more of`;
     const observed = `container ${container} ${how} its CPU limit of ${amountText('cpu', limit)}`;
     return { resource: 'cpu', container, limit, pod, runMs: 0, observed };
   }

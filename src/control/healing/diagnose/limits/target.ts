@@ -57,7 +57,8 @@ export const amountAt = (object: unknown, ...path: readonly string[]): number | 
   parseQuantity(String(at(object, ...path)));
 
 export const resourceOf = ({ params, trial }: Pick<LimitFacts, 'params' | 'trial'>): Resource =>
-  params.resource ?? (trial?.suspicion === RESOURCES.cpu.type ? 'cpu' : 'memory');
+  params.resource ??
+  ([RESOURCES.cpu.type, 'CpuBursts'].includes(trial?.suspicion ?? '') ? 'cpu' : 'memory');
 
 export const inPod = ({ rawTarget, container }: LimitFacts) => containerIn(rawTarget, container);
 

@@ -15,7 +15,7 @@ import {
   type PlatformWatch,
 } from '../../detect/platform/platform-watch.ts';
 import { objectKey } from '../../detect/platform/rules.ts';
-import { type Fault, faultsOf, reportOn } from './report.ts';
+import { faultsOf, type PlatformFault, reportOn } from './report.ts';
 
 /** For one reason in one namespace. The others follow as these are resolved. */
 const MAX_OPEN = 10;
@@ -98,7 +98,7 @@ export class PlatformIncidents {
     return policies.find(({ cluster }) => cluster) ?? policies[0];
   }
 
-  #opening({ finding }: Fault, previous: Violation | undefined): readonly Task[] {
+  #opening({ finding }: PlatformFault, previous: Violation | undefined): readonly Task[] {
     const namespace = this.#namespaceOf(finding);
     const policy = this.#policyFor(namespace, finding.reason);
     if (policy === undefined) return [];

@@ -10,7 +10,7 @@ import { type DatedFinding, isShared } from '../../detect/platform/platform-watc
 import { rootCauses } from '../../detect/platform/rules.ts';
 
 /** A finding, and those that follow from it in the same place. */
-export interface Fault {
+export interface PlatformFault {
   readonly finding: DatedFinding;
   readonly effects: readonly DatedFinding[];
   /** The kind of a cause whose Incident is elsewhere. */
@@ -25,7 +25,7 @@ const placeOf = (finding: DatedFinding): string =>
 export const faultsOf = (
   findings: readonly DatedFinding[],
   isOpen: (finding: DatedFinding) => boolean,
-): readonly Fault[] => {
+): readonly PlatformFault[] => {
   const roots = rootCauses(findings);
   const groups = Map.groupBy(findings, (each) => {
     const root = roots.get(each);
@@ -64,7 +64,7 @@ const workloadsOf = (
 };
 
 export const reportOn = (
-  { finding, effects, causeKind }: Fault,
+  { finding, effects, causeKind }: PlatformFault,
   before: IncidentPlatform | undefined,
 ): IncidentReport => {
   const { object, reason, doubt, commands = [], inspect = describe(object) } = finding;

@@ -2,12 +2,12 @@
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import { actionOf, type HealingPolicy } from '../../../../api/healing-policy.ts';
+import { isUndo } from '../../../../base/domain/action-traits.ts';
 import { isSure } from '../../../../base/domain/disturbance.ts';
 import { durationMs } from '../../../../base/domain/duration.ts';
 import { beganAtMs } from '../../../../base/domain/evidence.ts';
 import { type Fact, known, unknown } from '../../../../base/domain/fact.ts';
 import type { Plan, Surroundings } from '../../../../base/domain/healing.ts';
-import { changesWorkload } from '../../../../base/domain/healing.ts';
 import { summarise } from '../../../../kubernetes/objects/healing-action.ts';
 import {
   bothFacts,
@@ -18,10 +18,11 @@ import {
   readObject,
 } from '../../../gather/reads.ts';
 import type { GatheredFacts } from '../../../safety/gathered-facts.ts';
+import { errorsIn } from '../../diagnose/changes/fault.ts';
+import { JobReader } from '../../diagnose/release/jobs.ts';
 import type { Action, ActionFacts } from '../action.ts';
 import type { ExecutionPorts } from '../executor-ports.ts';
 import { attemptFor, recordKeyOf, recordName } from '../protocol/record.ts';
-import { JobReader } from './jobs.ts';
 
 /** The plan and action to gather facts for. */
 export interface GatherRequest {
@@ -135,13 +136,45 @@ const releaseOf = (
   return cause?.party.workload?.uid === target.workload.uid ? cause.release : undefined;
 };
 
+/** The next remedy is offered early, but may be automatic only once the verification of the first has ended. */
+export const whyAskedEarly = (
+  { plan, recordName: own }: GatherRequest,
+  records: Fact<readonly HealingAction[]>,
+): string | null => {
+  if (!plan.needsApproval || !plan.diagnosis.evidence.symptom || records.kind === 'unknown')
+    return null;
+  const first = records.value.find(
+    ({ metadata, spec, status }) =>
+      metadata.name !== own &&
+      spec.incidentRef.name === plan.incident &&
+      !spec.trial &&
+      status?.phase === 'Verifying',
+  );
+  return first
+    ? `HealingAction ${first.metadata.name} has not ended the problem, and is still being verified`
+    : null;
+};
+
+const diagnosedIn = (
+  { target }: Plan,
+  found: GatheredFacts['disturbance'],
+): ActionFacts['diagnosed'] => {
+  if (found.kind === 'unknown' || found.value === null) return undefined;
+  const [{ kind, party, release, signs }] = found.value.suspects;
+  const own = release ? (release.errors ?? []) : signs.flatMap(({ errors = [] }) => errors);
+  return {
+    kind,
+    errors: party.workload?.uid === target.workload.uid ? own : errorsIn(found.value),
+  };
+};
+
 /** Combines the reads into the action's input, which is unknown if a required read is. */
 export const gatherActionFacts = (request: GatherRequest, read: CommonReads): Fact<ActionFacts> => {
   const { policy, target, workload, peers, records, surroundings, disturbance, nowMs } = read;
   const about = `what ${request.plan.step.action} would do`;
   if (request.action === undefined) return unknown(`${about}: there is no such action`);
   // Without the diagnosis a rollback would ask for approval, though its evidence may be conclusive.
-  const ofRollback = [read.disturbance].filter(() => changesWorkload(request.plan.step.action));
+  const ofRollback = [read.disturbance].filter(() => isUndo(request.plan.step.action));
   for (const fact of [target, workload, peers, policy, records, ...ofRollback]) {
     if (fact.kind === 'unknown') return fact;
   }
@@ -173,6 +206,7 @@ export const gatherActionFacts = (request: GatherRequest, read: CommonReads): Fa
       sinceMs: beganAtMs(request.plan.diagnosis.evidence),
       evidence: request.plan.diagnosis.evidence,
       release: releaseOf(request.plan, read.disturbance),
+      diagnosed: diagnosedIn(request.plan, disturbance),
       isUnconfirmed:
         disturbance.kind === 'known' && (disturbance.value === null || !isSure(disturbance.value)),
       trial: request.plan.trial,

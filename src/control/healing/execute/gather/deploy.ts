@@ -3,34 +3,18 @@
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import { actionOf, type HealingPolicy, isActingMode } from '../../../../api/healing-policy.ts';
 import { stepMode } from '../../../../api/step-mode.ts';
+import { isUndo, restoresObjects } from '../../../../base/domain/action-traits.ts';
 import type { ObservedChange } from '../../../../base/domain/change.ts';
 import { DEPLOY_MS } from '../../../../base/domain/deploy.ts';
 import { beganAtMs } from '../../../../base/domain/evidence.ts';
 import type { Fact } from '../../../../base/domain/fact.ts';
-import { changesWorkload, type Plan } from '../../../../base/domain/healing.ts';
-import { parseQuantity } from '../../../../base/domain/quantity-text.ts';
+import type { Plan } from '../../../../base/domain/healing.ts';
 import { isHealable } from '../../../../base/domain/workload-kinds.ts';
-import { summarise } from '../../../../kubernetes/objects/healing-action.ts';
+import { suspectRows } from '../../diagnose/assessment/assessment.ts';
 import { dependentsOf, sharedEdits } from '../../diagnose/changes/dependents.ts';
-import { hasHelped } from '../../plan/trial-history.ts';
+import { raisesOn } from '../../diagnose/release/lost-limit.ts';
+import type { DeployFacts } from '../../diagnose/release/undo.ts';
 import type { ExecutionPorts } from '../executor-ports.ts';
-import type { DeployFacts, Raise } from '../shared/deploy/facts.ts';
-
-export const raisesOn = (uid: string, records: readonly HealingAction[]): readonly Raise[] =>
-  records.flatMap((record) => {
-    const { raisedLimit, workload, target, trial } = record.spec;
-    if (raisedLimit === undefined || workload.uid !== uid) return [];
-    const summary = summarise(record);
-    if (summary.actedAtMs === null || !(summary.open || hasHelped(summary))) return [];
-    return {
-      container: target.container,
-      resource: raisedLimit.type === 'Cpu' ? 'cpu' : 'memory',
-      from: parseQuantity(raisedLimit.current) ?? 0,
-      to: parseQuantity(raisedLimit.proposed) ?? 0,
-      atMs: summary.actedAtMs,
-      isForErrors: trial?.measure === 'Errors',
-    };
-  });
 
 interface Reads {
   readonly policy: Fact<HealingPolicy>;
@@ -41,8 +25,11 @@ interface Reads {
 const canRevert = ({ policy, revertSecret }: Reads): boolean =>
   Boolean(revertSecret) &&
   policy.kind === 'known' &&
-  policy.value.spec.actions.some((step) => actionOf(step).type === 'revert') &&
-  isActingMode(stepMode('Auto', policy.value, 'revert'));
+  policy.value.spec.actions
+    .map(actionOf)
+    .some(
+      ({ type }) => restoresObjects(type) && isActingMode(stepMode('Auto', policy.value, type)),
+    );
 
 /** A revert takes no CronJob back, and so is refused if one may need the new settings. */
 const mustSettingsStay = (
@@ -59,7 +46,7 @@ export const deployFacts = (
   { step, target: { workload }, incident, diagnosis }: Plan,
   reads: Reads,
 ): DeployFacts | undefined => {
-  if (ports.changes === undefined || !changesWorkload(step.action)) return undefined;
+  if (ports.changes === undefined || !isUndo(step.action)) return undefined;
   const changes = ports.changes.of(workload, 0);
   const releasedMs = changes.findLast(
     ({ kind, operation }) => kind === 'Template' && operation !== 'Created',
@@ -68,14 +55,14 @@ export const deployFacts = (
     ({ atMs }) => Math.abs(atMs - (releasedMs ?? 0)) <= DEPLOY_MS.slow,
   );
   const onsetMs = beganAtMs(diagnosis.evidence);
-  const status = ports.inGit?.(workload.namespace, incident);
+  const findings = ports.findingsOf?.(workload.namespace, incident);
   return {
     changes,
     canRevert: canRevert(reads) && !mustSettingsStay(ports, ofDeploy),
     raises: raisesOn(workload.uid, reads.records.kind === 'known' ? reads.records.value : []),
     jobs: ports.changes.jobs.in(workload.namespace),
-    migration: status?.deploy?.migration,
-    suspects: status?.changes?.filter(({ suspect }) => suspect) ?? [],
+    migration: findings?.deploy?.migration,
+    suspects: findings ? suspectRows(findings) : [],
     knowsConfigMaps:
       releasedMs !== undefined &&
       !ports.changes

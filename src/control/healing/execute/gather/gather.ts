@@ -7,17 +7,13 @@
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { HealingPolicy } from '../../../../api/healing-policy.ts';
 import { rivalPolicies } from '../../../../api/policy-target.ts';
+import { isUndo, restoresObjects } from '../../../../base/domain/action-traits.ts';
 import { blockingWorkloads, isLasting } from '../../../../base/domain/deadlock.ts';
 import { type Disturbance, disturbanceOf, visibleIn } from '../../../../base/domain/disturbance.ts';
 import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import { beganAtMs } from '../../../../base/domain/evidence.ts';
+import { ADVISORY_TEXT, beganAtMs } from '../../../../base/domain/evidence.ts';
 import { type Fact, known, unknown } from '../../../../base/domain/fact.ts';
-import {
-  changesWorkload,
-  type Plan,
-  type RivalPolicy,
-  type WorkloadFacts,
-} from '../../../../base/domain/healing.ts';
+import type { Plan, RivalPolicy, WorkloadFacts } from '../../../../base/domain/healing.ts';
 import type { Livelock } from '../../../../base/domain/livelock.ts';
 import { summarise } from '../../../../kubernetes/objects/healing-action.ts';
 import { parseHealingPolicy } from '../../../../kubernetes/objects/parse-kinds.ts';
@@ -43,10 +39,15 @@ import {
   walkOwners,
 } from '../../../gather/workloads.ts';
 import type { GatheredFacts } from '../../../safety/gathered-facts.ts';
+import { changesAround } from '../../diagnose/release/changes.ts';
 import type { ActionFacts } from '../action.ts';
 import type { ExecutionOptions, ExecutionPorts } from '../executor-ports.ts';
-import { type GatherRequest, gatherActionFacts, withOwnReads } from './action-facts.ts';
-import { changesAround } from './changes.ts';
+import {
+  type GatherRequest,
+  gatherActionFacts,
+  whyAskedEarly,
+  withOwnReads,
+} from './action-facts.ts';
 import { withClaimUsers } from './claim-users.ts';
 import { gatherCorroboration } from './corroboration.ts';
 import { deployFacts } from './deploy.ts';
@@ -81,7 +82,7 @@ const gatherTarget = async (
   }
   if (raw.value === null) {
     const workload = await readWorkload(ports, plan.target.workload);
-    if (plan.step.action !== 'revert') return { target: { ...raw, value: null }, workload };
+    if (!restoresObjects(plan.step.action)) return { target: { ...raw, value: null }, workload };
     // It is about no pod in particular, and its request must outlast a rollout.
     const owned = await gatherOwned(ports, plan, workload);
     if (owned.kind === 'known' && owned.value.length === 0)
@@ -94,7 +95,7 @@ const gatherTarget = async (
     return { target, workload: target };
   }
   // The pod of a revert is a caller's if its workload has none.
-  const workload = await (plan.step.action === 'revert'
+  const workload = await (restoresObjects(plan.step.action)
     ? readWorkload(ports, plan.target.workload)
     : walkOwners(ports, pod));
   return { target: { ...raw, value: pod.facts }, workload, rawTarget: raw.value };
@@ -146,7 +147,7 @@ const isFixedByPlan = (
   if (isLasting(deadlock))
     return [...blockingWorkloads(deadlock), ...deadlock.witnesses].includes(ref.uid);
   if (trial !== undefined) return ref.uid === target.workload.uid;
-  if (!changesWorkload(step.action) || disturbance.kind === 'unknown') return false;
+  if (!isUndo(step.action) || disturbance.kind === 'unknown') return false;
   const victims = disturbance.value?.victims ?? [];
   return (
     [{ target }, ...together].some((each) => each.target.workload.uid === ref.uid) ||
@@ -385,6 +386,9 @@ const gatherOne = async (
   // An existing record fixes the variant, so it is not chosen again.
   const choose = request.params === undefined ? resolveAndPreview : previewAction;
   const preview = choose(action, input);
+  const advisory = plan.diagnosis.evidence.symptom?.isAdvisory
+    ? ADVISORY_TEXT
+    : whyAskedEarly(request, records);
   const facts: GatheredFacts = {
     nowMs,
     plan,
@@ -403,8 +407,8 @@ const gatherOne = async (
     platformCause: ports.platformCause?.(plan.target.workload.uid),
     predicted: preview.predicted,
     objection: preview.objection,
-    ...(action?.approvalReason !== undefined && {
-      approvalReason: mapFact(input, (value) => action.approvalReason?.(value) ?? null),
+    ...((action?.approvalReason ?? advisory) !== null && {
+      approvalReason: mapFact(input, (value) => action?.approvalReason?.(value) ?? advisory),
     }),
     ...(plan.together !== undefined && { together: together.map((each) => each.facts) }),
   };

@@ -2,6 +2,7 @@
 /** Which restarts may lose state. No list of programs is complete, so only the way in which a pod is deployed counts. */
 
 import { actionOf, type HealingPolicy } from '../../../../api/healing-policy.ts';
+import { isReplacement } from '../../../../base/domain/action-traits.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import type { ActionFacts } from '../action.ts';
@@ -21,5 +22,5 @@ export const stateAtRisk = ({
 export const stepWithoutStateRule = ({ spec }: Pick<HealingPolicy, 'spec'>): string | undefined =>
   spec.actions.find((step) => {
     const { type, params } = actionOf(step);
-    return type === 'restart' && at(params, 'stateful') === undefined;
+    return isReplacement(type) && at(params, 'stateful') === undefined;
   })?.name;

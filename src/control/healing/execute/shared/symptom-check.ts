@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Verifies an action against a symptom: telemetry from after the action must show that the symptom has ended. */
 
-import { type Problem, problemsSchema } from '../../../../api/incident-problems.ts';
+import { type IncidentProblem, problemsSchema } from '../../../../api/incident-problems.ts';
 import { timeText } from '../../../../base/domain/clock.ts';
 import { type Disturbance, isRootOf, visibleIn } from '../../../../base/domain/disturbance.ts';
 import { type Evidence, hasCleared } from '../../../../base/domain/evidence.ts';
@@ -107,7 +107,7 @@ export const checkSymptom = (check: VerifyInput): VerifyResult => {
 /** Continues with the status of the action's Incident, once that is read. */
 const withIncident = (
   { record, answers }: VerifyInput,
-  decide: (problems: readonly Problem[], supersededBy: string) => VerifyResult,
+  decide: (problems: readonly IncidentProblem[], supersededBy: string) => VerifyResult,
 ): VerifyResult => {
   const { name } = record.spec.incidentRef;
   if (answers['incidents'] === undefined) {
@@ -143,8 +143,8 @@ export const unlessSuperseded = (check: VerifyInput, result: VerifyResult): Veri
 /** The Incident may be a pass behind the detector, or have handed the problem over to another one. */
 const problemsFor = (
   { record, answers: { symptom }, nowMs }: VerifyInput,
-  stored: readonly Problem[],
-): readonly Problem[] => {
+  stored: readonly IncidentProblem[],
+): readonly IncidentProblem[] => {
   const [workloadUid, { type: detector }] = [symptomUidOf(record), record.spec.cause];
   const own = stored.filter((each) => each.workloadUid === workloadUid);
   const endedMs = symptom?.kind === 'symptom' ? symptom.evidence?.symptom?.endedMs : undefined;

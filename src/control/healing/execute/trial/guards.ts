@@ -2,6 +2,7 @@
 /** How a trial answers each guard. It needs no known cause, so other rules take the place of those about the cause. */
 
 import { limitsFor } from '../../../../api/limits.ts';
+import { hasHelped } from '../../../../base/domain/action-result.ts';
 import {
   type Disturbance,
   isRootOf,
@@ -23,7 +24,7 @@ import { livelockObjection } from '../../../safety/livelock-rule.ts';
 import { workloadText } from '../../../safety/object-names.ts';
 import { platformRefusal } from '../../../safety/platform-victim.ts';
 import { withFacts } from '../../../safety/required-facts.ts';
-import { hasHelped, helpedText, rivalTrial } from '../../plan/trial-history.ts';
+import { helpedText, rivalTrial } from '../../plan/trial-history.ts';
 import type { Action } from '../action.ts';
 import { ALL_GUARDS } from '../shared/all-guards.ts';
 

@@ -9,6 +9,7 @@ import { ByteTable } from '../byte-table.ts';
 import { compactKey, type Source, tenantOfSource, WORKLOAD_NAMES } from '../identity-claim.ts';
 import type { Stateful } from '../journal.ts';
 import { canonicalAttributes } from './attribute-names.ts';
+import { readDeclared } from './declared-names.ts';
 import { labelledContainer } from './labelled-container.ts';
 import type { MetricName } from './metric-names.ts';
 import type { LastPoint } from './series-step.ts';
@@ -99,7 +100,7 @@ export class KnownSeries implements Stateful<SeriesState | undefined> {
   /** Whose series it is: that of the resource, or the container that its own labels name. */
   readonly source: Source;
   readonly name: MetricName;
-  readonly #life: string;
+  readonly #life: string = '';
   readonly #id: number;
   /** False: its attributes say that it is not what its name stands for. */
   readonly isWanted: boolean;
@@ -113,6 +114,14 @@ export class KnownSeries implements Stateful<SeriesState | undefined> {
   constructor(metric: MetricRow, attributes: ReadonlyMap<string, string>) {
     lastSeriesId += 1;
     this.#id = lastSeriesId;
+    if (metric.name.declared !== undefined) {
+      const read = readDeclared(metric.source, metric.name.declared, attributes);
+      this.source = read?.source ?? metric.source;
+      this.name = metric.name;
+      this.#attributes = read?.attributes ?? NO_ATTRIBUTES;
+      this.isWanted = read !== undefined;
+      return;
+    }
     const labelled = labelledContainer(metric.source, metric.name.quantity, attributes);
     this.source = labelled?.source ?? metric.source;
     this.#life = labelled?.life ?? '';
@@ -188,7 +197,10 @@ export class KnownSeries implements Stateful<SeriesState | undefined> {
       const name = source.names.get(key);
       if (name !== undefined && !attributes.has(key)) attributes.set(key, name);
     }
-    const via = source.claim.polled ?? (this.name.isOfSpans && 'spanmetrics');
+    const via =
+      source.claim.polled ??
+      this.name.declared?.declaration.exporter ??
+      (this.name.isOfSpans && 'spanmetrics');
     const kind = quantity.workload;
     const workload = kind === undefined ? undefined : source.names.get(WORKLOAD_NAMES[kind]!);
     return {

@@ -4,7 +4,9 @@
  * each name under which a quantity may come: the canonical one, older ones, and both in the spelling
  * of Prometheus (`http_server_request_duration_seconds`, `..._total`).
  */
+
 import type { GaugeQuantity } from '../../../../base/domain/telemetry.ts';
+import type { Declaration } from '../../../declared/declaration.ts';
 import { CONTAINER } from './names/container.ts';
 import { DB } from './names/db.ts';
 import { DOTNET } from './names/dotnet.ts';
@@ -64,6 +66,11 @@ export interface MetricName extends Omit<OldName, 'name' | 'unit' | 'isForeign'>
   readonly renamedTo?: string;
   /** What it means in the points that `where` leaves out. */
   readonly otherwise?: MetricName;
+  /** Set for a declared metric, with the namespaces whose series may name a pod in another. */
+  readonly declared?: {
+    readonly declaration: Declaration;
+    readonly trustedNamespaces: readonly string[];
+  };
 }
 
 const CANONICAL_RANK = 100;

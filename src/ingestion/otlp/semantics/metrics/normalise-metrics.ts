@@ -5,6 +5,7 @@ import { METRIC, NUMBER, TEMPORALITY } from '../../decode/metric-columns.ts';
 import type { BatchDraft } from '../batch-draft.ts';
 import type { Context } from '../normaliser-state.ts';
 import type { Rejection } from '../rejections.ts';
+import { type DeclaredPoints, declaredRequests } from './declared-requests.ts';
 import type { MetricRow } from './known-series.ts';
 import { metricName } from './metric-names.ts';
 import { hasNoRecordedValue, type PointUse, usePoint } from './normalise-points.ts';
@@ -23,25 +24,31 @@ const BETTER_NAME_MS = 600_000;
  */
 export const normaliseMetrics = (context: Context): void => {
   const { metrics } = context.draft.columns;
-  const rows = Array.from({ length: metrics.rows }, (_, row) => readMetricRow(context.draft, row));
+  const rows = Array.from({ length: metrics.rows }, (_, row) => readMetricRow(context, row));
   rows.forEach((metric, row) => {
     if (metric !== undefined && metrics.pointCount[row] !== 0) noteName(context, metric);
   });
+  const { metrics: points, receivedAtMs } = context.draft;
+  const declared: DeclaredPoints[] = [];
   // Containers before pods: the sum over a pod counts only where no container speaks for itself.
   rows.forEach((metric, row) => {
+    const first = points.length;
     if (metric?.name.quantity.scope !== 'pod') normaliseMetric(context, row, metric);
+    if (metric?.name.declared?.declaration.requests)
+      declared.push({ metric, points: points.splice(first) });
   });
+  for (const point of declaredRequests(declared, receivedAtMs)) points.push(point);
   rows.forEach((metric, row) => {
     if (metric?.name.quantity.scope === 'pod') normaliseMetric(context, row, metric);
   });
 };
 
 /** Reads what a metric is; `undefined` when nothing downstream uses its name. */
-const readMetricRow = (draft: BatchDraft, row: number): MetricRow | undefined => {
+const readMetricRow = ({ draft, state }: Context, row: number): MetricRow | undefined => {
   const { columns } = draft;
   const { metrics } = columns;
   const text = boundedText(columns, metrics.nameOffset[row]!, metrics.nameLength[row]!);
-  const name = metricName(text);
+  const name = metricName(text) ?? state.declaredNames.get(text);
   if (name === undefined) return undefined;
   const unit = boundedText(columns, metrics.unitOffset[row]!, metrics.unitLength[row]!);
   return {
@@ -50,7 +57,7 @@ const readMetricRow = (draft: BatchDraft, row: number): MetricRow | undefined =>
     unit,
     source: draft.source(metrics.scope[row]!),
     name,
-    factor: unitFactor(name.quantity.dimension, unit === '' ? name.unit : unit),
+    factor: unitFactor(name.quantity.dimension, unit === '' || name.declared ? name.unit : unit),
   };
 };
 
@@ -59,6 +66,7 @@ const boundedText = (columns: Columns, offset: number, length: number): string =
 
 /** Notes which of the names of a quantity a source has, so that the better one counts. */
 const noteName = ({ draft }: Context, { source, name }: MetricRow): void => {
+  if (name.declared !== undefined) return;
   const { receivedAtMs } = draft;
   const quantity = name.quantity.name;
   const best = source.reported.get(quantity);

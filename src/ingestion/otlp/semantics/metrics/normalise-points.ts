@@ -50,7 +50,7 @@ export const hasNoRecordedValue = (columns: Columns, point: number): boolean =>
 export const usePoint = (context: Context, row: MetricRow, use: PointUse, point: number): void => {
   const { draft, state, counters } = context;
   const { points } = draft.columns;
-  const known = state.known.find(draft, row, point);
+  const known = state.seriesOf(row.name).find(draft, row, point);
   if (known === undefined || !known.isWanted) {
     counters.unused += 1;
     return;
@@ -203,7 +203,7 @@ const stepOf = ({ draft, state }: Context, { metric, known, times }: Found): Ser
   // If series of its namespace were forgotten since it began, one that seems new may have been counted before.
   const sinceMs = nanoToMs(times.startLo, times.startHi) - SKEW_MS;
   const mayBeLost =
-    state.known.table.hasLostSince(known, sinceMs) ||
+    state.seriesOf(metric.name).table.hasLostSince(known, sinceMs) ||
     state.sources.table.hasLostSince(known.source, sinceMs);
   return mayBeLost ? 'baseline' : step;
 };

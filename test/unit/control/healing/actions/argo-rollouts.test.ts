@@ -4,7 +4,7 @@ import { known } from '../../../../../src/base/domain/fact.ts';
 import { resize } from '../../../../../src/control/healing/actions/resize/action.ts';
 import { restart } from '../../../../../src/control/healing/actions/restart/action.ts';
 import { rollback } from '../../../../../src/control/healing/actions/rollback/action.ts';
-import { planRollback } from '../../../../../src/control/healing/actions/rollback/revisions.ts';
+import { planRollback } from '../../../../../src/control/healing/diagnose/release/revisions.ts';
 import { healingPolicySpecSchema } from '../../../../../src/control/registered.ts';
 import { claimsOf } from '../../../../../src/control/scaling/claims.ts';
 import { selectingBudget } from '../../../../../src/kubernetes/objects/selecting-facts.ts';

@@ -7,7 +7,7 @@ import { planOn } from '../../../../../src/control/healing/plan/candidates.ts';
 import { plansFor } from '../../../../../src/control/healing/plan/planner.ts';
 import type {
   ChangeContext,
-  Problem,
+  PlanInput,
   Remedy,
 } from '../../../../../src/control/healing/plan/remedy.ts';
 import { NOW, plan, policy } from '../../safety/valid-input.ts';
@@ -29,12 +29,12 @@ const guess = { ...plan.diagnosis };
 const guessed = remedy('restart', 'Pod', { diagnosis: guess });
 const lastResort = remedy('restart', 'Pod', { ranking: { isLastResort: true } });
 
-const released = (releaseVerdict: Problem['releaseVerdict']) => ({
+const released = (releaseVerdict: PlanInput['releaseVerdict']) => ({
   releaseVerdict,
   suspects: [{ change: { kind: 'Template' } } as WeighedChange],
 });
 
-it.each<[string, readonly Remedy[], Partial<Problem>, string]>([
+it.each<[string, readonly Remedy[], Partial<PlanInput>, string]>([
   ['the order of the policy', [pod, release], {}, 'restart rollback'],
   ['a suspect change', all, {}, 'revert'],
   ['a suspect release too', all, released('Suspect'), 'revert rollback'],
@@ -59,7 +59,7 @@ it.each<[string, readonly Remedy[], Partial<Problem>, string]>([
     { ...released('Cause'), pendingAction: 'revert', mode: 'Approve' },
     '',
   ],
-  ['suspects that are not known yet', all, { changes: {} as ChangeContext }, ''],
+  ['an Incident without a status', all, { changes: {} as ChangeContext }, 'revert'],
   ['a last resort', [lastResort, release], released('Suspect'), 'rollback restart'],
   ['a last resort beside a proven release', [lastResort, release], released('Cause'), 'rollback'],
   ['a guess alone', [guessed], { unconfirmed: [guess] }, 'restart'],
@@ -80,7 +80,7 @@ it.each<[string, readonly Remedy[], Partial<Problem>, string]>([
   ['mode Observe', all, { mode: 'Observe' }, ''],
 ])('ranks remedies, however they are registered: %s', (_, remedies, patch, expected) => {
   const actions = all.map(({ id }) => ({ name: id, [id]: {} }));
-  const problem: Problem = {
+  const problem: PlanInput = {
     nowMs: NOW,
     policy: policy({ actions }),
     mode: 'Auto',

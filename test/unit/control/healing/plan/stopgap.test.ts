@@ -5,7 +5,7 @@ import type { ActionSummary } from '../../../../../src/base/domain/healing.ts';
 import type { BlockReason } from '../../../../../src/base/domain/verdict.ts';
 import { resize } from '../../../../../src/control/healing/actions/resize/action.ts';
 import { plansFor } from '../../../../../src/control/healing/plan/planner.ts';
-import type { Problem } from '../../../../../src/control/healing/plan/remedy.ts';
+import type { PlanInput } from '../../../../../src/control/healing/plan/remedy.ts';
 import { MINUTE, NOW, plan, policy, record } from '../../safety/valid-input.ts';
 
 const actions = [
@@ -14,7 +14,7 @@ const actions = [
 ];
 
 /** What is proposed with so many minutes left of a horizon of 30, and a sample each minute. */
-const proposed = (minutes: number, input: Partial<Problem>) => {
+const proposed = (minutes: number, input: Partial<PlanInput>) => {
   const measures = { lower80TimeToOomMs: minutes * MINUTE, horizonMs: 30 * MINUTE };
   const evidence = { ...plan.diagnosis.evidence, measures, sampleIntervalMs: MINUTE };
   const diagnoses = [{ ...plan.diagnosis, evidence }];
@@ -35,7 +35,7 @@ const recorded = (patch: Partial<ActionSummary>) => ({
 });
 
 describe('the resize of a leaking pod', () => {
-  it.each<[number, string, Partial<Problem>]>([
+  it.each<[number, string, Partial<PlanInput>]>([
     [15, 'no end of the refusal is known', refused('PDBBlocked')],
     [15, 'the restart is allowed too late', refused('Cooldown', 60)],
     [7, 'the restart is allowed in five', refused('Cooldown', 5)],
@@ -48,7 +48,7 @@ describe('the resize of a leaking pod', () => {
     expect(proposed(minutes - 0.1, input)).toEqual([{ index: 1, name: 'more', action: 'resize' }]);
   });
 
-  it.each<[string, Partial<Problem>]>([
+  it.each<[string, Partial<PlanInput>]>([
     ['the policy does not name it', { policy: policy() }],
     ['the mode is Observe', { mode: 'Observe' }],
     ['nobody else sees the leak', refused('NotCorroborated')],

@@ -8,10 +8,11 @@ import { isNotReadyYet, type PodFacts } from '../../../../../base/domain/healing
 import { PROGRESS_DEADLINE_MS } from '../../../../../base/domain/workload-kinds.ts';
 import { releaseTraits } from '../../../../../kubernetes/objects/job-facts.ts';
 import { at, listAt, textAt } from '../../../../../kubernetes/objects/raw-json.ts';
-import type { Templates, Undo } from './facts.ts';
+import type { Templates, Undo } from '../../../diagnose/release/undo.ts';
 
 /** A program that exits sooner has most likely refused to start. */
-const MIN_UPGRADE_MS = 30_000;
+const MIN_UPGRADE_MS = 10_000;
+const USUAL_START_MS = 30_000;
 
 /** The containers that have a new image and may write to a claim. A StatefulSet's claims are not among the template's volumes. */
 const newWriters = ({ from, to }: Templates, field: 'containers' | 'initContainers') => {
@@ -59,24 +60,62 @@ export const withTimeToUpgrade = (undo: Undo): readonly PodFacts[] => {
   });
 };
 
-/** Names a pod whose new image has started on its data, or has worked on it before it crashed. */
-export const upgradedMember = (undo: Undo): string | undefined => {
-  const { peers, nowMs, release } = undo;
+/** It passed its readiness probe as soon as an ordinary start does, and has run since. */
+const startedAsUsual = (pod: PodFacts, spec: unknown): boolean => {
+  const run = runOf(pod, spec);
+  return (
+    Boolean(at(spec, 'readinessProbe')) &&
+    run?.restartCount === 0 &&
+    (pod.becameReadyMs ?? Infinity) - (run.startedAtMs ?? 0) < USUAL_START_MS
+  );
+};
+
+/**
+ * Names a pod whose new image has worked on its data.
+ * @param needsSign leaves out the pods whose start showed no sign of a conversion
+ */
+export const upgradedMember = (undo: Undo, needsSign = false): string | undefined => {
+  const { nowMs, release } = undo;
   const hasWorked = (pod: PodFacts, spec: unknown): boolean => {
     const { startedAtMs, lastTermination: last } = runOf(pod, spec) ?? {};
+    // With a startup probe, the owner has said how long a start can take. Past that it has failed.
+    const hasLimit = Boolean(at(spec, 'startupProbe'));
     const ranMs = Math.max(last?.ranMs ?? 0, release?.longestRunMs ?? 0);
-    // A container that a probe stops before it is Ready has had its time to start.
-    if (last && !last.isStopped && ranMs >= MIN_UPGRADE_MS) return true;
-    if (typeof startedAtMs !== 'number' || isNotReadyYet(pod)) return false;
-    const hasProbe = Boolean(at(spec, 'readinessProbe') ?? at(spec, 'startupProbe'));
-    return hasProbe || nowMs - startedAtMs >= MIN_UPGRADE_MS;
+    if (last && !(last.isStopped && hasLimit) && ranMs >= MIN_UPGRADE_MS) return true;
+    if (typeof startedAtMs !== 'number') return false;
+    const hasRun = nowMs - startedAtMs >= MIN_UPGRADE_MS;
+    return isNotReadyYet(pod)
+      ? hasRun && !hasLimit && nowMs >= (pod.startsUntilMs ?? 0)
+      : hasRun || hasLimit || Boolean(at(spec, 'readinessProbe'));
   };
   const writers = newWriters(undo, 'containers');
   const hasInit = newWriters(undo, 'initContainers').some((each) =>
     /upgrad|convert/.test(textAt(each, 'name')),
   );
-  const member = peers
+  const member = withTimeToUpgrade(undo)
     .filter((pod) => pod.phase !== 'Pending' && isNewMember(pod, undo))
-    .find((pod) => hasInit || writers.some((spec) => hasWorked(pod, spec)));
+    .find(
+      (pod) =>
+        hasInit ||
+        writers.some((spec) => hasWorked(pod, spec) && !(needsSign && startedAsUsual(pod, spec))),
+    );
   return member && `the new image of pod ${member.name}`;
 };
+
+/** The same for the templates in between. Once a member has been replaced, nothing shows what its image did. */
+export const skippedUpgrade = (undo: Undo): string | undefined =>
+  undo.skipped
+    ?.map(({ from, fromMs, untilMs }) => {
+      const since = (ms: number): Undo => ({
+        ...undo,
+        from,
+        isNew: ({ createdAtMs }) => createdAtMs > ms - 1_000,
+      });
+      const [writer] = newWriters(since(fromMs), 'containers');
+      const isReplaced = undo.peers.some((pod) => isNewMember(pod, since(untilMs)));
+      if (!isReplaced) return upgradedMember(since(fromMs));
+      return writer !== undefined && untilMs - fromMs >= MIN_UPGRADE_MS
+        ? `image ${textAt(writer, 'image')}`
+        : undefined;
+    })
+    .find(Boolean);

@@ -2,7 +2,7 @@
 import { isNamedMigration, migrationAmong } from '../../../../../base/domain/migration.ts';
 import { releaseTraits } from '../../../../../kubernetes/objects/job-facts.ts';
 import { at, listAt, textAt } from '../../../../../kubernetes/objects/raw-json.ts';
-import type { Undo } from './facts.ts';
+import type { Undo } from '../../../diagnose/release/undo.ts';
 
 const migrates = (container: unknown): boolean =>
   !/wait|check/.test(textAt(container, 'name')) &&
@@ -10,8 +10,7 @@ const migrates = (container: unknown): boolean =>
     JSON.stringify(['name', 'image', 'command', 'args'].map((each) => at(container, each))),
   );
 
-/** Names what may have migrated data for an image that an action would take away. */
-export const migrationOf = (undo: Undo): string | undefined => {
+const ofOneDeploy = (undo: Undo, isSkipped: boolean): string | undefined => {
   const { from, to, fromMs, deploy, peers, raw, rawTarget } = undo;
   const { images, releases } = releaseTraits(raw, from);
   const oldImages = releaseTraits(null, to).images;
@@ -30,7 +29,15 @@ export const migrationOf = (undo: Undo): string | undefined => {
   const isRunning = listAt(rawTarget, 'status', 'initContainerStatuses').some(
     (each) => at(each, 'name') === at(init, 'name') && at(each, 'state', 'running') !== undefined,
   );
-  return init !== undefined && (hasRun || isRunning)
+  return init !== undefined && (isSkipped || hasRun || isRunning)
     ? `init container ${textAt(init, 'name')}`
     : undefined;
 };
+
+/** Their pods may be gone, so their init containers are taken to have run. */
+export const skippedMigration = (undo: Undo): string | undefined =>
+  undo.skipped?.map((each) => ofOneDeploy({ ...undo, ...each }, true)).find(Boolean);
+
+/** Names what may have migrated data for an image that an action would take away. */
+export const migrationOf = (undo: Undo): string | undefined =>
+  ofOneDeploy(undo, false) ?? skippedMigration(undo);

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What must hold before any action replaces a pod. Pure. */
-import { REVISION_LABEL } from '../../../../../base/domain/healing.ts';
+import { REVISION_LABEL, serves } from '../../../../../base/domain/healing.ts';
 import { selectorMatches } from '../../../../../base/domain/label-selector.ts';
 import { isHealable, isOnEachNode, typeOf } from '../../../../../base/domain/workload-kinds.ts';
 import { unavailable } from '../../../../../kubernetes/objects/max-unavailable.ts';
 import type { ActionFacts, Precondition } from '../../action.ts';
-import { serves } from '../rollout/progress.ts';
 
 export const supportedOwner: Precondition = {
   title:

@@ -11,10 +11,9 @@ import {
 } from '../../../../../kubernetes/objects/field-managers.ts';
 import { listAt } from '../../../../../kubernetes/objects/raw-json.ts';
 import type { Place } from '../../../../gather/reads.ts';
+import { CHANGE_CAUSE } from '../../../diagnose/release/revisions.ts';
 import type { Intent, ObjectPreconditions, ProbeResult } from '../../action.ts';
 
-/** What `kubectl rollout history` shows of a revision. */
-export const CHANGE_CAUSE = 'kubernetes.io/change-cause';
 const TEMPLATE = ['spec', 'template'];
 /** Fields other than the template that a rollback may write. */
 const OTHER_PATHS = [

@@ -2,14 +2,12 @@
 /** The progress of the rollout that follows a write to a pod template. */
 
 import { durationMs } from '../../../../../base/domain/duration.ts';
-import type { PodFacts, WorkloadFacts } from '../../../../../base/domain/healing.ts';
+import { type PodFacts, serves, type WorkloadFacts } from '../../../../../base/domain/healing.ts';
 import { hasOrdinals, isUndoneByAbort } from '../../../../../base/domain/workload-kinds.ts';
 import { revertedAtMs } from '../../../../../kubernetes/objects/healing-action.ts';
 import { startingWithData } from '../../../../safety/pod-data.ts';
 import type { Intent, SettleInput, SettleResult } from '../../action.ts';
 import { evict } from '../writes.ts';
-
-export const serves = ({ ready, deleting }: PodFacts): boolean => ready && !deleting;
 
 const isComplete = (workload: WorkloadFacts, pods: readonly PodFacts[]): boolean => {
   const { ref, update, desiredReplicas, updatedReplicas, presentReplicas } = workload;

@@ -7,9 +7,9 @@ import { rollback } from '../../../../../../src/control/healing/actions/rollback
 import {
   difference,
   hasChange,
-} from '../../../../../../src/control/healing/actions/rollback/difference.ts';
+} from '../../../../../../src/control/healing/diagnose/release/difference.ts';
 import { appliedPatch } from '../../../../../../src/offline/simulate/patches.ts';
-import { objectionTo, released } from './released.ts';
+import { failing, objectionTo, released } from './released.ts';
 
 const usual = released();
 const withData = { ...usual, peers: [{ ...usual.target, claims: ['data'], templateHash: 'two' }] };
@@ -29,6 +29,11 @@ const third = (scaledMinutesAgo: number, ...serving: readonly string[]) => ({
   }),
   peers: serving.map((templateHash) => ({ ...usual.target, templateHash })),
 });
+
+const underGit = (facts: typeof usual) => {
+  Object(facts.read).workload.metadata.managedFields[0].manager = 'kustomize-controller';
+  return facts;
+};
 
 describe('rollback', () => {
   it('makes any template of any other, and knows when it has', () => {
@@ -91,7 +96,7 @@ describe('rollback', () => {
     ],
     [
       'does not override that decision',
-      earlier({ actedAtMs: usual.nowMs, createdAtMs: usual.nowMs }),
+      earlier({ actedAtMs: usual.nowMs, createdAtMs: usual.nowMs, reason: 'Ineffective' }),
     ],
     [
       'If image automation committed it',
@@ -147,8 +152,8 @@ describe('rollback', () => {
         ],
       }),
     ],
-    ['never finished the rollout of revision 2', third(600, 'one')],
-    ['--to-revision=1', third(1.5, 'three')],
+    ['never finished the rollout of revision 2', underGit(third(600, 'one'))],
+    ['--to-revision=1', underGit(third(1.5, 'three'))],
     [
       'is paused',
       {
@@ -165,6 +170,9 @@ describe('rollback', () => {
 
   it.each([
     ['has persistent data', withData],
+    ['came back', earlier({ actedAtMs: usual.nowMs, createdAtMs: usual.nowMs })],
+    ['last healthy with revision 1', failing(third(600, 'one'))],
+    ['last healthy with revision 1', failing(third(1.5, 'three'))],
     [
       'a changed configuration',
       released({
@@ -241,7 +249,7 @@ it.each([
   ['too large to record', [['x'.repeat(9000), 600]]],
 ] as const)('prints no command for half of a deploy that is %s', (_, earlier) => {
   const hasCommand = (annotations: object) => {
-    const facts = released({ releases: [...earlier, ['new', 2, annotations]] });
+    const facts = underGit(released({ releases: [...earlier, ['new', 2, annotations]] }));
     for (const { spec } of Object(facts.read).revisions)
       spec.template.spec.containers[0].envFrom = [{ secretRef: { name: 'web' } }];
     return objectionTo(facts).includes('kubectl rollout undo');

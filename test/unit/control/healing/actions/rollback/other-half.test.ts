@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import { preconditions } from '../../../../../../src/control/healing/actions/rollback/preconditions.ts';
+import {
+  leftBehind,
+  preconditions,
+} from '../../../../../../src/control/healing/actions/rollback/preconditions.ts';
 import { ownerStep } from '../../../../../../src/control/healing/diagnose/changes/owner-command.ts';
 import { released } from './released.ts';
 
@@ -77,6 +80,40 @@ it.each([
       peers: [{ ...target, templateHash }],
       policyParams: { afterMigration },
       deploy: { changes: [], suspects: [], knowsConfigMaps: true, jobs },
+    };
+    expect(preconditions.find(({ objection }) => objection(facts) !== null)?.reason).toBe(reason);
+    const isAutomatic = reason === undefined && leftBehind(facts) === null;
+    expect(isAutomatic).toBe(afterMigration === 'Allow' || templateHash === 'one');
+  },
+);
+
+it.each([
+  [undefined, { startedAtMs: atMs - 100_000 }, 'NoWayBack'],
+  [undefined, { restartCount: 1 }, 'NoWayBack'],
+  [undefined, {}, undefined],
+  ['Refuse', {}, 'NoWayBack'],
+  ['Allow', { startedAtMs: atMs - 100_000 }, undefined],
+])(
+  'a proven release with `afterMigration: %s`, on a member with %j',
+  (afterMigration, run, reason) => {
+    const usual = released();
+    for (const { spec } of Object(usual.read).revisions)
+      Object.assign(spec.template.spec.containers[0], { name: 'db', readinessProbe: {} });
+    const containers = [
+      { ...usual.target.containers[0]!, name: 'db', startedAtMs: atMs, restartCount: 0, ...run },
+    ];
+    const facts = {
+      ...usual,
+      peers: [
+        {
+          ...usual.target,
+          templateHash: 'two',
+          writableVolume: 'data',
+          becameReadyMs: atMs + 5_000,
+          containers,
+        },
+      ],
+      policyParams: { afterMigration },
     };
     expect(preconditions.find(({ objection }) => objection(facts) !== null)?.reason).toBe(reason);
   },

@@ -107,3 +107,9 @@ export const asRollout = (
     },
   };
 };
+
+/** The pods of its last release fail requests. */
+export const failing = (facts: ActionFacts<RollbackParams>): ActionFacts<RollbackParams> => ({
+  ...facts,
+  release: { ...facts.release!, fault: 'errors' },
+});

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import type { Violation } from '../../../../../../src/api/incident.ts';
 import type { FaultCase } from '../../../../../../src/control/healing/diagnose/causes/cases.ts';
-import { isOfGroup } from '../../../../../../src/control/healing/diagnose/causes/known-causes.ts';
+import { explain } from '../../../../../../src/control/healing/diagnose/causes/explain.ts';
 
 const NOW_MS = Date.parse('2026-03-01T12:00:00Z');
 
@@ -36,5 +36,10 @@ it.each([
     symptoms: [symptom],
     disturbance: { doubt: null, suspects: [{ probability: 1, party: { name, workload: null } }] },
   } as unknown as FaultCase;
-  expect(isOfGroup(found, incident)).toBe(explains);
+  const { rule } = explain(
+    found,
+    { groups: [incident], findings: [], ofIncidents: [] },
+    {} as never,
+  );
+  expect(rule === 'Group').toBe(explains);
 });

@@ -11,6 +11,7 @@ import {
 } from '../../../../../../src/base/domain/evidence.ts';
 import { faultsOf } from '../../../../../../src/control/healing/diagnose/causes/cases.ts';
 import { updateDiagnosis } from '../../../../../../src/control/healing/diagnose/causes/diagnosis.ts';
+import type { Observations } from '../../../../../../src/control/healing/diagnose/causes/observations.ts';
 import {
   firstKeyOf,
   problemKey,
@@ -20,10 +21,7 @@ import {
   type Opening,
   reconcile,
 } from '../../../../../../src/control/healing/diagnose/causes/reconcile.ts';
-import type {
-  Observations,
-  Update,
-} from '../../../../../../src/control/healing/diagnose/causes/update.ts';
+import type { Update } from '../../../../../../src/control/healing/diagnose/causes/update.ts';
 import { nextStatus } from '../../../../../../src/control/incidents/status.ts';
 import { disturbanceAt, errorsIn } from '../../../../../model/disturbances.ts';
 import { Dice } from '../../../../../soak/dice.ts';
@@ -69,7 +67,7 @@ const historyOf = (namespace: string, seed: number) => {
       if (step >= CALM_FROM) return draw(at, 'usual', nowMs);
       return dice.chance(0.04)
         ? draw(at, dice.pick(['firing', 'unknown', 'usual', 'usual']), nowMs)
-        : each;
+        : { ...each, newestSampleMs: nowMs };
     });
     if (dice.chance(0.1))
       disturbances = [...Map.groupBy(parties, () => dice.whole(0, 1)).values()].map((chain) =>
@@ -163,9 +161,12 @@ it('stores a firing problem in the Incident of its fault, and in no other', () =
     expect(cases.size, where).toBe(seen.firing.length);
     for (const { incident, symptoms } of new Set(cases.values()))
       for (const key of symptoms.map(problemKey)) {
-        const wrong = updates.filter(
-          (each) => each.problems.map(problemKey).includes(key) !== (each.incident === incident),
-        );
+        // An Incident that hands over to the next fault keeps its problems as they were.
+        const wrong = updates
+          .filter((each) => !each.supersededBy && (incident || each.found))
+          .filter(
+            (each) => each.problems.map(problemKey).includes(key) !== (each.incident === incident),
+          );
         expect(wrong, where).toEqual([]);
       }
   }
@@ -191,6 +192,27 @@ it('ends an Incident only when its first problem was seen to end, and none of it
       states.add(recovery.state);
     }
   expect(states).toEqual(new Set(['Clear', 'Gone']));
+});
+
+it('does not take an Incident for recovered while a problem of any of its workloads fires', () => {
+  for (const { updates, where } of RUNS.flat())
+    for (const { problems } of updates.filter(
+      (each) => isEnding(each) && each.recovery.state === 'Clear',
+    ))
+      expect(
+        problems.filter(({ state }) => state === 'Firing'),
+        where,
+      ).toEqual([]);
+});
+
+it('opens no Incident for an alarm that has outlasted its harm', () => {
+  for (const { seen, memory, where } of RUNS.flat().filter(({ openings }) => openings.length > 0)) {
+    const firing = seen.firing.map((each) => ({
+      ...each,
+      symptom: { ...each.symptom!, harmSeenMs: each.newestSampleMs - 30_000 },
+    }));
+    expect(reconcile({ ...seen, firing }, memory).openings, where).toEqual([]);
+  }
 });
 
 it('opens no second Incident for a problem', () => {

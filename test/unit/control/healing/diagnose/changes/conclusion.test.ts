@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import type { Fault } from '../../../../../../src/base/domain/changes/facts.ts';
+import type { FaultFacts } from '../../../../../../src/base/domain/changes/facts.ts';
 import { verdictsOn } from '../../../../../../src/base/domain/changes/verdict.ts';
 import { conclusionOf } from '../../../../../../src/control/healing/diagnose/changes/conclusion.ts';
 import type { Observed } from '../../../../../../src/control/healing/diagnose/changes/fault.ts';
@@ -17,13 +17,13 @@ const EDIT = {
   lagMs: 0,
 } as const;
 
-it.each<[Partial<Fault>, { loadedMs?: number }, boolean]>([
+it.each<[Partial<FaultFacts>, { loadedMs?: number }, boolean]>([
   [{}, {}, true],
   [{ hasLostPod: true }, {}, false],
   [{ hasLostPod: true }, { loadedMs: 55_000 }, true],
   [{ isOutOfMemory: true }, { loadedMs: 5_000 }, false],
 ])('confirms the edit before a fault with %j and %j: %s', (more, loaded, isConfirmed) => {
-  const fault: Fault = {
+  const fault: FaultFacts = {
     onsetMs: 60_000,
     untilMs: 65_000,
     kind: 'Configuration',

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { type MetricPoint, PROXY_METRIC } from '../../base/domain/metrics.ts';
+import type { Batch } from '../../base/domain/telemetry.ts';
+import type { Module } from '../core/module.ts';
+import { isRequest } from '../core/span.ts';
+import { markAdvisory } from './advisory.ts';
+import { Attribution } from './attribution.ts';
+import { MetricReports } from './metric-reports.ts';
+import { Proxies } from './proxies.ts';
+import { type RelayedRequest, RelayedSpans } from './relayed-spans.ts';
+import { RouteTable } from './route-table.ts';
+import { SpanReports } from './span-reports.ts';
+
+export interface SourceOptions {
+  /** The namespaces whose proxies may report on all others. */
+  readonly trustedNamespaces?: readonly string[];
+  /** Otherwise the requests that proxies and client libraries count are advisory: see `MetricSeries.isAdvisory`. */
+  readonly actsOnAllSources?: boolean;
+}
+
+const isOfProxy = ({ series }: MetricPoint): boolean => series.quantity === PROXY_METRIC;
+
+const batchOf = (metrics: readonly MetricPoint[], receivedAtMs: UnixMs): Batch => ({
+  signal: 'metrics',
+  receivedAtMs,
+  metrics,
+  gauges: [],
+  items: 0,
+  rejected: 0,
+  rejectionMessage: '',
+  presence: metrics.map(({ series: { claim } }) => ({ claim, signals: ['red'] })),
+});
+
+/** Counts what an ingress controller or gateway reports for a route as the requests of the workload behind it. */
+export const proxies: Module<SourceOptions> = {
+  start: (use, { trustedNamespaces = [], actsOnAllSources = false }) => {
+    const [routes, known] = [new RouteTable(), new Proxies(use, trustedNamespaces)];
+    const spans = new RelayedSpans(use, routes, known);
+    const [ofSpans, ofMetrics] = [new SpanReports(), new MetricReports(use, routes, known)];
+    const attribution = new Attribution(use, !actsOnAllSources);
+    let batchMs: UnixMs = 0;
+    return {
+      objects: (_, deltas) => {
+        for (const each of deltas)
+          if (each.kind === 'routes') routes.set(each.namespace, each.rules);
+      },
+      admit: (batch, nowMs) => {
+        batchMs = nowMs;
+        const relayed = spans.find(batch, nowMs);
+        if (relayed) return { ...batch, relayed };
+        let { metrics } = batch;
+        if (metrics === undefined) return batch;
+        if (metrics.some(isOfProxy)) {
+          ofMetrics.add(metrics.filter(isOfProxy), nowMs);
+          metrics = metrics.filter((each) => !isOfProxy(each));
+        }
+        return {
+          ...batch,
+          metrics: actsOnAllSources ? metrics : markAdvisory(metrics, use, nowMs),
+        };
+      },
+      span: (span) => {
+        const { relayed } = span;
+        if (relayed && isRequest(span.requestKind))
+          ofSpans.add(relayed as RelayedRequest, span, batchMs);
+      },
+      // One source after the other, so that the second finds the requests counted.
+      *derived(nowMs) {
+        known.assess(nowMs);
+        const reports = [...ofSpans.flush(nowMs), ...ofMetrics.flush()];
+        for (const same of Map.groupBy(reports, ({ via }) => via).values())
+          yield batchOf(attribution.attribute(same, nowMs), nowMs);
+      },
+    };
+  },
+};

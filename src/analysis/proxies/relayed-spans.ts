@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Finds the requests that a proxy has passed on. Its server span names the route by host and path, and its client span
+ * the pod. Both must agree, because the endpoints of a tenant's Service can have any address.
+ */
+import { dropOldest } from '../../base/domain/bounded-cache.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { type ContainerFacts, serviceKey } from '../../base/domain/entity.ts';
+import {
+  type Batch,
+  CONCURRENCY_ATTRIBUTE,
+  type Relayed,
+  SPAN_KIND,
+  SPAN_TRAIT,
+  type SpanSender,
+} from '../../base/domain/telemetry.ts';
+import { PodDirectory } from '../core/pod-directory.ts';
+import { Span } from '../core/span.ts';
+import type { Use } from '../core/stores.ts';
+import { GraphStore } from '../graph/graph-store.ts';
+import { CLIENT_CLOSED } from '../requests/status-codes.ts';
+import { type Backend, backendOf } from './backend.ts';
+import type { Proxies } from './proxies.ts';
+import type { ReverseProxy } from './proxy.ts';
+import { bestOf, onlyService, type Route, type RouteTable } from './route-table.ts';
+
+/** Any other program counts as a proxy once it has called the backend of a route. */
+const PROGRAMS = /traefik|envoy|haproxy/;
+/** Calls whose server span is in a later batch. */
+const MAX_WAITING = 256;
+
+export interface RelayedRequest extends Relayed {
+  readonly proxy: ReverseProxy;
+  readonly backend: Backend;
+  /** The pod that got it; `unknown`: any of them; `none`: the proxy responded itself, or called no pod of the Service. */
+  readonly servedBy: ContainerFacts | 'unknown' | 'none';
+  readonly status: number;
+}
+
+interface Call {
+  readonly host: string;
+  readonly durationNs: number;
+}
+
+interface ProxySender {
+  readonly proxy: ReverseProxy;
+  readonly workloadUid: string | undefined;
+  readonly isProxy: boolean;
+  readonly calls: Map<number, Call>;
+}
+
+/** Spans of middleware can lie between the two, so a call is also kept under its trace. No span id is negative. */
+const traceKey = (span: Span): number =>
+  -1 - span.traceWord(3) - 2 ** 32 * (span.traceWord(2) & 0xfffff);
+
+const targetOf = (span: Span): readonly [host: string, path: string] => {
+  const target = span.attribute(CONCURRENCY_ATTRIBUTE.path);
+  const url = target.startsWith('/') ? null : URL.parse(target);
+  const host = url?.hostname ?? span.attribute(['server.address']);
+  return [host.replace(/\.?(?::\d+)?$/, '').toLowerCase(), url?.pathname ?? target];
+};
+
+export class RelayedSpans {
+  readonly #use: Use;
+  readonly #routes: RouteTable;
+  readonly #proxies: Proxies;
+  readonly #span = new Span(0);
+  readonly #calls = new WeakMap<ReverseProxy, Map<number, Call>>();
+  /** For the current batch. */
+  readonly #backends = new Map<string, Backend>();
+
+  constructor(use: Use, routes: RouteTable, proxies: Proxies) {
+    this.#use = use;
+    this.#routes = routes;
+    this.#proxies = proxies;
+  }
+
+  /** @returns the requests by the row of their server span */
+  find({ spans: rows }: Batch, nowMs: UnixMs): ReadonlyMap<number, RelayedRequest> | undefined {
+    if (rows === undefined || this.#routes.isEmpty) return undefined;
+    const senders = rows.senders.map((each) => this.#senderOf(each, nowMs));
+    if (!senders.some(Boolean)) return undefined;
+    const [span, found] = [this.#span, new Map<number, RelayedRequest>()];
+    span.preview(rows, SPAN_KIND.client, senders, ({ calls }) => {
+      const call = { host: span.peerAddress || span.peerHost, durationNs: span.durationNs };
+      calls.set(span.parentId, call).set(traceKey(span), call);
+    });
+    span.preview(rows, SPAN_KIND.server, senders, (sender, row) => {
+      const request = this.#read(span, sender);
+      if (request !== undefined) found.set(row, request);
+    });
+    for (const sender of senders) if (sender) dropOldest(sender.calls, MAX_WAITING);
+    this.#backends.clear();
+    return found;
+  }
+
+  #senderOf({ claim, service }: SpanSender, nowMs: UnixMs): ProxySender | undefined {
+    const pods = this.#use(PodDirectory);
+    const workload = pods.containersOf(pods.podUid(claim) ?? '')[0]?.ref.workload;
+    const isProxy = PROGRAMS.test(workload?.name ?? service.name);
+    const proxy = this.#proxies.of(claim, isProxy, nowMs);
+    if (proxy === undefined) return undefined;
+    const calls = this.#calls.get(proxy) ?? new Map();
+    this.#calls.set(proxy, calls);
+    return { proxy, isProxy, calls, workloadUid: workload?.uid };
+  }
+
+  #read(
+    span: Span,
+    { proxy, isProxy, calls, workloadUid }: ProxySender,
+  ): RelayedRequest | undefined {
+    const call = calls.get(span.id) ?? calls.get(traceKey(span));
+    calls.delete(span.id);
+    calls.delete(traceKey(span));
+    const status = span.has(SPAN_TRAIT.abandoned)
+      ? CLIENT_CLOSED
+      : Number(span.attribute(CONCURRENCY_ATTRIBUTE.status));
+    const routes = this.#routes.matching(...targetOf(span));
+    const [first] = routes;
+    if (!(status >= 100 && status < 600 && first && proxy.mayReportOn(first.namespace)))
+      return undefined;
+    // An application sees the same host as its proxy.
+    if (workloadUid && routes.some((each) => this.#backendOf(each).workload?.uid === workloadUid))
+      return undefined;
+    const found = this.#resolve(routes, proxy, call);
+    if (found === undefined || !(isProxy || proxy.hasCalled)) return undefined;
+    const ownNs = call ? Math.max(0, span.durationNs - call.durationNs) : 0;
+    return { ...found, proxy, status, ownNs, isAtFault: proxy.isSuspect };
+  }
+
+  #resolve(
+    routes: readonly Route[],
+    proxy: ReverseProxy,
+    call: Call | undefined,
+  ): Pick<RelayedRequest, 'backend' | 'servedBy'> | undefined {
+    const graph = this.#use(GraphStore);
+    const called = call && graph.workloadOfHost(call.host, proxy.namespace);
+    const own = routes.filter(({ namespace }) => namespace === called?.namespace);
+    // A Service that selects several workloads has none.
+    const reached =
+      call &&
+      [called?.uid, undefined]
+        .map((uid) => own.find((each) => this.#backendOf(each).workload?.uid === uid))
+        .find(Boolean);
+    if (reached) {
+      proxy.hasCalled = true;
+      const [pod] = this.#use(PodDirectory).containersOf(graph.podAt(call.host) ?? '');
+      return { backend: this.#backendOf(reached), servedBy: pod ?? 'unknown' };
+    }
+    const route = onlyService(bestOf(routes));
+    if (route === undefined) return undefined;
+    const backend = this.#backendOf(route);
+    // Such a rule also matches the requests of routes that are not watched, such as Traefik's own kind.
+    const isVague = route.rule.host === '' || route.rule.host.startsWith('*');
+    if (isVague && backend.pods.some(({ podReady }) => podReady)) return undefined;
+    return { backend, servedBy: proxy.hasCalled || call?.host ? 'none' : 'unknown' };
+  }
+
+  #backendOf(route: Route): Backend {
+    const backend = this.#backends.get(serviceKey(route)) ?? backendOf(route, this.#use);
+    this.#backends.set(serviceKey(route), backend);
+    return backend;
+  }
+}

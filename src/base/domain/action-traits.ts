@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * What each healing action is, for the code that reads a plan or a HealingAction. That code asks for a trait, never for
+ * a name, so a new action needs only its row.
+ */
+
+interface Traits {
+  /**
+   * `Pod`: its target. `Pods`: its target first, and then the rest of the workload. `Template`: the workload's pod
+   * template. `Objects`: any objects of a deploy, so it needs no pod.
+   */
+  readonly writes: 'Pod' | 'Pods' | 'Template' | 'Objects';
+  /**
+   * `Stopgap`: gains time for the fix, runs beside it, is counted apart, and ends no Incident. `Replacement`: ends a
+   * fault that was found in one process. `Undo`: takes back a change that the API server shows. `Trial`: needs no known
+   * cause. Guards make exceptions for these roles, and none for `Other`.
+   */
+  readonly role: 'Stopgap' | 'Replacement' | 'Undo' | 'Trial' | 'Other';
+  /** What its HealingAction means once it has acted. Incidents count by this, and compare it with what people did. */
+  readonly effect: 'Replaced' | 'LimitRaised' | 'Restored' | 'Other' | 'Unknown';
+  readonly words: {
+    /** As in "the restart of pod web-1". */
+    readonly noun: string;
+    /** As in "Homeostat replaced pod web-1". */
+    readonly did: string;
+    /** What follows an approval, as in "Homeostat replaces pod web-1". Omitted if the request lists that itself. */
+    readonly will?: (object: string) => string;
+    /** What its requests do, by the verb of their intent, for an approver. */
+    readonly steps?: Readonly<Record<string, string>>;
+  };
+}
+
+const release =
+  'take the pod out of its ReplicaSet, so that a replacement starts while it still serves';
+const evict = 'evict the old pod';
+const handBack = 'let your next deploy change these fields again';
+
+const TRAITS = {
+  raiseLimit: {
+    writes: 'Pods',
+    role: 'Trial',
+    effect: 'LimitRaised',
+    words: {
+      noun: 'limit increase',
+      did: 'raised a limit of',
+      will: (object) => `raises the memory or CPU limit of ${object}`,
+      steps: { handBack },
+    },
+  },
+  resize: {
+    writes: 'Pod',
+    role: 'Stopgap',
+    effect: 'LimitRaised',
+    words: {
+      noun: 'resize',
+      did: 'raised the memory limit of',
+      will: (object) => `raises the memory limit of ${object}`,
+      steps: { resize: 'raise the memory limit in place' },
+    },
+  },
+  restart: {
+    writes: 'Pod',
+    role: 'Replacement',
+    effect: 'Replaced',
+    words: {
+      noun: 'restart',
+      did: 'replaced',
+      will: (object) => `replaces ${object}`,
+      steps: { release, evict },
+    },
+  },
+  restartWorkload: {
+    writes: 'Pods',
+    role: 'Trial',
+    effect: 'Replaced',
+    words: {
+      noun: 'trial restart',
+      did: 'restarted pods of',
+      will: (object) => `replaces one pod of ${object}, and the others if that helps`,
+      steps: { release, evict },
+    },
+  },
+  revert: {
+    writes: 'Objects',
+    role: 'Undo',
+    effect: 'Restored',
+    words: { noun: 'revert', did: 'reverted the change to', steps: { handBack } },
+  },
+  rollback: {
+    writes: 'Template',
+    role: 'Undo',
+    effect: 'Restored',
+    words: {
+      noun: 'rollback',
+      did: 'rolled back',
+      will: (object) => `rolls ${object} back to an earlier revision`,
+      steps: {
+        suspend: 'suspend Flux or Argo CD, so that it does not apply the bad release again',
+        revert: 'restore the previous pod template',
+        abort: 'abort the Rollout',
+        promote: 'promote that template fully, without the steps and analyses of the Rollout',
+        evict,
+        handBack,
+      },
+    },
+  },
+} satisfies Readonly<Record<string, Traits>>;
+
+export type ActionId = keyof typeof TRAITS;
+
+const BY_ID = new Map<string, Traits>(Object.entries(TRAITS));
+
+/** Also takes the steps of other controllers, and an action that a later version has recorded. */
+export const traitsOf = (action: string): Traits =>
+  BY_ID.get(action) ?? {
+    writes: 'Pod',
+    role: 'Other',
+    effect: 'Unknown',
+    words: { noun: action, did: `applied ${action} to` },
+  };
+
+export const isStopgap = (action: string): boolean => traitsOf(action).role === 'Stopgap';
+
+export const isReplacement = (action: string): boolean => traitsOf(action).role === 'Replacement';
+
+export const isUndo = (action: string): boolean => traitsOf(action).role === 'Undo';
+
+export const restoresTemplate = (action: string): boolean =>
+  isUndo(action) && traitsOf(action).writes === 'Template';
+
+export const restoresObjects = (action: string): boolean =>
+  isUndo(action) && traitsOf(action).writes === 'Objects';
+
+/** Returns whether an action is done to a whole workload at once; the pod of its plan only shows the failure. */
+export const changesWorkload = (action: string): boolean =>
+  !['Pod', 'Pods'].includes(traitsOf(action).writes);
+
+/** The undo whose step has the settings for Git, by what has to go back. */
+export const UNDO_OF = { Template: 'rollback', Objects: 'revert' } as const;

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Finds ingress controllers and gateways, and says whether their reports count for the workloads behind them. */
+import { TRUSTED_NAMESPACES } from '../../ingestion/prometheus/settings.ts';
+import { BUILT_IN } from '../../kubernetes/client/resource.ts';
+import { listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
+import { OWN_PODS } from '../operator-pages.ts';
+import { newestOf, settingOf } from '../operator-pod.ts';
+import type { Check, Finding } from './check.ts';
+
+const NAME = 'app.kubernetes.io/name';
+/** As their charts label the pods. */
+const PROGRAMS = [
+  'traefik',
+  'rke2-traefik',
+  'envoy',
+  'contour',
+  'haproxy-ingress',
+  'kubernetes-ingress',
+];
+const FLAG = 'prometheus-trusted-namespaces';
+
+const trustedBy = (pod: unknown): readonly string[] => {
+  const isEmpty = listAt(pod, 'spec', 'containers').some((each) =>
+    listAt(each, 'args').includes(`--${FLAG}=`),
+  );
+  const said = settingOf(pod, FLAG);
+  return said === '' && !isEmpty ? TRUSTED_NAMESPACES : said.split(',').filter(Boolean);
+};
+
+export const ingress: Check = async ({ cluster, operator }) => {
+  const type = BUILT_IN.pods;
+  const own = newestOf(
+    (await cluster.list({ type, namespace: operator, labelSelector: OWN_PODS })).items,
+  );
+  if (own === undefined) return [];
+  const { items } = await cluster.list({ type, labelSelector: `${NAME} in (${PROGRAMS})` });
+  const found = new Map(
+    items
+      .map(
+        (pod) =>
+          [textAt(pod, 'metadata', 'namespace'), textAt(pod, 'metadata', 'labels', NAME)] as const,
+      )
+      .filter(([, program]) => PROGRAMS.includes(program)),
+  );
+  const trusted = trustedBy(own);
+  // Any tenant can label a pod, so there is no command to paste.
+  return [...found].map(([namespace, program]): Finding => {
+    const proxy = `the proxy ${program} in namespace ${namespace}`;
+    if (!trusted.includes(namespace))
+      return {
+        state: 'warning',
+        says: `${proxy} is not trusted, so its spans and metrics do not count for workloads in other namespaces. If only administrators can deploy there, set the chart value 'prometheus.trustedNamespaces={${[...trusted, namespace]}}'`,
+      };
+    return settingOf(own, 'act-on-all-request-sources') === 'true'
+      ? { state: 'fine', says: `${proxy} is trusted to report the requests of its routes` }
+      : {
+          state: 'warning',
+          says: `${proxy} is trusted, but its reports only open Incidents and ask for approval. For automatic fixes, autoscale, gates and invariants, set the chart value actOnAllRequestSources=true`,
+        };
+  });
+};

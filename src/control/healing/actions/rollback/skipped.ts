@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+/** A rollback past several revisions. Each check returns a clause about the workload. Pure. */
+
+import { outlastedMs } from '../../../../base/domain/evidence.ts';
+import { mayHideRelease } from '../../../safety/cures.ts';
+import { allCrash } from '../../../safety/failing-pods.ts';
+import { nameList } from '../../../safety/object-names.ts';
+import type { VerdictFacts } from '../../diagnose/release/facts.ts';
+import { planRollback, type RollbackPlan, skippedBy } from '../../diagnose/release/revisions.ts';
+import { verdictOn } from '../../diagnose/release/verdict.ts';
+import type { ActionFacts } from '../../execute/action.ts';
+
+type Facts = ActionFacts & VerdictFacts;
+
+/** What the pods of a possible fix get to become Ready, however few others serve. */
+const START_MS = 120_000;
+
+const failsToo = ({ from }: RollbackPlan, facts: Facts): boolean => {
+  const { release, evidence, peers, nowMs } = facts;
+  const { verdict, check } = verdictOn(facts);
+  const fault = release?.template === from.hash ? release.fault : undefined;
+  if (fault === 'readiness')
+    return (
+      check === 'CannotStart' || (verdict !== 'Pending' && nowMs >= from.createdAtMs + START_MS)
+    );
+  if (fault !== undefined && verdict !== 'Pending') return true;
+  const untilMs = outlastedMs(evidence ? [evidence] : []);
+  const pods = peers.filter(({ deleting }) => !deleting);
+  const own = pods.filter(({ templateHash }) => templateHash === from.hash);
+  if (allCrash(own)) return true;
+  return own.length === pods.length && pods.some(({ createdAtMs }) => createdAtMs < untilMs);
+};
+
+/** An alarm fires for a while after its fault has been fixed. */
+export const mayBeFix = (plan: RollbackPlan, facts: Facts): string | null =>
+  plan.beganWith === undefined || facts.record.spec !== undefined || failsToo(plan, facts)
+    ? null
+    : `is not rolled back yet, because revision ${plan.from.number} may have fixed the fault`;
+
+/** Only the last two templates are compared, which clears nothing if both have the fault. */
+export const clearedRelease = (facts: Facts): string | null => {
+  const { diagnosed, isUnconfirmed, release, evidence } = facts;
+  const isCleared =
+    diagnosed && mayHideRelease(diagnosed) && !isUnconfirmed && !release && !evidence?.deadlock;
+  if (!isCleared) return null;
+  const plan = planRollback(facts);
+  return typeof plan !== 'string' && skippedBy(plan).length === 0
+    ? `has a fault of the kind ${diagnosed.kind} now, which this rollback does not fix`
+    : null;
+};
+
+export const skipWarning = (plan: RollbackPlan, facts: Facts): string | null => {
+  const undone = [plan.from, ...skippedBy(plan)].map(({ number }) => `${number}`).reverse();
+  const isOneRelease = undone.length === 1 || verdictOn(facts).check !== 'NotCompared';
+  return plan.beganWith === undefined && isOneRelease
+    ? null
+    : `was last healthy with revision ${plan.to.number}, so revisions ${nameList(undone)} are undone together`;
+};

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * What is known about the fault of one Incident. Each pass derives it from the last, the planner and the guards read it,
+ * and the status shows it. Pure.
+ */
+
+import type { HealingAction } from '../../../../api/healing-action.ts';
+import type { IncidentStatus } from '../../../../api/incident.ts';
+import type { IncidentChange } from '../../../../api/incident-changes.ts';
+import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
+import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import type { CauseVerdict } from '../../../../base/domain/release.ts';
+import { isOpen, isTrial } from '../../../../kubernetes/objects/healing-action.ts';
+import { isApplied } from '../../../incidents/text/action.ts';
+import type { AdviceFacts } from '../causes/advice.ts';
+import { type FaultCase, isFinding } from '../causes/cases.ts';
+import { type Stage, updateDiagnosis } from '../causes/diagnosis.ts';
+import { explainedByOutage } from '../causes/outages.ts';
+import type { Update } from '../causes/update.ts';
+import { concluded } from '../changes/concluded.ts';
+import { unloggedLead } from '../changes/leads.ts';
+import { isNewConfigMap } from '../changes/rows.ts';
+import type { Weighing } from '../changes/weighing.ts';
+import type { Limits } from '../limits/shortage.ts';
+import { withRollbacks } from '../release.ts';
+import { type Listing, listingOf } from './listing.ts';
+import { stageOf } from './stage.ts';
+import { isOfEdit, leadsOf, suspectsState, verdictsOnLeads } from './suspects.ts';
+
+/** The part of an assessment that outlasts its pass, and its leader. */
+export interface Findings extends Listing {
+  /** The cause, with its evidence. A deadlock needs none. */
+  readonly diagnosis: IncidentDiagnosis | undefined;
+}
+
+export interface Assessment extends Findings {
+  readonly stage: Stage;
+  /** What is not confirmed: where the fault is, that the last release caused it, or what the changes suggest. */
+  readonly doubt: 'Place' | 'Release' | 'Change' | undefined;
+  /** The leads that this process could undo, with their newest verdicts, the likeliest first. */
+  readonly suspects: readonly WeighedChange[];
+  /** Set while the last release of the cause is a suspect. */
+  readonly releaseVerdict: CauseVerdict['verdict'] | undefined;
+  /** Missing while there is no fault to diagnose. */
+  readonly weighing: Weighing | undefined;
+  readonly shortages: Limits;
+}
+
+/** What one pass has gathered for an Incident. */
+export interface AssessmentInput
+  extends Pick<AdviceFacts, 'podsOf'>,
+    Pick<Assessment, 'weighing' | 'shortages'> {
+  readonly update: Update;
+  /** The HealingActions of its newest occurrence, oldest first. */
+  readonly actions: readonly HealingAction[];
+  readonly verdict: CauseVerdict | undefined;
+  readonly nowMs: UnixMs;
+}
+
+/** The input of the planner. */
+export interface AssessedCase extends FaultCase {
+  readonly assessment: Assessment;
+}
+
+/** For a new leader. A reopened Incident has no diagnosis, but still lists the changes of its last occurrence. */
+export const restored = (status: IncidentStatus | undefined): Findings => {
+  if (status?.diagnosis === undefined) return { diagnosis: undefined, leads: [] };
+  const { diagnosis, changes, deploy, unknownChanges } = status;
+  const leads = changes?.filter(({ suspect, type }) => suspect || type === 'Secret') ?? [];
+  return { diagnosis, changes, deploy, unknownChanges, leads: leads.map(unloggedLead) };
+};
+
+/** Unlike `suspects`, these include the changes that only an earlier leader has seen. */
+export const suspectRows = ({ leads }: Findings): readonly IncidentChange[] =>
+  leads.flatMap(({ row }) => (row.suspect ? row : []));
+
+const findingsOf = (input: AssessmentInput, previous: Findings, stage: Stage): Findings => {
+  const {
+    update: { incident, found, coinciding },
+    actions,
+    podsOf,
+    verdict,
+    weighing,
+  } = input;
+  if (found === null || isFinding(found) || weighing === undefined) return previous;
+  const { namespace } = incident.metadata;
+  const suspects = suspectsState(weighing, previous);
+  const isOnTrial = actions.some((each) => isTrial(each) && isOpen(each) && isApplied(each));
+  const diagnosis = updateDiagnosis(
+    namespace,
+    explainedByOutage(namespace, found),
+    previous.diagnosis,
+    { stage, isOnTrial, podsOf, verdict, weighing, suspects, coinciding },
+  );
+  const leads = suspects === 'Revised' ? weighing.leads : leadsOf(diagnosis, weighing, previous);
+  return { diagnosis, ...listingOf(diagnosis, leads, weighing, previous) };
+};
+
+const doubtOf = (
+  diagnosis: IncidentDiagnosis | undefined,
+  weighing: Weighing | undefined,
+): Assessment['doubt'] => {
+  if (diagnosis?.doubt === undefined) return undefined;
+  if (isOfEdit(diagnosis) || weighing?.conclusion.doubt) return 'Change';
+  return diagnosis.release ? 'Release' : 'Place';
+};
+
+export const assess = (
+  input: AssessmentInput,
+  previous: Findings,
+  stage = stageOf(input.update, previous.diagnosis, input.actions, input.nowMs),
+): Assessment => {
+  const { actions, weighing, shortages } = input;
+  const findings = findingsOf(input, previous, stage);
+  const known = findings.diagnosis && withRollbacks(findings.diagnosis, actions);
+  return {
+    ...findings,
+    diagnosis: known,
+    stage,
+    doubt: doubtOf(known, weighing),
+    suspects: verdictsOnLeads(findings.leads, weighing?.weighed ?? []).filter(
+      (each) => !isNewConfigMap(each),
+    ),
+    releaseVerdict:
+      weighing && !weighing.conclusion.cause
+        ? (known?.release?.verdict ?? weighing.fault.release)
+        : undefined,
+    weighing,
+    shortages,
+  };
+};
+
+export const assessedCase = (found: FaultCase, assessment: Assessment): AssessedCase => {
+  const { weighing } = assessment;
+  return weighing?.conclusion.overrules
+    ? { ...found, assessment, disturbance: concluded(found.disturbance, weighing) }
+    : { ...found, assessment };
+};

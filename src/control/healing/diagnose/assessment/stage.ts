@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+/** How far the response to an Incident has come. Pure. */
+
+import type { HealingAction } from '../../../../api/healing-action.ts';
+import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
+import { restoresTemplate } from '../../../../base/domain/action-traits.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { beganAtMs, subjectKey } from '../../../../base/domain/evidence.ts';
+import {
+  actionIdOf,
+  isAwaitingApproval,
+  isOpen,
+  isTrial,
+  phaseOf,
+} from '../../../../kubernetes/objects/healing-action.ts';
+import { occurredAtMs } from '../../../incidents/occurrences.ts';
+import { isApplied } from '../../../incidents/text/action.ts';
+import type { FaultCase } from '../causes/cases.ts';
+import type { Stage } from '../causes/diagnosis.ts';
+import type { Update } from '../causes/update.ts';
+
+/** For so long after an Incident is opened, evidence that arrives late is added to its diagnosis. */
+const EARLY_MS = 180_000;
+
+/** Finds a rollback that has finished and was verified, while a symptom from before it still fires. */
+export const needlessRollback = (
+  actions: readonly HealingAction[],
+  found: FaultCase | null,
+): HealingAction | undefined =>
+  actions.findLast((record) => {
+    const { phase, reason, verification } = record.status ?? {};
+    const finishedMs = Date.parse(verification?.startedAt ?? '');
+    return (
+      restoresTemplate(actionIdOf(record)) &&
+      (reason === 'Ineffective' || phase === 'Inconclusive') &&
+      found?.symptoms.some(
+        (each) => subjectKey(each) === record.spec.workload.uid && beganAtMs(each) < finishedMs,
+      ) === true
+    );
+  });
+
+/** @param actions those of the newest occurrence */
+export const stageOf = (
+  { incident, found, isCauseOutdated }: Update,
+  diagnosis: IncidentDiagnosis | undefined,
+  actions: readonly HealingAction[],
+  nowMs: UnixMs,
+): Stage => {
+  if (isCauseOutdated) return 'refuted';
+  if (needlessRollback(actions, found) !== undefined)
+    return diagnosis?.cause?.kind === 'Rollout' ? 'refuted' : 'open';
+  const { doubt, release } = diagnosis ?? {};
+  // The approver of an unconfirmed fix should see a better diagnosis.
+  const isUnconfirmed = doubt !== undefined && release === undefined;
+  const hasLedToAction = actions
+    .filter((each) => !isTrial(each) || isApplied(each))
+    .filter((each) => !(isUnconfirmed && isAwaitingApproval(each)))
+    .some(
+      (each) => isOpen(each) || phaseOf(each) === 'Simulated' || each.status?.actedAt !== undefined,
+    );
+  if (hasLedToAction) return 'settled';
+  return incident.status && nowMs - occurredAtMs(incident) < EARLY_MS ? 'early' : 'open';
+};

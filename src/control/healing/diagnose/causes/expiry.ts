@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Compares the times of a fault with those of a cause. These limits hold for every rule of explanation. Pure. */
+import { isOwnChange } from '../../../../base/domain/change.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { isOfChange, isSure } from '../../../../base/domain/disturbance.ts';
+import {
+  AFTERMATH_MS,
+  beganAtMs,
+  outlastedMs,
+  subjectKey,
+} from '../../../../base/domain/evidence.ts';
+import { isOfProgram } from '../../../../base/domain/outage.ts';
+import { isSuspending } from '../../../../kubernetes/objects/healing-action.ts';
+import { symptomUidOf } from '../../../incidents/new-incident.ts';
+import { isUnresolved } from '../../../incidents/status.ts';
+import {
+  type Fault,
+  isOfDelay,
+  namespaceOf,
+  RECOVERY_LAG_MS,
+  symptomsIn,
+  workloadUidOf,
+} from './cases.ts';
+import { type Cause, lastHarmMs } from './cause.ts';
+import type { Observations } from './observations.ts';
+import {
+  isAffected,
+  isConfirmed,
+  isLeak,
+  isOnlySlow,
+  problemKey,
+  problemOf,
+  problemsOf,
+  recoveredAtMs,
+  subjectOf,
+} from './problems.ts';
+
+/** A symptom that is away for less has only paused. */
+const PAUSE_MS = 30_000;
+/** A rollback may write under the field manager of the release, and a change is logged a little after it is made. */
+const LOGGED_MS = 2_000;
+/** The pods that a fix has started may be slow for this long. */
+const WARM_UP_MS = 300_000;
+
+const ownSymptoms = (fault: Fault) => symptomsIn(namespaceOf(fault), fault);
+
+/** Returns whether requests are proven to have failed well after a time. */
+export const failsAfter = (fault: Fault, atMs: UnixMs): boolean =>
+  outlastedMs(ownSymptoms(fault)) > atMs;
+
+/** Returns whether harm has gone on for too long after the end of a cause. Queues and pods recover later than requests. */
+export const outlasts = (fault: Fault, endedMs: UnixMs): boolean =>
+  failsAfter(fault, endedMs) ||
+  ownSymptoms(fault).some((each) => problemOf(each).harmSeenMs > endedMs + RECOVERY_LAG_MS);
+
+/** Victims do not count: each looks like a cause itself while the real one fades. */
+const hasOtherRoot = ({ disturbance }: Fault, { incident }: Cause): boolean => {
+  if (disturbance === null || !isSure(disturbance)) return false;
+  const { name, workload } = disturbance.suspects[0].party;
+  return (
+    name !== incident.status?.diagnosis?.cause?.name && !isAffected(incident, workload?.uid ?? '')
+  );
+};
+
+/** Returns whether a fault goes on without the cause that the diagnosis of its Incident names. */
+export const outlastsDiagnosis = (fault: Fault, cause: Cause, nowMs: UnixMs): boolean => {
+  const { observedMs, incident } = cause;
+  // After a revert, the kubelet takes minutes to bring a ConfigMap to the pods.
+  const isPending = incident.status?.changes?.some(
+    ({ suspect, type }) => suspect && type === 'ConfigMap',
+  );
+  return (
+    failsAfter(fault, observedMs + (isPending ? RECOVERY_LAG_MS : 0)) ||
+    (hasOtherRoot(fault, cause) && nowMs > observedMs + AFTERMATH_MS) ||
+    ownSymptoms(fault).some(
+      (each) => isOfDelay(each) && problemOf(each).harmSeenMs > observedMs + WARM_UP_MS,
+    )
+  );
+};
+
+type Test = (fault: Fault, cause: Cause, seen: Observations) => boolean;
+
+/** Without a fix, or after a restart, the same harm in the same workload is the same fault again. */
+const beganAfterGap: Test = (fault, { incident, fix }, { nowMs }) => {
+  const recoveredMs = Math.max(fix?.atMs ?? 0, recoveredAtMs(incident));
+  if (fix === undefined)
+    return recoveredMs < Infinity && isOnlySlow(incident) && !ownSymptoms(fault).some(isOfDelay);
+  if (!fix.removesCause && workloadUidOf(fault) === symptomUidOf(incident)) return false;
+  const lasting = problemsOf(incident)
+    .filter(({ state }) => state !== 'Clear')
+    .map(problemKey);
+  return ownSymptoms(fault).some((each) => {
+    // With rare scrapes an onset is dated too early, so it also counts when the alarm was raised.
+    const gapMs = beganAtMs(each) > fix.atMs + PAUSE_MS ? PAUSE_MS : RECOVERY_LAG_MS;
+    return (
+      beganAtMs(each) > recoveredMs + PAUSE_MS ||
+      (nowMs >= recoveredMs + gapMs && !lasting.includes(problemKey(each)))
+    );
+  });
+};
+
+const hasNewerOutage: Test = ({ symptoms: [first] }, { incident, fix }) => {
+  const [{ outage, subject }, known] = [first, incident.status?.outage];
+  if (fix === undefined || outage === undefined || isOfProgram(outage.reason)) return false;
+  return known
+    ? known.reason !== outage.reason || known.workload !== subject.workload?.name
+    : beganAtMs(first) > fix.atMs;
+};
+
+/** The callees of a proxy fail one after the other, while its own alarm never ends. */
+const hasNewerRoot: Test = (fault, cause, { nowMs }) => {
+  const { incident, fix, observedMs } = cause;
+  const { cause: named, since = '' } = incident.status?.diagnosis ?? {};
+  const hasCalleeRecovered =
+    isConfirmed(incident) && named?.workloadUid !== subjectOf(incident) && observedMs < nowMs;
+  const afterMs =
+    fix?.atMs ?? (hasCalleeRecovered ? Date.parse(since) + RECOVERY_LAG_MS : Infinity);
+  return hasOtherRoot(fault, cause) && (fault.disturbance?.onsetMs ?? 0) > afterMs;
+};
+
+const hasNewerChange: Test = ({ disturbance, symptoms }, { incident, fix }, { changesOf }) => {
+  if (fix === undefined || disturbance === null) return false;
+  const [{ party, kind, release }] = disturbance.suspects;
+  // After a restart the suspected release still runs, and the change may be its fix.
+  const isOtherRelease =
+    fix.removesCause || release?.template !== incident.status?.diagnosis?.release?.template;
+  const isBlamed =
+    (isSure(disturbance) && disturbance.onsetMs > fix.atMs) ||
+    (release?.kind === 'Contrast' && isOtherRelease) ||
+    (isOfChange(kind) && beganAtMs(symptoms[0]) > fix.atMs);
+  return (
+    isBlamed &&
+    party.workload?.namespace === incident.metadata.namespace &&
+    changesOf(party.workload, fix.atMs).some(
+      (each) => each.atMs > fix.atMs + LOGGED_MS && each.kind !== 'Replicas' && !isOwnChange(each),
+    )
+  );
+};
+
+/** The cause was real and its failures have ended, so those that go on belong to a fault that overlapped it. */
+const hasOverlapped: Test = (fault, { incident, atRoot, fix, endedMs }) => {
+  // A regression ends with its template, whatever caused it.
+  const ended = atRoot.filter(
+    (each) => each.state === 'Clear' && each.detector !== 'RolloutRegression' && !isOfDelay(each),
+  );
+  const uid = atRoot[0]?.workloadUid;
+  const isStillBlamed =
+    fault.disturbance?.suspects[0].party.workload?.uid === uid &&
+    (!fix?.removesCause || fault.symptoms.every((each) => subjectKey(each) !== uid));
+  return (
+    (fix?.removesCause || isConfirmed(incident)) &&
+    !isStillBlamed &&
+    failsAfter(fault, Math.max(endedMs, lastHarmMs(ended)))
+  );
+};
+
+/** Returns whether a fault is the next one after a cause. It then starts afresh, even in the same workload. */
+export const succeeds: Test = (fault, cause, seen) => {
+  const { incident } = cause;
+  if (incident.status?.supersededBy !== undefined) return true;
+  if (isLeak(incident)) return false;
+  if (!isUnresolved(incident)) return beganAfterGap(fault, cause, seen);
+  const template = fault.disturbance?.suspects[0].release?.template;
+  // The telemetry may show that a suspended release was deployed again before its HealingAction does.
+  const isRedeployed =
+    template !== undefined &&
+    template === incident.status?.diagnosis?.release?.template &&
+    seen.actionsOf(incident).some(isSuspending);
+  return (
+    !isRedeployed &&
+    [beganAfterGap, hasNewerOutage, hasNewerRoot, hasNewerChange, hasOverlapped].some((test) =>
+      test(fault, cause, seen),
+    )
+  );
+};

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { HealingAction } from '../../../../api/healing-action.ts';
+import type { Incident, Violation } from '../../../../api/incident.ts';
+import type { WorkloadChange } from '../../../../base/domain/change.ts';
+import type { MonoMs, UnixMs } from '../../../../base/domain/clock.ts';
+import type { Disturbance } from '../../../../base/domain/disturbance.ts';
+import type { WorkloadRef } from '../../../../base/domain/entity.ts';
+import type { Evidence } from '../../../../base/domain/evidence.ts';
+import { oncePer } from '../../../../base/domain/once-per.ts';
+import type { LeakFacts } from '../leaks/recovery.ts';
+import type { Workloads } from './installation.ts';
+import { firstKeyOf, problemKey } from './problems.ts';
+
+/** What is known in one pass. */
+export interface Observations extends Workloads {
+  readonly incidents: readonly Incident[];
+  readonly groups: readonly Violation[];
+  readonly firing: readonly Evidence[];
+  readonly disturbances: readonly Disturbance[];
+  /** The newest evidence about the workloads of a namespace, firing or not. */
+  readonly evidenceIn: (namespace: string) => readonly Evidence[];
+  /** The desired replicas where an Incident's trigger fired; `undefined` if that is no longer watched. */
+  readonly replicasOf: (incident: Incident) => number | undefined;
+  readonly leakFactsOf: (incident: Incident) => LeakFacts;
+  /** The HealingActions of the newest occurrence, oldest first. */
+  readonly actionsOf: (incident: Incident) => readonly HealingAction[];
+  readonly changesOf: (workload: WorkloadRef, fromMs: UnixMs) => readonly WorkloadChange[];
+  readonly hasRollbackStep: (symptom: Evidence) => boolean;
+  readonly nowMs: UnixMs;
+  readonly monoMs: MonoMs;
+}
+
+const byProblem = oncePer((evidence: readonly Evidence[]) => Map.groupBy(evidence, problemKey));
+
+/** Lists the evidence about a problem of an Incident. For its first problem, only the trigger that opened it counts. */
+export const evidenceFor = (
+  incident: Incident,
+  key: string,
+  seen: Observations,
+): readonly Evidence[] => {
+  const { metadata, spec } = incident;
+  return (byProblem(seen.evidenceIn(metadata.namespace)).get(key) ?? []).filter(
+    ({ trigger }) =>
+      key !== firstKeyOf(incident) ||
+      (trigger.trigger === spec.trigger && trigger.policyName === spec.policyRef.name),
+  );
+};

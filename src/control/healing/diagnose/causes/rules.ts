@@ -1,0 +1,430 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The ways in which the cause of an Incident can explain a fault. No rule decides for how long: `explain` does. Pure. */
+import type { Incident } from '../../../../api/incident.ts';
+import { isUndo } from '../../../../base/domain/action-traits.ts';
+import { isOwnChange } from '../../../../base/domain/change.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import {
+  isOfChange,
+  isRootOf,
+  isShared,
+  isSure,
+  SURE,
+} from '../../../../base/domain/disturbance.ts';
+import type { WorkloadRef } from '../../../../base/domain/entity.ts';
+import {
+  beganAtMs,
+  type Evidence,
+  isReportedByCallers,
+  subjectKey,
+} from '../../../../base/domain/evidence.ts';
+import { isOfProgram, UNAVAILABLE } from '../../../../base/domain/outage.ts';
+import { isBatch } from '../../../../base/domain/workloads/batch.ts';
+import { actionIdOf, isOpen } from '../../../../kubernetes/objects/healing-action.ts';
+import { symptomUidOf } from '../../../incidents/new-incident.ts';
+import { hasActed, occurredAtMs, openedAtMs } from '../../../incidents/occurrences.ts';
+import { isUnresolved } from '../../../incidents/status.ts';
+import { type Fault, isAtCause, isOfRequests, isUnexplained, workloadUidOf } from './cases.ts';
+import { type Cause, lastHarmMs } from './cause.ts';
+import { failsAfter } from './expiry.ts';
+import { evidenceFor, type Observations } from './observations.ts';
+import { hasOwnReason, isNodeLoss, isOutage } from './outages.ts';
+import {
+  firstKeyOf,
+  isAffected,
+  isConfirmed,
+  isFading,
+  isLeak,
+  problemKey,
+  problemsOf,
+  subjectOf,
+} from './problems.ts';
+
+/** Onsets that are this close cannot be ordered with a scrape each minute. */
+const SAME_TIME_MS = 120_000;
+/** Onsets and ends are estimates. */
+const SLACK_MS = 15_000;
+/** Changes that are this close are one deploy. */
+const SAME_DEPLOY_MS = 15_000;
+/** A crash loop is reported until a container has run for ten minutes, after a back-off of up to five. */
+const CRASH_LOOP_MS = 900_000;
+/** What the analysis makes of a lost node until Kubernetes reports it, and of containers that are killed. */
+const OF_LOSS = ['Network', 'Silent', 'Unavailable'];
+const OF_KILLS = ['Crash', 'Rollout', 'Silent', 'Unavailable'];
+const HURTS_CALLERS = [
+  'ErrorRate',
+  'Latency',
+  'CrashLoop',
+  'RolloutRegression',
+  'SlowQuery',
+  UNAVAILABLE,
+];
+/** Changes that cut callers off, and that one fix undoes for all of them. */
+const CUTS_OFF = ['Service', 'NetworkPolicy', 'Replicas'];
+
+/** A fault, and a cause that may explain it. */
+export interface Pair extends Cause {
+  readonly fault: Fault;
+  /** The Incident that the workload of the fault has already. */
+  readonly own: Incident | undefined;
+  readonly seen: Observations;
+}
+
+export interface Rule {
+  /**
+   * The causes to which it applies.
+   * - `Open`: those of the namespace's unresolved Incidents, except leaks. The fault itself shows that they are live.
+   * - `Leak`: unresolved leaks.
+   * - `Live`: those of the namespace that the harm has not outlasted. `LiveAnywhere`: of any namespace.
+   */
+  readonly among: 'Open' | 'Leak' | 'Live' | 'LiveAnywhere';
+  readonly holds: (pair: Pair) => boolean;
+  /** Whether it takes a fault from the Incident of its own workload, which is then merged. By default it does not. */
+  readonly merges?: (own: Incident, pair: Pair) => boolean;
+}
+
+const onsetOf = ({ symptoms }: Fault): UnixMs => beganAtMs(symptoms[0]);
+
+const kindOf = ({ disturbance }: Fault): string => disturbance?.suspects[0].kind ?? '';
+
+const isSettled = ({ disturbance }: Fault): boolean => disturbance !== null && isSure(disturbance);
+
+const isFolded = ({ status }: Incident): boolean => status?.foldedInto !== undefined;
+
+const beganAt = ({ spec, status }: Incident, atMs: UnixMs): boolean =>
+  [spec.since, status?.diagnosis?.since].some(
+    (time = '') => Math.abs(Date.parse(time) - atMs) <= SAME_TIME_MS,
+  );
+
+const isOwnTelemetry = (each: Evidence): boolean => !isReportedByCallers(each) && !isOutage(each);
+
+/** Returns whether a workload's own telemetry points at it. An action there needs an Incident there. */
+const standsAlone = (fault: Fault): boolean => {
+  const uid = workloadUidOf(fault);
+  if (fault.disturbance === null || !isRootOf(fault.disturbance, uid)) return false;
+  const isLikely = isAtCause(fault) || isOfChange(kindOf(fault));
+  return fault.symptoms.some(
+    (each) => subjectKey(each) === uid && isOwnTelemetry(each) && (isLikely || !isOfRequests(each)),
+  );
+};
+
+/** Returns whether the Incident has the problem of a symptom. Harm after a gap is a new problem. */
+const lists = ({ incident, seen }: Pair, symptom: Evidence): boolean =>
+  problemsOf(incident).some(
+    (row) =>
+      problemKey(row) === problemKey(symptom) &&
+      (row.state === 'Firing' || seen.nowMs - Date.parse(row.lastTransitionTime) < SAME_TIME_MS),
+  );
+
+const namesCause = ({ incident, fault: { disturbance } }: Pair): boolean =>
+  disturbance !== null &&
+  incident.status?.diagnosis?.cause?.name === disturbance.suspects[0].party.name;
+
+/** A workload that is nearer to another cause, and began to fail at another time, has a fault of its own. */
+const isRelated = (pair: Pair): boolean => {
+  const [first] = pair.fault.symptoms;
+  return (
+    !isFolded(pair.incident) &&
+    (namesCause(pair) ||
+      lists(pair, first) ||
+      !isOwnTelemetry(first) ||
+      subjectKey(first) === symptomUidOf(pair.incident) ||
+      beganAt(pair.incident, beganAtMs(first)))
+  );
+};
+
+/** One workload can have two faults: what opened the Incident is part of another, or an outage came much later. */
+export const isSameFault = ({ incident, fault, seen }: Omit<Pair, 'own'>): boolean => {
+  const { spec, status } = incident;
+  const opener = evidenceFor(incident, firstKeyOf(incident), seen).find(
+    (each) => each.firing && subjectKey(each) === subjectOf(incident),
+  );
+  if (opener !== undefined && (fault.symptoms.includes(opener) || !isFading([opener])))
+    return fault.symptoms.includes(opener);
+  return !(
+    hasOwnReason(fault) &&
+    fault.symptoms.every(isOutage) &&
+    spec.detector !== UNAVAILABLE &&
+    status?.outage?.reason !== fault.symptoms[0].outage?.reason &&
+    Date.parse(status?.diagnosis?.since ?? spec.since ?? '') < onsetOf(fault) - SAME_TIME_MS
+  );
+};
+
+/** Requests fail before Kubernetes reports that a workload has lost a node, and often recover before that too. */
+export const beganWithLoss = (incident: Incident, uid: string, lostMs: UnixMs): boolean => {
+  const { diagnosis, outage, foldedInto, actions } = incident.status ?? {};
+  const { kind = '', workloadUid } = diagnosis?.cause ?? {};
+  const isConcerned = workloadUid === uid || isAffected(incident, uid);
+  const mayBeLoss = isConfirmed(incident)
+    ? kind === 'Node' || kind === 'Zone' || (isConcerned && OF_LOSS.includes(kind))
+    : isOfRequests(incident.spec) && !isOfChange(kind);
+  const hasOtherCause = foldedInto || actions || (outage && outage.reason !== 'NodeLost');
+  return mayBeLoss && !hasOtherCause && beganAt(incident, lostMs);
+};
+
+const killedAtMs = ({ status }: Incident): UnixMs =>
+  Date.parse(status?.occurrences?.lastKilledAt ?? '');
+
+/** A release that leaks is rolled back for its symptoms, so they keep an Incident of their own. */
+const mayRollBack = ({ fault, seen }: Pair): boolean =>
+  isAtCause(fault) &&
+  (kindOf(fault) === 'Rollout' || fault.disturbance?.suspects[0].release !== undefined) &&
+  fault.symptoms.some(
+    (each) => subjectKey(each) === workloadUidOf(fault) && seen.hasRollbackStep(each),
+  );
+
+const soleSuspectOf = (incident: Incident | undefined) => {
+  const [first, second] = incident?.status?.changes?.filter(({ suspect }) => suspect) ?? [];
+  return first && !second && CUTS_OFF.includes(first.type) ? first : undefined;
+};
+
+/** Orders the Incidents that suspect the same change: the first is kept. */
+export const bySuitability = (a: Incident, b: Incident): number => {
+  const rank = (each: Incident): number =>
+    4 * Number(each.status?.actions !== undefined) +
+    2 * Number(each.spec.subject.workload.name === soleSuspectOf(each)?.workload) +
+    Number(isConfirmed(each) && isOfRequests(each.spec));
+  return (
+    rank(b) - rank(a) ||
+    openedAtMs(a) - openedAtMs(b) ||
+    a.metadata.uid.localeCompare(b.metadata.uid)
+  );
+};
+
+/** Returns whether the workload of a fault was changed just before it or since, and not in one deploy with the cause. */
+const followsOwnChange = ({ fault, incident, seen }: Pair): boolean => {
+  const timesAt = (workload: WorkloadRef | null): readonly UnixMs[] =>
+    (workload ? seen.changesOf(workload, onsetOf(fault) - SAME_TIME_MS) : [])
+      .filter((each) => ['Template', 'ConfigMap', 'Flag'].includes(each.kind) && !isOwnChange(each))
+      .map(({ atMs }) => atMs);
+  const ofCause = timesAt({
+    ...incident.spec.subject.workload,
+    namespace: incident.metadata.namespace,
+  });
+  return timesAt(fault.symptoms[0].subject.workload).some(
+    (atMs) =>
+      (atMs <= onsetOf(fault) + SLACK_MS || failsAfter(fault, atMs)) &&
+      ofCause.every((other) => Math.abs(other - atMs) > SAME_DEPLOY_MS),
+  );
+};
+
+const wasEarlyVictim = ({ incident, fault, endedMs }: Pair): boolean =>
+  isAffected(incident, workloadUidOf(fault)) &&
+  !hasOwnReason(fault) &&
+  onsetOf(fault) <
+    Math.min(
+      endedMs + SLACK_MS,
+      isLeak(incident) ? Infinity : occurredAtMs(incident) + SAME_TIME_MS,
+    );
+
+/** A doubtful first suspect changes within seconds, which must not undo a merge. */
+const staysMerged = (own: Incident, { fault }: Pair): boolean =>
+  isFolded(own) && !hasOwnReason(fault);
+
+/** In order of precedence. */
+export const RULES = {
+  /** The full memory of a leak, or its kills. */
+  Kill: {
+    among: 'Leak',
+    holds: (pair) => {
+      const { incident, fault, endedMs, seen } = pair;
+      const isRoot = fault.disturbance !== null && isRootOf(fault.disturbance, subjectOf(incident));
+      if (mayRollBack(pair) || hasOwnReason(fault)) return false;
+      // Failures from long before a leak was found began with memory to spare.
+      if (
+        isRoot &&
+        kindOf(fault) === 'Memory' &&
+        (isSettled(fault) || onsetOf(fault) > openedAtMs(incident) - SAME_TIME_MS)
+      )
+        return true;
+      return (
+        (isRoot || subjectOf(incident) === workloadUidOf(fault)) &&
+        (!isSettled(fault) || (isRoot && OF_KILLS.includes(kindOf(fault)))) &&
+        seen.nowMs - killedAtMs(incident) < CRASH_LOOP_MS &&
+        onsetOf(fault) < killedAtMs(incident) + SAME_TIME_MS &&
+        !failsAfter(fault, endedMs)
+      );
+    },
+    // A fast leak is killed a few times before it is established, so its crash loop may have got an Incident first.
+    merges: ({ spec, status }) =>
+      !status?.actions &&
+      (spec.detector === 'CrashLoop' ||
+        isOfProgram(status?.outage?.reason ?? '') ||
+        ['Crash', 'Memory'].includes(status?.diagnosis?.cause?.kind ?? '')),
+  },
+  /** A node, a zone or DNS, whose victims come and go. */
+  Shared: {
+    among: 'Open',
+    holds: (pair) => isShared(kindOf(pair.fault)) && namesCause(pair) && !isFolded(pair.incident),
+    merges: (own, pair) =>
+      isFolded(own) ||
+      !namesCause({ ...pair, incident: own }) ||
+      bySuitability(pair.incident, own) < 0,
+  },
+  /** Two Incidents suspect the same change and no other. */
+  SameChange: {
+    among: 'Open',
+    holds: ({ incident, own }) => {
+      const [one, other] = [soleSuspectOf(own), soleSuspectOf(incident)];
+      return (
+        one !== undefined &&
+        one.kind === other?.kind &&
+        one.name === other.name &&
+        one.time === other.time &&
+        !isFolded(incident)
+      );
+    },
+    merges: (own, { incident, fault }) =>
+      !own.status?.actions &&
+      !hasOwnReason(fault) &&
+      !(standsAlone(fault) && fault.symptoms.some(isOfRequests)) &&
+      (isFolded(own) || bySuitability(incident, own) < 0),
+  },
+  /** The analysis traces the fault to the workload of the Incident, or to the cause that it names. */
+  Callee: {
+    among: 'Open',
+    holds: (pair) => {
+      const { fault, incident } = pair;
+      if (standsAlone(fault)) return false;
+      const root = fault.disturbance?.suspects.find(({ probability }) => probability >= SURE);
+      if (root?.party.workload?.uid === subjectOf(incident)) return isSameFault(pair);
+      return (
+        namesCause(pair) && !isFolded(incident) && fault.symptoms.some((each) => lists(pair, each))
+      );
+    },
+    merges: (own, pair) => staysMerged(own, pair) && !isFolded(pair.incident),
+  },
+  /** The Incident is at a caller that showed the same fault first. */
+  Caller: {
+    among: 'Open',
+    holds: (pair) =>
+      !standsAlone(pair.fault) &&
+      pair.fault.symptoms.some((each) => subjectKey(each) === symptomUidOf(pair.incident)) &&
+      (namesCause(pair) || !pair.incident.status?.actions) &&
+      isRelated(pair) &&
+      isSameFault(pair),
+    merges: staysMerged,
+  },
+  /** The Incident is undoing the deploy of this workload, or has asked to, with settings that a rollback would leave. */
+  SameDeploy: {
+    among: 'Open',
+    holds: (pair) =>
+      isRelated(pair) &&
+      pair.fault.symptoms.some((each) => lists(pair, each)) &&
+      pair.seen
+        .actionsOf(pair.incident)
+        .filter(isOpen)
+        .some(
+          ({ spec, status }) =>
+            spec.workload.uid === workloadUidOf(pair.fault) &&
+            spec.revert?.deploy &&
+            (status?.actedAt ||
+              spec.revert.objects.some(({ resource }) => resource === 'configmaps')),
+        ),
+  },
+  /** Kubernetes reports the lost node with which the Incident began. */
+  LostNode: {
+    among: 'Open',
+    holds: (pair) =>
+      !standsAlone(pair.fault) &&
+      !isFolded(pair.incident) &&
+      pair.fault.symptoms.some(
+        (each, at) =>
+          isNodeLoss(each) &&
+          (lists(pair, each) ||
+            (at === 0 && beganWithLoss(pair.incident, subjectKey(each), beganAtMs(each)))),
+      ),
+  },
+  /** It was a victim, and has shown no cause of its own. */
+  Victim: {
+    among: 'Live',
+    holds: (pair) => {
+      const { fault, incident, endedMs } = pair;
+      const hasOwnCause =
+        standsAlone(fault) ||
+        (isUnexplained(fault) &&
+          !namesCause(pair) &&
+          endedMs === Infinity &&
+          followsOwnChange(pair)) ||
+        (!namesCause(pair) && (hasOwnReason(fault) || isSettled(fault)));
+      const isVictim = (each: Evidence): boolean =>
+        subjectKey(each) !== symptomUidOf(incident) &&
+        lists(pair, each) &&
+        beganAtMs(each) <= endedMs + SLACK_MS;
+      return !hasOwnCause && isRelated(pair) && fault.symptoms.some(isVictim);
+    },
+    merges: staysMerged,
+  },
+  /** Calls to a workload or a node that is down get no response, so the analysis may blame the caller. */
+  Unreachable: {
+    among: 'LiveAnywhere',
+    holds: (pair) => {
+      const { incident, fault, problems } = pair;
+      const active = problems.filter(
+        ({ state, workloadUid }) => state === 'Active' && workloadUid === symptomUidOf(incident),
+      );
+      const isDown = active.length > 0 && active.every(({ detector }) => detector === UNAVAILABLE);
+      const isVague = !isAtCause(fault) || OF_LOSS.includes(kindOf(fault));
+      return (
+        wasEarlyVictim(pair) &&
+        (isDown || (isVague && isShared(incident.status?.diagnosis?.cause?.kind)))
+      );
+    },
+  },
+  /** While a cause is being removed, and just after it has ended, its victims look like causes themselves. */
+  Aftermath: {
+    among: 'LiveAnywhere',
+    holds: (pair) => {
+      const { incident, fault, problems, endedMs, seen } = pair;
+      const own = problems.filter(({ workloadUid }) => workloadUid === symptomUidOf(incident));
+      const hasEnded = endedMs < Infinity && (isLeak(incident) || lastHarmMs(own) < Infinity);
+      if (hasEnded && wasEarlyVictim(pair)) return true;
+      const undo = seen
+        .actionsOf(incident)
+        .findLast((each) => hasActed(each) && isOpen(each) && isUndo(actionIdOf(each)));
+      const { release } = fault.disturbance?.suspects[0] ?? {};
+      return (
+        (pair.fix?.removesCause ||
+          seen.nowMs - (pair.fix?.atMs ?? Date.parse(undo?.status?.actedAt ?? '')) <
+            SAME_TIME_MS) &&
+        isUnresolved(incident) &&
+        !(release?.kind === 'Contrast' && release.alternatives.length === 0) &&
+        fault.symptoms.every((each) => !isOutage(each) && lists(pair, each))
+      );
+    },
+  },
+  /** Nothing says where it comes from, and it began with the cause. */
+  SameTime: {
+    among: 'Live',
+    holds: (pair) => {
+      const { incident, fault, endedMs } = pair;
+      const { detector, subject } = incident.spec;
+      const isTimely = isLeak(incident)
+        ? Math.abs(killedAtMs(incident) - onsetOf(fault)) <= SAME_TIME_MS
+        : HURTS_CALLERS.includes(detector) &&
+          beganAt(incident, onsetOf(fault)) &&
+          onsetOf(fault) <= endedMs + SLACK_MS;
+      return (
+        isTimely &&
+        isUnexplained(fault) &&
+        !standsAlone(fault) &&
+        !isFolded(incident) &&
+        !isBatch(subject.workload) &&
+        subjectOf(incident) !== workloadUidOf(fault) &&
+        !followsOwnChange(pair)
+      );
+    },
+    // A victim may show before its cause.
+    merges: (own, { incident, endedMs }) =>
+      !isConfirmed(own) && isConfirmed(incident) && (isFolded(own) || endedMs === Infinity),
+  },
+  /** Only its alarm is left, which stays where it was. */
+  Fading: {
+    among: 'Open',
+    holds: (pair) =>
+      isFading(pair.fault.symptoms) &&
+      !isFolded(pair.incident) &&
+      pair.fault.symptoms.some((each) => lists(pair, each)),
+    merges: isFolded,
+  },
+} as const satisfies Record<string, Rule>;

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { IncidentChange } from '../../../../api/incident-changes.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+
+/** Two replicas see the same change at about the same time. */
+const SAME_MS = 2_000;
+
+/** What identifies a change, in every process. */
+interface ChangeId {
+  readonly kind: string;
+  readonly object: { readonly kind: string; readonly name: string };
+  readonly operation: string | undefined;
+  readonly atMs: UnixMs;
+}
+
+/** What a user should look at first: a suspect change, or a Secret, whose changes are not observed. */
+export interface Lead {
+  readonly change: ChangeId;
+  /** How the Incident shows it. */
+  readonly row: IncidentChange;
+}
+
+export const isSameWrite = (a: ChangeId, b: ChangeId): boolean =>
+  a.kind === b.kind &&
+  a.object.kind === b.object.kind &&
+  a.object.name === b.object.name &&
+  a.operation === b.operation &&
+  Math.abs(a.atMs - b.atMs) <= SAME_MS;
+
+export const idOf = ({ type, kind, name, operation, time = '' }: IncidentChange): ChangeId => ({
+  kind: type,
+  object: { kind, name },
+  operation,
+  atMs: Date.parse(time) || 0,
+});
+
+/** For what the log of this process may not have. */
+export const unloggedLead = (row: IncidentChange): Lead => ({ change: idOf(row), row });

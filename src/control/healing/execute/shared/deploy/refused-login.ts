@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+/** A password is in a Secret, which no undo restores. Pods with the previous image would start with it again. Pure. */
+
+import { checksumOf } from '../../../../../base/domain/deploy.ts';
+import { configurationOf, usesOf } from '../../../../../kubernetes/objects/configuration.ts';
+import { at, textsAt } from '../../../../../kubernetes/objects/raw-json.ts';
+import { nameList } from '../../../../safety/object-names.ts';
+import { difference } from '../../../diagnose/release/difference.ts';
+import type { Undo } from '../../../diagnose/release/undo.ts';
+import type { ActionFacts } from '../../action.ts';
+
+/** These fields say neither where a program logs in, nor as whom. */
+const UNRELATED = /^\/(initC|c)ontainers\/\d+\/(image|resources|\w+Probe)/;
+
+const hasSameSecrets = ({ from, to, fromMs }: Undo, deploy: ActionFacts['deploy']): boolean => {
+  const before = textsAt(to, 'metadata', 'annotations');
+  const sums = Object.entries(textsAt(from, 'metadata', 'annotations')).filter(
+    ([name]) => checksumOf(name) === 'Secret',
+  );
+  // A revert keeps the new checksum, so only the log shows that it has changed.
+  const paths = (deploy?.changes ?? [])
+    .filter(({ atMs }) => atMs >= fromMs)
+    .flatMap(({ fields }) => fields.map(({ path }) => path));
+  return (
+    sums.length > 0 &&
+    sums.every(
+      ([name, value]) => before[name] === value && !paths.some((each) => each.endsWith(name)),
+    )
+  );
+};
+
+/** Says why going back to a template cannot end the errors, as a clause about the workload. */
+export const refusedLogin = (undo: Undo, { diagnosed, deploy }: ActionFacts): string | null => {
+  const { from, to, peers, workload, isNew } = undo;
+  const { errors = [] } = diagnosed ?? {};
+  if (!errors.includes('LoginRefused') || errors.includes('ProgramBug')) return null;
+  const secrets = usesOf([configurationOf(from)]).filter(({ kind }) => kind === 'Secret');
+  // Running pods keep the password that they started with.
+  const staying = peers.filter((pod) => pod.ready && !pod.deleting && !isNew(pod));
+  const mayHelp =
+    secrets.length === 0 ||
+    staying.length >= workload.desiredReplicas ||
+    hasSameSecrets(undo, deploy) ||
+    difference(at(from, 'spec'), at(to, 'spec')).some(({ path }) => !UNRELATED.test(path));
+  return mayHelp
+    ? null
+    : `has its logins refused, and the previous image would use the same credentials: check Secret ${nameList(secrets.map(({ name }) => name))}`;
+};

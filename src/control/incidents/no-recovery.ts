@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+/** It takes minutes to verify that a recovery lasts, and much less to see that there is none. Pure. */
+import type { HealingAction } from '../../api/healing-action.ts';
+import { MOUNT_DELAY_MS } from '../../base/domain/change.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { durationMs } from '../../base/domain/duration.ts';
+import { beganAtMs, type Evidence, subjectKey } from '../../base/domain/evidence.ts';
+import { WARM_UP } from '../../base/domain/warm-up.ts';
+import { BACK_OFF_MS, DRAIN_MS, OF_DELAY, OF_FAILURES, waitsForMount } from './credit.ts';
+
+/** Harm must be seen this long after a recovery was due. With the delay of telemetry, that stays within 90 s. */
+const MARGIN_MS = 40_000;
+/** A shorter verification has its own result about as soon. */
+const SHORT_WINDOW_MS = 60_000;
+
+/** An outage comes from the watches, so it holds until they report otherwise. */
+const harmSeenMs = ({ symptom, outage, newestSampleMs }: Evidence, nowMs: UnixMs): UnixMs =>
+  symptom?.harmSeenMs ?? (outage ? nowMs : newestSampleMs);
+
+/** Pods that the fix has not replaced wait for the kubelet's next attempt. */
+const isBackingOff = ({ spec }: HealingAction, evidence: Evidence): boolean => {
+  const replacesPods =
+    spec.revert === undefined ||
+    spec.intents.some(({ preconditions }) => preconditions.uid === spec.workload.uid);
+  return (
+    (evidence.detector === 'CrashLoop' || evidence.outage?.reason === 'Crashing') &&
+    !(replacesPods && subjectKey(evidence) === spec.workload.uid)
+  );
+};
+
+/** Returns whether a fix is being verified, and a symptom has outlasted the time that the fix needs to end it. */
+export const hasNotHelped = (
+  record: HealingAction,
+  symptoms: readonly Evidence[],
+  nowMs: UnixMs,
+): boolean => {
+  const { spec, status } = record;
+  const { initialDelay, window } = spec.limits.verify;
+  if (status?.phase !== 'Verifying' || durationMs(window) < SHORT_WINDOW_MS) return false;
+  const appliedMs = Date.parse(status.verification?.startedAt ?? '');
+  const settlingMs = appliedMs - Date.parse(status.doneAt?.at(-1) ?? '') || 0;
+  const own = symptoms.filter((each) => subjectKey(each) === spec.workload.uid);
+  const delayMs = (evidence: Evidence): number =>
+    Math.max(
+      DRAIN_MS,
+      durationMs(initialDelay),
+      waitsForMount(record) ? MOUNT_DELAY_MS - settlingMs : 0,
+      OF_DELAY.includes(evidence.detector) ? WARM_UP.ms : 0,
+      [evidence, ...own].some((each) => isBackingOff(record, each)) ? BACK_OFF_MS - settlingMs : 0,
+    );
+  return symptoms
+    .filter(({ detector }) => OF_FAILURES.includes(detector) || OF_DELAY.includes(detector))
+    .some(
+      (each) =>
+        harmSeenMs(each, nowMs) >= Math.max(appliedMs + delayMs(each), beganAtMs(each)) + MARGIN_MS,
+    );
+};

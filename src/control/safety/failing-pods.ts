@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+import { DEFAULT_MIN_HEALTHY } from '../../api/safety.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
+import type { PodFacts } from '../../base/domain/healing.ts';
+
+/** From this share of failed requests on, a Ready pod is no loss. */
+export const FAILS_ALL = 0.9;
+
+/** Returns whether an approver may stop the Ready pods of a workload. Any `minHealthy` but the default is the user's own, and holds. */
+export const servesNothing = (
+  { detector, measures }: Pick<Evidence, 'measures'> & Partial<Pick<Evidence, 'detector'>>,
+  pods: readonly PodFacts[],
+  minHealthy: number | string,
+): boolean => {
+  const templates = new Set(pods.filter(({ ready }) => ready).map((pod) => pod.templateHash));
+  // The share of a release leaves out the previous pods.
+  const isOfAll = detector === 'ErrorRate' || templates.size === 1;
+  return (
+    minHealthy === DEFAULT_MIN_HEALTHY && isOfAll && (measures['errorShare'] ?? 0) >= FAILS_ALL
+  );
+};
+
+/** One exit may be a dependency that was not up yet. */
+export const allCrash = (pods: readonly PodFacts[]): boolean =>
+  pods.length > 0 &&
+  pods.every(({ containers }) => containers.some(({ restartCount }) => restartCount >= 2));

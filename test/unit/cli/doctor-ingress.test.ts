@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+import { expect, it } from 'vitest';
+import type { Patient } from '../../../src/cli/doctor/check.ts';
+import { ingress } from '../../../src/cli/doctor/ingress.ts';
+
+const TRUST = '--prometheus-trusted-namespaces';
+const TRAEFIK = {
+  metadata: { namespace: 'edge', labels: { 'app.kubernetes.io/name': 'traefik' } },
+};
+
+it.each([
+  [[], 'warning', 'ingress-nginx,beyla,edge}'],
+  [[`${TRUST}=`], 'warning', 'prometheus.trustedNamespaces={edge}'],
+  [[`${TRUST}=metrics`], 'warning', 'prometheus.trustedNamespaces={metrics,edge}'],
+  [[`${TRUST}=edge`], 'warning', 'actOnAllRequestSources=true'],
+  [[`${TRUST}=edge`, '--act-on-all-request-sources=true'], 'fine', 'edge'],
+])('with %j, doctor gives an ingress a %s with %s', async (args, state, value) => {
+  const list = async ({ namespace }: { namespace?: string }) => ({
+    items: namespace ? [{ spec: { containers: [{ args }] } }] : [TRAEFIK, TRAEFIK],
+  });
+  const patient = { cluster: { list }, operator: 'homeostat-system' } as unknown as Patient;
+  expect(await ingress(patient)).toEqual([{ state, says: expect.stringContaining(value) }]);
+});

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { rollback } from '../../../../../../src/control/healing/actions/rollback/action.ts';
+import { migrationBefore } from '../../../../../../src/control/healing/actions/rollback/other-half.ts';
+import { failing, objectionTo, released } from './released.ts';
+
+type Releases = NonNullable<NonNullable<Parameters<typeof released>[0]>['releases']>;
+
+/** The fault began so many minutes ago. */
+const since = (minutes: number, ...releases: Releases) => {
+  const facts = failing(released({ releases }));
+  return { ...facts, sinceMs: facts.nowMs - minutes * 60_000 };
+};
+const restored = (facts: ReturnType<typeof released>): string =>
+  JSON.parse(rollback.intents(facts)[0]?.body ?? '').at(-1).value;
+
+it('asks to return to the release before the fault, whatever has followed', () => {
+  const later = fc.uniqueArray(fc.integer({ min: 1, max: 27 }), { minLength: 1, maxLength: 5 });
+  fc.assert(
+    fc.property(later, fc.integer({ min: 32, max: 90 }), (times, goodMinutes) => {
+      const rest = times
+        .sort((a, b) => b - a)
+        .map((at): Releases[number] => [at % 2 ? 'bad' : `bad-${at}`, at, { restartedAt: at }]);
+      const facts = since(29.8, ['old', 900], ['good', goodMinutes], ['bad', 30], ...rest);
+      expect([objectionTo(facts), restored(facts)]).toEqual(['', 'good']);
+      expect(rollback.approvalReason?.(facts)).not.toBeNull();
+    }),
+    { seed: 3 },
+  );
+});
+
+it.each([
+  ['a release that had long served', since(10, ['one', 900], ['two', 30], ['three', 2])],
+  ['a rollback', since(10, ['old', 900], ['bad', 8], ['good', 11], ['three', 2])],
+  ['a release that served until a restart', since(1.9, ['one', 900], ['two', 4], ['two', 2])],
+])('does not go back past %s', (_, facts) => {
+  expect(objectionTo(facts)).not.toBe('');
+});
+
+it('waits while the last release may be the fix', () => {
+  const facts = since(10, ['one', 900], ['two', 10], ['three', 1]);
+  expect(objectionTo({ ...facts, release: undefined })).toContain('may have fixed');
+});
+
+it('takes the data of a replaced member for converted by the image in between', () => {
+  const facts = since(10, ['one', 900], ['two', 10], ['typo', 2]);
+  const member = {
+    ...facts.target,
+    templateHash: 'typo',
+    createdAtMs: facts.nowMs - 100_000,
+    phase: 'Pending',
+    ready: false,
+    claims: ['data'],
+    writableVolume: 'data',
+  };
+  expect(migrationBefore({ ...facts, peers: [member] })).toBe('image two');
+});
+
+// As in kubernetes/website#6921, where a second `rollout undo` brings the bad release back.
+it('asks after a user has undone their own rollback', () => {
+  const facts = since(1, ['old', 900], ['good', 600], ['bad', 5]);
+  const { annotations } = Object(facts.read).revisions[2].metadata;
+  annotations['deployment.kubernetes.io/revision-history'] = '1';
+  expect([objectionTo(facts), restored(facts)]).toEqual(['', 'good']);
+  expect(rollback.approvalReason?.(facts)).not.toBeNull();
+});

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+import { expect, it } from 'vitest';
+import type { Disturbance } from '../../../../../../src/base/domain/disturbance.ts';
+import type { Evidence } from '../../../../../../src/base/domain/evidence.ts';
+import { faultsOf } from '../../../../../../src/control/healing/diagnose/causes/cases.ts';
+import { updateDiagnosis } from '../../../../../../src/control/healing/diagnose/causes/diagnosis.ts';
+import { explainedByOutage } from '../../../../../../src/control/healing/diagnose/causes/outages.ts';
+import { problemOf } from '../../../../../../src/control/healing/diagnose/causes/problems.ts';
+import { disturbanceAt, errorsIn } from '../../../../../model/disturbances.ts';
+import { Watched } from '../../../../analysis/watched.ts';
+
+const workload = {
+  apiVersion: 'apps/v1',
+  kind: 'Deployment',
+  namespace: 'shop',
+  name: 'web',
+  uid: 'web',
+};
+const [web, db] = [
+  { name: 'web', workload },
+  { name: 'db', workload: null },
+];
+const subject = { workload, pod: { namespace: 'shop', name: '', uid: '' }, container: '' };
+const symptom = (detector: string, sinceMs: number): Evidence => ({
+  ...errorsIn(subject, {} as never, sinceMs, 300_000),
+  detector,
+});
+const [slow, failing] = [symptom('Latency', 0), symptom('ErrorRate', 200_000)];
+const outage = {
+  reason: 'Crashing',
+  message: '',
+  advice: '',
+  ready: 0,
+  desired: 2,
+  nodes: [],
+} as const;
+const jitter = disturbanceAt([web], { kind: 'Network', probability: 0.99, isSlightDelay: true });
+const refusal = disturbanceAt([db, web], { kind: 'Database', probability: 0.6 }, 200_000);
+
+/** The diagnosis of an Incident that began with jitter, once another symptom has joined. */
+const afterJitter = (next: Evidence, disturbances: readonly Disturbance[]) => {
+  const context = { stage: 'open' } as const;
+  const before = updateDiagnosis(
+    'shop',
+    { symptoms: [slow], disturbance: jitter, incident: null },
+    undefined,
+    context,
+  );
+  const fault = faultsOf([slow, next], disturbances).find(({ symptoms }) =>
+    symptoms.includes(next),
+  )!;
+  const { cause, doubt } = updateDiagnosis(
+    'shop',
+    explainedByOutage('shop', { ...fault, incident: null }),
+    before,
+    context,
+  );
+  return `${cause?.kind}${doubt ? ' in doubt' : ''}`;
+};
+
+it.each([
+  ['Crash', { ...symptom('Unavailable', 200_000), outage }, [jitter]],
+  ['Database in doubt', failing, [jitter, refusal]],
+  ['Network in doubt', failing, [jitter]],
+])('lets failures after a slight delay name the Incident: %s', (expected, next, disturbances) => {
+  expect(afterJitter(next, disturbances)).toBe(expected);
+});
+
+it('lets a later outage replace the confirmed cause of errors', () => {
+  const context = { stage: 'open' } as const;
+  const disturbance = disturbanceAt([web], { kind: 'Configuration' });
+  const before = updateDiagnosis(
+    'shop',
+    { symptoms: [failing], disturbance, incident: null },
+    undefined,
+    context,
+  );
+  const [stopped] = faultsOf(
+    [{ ...symptom('Unavailable', 100_000), outage: { ...outage, reason: 'ScaledToZero' } }],
+    [],
+  );
+  const found = explainedByOutage('shop', { ...stopped!, incident: null });
+  expect(updateDiagnosis('shop', found, before, context).cause?.kind).toBe('Unavailable');
+});
+
+it('keeps a diagnosis while only the alarm is left', () => {
+  const fading = { ...slow, symptom: { ...slow.symptom!, harmSeenMs: 100_000 } };
+  const diagnose = (disturbance: Disturbance, before?: ReturnType<typeof updateDiagnosis>) =>
+    updateDiagnosis('shop', { symptoms: [fading], disturbance, incident: null }, before, {
+      stage: 'open',
+    });
+  expect(diagnose(jitter, diagnose(refusal)).cause?.name).toBe('db');
+});
+
+it.each([
+  [5_000, 'Fading'],
+  [60_000, 'Active'],
+])('with a sample every %i ms, takes harm of 100 s ago for %s', (sampleIntervalMs, state) => {
+  const earlier = { ...failing.symptom!, harmSeenMs: 200_000 };
+  expect(problemOf({ ...failing, symptom: earlier, sampleIntervalMs }).state).toBe(state);
+});
+
+it('dates the last harm while the alarm still fires', () => {
+  const watched = new Watched('ErrorRate').run(90).run(60, { errorShare: 1 });
+  const endMs = watched.nowMs;
+  const { evidence } = watched.run(10);
+  expect(evidence?.firing).toBe(true);
+  expect(Math.abs(evidence!.symptom!.harmSeenMs! - endMs)).toBeLessThanOrEqual(5_000);
+});
