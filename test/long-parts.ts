@@ -32,6 +32,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   'data-stores': { files: /^scenario\/data-stores\./, tools: 'cluster' },
   demo: { files: /^scenario\/(demo-scenarios|tutorial)\./, tools: 'cluster' },
   deadlocks: { files: /^scenario\/deadlocks\./, tools: 'cluster' },
+  'dead-ends': { files: /^scenario\/dead-ends\./, tools: 'cluster' },
   partition: { files: /^scenario\/partition/, tools: 'cluster' },
   quorum: { files: /^scenario\/quorum/, tools: 'cluster' },
   patroni: { files: /^scenario\/patroni\./, tools: 'cluster' },

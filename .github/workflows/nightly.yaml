@@ -72,6 +72,7 @@ jobs:
           - data-stores
           - demo
           - deadlocks
+          - dead-ends
           - partition
           - quorum
           - patroni
