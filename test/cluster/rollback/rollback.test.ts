@@ -46,11 +46,11 @@ const patch = (object: string, body: object, ...more: readonly string[]) =>
 
 const REGRESSION = { rolloutRegression: { readyWithin: '5s' } };
 
-const policyFor = (name: string, type: object, trigger: object = REGRESSION) => ({
+const policyFor = (name: string, type: object, trigger: object = REGRESSION, rollback = {}) => ({
   ...fastPolicy(SHOP, {
     targets: [{ name, ...type, resourceName: name }],
     triggers: [{ name: 'release', ...trigger }],
-    actions: [{ name: 'back', rollback: {} }],
+    actions: [{ name: 'back', rollback }],
   }),
   metadata: { name, namespace: SHOP },
 });
@@ -168,7 +168,8 @@ beforeAll(async () => {
       kind: 'StatefulSet',
       spec: { ...ordered.spec, updateStrategy: { type: 'RollingUpdate' } },
     },
-    policyFor('ordered', { kind: 'StatefulSet' }, { crashLoop: {} }),
+    // The Job of `migrating` starts in the same namespace and second, so it could belong to this release too.
+    policyFor('ordered', { kind: 'StatefulSet' }, { crashLoop: {} }, { afterMigration: 'Allow' }),
     webDeployment(SHOP, 'migrating'),
     policyFor('migrating', { kind: 'Deployment' }, { crashLoop: {} }),
     ...Object.entries(STRATEGIES).flatMap(([name, strategy]) => {
