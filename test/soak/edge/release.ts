@@ -116,7 +116,7 @@ const releasesIn = oncePer((world: World) => {
     world.episode.services.map((spec) => [`${spec.name}-config`, new Release(world, spec)]),
   );
   world.cluster.configured = (spec) =>
-    releases.get(spec.volumes[0].configMap.name)!.programOf(spec);
+    releases.get(spec.volumes.find((each: Json) => each.configMap).configMap.name)!.programOf(spec);
   return releases;
 });
 
