@@ -52,6 +52,8 @@ export class CauseWorld {
   disturbances: readonly Disturbance[] = [];
   livelocks: readonly Livelock[] = [];
   isBlind = false;
+  /** The detectors run in another thread, so their evidence can arrive in the middle of a pass. */
+  detectsDuringDiagnosis = false;
   /** The newest requests fail too, so an alarm is not merely slow to end. */
   keepsFailing = false;
   coverage: readonly WorkloadCoverage[] = [];
@@ -212,7 +214,13 @@ export class CauseWorld {
         tell = listener;
       },
       query: answerBy({
-        disturbances: ({ kind }) => ({ kind, disturbances: this.disturbances }),
+        disturbances: ({ kind }) => {
+          if (this.detectsDuringDiagnosis) {
+            this.measures = { ...this.measures, requests: this.clock.wallMs() };
+            this.#detect();
+          }
+          return { kind, disturbances: this.disturbances };
+        },
         livelocks: ({ kind }) => ({ kind, livelocks: this.livelocks }),
         coverage: ({ kind }) => ({ kind, workloads: this.coverage }),
         served: ({ kind }) => ({ kind, all: this.served, others: null }),

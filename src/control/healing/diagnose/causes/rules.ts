@@ -38,6 +38,7 @@ import {
   problemKey,
   problemsOf,
   subjectOf,
+  symptomKey,
 } from './problems.ts';
 
 /** Onsets that are this close cannot be ordered with a scrape each minute. */
@@ -139,8 +140,9 @@ export const isSameFault = ({ incident, fault, seen }: Omit<Pair, 'own'>): boole
   const opener = evidenceFor(incident, firstKeyOf(incident), seen).find(
     (each) => each.firing && subjectKey(each) === subjectOf(incident),
   );
-  if (opener !== undefined && (fault.symptoms.includes(opener) || !isFading([opener])))
-    return fault.symptoms.includes(opener);
+  // Newer evidence may have arrived since the faults were gathered, so the objects can differ.
+  if (opener && fault.symptoms.some((each) => symptomKey(each) === symptomKey(opener))) return true;
+  if (opener && !isFading([opener])) return false;
   return !(
     hasOwnReason(fault) &&
     fault.symptoms.every(isOutage) &&
