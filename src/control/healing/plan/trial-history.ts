@@ -22,7 +22,7 @@ export const isAttempt = ({ phase }: ActionSummary): boolean =>
 
 /** The remedy was applied, and did not end the fault. */
 export const wasInVain = ({ finishedAtMs, trial }: ActionSummary): boolean =>
-  finishedAtMs !== null && (trial?.verdict === 'NotBetter' || trial?.verdict === 'Unclear');
+  finishedAtMs !== null && ['NotBetter', 'NoTraffic', 'Unclear'].includes(trial?.verdict ?? '');
 
 /** Finds the trial on another workload that may have the same fault, unless that has helped, or has ruled out the caller. */
 export const rivalTrial = (

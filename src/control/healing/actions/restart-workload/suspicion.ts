@@ -179,7 +179,7 @@ const ofConnections = (input: Input): Proposals => {
   });
 };
 
-/** The server is next when a new pod of its client fails too, and first if nothing points to the client. */
+/** The server is next when a new pod of its client has not helped, and first if nothing points to the client. */
 const ofServers = (input: Input, isClientSuspect: boolean): Proposals =>
   clientsOf(input).flatMap((client) => {
     const { history, disturbance, onsetMs, nowMs } = input;
