@@ -50,7 +50,7 @@ describe.skipIf(skip !== undefined)(`an upgrade from ${RELEASE} during outages`,
 
   beforeAll(async () => {
     old = await mkdtemp(join(tmpdir(), 'homeostat-released-'));
-    const script = `git -c safe.directory='*' archive ${RELEASE} -- ':!test/fixtures' ':!docs' | tar -x -C ${old}
+    const script = `git -c safe.directory='*' archive ${RELEASE} -- ':!docs' | tar -x -C ${old}
       ln -s "$PWD/node_modules" ${old}/node_modules`;
     expect(await runCommand('bash', ['-ec', script], { cwd: ROOT })).toMatchObject({ code: 0 });
     stage = await startShopStage(old, 'Approve');

@@ -112,7 +112,8 @@ const CASES: readonly [string, string, (shop: Shop) => Promise<void>][] = [
       await shop.breakPods('unready');
       await expectRestartOfOrders(shop);
       const undos = shop.applied().filter((each) => isUndo(actionIdOf(each)));
-      for (const { status } of undos) expect(status?.reason).toBe('Ineffective');
+      // The restart has not waited for the end of their verification.
+      for (const { status } of undos) expect(status?.phase).toBe('Verifying');
     },
   ],
   [
@@ -166,6 +167,10 @@ const CASES: readonly [string, string, (shop: Shop) => Promise<void>][] = [
         shop.openIncidents().some((each) => says(each, /db-login/, /helm rollback shop/)),
       );
       await expectNoUndo(shop);
+      await shop.until('it escalates', () =>
+        shop.openIncidents().some(({ status }) => status?.state === 'Escalated'),
+      );
+      expect(shop.incidents()).toHaveLength(1);
     },
   ],
   [

@@ -42,6 +42,8 @@ export interface CreditFacts {
   readonly changes: readonly ObservedChange[];
   /** One process has watched since the action, so a late all-clear is not due to its absence. */
   readonly wasWatched: boolean;
+  /** When the next fixes of its Incident were applied. */
+  readonly laterFixesMs?: readonly UnixMs[];
 }
 
 export type NoCredit =
@@ -98,7 +100,10 @@ export const whyNoCredit = (action: HealingAction, facts: CreditFacts): NoCredit
     const endedMs = Date.parse(endedAt ?? lastTransitionTime);
     const lastedMs = endedMs - completedMs - (endedAt === undefined ? DETECTOR_LAG_MS : 0);
     const delayMs = Math.max(DRAIN_MS, durationMs(action.spec.limits.verify.initialDelay));
-    if (lastedMs > delayMs + DRAIN_MS + extraMs(action, problem))
+    const tookNextFix = facts.laterFixesMs?.some(
+      (ms) => ms > completedMs && ms < endedMs + SLACK_MS,
+    );
+    if (tookNextFix || lastedMs > delayMs + DRAIN_MS + extraMs(action, problem))
       return { kind: 'late', afterMs: endedMs - completedMs };
     const fromMs = Math.max(completedMs + SLACK_MS, endedMs - PROMPT_MS);
     const change = changes.findLast(

@@ -41,6 +41,13 @@ describe('requests that keep failing', () => {
     expect(await statusAfter(30)).toMatchObject({ state: 'Mitigating' });
   });
 
+  it('keep their Incident when newer evidence arrives during a pass', async () => {
+    const { world, statusAfter } = await failing();
+    await statusAfter(30);
+    world.detectsDuringDiagnosis = true;
+    expect(await statusAfter(10)).toMatchObject({ state: 'Open', reason: 'NoRemedy' });
+  });
+
   it('call nobody in a dry run', async () => {
     const { statusAfter } = await failing({ mode: 'DryRun' });
     expect(await statusAfter(150)).toMatchObject({ state: 'Open' });
@@ -76,10 +83,13 @@ it('asks for a restart, even one that may be automatic, after a revert that has 
   await stage.run(200, () => stage.records[1]);
   expect(steps(await stage.run(10))).toEqual(['undo web Verifying', 'try web AwaitingApproval']);
   expect(stage.incident.summary.response).toContain('approval');
+  say(stage.server, stage.records[1]);
+  await stage.run(900, () => stage.records.every(({ status }) => status.finishedAt));
+  expect(stage.records.map(({ status }) => status.reason === 'Effective')).toEqual([false, true]);
 });
 
 describe('a server whose client reports the error', () => {
-  const failing = async (sql: string, image = 'pooler:1') => {
+  const failing = async (sql: string, image = 'pooler:1', keepsConnections = false) => {
     const stage = await trialStage({
       others: ['front', 'db'],
       adjust: (_: Json, server: RevertStage['server']) =>
@@ -89,6 +99,8 @@ describe('a server whose client reports the error', () => {
     });
     const traffic = await withTraffic(stage);
     const [old] = stage.cluster.podsOf('db');
+    const clients = stage.cluster.podsOf('web');
+    traffic.reaches = (pod) => !keepsConnections || clients.includes(pod);
     let calls = 0;
     traffic.respond = () => {
       const pods = stage.cluster.podsOf('db').filter(({ isEndpoint }) => isEndpoint);
@@ -97,8 +109,15 @@ describe('a server whose client reports the error', () => {
     return stage.asked();
   };
 
-  it('is tried after the client', async () => {
-    const stage = await failing('x509: certificate has expired or is not yet valid');
+  it.each([
+    ['fails too', false],
+    ['gets no requests', true],
+  ])('is tried after a new pod of the client that %s', async (_, keepsConnections) => {
+    const stage = await failing(
+      'x509: certificate has expired or is not yet valid',
+      undefined,
+      keepsConnections,
+    );
     await stage.decide();
     await (await stage.asked()).decide();
     expect(steps(stage)).toEqual(['try web Undone', 'try db Succeeded']);

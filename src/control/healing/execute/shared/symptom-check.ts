@@ -2,12 +2,13 @@
 /** Verifies an action against a symptom: telemetry from after the action must show that the symptom has ended. */
 
 import { type IncidentProblem, problemsSchema } from '../../../../api/incident-problems.ts';
+import { isUndo } from '../../../../base/domain/action-traits.ts';
 import { timeText } from '../../../../base/domain/clock.ts';
 import { type Disturbance, isRootOf, visibleIn } from '../../../../base/domain/disturbance.ts';
 import { type Evidence, hasCleared } from '../../../../base/domain/evidence.ts';
 import { relearned } from '../../../../base/domain/relearned.ts';
 import { isWarmingUp, WARM_UP } from '../../../../base/domain/warm-up.ts';
-import { RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
+import { actionIdOf, RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { noCreditText, whyNoCredit } from '../../../incidents/credit.ts';
 import type { VerifyInput, VerifyResult } from '../action.ts';
@@ -107,7 +108,11 @@ export const checkSymptom = (check: VerifyInput): VerifyResult => {
 /** Continues with the status of the action's Incident, once that is read. */
 const withIncident = (
   { record, answers }: VerifyInput,
-  decide: (problems: readonly IncidentProblem[], supersededBy: string) => VerifyResult,
+  decide: (
+    problems: readonly IncidentProblem[],
+    supersededBy: string,
+    actions: readonly unknown[],
+  ) => VerifyResult,
 ): VerifyResult => {
   const { name } = record.spec.incidentRef;
   if (answers['incidents'] === undefined) {
@@ -124,6 +129,7 @@ const withIncident = (
   return decide(
     problemsSchema.safeParse(at(status, 'problems')).data ?? [],
     textAt(status, 'supersededBy'),
+    listAt(status, 'actions'),
   );
 };
 
@@ -160,12 +166,22 @@ export const ifRecoveryFollowed = (check: VerifyInput, result: VerifyResult): Ve
   const { record, elapsedMs, watchedMs } = check;
   const { type: detector, since } = record.spec.cause;
   if (result.kind !== 'end' || result.phase !== 'Succeeded' || since === undefined) return result;
-  return withIncident(check, (stored) => {
+  return withIncident(check, (stored, _, actions) => {
+    const { name, namespace } = record.metadata;
+    // Restarts of several pods each do their part. After an undo, another fix is planned only if the harm goes on.
+    const later = isUndo(actionIdOf(record)) ? actions.slice(actions.indexOf(name) + 1) : [];
+    if (later.length > 0 && check.answers['actions'] === undefined) {
+      const request = { ...RECORDS, namespace, verb: 'list' } as const;
+      return { kind: 'ask', as: 'actions', question: { kind: 'read', request } };
+    }
     const why = whyNoCredit(record, {
       detector,
       problems: problemsFor(check, stored),
       changes: check.changes?.() ?? [],
       wasWatched: watchedMs >= elapsedMs,
+      laterFixesMs: listAt(check.answers, 'actions', 'object', 'items')
+        .filter((each) => later.includes(textAt(each, 'metadata', 'name')))
+        .map((each) => Date.parse(textAt(each, 'status', 'actedAt'))),
     });
     if (why === undefined) return result;
     const message = `${noCreditText(why, 'this action')}, so the action does not count as having helped`;
