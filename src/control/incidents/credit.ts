@@ -3,6 +3,7 @@
  * Whether a recovery followed an action. A verification takes minutes, so a symptom that is gone at its end may have
  * ended for any reason. The results of HealingActions and the outcomes of Incidents share this rule. Pure.
  */
+
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { IncidentProblem } from '../../api/incident-problems.ts';
 import { isUncredited } from '../../base/domain/action-result.ts';
@@ -16,6 +17,7 @@ import type { UnixMs } from '../../base/domain/clock.ts';
 import { durationMs, humanDuration } from '../../base/domain/duration.ts';
 import { UNAVAILABLE } from '../../base/domain/outage.ts';
 import { WARM_UP } from '../../base/domain/warm-up.ts';
+import { restoredConfigMaps } from '../../kubernetes/objects/healing-action.ts';
 
 /** Requests in flight still time out after a fix, and old pods drain. */
 export const DRAIN_MS = 30_000;
@@ -51,9 +53,9 @@ export type NoCredit =
   | { readonly kind: 'late'; readonly afterMs: number }
   | { readonly kind: 'contested'; readonly change: ObservedChange };
 
-export const waitsForMount = ({ spec }: HealingAction): boolean =>
-  spec.revert?.objects.some(({ resource }) => resource === 'configmaps') === true &&
-  spec.intents.every(({ verb }) => verb !== 'restart');
+export const waitsForMount = (action: HealingAction): boolean =>
+  restoredConfigMaps(action).length > 0 &&
+  action.spec.intents.every(({ verb }) => verb !== 'restart');
 
 /** How much longer than a restart an action may take to end a problem. */
 const extraMs = (action: HealingAction, { detector }: IncidentProblem): number => {

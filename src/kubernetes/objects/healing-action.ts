@@ -2,7 +2,12 @@
 /** Reads a HealingAction as limits, statuses and notifications see it. */
 import { type HealingAction, OPEN_PHASES, type Phase } from '../../api/healing-action.ts';
 import { policyUidOf } from '../../api/policy-ref.ts';
-import { changesWorkload, isReplacement, isStopgap } from '../../base/domain/action-traits.ts';
+import {
+  changesWorkload,
+  isReplacement,
+  isStopgap,
+  restoresObjects,
+} from '../../base/domain/action-traits.ts';
 import type { ActionSummary } from '../../base/domain/healing.ts';
 
 /** Where records live in the API. */
@@ -33,6 +38,19 @@ const WITHOUT_COMPARISON: Readonly<Record<string, 'Better' | 'NotBetter'>> = {
 };
 
 export const isTrial = ({ spec }: HealingAction): boolean => spec.trial !== undefined;
+
+/** Returns whether a record may restore any objects of a deploy, and not only a pod template. */
+export const undoesDeploy = (record: HealingAction): boolean => restoresObjects(actionIdOf(record));
+
+/** Returns whether a record undoes the deploy of this workload together with that of its own. */
+export const alsoRestores = (record: HealingAction, workloadUid: string): boolean =>
+  undoesDeploy(record) &&
+  (record.spec.together ?? []).some(({ workload }) => workload.uid === workloadUid);
+
+export const restoredConfigMaps = ({ spec }: HealingAction): readonly string[] =>
+  (spec.revert?.objects ?? []).flatMap(({ resource, name }) =>
+    resource === 'configmaps' ? name : [],
+  );
 
 /** The object that a record acts on, for messages. */
 export const actedOn = (

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads from the watches what has happened to the workload of an Incident. */
+
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { Incident } from '../../../api/incident.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
@@ -7,6 +8,7 @@ import type { Evidence } from '../../../base/domain/evidence.ts';
 import { oncePer } from '../../../base/domain/once-per.ts';
 import { isBatch } from '../../../base/domain/workloads/batch.ts';
 import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
+import { alsoRestores } from '../../../kubernetes/objects/healing-action.ts';
 import type { PodContainer } from '../../incidents/occurrences.ts';
 import type { WorkloadHistory } from './causes/ending.ts';
 import { ongoingOf, openedFor, problemKey } from './causes/problems.ts';
@@ -47,12 +49,7 @@ export const historiesIn = (
     pods: state.podsOf(ref.uid).flatMap(({ facts }) => (facts.deleting ? [] : facts)),
     actions: [
       ...actionsOn(state, namespace, ref.uid),
-      ...state
-        .actions(namespace)
-        .filter(
-          ({ spec }) =>
-            spec.revert && spec.together?.some(({ workload }) => workload.uid === ref.uid),
-        ),
+      ...state.actions(namespace).filter((each) => alsoRestores(each, ref.uid)),
     ],
     changes: state.changes.of(ref, 0),
     unknownSince: (fromMs) => state.changes.unknown(ref, fromMs, nowMs - UNREAD_MS),

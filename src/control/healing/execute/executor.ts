@@ -13,6 +13,7 @@ import {
   isAwaitingApproval,
   isTrial,
   otherPartsOf,
+  undoesDeploy,
 } from '../../../kubernetes/objects/healing-action.ts';
 import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
 import { admissionPlace } from '../../change/approval/admission-policy.ts';
@@ -46,8 +47,10 @@ import { isTargetDown, NEXT_POD_GUARDS } from './trial/guards.ts';
 const unknownVerdict = (missing: string): Verdict => ({ kind: 'Unknown', missing });
 
 /** A precondition of these checks on live objects that the problem goes on. A trial that has begun has its own evidence. */
-const needsNoTelemetry = ({ spec, status }: HealingAction): boolean =>
-  spec.revert !== undefined || status?.trial !== undefined || spec.cause.type === UNAVAILABLE;
+const needsNoTelemetry = (record: HealingAction): boolean =>
+  undoesDeploy(record) ||
+  record.status?.trial !== undefined ||
+  record.spec.cause.type === UNAVAILABLE;
 
 /** What only callers report is enough for a trial, which finds out whether the fault is in the pods. */
 const firingFor =

@@ -3,7 +3,7 @@
 import type { Refusal } from '../../../api/container-decision.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { HealingPolicy } from '../../../api/healing-policy.ts';
-import { isUndo } from '../../../base/domain/action-traits.ts';
+import { isUndo, restoresObjects } from '../../../base/domain/action-traits.ts';
 import { endText } from '../../../base/domain/clock.ts';
 import type { Plan } from '../../../base/domain/healing.ts';
 import type { BlockReason } from '../../../base/domain/verdict.ts';
@@ -47,7 +47,7 @@ const ABOUT_ONE_STEP: ReadonlySet<string> = new Set([
 const givesWay = (plan: Plan, reason: string, next: Plan): boolean => {
   if (next.revert?.refusal) return reason === 'NoWayBack';
   // What a revert waits for, such as another request for the same deploy, a rollback must wait for too.
-  if (plan.revert !== undefined) return reason !== 'TargetBusy';
+  if (restoresObjects(plan.step.action)) return reason !== 'TargetBusy';
   // What follows a trial that is not possible is another remedy, with guards of its own.
   if (plan.trial && (next.trial || isUndo(next.step.action))) return reason !== 'FactMissing';
   const hasYielded = next.step.index < plan.step.index;
@@ -168,7 +168,7 @@ export class Submissions {
     const isLeftToGit = reason === 'OwnedByGit';
     const goesAhead = reason === 'FactMissing' || submission.kind === 'recorded';
     const { reverts } = this.#parts.refusals;
-    if (plan.revert === undefined) {
+    if (!restoresObjects(plan.step.action)) {
       // A rollback needs the commits of its own release.
       if (goesAhead) reverts.delete(plan.incident);
     } else if (goesAhead || isLeftToGit)

@@ -4,7 +4,11 @@ import type { HealingAction } from '../../../api/healing-action.ts';
 import type { GitBaseline, Suspension, SuspensionStatus } from '../../../api/suspension.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import { durationMs } from '../../../base/domain/duration.ts';
-import { actionIdOf, restoredAtMs } from '../../../kubernetes/objects/healing-action.ts';
+import {
+  actionIdOf,
+  restoredAtMs,
+  undoesDeploy,
+} from '../../../kubernetes/objects/healing-action.ts';
 import type { BadTemplateAnswer } from '../../gitops/bad-template.ts';
 import {
   holdOf,
@@ -57,7 +61,7 @@ export const withoutPurpose = (facts: SuspensionFacts): SuspensionStatus | null 
     return { state: 'Resuming', reason: 'ChangedByUser', message };
   }
   // A revert may leave the template as it is. If its values are deployed again, the next one joins this suspension.
-  if (record.spec.revert !== undefined) return null;
+  if (undoesDeploy(record)) return null;
   return templateHashOf(workload) === suspension.badTemplate ||
     unlabelledHashOf(workload) === baseline?.templateHash
     ? resuming(

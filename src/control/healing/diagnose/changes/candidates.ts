@@ -14,6 +14,7 @@ import { FIELD_MANAGER } from '../../../../base/domain/cluster.ts';
 import type { Suspect } from '../../../../base/domain/disturbance.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { configMapsOf } from '../../../../kubernetes/objects/configuration.ts';
+import { restoredConfigMaps } from '../../../../kubernetes/objects/healing-action.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { Involved } from './involved.ts';
 import { reloadedSecrets } from './secrets.ts';
@@ -133,11 +134,7 @@ const withOwnManager = (change: WorkloadChange, state: LoggedState): WorkloadCha
   if (kind !== 'ConfigMap' || manager !== '' || change.operation !== 'Updated') return change;
   const isOwn = state
     .actions(object.namespace)
-    .filter(({ spec }) =>
-      spec.revert?.objects.some(
-        ({ resource, name }) => resource === 'configmaps' && name === object.name,
-      ),
-    )
+    .filter((each) => restoredConfigMaps(each).includes(object.name))
     .map(({ status }) => Date.parse(status?.actedAt ?? ''))
     .some((actedMs) => actedMs >= earliestMs - AT_ONCE_MS && actedMs <= atMs + AT_ONCE_MS);
   return isOwn ? { ...change, manager: FIELD_MANAGER } : change;

@@ -8,7 +8,7 @@ import { durationMs } from '../../../../base/domain/duration.ts';
 import { beganAtMs } from '../../../../base/domain/evidence.ts';
 import { type Fact, known, unknown } from '../../../../base/domain/fact.ts';
 import type { Plan, Surroundings } from '../../../../base/domain/healing.ts';
-import { summarise } from '../../../../kubernetes/objects/healing-action.ts';
+import { alsoRestores, summarise } from '../../../../kubernetes/objects/healing-action.ts';
 import {
   bothFacts,
   type Place,
@@ -212,11 +212,7 @@ export const gatherActionFacts = (request: GatherRequest, read: CommonReads): Fa
       trial: request.plan.trial,
       needsApproval: request.plan.needsApproval === true,
       history: records.value
-        .filter(({ spec }) =>
-          [spec, ...((spec.revert && spec.together) ?? [])].some(
-            (each) => each.workload.uid === ref.uid,
-          ),
-        )
+        .filter((each) => each.spec.workload.uid === ref.uid || alsoRestores(each, ref.uid))
         .map(summarise),
       record: recordOf(request, policy.value, { records: records.value, nowMs }),
     },

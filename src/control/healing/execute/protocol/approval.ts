@@ -14,6 +14,8 @@ import {
   actedOn,
   actionIdOf,
   isDoubtedRestart,
+  isTrial,
+  undoesDeploy,
 } from '../../../../kubernetes/objects/healing-action.ts';
 import type { ApprovalDecision } from '../../../change/approval/decision.ts';
 import { type ApprovalState, approvalState } from '../../../change/approval/state.ts';
@@ -96,15 +98,15 @@ const mayBecomeAutomatic = (state: ProtocolState, now: ClockReading): boolean =>
 /** The guards have just run. For a whole deploy or a trial they read much, and a quick approval would wait behind that. */
 const restAfterAskingMs = (state: ProtocolState, now: ClockReading): number => {
   const { record, waitReportedAtMs } = state;
-  if (waitReportedAtMs === null || !(record.spec.revert || record.spec.trial)) return 0;
+  if (waitReportedAtMs === null || !(undoesDeploy(record) || isTrial(record))) return 0;
   return Math.min(waitReportedAtMs + RETRY_EVERY_MS - now.monoMs, leftMs(state, now));
 };
 
 /** Asking changes nothing, and the guards that have just passed run again after the approval. */
 const isJustPlanned = (state: ProtocolState, now: ClockReading): boolean => {
-  const { spec, status, metadata } = state.record;
+  const { status, metadata } = state.record;
   return (
-    spec.revert !== undefined &&
+    undoesDeploy(state.record) &&
     status?.approval === undefined &&
     since(state, metadata.creationTimestamp, now) < RETRY_EVERY_MS
   );

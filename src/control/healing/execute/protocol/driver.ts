@@ -14,7 +14,11 @@ import type {
   Leadership,
 } from '../../../../base/domain/cluster.ts';
 import type { Fact } from '../../../../base/domain/fact.ts';
-import { otherPartsOf, phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
+import {
+  otherPartsOf,
+  phaseOf,
+  undoesDeploy,
+} from '../../../../kubernetes/objects/healing-action.ts';
 import type { ApprovalDecision } from '../../../change/approval/decision.ts';
 import { bothFacts, mapFact, readObject } from '../../../gather/reads.ts';
 import type { SeenWorkload } from '../../../gather/workloads.ts';
@@ -70,7 +74,7 @@ interface CachedObservation {
 
 /** Between the writes to its workloads, a revert waits for none of them. */
 const furtherWorkloadsOf = (record: HealingAction): readonly HealingAction[] =>
-  record.spec.revert && !dueIntent(record)?.intent.path.startsWith('/apis/')
+  undoesDeploy(record) && !dueIntent(record)?.intent.path.startsWith('/apis/')
     ? otherPartsOf(record)
     : [];
 
