@@ -72,7 +72,7 @@ it.each([
   world.fail('cart', 'stock');
   world.blame({ kind }, ['stock']);
   world.disturbances = [...own, ...world.disturbances];
-  expect(await phasesAfter(world, 80)).toEqual(phases);
+  expect(await phasesAfter(world, kind === 'Crash' ? 630 : 80)).toEqual(phases);
 });
 
 it.each([

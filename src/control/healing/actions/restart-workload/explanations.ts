@@ -43,6 +43,8 @@ const REPAIR_MS = 600_000;
 /** Below this probability, the first suspect is only where the fault shows most. */
 const UNLIKELY = 0.4;
 
+const FEW_ERRORS = 0.1;
+
 const FAILS_CALLERS = ['Crash', 'Database', 'Unavailable', 'Upstream'];
 
 const isConfirmed = ({ disturbance }: Input): boolean =>
@@ -55,6 +57,12 @@ const isUnobserved = ({ symptoms, workload }: Input): boolean =>
 
 const answersOnlyProbes = (input: Input): boolean =>
   isSilent(input) && input.state.podsOf(input.workload.ref.uid).every(({ probes }) => probes);
+
+const mayBeTimeouts = ({ subject, proposal: { evidence } }: Lead): boolean =>
+  (evidence.measures['errorShare'] ?? 1) < FEW_ERRORS &&
+  subject.symptoms.some(
+    (each) => each.detector === 'Latency' && beganAtMs(each) <= beganAtMs(evidence),
+  );
 
 const coincides = (input: Input): boolean => simultaneousIncidents(input).length > 0;
 
@@ -87,12 +95,19 @@ const OF_REQUESTS = {
     Infinity,
     (input, { subject, proposal }) => mayBeRecovering(input, subject, proposal.evidence),
   ],
-  // Pods without a readiness probe fail requests while they start.
+  // Pods without a readiness probe fail requests while they start, and the kubelet's own restart may have been the fix.
   starting: [
     Infinity,
     (_, { subject, proposal: { evidence } }) =>
       Boolean(evidence.symptom?.failingMs) &&
-      subject.pods.some(({ createdAtMs }) => createdAtMs > outlastedMs([evidence])),
+      subject.pods
+        .flatMap(({ createdAtMs, containers }) => [
+          createdAtMs,
+          ...containers.flatMap(({ startedAtMs, restartCount }) =>
+            restartCount > 0 ? (startedAtMs ?? []) : [],
+          ),
+        ])
+        .some((ms) => ms > outlastedMs([evidence])),
   ],
 } satisfies Record<string, Explanation>;
 
@@ -133,10 +148,12 @@ const OF_PLAIN_FAILURE = {
     REPAIR_MS,
     ({ disturbance }) => (disturbance?.suspects[0].probability ?? 1) < UNLIKELY,
   ],
+  // Slowness that may be a dependency's gets no trial, and its first timeouts say no more about its place.
+  slowDependency: [REPAIR_MS, (input, lead) => !isConfirmed(input) && mayBeTimeouts(lead)],
   recentEdit: [REPAIR_MS, (input) => !isConfirmed(input) && input.followsEdit],
   // Only its own spans can show that a workload does not pass on the fault of another.
   failingCallee: [
-    REPAIR_MS,
+    Infinity,
     (input) =>
       (!isConfirmed(input) || isSilent(input)) &&
       simultaneousIncidents(input)

@@ -44,6 +44,7 @@ import {
 import { dropsChecksum, halfWarning, whyNotHalf, writtenPlan } from './partial.ts';
 import { cameBack, isMadeByRevert, isReleasedAgain } from './repeated.ts';
 import { clearedRelease, mayBeFix, skipWarning } from './skipped.ts';
+import { mayYetStart } from './starting.ts';
 import { cannotSuspend, fluxChanges, suspendable, unrecognizable } from './suspend.ts';
 
 /** The longest request body that a record stores. */
@@ -379,6 +380,12 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
       'Without approval, while the previous pods serve: have pods that exit before they are Ready had time for the Jobs of the release, and `startupGrace`?',
     reason: 'NotCorroborated',
     objection: withPlan(stillStarting),
+  },
+  {
+    title:
+      'Before a request: is there no sign that the new pods will still start, such as a running migration?',
+    reason: 'NotCorroborated',
+    objection: withPlan(mayYetStart),
   },
   {
     title:

@@ -15,7 +15,7 @@ type Facts = ActionFacts & VerdictFacts;
 /** What the pods of a possible fix get to become Ready, however few others serve. */
 const START_MS = 120_000;
 
-const failsToo = ({ from }: RollbackPlan, facts: Facts): boolean => {
+const failsToo = ({ from, revisions }: RollbackPlan, facts: Facts): boolean => {
   const { release, evidence, peers, nowMs } = facts;
   const { verdict, check } = verdictOn(facts);
   const fault = release?.template === from.hash ? release.fault : undefined;
@@ -28,7 +28,15 @@ const failsToo = ({ from }: RollbackPlan, facts: Facts): boolean => {
   const pods = peers.filter(({ deleting }) => !deleting);
   const own = pods.filter(({ templateHash }) => templateHash === from.hash);
   if (allCrash(own)) return true;
-  return own.length === pods.length && pods.some(({ createdAtMs }) => createdAtMs < untilMs);
+  // The previous pods fail requests until the last of them has gone. Only a ReplicaSet records when that was.
+  const rolledOutMs =
+    revisions[1]?.scaledAtMs ||
+    Math.max(from.createdAtMs, ...pods.map(({ createdAtMs }) => createdAtMs));
+  return (
+    own.length === pods.length &&
+    rolledOutMs < untilMs &&
+    pods.some(({ createdAtMs }) => createdAtMs < untilMs)
+  );
 };
 
 /** An alarm fires for a while after its fault has been fixed. */

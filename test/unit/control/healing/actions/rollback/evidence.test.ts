@@ -139,6 +139,12 @@ describe('a release of which no pod has been Ready', () => {
     ],
     ['it migrates, and nothing serves', { ...MIGRATING, minutes: 2, isOutage: true }, 'waits'],
     ['its startup probe allows more', { ...PROBED, minutes: 14 }, 'waits'],
+    [
+      'its new startup probe allows more, and nothing serves',
+      { ...PROBED, minutes: 2, isOutage: true },
+      'waits',
+    ],
+    ['it runs, and nothing serves', { status: running, minutes: 2, isOutage: true }, 'asks'],
     ['its startup probe has run out', { ...PROBED, minutes: 16 }, 'acts'],
     ['it waits for a node', { ...UNSCHEDULED, minutes: 9 }, 'waits'],
     ['no node has come', { ...UNSCHEDULED, minutes: 11 }, 'asks'],

@@ -43,6 +43,17 @@ it('waits while the last release may be the fix', () => {
   expect(objectionTo({ ...facts, release: undefined })).toContain('may have fixed');
 });
 
+it.each([
+  [0.2, true],
+  [2, false],
+])('with bad pods that stopped %d minutes ago, waits: %s', (minutes, waits) => {
+  const facts = since(10, ['one', 900], ['two', 10, {}, minutes], ['three', 3]);
+  const peers = [{ ...facts.target, templateHash: 'three', createdAtMs: facts.nowMs - 180_000 }];
+  const symptom = { sinceMs: facts.sinceMs, failingMs: facts.nowMs, traceIds: [] };
+  const evidence = { measures: {}, symptom };
+  expect(objectionTo({ ...facts, peers, evidence, release: undefined }) !== '').toBe(waits);
+});
+
 it('takes the data of a replaced member for converted by the image in between', () => {
   const facts = since(10, ['one', 900], ['two', 10], ['typo', 2]);
   const member = {

@@ -110,12 +110,13 @@ describe('pods that exit before they are Ready', () => {
     expect(waits({ ...facts, peers })).toBe(expected);
   });
 
-  it('do not delay a request for approval, which names the Job', () => {
-    const facts = { ...factsOf({ job: {} }), needsApproval: true };
-    expect([waits(facts), rollback.approvalReason?.(facts)]).toEqual([
-      false,
-      expect.stringContaining('schema'),
-    ]);
+  it.each<[Situation, boolean]>([
+    [{ job: {} }, true],
+    [{ job: {}, now: 610 }, false],
+    [{ job: { status: FAILED }, grace: '5m' }, false],
+    [{ grace: '5m' }, false],
+  ])('%j: a request for approval waits %s', (situation, expected) => {
+    expect(waits({ ...factsOf(situation), needsApproval: true })).toBe(expected);
   });
 });
 

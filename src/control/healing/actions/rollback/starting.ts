@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Approvers agree to nearly everything, so nobody is asked while something shows that the new pods may yet start. Pure. */
+
+import { serves } from '../../../../base/domain/healing.ts';
+import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/workload-kinds.ts';
+import { startupMsOf } from '../../../../kubernetes/objects/pod-trouble.ts';
+import { listAt } from '../../../../kubernetes/objects/raw-json.ts';
+import type { VerdictFacts } from '../../diagnose/release/facts.ts';
+import type { Revision } from '../../diagnose/release/last-healthy.ts';
+import { type RollbackPlan, undoOf } from '../../diagnose/release/revisions.ts';
+import { slowStart } from '../../diagnose/release/slow-start.ts';
+import { verdictOn } from '../../diagnose/release/verdict.ts';
+import type { ActionFacts } from '../../execute/action.ts';
+import { migrationOf } from '../../execute/shared/deploy/migration.ts';
+
+type Facts = ActionFacts & VerdictFacts;
+
+/** Replicas may be missing meanwhile, so a generous probe is not waited for to its end. */
+const LONGER_START_MS = 180_000;
+
+const newPods = ({ from }: RollbackPlan, { peers }: Facts) =>
+  peers.filter(({ templateHash, deleting }) => templateHash === from.hash && !deleting);
+
+/** If requests fail meanwhile, they do so in the previous pods, which a rollback keeps. */
+const awaitedMigration = (plan: RollbackPlan, facts: Facts): string | null => {
+  const { release, peers, deploy } = facts;
+  const own = newPods(plan, facts);
+  if (!release?.failsDuringStartup || own.some(serves) || !peers.some(serves)) return null;
+  const exits = own.flatMap(({ containers }) =>
+    containers.flatMap((each) => each.lastTermination ?? []),
+  );
+  const jobs = (deploy?.jobs ?? []).filter(({ endedMs = Infinity }) =>
+    exits.every(({ finishedAtMs }) => finishedAtMs < endedMs),
+  );
+  const what = migrationOf({ ...undoOf(plan, facts), peers: [], skipped: [], deploy: { jobs } });
+  return what ? `its new pods serve no requests, and may be waiting for ${what}` : null;
+};
+
+const startedAfterExits = (plan: RollbackPlan, facts: Facts): string | null =>
+  facts.release?.fault === 'crashes' &&
+  facts.release.startupExits?.firstReadyMs !== undefined &&
+  newPods(plan, facts).some(
+    (pod) => serves(pod) && pod.containers.some(({ restartCount }) => restartCount > 0),
+  )
+    ? 'a new pod has become Ready after the same exits, and no requests are seen to fail'
+    : null;
+
+const allowedMs = ({ template }: Revision): number =>
+  Math.max(0, ...listAt(template, 'spec', 'containers').map(startupMsOf));
+
+const longerStart = (plan: RollbackPlan, facts: Facts): string | null => {
+  const { from, to } = plan;
+  const isStarting =
+    facts.release?.kind === 'NotReady' &&
+    facts.target.containers.every(({ startedAtMs }) => startedAtMs !== null) &&
+    allowedMs(from) > allowedMs(to) &&
+    facts.nowMs < from.createdAtMs + Math.min(allowedMs(from), LONGER_START_MS);
+  return isStarting
+    ? `revision ${from.number} gives its pods more time to start than before`
+    : null;
+};
+
+/** Returns a clause about the workload. `startupGrace` shows nothing, and so delays only an automatic rollback. */
+export const mayYetStart = (plan: RollbackPlan, facts: Facts): string | null => {
+  const { needsApproval, record, workload, nowMs } = facts;
+  const deadlineMs = plan.from.createdAtMs + (workload.progressDeadlineMs ?? PROGRESS_DEADLINE_MS);
+  const { verdict } = verdictOn(facts);
+  const wouldAsk = verdict === 'Pending' ? needsApproval === true : verdict !== 'Cause';
+  if (!wouldAsk || record.spec !== undefined || nowMs >= deadlineMs) return null;
+  const why =
+    slowStart({ ...facts, params: {} }) ??
+    awaitedMigration(plan, facts) ??
+    startedAfterExits(plan, facts) ??
+    longerStart(plan, facts);
+  return why && `is not rolled back yet: ${why}`;
+};
