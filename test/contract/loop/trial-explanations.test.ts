@@ -3,6 +3,7 @@
 
 import { expect, it, onTestFinished } from 'vitest';
 import type { ErrorClass, Suspect } from '../../../src/base/domain/disturbance.ts';
+import { ofLength } from '../../length.ts';
 import { CauseWorld } from '../../model/cause-world.ts';
 import { ours } from './revert-stage.ts';
 
@@ -72,7 +73,7 @@ it.each([
   world.fail('cart', 'stock');
   world.blame({ kind }, ['stock']);
   world.disturbances = [...own, ...world.disturbances];
-  expect(await phasesAfter(world, kind === 'Crash' ? 630 : 80)).toEqual(phases);
+  expect(await phasesAfter(world, ofLength(80, 630))).toEqual(phases);
 });
 
 it.each([

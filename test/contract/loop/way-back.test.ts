@@ -116,6 +116,24 @@ it.each(ofLength([undefined], [RECREATE, undefined]))(
   },
 );
 
+it('goes back past a slow release and its restart', async () => {
+  const { stage, deploy, outcome } = await serving({
+    fault: () => ({ ms: 900 }),
+    policy: { mode: 'Approve' },
+  });
+  deploy(2);
+  (await stage.run(70)).restartPods();
+  expect(await outcome(240), stage.incident.message).toEqual(['back Approve', 'web:1']);
+});
+
+it('leaves a release from Git to `revert` after a restart', async () => {
+  const actions = [BACK, undo({ git: 'Override' })];
+  const { stage, deploy, outcome } = await serving({ actions, policy: { mode: 'Approve' } });
+  deploy(2, 'kustomize-controller');
+  (await stage.run(70)).restartPods();
+  expect(await outcome(), stage.incident.message).toEqual(['undo Approve', 'web:1']);
+});
+
 it('leaves a second release alone that has fixed the first', async () => {
   const { stage, deploy, outcome } = await serving({ policy: { mode: 'Approve' } });
   deploy(2);

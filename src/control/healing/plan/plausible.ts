@@ -7,13 +7,14 @@ import { isOwnChange } from '../../../base/domain/change.ts';
 import { POD_CLOCK_MS } from '../../../base/domain/changes/timing.ts';
 import type { WeighedChange } from '../../../base/domain/changes/verdict.ts';
 import { isSure } from '../../../base/domain/disturbance.ts';
-import { type Evidence, outlastedMs } from '../../../base/domain/evidence.ts';
+import type { Evidence } from '../../../base/domain/evidence.ts';
 import {
   type Diagnosis,
   diagnosisOf,
   isOnlyUnready,
   type PodFacts,
 } from '../../../base/domain/healing.ts';
+import { outlastedRolloutMs } from '../../../base/domain/warm-up.ts';
 import { occurredAtMs } from '../../incidents/occurrences.ts';
 import { allCrash } from '../../safety/failing-pods.ts';
 import type { AssessedCase } from '../diagnose/assessment/assessment.ts';
@@ -39,7 +40,7 @@ const unreadyPod = ({ symptoms, pods }: Input): Evidence | undefined =>
 
 /** The last of several rollouts may be the fix. */
 const outlastsRollout = (symptoms: readonly Evidence[], pods: readonly PodFacts[]): boolean =>
-  pods.some(({ createdAtMs }) => createdAtMs < outlastedMs(symptoms));
+  pods.some(({ createdAtMs }) => createdAtMs < outlastedRolloutMs(symptoms));
 
 /** The crashes are older than the last rollout, so the analysis suspects no release. But its pods crash too. */
 const crashesAgain = ({ change, verdict }: WeighedChange, { found, pods }: Input): boolean => {
@@ -79,7 +80,11 @@ const failureAfterRelease = (input: Input): Evidence | undefined => {
     (only.check === 'OneOfReleases' ? outlastsRollout(symptoms, pods) : only.isOnlyRelease) &&
     pods.every(({ templateHash }) => templateHash === pods[0]?.templateHash) &&
     (disturbance === null || !isSure(disturbance));
-  return isPlausible ? symptoms.find(({ detector }) => detector === 'ErrorRate') : undefined;
+  if (!isPlausible) return undefined;
+  return (
+    symptoms.find(({ detector }) => detector === 'ErrorRate') ??
+    symptoms.find(({ detector }) => detector === 'Latency' && only.check === 'OneOfReleases')
+  );
 };
 
 export const plausibleDiagnoses = (input: Input): readonly Diagnosis[] => {

@@ -26,6 +26,7 @@ import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
 import { oncePer } from '../../../../base/domain/once-per.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { configMapsOf } from '../../../../kubernetes/objects/configuration.ts';
+import { GIT_MANAGERS } from '../../../../kubernetes/objects/replica-owner.ts';
 import { addressedBy, needsOf } from '../../diagnose/changes/addresses.ts';
 import type { ChangeContext } from '../../plan/remedy.ts';
 
@@ -163,6 +164,14 @@ export class Scope {
     const { ref, revisionHistoryLimit = Infinity } = this.first;
     const kept = this.context.state.replicaSetCount(ref.uid) || revisionHistoryLimit + 1;
     return this.suspect.change.kind === 'Template' && kept <= this.#templatesSince().length;
+  }
+
+  /** Under Flux or Argo CD, a rollback undoes only the last revision. */
+  isBehindRestart(): boolean {
+    return (
+      GIT_MANAGERS.has(this.suspect.change.manager) &&
+      this.#templatesSince().some((each) => isRestartOnly(each) && !isOwnChange(each))
+    );
   }
 
   #templatesSince(): readonly ObservedChange[] {

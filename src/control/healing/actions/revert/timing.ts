@@ -189,7 +189,10 @@ export const isForRollback = (
     objects.every(
       (each) => isOf(each, scope.first) && each.kinds.length === 1 && each.keptPaths.length === 0,
     ) &&
-    ((mayBeRolledBack(scope) && !scope.lacksHistory() && !needsFewReplicas(scope, policy)) ||
+    ((mayBeRolledBack(scope) &&
+      !scope.lacksHistory() &&
+      !scope.isBehindRestart() &&
+      !needsFewReplicas(scope, policy)) ||
       isLongAfter(scope, only.atMs))
   );
 };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A rollback past several revisions. Each check returns a clause about the workload. Pure. */
 
-import { outlastedMs } from '../../../../base/domain/evidence.ts';
+import { outlastedRolloutMs } from '../../../../base/domain/warm-up.ts';
 import { mayHideRelease } from '../../../safety/cures.ts';
 import { allCrash } from '../../../safety/failing-pods.ts';
 import { nameList } from '../../../safety/object-names.ts';
@@ -24,7 +24,7 @@ const failsToo = ({ from, revisions }: RollbackPlan, facts: Facts): boolean => {
       check === 'CannotStart' || (verdict !== 'Pending' && nowMs >= from.createdAtMs + START_MS)
     );
   if (fault !== undefined && verdict !== 'Pending') return true;
-  const untilMs = outlastedMs(evidence ? [evidence] : []);
+  const untilMs = outlastedRolloutMs(evidence ? [evidence] : []);
   const pods = peers.filter(({ deleting }) => !deleting);
   const own = pods.filter(({ templateHash }) => templateHash === from.hash);
   if (allCrash(own)) return true;

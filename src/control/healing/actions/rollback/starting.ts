@@ -25,7 +25,8 @@ const newPods = ({ from }: RollbackPlan, { peers }: Facts) =>
 const awaitedMigration = (plan: RollbackPlan, facts: Facts): string | null => {
   const { release, peers, deploy } = facts;
   const own = newPods(plan, facts);
-  if (!release?.failsDuringStartup || own.some(serves) || !peers.some(serves)) return null;
+  const exitsAtStart = release?.failsDuringStartup ?? release?.startupExits;
+  if (!exitsAtStart || own.some(serves) || !peers.some(serves)) return null;
   const exits = own.flatMap(({ containers }) =>
     containers.flatMap((each) => each.lastTermination ?? []),
   );

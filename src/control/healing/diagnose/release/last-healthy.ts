@@ -59,6 +59,24 @@ export const servedInstead = (
     );
 };
 
+/** Crashes are dated for each template. The previous one had them too if its undo was still waiting when the next came. */
+const crashedBefore = (
+  [newest, previous]: Revisions,
+  { release, history = [] }: HealthFacts,
+): boolean =>
+  newest !== undefined &&
+  previous !== undefined &&
+  release?.kind === 'None' &&
+  release.fault === 'crashes' &&
+  history.some(
+    ({ action, createdAtMs, actedAtMs, finishedAtMs }) =>
+      isUndo(action) &&
+      actedAtMs === null &&
+      createdAtMs >= previous.createdAtMs &&
+      createdAtMs < newest.createdAtMs &&
+      (finishedAtMs ?? Infinity) >= newest.createdAtMs,
+  );
+
 /** The revision that the fault began with. An onset in metrics is the start of an export, and so may precede it. */
 const firstFaulty = (all: Revisions, facts: HealthFacts): Revision | undefined => {
   const { sinceMs = Number.NaN, release, history = [] } = facts;
@@ -70,7 +88,7 @@ const firstFaulty = (all: Revisions, facts: HealthFacts): Revision | undefined =
         createdAtMs >= Math.max(fromMs, sinceMs) &&
         createdAtMs < (all[index - 1]?.createdAtMs ?? 0),
     );
-  const blamed = all.findLast(wasBlamed);
+  const blamed = all.findLast(wasBlamed) ?? (crashedBefore(all, facts) ? all[1] : undefined);
   if (blamed && sinceMs - blamed.createdAtMs <= BEFORE_MS.listed) return blamed;
   // A contrast shows that the previous pods were well.
   const isCompared = release?.kind === 'Contrast' || release?.kind === 'Pending';

@@ -134,11 +134,20 @@ const lastStable = (from: Revision, revisions: readonly Revision[]) => {
   return { to: running[0] ?? previous[0], isGuess: running.length !== 1 && !isFirst };
 };
 
+/** The last stable revision may have had the fault already. */
+const stableBeforeFault = (from: Revision, revisions: readonly Revision[], facts: HealthFacts) => {
+  const last = lastStable(from, revisions);
+  const beganWith = from.isReused ? undefined : furtherBack(revisions, facts)?.beganWith;
+  if (beganWith === undefined || beganWith.number > (last.to?.number ?? 0)) return last;
+  return { ...lastStable(beganWith, revisions.slice(revisions.indexOf(beganWith))), beganWith };
+};
+
 /** An abort is preferred: the controller then rolls back by itself, and GitOps tools do not manage a status. */
 const planForArgo = (
   raw: unknown,
   referenced: unknown,
   revisions: readonly Revision[],
+  facts: HealthFacts,
 ): RollbackPlan | string => {
   const [from, stable] = ['currentPodHash', 'stableRS'].map((field) =>
     revisions.find(({ hash }) => hash === textAt(raw, 'status', field)),
@@ -156,11 +165,14 @@ const planForArgo = (
   }
   if (at(raw, 'spec', 'workloadRef') !== undefined && holder === raw)
     return 'has a `workloadRef` that is not an existing Deployment: revert the template there';
-  const { to, isGuess } = lastStable(from, revisions);
+  const { to, ...how } = stableBeforeFault(from, revisions, {
+    ...facts,
+    read: { workload: holder },
+  });
   if (to === undefined) return NO_PREVIOUS;
   const written = at(holder, 'spec', 'template');
   const restored = rebased(written, from.template, to.template);
-  return { ...plan, to, isGuess, changes: difference(written, restored, '/spec/template') };
+  return { ...plan, to, ...how, changes: difference(written, restored, '/spec/template') };
 };
 
 /** The command that brings a workload to one of its revisions. */
@@ -218,7 +230,8 @@ export const planRollback = ({
   | string => {
   const raw = at(read, 'workload');
   const revisions = revisionsOf(listAt(read, 'revisions'), ref.uid);
-  if (isUndoneByAbort(ref.kind)) return planForArgo(raw, at(read, 'holder'), revisions);
+  if (isUndoneByAbort(ref.kind))
+    return planForArgo(raw, at(read, 'holder'), revisions, { ...records, peers });
   const [newest, ...previous] = revisions;
   const before = newest && revisionBefore(newest, revisions);
   if (newest === undefined || before === undefined) return NO_PREVIOUS;

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { rollback } from '../../../../../../src/control/healing/actions/rollback/action.ts';
 import { migrationBefore } from '../../../../../../src/control/healing/actions/rollback/other-half.ts';
-import { failing, objectionTo, released } from './released.ts';
+import { asRollout, failing, objectionTo, released } from './released.ts';
 
 type Releases = NonNullable<NonNullable<Parameters<typeof released>[0]>['releases']>;
 
@@ -36,6 +36,30 @@ it.each([
   ['a release that served until a restart', since(1.9, ['one', 900], ['two', 4], ['two', 2])],
 ])('does not go back past %s', (_, facts) => {
   expect(objectionTo(facts)).not.toBe('');
+});
+
+it('asks to return a Rollout to what was stable before two promoted releases', () => {
+  const releases = since(
+    9.8,
+    ['good', 900, {}, 9],
+    ['aborted', 60],
+    ['bad', 10, {}, 1],
+    ['two', 2],
+  );
+  const facts = asRollout({}, {}, { ...releases, policyParams: { argoRollouts: 'Allow' } });
+  expect([objectionTo(facts), restored(facts)]).toEqual(['', 'good']);
+  expect(rollback.approvalReason?.(facts)).not.toBeNull();
+});
+
+it.each([
+  [1, 'good'],
+  [3, 'two'],
+])('after a request that ended %i minutes ago, new crashes lead back to %s', (minutes, image) => {
+  const facts = since(1.5, ['good', 900], ['two', 5], ['three', 2]);
+  const [createdAtMs, finishedAtMs] = [4, minutes].map((each) => facts.nowMs - each * 60_000);
+  const history = [{ action: 'rollback', createdAtMs, finishedAtMs, actedAtMs: null } as never];
+  const release = { ...facts.release!, kind: 'None', fault: 'crashes' } as const;
+  expect(restored({ ...facts, history, release })).toBe(image);
 });
 
 it('waits while the last release may be the fix', () => {
