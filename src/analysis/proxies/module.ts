@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { type MetricPoint, PROXY_METRIC } from '../../base/domain/metrics.ts';
+import { ENTRY_POINTS } from '../../base/domain/stopped-route.ts';
 import type { Batch } from '../../base/domain/telemetry.ts';
 import type { Module } from '../core/module.ts';
 import { isRequest } from '../core/span.ts';
@@ -11,6 +12,7 @@ import { Proxies } from './proxies.ts';
 import { type RelayedRequest, RelayedSpans } from './relayed-spans.ts';
 import { RouteTable } from './route-table.ts';
 import { SpanReports } from './span-reports.ts';
+import { RouteStops } from './stops/route-stops.ts';
 
 export interface SourceOptions {
   /** The namespaces whose proxies may report on all others. */
@@ -36,7 +38,8 @@ const batchOf = (metrics: readonly MetricPoint[], receivedAtMs: UnixMs): Batch =
 export const proxies: Module<SourceOptions> = {
   start: (use, { trustedNamespaces = [], actsOnAllSources = false }) => {
     const [routes, known] = [new RouteTable(), new Proxies(use, trustedNamespaces)];
-    const spans = new RelayedSpans(use, routes, known);
+    const stops = new RouteStops(use, routes, known);
+    const spans = new RelayedSpans(use, routes, known, stops);
     const [ofSpans, ofMetrics] = [new SpanReports(), new MetricReports(use, routes, known)];
     const attribution = new Attribution(use, !actsOnAllSources);
     let batchMs: UnixMs = 0;
@@ -52,7 +55,12 @@ export const proxies: Module<SourceOptions> = {
         let { metrics } = batch;
         if (metrics === undefined) return batch;
         if (metrics.some(isOfProxy)) {
-          ofMetrics.add(metrics.filter(isOfProxy), nowMs);
+          const points = metrics.filter(isOfProxy);
+          for (const each of points) stops.addPoint(each, nowMs);
+          ofMetrics.add(
+            points.filter(({ series }) => series.via !== ENTRY_POINTS),
+            nowMs,
+          );
           metrics = metrics.filter((each) => !isOfProxy(each));
         }
         return {
@@ -64,6 +72,10 @@ export const proxies: Module<SourceOptions> = {
         const { relayed } = span;
         if (relayed && isRequest(span.requestKind))
           ofSpans.add(relayed as RelayedRequest, span, batchMs);
+      },
+      expire: (nowMs) => stops.assess(nowMs),
+      queries: {
+        'stopped-routes': ({ kind, workloadUids }) => ({ kind, ...stops.read(workloadUids) }),
       },
       // One source after the other, so that the second finds the requests counted.
       *derived(nowMs) {

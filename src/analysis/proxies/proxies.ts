@@ -35,6 +35,7 @@ export class Proxies {
     const proxy = this.#all.get(key) ?? new ReverseProxy(namespace, isTrusted);
     this.#all.set(key, proxy);
     proxy.heardMs = nowMs;
+    proxy.workload = ref?.workload ?? undefined;
     if (ref?.workload) this.#link(proxy, ref.pod.uid, ref.workload.uid);
     return proxy;
   }

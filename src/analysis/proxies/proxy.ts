@@ -29,6 +29,8 @@ export class ReverseProxy {
   readonly namespace: string;
   /** Its spans have shown a call to the backend of a route. */
   hasCalled = false;
+  /** Missing: its pods are not watched. */
+  workload: WorkloadRef | undefined;
   heardMs: UnixMs = 0;
   /** When its latest release began. */
   releasedMs: UnixMs = Number.NEGATIVE_INFINITY;

@@ -23,6 +23,7 @@ import { type Backend, backendOf } from './backend.ts';
 import type { Proxies } from './proxies.ts';
 import type { ReverseProxy } from './proxy.ts';
 import { bestOf, onlyService, type Route, type RouteTable } from './route-table.ts';
+import type { RouteStops } from './stops/route-stops.ts';
 
 /** Any other program counts as a proxy once it has called the backend of a route. */
 const PROGRAMS = /traefik|envoy|haproxy/;
@@ -64,12 +65,14 @@ export class RelayedSpans {
   readonly #use: Use;
   readonly #routes: RouteTable;
   readonly #proxies: Proxies;
+  readonly #stops: RouteStops;
   readonly #span = new Span(0);
   readonly #calls = new WeakMap<ReverseProxy, Map<number, Call>>();
   /** For the current batch. */
   readonly #backends = new Map<string, Backend>();
 
-  constructor(use: Use, routes: RouteTable, proxies: Proxies) {
+  constructor(use: Use, routes: RouteTable, proxies: Proxies, stops: RouteStops) {
+    this.#stops = stops;
     this.#use = use;
     this.#routes = routes;
     this.#proxies = proxies;
@@ -77,7 +80,7 @@ export class RelayedSpans {
 
   /** @returns the requests by the row of their server span */
   find({ spans: rows }: Batch, nowMs: UnixMs): ReadonlyMap<number, RelayedRequest> | undefined {
-    if (rows === undefined || this.#routes.isEmpty) return undefined;
+    if (rows === undefined || (this.#routes.isEmpty && this.#stops.isEmpty)) return undefined;
     const senders = rows.senders.map((each) => this.#senderOf(each, nowMs));
     if (!senders.some(Boolean)) return undefined;
     const [span, found] = [this.#span, new Map<number, RelayedRequest>()];
@@ -88,6 +91,15 @@ export class RelayedSpans {
     span.preview(rows, SPAN_KIND.server, senders, (sender, row) => {
       const request = this.#read(span, sender);
       if (request !== undefined) found.set(row, request);
+      if (sender.isProxy || sender.proxy.hasCalled)
+        this.#stops.addSpan({
+          proxy: sender.proxy,
+          target: targetOf(span),
+          status: request?.status ?? Number(span.attribute(CONCURRENCY_ATTRIBUTE.status)),
+          atMs: Math.min(span.endMs, nowMs),
+          backend: request?.backend,
+          isByProxy: request?.servedBy === 'none',
+        });
     });
     for (const sender of senders) if (sender) dropOldest(sender.calls, MAX_WAITING);
     this.#backends.clear();

@@ -36,6 +36,13 @@ export const onlyService = (routes: readonly Route[]): Route | undefined => {
 export const bestOf = (routes: readonly Route[]): readonly Route[] =>
   routes.filter(({ rule }) => rule.path.length === routes[0]?.rule.path.length);
 
+/** The hosts of the rules that may match, the most specific first. */
+export const hostPatterns = (host: string): readonly string[] => [
+  host,
+  host.replace(/^[^.]*/, '*'),
+  '',
+];
+
 export class RouteTable {
   readonly #rules = new Map<string, readonly RouteRule[]>();
   /** By host and by name. It is built only where a proxy reports. */
@@ -51,6 +58,10 @@ export class RouteTable {
     this.#index = null;
   }
 
+  rulesIn(namespace: string): readonly RouteRule[] {
+    return this.#rules.get(namespace) ?? [];
+  }
+
   /** @param backend the label of a proxy's metric */
   named(backend: string): ServiceName | undefined {
     const [, namespace, name] = SEPARATED.map((form) => form.exec(backend)).find(Boolean) ?? [];
@@ -63,7 +74,7 @@ export class RouteTable {
    * how they match paths, so the pod that was called decides among them.
    */
   matching(host: string, path: string): readonly Route[] {
-    for (const pattern of [host, host.replace(/^[^.]*/, '*'), '']) {
+    for (const pattern of hostPatterns(host)) {
       const found = this.#find(`host ${pattern}`).filter(({ rule }) => path.startsWith(rule.path));
       if (found.length === 0) continue;
       const isOwn = ({ namespace }: Route): boolean => namespace === found[0]?.namespace;

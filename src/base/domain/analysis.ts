@@ -31,6 +31,7 @@ import type {
   WorkloadRedRow,
 } from './service-graph.ts';
 import type { ExceededShare } from './shares.ts';
+import type { StoppedRoute } from './stopped-route.ts';
 import type { CpuReading, GaugeQuantity, ResourceReading } from './telemetry.ts';
 import type { RecentRequests } from './traced-requests.ts';
 import type { ComparedRequests } from './trial.ts';
@@ -261,6 +262,14 @@ export interface Queries {
   readonly 'ingress-failures': {
     readonly asks: { readonly namespace: string; readonly name: string; readonly sinceMs: UnixMs };
     readonly answer: { readonly count: number };
+  };
+  /** All routes whose good responses have stopped, and which of some workloads and proxies have a route that serves. */
+  readonly 'stopped-routes': {
+    readonly asks: { readonly workloadUids: readonly string[] };
+    readonly answer: {
+      readonly stopped: readonly StoppedRoute[];
+      readonly serving: readonly string[];
+    };
   };
   /** Reports the reverts that the watches have just seen. */
   readonly reverted: {

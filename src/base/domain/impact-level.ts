@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** How much a problem harms the users of a workload. Lists are ordered by it, and receivers can route by it. */
-import { isTotal, type Outage } from './outage.ts';
+import { isTotal, type Outage, RESPONSES_STOPPED } from './outage.ts';
 
 /** From the worst. Unknown is neither fine nor down, so it comes between harm and the risk of harm. */
 export const IMPACT_LEVELS = [
@@ -34,6 +34,7 @@ export const outageLevel = (
 ): ImpactLevel => {
   // A Job has no replicas, and serves no requests.
   if (outage.desired === 0 && outage.service === undefined) return 'Degraded';
+  if (outage.reason === RESPONSES_STOPPED) return 'Outage';
   if (isTotal(outage)) return outage.ready > 0 && outage.doubt !== undefined ? 'Unknown' : 'Outage';
   if (outage.reason === 'RouteBackend') return outage.doubt === undefined ? 'Failing' : 'Unknown';
   return outage.ready < outage.desired ? 'Degraded' : 'AtRisk';

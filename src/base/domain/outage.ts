@@ -4,6 +4,9 @@
 /** API name of the trigger that finds outages. */
 export const UNAVAILABLE = 'Unavailable';
 
+/** The one reason that is only reported, because the denial of requests may be meant. */
+export const RESPONSES_STOPPED = 'ResponsesStopped';
+
 /** Each reason, with the words that precede the workload's name in a title. */
 export const OUTAGE_TITLES = {
   QuotaExceeded: 'Exceeded quota blocks',
@@ -27,6 +30,7 @@ export const OUTAGE_TITLES = {
   ServicePort: 'Service port does not match',
   ServiceProtocol: 'Service protocol does not match',
   RouteBackend: 'A route does not lead to',
+  ResponsesStopped: 'Good responses have stopped for',
   ScaledToZero: 'Requests arrive for the stopped',
   KilledByProbe: 'A probe kills the containers of',
   OOMKilled: 'OOM kills in',
@@ -53,7 +57,7 @@ export interface Outage {
   readonly nodes: readonly string[];
   /** The Service that no longer leads to the pods. */
   readonly service?: string;
-  /** The quota, ConfigMap or Secret that Kubernetes names as the obstacle. */
+  /** The quota, ConfigMap or Secret that Kubernetes names as the obstacle, or the object whose change has stopped responses. */
   readonly object?: { readonly kind: string; readonly name: string };
   /** The object whose fault explains it. `shared`: that is not of the workload's namespace. */
   readonly causedBy?: { readonly kind: string; readonly name: string; readonly shared: boolean };
@@ -74,4 +78,6 @@ export const isTotal = ({
   readonly reason: string;
   readonly ready: number;
   readonly service?: string | undefined;
-}): boolean => ready === 0 || (service !== undefined && reason !== 'RouteBackend');
+}): boolean =>
+  ready === 0 ||
+  (service !== undefined && reason !== 'RouteBackend' && reason !== RESPONSES_STOPPED);

@@ -112,7 +112,8 @@ const reasonOf = ({ incident, role, isSubject }: Involvement): string => {
       : 'Affected, root cause not confirmed';
   const outage = outageOf(incident);
   if (outage !== undefined && isBatch(spec.subject.workload)) return inWords(outage.reason);
-  if (outage?.reason === 'RouteBackend') return outage.message;
+  if (outage?.reason === 'RouteBackend' || outage?.reason === 'ResponsesStopped')
+    return outage.message;
   if (outage?.service !== undefined) return `Service ${outage.service} does not lead to its pods`;
   if (outage !== undefined)
     return `${outage.ready} of ${outage.desired} replicas Ready: ${outage.reason}`;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The metrics that need no declaration in the chart. A new one is a row here, and one in docs/reference/declarations.md. */
+import { ENTRY_POINTS } from '../../base/domain/stopped-route.ts';
 import { type Declaration, exportedOr, type Matcher, namesOf } from './declaration.ts';
 
 export const STATUS_LABELS = [
@@ -46,6 +47,14 @@ const BUILT_IN: readonly Declaration[] = [
   traefik('service', 'Traefik'),
   // Only these have the 503 of a Service without endpoints, but they are off by default.
   traefik('router', 'Traefik routers'),
+  // Only these have the 404 of a route that is gone. They count for no workload.
+  {
+    name: 'traefik_entrypoint_requests_total',
+    type: 'counter',
+    exporter: ENTRY_POINTS,
+    where: [['protocol', '=~', 'http']],
+    requests: { protocol: 'http', status: ['code'], route: [], backend: ['entrypoint'] },
+  },
   {
     name: 'envoy_cluster_upstream_rq',
     type: 'counter',

@@ -2,6 +2,7 @@
 /** Polls all sources, each at its own pace, so that a slow query of histograms delays no memory sample. */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { PrometheusStatus, SourceReading } from '../../base/domain/polled.ts';
+import { ENTRY_POINTS } from '../../base/domain/stopped-route.ts';
 import { ApiFailure, type JsonApi } from './http-api.ts';
 import { bucketsPart, PART, surveysOf } from './promql.ts';
 import { queryAt, type Row } from './query-api.ts';
@@ -69,7 +70,11 @@ export class PrometheusPoller {
       sources: found.map((source) => ({
         id: source.id,
         exporter: source.exporter,
-        provides: source.kind === 'requests' || source.kind === 'calls' ? source.kind : source.id,
+        provides:
+          (source.kind === 'requests' && source.exporter !== ENTRY_POINTS) ||
+          source.kind === 'calls'
+            ? source.kind
+            : source.id,
         hasBuckets: this.#mayHave(bucketsPart(source)),
         ...(this.#readings.get(source.id) ?? NOT_READ),
       })),

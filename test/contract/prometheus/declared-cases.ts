@@ -132,6 +132,10 @@ export const EXPOSED: Readonly<Record<string, readonly Exposed[]>> = {
   // Traefik 3.7 wrote these codes for a WebSocket and a gRPC call that both succeeded.
   'edge/traefik-0': [
     ...tenth(traefik, 'code', WEB),
+    ...tenth(of('counter', 'traefik_entrypoint_requests_total'), 'code', {
+      entrypoint: 'websecure',
+      protocol: 'http',
+    }),
     traefik({ ...WEB, protocol: 'websocket', code: '0' }),
     traefik({ ...WEB, protocol: 'grpc', code: '2' }),
     traefik({ ...WEB, service: 'shop-idle-80@kubernetes', code: '200' }, 0),
@@ -184,6 +188,7 @@ const UNTIMED = [
   'watched-0',
   'shop_haproxy_80',
   'shop/named',
+  'websecure',
 ];
 
 /** @param points what came of scrapes that are 30 s apart */

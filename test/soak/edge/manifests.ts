@@ -7,6 +7,8 @@ import { deployerOf, install, metadataOf, templateOf } from '../world/manifests.
 export const INGRESSES = { group: 'networking.k8s.io', resource: 'ingresses' } as const;
 export const SERVICES = { group: '', resource: 'services' } as const;
 export const PORT = 8080;
+/** In the model, its value is the status with which the proxy responds. */
+export const MIDDLEWARES = 'traefik.ingress.kubernetes.io/router.middlewares';
 
 export const hostOf = ({ name }: Service): string => `${name}.example.com`;
 

@@ -9,7 +9,7 @@ import { namespaceOf, PROXY, type Service } from '../episode.ts';
 import { ROUTES, STATUS } from '../telemetry/histograms.ts';
 import { type Context, type Gateway, REFUSED, type Result } from '../world/traffic.ts';
 import type { Pod, World } from '../world/world.ts';
-import { hostOf, INGRESSES, PORT, SERVICES } from './manifests.ts';
+import { hostOf, INGRESSES, MIDDLEWARES, PORT, SERVICES } from './manifests.ts';
 
 /** Traefik waits for a response without limit, so it is the client that gives up. That is logged as 499, not 504. */
 const CLIENT_TIMEOUT_MS = 10_000;
@@ -25,6 +25,8 @@ interface Route {
   readonly service: string;
   readonly pods: readonly Pod[];
   readonly port: number;
+  /** The status with which a middleware responds. */
+  readonly denial?: number;
 }
 
 interface Response {
@@ -97,6 +99,7 @@ export class Traefik implements Gateway {
       service: `${namespace}-${backend.name}-${backend.port.number}@kubernetes`,
       pods,
       port: spec.ports[0].targetPort,
+      denial: Number(ingress.metadata.annotations?.[MIDDLEWARES] ?? 0),
     };
   }
 
@@ -127,13 +130,15 @@ export class Traefik implements Gateway {
 
   #call(application: Service, route: Route | undefined, reach: (pod: Pod) => Result): Response {
     if (route === undefined) return { status: 404, ms: OWN_MS };
+    if (route.denial) return { status: route.denial, ms: OWN_MS, route };
     const pod = this.#pick(route.pods);
     if (pod === undefined) return { status: 503, ms: OWN_MS, route };
     const { ms, outcome } = route.port === PORT ? reach(pod) : REFUSED;
+    const denial = pod.program.status ?? this.#lasting('expired-token', application)?.size;
     const jitterMs =
       (this.#lasting('jitter', application)?.size ?? 0) * this.#random.between(0.5, 1.5);
     return {
-      status: ms > CLIENT_TIMEOUT_MS ? CLIENT_CLOSED : STATUS[outcome],
+      status: ms > CLIENT_TIMEOUT_MS ? CLIENT_CLOSED : (denial ?? STATUS[outcome]),
       ms: Math.min(CLIENT_TIMEOUT_MS, ms + jitterMs + OWN_MS),
       route,
       upstream: pod.ip,

@@ -36,6 +36,8 @@ export interface Program extends Startup {
   /** A rollback from this program ends a fault. */
   readonly isBad?: boolean;
   readonly defect?: Defect;
+  /** What a shared ingress gets from it in place of 200. */
+  readonly status?: number;
   readonly growth?: Growth;
   /** Until it listens, it grows to this share of its limit. */
   readonly startPeak?: number;

@@ -1397,7 +1397,7 @@ spec:
                     reason:
                       type: string
                       maxLength: 63
-                      description: One of QuotaExceeded, ServiceAccountMissing, PodsNotCreated, ClaimUnbound, NoCapacity, NodesCordoned, AffinityUnmet, TaintNotTolerated, Unschedulable, NotScheduled, VolumeUnavailable, ImageUnavailable, ConfigMissing, ContainerNotCreated, ProbePort, Evicted, NodeLost, ServiceSelector, ServicePort, ServiceProtocol, RouteBackend, ScaledToZero, KilledByProbe, OOMKilled, Crashing, NotReady, JobFailed, RunTooLong, RunsPileUp, ScheduleMissed.
+                      description: One of QuotaExceeded, ServiceAccountMissing, PodsNotCreated, ClaimUnbound, NoCapacity, NodesCordoned, AffinityUnmet, TaintNotTolerated, Unschedulable, NotScheduled, VolumeUnavailable, ImageUnavailable, ConfigMissing, ContainerNotCreated, ProbePort, Evicted, NodeLost, ServiceSelector, ServicePort, ServiceProtocol, RouteBackend, ResponsesStopped, ScaledToZero, KilledByProbe, OOMKilled, Crashing, NotReady, JobFailed, RunTooLong, RunsPileUp, ScheduleMissed.
                     message:
                       type: string
                       maxLength: 448

@@ -36,6 +36,11 @@ const missingConfigMap: Explains = (change, { outage }) =>
   (outage?.object === undefined
     ? change.fields.length === 0 || change.fields.some(({ how }) => how === 'removed')
     : outage.object.kind === 'ConfigMap' && outage.object.name === change.object.name);
+const named: Explains = (change, { outage }) =>
+  change.kind !== 'Replicas' &&
+  isEdit(change) &&
+  change.object.kind === outage?.object?.kind &&
+  change.object.name === outage.object.name;
 const placement = template(
   /nodeSelector|nodeName|affinity|tolerations|topology|scheduler|resources|ports|volumes/,
 );
@@ -55,6 +60,7 @@ const OF_OUTAGES: Readonly<Record<string, readonly Explains[]>> = {
   VolumeUnavailable: [template(/volume/)],
   ServiceProtocol: [service, template(/ports/)],
   RouteBackend: [service, (change) => change.kind === 'Route' && touches(change, /backends/)],
+  ResponsesStopped: [named],
   ScaledToZero: [(change) => change.kind === 'Replicas' && isRemoval(change)],
   ImageUnavailable: [template(/image/)],
   ConfigMissing: [missingConfigMap, template(/\.env|volume/)],

@@ -8,6 +8,7 @@ import { blockingWorkloads, type Deadlock, MAX_TOGETHER } from '../../../base/do
 import { visibleIn } from '../../../base/domain/disturbance.ts';
 import { type Evidence, isReportedByCallers, subjectKey } from '../../../base/domain/evidence.ts';
 import { type Diagnosis, diagnosisOf, type Plan } from '../../../base/domain/healing.ts';
+import { RESPONSES_STOPPED } from '../../../base/domain/outage.ts';
 import { isOnlyWatched } from '../../../base/domain/workload-kinds.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import {
@@ -18,6 +19,7 @@ import {
   summarise,
 } from '../../../kubernetes/objects/healing-action.ts';
 import { modeOf } from '../../change/watched-facts.ts';
+import { OF_DELAY } from '../../incidents/credit.ts';
 import { hasNotHelped } from '../../incidents/no-recovery.ts';
 import { located } from '../../safety/cures.ts';
 import { type AssessedCase, suspectRows } from '../diagnose/assessment/assessment.ts';
@@ -72,6 +74,16 @@ const due = (plans: readonly Plan[]): Omit<Offer, 'policy'> => {
 /** How the planner sees a fix that has not helped. Until its verification says so too, the next remedy needs approval. */
 const FAILED = { open: false, phase: 'Failed', reason: 'Ineffective' } as const;
 
+/** A denial may be meant, so it is only reported. If it makes other requests fail, a fix for those needs approval. */
+const forStoppedResponses = (offer: Offer, { symptoms }: AssessedCase): Offer => {
+  const hasFailures = symptoms.some((each) => !isStop(each) && !OF_DELAY.includes(each.detector));
+  return hasFailures
+    ? { ...offer, plans: offer.plans.map((plan) => ({ ...plan, needsApproval: true })) }
+    : { policy: offer.policy, plans: [] };
+};
+
+const isStop = ({ outage }: Evidence): boolean => outage?.reason === RESPONSES_STOPPED;
+
 export class Proposals {
   readonly #ports: HealingPorts;
   readonly #options: HealingOptions;
@@ -92,6 +104,7 @@ export class Proposals {
   ): Offer | undefined {
     const own = workloadUidOf(found);
     const offer = this.#offerOn(own, found, policies, actions);
+    if (offer && found.symptoms.some(isStop)) return forStoppedResponses(offer, found);
     const { deadlock } = found.symptoms[0];
     if (offer === undefined || deadlock?.kind !== 'Cycle') return offer;
     // A case has the evidence of one namespace, so a side in another one has no plan.

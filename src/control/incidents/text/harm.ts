@@ -74,8 +74,9 @@ export interface HarmText {
 
 const ofService = (facts: IncidentFacts, reading: Reading): HarmText | undefined => {
   const { outage, diagnosis } = facts.status;
-  if (outage?.service === undefined) return undefined;
+  if (outage === undefined) return undefined;
   const { workload, service, reason } = outage;
+  if (service === undefined && reason !== 'ResponsesStopped') return undefined;
   const { isPast, period } = periodOf(
     facts,
     reading,
@@ -85,8 +86,8 @@ const ofService = (facts: IncidentFacts, reading: Reading): HarmText | undefined
   const verbs =
     diagnosis?.doubt === undefined ? ['has been', 'was'] : ['may have been', 'may have been'];
   const way =
-    reason === 'RouteBackend'
-      ? 'on one of its routes'
+    reason === 'RouteBackend' || reason === 'ResponsesStopped'
+      ? `on ${service ? 'one' : 'most'} of its routes`
       : `through ${service === workload ? 'its Service' : `Service ${service}`}`;
   return {
     workload,

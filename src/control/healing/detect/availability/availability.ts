@@ -18,10 +18,12 @@ import { type Outage, UNAVAILABLE } from '../../../../base/domain/outage.ts';
 import { isBatch } from '../../../../base/domain/workloads/batch.ts';
 import type { ControllerPorts } from '../../../../kubernetes/cache/ports.ts';
 import type { WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';
+import { OF_DELAY } from '../../../incidents/credit.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
 import type { HealingPorts } from '../../ports.ts';
 import type { EvidenceStore } from '../evidence-store.ts';
 import type { PlatformWatch } from '../platform/platform-watch.ts';
+import { StopWatch } from '../stopped-responses/stop-watch.ts';
 import { foldAlikeJobs } from './alike-jobs.ts';
 import type { Finding } from './finding.ts';
 import { Lookups } from './lookups.ts';
@@ -66,7 +68,11 @@ const recalledIn = oncePer(
       incidents.filter(isUnresolved).flatMap(({ metadata, spec, status }) => {
         const { outage, diagnosis } = status ?? {};
         if (outage === undefined || diagnosis === undefined) return [];
+        const suspect = status?.changes?.find((each) => each.suspect);
         const recalled = {
+          message: outage.message,
+          advice: diagnosis.advice?.replace(`${outage.workload}: `, ''),
+          ...(suspect && { object: { kind: suspect.kind, name: suspect.name } }),
           reason: outage.reason,
           service: outage.service,
           sinceMs: Date.parse(diagnosis.since),
@@ -89,7 +95,7 @@ const outageOf = (found: Finding, ready: number, workload: WorkloadFacts): Outag
   return {
     reason,
     message: message.slice(0, OUTAGE_LIMITS.message).toWellFormed(),
-    advice: `${fix}: kubectl ${command} -n ${workload.ref.namespace}`,
+    advice: found.advice ?? `${fix}: kubectl ${command} -n ${workload.ref.namespace}`,
     ready,
     desired: isBatch(workload.ref) ? 0 : workload.desiredReplicas,
     nodes: [...nodes].slice(0, OUTAGE_LIMITS.nodes),
@@ -156,6 +162,7 @@ export class Availability {
   readonly #store: EvidenceStore;
   readonly #platform: PlatformWatch;
   readonly #lookups: Lookups;
+  readonly #stops: StopWatch;
   /** By workload and parameters. */
   #watches: Watches = new Map();
   #dueAtMs: MonoMs = Number.NEGATIVE_INFINITY;
@@ -169,6 +176,7 @@ export class Availability {
     this.#ports = ports;
     this.#store = store;
     this.#lookups = new Lookups(ports);
+    this.#stops = new StopWatch(ports);
   }
 
   /** Evaluates every selected workload, if that is due. Only the leader reads Events and Nodes. */
@@ -178,6 +186,11 @@ export class Availability {
     this.#dueAtMs = clock.monoMs() + INTERVAL_MS;
     const [nowMs, before] = [clock.wallMs(), this.#watches];
     this.#watches = new Map();
+    this.#stops.round(
+      watched
+        .flatMap(({ policy, targets }) => (triggersOf(policy).length > 0 ? targets.workloads : []))
+        .flatMap(({ ref, desiredReplicas }) => (desiredReplicas > 0 ? ref : [])),
+    );
     const watchers = watched.flatMap(({ policy, targets }) =>
       triggersOf(policy).map(({ trigger, ...limits }) => {
         const symptoms = this.#store
@@ -185,7 +198,12 @@ export class Availability {
           .filter((each) => each.symptom && !each.outage);
         const byWorkload = Map.groupBy(symptoms, subjectKey);
         const subjects = targets.workloads.map((workload) => ({
-          ...this.#verdictOn(workload, { ...limits, nowMs }, before),
+          ...this.#verdictOn(
+            workload,
+            { ...limits, nowMs },
+            before,
+            byWorkload.get(workload.ref.uid),
+          ),
           workload,
           pods: isBatch(workload.ref) ? [] : state.podsOf(workload.ref.uid),
           symptomMs: byWorkload
@@ -228,7 +246,12 @@ export class Availability {
     );
   }
 
-  #verdictOn(workload: WorkloadFacts, limits: Limits, before: Watches): Verdict {
+  #verdictOn(
+    workload: WorkloadFacts,
+    limits: Limits,
+    before: Watches,
+    symptoms: readonly Evidence[] = [],
+  ): Verdict {
     const { state } = this.#ports;
     const { eventsOf, nodes, failuresAt } = this.#lookups;
     const key = `${workload.ref.uid} ${limits.afterMs} ${limits.afterChangeMs} ${limits.nodeWithinMs} ${limits.platform}`;
@@ -236,6 +259,9 @@ export class Availability {
     const known = this.#watches.get(key);
     if (known !== undefined) return known.verdict;
     const watch = before.get(key)?.watch ?? new WorkloadWatch(recalled, limits.nowMs);
+    if (recalled && !before.has(key)) this.#stops.recall(workload.ref, recalled);
+    // A stop has no remedy, so it must not take the place of a fault that may have one.
+    const isFailing = symptoms.some(({ detector }) => !OF_DELAY.includes(detector));
     const failingNodes = limits.platform ? this.#platform.failingNodes : undefined;
     const verdict = watch.look(
       {
@@ -244,6 +270,7 @@ export class Availability {
         recalled: recalled?.service,
         changesSince: (fromMs) => state.changes.of(workload.ref, fromMs),
         recalledReason: recalled?.reason,
+        stop: isFailing ? undefined : this.#stops.of(workload.ref),
       },
       { ...limits, eventsOf, nodes, failuresAt, failingNodes },
     );

@@ -14,6 +14,8 @@ export interface Finding
   readonly fix: string;
   /** Arguments of kubectl that show more, without the namespace. */
   readonly command: string;
+  /** Replaces `fix` and `command`. */
+  readonly advice?: string | undefined;
   /** The pods that have this reason; the message is about the first. */
   readonly pods?: readonly PodFacts[];
   readonly container?: string;

@@ -31,7 +31,7 @@ const CONFIRMATION_MS = 10_000;
 /** A pod that took longer has probably lost its readiness in between. */
 const LONGEST_START_MS = 1_800_000;
 
-const OF_ROUTES: readonly unknown[] = ['RouteBackend', 'ScaledToZero'];
+const OF_ROUTES: readonly unknown[] = ['RouteBackend', 'ScaledToZero', 'ResponsesStopped'];
 
 /** The result of one evaluation. */
 export interface Verdict {
@@ -47,12 +47,16 @@ export interface Verdict {
 }
 
 /** What an open Incident records of the workload. */
-export interface Recalled extends Pick<IncidentOutage, 'service' | 'reason'> {
+export interface Recalled
+  extends Pick<IncidentOutage, 'service' | 'reason' | 'message'>,
+    Pick<Finding, 'object' | 'advice'> {
   readonly sinceMs: UnixMs;
 }
 
 type Given = Omit<Served, 'pods'> & {
   readonly state: Pick<ClusterState, 'podsOf' | 'runsOf'>;
+  /** Its good responses have stopped. Every other finding says more. */
+  readonly stop?: { readonly finding: Finding; readonly seenMs: UnixMs } | undefined;
   readonly recalledReason?: string | undefined;
   readonly changesSince?: (fromMs: UnixMs) => readonly WorkloadChange[];
 };
@@ -100,6 +104,8 @@ export class WorkloadWatch {
   #vacancy: { readonly pods: string; readonly sinceMs: UnixMs } | undefined;
   #overdueSinceMs: UnixMs | undefined;
   #hasServed = false;
+  /** When the objects last showed a fault. */
+  #faultyMs: UnixMs = 0;
   /** Since when no request may have reached it. */
   #downSinceMs: UnixMs | undefined;
   /** From when it is found unavailable until it has recovered. */
@@ -153,6 +159,7 @@ export class WorkloadWatch {
         (each) => isShort || evaluation.past || blocksRollout(each, workload, evaluation.nowMs),
       ),
     ].filter((each) => each !== null);
+    findings.push(...this.#ofStop(given, findings.length > 0 || service !== null, evaluation));
     const healthy =
       service === null && findings.length === 0 ? Math.min(ready, counted) + gated : 0;
     const isWell = healthy >= workload.desiredReplicas;
@@ -160,6 +167,12 @@ export class WorkloadWatch {
 
     const verdict = this.#verdict(findings, isWell, evaluation.nowMs);
     return { ...verdict, ready, endedMs: this.#endedMs };
+  }
+
+  /** Telemetry shows the end of another fault late, which must not look like a fix that has failed. */
+  #ofStop({ stop }: Given, isFaulty: boolean, { nowMs }: Evaluation): readonly Finding[] {
+    if (isFaulty) this.#faultyMs = nowMs;
+    return stop && stop.seenMs > this.#faultyMs + CALM_MS ? [stop.finding] : [];
   }
 
   #followOutage(healthy: number, desired: number, nowMs: UnixMs): void {

@@ -23,7 +23,7 @@ import { withoutNumbers } from '../../../../kubernetes/client/write-status.ts';
 import { isLeftOver, withoutSubject } from '../../../incidents/text/diagnosis.ts';
 import { isReplicated } from '../../../incidents/text/replication.ts';
 import { isOfEdit, type SuspectsState } from '../assessment/suspects.ts';
-import { adviceOnCause, firstCheck } from '../changes/advice.ts';
+import { adviceOnCause, adviceOnStop, firstCheck } from '../changes/advice.ts';
 import { concluded } from '../changes/concluded.ts';
 import type { Weighing } from '../changes/weighing.ts';
 import { worstImpact } from '../impact.ts';
@@ -103,6 +103,7 @@ const adviceOf = (
   const isReasonFirst = suspects.some(({ check }) => check === 'ReleaseMetReason');
   const outage = isReasonFirst ? outagesIn(namespace, found)[0]?.outage : found.outage;
   return (
+    (outage?.reason === 'ResponsesStopped' ? adviceOnStop(weighing) : undefined) ??
     adviceOnCause(conclusion) ??
     adviceFor(shown.suspects, shown.isConfirmed, {
       symptoms: symptomsIn(namespace, found),

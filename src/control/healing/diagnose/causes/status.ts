@@ -191,6 +191,11 @@ const causeOfFinding = (
 const whyNoStep = (found: FaultCase, shown: IncidentDiagnosis | null): Standing => {
   if (isFinding(found)) return open('NoRemedy', whyNoRemedy(found.symptoms[0]));
   const { disturbance } = found;
+  if (found.outage?.reason === 'ResponsesStopped')
+    return open(
+      'NoRemedy',
+      'this is only reported, because the change may be meant to deny these requests',
+    );
   if (found.outage !== undefined)
     return open('NoRemedy', 'no action of the policy ends this outage, so it needs a manual fix');
   if (disturbance === null || !isSure(disturbance)) return inDoubt(found, shown);

@@ -13,7 +13,9 @@ import type { IncidentReport } from '../../../incidents/status.ts';
 import { objectsOf } from './concluded.ts';
 import type { Conclusion } from './conclusion.ts';
 import { dependentsText, forwardStep, isCreatedBy } from './dependents.ts';
-import { afterMigration } from './owner-command.ts';
+import { deployOf } from './deploy.ts';
+import { afterMigration, undoStep } from './owner-command.ts';
+import type { Weighing } from './weighing.ts';
 
 const BREAKS = 'first check that this breaks no other workload: ';
 const MAX_PURPOSE = 1_024;
@@ -88,6 +90,29 @@ export const adviceOnCause = (conclusion: Conclusion): string | undefined => {
     `${name}: ${check} in ${objectsOf(conclusion)}, and restart the pods after correcting them`,
     `describe secret/${shellQuoted(secrets.names[0] ?? '')} -n ${namespace}`,
   );
+};
+
+/** Nothing is offered for good responses that stop, so the advice is the command of the change's owner. */
+export const adviceOnStop = (weighing: Weighing | undefined): string | undefined => {
+  const { suspects: [suspect] = [], deployed, leads = [] } = weighing ?? {};
+  if (suspect === undefined) return undefined;
+  const { change, workload } = suspect;
+  const [remedy, command] = remedyOf(suspect);
+  const ofDeploy =
+    deployed &&
+    deployOf(
+      deployed,
+      leads.map(({ row }) => row),
+    )?.undo;
+  const lead = `${workload.name}: if these requests should be served, `;
+  if (ofDeploy) return `${lead}${ofDeploy.purpose}: ${ofDeploy.command}`;
+  // Kubernetes does not record who deletes an object or a field.
+  const step = undoStep(change, workload.namespace);
+  if (step)
+    return `${workload.name}: ${remedy}. If a deploy did this, ${step.purpose}: ${step.command}`;
+  return command
+    ? withCommand(lead + remedy, command)
+    : withCommand(`${workload.name}: ${remedy}`, `apply -n ${workload.namespace} -f MANIFEST`);
 };
 
 /** Helm would write its stored values over an edit by hand. The advice on one template alone knows its pods. */
