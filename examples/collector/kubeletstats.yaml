@@ -11,6 +11,7 @@ receivers:
     # The kubelet samples about every 10 s: a shorter interval returns the same values.
     collection_interval: 10s
     auth_type: serviceAccount
+    # If the nodes have IPv6 addresses, put the variable in square brackets.
     endpoint: https://${env:K8S_NODE_IP}:10250
     # Set to true where the kubelet's certificate is not signed by the cluster's CA (kubeadm and
     # kind, unless `serverTLSBootstrap` is on): the error is `certificate signed by unknown authority`.

@@ -76,7 +76,7 @@ export const SETTINGS = {
   otlpGrpcAddress: {
     schema: address,
     default: '0.0.0.0:4317',
-    help: 'listen address for OTLP/gRPC',
+    help: 'listen address for OTLP/gRPC; in every listen address, 0.0.0.0 includes IPv6',
   },
   otlpHttpAddress: {
     schema: address,

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { listenHost } from '../../base/domain/listen-host.ts';
 import { type Page, text } from './page.ts';
 
 /** What the operator says about itself; each answer is computed at the time of the request. */
@@ -127,7 +129,7 @@ export const startHttp = async (
   server.maxConnections = 128;
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
-    server.listen(address.port, address.host, resolve);
+    server.listen(address.port, listenHost(address.host), resolve);
   });
   const bound = server.address();
   return {

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Serves the routes of the shared console over TLS, on a port of their own, to callers whom the API server knows. */
+
 import { once, setMaxListeners } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
+import { listenHost } from '../../base/domain/listen-host.ts';
 import { HomeostatError } from '../../base/errors.ts';
 import type { Log } from '../../base/instrumentation/log.ts';
 import { TlsCredentials } from '../../ingestion/otlp/trust/tls-credentials.ts';
@@ -97,7 +99,7 @@ const listen = async (config: Settings, { host, port }: Address, parts: Parts) =
     server.closeAllConnections();
     await client.close();
   };
-  await once(server.listen(port, host), 'listening').catch(async (error: unknown) => {
+  await once(server.listen(port, listenHost(host)), 'listening').catch(async (error: unknown) => {
     await close();
     throw error;
   });

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { constants as cryptoConstants } from 'node:crypto';
 import { once } from 'node:events';
 import {
@@ -10,6 +11,7 @@ import {
 } from 'node:http2';
 import type { AddressInfo, Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
+import { listenHost } from '../../../base/domain/listen-host.ts';
 import { BodyBuffer } from '../server/body-buffer.ts';
 import type { Reader, Reservation } from '../server/budget.ts';
 import type { ExportJob, ReceiverAnswer } from '../server/port-messages.ts';
@@ -100,7 +102,7 @@ export class PeerServer {
 
   /** Starts to listen. @returns the port. @throws what the system says */
   async listen(host: string, port: number): Promise<number> {
-    await once(this.#server.listen({ host, port }), 'listening');
+    await once(this.#server.listen({ host: listenHost(host), port }), 'listening');
     return (this.#server.address() as AddressInfo).port;
   }
 

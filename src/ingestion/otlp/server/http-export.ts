@@ -81,7 +81,7 @@ const routeOf = (context: ReceiverContext, exchange: HttpExchange): Routed | Ref
   const speaksFor = sender?.speaksFor;
   return {
     route: { signal, contentType, encoding, ...(speaksFor !== undefined && { speaksFor }) },
-    sender: sender?.name ?? socket.remoteAddress ?? '',
+    sender: sender?.name ?? socket.remoteAddress?.replace(/^::ffff:/, '') ?? '',
   };
 };
 

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { createServer as createSecureServer, type TLSSocket } from 'node:tls';
+import { listenHost } from '../../../base/domain/listen-host.ts';
 import type { TlsCredentials } from '../trust/tls-credentials.ts';
 import { type BookedConnection, ConnectionBook, UNBOOKED_CONNECTIONS } from './connection-book.ts';
 import type { ReceiverContext } from './receiver-context.ts';
@@ -172,7 +174,7 @@ export class OtlpPort {
 
   /** Starts to listen. @returns the port. @throws what the system says */
   async listen(host: string, port: number): Promise<number> {
-    await once(this.#server.listen({ host, port }), 'listening');
+    await once(this.#server.listen({ host: listenHost(host), port }), 'listening');
     this.#server.on('error', ignore);
     return (this.#server.address() as AddressInfo).port;
   }
