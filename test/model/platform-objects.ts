@@ -89,6 +89,12 @@ export const app = (
 export const dns = (pods: readonly string[], ageS = 400) =>
   app('kube-system/coredns', pods, { ageS, labels: { 'k8s-app': 'kube-dns' } });
 
+export const openShiftDns = (pods: readonly string[], ageS = 400) =>
+  app('openshift-dns/dns-default', pods, {
+    ageS,
+    labels: { 'dns.operator.openshift.io/daemonset-dns': 'default' },
+  });
+
 export const service = (id: string): Json =>
   object('v1 Service', id, {
     spec: { selector: { app: id.split('/')[1] }, ports: [{ port: 443 }] },

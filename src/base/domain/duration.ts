@@ -7,13 +7,15 @@ export const DURATION_PATTERN = '^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$';
 
 const DURATION = new RegExp(DURATION_PATTERN);
 
+export const isDuration = (text: string): boolean => text.length <= 32 && DURATION.test(text);
+
 /**
  * Reads a duration such as `90s`, `1h30m` or `400ms`.
  * @returns milliseconds
  * @throws RangeError when the text does not match {@link DURATION_PATTERN}
  */
 export const durationMs = (text: string): number => {
-  if (text.length > 32 || !DURATION.test(text)) {
+  if (!isDuration(text)) {
     throw new RangeError(`must be a duration such as 90s or 1h30m, got ${JSON.stringify(text)}`);
   }
   let total = 0;

@@ -327,6 +327,10 @@ export class ClusterIndex implements ClusterState {
     return this.#namespaces.get('', name);
   }
 
+  namespaces(): readonly NamespaceFacts[] {
+    return this.#namespaces.list();
+  }
+
   namespaceAnnotations(name: string): Readonly<Record<string, string>> | null {
     return this.#namespaces.get('', name)?.annotations ?? null;
   }

@@ -176,6 +176,8 @@ export interface ClusterState {
   releaseOf(workload: WorkloadFacts): ReleaseId | null;
   /** `undefined`: not seen. */
   namespace(name: string): NamespaceFacts | undefined;
+  /** With shards, only those of this one. */
+  namespaces(): readonly NamespaceFacts[];
   /** Annotations of a namespace; `null`: not seen. */
   namespaceAnnotations(name: string): Readonly<Record<string, string>> | null;
   /** Those that can be healed. */

@@ -7,7 +7,7 @@ import type { NodeFacts } from '../../base/domain/healing.ts';
 import { isHealable, WATCHED_KINDS } from '../../base/domain/workload-kinds.ts';
 import type { ObjectEvent } from '../../control/healing/detect/availability/finding.ts';
 import { eventOf } from '../../control/healing/detect/availability/lookups.ts';
-import { DNS } from '../../control/healing/detect/platform/dns.ts';
+import { DNS_LISTS } from '../../control/healing/detect/platform/dns.ts';
 import { ClusterIndex } from '../../kubernetes/cache/cluster-index.ts';
 import { LOGGED, WATCHED, type WatchedResource } from '../../kubernetes/cache/cluster-state.ts';
 import { BUILT_IN, type ResourceType } from '../../kubernetes/client/resource.ts';
@@ -21,7 +21,7 @@ import {
 } from '../../kubernetes/objects/platform/platform-object.ts';
 import { type ObservedPod, observedPod } from '../../kubernetes/objects/pod-facts.ts';
 import { podCondition } from '../../kubernetes/objects/pod-trouble.ts';
-import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
+import { at, listAt, textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';
 import { bulkOf, watchedForm } from '../../kubernetes/objects/trimmed.ts';
 import type { Source } from './source.ts';
 import { changedAtMs, deletedAtMs } from './timestamps.ts';
@@ -76,6 +76,7 @@ export class Inventory {
   readonly nowMs: UnixMs;
   readonly state: ClusterIndex;
   readonly namespaces = new Set<string>();
+  readonly namespaceLabels = new Map<string, Readonly<Record<string, string>>>();
   readonly nodes: (NodeFacts & { readonly isLost: boolean })[] = [];
   readonly objects: PlatformObject[] = [];
   /** Objects that are neither pods nor workloads. */
@@ -138,25 +139,27 @@ export class Inventory {
       }
     };
     await Promise.all(Array.from({ length: LISTS_AT_ONCE }, work));
-    if ((namespace ?? DNS.namespace) !== DNS.namespace) await this.#readDns();
+    if (namespace && DNS_LISTS.every((each) => each.namespace !== namespace)) await this.#readDns();
     this.objects.sort((a, b) => (keyOf(a.ref) < keyOf(b.ref) ? -1 : 1));
   }
 
   async #readDns(): Promise<void> {
     const found: object[] = [];
-    const query = {
-      type: BUILT_IN.pods,
-      namespace: DNS.namespace,
-      labelSelector: `${DNS.label}=${DNS.name}`,
-    };
-    const why = await this.source.list(query, (raw) => found.push(raw));
-    if (why !== null) this.unseen.set("the cluster's DNS", why);
+    for (const place of DNS_LISTS) {
+      const why = await this.source.list({ type: BUILT_IN.pods, ...place }, (raw) =>
+        found.push(raw),
+      );
+      if (why !== null) this.unseen.set("the cluster's DNS", why);
+      if (why !== null || found.length > 0) break;
+    }
     this.dnsPods = found.flatMap((raw) => observedPod(raw) ?? []);
   }
 
   #keep(type: ResourceType, raw: object): void {
     const object = platformObject(type, raw);
     if (isTelling(object)) this.objects.push(object);
+    if (type.group === '' && type.kind === 'Namespace')
+      this.namespaceLabels.set(object.ref.name, textsAt(raw, 'metadata', 'labels'));
     if (type.kind !== 'Pod' && !WATCHED_KINDS.some(({ kind }) => kind === type.kind))
       this.otherCount += 1;
   }

@@ -24,6 +24,12 @@ interface Scope extends Timing {
   readonly settleMs: number;
 }
 
+/** Files may lack the Namespaces. */
+const allNamespacesOf = ({ namespaces, namespaceLabels }: Inventory): View['allNamespaces'] =>
+  namespaceLabels.size > 0 && [...namespaces].every((name) => namespaceLabels.has(name))
+    ? [...namespaceLabels].map(([name, labels]) => ({ name, labels }))
+    : undefined;
+
 const viewOf = (inventory: Inventory, subjects: readonly Evaluated[], scope: Scope): View => {
   const { state, objects, namespaces, unseen, events, changedMs, source } = inventory;
   // Files with the system's namespace and others were saved with -A.
@@ -36,6 +42,7 @@ const viewOf = (inventory: Inventory, subjects: readonly Evaluated[], scope: Sco
     // Without its Deployments, a route to one that is scaled to zero would seem abandoned.
     namespaces: unseen.has('deployments') ? new Set() : namespaces,
     dnsPods: inventory.dnsPods,
+    allNamespaces: allNamespacesOf(inventory),
     subjects,
     sees: (name) =>
       !unseen.has('pods') &&

@@ -235,6 +235,63 @@ it('reports a custom kind in its own namespace, and takes no failed read for a r
   expect(faults()).toMatchObject([{ metadata: { namespace: 'a' }, status: { state: 'Open' } }]);
 });
 
+it('reports a failure that every retry hides, until one succeeds', async () => {
+  policy(true);
+  const body = {
+    versions: [{ version: 'v1' }],
+    resources: [{ name: 'certificates', kind: 'Certificate' }],
+  };
+  stage.intercept = ({ resource }) =>
+    resource === '' ? { kind: 'ok', status: 200, body } : undefined;
+  let passedS = 0;
+  const stay = async (state: string, seconds: number) => {
+    put(
+      object('cert-manager.io/v1 Certificate', 'a/site', {
+        status: conditions(`Ready ${state}`, -passedS),
+      }),
+    );
+    passedS += seconds;
+    await stage.run(seconds);
+    return faults().map(({ status }) => status?.state);
+  };
+  await stay('False Failed', 45);
+  expect(await stay('Unknown Progressing', 90)).toEqual([]);
+  await stay('False Failed', 45);
+  expect(await stay('Unknown Progressing', 120)).toEqual(['Open']);
+  expect(await stay('True', 150)).toEqual(['Resolved']);
+});
+
+it('reports a dead webhook once a namespace matches it', async () => {
+  const labels = { mesh: 'old' };
+  policy(true);
+  put(webhook('Mutating', { namespaceSelector: { matchLabels: labels } }));
+  await stage.run(130);
+  expect(faults()).toEqual([]);
+  put(object('v1 Namespace', 'a', { metadata: { labels } }));
+  await stage.run(130);
+  expect(faults()).toHaveLength(1);
+});
+
+it.each([
+  ['ec2', 1],
+  ['auto', 0],
+])(
+  'blames DNS servers that are scaled to zero only for victims: nodes of type %s',
+  async (type, count) => {
+    const metadata = { labels: { 'eks.amazonaws.com/compute-type': type } };
+    policy(true);
+    put(
+      dns([]),
+      ['n1', 'n2'].map((name) => node(name, undefined, undefined, { metadata })),
+    );
+    await stage.run(90);
+    expect(faults()).toEqual([]);
+    put(app('a/web', ['n1 unready'], { ageS: -90 }));
+    await stage.run(100);
+    expect(faults()).toHaveLength(count);
+  },
+);
+
 it('reports a route whose workload was deleted, but none that rests or never had one', async () => {
   put(
     ['web', 'wiki', 'spare'].map((name) => [ingress(`shop/${name}`), service(`shop/${name}`)]),

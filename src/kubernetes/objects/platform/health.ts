@@ -14,6 +14,8 @@ export interface Trouble {
   readonly text: string;
   /** `null`: the object does not say. */
   readonly sinceMs: UnixMs | null;
+  /** The condition is Unknown, as during an attempt. */
+  readonly isUndecided?: boolean;
 }
 
 /** Reasons are identifiers that controllers choose freely, but from few words. */
@@ -116,6 +118,7 @@ export const healthOf = (
       type,
       text: shown.map(conditionText).join('; '),
       sinceMs: sinceMs === null ? null : Math.max(sinceMs, createdMs),
+      ...(first.status === 'Unknown' && { isUndecided: true }),
     };
   }
   if (failing.length === 0 && !conditions.some(({ type }) => good.test(type))) return undefined;

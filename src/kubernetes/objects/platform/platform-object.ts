@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the rules of the platform read of an object of any kind. */
+
 import type { ObjectName } from '../../../base/domain/change.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { WorkloadRef } from '../../../base/domain/entity.ts';
@@ -7,10 +8,11 @@ import type { Selector } from '../../../base/domain/label-selector.ts';
 import { WATCHED_KINDS } from '../../../base/domain/workload-kinds.ts';
 import { isControlPlane, nodeFacts } from '../placement.ts';
 import { controllerOf } from '../pod-facts.ts';
-import { at, countAt, listAt, textAt, timeAt } from '../raw-json.ts';
+import { at, countAt, listAt, textAt, textsAt, timeAt } from '../raw-json.ts';
 import { selectingBudget } from '../selecting-facts.ts';
 import { conditionsOf, conditionText, dialectOf } from './conditions.ts';
 import { healthOf, type Trouble } from './health.ts';
+import { withHistory } from './retries.ts';
 
 export interface Webhook {
   readonly name: string;
@@ -18,6 +20,12 @@ export interface Webhook {
   readonly service: ObjectName | undefined;
   readonly isIgnored: boolean;
   readonly resources: readonly string[];
+  readonly namespaceSelector: Selector;
+  readonly objectSelector: Selector;
+  /** All that it covers is known to have a namespace. `namespaceSelector` does not apply to anything else. */
+  readonly isNamespaced: boolean;
+  /** It was switched off, and left in place. */
+  readonly isOff: boolean;
 }
 
 export interface NodeState {
@@ -30,6 +38,8 @@ export interface NodeState {
   /** An autoscaler or the cloud is removing it. */
   readonly isLeaving: boolean;
   readonly isControlPlane: boolean;
+  /** EKS Auto Mode runs a DNS server on each node, outside any pod. */
+  readonly hasOwnDns: boolean;
 }
 
 export interface PlatformObject {
@@ -84,6 +94,7 @@ const node = (raw: object): Details => {
         timeAt(raw, 'metadata', 'deletionTimestamp') !== null ||
         taints.some((each) => LEAVING.test(textAt(each, 'key'))),
       isControlPlane: isControlPlane(nodeFacts(raw)),
+      hasOwnDns: at(raw, 'metadata', 'labels', 'eks.amazonaws.com/compute-type') === 'auto',
     },
   };
 };
@@ -98,6 +109,32 @@ const referenceTo = (
   return name === '' ? [] : [{ kind, namespace: place, name }];
 };
 
+const OPERATORS = ['In', 'NotIn', 'Exists', 'DoesNotExist'] as const;
+
+/** A saved file may have anything. What cannot be read excludes nothing. */
+const selectorOf = (raw: unknown): Selector => ({
+  matchLabels: textsAt(raw, 'matchLabels'),
+  matchExpressions: listAt(raw, 'matchExpressions').flatMap((each) => {
+    const operator = OPERATORS.find((name) => name === at(each, 'operator'));
+    const values = listAt(each, 'values').filter((value) => typeof value === 'string');
+    return operator ? { key: textAt(each, 'key'), operator, values } : [];
+  }),
+});
+
+const NAMESPACED =
+  /^(?:pods|services|configmaps|secrets|serviceaccounts|persistentvolumeclaims|deployments|replicasets|statefulsets|daemonsets|jobs|cronjobs|ingresses)(?:\/|$)/;
+
+const isNamespaced = (rule: unknown): boolean =>
+  at(rule, 'scope') === 'Namespaced' ||
+  listAt(rule, 'resources').every((each) => typeof each === 'string' && NAMESPACED.test(each));
+
+/** Istio selects by a label that nothing is meant to have. */
+const isOff = (webhook: unknown): boolean =>
+  ['namespaceSelector', 'objectSelector'].some(
+    (each) => at(webhook, each, 'matchLabels', 'istio.io/deactivated') === 'never-match',
+  ) ||
+  listAt(webhook, 'matchConditions').some((each) => textAt(each, 'expression').trim() === 'false');
+
 const webhooks = (raw: object): Details => ({
   webhooks: listAt(raw, 'webhooks').map((each) => ({
     name: textAt(each, 'name'),
@@ -106,6 +143,10 @@ const webhooks = (raw: object): Details => ({
     resources: listAt(each, 'rules')
       .flatMap((rule) => listAt(rule, 'resources'))
       .filter((name) => typeof name === 'string'),
+    namespaceSelector: selectorOf(at(each, 'namespaceSelector')),
+    objectSelector: selectorOf(at(each, 'objectSelector')),
+    isNamespaced: listAt(each, 'rules').every(isNamespaced),
+    isOff: isOff(each),
   })),
 });
 
@@ -224,7 +265,10 @@ export const platformObject = (
   const isWorkload =
     kind === 'Pod' || WATCHED_KINDS.some((each) => each.kind === kind && each.group === group);
   const health = isWorkload ? undefined : healthOf(raw, dialectOf(kind, group));
-  const [trouble, deletion] = [health === 'Well' ? undefined : health, deletionOf(raw)];
+  const [trouble, deletion] = [
+    health === 'Well' ? undefined : health && withHistory(health, raw),
+    deletionOf(raw),
+  ];
   const details = DETAILS.get(`${kind}.${group}`)?.(raw);
   const said = deletion?.obstacles.join() ?? trouble?.text;
   return {

@@ -1,44 +1,78 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds that the cluster's DNS has no server. Pure. */
+
 import { isOfProgram } from '../../../../base/domain/outage.ts';
+import { hasReplicas } from '../../../../base/domain/workload-kinds.ts';
 import { hasEnded } from '../availability/evictions.ts';
 import { absenceOf, backendOf } from './backends.ts';
 import { explained, type PlatformFinding, type View } from './finding.ts';
 
-/** Distributions name the Service differently, but all keep this label for CoreDNS. */
-export const DNS = { namespace: 'kube-system', label: 'k8s-app', name: 'kube-dns' } as const;
-const SERVICE = {
-  apiVersion: 'v1',
-  kind: 'Service',
-  namespace: DNS.namespace,
-  name: DNS.name,
-  uid: '',
+interface Place {
+  readonly namespace: string;
+  readonly service: string;
+  readonly label: string;
+  readonly value: string;
+}
+
+/** Distributions name the Service differently, but all keep this label for CoreDNS, except OpenShift. */
+const USUAL: Place = {
+  namespace: 'kube-system',
+  service: 'kube-dns',
+  label: 'k8s-app',
+  value: 'kube-dns',
 };
+const OPENSHIFT: Place = {
+  namespace: 'openshift-dns',
+  service: 'dns-default',
+  label: 'dns.operator.openshift.io/daemonset-dns',
+  value: 'default',
+};
+
+/** Where to list the servers, for whoever does not see all pods. The second is needed only if the first has none. */
+export const DNS_LISTS = [USUAL, OPENSHIFT].map(({ namespace, label, value }) => ({
+  namespace,
+  labelSelector: `${label}=${value}`,
+}));
+
 /** A server fails before its probe says so. */
 const PROBE_MS = 60_000;
 
 /** What has worked for this long without these servers does not need them: they may be left over from another DNS. */
 export const DNS_HARMS_WITHIN_MS = 1_800_000;
 
-export const deadDns = (view: View): readonly PlatformFinding[] => {
-  const { state, subjects, nowMs, dnsPods = state.pods(DNS.namespace) } = view;
-  const pods = dnsPods.filter(
-    ({ facts }) => facts.labels[DNS.label] === DNS.name && !hasEnded(facts),
+const haveNodesOwnDns = ({ objects }: View): boolean => {
+  const nodes = objects.flatMap(({ node }) => node ?? []);
+  return nodes.length > 0 && nodes.every(({ hasOwnDns }) => hasOwnDns);
+};
+
+const findingsAt = (
+  { namespace, service: name, label, value }: Place,
+  view: View,
+): readonly PlatformFinding[] => {
+  const { state, subjects, nowMs, dnsPods = [] } = view;
+  const service = { apiVersion: 'v1', kind: 'Service', namespace, name, uid: '' };
+  const listed = dnsPods.filter(({ facts }) => facts.namespace === namespace);
+  const pods = (listed.length > 0 ? listed : state.pods(namespace)).filter(
+    ({ facts }) => facts.labels[label] === value && !hasEnded(facts),
   );
   // With Cloud DNS, GKE has its kube-dns scaled to zero.
   const workloads = state
-    .workloads(DNS.namespace)
+    .workloads(namespace)
     .filter(
       ({ podLabels, ref, desiredReplicas }) =>
-        podLabels[DNS.label] === DNS.name && (desiredReplicas > 0 || ref.name !== DNS.name),
+        podLabels[label] === value && (desiredReplicas > 0 || ref.name !== value),
     );
-  const absence = pods.length + workloads.length > 0 && absenceOf(SERVICE, pods, workloads, view);
-  if (!absence || backendOf(SERVICE, view).pods.some(({ facts }) => facts.ready)) return [];
-  const fromMs = (absence.sinceMs ?? view.seenSinceMs?.(SERVICE) ?? nowMs) - PROBE_MS;
+  const absence = pods.length + workloads.length > 0 && absenceOf(service, pods, workloads, view);
+  if (!absence || backendOf(service, view).pods.some(({ facts }) => facts.ready)) return [];
+  if (haveNodesOwnDns(view)) return [];
+  const isStopped =
+    workloads.length > 0 &&
+    workloads.every(({ ref, desiredReplicas }) => desiredReplicas === 0 && hasReplicas(ref.kind));
+  const fromMs = (absence.sinceMs ?? view.seenSinceMs?.(service) ?? nowMs) - PROBE_MS;
   const follows = (atMs: number): boolean => atMs >= fromMs && atMs - fromMs <= DNS_HARMS_WITHIN_MS;
   const harmed = subjects.filter(({ workload, finding, symptomMs = 0 }) => {
     if (
-      workload.podLabels[DNS.label] === DNS.name ||
+      workload.podLabels[label] === value ||
       pods.some(({ facts }) => facts.uid === finding?.pods?.[0]?.uid)
     )
       return false;
@@ -52,15 +86,20 @@ export const deadDns = (view: View): readonly PlatformFinding[] => {
   return [
     {
       ...absence,
-      object: SERVICE,
+      object: service,
       reason: 'DnsUnavailable',
       message: `the cluster's DNS ${absence.message}`,
       level: 'Outage',
       impact: 'no pod can look up a name',
       fix: 'repair the DNS servers before anything else: what has failed since may recover with them',
       ...(harmed.length > 0 && { waitMs: 0 }),
+      // Something else may have taken their place.
+      ...(isStopped && harmed.length === 0 && { note: 'DNS servers that are scaled to zero' }),
       victims: harmed.map(explained),
       forVictims: "the cluster's DNS was already down when this began",
     },
   ];
 };
+
+export const deadDns = (view: View): readonly PlatformFinding[] =>
+  [USUAL, OPENSHIFT].flatMap((place) => findingsAt(place, view));

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import type { NamespaceFacts } from '../../../../api/cluster-healing-policy.ts';
 import type { ObjectName } from '../../../../base/domain/change.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import type { ServiceFacts, WorkloadRef } from '../../../../base/domain/entity.ts';
@@ -40,8 +41,10 @@ export interface View {
   readonly eventsOf: EventsOf;
   /** Whether the state has all pods and Services of a namespace. */
   readonly sees: (namespace: string) => boolean;
-  /** The DNS servers, if their namespace is not seen. */
+  /** The DNS servers of the namespaces that are not seen. */
   readonly dnsPods?: readonly ObservedPod[] | undefined;
+  /** Missing: some are not known. */
+  readonly allNamespaces?: readonly Pick<NamespaceFacts, 'name' | 'labels'>[] | undefined;
   readonly hasIngressClasses?: boolean;
   readonly hasStorageClasses?: boolean;
   /** Only a scan has it: the operator dates what it sees begin. */

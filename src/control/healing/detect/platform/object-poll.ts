@@ -3,6 +3,7 @@
  * Lists the objects of the platform at intervals. Their faults count only after minutes, and watches would cost a
  * connection for each kind and namespace of a shard.
  */
+
 import type { MonoMs, UnixMs } from '../../../../base/domain/clock.ts';
 import type { ApiReply } from '../../../../base/domain/cluster.ts';
 import type { WorkloadRef } from '../../../../base/domain/entity.ts';
@@ -14,6 +15,7 @@ import {
   type PlatformObject,
   platformObject,
 } from '../../../../kubernetes/objects/platform/platform-object.ts';
+import { afterFailure } from '../../../../kubernetes/objects/platform/retries.ts';
 import { listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 
 /** A long list is read less often. Steady denials would fire the alert HomeostatRightMissing. */
@@ -53,6 +55,18 @@ const bounded = (all: readonly PlatformObject[]): readonly PlatformObject[] =>
       ? own
       : own.sort((a, b) => Number(a.isWell) - Number(b.isWell)).slice(0, MAX_OBJECTS),
   );
+
+const withEarlierFailures = (
+  all: readonly PlatformObject[],
+  earlier: readonly PlatformObject[],
+) => {
+  const before = new Map(earlier.map(({ ref, trouble }) => [ref.uid, trouble]));
+  return all.map((each) =>
+    each.trouble
+      ? { ...each, trouble: afterFailure(each.trouble, before.get(each.ref.uid)) }
+      : each,
+  );
+};
 
 export class ObjectPoll {
   readonly #ports: Pick<ControllerPorts, 'cluster' | 'clock' | 'log'>;
@@ -125,9 +139,8 @@ export class ObjectPoll {
     const { served } = collection;
     if (reply?.kind === 'ok' && served) {
       const items = listAt(reply.body, 'items');
-      const objects = bounded(
-        items.map((raw) => platformObject({ ...served, group }, Object(raw))),
-      );
+      const now = bounded(items.map((raw) => platformObject({ ...served, group }, Object(raw))));
+      const objects = collection.isCustom ? withEarlierFailures(now, collection.objects) : now;
       Object.assign(collection, { state: 'Read', objects, readMs });
       return Math.min(PAUSE_MS.most, PAUSE_MS.least + PAUSE_MS.perObject * items.length);
     }

@@ -11,7 +11,7 @@ import type { HealingOptions } from '../../ports.ts';
 import type { Finding } from '../availability/finding.ts';
 import type { Lookups } from '../availability/lookups.ts';
 import { AFTERMATH_MS, type Harm, isAftermath } from './aftermath.ts';
-import { DNS, DNS_HARMS_WITHIN_MS } from './dns.ts';
+import { DNS_HARMS_WITHIN_MS, DNS_LISTS } from './dns.ts';
 import { kubectl, type PlatformFinding, SETTLE_MS, type Subject, type View } from './finding.ts';
 import { ObjectPoll } from './object-poll.ts';
 import { emptyRoutes } from './routes.ts';
@@ -59,6 +59,14 @@ const byUid = (watchers: readonly Watcher[]): ReadonlyMap<string, Subject> =>
 const namespacesIn = (watchers: readonly Watcher[]) =>
   new Set(watchers.map(({ policy }) => policy.metadata.namespace));
 
+const unseenDnsPods = (lookups: Lookups, sees: View['sees']): View['dnsPods'] => {
+  for (const { namespace, labelSelector } of DNS_LISTS) {
+    const pods = sees(namespace) ? [] : lookups.pods(namespace, labelSelector);
+    if (pods?.length !== 0) return pods ?? [];
+  }
+  return [];
+};
+
 export class PlatformWatch {
   readonly #poll: ObjectPoll;
   /** What has lasted, and is there now. */
@@ -100,7 +108,8 @@ export class PlatformWatch {
         ? [...platformFindings(view), ...this.#slowCrashes(view, open)]
         : emptyRoutes(view);
     this.#remember(
-      found.filter(({ note }) => !note),
+      // Without its date, a stopped DNS would be blamed for every later crash.
+      found.filter(({ note, reason }) => !note || reason === 'DnsUnavailable'),
       open,
       view.nowMs,
     );
@@ -191,11 +200,7 @@ export class PlatformWatch {
     const sees = (namespace: string): boolean =>
       state.isCurrent(['pods', 'services'], namespace) &&
       shard?.namespaces().has(namespace) !== false;
-    const readsDns =
-      enabled.size > 0 &&
-      shard !== undefined &&
-      watchNamespaces.length === 0 &&
-      !sees(DNS.namespace);
+    const readsDns = enabled.size > 0 && shard !== undefined && watchNamespaces.length === 0;
     return {
       state,
       sees,
@@ -209,9 +214,9 @@ export class PlatformWatch {
       subjects: [...this.#subjects.values()],
       namespaces: namespacesIn(this.watchers),
       eventsOf: lookups.eventsOf,
-      dnsPods: readsDns
-        ? (lookups.pods(DNS.namespace, `${DNS.label}=${DNS.name}`) ?? [])
-        : undefined,
+      dnsPods: readsDns ? unseenDnsPods(lookups, sees) : undefined,
+      allNamespaces:
+        shard === undefined && watchNamespaces.length === 0 ? state.namespaces() : undefined,
       seenSinceMs: (object) => this.#seen.get(objectKey(object))?.finding.sinceMs,
       isAbandoned: (service, route) =>
         this.#owners.isOwnerDeleted(state, service) ?? open.has(objectKey(route)),
@@ -284,7 +289,8 @@ export class PlatformWatch {
         ...each,
         sinceMs: Math.min(before?.finding.sinceMs ?? nowMs, each.sinceMs ?? nowMs),
       };
-      this.#seen.set(key, { finding, seenMs: nowMs, isDue: open.has(key) || this.#isDue(finding) });
+      const isDue = !each.note && (open.has(key) || this.#isDue(finding));
+      this.#seen.set(key, { finding, seenMs: nowMs, isDue });
     }
     for (const [key, { seenMs }] of this.#seen)
       if (Math.abs(nowMs - seenMs) >= CALM_MS) this.#seen.delete(key);

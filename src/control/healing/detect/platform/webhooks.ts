@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds admission webhooks that cannot answer: by their backend, or by the pods that the API server refuses. Pure. */
+
 import { objectText, someOf } from '../../../../base/domain/platform.ts';
 import type {
   PlatformObject,
@@ -14,6 +15,7 @@ import {
   type Subject,
   type View,
 } from './finding.ts';
+import { mayBeCalled } from './webhook-reach.ts';
 
 type Configured = Webhook & { readonly configuration: PlatformObject };
 
@@ -34,15 +36,24 @@ const levelOf = (
     ? 'Outage'
     : 'Degraded';
 
+const noteOn = (all: readonly Webhook[]): string =>
+  all.every(({ isIgnored }) => isIgnored)
+    ? 'Webhooks that are skipped, because they have no backend'
+    : 'Webhooks without a backend that match nothing';
+
 const findingOf = (
   all: readonly Configured[],
   failing: readonly Subject[],
   view: View,
 ): readonly PlatformFinding[] => {
-  const enforced = all.filter(({ isIgnored }) => !isIgnored);
-  const { name, service, configuration } = (enforced[0] ?? all[0]) as Configured;
-  const backend = backendOf(service, view);
+  const backend = backendOf(all[0]?.service, view);
   const { absence, workloads } = backend;
+  const hasRefused = ({ name, isOff }: Webhook) =>
+    !isOff && failing.some(({ finding }) => finding?.webhook?.name === name);
+  const enforced = all.filter(
+    (each) => !each.isIgnored && (!absence || mayBeCalled(each, view) || hasRefused(each)),
+  );
+  const { name, service, configuration } = (enforced[0] ?? all[0]) as Configured;
   const refused = failing.filter(
     (each) =>
       enforced.some((hook) => hook.name === each.finding?.webhook?.name) &&
@@ -69,10 +80,7 @@ const findingOf = (
         sinceMs: sinceMs === null ? null : Math.max(sinceMs, configuration.createdMs),
         isUndated: absence.sinceMs === null,
         ...(refused.length > 0 && { waitMs: 0 }),
-        note:
-          enforced.length > 0
-            ? undefined
-            : 'Webhooks that are skipped, because they have no backend',
+        note: enforced.length > 0 ? undefined : noteOn(all),
       },
     ];
   }
