@@ -53,8 +53,8 @@ spec:
     spec:
       serviceAccountName: node-collector
       securityContext:
+        # The image has its own user ID, and OpenShift refuses one that the pod sets.
         runAsNonRoot: true
-        runAsUser: 10001
         seccompProfile: { type: RuntimeDefault }
       # Every node has containers to watch, also one that takes no ordinary pods.
       tolerations:

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // What the operator may do to pods with the account and the admission policy of the chart, on a real API server
 // with the real controllers: a pod leaves its ReplicaSet and comes back, and nothing else of it can be changed.
+// The API server checks who changes an owner, as OpenShift's does.
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { ApiReply, ClusterPort } from '../../src/base/domain/cluster.ts';
 import { RELEASED, SERVING, WITHDRAWN } from '../../src/base/domain/marks.ts';
+import { refusalText } from '../../src/base/domain/refusal-cause.ts';
 import { FORCE } from '../../src/base/domain/repair-site.ts';
 import { systemClock } from '../../src/base/instrumentation/system-clock.ts';
 import { actions } from '../../src/control/healing/actions/index.ts';
@@ -26,11 +29,17 @@ let cluster: ControlPlane;
 let port: ClusterPort;
 
 beforeAll(async () => {
-  cluster = await startControlPlane({ name: 'pod-limits', kwok: true });
+  cluster = await startControlPlane({
+    name: 'pod-limits',
+    kwok: true,
+    extraArgs: {
+      'kube-apiserver': ['--enable-admission-plugins=OwnerReferencesPermissionEnforcement'],
+    },
+  });
   const install = ['install', 'homeostat', CHART, '-n', NAMESPACE, '--create-namespace'];
   await Promise.all([
     cluster.addKwokNodes(1),
-    mustHelm([...install, '--set', 'replicas=0'], cluster.kubeconfigPath),
+    mustHelm([...install, '--set', 'replicas=0,rbac.podOwners=true'], cluster.kubeconfigPath),
     apply(cluster, [namespaceObject(SHOP)]),
   ]);
   await apply(cluster, [webDeployment(SHOP)]);
@@ -244,6 +253,39 @@ describe('the account of the chart', () => {
       return body.status?.typeChecking;
     });
     expect(status).toEqual({});
+  });
+
+  it('may evict a pod, and delete only one whose repair is granted', async () => {
+    const pods = { group: '', version: 'v1', resource: 'pods', dryRun: true } as const;
+    const metadata = { namespace: SHOP, name: await aPod() };
+    expect(await port.send({ ...pods, ...metadata, verb: 'delete' })).toMatchObject({
+      status: 403,
+      message: expect.stringContaining('pod-owners'),
+    });
+    const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata };
+    expect([
+      await port.send({ ...pods, ...metadata, verb: 'create', subresource: 'eviction', body }),
+      await port.send({ ...pods, namespace: 'db', name: 'etcd-0', verb: 'delete' }),
+    ]).toMatchObject([{ kind: 'ok' }, { kind: 'ok' }]);
+  });
+
+  it('names the chart value if it may not change an owner', async () => {
+    const path = `/apis/rbac.authorization.k8s.io/v1/clusterroles/${NAMESPACE}-homeostat`;
+    const { body } = await cluster.request<{ rules: Record<string, string[]>[] }>('GET', path);
+    const rules = body.rules.filter(
+      ({ verbs, resources }) => `${verbs} ${resources}` !== 'delete pods',
+    );
+    await cluster.request('PATCH', path, { rules });
+    const operation = {
+      op: 'replace',
+      path: '/metadata/ownerReferences/0/blockOwnerDeletion',
+      value: false,
+    };
+    const { status, message } = await cluster.waitFor('the role has changed', async () => {
+      const reply = await patch(await aPod(), [operation], true);
+      return reply.kind === 'refused' ? reply : undefined;
+    });
+    expect(refusalText(status, message)).toContain('rbac.podOwners');
   });
 
   it('is the only one that is limited', async () => {

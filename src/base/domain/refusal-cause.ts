@@ -32,10 +32,13 @@ export const refusalCause = (status: number, message: string): RefusalCause | nu
 };
 
 /** What the API server said, with the remedy where it names none. */
-export const refusalText = (status: number, message: string): string =>
-  refusalCause(status, message) === 'twoBudgets'
+export const refusalText = (status: number, message: string): string => {
+  if (message.includes("cannot set an ownerRef on a resource you can't delete"))
+    return `${message}; the chart value \`rbac.podOwners=true\` allows that for pods`;
+  return refusalCause(status, message) === 'twoBudgets'
     ? `${message} Remove one of them: \`kubectl get pdb\` in the pod's namespace lists them.`
     : message;
+};
 
 /** Keeps who refused a request, and drops the explanation, in which validation and webhooks quote the object. */
 export const withoutQuotedValues = (message: string): string =>

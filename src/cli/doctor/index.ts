@@ -15,6 +15,7 @@ import { leftoverScaling } from './leftover-scaling.ts';
 import { metricsServer } from './metrics-server.ts';
 import { nextStep } from './next-step.ts';
 import { permissions } from './permissions.ts';
+import { podOwners } from './pod-owners.ts';
 import { prometheus } from './prometheus.ts';
 import { queries } from './queries.ts';
 import { quorumSetup } from './quorum-setup.ts';
@@ -35,6 +36,7 @@ export const checks: readonly Check[] = [
   shards,
   collector,
   permissions,
+  podOwners,
   approvals,
   reverts,
   trials,

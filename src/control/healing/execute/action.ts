@@ -97,6 +97,8 @@ export interface ActionFacts<Params = unknown> {
   readonly params: Params;
   /** The parameters that the policy's step has now, which may have been edited since the record was written. */
   readonly policyParams?: unknown;
+  /** Before there is a record: {@link Action.resolve} could not choose the preferred variant. */
+  readonly isFallback?: boolean;
   /** The policy's `safety.minHealthy`. */
   readonly minHealthy?: number | string;
   /** True if the policy has the workload as a `resourceName`. */

@@ -123,7 +123,9 @@ const withFallback = (
 ): GatheredPlan | null => {
   if (result === undefined || !isForbidden(result)) return null;
   const variantOf = ({ actFacts }: ActionPreview): string =>
-    JSON.stringify(actFacts.kind === 'known' ? actFacts.value.params : null);
+    JSON.stringify(
+      actFacts.kind === 'known' ? [actFacts.value.params, actFacts.value.isFallback] : null,
+    );
   const preview = resolveAndPreview(
     action,
     gathered.input,

@@ -34,7 +34,9 @@ const params = z
   );
 
 const isReplacementFirst = (facts: ActionFacts): boolean =>
-  facts.record.spec ? startsReplacementFirst(facts.record.spec) : surgeBlocker(facts) === null;
+  facts.record.spec
+    ? startsReplacementFirst(facts.record.spec)
+    : !facts.isFallback && surgeBlocker(facts) === null;
 
 const WHY: Readonly<Record<string, string>> = {
   StuckUpdate:
@@ -115,11 +117,11 @@ export const restartWorkload: Action<'restartWorkload', z.output<typeof params>>
   },
   preconditions,
   approvalReason,
-  resolve: (facts) => {
+  resolve: (facts, denied) => {
     // A failed read must not decide that a pod is evicted first.
     if (facts.surroundings.kind === 'unknown')
       return { reason: 'FactMissing', message: facts.surroundings.missing };
-    const blocker = surgeBlocker(facts);
+    const blocker = surgeBlocker(facts) ?? denied;
     return {
       params: facts.params,
       fallbackReason: blocker && `the replacement cannot start first: ${blocker}`,

@@ -48,6 +48,7 @@ export const revert: Action<'revert', RevertParams> = underGit({
   preconditions,
   resolve: (facts, denied) =>
     denied !== null &&
+    facts.params.restartPods !== false &&
     (workloadsOf(facts).some(restarts) || editsOf(facts).some(({ checksums }) => checksums))
       ? { params: { ...facts.params, restartPods: false }, fallbackReason: denied }
       : { params: facts.params, fallbackReason: null },

@@ -56,6 +56,7 @@ export const resolveAndPreview = (
   if (!isVariant(found)) {
     return { ...previewAction(action, input), objection: { ...input, value: found } };
   }
-  const actFacts = { ...input, value: { ...input.value, params: found.params } };
+  const isFallback = found.fallbackReason !== null;
+  const actFacts = { ...input, value: { ...input.value, params: found.params, isFallback } };
   return previewAction(action, actFacts, found.fallbackReason);
 };
