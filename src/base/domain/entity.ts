@@ -87,6 +87,8 @@ export interface ContainerFacts {
     readonly finishedAtMs: UnixMs;
     /** A signal from outside ended it, as after a failed liveness probe. */
     readonly isStopped?: boolean;
+    /** That signal was SIGKILL. */
+    readonly isKilled?: boolean;
     /** Docker gives this exit code to every container of a node that was restarted. */
     readonly mayBeOfNode?: boolean;
     /** How long it had run. */

@@ -153,6 +153,8 @@ export interface PodFacts {
   readonly startsUntilMs?: UnixMs;
   /** While it is not Ready: when it got its node. Missing: at its creation, or not yet. */
   readonly scheduledAtMs?: UnixMs;
+  /** Only with Karpenter's protection, which counts from then. */
+  readonly startTimeMs?: UnixMs | null;
   /** Present if its containers are Ready and readiness gates are not: their condition types. */
   readonly closedGates?: readonly string[];
   readonly phase: string;

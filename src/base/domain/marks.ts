@@ -49,6 +49,9 @@ export const SERVING = 'homeostat.dev/serving';
 /** Its value while we keep clients off the pod. Any other value is somebody else's, and stays. */
 export const WITHDRAWN = 'withdrawn';
 
+/** Karpenter's annotation on a pod: `true`, or a duration from the pod's start. */
+export const DO_NOT_DISRUPT = 'karpenter.sh/do-not-disrupt';
+
 /** Namespaces of Kubernetes itself. */
 const SYSTEM_NAMESPACES: ReadonlySet<string> = new Set([
   'kube-system',

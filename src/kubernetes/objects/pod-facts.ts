@@ -12,6 +12,7 @@ import type {
 } from '../../base/domain/healing.ts';
 import { isNotReadyYet } from '../../base/domain/healing.ts';
 import type { HeapCeiling } from '../../base/domain/heap-ceiling.ts';
+import { DO_NOT_DISRUPT } from '../../base/domain/marks.ts';
 import { parseQuantity } from '../../base/domain/quantity-text.ts';
 import { isOnEachNode, isUndoneByAbort, workloadKind } from '../../base/domain/workload-kinds.ts';
 import { REPLICAS } from '../../base/domain/workloads/workload-kind.ts';
@@ -103,6 +104,7 @@ const lastTermination = (status: unknown): PodFacts['containers'][number]['lastT
       reason,
       finishedAtMs,
       ...(isStopped && { isStopped }),
+      ...(isStopped && at(terminated, 'exitCode') === 137 && { isKilled: true }),
       ...(at(terminated, 'exitCode') === 255 && { mayBeOfNode: true }),
       ...(startedMs > 0 && { ranMs: finishedAtMs - startedMs }),
     };
@@ -247,6 +249,7 @@ export const podFacts = (raw: unknown): PodFacts | null => {
     ...(ready && sinceMs !== null && writable !== undefined && { becameReadyMs: sinceMs }),
     ...startupOf(raw),
     ...waitsOf(raw),
+    ...(DO_NOT_DISRUPT in annotations && { startTimeMs: timeAt(raw, 'status', 'startTime') }),
     phase: textAt(raw, 'status', 'phase'),
     labels,
     annotations,

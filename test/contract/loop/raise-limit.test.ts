@@ -148,10 +148,10 @@ it('confirms no suspect setting because of the pods that its own remedy starts',
 });
 
 it.each([
-  ['100Mi', ['more Succeeded']],
+  ['100Mi', ['try Undone', 'more Succeeded']],
   ['20Mi', ['try Undone']],
 ])(
-  'tries more memory for a server that drops connections, if it uses enough: %s',
+  'tries a restart, and then more memory, for a server that drops connections, if it uses enough: %s',
   async (memory, results) => {
     const actions = [
       { name: 'more', raiseLimit: {} },
@@ -175,6 +175,7 @@ it.each([
     stage.server.remove(SERVICES, WEB);
     stage.server.put(SERVICES, { metadata: WEB, spec: service.spec });
     await (await stage.run(10)).decide();
+    if (results.length > 1) await (await stage.asked()).decide();
     expect(stage.records.map((each) => `${each.spec.step.name} ${each.status.phase}`)).toEqual(
       results,
     );

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Marks } from '../../../base/domain/marks.ts';
+import { durationMs, isDuration } from '../../../base/domain/duration.ts';
+import type { PodFacts } from '../../../base/domain/healing.ts';
+import { DO_NOT_DISRUPT, type Marks } from '../../../base/domain/marks.ts';
 import { PASS } from '../../../base/domain/verdict.ts';
 import type { Guard } from '../guard.ts';
 import { podText } from '../object-names.ts';
@@ -12,12 +14,24 @@ import { withFacts } from '../required-facts.ts';
  */
 const PERMITS: Marks = {
   'cluster-autoscaler.kubernetes.io/safe-to-evict': 'true',
-  'karpenter.sh/do-not-disrupt': 'false',
+  [DO_NOT_DISRUPT]: 'false',
 };
 
-const blockingAnnotation = (annotations: Marks): string | null => {
+const hasExpired = (
+  { annotations, startTimeMs, createdAtMs }: PodFacts,
+  nowMs: number,
+): boolean => {
+  const value = annotations[DO_NOT_DISRUPT] ?? '';
+  return isDuration(value) && nowMs >= (startTimeMs ?? createdAtMs) + durationMs(value);
+};
+
+const blockingAnnotation = (pod: PodFacts, nowMs: number): string | null => {
+  const { annotations } = pod;
   const name = Object.keys(PERMITS).find(
-    (each) => Object.hasOwn(annotations, each) && annotations[each] !== PERMITS[each],
+    (each) =>
+      Object.hasOwn(annotations, each) &&
+      annotations[each] !== PERMITS[each] &&
+      !(each === DO_NOT_DISRUPT && hasExpired(pod, nowMs)),
   );
   return name === undefined ? null : `${name}: ${JSON.stringify(annotations[name])}`;
 };
@@ -26,10 +40,9 @@ const blockingAnnotation = (annotations: Marks): string | null => {
 export const othersWishes: Guard<'othersWishes'> = {
   id: 'othersWishes',
   title: "Do the pod's cluster-autoscaler and Karpenter annotations allow eviction?",
-  check: ({ plan, target }) =>
+  check: ({ plan, target, nowMs }) =>
     withFacts({ target }, (known) => {
-      const annotation =
-        known.target === null ? null : blockingAnnotation(known.target.annotations);
+      const annotation = known.target === null ? null : blockingAnnotation(known.target, nowMs);
       if (annotation === null) return PASS;
       const message = `${podText(plan.target.pod)} has the annotation \`${annotation}\`, which Homeostat also respects: remove it from the pod template to let the pod be healed`;
       return { kind: 'Refuse', reason: 'Protected', message };

@@ -33,6 +33,7 @@ import { asStored, predictRollout, probePatch, templateIntents, templateUndo } f
 const WHY: Readonly<Record<string, string>> = {
   Cpu: 'is at its CPU limit',
   CpuBursts: 'is slow and uses half of its CPU limit or more, so it may be throttled',
+  Killed: 'keeps ending with exit code 137 although no probe kills it, which may be an OOM kill',
   Memory: 'keeps being OOM-killed',
   Outgrown: 'keeps being OOM-killed, although it served well at first with its new settings',
   WorkersKilled: 'keeps running but drops connections, as when its worker processes are OOM-killed',

@@ -42,7 +42,7 @@ export const whyNotInPlace = (facts: Facts): string | null => {
 
 export const whyNotTemplate = (facts: Facts): string | null => {
   const { ref, update } = facts.workload;
-  if (facts.trial?.suspicion === 'WorkersKilled')
+  if (facts.trial?.suspicion === 'WorkersKilled' || facts.trial?.suspicion === 'Killed')
     return 'OOM kills that are only suspected do not justify a new template';
   if (facts.trial?.suspicion === 'CpuBursts')
     return 'throttling that is only suspected does not justify a new template';

@@ -6,7 +6,7 @@ import type { Plan, PlanStep } from '../../../../base/domain/healing.ts';
 import { isLeak } from '../../diagnose/causes/problems.ts';
 import { RESOURCES } from '../../diagnose/limits/resources.ts';
 import type { Shortage } from '../../diagnose/limits/shortage.ts';
-import type { PlanInput, Remedy } from '../../plan/remedy.ts';
+import type { Candidate, PlanInput, Remedy } from '../../plan/remedy.ts';
 import type { TrialContext, TrialSubject } from '../../plan/trial-context.ts';
 import { OUTGROWN, planTrial, type TrialProposal } from '../../plan/trials.ts';
 import { type Params, raiseLimitParams } from './params.ts';
@@ -58,6 +58,7 @@ const suspectsOnlySettings = ({ suspects = [] }: PlanInput): boolean =>
   suspects.every(({ change }) => change.kind === 'ConfigMap' || isRestartOnly(change));
 
 const suspicionOf = (problem: PlanInput, shortage: Shortage): string => {
+  if (shortage.isUnexplainedKill) return 'Killed';
   if (shortage === problem.trial?.suspected)
     return shortage.resource === 'cpu' ? 'CpuBursts' : 'WorkersKilled';
   return shortage.isOutgrown && suspectsOnlySettings(problem)
@@ -86,7 +87,7 @@ const planFor = (problem: PlanInput, step: PlanStep): readonly Plan[] => {
     pods.some(({ uid }) => uid === pod.uid),
   );
   if (subject === undefined || (resource === 'memory' && isLeaking(trial, subject))) return [];
-  const ofMemory = trial.shortage ? bySurvival : byErrors;
+  const ofMemory = trial.shortage || shortage.isUnexplainedKill ? bySurvival : byErrors;
   const comparison = (resource === 'cpu' ? bySpeed : ofMemory)(subject.symptoms, shortage, params);
   if (comparison === undefined || (params.resource ?? resource) !== resource) return [];
   // A resize that the kubelet has refused has tried nothing, so the template gets one turn.
@@ -106,8 +107,12 @@ const planFor = (problem: PlanInput, step: PlanStep): readonly Plan[] => {
   }).map(withReachableGoal);
 };
 
+/** With cgroup v2, which most nodes have, the kernel kills no single worker. So a restart is likelier to help. */
+const ranked = (plan: Plan): Candidate =>
+  plan.trial?.suspicion === 'WorkersKilled' ? { ...plan, ranking: { isLastResort: true } } : plan;
+
 export const proposal: Omit<Remedy, 'id'> = {
   fits: 'Repeated OOM kills, also suspected ones of worker processes, or a slow workload whose pods are at or near their CPU limit, unless a leak, a change or a dependency explains it.',
   treats: 'Trial',
-  propose: (problem, steps) => steps.flatMap((step) => planFor(problem, step)),
+  propose: (problem, steps) => steps.flatMap((step) => planFor(problem, step)).map(ranked),
 };

@@ -35,6 +35,7 @@ import {
   type Limits,
   memoryShortage,
   type Shortage,
+  unexplainedKills,
   workerShortage,
 } from './shortage.ts';
 import { CORE, dependencies, reads } from './target.ts';
@@ -94,8 +95,21 @@ export class LimitFinder {
   async find(incident: Incident, found: FaultCase): Promise<Limits> {
     return {
       ...(await this.#observed(incident, found)),
-      suspected: this.#ofWorkers(incident, found) ?? this.#ofBursts(incident, found),
+      suspected:
+        this.#ofKills(incident, found) ??
+        this.#ofWorkers(incident, found) ??
+        this.#ofBursts(incident, found),
     };
+  }
+
+  /** The reason Crashing means that the Events were read, and name no probe. */
+  #ofKills({ spec }: Incident, { symptoms, disturbance }: FaultCase) {
+    const { uid } = spec.subject.workload;
+    if (disturbance && isSure(disturbance) && !isRootOf(disturbance, uid)) return undefined;
+    const crash = symptoms.find(
+      (each) => subjectKey(each) === uid && each.outage?.reason === 'Crashing',
+    );
+    return crash && unexplainedKills(this.#ports.state.podsOf(uid), beganAtMs(crash));
   }
 
   /** The cause is slow, which perhaps only its callers report, and uses much of its CPU limit. */

@@ -22,6 +22,8 @@ export interface Shortage {
   readonly runMs: number;
   /** The pods served much longer before their first kill than they do now, so the need arose after they had started. */
   readonly isOutgrown?: boolean;
+  /** The kills are not reported as OOM kills. */
+  readonly isUnexplainedKill?: boolean;
   /** What shows it, as a clause. */
   readonly observed: string;
 }
@@ -93,6 +95,27 @@ export const memoryShortage = (
           servedMs && servedMs.first > Math.max(AT_ONCE_MS, 3 * servedMs.last),
       ),
       observed: `container ${container} keeps being OOM-killed`,
+    };
+  }
+  return undefined;
+};
+
+/** containerd can miss an OOM kill, and then reports only its exit code (containerd#8893). The caller rules out the probes. */
+export const unexplainedKills = (
+  pods: readonly ObservedPod[],
+  sinceMs: UnixMs,
+): Shortage | undefined => {
+  for (const { pod, each, limit } of [...limited(pods, 'memory').values()].flat()) {
+    const { name: container, lastTermination: end, restartCount } = each;
+    if (!end?.isKilled || end.finishedAtMs < sinceMs - ONSET_LAG_MS || restartCount < 2) continue;
+    return {
+      resource: 'memory',
+      container,
+      limit,
+      pod: pod.facts,
+      runMs: end.ranMs ?? 0,
+      isUnexplainedKill: true,
+      observed: `container ${container} keeps being killed`,
     };
   }
   return undefined;

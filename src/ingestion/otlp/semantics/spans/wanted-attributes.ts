@@ -83,7 +83,7 @@ const TEXT_ROLES: Readonly<Record<string, number>> = {
 const ALL_ROLES = { ...ROLES, ...TEXT_ROLES };
 
 /** Attributes that hold the path of a request, or its whole URL. */
-export const PATH_ATTRIBUTES = ['url.path', 'http.target', 'http.url'] as const;
+export const PATH_ATTRIBUTES = ['url.path', 'http.target', 'http.url', 'http.path'] as const;
 export const FLAG_ATTRIBUTE = {
   key: 'feature_flag.key',
   variant: 'feature_flag.result.variant',

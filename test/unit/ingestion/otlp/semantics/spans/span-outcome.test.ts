@@ -95,6 +95,7 @@ describe('the traits of a span', () => {
 
   it.each<[Attributes, boolean]>([
     [{ 'url.path': '/ping' }, true],
+    [{ 'http.path': '/ping' }, true],
     [{ 'http.target': '/ping?full=1' }, true],
     [{ 'http.url': 'http://10.0.0.1:80/ping' }, true],
     [{ 'url.path': '/pings' }, false],
