@@ -26,18 +26,35 @@ export class Alertmanager {
     this.#child = spawn('prometheus-alertmanager', flags, { stdio: 'ignore' });
   }
 
-  /** Starts one that notifies a webhook of each change in a namespace, including what is resolved. */
-  static async start(address: string, webhook: string): Promise<Alertmanager> {
+  /**
+   * Starts one that notifies a webhook of each change in a namespace, including what is resolved.
+   * @param urgent gets what is critical, which inhibits lesser alerts of its name, as with the routes of kube-prometheus
+   */
+  static async start(address: string, webhook: string, urgent?: string): Promise<Alertmanager> {
     await ensureDebianPackages(['prometheus-alertmanager']);
     const folder = await mkdtemp(join(tmpdir(), 'alertmanager-'));
+    const critical = ['severity="critical"'];
     const config = {
       route: {
         receiver: 'hook',
         group_by: ['namespace'],
         group_wait: '1ms',
         group_interval: '50ms',
+        repeat_interval: '12h',
+        routes: urgent ? [{ matchers: critical, receiver: 'urgent' }] : [],
       },
-      receivers: [{ name: 'hook', webhook_configs: [{ url: webhook, send_resolved: true }] }],
+      inhibit_rules: urgent
+        ? [
+            {
+              source_matchers: critical,
+              target_matchers: ['severity=~"warning|info"'],
+              equal: ['namespace', 'alertname'],
+            },
+          ]
+        : [],
+      receivers: Object.entries({ hook: webhook, urgent: urgent ?? webhook }).map(
+        ([name, url]) => ({ name, webhook_configs: [{ url, send_resolved: true }] }),
+      ),
     };
     await writeFile(join(folder, 'config.yaml'), JSON.stringify(config));
     const started = new Alertmanager(address, folder);

@@ -66,7 +66,10 @@ interface AlertInput {
   readonly isShared: (alert: AlertKind) => boolean;
 }
 
-/** One alert lasts until the recovery. A second joins it only to page again. */
+/**
+ * One alert lasts until the recovery. A second joins it to page again. With `errorAsCritical` it always does: only a new
+ * alert makes Alertmanager notify, and in the same group it opens no second incident at the pager.
+ */
 const firingOnce = (
   before: Alerts,
   { episode, news, isAsking, audience, isNewPage }: AlertInput,
@@ -80,7 +83,8 @@ const firingOnce = (
   return ALERTS.filter(
     (alert) =>
       alert === 'Found' ||
-      (holds[alert] && (before.firing.includes(alert) || (begins && news === alert))),
+      (holds[alert] &&
+        (audience.errorAsCritical || before.firing.includes(alert) || (begins && news === alert))),
   );
 };
 
@@ -106,10 +110,11 @@ const firingByStage = (
 
 /** Computes the alerts of the next message. One whose severity changes ends, because that is a label. */
 export const nextAlerts = (before: Alerts, input: AlertInput): Alerts => {
-  const { onePage, nowMs } = input.audience;
+  const { onePage, errorAsCritical, nowMs } = input.audience;
   const firing: AlertKind[] =
     input.news === 'Resolved' ? [] : (onePage ? firingOnce : firingByStage)(before, input);
-  const alertSeverity = onePage ? input.severity : undefined;
+  const label = errorAsCritical && input.severity === 'error' ? 'critical' : input.severity;
+  const alertSeverity = onePage ? label : undefined;
   const ended = before.firing.map((alert) => ({
     alert,
     time: timeText(nowMs),

@@ -168,6 +168,7 @@ export class Delivery {
       impactLevel: routed.harm.level,
       followsImpact: receiver.severityFrom === 'impact',
       onePage: receiver.onePage === true,
+      errorAsCritical: receiver.address.errorAsCritical,
       medium: mediumOf(this.#format),
     };
   }

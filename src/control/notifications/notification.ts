@@ -128,6 +128,8 @@ export interface ReceiverAddress {
   readonly authorization?: string | undefined;
   /** For the Slack web API. */
   readonly channel?: string | undefined;
+  /** For Alertmanager, whose usual routes page only for `critical`. */
+  readonly errorAsCritical?: boolean | undefined;
   /** For PagerDuty. */
   readonly routingKey?: string | undefined;
 }

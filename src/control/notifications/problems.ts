@@ -89,6 +89,7 @@ export interface Audience {
   /** The receiver takes its severity from the impact. */
   readonly followsImpact: boolean;
   readonly onePage: boolean;
+  readonly errorAsCritical?: boolean | undefined;
   /** People read a channel. Alerts expire unless they are renewed. A pager keeps its alert until it is resolved. */
   readonly medium: 'channel' | 'alerts' | 'pager';
 }

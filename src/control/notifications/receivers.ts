@@ -60,7 +60,9 @@ const pagerDutySchema = z.strictObject({
 const ADDRESSES = {
   webhook: addressSchema,
   slack: addressSchema,
-  alertmanager: addressSchema,
+  alertmanager: addressSchema.extend({
+    errorAsCritical: z.boolean({ error: 'must be true or false' }).optional(),
+  }),
   teams: addressSchema.omit({ channel: true }),
   pagerduty: pagerDutySchema,
 } as const satisfies Record<FormatName, z.ZodObject>;
@@ -89,6 +91,10 @@ const receiverSchema = z
       .optional(),
   })
   .refine((receiver) => names.filter((name) => receiver[name]).length === 1, ONE_FORMAT)
+  .refine(
+    ({ onePage, alertmanager }) => onePage || !alertmanager?.errorAsCritical,
+    'must have `onePage: true` for `errorAsCritical`: without it, no alert has the severity `error`',
+  )
   .refine(
     ({ onePage, severityFrom }) => !(onePage && severityFrom === 'type'),
     'must not have `severityFrom: type` beside `onePage`, which takes the severity from the impact: remove one',

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Two real Alertmanagers behind one name, as behind a headless Service. Only the answer of DNS is made up.
+
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { parse } from 'yaml';
 import { post } from '../../../src/control/notifications/mail-room.ts';
+import { codeBlocks, textOf } from '../../docs/markdown.ts';
 import { MINUTE, Night, SECOND } from '../../model/night.ts';
 import { DEADLINE } from '../../patience.ts';
 import { Alertmanager } from '../../rig/alertmanager.ts';
@@ -83,4 +86,50 @@ it('reaches every replica, pages once, and resolves only what fired', async () =
     [APPROVAL, PERSON, PROBLEM].flatMap((name) => [`${name} firing`, `${name} resolved`]),
   );
   expect(new Set(night.results)).toEqual(new Set(['taken']));
+});
+
+it('pages for failing requests, and then for their fix, with the documented receiver and the usual routes', async () => {
+  const pager = await NoticeReceiver.start();
+  onTestFinished(() => pager.close());
+  const address = `${HOSTS[0]}:${new URL(pager.url).port}`;
+  const replica = await Alertmanager.start(address, `${pager.url}/other`, `${pager.url}/urgent`);
+  onTestFinished(() => replica.stop());
+  const [secret] = codeBlocks(textOf('docs/howto/get-notifications.md'));
+  const { receivers } = parse(parse(secret?.body ?? '').stringData['receivers.yaml']);
+  const receiver = receivers.find((each: object) => 'alertmanager' in each);
+  receiver.alertmanager.url = `http://${address}`;
+  const night = new Night(10 * SECOND, Date.now() - 30 * MINUTE);
+  onTestFinished(() => night.stop());
+  night.sendTo([receiver]);
+  let underWay: Promise<unknown> = Promise.resolve();
+  night.answer = (message) => {
+    const reply = post(message);
+    underWay = reply;
+    return reply;
+  };
+  const urgentAfter = async (count: number) => {
+    for (let step = 0; step < 6; step += 1) {
+      await night.clock.advance(10 * SECOND);
+      await underWay;
+    }
+    await vi.waitFor(() => expect(pager.received).toHaveLength(count), DEADLINE);
+    expect(pager.received.at(-1)?.path).toBe('/urgent');
+    return pager.received.at(-1)?.body;
+  };
+
+  const since = new Date(night.clock.wallMs()).toISOString();
+  const detector = 'ErrorRate';
+  const problems = [
+    { workload: 'web', workloadUid: 'web', detector, state: 'Firing', lastTransitionTime: since },
+  ];
+  night.say('web', { state: 'Open', reason: 'NoRemedy', problems, harm: {} }, 'web', {
+    detector,
+    since,
+  });
+  const { groupKey } = await urgentAfter(1);
+  night.ask('web');
+  expect(await urgentAfter(2)).toMatchObject({
+    groupKey,
+    commonAnnotations: { commands: expect.stringContaining('approve') },
+  });
 });

@@ -117,6 +117,22 @@ it.each([
   expect(firing()[0].annotations.commands).toContain('approve');
 });
 
+it('leaves no `error` behind when a receiver takes `errorAsCritical`, and raises no warning', async () => {
+  begin();
+  await play('fail ask');
+  const receiver = { name: 'alerts', alertmanager: { ...at('alerts'), errorAsCritical: true } };
+  expect(() => night.sendTo([receiver])).toThrow(/onePage/);
+  night.sendTo([{ ...receiver, onePage: true }]);
+  await play('fail fail');
+  expect(firing().map(({ labels }) => labels.severity)).toEqual(['critical', 'critical']);
+  await play('approve close wait');
+  expect(firing()).toEqual([]);
+  begin();
+  night.sendTo([{ ...receiver, onePage: true }]);
+  await play('slow');
+  expect(severities()).toEqual(['warning']);
+});
+
 it('has one open alert while users fail, one severity everywhere, and nothing open at the end', async () => {
   const steps = fc.constantFrom(
     ...Object.keys(STEPS).filter((each) => each !== 'other' && each !== 'close'),
