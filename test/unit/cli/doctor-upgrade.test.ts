@@ -234,3 +234,23 @@ it('goes by the newest pod while an upgrade rolls out', async () => {
   };
   expect([await asksForReverts(1), await asksForReverts(2)]).toEqual([true, false]);
 });
+
+it.each([
+  ['security.openshift.io', 'delete', 1],
+  ['security.openshift.io', 'none', 0],
+  ['example.com', 'delete', 0],
+])(
+  'with the API group %s and no verb %s, advises `rbac.podOwners` %i times',
+  async (name, denied, count) => {
+    const canned = new CannedTransport([]);
+    const request = async (sent: ApiRequest) => {
+      const verb = textAt(sent.body, 'spec', 'resourceAttributes', 'verb');
+      const body = { name, status: { allowed: verb !== denied } };
+      return verb || sent.path === `/apis/${name}`
+        ? { status: 200, headers: {}, body }
+        : canned.request(sent);
+    };
+    const { out } = await say({ request, close: () => canned.close() }, ['doctor', '-ojson']);
+    expect(out.match(/rbac\.podOwners/g) ?? []).toHaveLength(count);
+  },
+);

@@ -5,9 +5,7 @@ import { dirname, join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { readSaved } from '../../../src/cli/scan/files.ts';
-import { SavedObjects } from '../../../src/cli/scan/saved-objects.ts';
 import { parseSaved } from '../../../src/cli/scan/saved-text.ts';
-import { type ScanOptions, scan } from '../../../src/offline/scan/scan.ts';
 import {
   ago,
   app,
@@ -20,7 +18,6 @@ import {
   NOW_MS,
   node,
   object,
-  openShiftDns,
   ownedBy,
   refused,
   service,
@@ -28,26 +25,10 @@ import {
 } from '../../model/platform-objects.ts';
 import type { Json } from '../../soak/cluster/objects.ts';
 import { CannedTransport, say } from './canned-cluster.ts';
+import { BASE, custom, found, report } from './scanned-objects.ts';
 
-const BASE = [node('n1'), node('n2'), app('policy/other', ['n2']), service('policy/other')];
 const TEAMS = ['a', 'b', 'c'];
-
-const report = (objects: Json, options: Partial<ScanOptions> = {}) => {
-  const saved = new SavedObjects();
-  saved.add([BASE, objects]);
-  return scan(saved, { nowMs: NOW_MS, afterMs: 60_000, needs: [], ...options });
-};
-/** Each problem as its reason, and after `<` the name of its cause. */
-const found = async (...given: Parameters<typeof report>) =>
-  (await report(...given)).problems
-    .map(({ reason, causedBy }) => (causedBy ? `${reason}<${causedBy.name}` : reason))
-    .join(' ');
 const thrice = (text: string) => [text, text, text].join(' ');
-const custom = (type: string, text: string, ageS = 600, { status, ...fields }: Json = {}) =>
-  object(type.replace(' ', '/v1 '), 'a/it', {
-    status: { ...conditions(text, ageS), ...status },
-    ...fields,
-  });
 
 describe('conditions', () => {
   it.each([
@@ -369,76 +350,6 @@ it('finds the dead DNS behind the failures of one namespace', async () => {
   expect(await found([dns(['n2 unready']), app('a/web', ['n1 unready'])], { namespace: 'a' })).toBe(
     'DnsUnavailable NotReady<kube-dns',
   );
-});
-
-it.each([{}, { namespace: 'a' }])("finds OpenShift's DNS: %j", async (options) => {
-  const objects = [openShiftDns(['n2 unready']), app('a/web', ['n1 unready'])];
-  expect(await found(objects, options)).toMatch(/^DnsUnavailable .*NotReady<dns-default/);
-});
-
-it('takes DNS servers that are scaled to zero for no fault by themselves', async () => {
-  expect(await found(dns([]))).toBe('');
-});
-
-describe('a webhook without a backend', () => {
-  const labelled = (matchLabels: object) => ({ matchLabels });
-  const nothing = labelled({ mesh: 'old' });
-  const namespace = object('v1 Namespace', 'policy', { metadata: { labels: { mesh: 'new' } } });
-  it.each([
-    [{ namespaceSelector: nothing }, false],
-    [{ objectSelector: nothing }, false],
-    [{ matchConditions: [{ expression: 'false' }] }, false],
-    [
-      {
-        objectSelector: labelled({ 'istio.io/deactivated': 'never-match' }),
-        rules: [{ resources: ['*'] }],
-      },
-      false,
-    ],
-    [{ namespaceSelector: labelled({ mesh: 'new' }) }, true],
-    [
-      {
-        namespaceSelector: { matchExpressions: [null, { key: 'a', operator: 'NotIn', values: 1 }] },
-      },
-      true,
-    ],
-    [{ objectSelector: labelled({ app: 'other' }) }, true],
-    [{ namespaceSelector: nothing, rules: [{ resources: ['nodes'] }] }, true],
-    [{ objectSelector: nothing, rules: [{ resources: ['secrets'] }] }, true],
-  ])('with %j is a fault: %s', async (fields, isFault) => {
-    expect(await found([namespace, webhook('Mutating', fields)])).toBe(
-      isFault ? 'WebhookUnavailable' : '',
-    );
-  });
-
-  it('is a fault if the namespaces are unknown, or if it has refused a pod', async () => {
-    const hook = webhook('Mutating', { namespaceSelector: nothing });
-    expect(await found(hook)).toBe('WebhookUnavailable');
-    expect(await found([hook, namespace, refused('policy/web')])).toMatch(/^WebhookUnavailable/);
-  });
-});
-
-it.each<[string, string, string]>([
-  ['Unknown Progressing', 'HealthCheckFailed 900 70', 'ConditionFailed'],
-  ['False HealthCheckFailed', 'HealthCheckFailed 900 5', 'ConditionFailed'],
-  ['Unknown Progressing', 'HealthCheckFailed 70 70', ''],
-  ['Unknown Progressing', 'ReconciliationSucceeded 70 70, HealthCheckFailed 900 300', ''],
-  ['False HealthCheckFailed', 'HealthCheckFailed 9000 5, ReconciliationSucceeded 8000 605', ''],
-  [
-    'False HealthCheckFailed',
-    'HealthCheckFailed 9000 5, ReconciliationSucceeded 8000 900',
-    'ConditionFailed',
-  ],
-])('dates a Kustomization that is %s by its attempts: %s', async (ready, attempts, expected) => {
-  const history = attempts.split(', ').map((attempt) => {
-    const [lastReconciledStatus, ...ages] = attempt.split(' ');
-    const [firstReconciled, lastReconciled] = ages.map(Number).map(ago);
-    return { lastReconciledStatus, firstReconciled, lastReconciled };
-  });
-  const fields = { spec: { interval: '10m' }, status: { history } };
-  expect(
-    await found(custom('kustomize.toolkit.fluxcd.io Kustomization', `Ready ${ready}`, 5, fields)),
-  ).toBe(expected);
 });
 
 it('reads the custom kinds that it may, and names the others', async () => {
