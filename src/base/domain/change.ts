@@ -21,6 +21,9 @@ export type ChangeKind = keyof typeof CHANGE_KINDS;
 /** How long the kubelet may take to update a mounted ConfigMap. */
 export const MOUNT_DELAY_MS = 120_000;
 
+/** Whoever restores a value this soon after Homeostat's write is correcting drift. Later it is a new deploy. */
+export const OVERWRITE_MS = 30_000;
+
 export interface ChangedField {
   readonly path: string;
   /** Missing: it has another value. */
@@ -60,6 +63,8 @@ export interface ObservedChange {
   readonly previousSpec?: string;
   /** Whether it restores an earlier version; missing: none was seen. */
   readonly isUndo?: boolean;
+  /** It restores what Homeostat had replaced just before. */
+  readonly isOverwrite?: true;
   /** Of a Node. */
   readonly isControlPlane?: boolean;
 }

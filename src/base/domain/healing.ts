@@ -347,6 +347,8 @@ export interface ActionSummary {
   readonly finishedAtMs: UnixMs | null;
   /** For a rollback that suspended Argo CD or Flux: why that ended; `null` while it lasts. */
   readonly resumedFor?: string | null;
+  /** Says who has restored the values that it replaced. */
+  readonly overwritten?: string;
   /** For a revert: the digest of its values. */
   readonly digest?: string;
   /** For a trial: its problem, when that began, and what the comparison showed. */

@@ -133,6 +133,8 @@ export const summarise = (record: HealingAction): ActionSummary => {
     replacedAtMs: timeOrNull(status?.replacement?.readyAt),
     finishedAtMs: timeOrNull(status?.finishedAt),
     ...(spec.suspension !== undefined && { resumedFor: status?.suspension?.reason ?? null }),
+    ...(status?.phase === 'Failed' &&
+      status.reason === 'OwnedByController' && { overwritten: status.message ?? '' }),
     ...(spec.revert !== undefined && { digest: spec.revert.digest }),
     ...(spec.trial !== undefined && {
       trial: {

@@ -32,7 +32,7 @@ export const originKindOf = (manager: string): Origin['kind'] | undefined => {
   const [tool, isHelm] = [GIT_MANAGERS.get(manager), /helm/i.test(manager)];
   if (tool === undefined) return isHelm ? 'Helm' : undefined;
   if (tool === 'Flux') return isHelm ? 'HelmRelease' : 'Kustomization';
-  return 'Application';
+  return tool === 'Argo CD' ? 'Application' : undefined;
 };
 
 /** The manager decides, because labels outlast a change of tools. By default it is the tool that wrote last. */

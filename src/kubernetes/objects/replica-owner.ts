@@ -82,7 +82,13 @@ export const GIT_MANAGERS: ReadonlyMap<string, GitClaim['tool']> = new Map([
   ['argocd-application-controller', 'Argo CD'],
   ['kustomize-controller', 'Flux'],
   ['helm-controller', 'Flux'],
+  ['configsync.gke.io', 'Config Sync'],
+  ['fleetagent', 'Fleet'],
 ]);
+
+/** Only of these tools are the applications read, which a suspension and a pull request need. */
+export const hasApplications = (tool: string | null | undefined): boolean =>
+  tool === 'Argo CD' || tool === 'Flux';
 
 /** Helm 3 and plain `kubectl apply`. */
 const CLIENT_SIDE_DEPLOYERS: ReadonlySet<string> = new Set(['helm', 'kubectl-client-side-apply']);

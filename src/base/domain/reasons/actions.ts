@@ -34,9 +34,10 @@ export const GUARD_REASONS = {
   UnsupportedOwner: 'The pod has no owner, or one of a kind that is not healed.',
   NotResizable: 'The limit of this container cannot be raised, or not again.',
   NoWayBack: 'There is no previous pod template that is safe to roll back to.',
-  OwnedByGit: 'Argo CD or Flux would undo the rollback or the revert. Revert the change in Git.',
+  OwnedByGit:
+    'Argo CD, Flux, Config Sync or Fleet would undo the rollback or the revert. Revert the change in Git.',
   OwnedByController:
-    'Another controller owns the workload or its limits, and would undo the change. Make it in the owner that the message names.',
+    'Another controller owns the workload or its limits, and would undo the change, or has just done so. Make it in the owner that the message names.',
   TargetBusy:
     'A rollout, another action or a membership change is in progress, or `OnDelete` would give the new pod a newer template.',
   Conflict:

@@ -25,7 +25,7 @@ import type { IncidentStatus } from '../../../api/incident.ts';
 import type { ManualStep } from '../../../api/replication.ts';
 import type { Suspension } from '../../../api/suspension.ts';
 import type { AnalysisAnswer, AnalysisQuery } from '../../../base/domain/analysis.ts';
-import type { ObservedChange, WorkloadChange } from '../../../base/domain/change.ts';
+import type { ObjectName, ObservedChange, WorkloadChange } from '../../../base/domain/change.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { ApiRequest } from '../../../base/domain/cluster.ts';
 import type { ErrorClass, FaultKind, ReleaseEvidence } from '../../../base/domain/disturbance.ts';
@@ -332,7 +332,13 @@ export interface Action<Id extends string = string, Params = unknown>
     facts: ActionFacts<Params>,
   ): Pick<HealingAction['spec'], 'raisedLimit' | 'revert' | 'trial'>;
   /** For an action whose values are kept in the operator's Secret, not in its intents: the functions that know them. */
-  withValues?(values: Reversal): Pick<Action, 'request' | 'probe' | 'deployed'>;
+  withValues?(values: Reversal): Pick<Action, 'request' | 'probe' | 'deployed' | 'replaced'>;
+  /** The object of a write, with the test for the values that it replaced. Without it, the log of changes has to tell. */
+  replaced?(
+    intent: Intent,
+  ):
+    | { readonly object: ObjectName; readonly place: Place; isBack(live: unknown): boolean }
+    | undefined;
   /** The objects that are read while it settles, each with the test for a deploy since a time. */
   readonly deployed?: readonly {
     readonly place: Place;

@@ -149,6 +149,7 @@ export class Executor {
       ...shared,
       observer,
       epoch,
+      changes,
       action: {
         ...action,
         verify: (check) =>

@@ -9,9 +9,11 @@ import { setNewest } from '../../../base/domain/bounded-cache.ts';
 import {
   CHANGE_KINDS,
   type ChangeKind,
+  isOwnChange,
   MOUNT_DELAY_MS,
   type ObjectName,
   type ObservedChange,
+  OVERWRITE_MS,
   type WorkloadChange,
 } from '../../../base/domain/change.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
@@ -123,13 +125,19 @@ export class ChangeLog {
   }
 
   #withUndo(change: ObservedChange, version: string): ObservedChange {
-    const earlier = this.#entries
+    const entries = this.#entries
       .in(change.object.namespace)
       .filter(
         ({ change: { kind, object } }) =>
           kind === change.kind && keyOf(object) === keyOf(change.object),
-      )
-      .flatMap(({ replaced }) => replaced ?? []);
+      );
+    const [earlier, last] = [entries.flatMap(({ replaced }) => replaced ?? []), entries.at(-1)];
+    const isOverwrite =
+      last?.replaced === version &&
+      isOwnChange(last.change) &&
+      !isOwnChange(change) &&
+      change.atMs - last.change.atMs <= OVERWRITE_MS;
+    if (isOverwrite) return { ...change, isUndo: true, isOverwrite };
     return earlier.length === 0 ? change : { ...change, isUndo: earlier.includes(version) };
   }
 

@@ -15,7 +15,14 @@ import { type RevertParams, revertParams } from './params.ts';
 import { claims, editsOf, neededByPrevious, predict, restarts, workloadsOf } from './pods.ts';
 import { preconditions } from './preconditions.ts';
 import { proposal } from './propose.ts';
-import { deployedIn, intents, requestsWith, undoIntents, writtenObjects } from './requests.ts';
+import {
+  deployedIn,
+  intents,
+  replacedBy,
+  requestsWith,
+  undoIntents,
+  writtenObjects,
+} from './requests.ts';
 
 /** Writes only values that the operator has read itself, and only into fields that still have the changed ones. */
 export const revert: Action<'revert', RevertParams> = underGit({
@@ -77,7 +84,11 @@ export const revert: Action<'revert', RevertParams> = underGit({
     };
   },
   ...requestsWith([]),
-  withValues: (values) => ({ ...requestsWith(values.edits), deployed: deployedIn(values) }),
+  withValues: (values) => ({
+    ...requestsWith(values.edits),
+    deployed: deployedIn(values),
+    replaced: replacedBy(values),
+  }),
   settle,
   verify,
   undo: {

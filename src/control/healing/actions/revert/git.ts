@@ -7,7 +7,7 @@ import { SUSPENDED_BY } from '../../../../base/domain/marks.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
-import { GIT_MANAGERS } from '../../../../kubernetes/objects/replica-owner.ts';
+import { GIT_MANAGERS, hasApplications } from '../../../../kubernetes/objects/replica-owner.ts';
 import { lists, nameOf } from '../../../gitops/application.ts';
 import { shortCommit } from '../../../gitops/source-text.ts';
 import { deployHashOf, heldText, stubOf } from '../../../gitops/suspension.ts';
@@ -105,6 +105,12 @@ export const ownedByGit = (facts: Facts): string | null => {
   const edits = editsFromGit(facts);
   const [first] = edits;
   if (first === undefined || facts.params.git === 'Override') return null;
+  const other = edits.find(({ tool }) => !hasApplications(tool));
+  if (other !== undefined)
+    return sentence(
+      other,
+      `comes from ${other.tool}, which would undo a revert: revert the commit in Git`,
+    );
   if (facts.params.git !== 'Suspend')
     return sentence(
       first,

@@ -19,6 +19,7 @@ import { writeOf } from '../../diagnose/release/undo.ts';
 import type { Intent, Precondition } from '../../execute/action.ts';
 import { dataPreconditions, waitStep } from '../../execute/shared/data-safety.ts';
 import { withTimeToUpgrade } from '../../execute/shared/deploy/data-upgrade.ts';
+import { notOverwritten } from '../../execute/shared/deploy/overwritten.ts';
 import { autoscalerOf } from './adapters.ts';
 import { earlierReverts } from './approval.ts';
 import { type Edit, hasValues, isDeleted } from './edits.ts';
@@ -185,6 +186,7 @@ const hasProblem = ({ revert }: Facts, state: string): boolean =>
 
 /** What must hold before a change is reverted. */
 export const preconditions: readonly Precondition<RevertParams>[] = [
+  ofEachWorkload(notOverwritten),
   {
     title: 'Does an object differ from a version with which the workload was healthy?',
     reason: 'NoWayBack',

@@ -200,6 +200,19 @@ const OF_VALUES = ['restore', 'handBack', 'reapply'];
 const editAt = (edits: readonly Edit[], { path }: Intent): Edit | undefined =>
   edits.find(({ object }) => targetOf(object, null).path === path);
 
+export const replacedBy =
+  ({ edits }: Reversal): NonNullable<Action['replaced']> =>
+  (intent) => {
+    const edit = intent.verb === 'restore' ? editAt(edits, intent) : undefined;
+    return (
+      edit && {
+        object: edit.object,
+        place: placeOf(edit.object),
+        isBack: (live) => hasValues(edit, 'changed', live) && !hasValues(edit, 'healthy', live),
+      }
+    );
+  };
+
 /** The intents name no values, so their requests are built from the edits. */
 export const requestsWith = (edits: readonly Edit[]): Requests => ({
   request: (intent, { namespace, workload: own }, sending) => {

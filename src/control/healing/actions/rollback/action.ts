@@ -15,6 +15,7 @@ import { jobsOfRelease } from '../../diagnose/release/slow-start.ts';
 import { verdictOn } from '../../diagnose/release/verdict.ts';
 import type { Action, ActionFacts, Intent, IntentTarget } from '../../execute/action.ts';
 import { dependencies, unreadableDependencies } from '../../execute/shared/deploy/dependencies.ts';
+import { mayBeOverwritten } from '../../execute/shared/deploy/overwritten.ts';
 import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
 import {
   handBack,
@@ -142,6 +143,7 @@ export const rollback: Action<'rollback', RollbackParams> = {
       unreadConfigMaps(facts),
       unreadableDependencies(neededByPrevious(facts), facts),
       tooManyInARow(facts),
+      mayBeOverwritten(facts),
     ]
       .filter((each) => each !== null)
       .join('; ') || null,

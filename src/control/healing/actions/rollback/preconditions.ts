@@ -6,7 +6,7 @@ import { isMarked, NO_ROLLBACK } from '../../../../base/domain/marks.ts';
 import { isSuspendable } from '../../../../base/domain/workload-kinds.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
-import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
+import { gitToolOf, hasApplications } from '../../../../kubernetes/objects/replica-owner.ts';
 import { startingWithData } from '../../../safety/pod-data.ts';
 import { afterMigration } from '../../diagnose/changes/owner-command.ts';
 import { servedInstead } from '../../diagnose/release/last-healthy.ts';
@@ -27,6 +27,7 @@ import type { ActionFacts, Precondition } from '../../execute/action.ts';
 import { dataPreconditions } from '../../execute/shared/data-safety.ts';
 import { withTimeToUpgrade } from '../../execute/shared/deploy/data-upgrade.ts';
 import { missingDependencies } from '../../execute/shared/deploy/dependencies.ts';
+import { notOverwritten } from '../../execute/shared/deploy/overwritten.ts';
 import { previousLimitSuffices } from '../../execute/shared/deploy/previous-limit.ts';
 import { refusedLogin } from '../../execute/shared/deploy/refused-login.ts';
 import { criticalDaemonSets } from '../../execute/shared/node-at-risk.ts';
@@ -209,7 +210,7 @@ export const leftBehind = (facts: Facts): string | null => {
 const ownedByGit = ({ holder, from, to, isAbort }: RollbackPlan, facts: Facts): string | null => {
   const tool = gitToolOf(holder, 'template');
   if (tool === null || facts.params.git === 'Override' || isAbort) return null;
-  if (facts.params.git === 'Suspend')
+  if (facts.params.git === 'Suspend' && hasApplications(tool))
     return cannotSuspend(facts) ?? unrecognizable(facts, from, to);
   const [now, before] = [from, to].map(({ template }) =>
     listAt(template, 'spec', 'containers')
@@ -217,7 +218,7 @@ const ownedByGit = ({ holder, from, to, isAbort }: RollbackPlan, facts: Facts): 
       .join(', '),
   );
   const images = now === before ? '' : ` (${now}, previously ${before})`;
-  return `gets its template from ${tool}: revert the Git commit that created revision ${from.number}${images}, or set \`rollback.git\` to ${isSuspendable(facts.workload.ref.kind) ? 'Suspend or ' : ''}Override`;
+  return `gets its template from ${tool}: revert the Git commit that created revision ${from.number}${images}, or set \`rollback.git\` to ${isSuspendable(facts.workload.ref.kind) && hasApplications(tool) ? 'Suspend or ' : ''}Override`;
 };
 
 const stillStarting = (plan: RollbackPlan, facts: Facts): string | null => {
@@ -277,6 +278,7 @@ const stepIfHalf = (facts: Facts) => {
 
 /** What must hold before a template is rolled back. */
 export const preconditions: readonly Precondition<RollbackParams>[] = [
+  notOverwritten,
   {
     title:
       'If the diagnosis has cleared the last release: does the rollback go past an earlier one?',

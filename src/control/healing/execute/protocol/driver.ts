@@ -30,19 +30,21 @@ import type {
   ExecutionPorts,
   GuardDecision,
 } from '../executor-ports.ts';
+import { type OverwritePorts, OverwriteWatch } from './overwrite-watch.ts';
 import { begin, step } from './protocol.ts';
 import { dueIntent } from './record.ts';
-import type {
-  ClockReading,
-  ProtocolReply,
-  ProtocolRequest,
-  ProtocolState,
-  ProtocolTransition,
-  WakeOn,
+import {
+  type ClockReading,
+  finish,
+  type ProtocolReply,
+  type ProtocolRequest,
+  type ProtocolState,
+  type ProtocolTransition,
+  type WakeOn,
 } from './state.ts';
 
 /** What one drive needs. */
-export interface DriverPorts {
+export interface DriverPorts extends Pick<OverwritePorts, 'changes'> {
   /** Fenced for {@link DriverPorts.epoch}. */
   readonly cluster: ClusterPort;
   readonly analysis: Pick<Analysis, 'query'>;
@@ -268,6 +270,7 @@ export const driveRecord = async (
   const now = (): ClockReading => ({ wallMs: ports.clock.wallMs(), monoMs: ports.clock.monoMs() });
   const self = { epoch: ports.epoch, holder: ports.leadership.identity, action: ports.action };
   const listener = new ChangeListener(ports, signal);
+  const overwrites = new OverwriteWatch(ports);
   let { state, request } = begin(record, self, now());
   try {
     while (request.kind !== 'done') {
@@ -275,7 +278,8 @@ export const driveRecord = async (
         return { kind: 'stopped', record: state.record };
       }
       const reply = await perform(ports, state, request, { listener, signal });
-      const next = step(state, reply, now());
+      const ending = await overwrites.after(state.record, reply);
+      const next = ending ? finish(state, ending, now()) : step(state, reply, now());
       report(ports, state, next.state, { request, reply });
       const hasWaited = request.kind === 'wait' && !signal.aborted;
       ({ state, request } = hasWaited ? await waitWithCache(next, listener, now) : next);

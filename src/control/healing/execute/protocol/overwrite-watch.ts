@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Notices that another field manager has restored what an action replaced. Going on would only fight it. */
+import type { HealingAction } from '../../../../api/healing-action.ts';
+import { type ObservedChange, OVERWRITE_MS } from '../../../../base/domain/change.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { FIELD_MANAGER } from '../../../../base/domain/cluster.ts';
+import { phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
+import { listAt, textAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { type ReadPorts, readObject } from '../../../gather/reads.ts';
+import type { Action } from '../action.ts';
+import { doneTimes } from './record.ts';
+import type { ProtocolReply, TerminalStatus } from './state.ts';
+
+export interface OverwritePorts extends ReadPorts {
+  readonly action: Action;
+  /** The logged changes of the namespace. */
+  readonly changes?: () => readonly ObservedChange[];
+}
+
+type Overwrite = Pick<ObservedChange, 'object' | 'manager'>;
+
+/** Objects have their times in whole seconds, and a write is dated by its response. */
+const SLACK_MS = 2_000;
+/** Between two writes of an action, a run of one of these was probably under way already, and will not be repeated. */
+const ONE_OFF = /^(?:helm$|kubectl)/;
+
+const writerAfter = (live: unknown, doneMs: UnixMs): string | undefined =>
+  listAt(live, 'metadata', 'managedFields')
+    .filter((each) => textAt(each, 'subresource') !== 'status')
+    .map((each) => ({
+      manager: textAt(each, 'manager'),
+      afterMs: (timeAt(each, 'time') ?? 0) - doneMs,
+    }))
+    .filter(
+      ({ manager, afterMs }) =>
+        manager !== FIELD_MANAGER && afterMs >= -SLACK_MS && afterMs <= OVERWRITE_MS,
+    )
+    .sort((a, b) => b.afterMs - a.afterMs)[0]?.manager;
+
+/** Follows one HealingAction. */
+export class OverwriteWatch {
+  readonly #ports: OverwritePorts;
+  /** The writes that are known to have lasted. */
+  readonly #lasted = new Set<number>();
+
+  constructor(ports: OverwritePorts) {
+    this.#ports = ports;
+  }
+
+  /** Says how the action ends, if it has been overwritten. It looks with each observation and each check. */
+  async after(record: HealingAction, reply: ProtocolReply): Promise<TerminalStatus | undefined> {
+    if (reply.kind === 'observation' && reply.seen.kind === 'known')
+      return this.#ending(record, reply.seen.value.isRedeployed === true);
+    return reply.kind === 'woken' && phaseOf(record) === 'Verifying'
+      ? this.#ending(record, false)
+      : undefined;
+  }
+
+  async #ending(record: HealingAction, isRedeployed: boolean): Promise<TerminalStatus | undefined> {
+    const { suspension, intents } = record.spec;
+    const next = intents[doneTimes(record).length];
+    // A suspension has its own rules for a sync, and fields are handed back in any case.
+    if (suspension || next?.verb === 'handBack' || phaseOf(record) === 'Undoing') return undefined;
+    const { replaced } = this.#ports.action;
+    // Half of a revert must not stay.
+    if (replaced && next && !isRedeployed) return undefined;
+    const found = replaced ? await this.#read(record) : this.#logged(record);
+    if (found === undefined || (next && ONE_OFF.test(found.manager))) return undefined;
+    const [{ kind, name }, manager] = [found.object, found.manager || 'another client'];
+    const message = `${manager} restored its values in ${kind} ${name} within ${OVERWRITE_MS / 1_000} s of this fix, so the fix cannot last and is not offered again: make it in the source that ${manager} applies`;
+    return { phase: 'Failed', reason: 'OwnedByController', message };
+  }
+
+  #logged(record: HealingAction): Overwrite | undefined {
+    const done = doneTimes(record).map(Date.parse);
+    return this.#ports
+      .changes?.()
+      .find(
+        ({ isOverwrite, object: { kind, name }, atMs }) =>
+          isOverwrite &&
+          record.spec.intents.some(
+            ({ path }, seq) =>
+              path.endsWith(`/${kind.toLowerCase()}s/${name}`) &&
+              atMs >= (done[seq] ?? Infinity) - SLACK_MS,
+          ),
+      );
+  }
+
+  /** The log polls ConfigMaps, and may have seen neither write. */
+  async #read(record: HealingAction): Promise<Overwrite | undefined> {
+    const { action, clock } = this.#ports;
+    const all = doneTimes(record).map(async (time, seq) => {
+      const [intent, doneMs] = [record.spec.intents[seq], Date.parse(time)];
+      const written = intent && action.replaced?.(intent);
+      if (written === undefined || this.#lasted.has(seq)) return [];
+      const isLate = clock.wallMs() > doneMs + OVERWRITE_MS;
+      const read = await readObject(this.#ports, written.place);
+      if (read.kind === 'unknown') return [];
+      // Nothing records who has removed a field or an object, or when.
+      const manager = writerAfter(read.value, doneMs) ?? '';
+      if (written.isBack(read.value) && (manager || !isLate))
+        return [{ object: written.object, manager }];
+      if (isLate) this.#lasted.add(seq);
+      return [];
+    });
+    return (await Promise.all(all)).flat()[0];
+  }
+}

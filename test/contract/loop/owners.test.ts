@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Tools that put their values back. */
+import { expect, it } from 'vitest';
+import { say } from '../../model/people.ts';
+import type { Json } from '../../soak/cluster/objects.ts';
+import { BAD, GOOD, MAPS, RevertStage } from './revert-stage.ts';
+
+const policy = { safety: { cooldown: { perTarget: '10s', perAction: '1s' } } };
+const results = ({ records }: RevertStage) =>
+  records.map(
+    ({ spec, status }) => `${spec.step.name} ${status.finishedAt ? status.reason : status.phase}`,
+  );
+
+const released = async (manager: string) => {
+  const stage = await RevertStage.healthy({ policy });
+  stage.crashes = ({ containers }: Json) => containers[0].image !== 'web:1';
+  const deploy = (image: string) => {
+    const template = structuredClone(stage.cluster.templateOf('web'));
+    template.spec.containers[0].image = image;
+    stage.cluster.edit('web', { template }, manager);
+  };
+  deploy('web:2');
+  await stage.run(180, () => stage.action?.actedAt || stage.incident?.reason === 'OwnedByGit');
+  return { stage, deploy };
+};
+
+it.each([
+  ['Config Sync', 'configsync.gke.io'],
+  ['Fleet', 'fleetagent'],
+])('leaves a release of %s to Git', async (tool, manager) => {
+  const { stage } = await released(manager);
+  await stage.run(30);
+  expect([stage.records, stage.incident.reason]).toEqual([[], 'OwnedByGit']);
+  expect(stage.incident.message).toContain(tool);
+  console.log(
+    JSON.stringify([stage.incident.message, stage.incident.summary, stage.incident.source]),
+  );
+});
+
+it.each([0, 12])(
+  'stops a rollback that is overwritten after %i s, and asks only about a later deploy',
+  async (seconds) => {
+    const { stage, deploy } = await released('syncer');
+    await stage.run(seconds);
+    deploy('web:2');
+    await stage.run(10);
+    expect(results(stage)).toEqual(['back OwnedByController']);
+    await stage.run(120);
+    console.log(
+      JSON.stringify([
+        stage.incident.state,
+        stage.incident.reason,
+        stage.incident.message,
+        stage.incident.summary,
+      ]),
+    );
+    stage.kill();
+    await stage.run(90);
+    expect(results(stage)).toEqual(['back OwnedByController']);
+    expect(stage.incident.message).toContain('syncer restored');
+    deploy('web:3');
+    expect((await stage.asked()).action.phase, stage.incident.message).toBe('AwaitingApproval');
+  },
+);
+
+it.each([0, 12])('stops a revert whose ConfigMap is overwritten after %i s', async (seconds) => {
+  const stage = await (await RevertStage.healthy({ policy })).misconfigure(BAD, 'syncer');
+  say(stage.server, stage.records[0]);
+  await stage.run(30, () => stage.get(MAPS).data.URL === GOOD);
+  (await stage.run(seconds)).edit({ URL: BAD }, 'syncer');
+  (await stage.run(20)).restartPods();
+  await stage.run(180);
+  console.log(
+    JSON.stringify([
+      stage.incident.state,
+      stage.incident.reason,
+      stage.incident.message,
+      stage.incident.summary,
+    ]),
+  );
+  expect(results(stage)).toEqual(['undo OwnedByController']);
+  expect(stage.action.message).toContain('syncer');
+  expect((await stage.misconfigure('other', 'syncer')).action.phase, stage.incident.message).toBe(
+    'AwaitingApproval',
+  );
+});
