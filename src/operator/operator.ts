@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** One process: telemetry threads, access to the API server, executor, loop, health endpoints. */
 
+import { existsSync } from 'node:fs';
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { ResourceMetricsStore } from '../analysis/windows/resource-metrics.ts';
@@ -188,6 +189,7 @@ const createLoop = (
       argocdNamespace: config.argocdNamespace,
       argocdSuspendable: config.argocdSuspendable,
       platformKinds: config.platformKinds,
+      hasCgroupV1: existsSync('/sys/fs/cgroup/memory'),
       storesPlots: true,
       comparesReleases: true,
       keepsTrackRecords: true,

@@ -57,6 +57,7 @@ export interface Surroundings {
   readonly storesPlots: boolean;
   readonly sources?: SourceOptions;
   readonly platformKinds?: readonly string[];
+  readonly hasCgroupV1?: boolean;
 }
 
 /**
@@ -177,6 +178,7 @@ export class Operator {
         comparesReleases: true,
         keepsTrackRecords: true,
         platformKinds: around.platformKinds ?? [],
+        hasCgroupV1: around.hasCgroupV1 ?? false,
         ...(around.git && { argocdNamespace: 'argocd' }),
       },
     );

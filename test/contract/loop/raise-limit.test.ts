@@ -148,16 +148,25 @@ it('confirms no suspect setting because of the pods that its own remedy starts',
 });
 
 it.each([
-  ['100Mi', ['try Undone', 'more Succeeded']],
-  ['20Mi', ['try Undone']],
+  ['100Mi', 1, ['more Succeeded']],
+  ['100Mi', 2, ['try Undone', 'more Succeeded']],
+  ['20Mi', 1, ['try Undone']],
 ])(
-  'tries a restart, and then more memory, for a server that drops connections, if it uses enough: %s',
-  async (memory, results) => {
+  'tries more memory for a server that drops connections, if it uses enough: %s, cgroup v%i',
+  async (memory, cgroup, results) => {
     const actions = [
       { name: 'more', raiseLimit: {} },
       { name: 'try', restartWorkload: {} },
     ];
-    const stage = await trialStage({ adjust, replicas: 1, others: ['front'], policy: { actions } });
+    const prepare = ({ surroundings }: RevertStage) =>
+      Object.assign(surroundings, { hasCgroupV1: cgroup === 1 });
+    const stage = await trialStage({
+      adjust,
+      replicas: 1,
+      others: ['front'],
+      prepare,
+      policy: { actions },
+    });
     const traffic = await withTraffic(stage, false);
     traffic.respond = ({ limits }) =>
       limits.memory === '256Mi' ? { hangs: true, ms: 20, error: 'socket hang up' } : {};

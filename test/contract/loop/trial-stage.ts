@@ -17,9 +17,11 @@ export const trialStage = ({
   policy,
   adjust,
   strategy,
+  prepare,
 }: Json = {}) =>
   RevertStage.healthy({
     strategy,
+    prepare,
     adjust: (workload: Json, server: RevertStage['server']) => {
       for (const name of others) {
         const copy = JSON.parse(JSON.stringify(workload).replaceAll('"web"', `"${name}"`));

@@ -77,7 +77,7 @@ const isLeaking = ({ state }: TrialContext, { workload: { ref } }: TrialSubject)
         each.spec.subject.workload.uid === ref.uid,
     );
 
-const planFor = (problem: PlanInput, step: PlanStep): readonly Plan[] => {
+const planFor = (problem: PlanInput, step: PlanStep): readonly Candidate[] => {
   const { trial, policy, incident } = problem;
   const [shortage, stated] = [trial?.shortage ?? trial?.suspected, policy.spec.actions[step.index]];
   const params = stated && raiseLimitParams.safeParse(actionOf(stated).params).data;
@@ -104,15 +104,13 @@ const planFor = (problem: PlanInput, step: PlanStep): readonly Plan[] => {
     container,
     workload: subject.workload,
     suspicion: suspicionOf(problem, shortage),
-  }).map(withReachableGoal);
+  })
+    .map(withReachableGoal)
+    .map((plan) => (shortage.isUnlikely ? { ...plan, ranking: { isLastResort: true } } : plan));
 };
-
-/** With cgroup v2, which most nodes have, the kernel kills no single worker. So a restart is likelier to help. */
-const ranked = (plan: Plan): Candidate =>
-  plan.trial?.suspicion === 'WorkersKilled' ? { ...plan, ranking: { isLastResort: true } } : plan;
 
 export const proposal: Omit<Remedy, 'id'> = {
   fits: 'Repeated OOM kills, also suspected ones of worker processes, or a slow workload whose pods are at or near their CPU limit, unless a leak, a change or a dependency explains it.',
   treats: 'Trial',
-  propose: (problem, steps) => steps.flatMap((step) => planFor(problem, step)).map(ranked),
+  propose: (problem, steps) => steps.flatMap((step) => planFor(problem, step)),
 };

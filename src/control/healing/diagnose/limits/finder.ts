@@ -60,11 +60,13 @@ const isDelay = (each: Evidence): boolean =>
 
 export class LimitFinder {
   readonly #ports: HealingPorts;
+  readonly #hasCgroupV1: boolean;
   /** By the uid of the Incident. `key` stands for the symptoms, and the objects are read again when they change. */
   readonly #known = new Map<string, Limits & { readonly key: string; readonly untilMs: number }>();
 
-  constructor(ports: HealingPorts) {
+  constructor(ports: HealingPorts, hasCgroupV1 = false) {
     this.#ports = ports;
+    this.#hasCgroupV1 = hasCgroupV1;
   }
 
   retain(incidents: readonly Incident[]): void {
@@ -140,9 +142,11 @@ export class LimitFinder {
     const errors = errorsIn(visibleIn(namespace, disturbance));
     if (!errors.includes('ConnectionLost') || errors.includes('Unreachable')) return undefined;
     const range = { fromMs: onsetMs - SAMPLE_MS, toMs: Infinity };
-    return workerShortage(state.podsOf(party.workload.uid), onsetMs, (uid, container) =>
+    const found = workerShortage(state.podsOf(party.workload.uid), onsetMs, (uid, container) =>
       Math.max(0, ...metrics.series(uid, container, range).map(({ bytes }) => bytes)),
     );
+    // With cgroup v2, the kernel kills all processes of a container unless the kubelet is told otherwise.
+    return found && { ...found, isUnlikely: !this.#hasCgroupV1 };
   }
 
   /** A victim reaches its limits too, but raising them would only put more load on the cause. */

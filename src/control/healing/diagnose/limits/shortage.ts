@@ -24,6 +24,8 @@ export interface Shortage {
   readonly isOutgrown?: boolean;
   /** The kills are not reported as OOM kills. */
   readonly isUnexplainedKill?: boolean;
+  /** Other trials come first. */
+  readonly isUnlikely?: boolean;
   /** What shows it, as a clause. */
   readonly observed: string;
 }
@@ -108,6 +110,9 @@ export const unexplainedKills = (
   for (const { pod, each, limit } of [...limited(pods, 'memory').values()].flat()) {
     const { name: container, lastTermination: end, restartCount } = each;
     if (!end?.isKilled || end.finishedAtMs < sinceMs - ONSET_LAG_MS || restartCount < 2) continue;
+    // Events can be lost. A probe's kill takes the grace period, and its victim has usually been unready before.
+    const wasReady = (pod.facts.notReadySinceMs ?? 0) >= end.finishedAtMs - 2_000;
+    if (!wasReady && (end.ranMs ?? Infinity) >= (pod.graceMs ?? 30_000)) continue;
     return {
       resource: 'memory',
       container,
