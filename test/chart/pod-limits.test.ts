@@ -21,7 +21,7 @@ import {
   podsReady,
   webDeployment,
 } from '../rig/operator/objects.ts';
-import { CHART, mustHelm, NAMESPACE } from './helm.ts';
+import { CHART, mustHelm, NAMESPACE, template } from './helm.ts';
 import { operatorPort, readPod, release } from './restart-requests.ts';
 
 const SHOP = 'shop';
@@ -295,4 +295,13 @@ describe('the account of the chart', () => {
     });
     expect(status).toBe(200);
   });
+});
+
+it('turns `rbac.podOwners` on for OpenShift', async () => {
+  const { stdout } = await template([
+    '-s',
+    'templates/pod-owners.yaml',
+    '--api-versions=security.openshift.io/v1',
+  ]);
+  expect(stdout).toContain('ValidatingAdmissionPolicyBinding');
 });

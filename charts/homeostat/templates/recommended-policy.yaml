@@ -11,9 +11,24 @@
 {{- $excluded := compact $values.excludeNamespaces -}}
 {{- $file := printf "files/recommended-policy-v%d.yaml" (int $values.version) -}}
 {{- $spec := set (.Files.Get $file | fromYaml) "mode" $values.mode -}}
+{{- $git := dict -}}
+{{- if has $values.git (list "Suspend" "Both") -}}
+{{- $_ := set $git "git" "Suspend" -}}
+{{- end -}}
+{{- if has $values.git (list "PullRequest" "Both") -}}
+{{- if not .Values.gitops.existingSecret -}}
+{{- fail (printf "recommendedPolicy.git=%s needs gitops.existingSecret, which lists the repositories and their tokens" $values.git) -}}
+{{- end -}}
+{{- $_ := set $git "pullRequest" true -}}
+{{- end -}}
 {{- $steps := dict -}}
 {{- range $spec.actions -}}
 {{- $_ := set $steps .name . -}}
+{{- range $undo := pick . "rollback" "revert" -}}
+{{- range $key, $value := $git -}}
+{{- $_ := set $undo $key $value -}}
+{{- end -}}
+{{- end -}}
 {{- end -}}
 {{- range $step, $mode := $values.stepModes -}}
 {{- if not (hasKey $steps $step) -}}
