@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** One process: telemetry threads, access to the API server, executor, loop, health endpoints. */
 
-import { existsSync } from 'node:fs';
 import { randomUUID } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { ResourceMetricsStore } from '../analysis/windows/resource-metrics.ts';
 import type { Log } from '../base/instrumentation/log.ts';

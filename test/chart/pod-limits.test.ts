@@ -269,6 +269,19 @@ describe('the account of the chart', () => {
     ]).toMatchObject([{ kind: 'ok' }, { kind: 'ok' }]);
   });
 
+  it('gives an owner to a checkpoint that has none (odf-operator#872)', async () => {
+    const metadata = { namespace: NAMESPACE, name: 'homeostat-checkpoint-0' };
+    await apply(cluster, [{ apiVersion: 'v1', kind: 'ConfigMap', metadata }]);
+    const ownerReferences = [
+      { apiVersion: 'apps/v1', kind: 'Deployment', name: 'homeostat', uid: 'a' },
+    ];
+    const place = { group: '', version: 'v1', resource: 'configmaps', ...metadata };
+    const body = { metadata: { ownerReferences } };
+    expect(await port.send({ ...place, verb: 'patch', patchType: 'merge', body })).toMatchObject({
+      kind: 'ok',
+    });
+  });
+
   it('names the chart value if it may not change an owner', async () => {
     const path = `/apis/rbac.authorization.k8s.io/v1/clusterroles/${NAMESPACE}-homeostat`;
     const { body } = await cluster.request<{ rules: Record<string, string[]>[] }>('GET', path);

@@ -133,6 +133,10 @@ rules:
   {{- include "homeostat.named" (dict "text" ($.Files.Get "files/own-namespace-rules.yaml") "root" $) | nindent 2 }}
   {{- if $.Values.checkpoint.enabled }}
   {{- include "homeostat.named" (dict "text" ($.Files.Get "files/checkpoint-rules.yaml") "root" $) | nindent 2 }}
+  {{- if $.Values.rbac.podOwners }}
+  # To set the owner of a checkpoint that has lost it, as one from a backup.
+  {{- include "homeostat.named" (dict "text" (set ($.Files.Get "files/checkpoint-rules.yaml" | fromYamlArray | first) "verbs" (list "delete") | list | toYaml) "root" $) | nindent 2 }}
+  {{- end }}
   {{- end }}
   {{- end }}
   {{- if .Values.revert.enabled }}

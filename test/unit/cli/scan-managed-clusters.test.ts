@@ -9,7 +9,7 @@ import {
   refused,
   webhook,
 } from '../../model/platform-objects.ts';
-import { custom, found } from './scanned-objects.ts';
+import { custom, found, report } from './scanned-objects.ts';
 
 it.each([{}, { namespace: 'a' }])("finds OpenShift's DNS: %j", async (options) => {
   const objects = [openShiftDns(['n2 unready']), app('a/web', ['n1 unready'])];
@@ -49,6 +49,16 @@ describe('a webhook without a backend', () => {
     expect(await found([namespace, webhook('Mutating', fields)])).toBe(
       isFault ? 'WebhookUnavailable' : '',
     );
+  });
+
+  it('is rated by its part that matches (aws-load-balancer-controller#4627)', async () => {
+    const hook = webhook('Mutating', { namespaceSelector: nothing });
+    hook.webhooks.push(
+      ...webhook('Mutating', { name: 'services', rules: [{ resources: ['services'] }] }).webhooks,
+    );
+    expect((await report([namespace, hook])).problems).toMatchObject([
+      { impact: { level: 'Degraded' } },
+    ]);
   });
 
   it('is a fault if the namespaces are unknown, or if it has refused a pod', async () => {
