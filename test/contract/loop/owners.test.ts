@@ -84,3 +84,18 @@ it.each([0, 12])('stops a revert whose ConfigMap is overwritten after %i s', asy
     'AwaitingApproval',
   );
 });
+
+it('takes the first overwrite by Helm for a deploy, and the second for a loop', async () => {
+  const { stage, deploy } = await released('helm');
+  await stage.run(5);
+  deploy('web:2');
+  await stage.run(400, () => stage.records[1]?.status);
+  say(stage.server, stage.records[1]);
+  await (await stage.run(60, () => stage.action.actedAt)).run(5);
+  deploy('web:2');
+  await stage.run(15);
+  expect(stage.records.map(({ status }) => status.reason === 'OwnedByController')).toEqual([
+    false,
+    true,
+  ]);
+});

@@ -7,7 +7,7 @@ import { FIELD_MANAGER } from '../../../../base/domain/cluster.ts';
 import { phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
 import { listAt, textAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { type ReadPorts, readObject } from '../../../gather/reads.ts';
-import type { Action } from '../action.ts';
+import type { Action, Intent } from '../action.ts';
 import { doneTimes } from './record.ts';
 import type { ProtocolReply, TerminalStatus } from './state.ts';
 
@@ -21,7 +21,7 @@ type Overwrite = Pick<ObservedChange, 'object' | 'manager'>;
 
 /** Objects have their times in whole seconds, and a write is dated by its response. */
 const SLACK_MS = 2_000;
-/** Between two writes of an action, a run of one of these was probably under way already, and will not be repeated. */
+/** These do not watch, so their first overwrite is a deploy that happened to follow. Only a second shows a loop. */
 const ONE_OFF = /^(?:helm$|kubectl)/;
 
 const writerAfter = (live: unknown, doneMs: UnixMs): string | undefined =>
@@ -36,6 +36,9 @@ const writerAfter = (live: unknown, doneMs: UnixMs): string | undefined =>
         manager !== FIELD_MANAGER && afterMs >= -SLACK_MS && afterMs <= OVERWRITE_MS,
     )
     .sort((a, b) => b.afterMs - a.afterMs)[0]?.manager;
+
+const writes = ({ path }: Intent, { kind, name }: Overwrite['object']): boolean =>
+  path.endsWith(`/${kind.toLowerCase()}s/${name}`);
 
 /** Follows one HealingAction. */
 export class OverwriteWatch {
@@ -65,10 +68,22 @@ export class OverwriteWatch {
     // Half of a revert must not stay.
     if (replaced && next && !isRedeployed) return undefined;
     const found = replaced ? await this.#read(record) : this.#logged(record);
-    if (found === undefined || (next && ONE_OFF.test(found.manager))) return undefined;
+    if (found === undefined || (ONE_OFF.test(found.manager) && !this.#isRepeated(record, found)))
+      return undefined;
     const [{ kind, name }, manager] = [found.object, found.manager || 'another client'];
     const message = `${manager} restored its values in ${kind} ${name} within ${OVERWRITE_MS / 1_000} s of this fix, so the fix cannot last and is not offered again: make it in the source that ${manager} applies`;
     return { phase: 'Failed', reason: 'OwnedByController', message };
+  }
+
+  #isRepeated({ metadata, spec }: HealingAction, { manager }: Overwrite): boolean {
+    const createdMs = Date.parse(metadata.creationTimestamp ?? '');
+    return (this.#ports.changes?.() ?? []).some(
+      (each) =>
+        each.isOverwrite &&
+        each.manager === manager &&
+        each.atMs < createdMs &&
+        spec.intents.some((intent) => writes(intent, each.object)),
+    );
   }
 
   #logged(record: HealingAction): Overwrite | undefined {
@@ -76,12 +91,10 @@ export class OverwriteWatch {
     return this.#ports
       .changes?.()
       .find(
-        ({ isOverwrite, object: { kind, name }, atMs }) =>
+        ({ isOverwrite, object, atMs }) =>
           isOverwrite &&
           record.spec.intents.some(
-            ({ path }, seq) =>
-              path.endsWith(`/${kind.toLowerCase()}s/${name}`) &&
-              atMs >= (done[seq] ?? Infinity) - SLACK_MS,
+            (intent, seq) => writes(intent, object) && atMs >= (done[seq] ?? Infinity) - SLACK_MS,
           ),
       );
   }
