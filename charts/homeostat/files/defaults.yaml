@@ -25,6 +25,7 @@ recommendedPolicy:
   version: 1
   mode: DryRun
   stepModes: {}
+  git: Advise
   excludeNamespaces: []
 shards:
   names: []
@@ -190,6 +191,7 @@ rbac:
   rollback: false
   configMaps: false
   nodeMetrics: false
+  podOwners: false
 podDisruptionBudget:
   enabled: true
 metrics:

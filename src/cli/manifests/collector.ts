@@ -55,8 +55,8 @@ spec:
     spec:
       serviceAccountName: node-collector
       securityContext:
+        # The image has its own user ID, and OpenShift refuses one that the pod sets.
         runAsNonRoot: true
-        runAsUser: 10001
         seccompProfile: { type: RuntimeDefault }
       # Every node has containers to watch, also one that takes no ordinary pods.
       tolerations:
@@ -95,6 +95,7 @@ data:
         # The kubelet samples about every 10 s: a shorter interval returns the same values.
         collection_interval: 10s
         auth_type: serviceAccount
+        # If the nodes have IPv6 addresses, put the variable in square brackets.
         endpoint: https://\${env:K8S_NODE_IP}:10250
         # Set to true where the kubelet's certificate is not signed by the cluster's CA (kubeadm and
         # kind, unless \`serverTLSBootstrap\` is on): the error is \`certificate signed by unknown authority\`.

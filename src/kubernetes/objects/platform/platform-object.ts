@@ -39,7 +39,7 @@ export interface NodeState {
   readonly isLeaving: boolean;
   readonly isControlPlane: boolean;
   /** EKS Auto Mode runs a DNS server on each node, outside any pod. */
-  readonly hasOwnDns: boolean;
+  readonly hasOwnDns?: boolean;
 }
 
 export interface PlatformObject {
