@@ -63,8 +63,8 @@ export interface ObservedChange {
   readonly previousSpec?: string;
   /** Whether it restores an earlier version; missing: none was seen. */
   readonly isUndo?: boolean;
-  /** It restores what Homeostat had replaced just before. */
-  readonly isOverwrite?: true;
+  /** It restores what another manager had replaced just before, at this time. */
+  readonly overwritesMs?: UnixMs;
   /** Of a Node. */
   readonly isControlPlane?: boolean;
 }

@@ -1,6 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A deploy: what one Helm release, Kustomization, Application or `kubectl apply` changed together in a namespace. Pure. */
-import { isEdit, isOwnChange, type ObservedChange, type Origin } from './change.ts';
+import {
+  isEdit,
+  isOwnChange,
+  isRemoval,
+  isRestartOnly,
+  type ObservedChange,
+  type Origin,
+} from './change.ts';
 import type { UnixMs } from './clock.ts';
 
 /** One `helm upgrade` or `kubectl apply` writes its objects within this time, or with hooks and waves within that. */
@@ -44,6 +51,17 @@ export const isDuring = (
   { atMs, earliestMs = atMs }: ObservedChange,
   { fromMs, toMs }: DeploySpan,
 ): boolean => atMs >= fromMs - DEPLOY_MS.usual && earliestMs <= toMs + DEPLOY_MS.usual;
+
+/** Returns whether a deploy has followed the one that ended an action at this time. */
+export const isDeployedAfter = (changes: readonly ObservedChange[], endMs: UnixMs): boolean =>
+  changes.some(
+    (each) =>
+      (each.earliestMs ?? each.atMs) > endMs + DEPLOY_MS.usual &&
+      (['Template', 'ConfigMap', 'Service'].includes(each.kind) || isRemoval(each)) &&
+      isEdit(each) &&
+      !isOwnChange(each) &&
+      !isRestartOnly(each),
+  );
 
 export const isOfSamePart = (a: ObservedChange, b: ObservedChange): boolean =>
   a.kind === b.kind && a.object.kind === b.object.kind && a.object.name === b.object.name;

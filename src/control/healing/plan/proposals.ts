@@ -5,6 +5,7 @@ import type { Refusal } from '../../../api/container-decision.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
 import { type HealingPolicy, isActingMode, MODES } from '../../../api/healing-policy.ts';
 import { blockingWorkloads, type Deadlock, MAX_TOGETHER } from '../../../base/domain/deadlock.ts';
+import { isDeployedAfter } from '../../../base/domain/deploy.ts';
 import { visibleIn } from '../../../base/domain/disturbance.ts';
 import { type Evidence, isReportedByCallers, subjectKey } from '../../../base/domain/evidence.ts';
 import { type Diagnosis, diagnosisOf, type Plan } from '../../../base/domain/healing.ts';
@@ -132,7 +133,9 @@ export class Proposals {
     const pending = isFinding(found)
       ? []
       : all.filter((each) => isDoubtedRestart(each) || isOvertaken(each, found));
-    const actions = all.filter((each) => !pending.includes(each) && !isTrial(each));
+    const actions = all.filter(
+      (each) => !pending.includes(each) && !isTrial(each) && !this.#isOfEarlierDeploy(each),
+    );
     const trials = all.filter(isTrial).map(summarise);
     const symptoms = found.symptoms.filter((each) => subjectKey(each) === workloadUid);
     const acting = this.#acting(symptoms, policies);
@@ -186,6 +189,14 @@ export class Proposals {
       useless.length > 0 ? { ...plan, needsApproval: true } : plan,
     );
     return { policy, ...due(plans) };
+  }
+
+  /** An undo that was overwritten has tried nothing, so the next deploy gets its own. */
+  #isOfEarlierDeploy(record: HealingAction): boolean {
+    const { overwritten, finishedAtMs } = summarise(record);
+    if (overwritten === undefined || finishedAtMs === null) return false;
+    const workload = { ...record.spec.workload, namespace: record.metadata.namespace };
+    return isDeployedAfter(this.#ports.state.changes.of(workload, finishedAtMs), finishedAtMs);
   }
 
   #trialContext(watched: WatchedPolicy | undefined, found: AssessedCase): PlanInput['trial'] {

@@ -134,10 +134,10 @@ export class ChangeLog {
     const [earlier, last] = [entries.flatMap(({ replaced }) => replaced ?? []), entries.at(-1)];
     const isOverwrite =
       last?.replaced === version &&
-      isOwnChange(last.change) &&
+      last.change.manager !== change.manager &&
       !isOwnChange(change) &&
       change.atMs - last.change.atMs <= OVERWRITE_MS;
-    if (isOverwrite) return { ...change, isUndo: true, isOverwrite };
+    if (isOverwrite) return { ...change, isUndo: true, overwritesMs: last.change.atMs };
     return earlier.length === 0 ? change : { ...change, isUndo: earlier.includes(version) };
   }
 

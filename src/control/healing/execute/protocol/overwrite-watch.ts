@@ -21,6 +21,8 @@ type Overwrite = Pick<ObservedChange, 'object' | 'manager'>;
 
 /** Objects have their times in whole seconds, and a write is dated by its response. */
 const SLACK_MS = 2_000;
+/** The log sees a write within this time. It names no manager for one that only removes fields. */
+const WATCH_MS = 5_000;
 /** These do not watch, so their first overwrite is a deploy that happened to follow. Only a second shows a loop. */
 const ONE_OFF = /^(?:helm$|kubectl)/;
 
@@ -79,7 +81,7 @@ export class OverwriteWatch {
     const createdMs = Date.parse(metadata.creationTimestamp ?? '');
     return (this.#ports.changes?.() ?? []).some(
       (each) =>
-        each.isOverwrite &&
+        each.overwritesMs !== undefined &&
         each.manager === manager &&
         each.atMs < createdMs &&
         spec.intents.some((intent) => writes(intent, each.object)),
@@ -90,12 +92,11 @@ export class OverwriteWatch {
     const done = doneTimes(record).map(Date.parse);
     return this.#ports
       .changes?.()
-      .find(
-        ({ isOverwrite, object, atMs }) =>
-          isOverwrite &&
-          record.spec.intents.some(
-            (intent, seq) => writes(intent, object) && atMs >= (done[seq] ?? Infinity) - SLACK_MS,
-          ),
+      .find(({ overwritesMs = 0, object }) =>
+        record.spec.intents.some(
+          (intent, seq) =>
+            writes(intent, object) && Math.abs(overwritesMs - (done[seq] ?? Infinity)) <= WATCH_MS,
+        ),
       );
   }
 

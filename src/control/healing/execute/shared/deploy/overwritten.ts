@@ -1,17 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What follows an undo that another field manager has overwritten at once. Pure. */
 import { isUndo } from '../../../../../base/domain/action-traits.ts';
-import {
-  isEdit,
-  isOwnChange,
-  isRemoval,
-  isRestartOnly,
-  type ObservedChange,
-} from '../../../../../base/domain/change.ts';
+import { isDeployedAfter } from '../../../../../base/domain/deploy.ts';
 import type { ActionFacts, Precondition } from '../../action.ts';
-
-/** The log may see the overwrite a little later than the action did. */
-const LAG_MS = 5_000;
 
 const overwrittenUndo = ({ history, record }: ActionFacts) => {
   const [last] = history
@@ -22,22 +13,13 @@ const overwrittenUndo = ({ history, record }: ActionFacts) => {
   return last?.overwritten === undefined ? undefined : last;
 };
 
-const isOfDeploy = (change: ObservedChange): boolean =>
-  (['Template', 'ConfigMap', 'Service'].includes(change.kind) || isRemoval(change)) &&
-  isEdit(change) &&
-  !isOwnChange(change) &&
-  !isRestartOnly(change);
-
 export const notOverwritten: Precondition = {
   title: 'If another field manager overwrote the last undo at once: has there been a deploy since?',
   reason: 'OwnedByController',
   objection: (facts) => {
     const last = overwrittenUndo(facts);
     if (last === undefined) return null;
-    const endMs = (last.finishedAtMs ?? 0) + LAG_MS;
-    return facts.deploy?.changes.some(
-      (each) => isOfDeploy(each) && (each.earliestMs ?? each.atMs) > endMs,
-    )
+    return isDeployedAfter(facts.deploy?.changes ?? [], last.finishedAtMs ?? 0)
       ? null
       : `${last.overwritten}; see HealingAction ${last.name}`;
   },
