@@ -133,7 +133,12 @@ const withFallback = (
   );
   if (variantOf(preview) === variantOf(gathered.preview)) return null;
   const { predicted, objection } = preview;
-  return { ...gathered, preview, facts: { ...gathered.facts, predicted, objection } };
+  const facts = { ...gathered.facts, predicted, objection };
+  if (!facts.plan.trial || !facts.plan.live) return { ...gathered, preview, facts };
+  // Only the preferred variant of a trial may be automatic.
+  const approvalReason = mapFact(preview.actFacts, (each) => action.approvalReason?.(each) ?? null);
+  const plan = { ...facts.plan, needsApproval: true };
+  return { ...gathered, preview, facts: { ...facts, plan, approvalReason } };
 };
 
 /** Builds the request that creates the HealingAction, or names what is missing for it. */
