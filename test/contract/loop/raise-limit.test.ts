@@ -181,8 +181,10 @@ it.each([
     } as Json);
     // While the request waits, a new Service makes a restart of the caller plausible too.
     const service = (await stage.asked()).server.find(SERVICES, WEB)!;
-    stage.server.remove(SERVICES, WEB);
-    stage.server.put(SERVICES, { metadata: WEB, spec: service.spec });
+    if (cgroup === 1) {
+      stage.server.remove(SERVICES, WEB);
+      stage.server.put(SERVICES, { metadata: WEB, spec: service.spec });
+    }
     await (await stage.run(10)).decide();
     if (results.length > 1) await (await stage.asked()).decide();
     expect(stage.records.map((each) => `${each.spec.step.name} ${each.status.phase}`)).toEqual(

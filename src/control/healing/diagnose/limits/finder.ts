@@ -58,6 +58,9 @@ const isDelay = (each: Evidence): boolean =>
   isOfProbe(each) ||
   (isReportedByCallers(each) && !isRefusedToCallers(each));
 
+/** By then the trial of a restart has been proposed, if it fits. */
+const RESTART_DUE_MS = 90_000;
+
 export class LimitFinder {
   readonly #ports: HealingPorts;
   readonly #hasCgroupV1: boolean;
@@ -146,7 +149,10 @@ export class LimitFinder {
       Math.max(0, ...metrics.series(uid, container, range).map(({ bytes }) => bytes)),
     );
     // With cgroup v2, the kernel kills all processes of a container unless the kubelet is told otherwise.
-    return found && { ...found, isUnlikely: !this.#hasCgroupV1 };
+    if (found === undefined || this.#hasCgroupV1) return found;
+    return this.#ports.clock.wallMs() - onsetMs < RESTART_DUE_MS
+      ? undefined
+      : { ...found, isUnlikely: true };
   }
 
   /** A victim reaches its limits too, but raising them would only put more load on the cause. */
