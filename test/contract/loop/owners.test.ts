@@ -32,9 +32,6 @@ it.each([
   await stage.run(30);
   expect([stage.records, stage.incident.reason]).toEqual([[], 'OwnedByGit']);
   expect(stage.incident.message).toContain(tool);
-  console.log(
-    JSON.stringify([stage.incident.message, stage.incident.summary, stage.incident.source]),
-  );
 });
 
 it.each([0, 12])(
@@ -46,16 +43,6 @@ it.each([0, 12])(
     await stage.run(10);
     expect(results(stage)).toEqual(['back OwnedByController']);
     await stage.run(120);
-    console.log(
-      JSON.stringify([
-        stage.incident.state,
-        stage.incident.reason,
-        stage.incident.message,
-        stage.incident.summary,
-      ]),
-    );
-    stage.kill();
-    await stage.run(90);
     expect(results(stage)).toEqual(['back OwnedByController']);
     expect(stage.incident.message).toContain('syncer restored');
     deploy('web:3');
@@ -70,14 +57,6 @@ it.each([0, 12])('stops a revert whose ConfigMap is overwritten after %i s', asy
   (await stage.run(seconds)).edit({ URL: BAD }, 'syncer');
   (await stage.run(20)).restartPods();
   await stage.run(180);
-  console.log(
-    JSON.stringify([
-      stage.incident.state,
-      stage.incident.reason,
-      stage.incident.message,
-      stage.incident.summary,
-    ]),
-  );
   expect(results(stage)).toEqual(['undo OwnedByController']);
   expect(stage.action.message).toContain('syncer');
   expect((await stage.misconfigure('other', 'syncer')).action.phase, stage.incident.message).toBe(
@@ -98,4 +77,12 @@ it('takes the first overwrite by Helm for a deploy, and the second for a loop', 
     false,
     true,
   ]);
+});
+
+it('offers no overwritten undo again after a restart of the operator', async () => {
+  const { stage, deploy } = await released('syncer');
+  await stage.run(12);
+  deploy('web:2');
+  (await stage.run(130)).kill();
+  expect(results(await stage.run(90))).toEqual(['back OwnedByController']);
 });

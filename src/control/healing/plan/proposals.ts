@@ -150,6 +150,8 @@ export class Proposals {
       )
     )
       return acting[0] && { policy: acting[0], plans: [] };
+    if (actions.some((each) => summarise(each).overwritten !== undefined))
+      return acting[0] && { policy: acting[0], plans: [] };
     // A rollback or the restart of one pod needs a contrast, which the new pods of the first fix blur.
     const remedies = this.#ports.remedies.filter(
       ({ treats }) =>
