@@ -134,6 +134,14 @@ it('leaves a release from Git to `revert` after a restart', async () => {
   expect(await outcome(), stage.incident.message).toEqual(['undo Approve', 'web:1']);
 });
 
+it('says that two bad releases from Git have to be reverted there', async () => {
+  const { stage, deploy } = await serving({ actions: [BACK, undo()] });
+  deploy(2, 'kustomize-controller');
+  await stage.run(70);
+  deploy(3, 'kustomize-controller');
+  expect((await stage.run(120)).incident.reason).toBe('OwnedByGit');
+});
+
 it('leaves a second release alone that has fixed the first', async () => {
   const { stage, deploy, outcome } = await serving({ policy: { mode: 'Approve' } });
   deploy(2);

@@ -153,7 +153,10 @@ export class Submissions {
     span.end({ ok: submission.kind === 'observed', message: `${submission.kind} ${reason}` });
     const [next, ...rest] = later;
     // Why the whole deploy cannot be undone says more than why a part of it must not be.
-    const isForGit = reason === 'OwnedByGit' && this.#parts.refusals.reverts.get(plan.incident);
+    const isForGit =
+      reason === 'NotConfident'
+        ? before && objectionOf(before.submission) === 'OwnedByGit'
+        : reason === 'OwnedByGit' && this.#parts.refusals.reverts.get(plan.incident);
     const shown =
       before?.plan.revert && (reason === 'NoWayBack' || isForGit) ? before : { plan, submission };
     const awaitsSources = isUndo(plan.step.action) && objectionOf(submission) === 'FactMissing';
