@@ -44,8 +44,6 @@ export interface PodTrouble {
   readonly sinceMs: UnixMs;
   /** While it is `Starting`: the time that its probes allow from the start of its containers; missing: none. */
   readonly startupMs?: number;
-  /** It waits for an image. `Failing`: the kubelet tries again. `Impossible`: the name or the pull policy rules a pull out. */
-  readonly pull?: 'Failing' | 'Impossible';
   /** In a crash loop: the kubelet's present delay before the next start. */
   readonly backoffMs?: number;
 }

@@ -14,14 +14,6 @@ const MAX_POD_MESSAGE = 200;
 /** Reasons for which every container waits while it starts. */
 const NORMAL_WAITS = ['', 'ContainerCreating', 'PodInitializing'];
 
-/** The reasons of a container that waits for its image. */
-export const PULL_ERRORS: ReadonlyMap<string, PodTrouble['pull']> = new Map([
-  ['ErrImagePull', 'Failing'],
-  ['ImagePullBackOff', 'Failing'],
-  ['InvalidImageName', 'Impossible'],
-  ['ErrImageNeverPull', 'Impossible'],
-]);
-
 /** Finds a condition of a raw Pod by its type. */
 export const podCondition = (raw: unknown, type: string): unknown =>
   listAt(raw, 'status', 'conditions').find((each) => textAt(each, 'type') === type);
@@ -137,14 +129,7 @@ export const podTrouble = (raw: unknown, pod: PodFacts, isStarting: boolean): Po
   const container = containerTrouble(raw, pod);
   if (container !== null) {
     const [text, backoffMs] = [`${phase}: ${container}`, backoffMsOf(raw)];
-    const pull = PULL_ERRORS.get(podObstacle(raw)?.reason ?? '');
-    return {
-      state: 'Waiting',
-      text,
-      sinceMs,
-      ...(pull && { pull }),
-      ...(backoffMs > 0 && { backoffMs }),
-    };
+    return { state: 'Waiting', text, sinceMs, ...(backoffMs > 0 && { backoffMs }) };
   }
   if (isStarting) {
     const startupMs = Math.max(0, ...listAt(raw, 'spec', 'containers').map(startupMsOf));

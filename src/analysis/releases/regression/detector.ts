@@ -43,7 +43,7 @@ export const rolloutParams = z
     readyWithin: durationFrom('5s', '24h')
       .optional()
       .describe(
-        'Time from creation within which the first new pod must be Ready. Defaults to three times what previous pods took, between 1m and 10m, counted from its start; 2m more if it does not start, unless its image can never be pulled, or a pull fails and no previous pod serves. While previous pods serve, also at least what its startup probe allows, or 10m for init containers and scheduling.',
+        'Time from creation within which the first new pod must be Ready. Defaults to three times what previous pods took, between 1m and 10m, counted from its start; 2m more if it does not start. While previous pods serve, also at least what its startup probe allows, or 10m for init containers and scheduling.',
       ),
   })
   .describe('Watches for rollouts whose pods perform worse than those of the previous template.');

@@ -46,8 +46,6 @@ export class TemplateComparison {
   #before: Tally;
   #samples = 0;
   #wasReady = false;
-  /** Since when a new pod has failed to get its image. */
-  #noImageSinceMs: UnixMs | undefined;
   /** The histograms of either template were too coarse for percentiles. */
   #isByMeans = false;
 
@@ -185,8 +183,6 @@ export class TemplateComparison {
       };
     }
     if (this.#wasReady || !this.#previous.isReady) return undefined;
-    const lacksImage = containers.some(({ podTrouble }) => podTrouble?.pull);
-    this.#noImageSinceMs = lacksImage ? (this.#noImageSinceMs ?? nowMs) : undefined;
     const pods = Map.groupBy(containers, ({ ref }) => ref.pod.uid).values();
     const [late] =
       [...pods].find((pod) => pod.every((each) => nowMs > this.#readyByMs(each))) ?? [];
@@ -255,12 +251,9 @@ export class TemplateComparison {
     if (this.#readyWithinMs !== null) return podCreatedAtMs + this.#readyWithinMs;
     const wantedMs = Math.max(READY_MS.least, 3 * (this.#previous.readyAfterMs ?? 0));
     const usualMs = (startedAtMs ?? podCreatedAtMs + PULL_MS) + Math.min(READY_MS.most, wantedMs);
-    const isServed = this.#previous.containers.some(({ podReady }) => podReady);
-    // A pipeline may still push the image, which is worth waiting for only while the previous pods serve.
-    if (podTrouble?.pull === 'Impossible' || (podTrouble?.pull && !isServed))
-      return Math.min(usualMs, (this.#noImageSinceMs ?? Infinity) + READY_MS.least);
     const isHarmless =
-      (podTrouble?.state === 'Starting' || podTrouble?.state === 'Unschedulable') && isServed;
+      (podTrouble?.state === 'Starting' || podTrouble?.state === 'Unschedulable') &&
+      this.#previous.containers.some(({ podReady }) => podReady);
     if (!isHarmless) return usualMs;
     // It may be running a migration, or waiting for a node.
     const allowedMs =

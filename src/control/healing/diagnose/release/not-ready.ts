@@ -6,12 +6,7 @@ import type { PodFacts } from '../../../../base/domain/healing.ts';
 import { externalWaitOf, FIELDS_BEHIND, sharedWaitOf } from '../../../../base/domain/pod-wait.ts';
 import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/workload-kinds.ts';
 import { isSidecar } from '../../../../kubernetes/objects/pod-facts.ts';
-import {
-  isStuck,
-  PULL_ERRORS,
-  podCondition,
-  startupMsOf,
-} from '../../../../kubernetes/objects/pod-trouble.ts';
+import { isStuck, podCondition, startupMsOf } from '../../../../kubernetes/objects/pod-trouble.ts';
 import { at, countAt, listAt, textAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { referenceKey, referencesOf } from '../../../../kubernetes/objects/template-references.ts';
 import { difference } from './difference.ts';
@@ -26,6 +21,7 @@ export interface Decision {
   readonly isConclusive?: boolean;
 }
 
+const PULL_ERRORS = ['ErrImagePull', 'ImagePullBackOff', 'InvalidImageName', 'ErrImageNeverPull'];
 /** The registry or the way to it is at fault, and the previous image may not be available either. */
 const REGISTRY_ERROR =
   /too ?many ?requests|rate limit|timeout|timed out|deadline exceeded|connection (refused|reset)|unreachable|no space left|server misbehaving|Service Unavailable|Bad Gateway|Internal Server Error/i;
@@ -64,7 +60,7 @@ const ofStuck = (plan: RollbackPlan, status: unknown): Decision => {
     textAt(status, 'state', 'waiting', field),
   );
   const text = `container ${name} is in ${reason}`;
-  const isPull = PULL_ERRORS.has(reason);
+  const isPull = PULL_ERRORS.includes(reason);
   if (isPull && REGISTRY_ERROR.test(message))
     return { kind: 'ask', text: `${text}, but the registry or the node is at fault` };
   const isExplained = isPull

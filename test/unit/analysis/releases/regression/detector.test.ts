@@ -43,24 +43,6 @@ describe('RolloutRegression', () => {
     expect(web.run(5).evidence).toMatchObject(blamed('never-ready'));
   });
 
-  it.each([
-    ['Failing', [], 140],
-    ['Failing', ['a', 'b'], 60],
-    ['Impossible', [], 60],
-  ] as const)(
-    'waits for a pull that is %s, without the pods %j, for %i s',
-    (pull, gone, seconds) => {
-      const podTrouble = { state: 'Waiting', text: '', sinceMs: 0, pull } as const;
-      const pod = { ...V2, startedAtMs: null, podReady: false };
-      const web = settled()
-        .remove(...gone)
-        .put('c', pod)
-        .run(40);
-      expect(web.put('c', { ...pod, podTrouble }).run(seconds).hasFired).toBe(false);
-      expect(web.run(10).evidence).toMatchObject(blamed('never-ready'));
-    },
-  );
-
   it('keeps the baseline when a template is replaced before it was Ready', () => {
     const stuck = { startedAtMs: null, podReady: false };
     const web = settled()
