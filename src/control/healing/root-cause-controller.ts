@@ -208,13 +208,13 @@ export class RootCauseController {
   async #analyze(watched: readonly WatchedPolicy[], signal: AbortSignal): Promise<void> {
     const policies = new Map(watched.map((each) => [each.policy.metadata.uid, each]));
     const seen = await this.#observe(watched, policies);
+    this.#findings.retain(seen.incidents);
     const { cases, members, openings, updates, memory } = reconcile(seen, this.#memory);
     [this.#cases, this.#memory] = [cases, memory];
     const { refusals, evidenceStore } = this.#parts;
     const runs = [...policies.keys()].flatMap((uid) => evidenceStore.firing(uid)).map(runKey);
     refusals.retain(new Set([...seen.incidents.map(({ metadata }) => metadata.name), ...runs]));
     this.#limits.retain(seen.incidents);
-    this.#findings.retain(seen.incidents);
     const tasks: readonly Task[] = [
       ...openings.map((each) => ({
         namespace: namespaceOf(each),
@@ -263,6 +263,7 @@ export class RootCauseController {
         ),
       disturbances,
       incidents: state.incidents(),
+      trackedOf: this.#findings.trackedOf,
       groups: state.violations(),
       evidenceIn: (namespace) => evidenceOf(byNamespace.get(namespace) ?? []),
       podsOf: (uid) => state.podsOf(uid),
@@ -350,9 +351,9 @@ export class RootCauseController {
       recovery.state === 'Clear' &&
       !actionsFor(state, incident).some((each) => isOpen(each) || isSuspending(each));
     if (isEnding) await this.#edits.catchUp(namespace, clearedMs);
-    const status =
-      leak?.status ?? (incident.status && { ...incident.status, problems: update.problems });
-    const counted = status ? { ...incident, status } : incident;
+    const counted = leak
+      ? { ...update.before, incident: { ...incident, status: leak.status } }
+      : { ...update.before, listed: update.problems };
     const ending = () => endingOf(counted, historiesIn(state, incident, clock.wallMs()), clearedMs);
     if (!leak) return this.#respond(update, ending, policies, signal);
     const refusalOf = (evidence: Evidence) => refusals.forDisplay(runKey(evidence));
@@ -409,9 +410,7 @@ export class RootCauseController {
         : undefined;
     const write = (to: Incident, own: Assessment) => {
       const report = this.#report(input, own, offer, ending);
-      // Their advice takes the refusal into account, and stays as it is once the fault has ended.
-      const { diagnosis = own.diagnosis, deploy = own.deploy } = report;
-      this.#findings.keep(incident, { ...own, diagnosis, deploy }, signal);
+      this.#findings.keep(update.before, own, report, signal);
       return this.#write(to, report);
     };
     const stored = await write(incident, assessment);

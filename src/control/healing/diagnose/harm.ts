@@ -21,7 +21,10 @@ const OF_PODS = ['CrashLoop', 'RolloutRegression'];
 const OF_FAILURES = [...OF_PODS, UNAVAILABLE, 'ErrorRate'];
 
 type State = Pick<ClusterState, 'workloads' | 'podsOf' | 'releasedPods' | 'isCurrent'>;
-type Input = Pick<Update, 'incident' | 'problems' | 'recovery' | 'supersededBy' | 'availability'>;
+type Input = Pick<
+  Update,
+  'incident' | 'before' | 'problems' | 'recovery' | 'supersededBy' | 'availability'
+>;
 
 interface Replicas {
   readonly workload: string;
@@ -33,9 +36,8 @@ interface Replicas {
 }
 
 /** An Incident has no diagnosis in its first pass. */
-const onsetOf = ({ incident }: Input): UnixMs =>
-  Date.parse(incident.status?.diagnosis?.since ?? incident.spec.since ?? '') ||
-  occurredAtMs(incident);
+const onsetOf = ({ incident, before }: Input): UnixMs =>
+  Date.parse(before.diagnosis?.since ?? incident.spec.since ?? '') || occurredAtMs(incident);
 
 const hasRestarted = ({ facts }: ObservedPod, sinceMs: UnixMs): boolean =>
   facts.containers.some((each) => each.restartCount > 0 && (each.startedAtMs ?? 0) >= sinceMs);
@@ -73,7 +75,7 @@ const podsOf = (
   { workload, desired, pods, serving }: Replicas,
   nowMs: UnixMs,
 ): IncidentHarm['pods'] => {
-  const stored = input.incident.status?.harm?.pods;
+  const stored = input.before.harm?.pods;
   const before = stored?.workload === workload ? stored : undefined;
   const counts = { workload, desired, ready: Math.min(desired, serving.length) };
   const sinceMs = Date.parse(before?.downSince ?? '');
@@ -115,9 +117,9 @@ type Lookup = (workloadUid: string) => Replicas | undefined;
 
 /** A lack of data is no recovery, and does not take one back. */
 const recoveryTime = (input: Input, replicas: Lookup, pods: IncidentHarm['pods']) => {
-  const { incident, problems, recovery, supersededBy } = input;
+  const { before, problems, recovery, supersededBy } = input;
   if (problems.length === 0 || problems.some(({ state }) => state === 'Firing')) return undefined;
-  const known = incident.status?.harm?.recoveredAt;
+  const known = before.harm?.recoveredAt;
   if (known !== undefined || supersededBy !== undefined) return known;
   if (recovery.state === 'Firing' || recovery.state === 'Gone' || pods?.ready === 0)
     return undefined;
@@ -138,8 +140,8 @@ const recoveryTime = (input: Input, replicas: Lookup, pods: IncidentHarm['pods']
 };
 
 /** The requests that failed in a short outage are reported only after the pods are back. That is no relapse. */
-const isEcho = ({ incident, problems }: Input, nowMs: UnixMs): boolean => {
-  const { recoveredAt, pods } = incident.status?.harm ?? {};
+const isEcho = ({ before, problems }: Input, nowMs: UnixMs): boolean => {
+  const { recoveredAt, pods } = before.harm ?? {};
   return (
     recoveredAt !== undefined &&
     nowMs - Date.parse(pods?.downUntil ?? '') < ECHO_MS &&
@@ -154,7 +156,7 @@ export const harmStatus = (state: State, input: Input, nowMs: UnixMs): IncidentH
   // A CRD that drops the problems drops this too, and their times would be new in each pass.
   if (incident.status !== undefined && incident.status.problems === undefined) return undefined;
   const replicas: Lookup = (uid) => replicasOf(state, input, uid, nowMs);
-  const { outage, harm: before } = incident.status ?? {};
+  const { outage, harm: before } = input.before;
   const lasting = problems.filter((each) => each.state !== 'Clear');
   const isFollowed =
     (before?.pods !== undefined && !before.recoveredAt) ||

@@ -8,6 +8,7 @@ import {
   resolutionOf,
   type WorkloadHistory,
 } from '../../../../src/control/healing/diagnose/causes/ending.ts';
+import { trackedFromStatus } from '../../../../src/control/healing/diagnose/causes/tracked.ts';
 import {
   type Leak,
   recoveryOfLeak,
@@ -21,7 +22,9 @@ const leakEndingOf = (given: object, history: object = {}) => {
   const pods = leak.runs.map((each) => each.pod);
   const own = { uid: 'web', pods, actions: [], changes: [], unknownSince: () => [], ...history };
   const clearedMs = Date.parse(leak.status.occurrences.lastSeenAt);
-  const end = resolutionOf(recoveryOfLeak(leak), () => faultEndingOf(incident, [own], clearedMs));
+  const end = resolutionOf(recoveryOfLeak(leak), () =>
+    faultEndingOf({ incident, listed: [] }, [own], clearedMs),
+  );
   return { state: end?.state ?? 'Open', outcome: end && outcomeOf(end).outcome };
 };
 
@@ -202,7 +205,7 @@ describe('a fault of web from minute 29 to 40', () => {
       { uid: 'web', ...quiet, ...own },
       { uid: 'cart', ...quiet, ...other },
     ];
-    const ending = faultEndingOf(incident, histories, 40 * MINUTE);
+    const ending = faultEndingOf(trackedFromStatus(incident), histories, 40 * MINUTE);
     expect([ending.outcome, ending.outcomeDoubt].join(' ').trim()).toBe(outcome ?? '');
   });
 });

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
 import { timeText } from '../../../../src/base/domain/clock.ts';
+import { trackedFromStatus } from '../../../../src/control/healing/diagnose/causes/tracked.ts';
 import { harmStatus } from '../../../../src/control/healing/diagnose/harm.ts';
 import { impactLevelOf } from '../../../../src/control/incidents/impact-level.ts';
 import type { Json } from '../../../soak/cluster/objects.ts';
@@ -90,7 +91,12 @@ it.each<[string, string, string, Json]>([
   };
   incident.status.harm = harmStatus(
     cluster,
-    { incident, problems, recovery: { state: 'Unknown', message: '' } },
+    {
+      incident,
+      before: trackedFromStatus(incident),
+      problems,
+      recovery: { state: 'Unknown', message: '' },
+    },
     NOW_MS,
   );
   expect(impactLevelOf(incident, NOW_MS)).toBe(level);

@@ -1,20 +1,54 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Incident } from '../../../../api/incident.ts';
-import { isUnresolved } from '../../../incidents/status.ts';
+import { type IncidentReport, isUnresolved } from '../../../incidents/status.ts';
+import { type Tracked, trackedFromStatus } from '../causes/tracked.ts';
 import { type Findings, restored } from './assessment.ts';
 
-/** Keeps the findings on each unresolved Incident for one term, after which another leader may have added to them. */
-export class FindingsMemory {
-  readonly #byUid = new Map<string, { readonly findings: Findings; readonly term: AbortSignal }>();
+interface Entry {
+  readonly findings: Findings;
+  readonly tracked: Tracked;
+  readonly term: AbortSignal;
+}
 
-  of({ metadata, status }: Incident): Findings {
-    const kept = this.#byUid.get(metadata.uid);
-    return kept === undefined || kept.term.aborted ? restored(status) : kept.findings;
+/** Keeps what is known about each unresolved Incident for one term, after which another leader may have added to it. */
+export class FindingsMemory {
+  readonly #byUid = new Map<string, Entry>();
+
+  of(incident: Incident): Findings {
+    return this.#entryOf(incident)?.findings ?? restored(incident.status);
   }
 
-  keep({ metadata }: Incident, findings: Findings, term: AbortSignal): void {
-    this.#byUid.set(metadata.uid, { findings, term });
+  readonly trackedOf = (incident: Incident): Tracked => {
+    const kept = this.#entryOf(incident);
+    return kept ? { ...kept.tracked, incident } : trackedFromStatus(incident);
+  };
+
+  keep(before: Tracked, own: Findings, report: IncidentReport, term: AbortSignal): void {
+    // The report's advice takes the refusal into account, and stays as it is once the fault has ended.
+    const { diagnosis = own.diagnosis, deploy = own.deploy, outage, harm, foldedInto } = report;
+    const { problems: listed = before.listed, actions = before.actions, supersededBy } = report;
+    const [{ incident }, { changes }] = [before, own];
+    this.#byUid.set(incident.metadata.uid, {
+      findings: { ...own, diagnosis, deploy },
+      tracked: {
+        incident,
+        listed,
+        diagnosis,
+        changes,
+        outage,
+        harm,
+        foldedInto,
+        supersededBy,
+        actions,
+      },
+      term,
+    });
+  }
+
+  #entryOf({ metadata }: Incident): Entry | undefined {
+    const kept = this.#byUid.get(metadata.uid);
+    return kept?.term.aborted ? undefined : kept;
   }
 
   /** Each occurrence gets its own diagnosis, so this also forgets the Incidents that were just reopened. */

@@ -20,14 +20,8 @@ import { hasActed } from '../../../incidents/occurrences.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
 import { closedAtMs } from './cases.ts';
 import { evidenceFor, type Observations } from './observations.ts';
-import {
-  currentProblem,
-  isLeak,
-  type Problem,
-  problemKey,
-  problemsOf,
-  subjectOf,
-} from './problems.ts';
+import { currentProblem, isLeak, type Problem, problemKey, subjectOf } from './problems.ts';
+import type { Tracked } from './tracked.ts';
 
 export interface Fix {
   /** When it was complete. */
@@ -37,8 +31,7 @@ export interface Fix {
 }
 
 /** The cause of one Incident, in one pass. */
-export interface Cause {
-  readonly incident: Incident;
+export interface Cause extends Tracked {
   /** The problems that the Incident lists, as they are now. */
   readonly problems: readonly Problem[];
   /** Those in the workload that was fixed or is blamed. */
@@ -65,10 +58,9 @@ const fixBy = (action: HealingAction): Fix | undefined => {
 };
 
 /** A missing image or a wrong selector does not pass by itself, so its end is somebody's fix. */
-const fixOfOutage = (incident: Incident): Fix | undefined => {
-  const { outage } = incident.status ?? {};
+const fixOfOutage = ({ outage, listed }: Tracked): Fix | undefined => {
   if (!outage || isOfProgram(outage.reason) || outage.reason === 'NodeLost') return undefined;
-  const rows = problemsOf(incident).filter(({ detector }) => detector === UNAVAILABLE);
+  const rows = listed.filter(({ detector }) => detector === UNAVAILABLE);
   const atMs = Math.max(...rows.map((each) => Date.parse(each.lastTransitionTime)));
   return rows.length > 0 && rows.every(({ state }) => state === 'Clear')
     ? { atMs, removesCause: true }
@@ -94,10 +86,9 @@ const endOfKills = (incident: Incident, { podsOf }: Observations): UnixMs => {
 
 /** Returns whether the pods, an outage or the analysis show the cause that the diagnosis names. */
 const isObserved = (
-  { incident, atRoot, fix }: Pick<Cause, 'incident' | 'atRoot' | 'fix'>,
+  { incident, diagnosis, changes = [], atRoot, fix }: Tracked & Pick<Cause, 'atRoot' | 'fix'>,
   seen: Observations,
 ): boolean => {
-  const { diagnosis, changes = [] } = incident.status ?? {};
   const { cause, release } = diagnosis ?? {};
   if (cause === undefined) return false;
   const isNamed = seen.disturbances.some(
@@ -126,8 +117,8 @@ const isObserved = (
 };
 
 /** Identifies the cause that an Incident names, across passes. */
-export const causeKey = ({ metadata, status }: Incident): string => {
-  const { cause, release } = status?.diagnosis ?? {};
+export const causeKey = ({ incident: { metadata, status }, diagnosis }: Tracked): string => {
+  const { cause, release } = diagnosis ?? {};
   return [
     metadata.uid,
     status?.occurrences?.count,
@@ -139,26 +130,27 @@ export const causeKey = ({ metadata, status }: Incident): string => {
 
 /** @param observedBeforeMs `observedMs` of the last pass */
 export const causeOf = (
-  incident: Incident,
+  tracked: Tracked,
   seen: Observations,
   observedBeforeMs = Infinity,
 ): Cause => {
-  const problems = problemsOf(incident).map((row) =>
+  const { incident, listed, diagnosis } = tracked;
+  const problems = listed.map((row) =>
     currentProblem(row, evidenceFor(incident, problemKey(row), seen), seen.nowMs),
   );
   const closedMs = isUnresolved(incident) ? Infinity : closedAtMs(incident);
   const at = (uid: string | undefined) => problems.filter((each) => each.workloadUid === uid);
   if (isLeak(incident)) {
     const endedMs = Math.min(closedMs, endOfKills(incident, seen));
-    return { incident, problems, atRoot: [], fix: undefined, endedMs, observedMs: Infinity };
+    return { ...tracked, problems, atRoot: [], fix: undefined, endedMs, observedMs: Infinity };
   }
-  const { cause, release } = incident.status?.diagnosis ?? {};
+  const { cause, release } = diagnosis ?? {};
   const action = seen.actionsOf(incident).findLast(hasActed);
-  const fix = action ? fixBy(action) : fixOfOutage(incident);
+  const fix = action ? fixBy(action) : fixOfOutage(tracked);
   const atRoot = at((fix && action?.spec.workload.uid) ?? cause?.workloadUid);
   // A new leader may have learned a fault as normal, so its silence refutes only what objects would show.
   const isInObjects = release !== undefined || cause?.fact === true || fix?.removesCause;
-  const observedMs = isObserved({ incident, atRoot, fix }, seen)
+  const observedMs = isObserved({ ...tracked, atRoot, fix }, seen)
     ? seen.nowMs
     : Math.min(observedBeforeMs, isInObjects ? seen.nowMs : Infinity);
   const ofShared = observedMs < seen.nowMs ? observedMs : Infinity;
@@ -166,5 +158,5 @@ export const causeOf = (
     ? ofShared
     : lastHarmMs(atRoot.length > 0 ? atRoot : at(symptomUidOf(incident)));
   const endedMs = Math.min(closedMs, fix?.removesCause ? fix.atMs : harmedMs);
-  return { incident, problems, atRoot, fix, endedMs, observedMs };
+  return { ...tracked, problems, atRoot, fix, endedMs, observedMs };
 };

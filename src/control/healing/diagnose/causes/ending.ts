@@ -25,7 +25,8 @@ import { symptomUidOf } from '../../../incidents/new-incident.ts';
 import { hasActed, hasRolledBack, occurredAtMs } from '../../../incidents/occurrences.ts';
 import { isOfRequests, RECOVERY_LAG_MS } from './cases.ts';
 import { manualFixesOf } from './manual-fixes.ts';
-import { isConfirmed, isLeak, problemsOf, type Recovery } from './problems.ts';
+import { isLeak, type Recovery } from './problems.ts';
+import { isConfirmed, type Tracked } from './tracked.ts';
 
 /** What has happened to one workload. */
 export interface WorkloadHistory {
@@ -117,12 +118,13 @@ const mayCure = (incident: Incident, history: WorkloadHistory, record: HealingAc
 };
 
 /** Says why an action did not end the problem. An Incident can end before the verification, or long after it. */
-const whyNotTheFix = (incident: Incident, record: HealingAction): string | undefined => {
+const whyNotTheFix = (tracked: Tracked, record: HealingAction): string | undefined => {
+  const { incident } = tracked;
   if (isLeak(incident)) return undefined;
   const isOwn = record.spec.incidentRef.name === incident.metadata.name;
   const why = whyNoCredit(record, {
     detector: isOwn ? record.spec.cause.type : incident.spec.detector,
-    problems: problemsOf(incident).filter((each) => each.workloadUid === symptomUidOf(incident)),
+    problems: tracked.listed.filter((each) => each.workloadUid === symptomUidOf(incident)),
     changes: [],
     wasWatched: false,
   });
@@ -131,37 +133,37 @@ const whyNotTheFix = (incident: Incident, record: HealingAction): string | undef
   return wasDeniedCredit(record) ? `the recovery did not follow ${action}` : undefined;
 };
 
-const candidateOf = (incident: Incident, record: HealingAction, helped: boolean): Candidate => {
-  const objection = whyNotTheFix(incident, record);
+const candidateOf = (tracked: Tracked, record: HealingAction, helped: boolean): Candidate => {
+  const objection = whyNotTheFix(tracked, record);
   if (objection !== undefined) return { outcome: undefined, cause: objection, isRefuted: true };
   return { outcome: helped ? 'Healed' : undefined, cause: `the ${describeAction(record)} helped` };
 };
 
-const ours = (incident: Incident, history: WorkloadHistory, clearedMs: UnixMs): Candidate[] =>
+const ours = (tracked: Tracked, history: WorkloadHistory, clearedMs: UnixMs): Candidate[] =>
   history.actions
-    .filter((each) => mayCure(incident, history, each))
+    .filter((each) => mayCure(tracked.incident, history, each))
     .flatMap((each): Candidate | [] => {
-      const { spec, status } = incident;
-      const isOwn = status?.actions?.includes(each.metadata.name) === true;
+      const { spec } = tracked.incident;
+      const isOwn = tracked.actions?.includes(each.metadata.name) === true;
       const isOfCrashes = spec.detector === 'CrashLoop';
       const isOutlasted =
         (isOwn || isOfCrashes ? finishedMs(each) : actedMs(each)) < clearedMs - DELAY_MS;
-      if (isOutlasted || finishedMs(each) < occurredAtMs(incident)) return [];
+      if (isOutlasted || finishedMs(each) < occurredAtMs(tracked.incident)) return [];
       // A restart for a leak is no reason why an unrelated fault has ended.
-      const fits = isOwn || isOfCrashes || OF_LEAKS.includes(status?.diagnosis?.cause?.kind ?? '');
+      const fits = isOwn || isOfCrashes || OF_LEAKS.includes(tracked.diagnosis?.cause?.kind ?? '');
       const helped =
-        hasRolledBack(each) || (isLeak(incident) && restoresImage(each, history))
+        hasRolledBack(each) || (isLeak(tracked.incident) && restoresImage(each, history))
           ? each.status?.reason !== 'Ineffective'
           : fits && phaseOf(each) !== 'Failed' && each.status?.trial?.stop === undefined;
-      return candidateOf(incident, each, helped);
+      return candidateOf(tracked, each, helped);
     });
 
 const logged = (
-  incident: Incident,
+  tracked: Tracked,
   { actions, changes }: WorkloadHistory,
   clearedMs: UnixMs,
 ): Candidate[] => {
-  const { diagnosis, outage } = incident.status ?? {};
+  const { incident, diagnosis, outage } = tracked;
   const occurredMs = occurredAtMs(incident);
   const onsetMs = Math.min(Date.parse(diagnosis?.since ?? '') || Infinity, occurredMs);
   const rollbacks = actions.filter(hasRolledBack);
@@ -205,7 +207,7 @@ const logged = (
 
 /** The log has no deleted pods, and nothing from while the operator was away. */
 const unlogged = (
-  incident: Incident,
+  { incident }: Tracked,
   { uid, actions, pods }: WorkloadHistory,
   clearedMs: UnixMs,
 ): Candidate[] => {
@@ -225,7 +227,7 @@ const unlogged = (
 };
 
 /** The proof that a leak is over may take longer than HealingActions are kept, so its Incident records who removed its pods. */
-const recorded = (incident: Incident, history: WorkloadHistory): Candidate[] => {
+const recorded = ({ incident }: Tracked, history: WorkloadHistory): Candidate[] => {
   if (leakedIn(incident, history).length > 0) return [];
   return incident.status?.occurrences?.removedBy === 'Homeostat' &&
     !isProgramReplaced(incident, history)
@@ -235,20 +237,21 @@ const recorded = (incident: Incident, history: WorkloadHistory): Candidate[] => 
 
 /** Finds the revert of a change that an Incident suspects, which may have been requested for another one. */
 const revertOfSuspect = (
-  incident: Incident,
+  tracked: Tracked,
   histories: readonly WorkloadHistory[],
   clearedMs: UnixMs,
 ): Ending | undefined => {
   const reverts = histories
     .flatMap(({ actions }) => actions)
     .filter((each) => each.spec.revert && hasActed(each) && each.status?.reason !== 'Ineffective')
-    .filter((each) => whyNotTheFix(incident, each) === undefined)
+    .filter((each) => whyNotTheFix(tracked, each) === undefined)
     .filter(
       (each) =>
-        actedMs(each) >= Math.max(occurredAtMs(incident) - RECOVERY_LAG_MS, clearedMs - DELAY_MS),
+        actedMs(each) >=
+        Math.max(occurredAtMs(tracked.incident) - RECOVERY_LAG_MS, clearedMs - DELAY_MS),
     );
   const fix = reverts.findLast(({ spec }) =>
-    incident.status?.changes?.some(
+    tracked.changes?.some(
       ({ suspect, kind, name }) =>
         suspect &&
         spec.revert?.objects.some(
@@ -258,29 +261,28 @@ const revertOfSuspect = (
   );
   if (fix !== undefined) return { outcome: 'Healed', cause: `the ${describeAction(fix)} helped` };
   // A call that has no span hides that the workload depends on what was restored.
-  const other = reverts.findLast((each) => actedMs(each) >= occurredAtMs(incident));
+  const other = reverts.findLast((each) => actedMs(each) >= occurredAtMs(tracked.incident));
   return other && unknown(`it may be because of the ${describeAction(other)}`);
 };
 
 /** Picks what is known to have ended the fault. @param root the workload in which the fault was */
 const fixAmong = (
   all: readonly (Candidate & { readonly uid: string })[],
-  incident: Incident,
+  tracked: Tracked,
   root: string | undefined,
 ): (typeof all)[number] | undefined => {
-  const { spec, status } = incident;
-  const { kind, workloadUid } = status?.diagnosis?.cause ?? {};
+  const { spec } = tracked.incident;
+  const { kind, workloadUid } = tracked.diagnosis?.cause ?? {};
   const isOutside =
-    FROM_OUTSIDE.some((each) => each === kind) || status?.outage?.reason === 'NodeLost';
-  const isTrusted =
-    !isOutside && (isConfirmed(incident) || !isOfRequests(spec) || isOfChange(kind));
+    FROM_OUTSIDE.some((each) => each === kind) || tracked.outage?.reason === 'NodeLost';
+  const isTrusted = !isOutside && (isConfirmed(tracked) || !isOfRequests(spec) || isOfChange(kind));
   const isSuspect = (uid: string): boolean =>
     uid === spec.subject.workload.uid ||
     uid === workloadUid ||
     ((kind === undefined || workloadUid !== undefined) && all.every((each) => each.uid === uid));
   const atRoot = all.filter(({ outcome, uid }) => outcome && uid === root);
   return (
-    atRoot.findLast(({ outcome }) => outcome === 'Healed' && (!isOutside || status?.actions)) ??
+    atRoot.findLast(({ outcome }) => outcome === 'Healed' && (!isOutside || tracked.actions)) ??
     all.findLast(({ outcome, isCorrection, uid }) => outcome && isCorrection && isSuspect(uid)) ??
     (isTrusted ? atRoot.at(-1) : undefined)
   );
@@ -304,38 +306,37 @@ const unobserved = (why: string): Ending => ({
 });
 
 const withoutFix = (
-  incident: Incident,
+  tracked: Tracked,
   reach: readonly WorkloadHistory[],
   clearedMs: UnixMs,
 ): Ending => {
-  const fromMs = Math.max(occurredAtMs(incident) + SLACK_MS, clearedMs - DELAY_MS);
+  const fromMs = Math.max(occurredAtMs(tracked.incident) + SLACK_MS, clearedMs - DELAY_MS);
   const [gap] = reach.flatMap(({ unknownSince }) => unknownSince(fromMs));
   if (gap !== undefined) return unobserved(`changes of ${CHANGE_KINDS[gap]} were not observed`);
   // Sampled telemetry may not show that a flag was switched back.
-  return incident.status?.diagnosis?.cause?.kind === 'Configuration'
+  return tracked.diagnosis?.cause?.kind === 'Configuration'
     ? unobserved('the suspected change was not seen to be reverted')
     : { outcome: 'GoneByItself', cause: '' };
 };
 
 /** The next run may be a day after the fix. What else a Job depends on is not observed. */
-const endingOfRuns = (incident: Incident, [own]: readonly WorkloadHistory[]): Ending => {
-  const failedMs = Date.parse(incident.status?.diagnosis?.since ?? '');
+const endingOfRuns = (tracked: Tracked, [own]: readonly WorkloadHistory[]): Ending => {
+  const failedMs = Date.parse(tracked.diagnosis?.since ?? '');
   const fix = own?.changes.findLast(({ kind, atMs }) => kind === 'Template' && atMs > failedMs);
   return { outcome: fix && 'FixedBySomeone', cause: fix ? changeText(fix) : '' };
 };
 
 /** Returns whether a fix must have been in the workload of an Incident or in that of its cause. */
-const isLocated = (incident: Incident): boolean => {
-  const { cause } = incident.status?.diagnosis ?? {};
-  if (isLeak(incident)) return true;
+const isLocated = (tracked: Tracked): boolean => {
+  const { cause } = tracked.diagnosis ?? {};
+  if (isLeak(tracked.incident)) return true;
   // A service without telemetry may only have passed on the failures of one that it calls, or look like a slow network.
-  const hasOwnSymptom = [
-    undefined,
-    ...problemsOf(incident).map((each) => each.workloadUid),
-  ].includes(cause?.workloadUid);
-  return isConfirmed(incident)
+  const hasOwnSymptom = [undefined, ...tracked.listed.map((each) => each.workloadUid)].includes(
+    cause?.workloadUid,
+  );
+  return isConfirmed(tracked)
     ? hasOwnSymptom && !['Silent', 'Network'].includes(cause?.kind ?? '')
-    : !isOfRequests(incident.spec);
+    : !isOfRequests(tracked.incident.spec);
 };
 
 /**
@@ -343,14 +344,15 @@ const isLocated = (incident: Incident): boolean => {
  * @param clearedMs when the symptoms were last seen
  */
 const endingOfPods = (
-  incident: Incident,
+  tracked: Tracked,
   histories: readonly WorkloadHistory[],
   clearedMs: UnixMs,
 ): Ending => {
-  const { spec, status } = incident;
-  const { cause } = status?.diagnosis ?? {};
+  const { incident } = tracked;
+  const { spec } = incident;
+  const { cause } = tracked.diagnosis ?? {};
   const own = spec.subject.workload.uid;
-  const isOwnOnly = isLocated(incident);
+  const isOwnOnly = isLocated(tracked);
   const reverted = histories.find(({ actions }) =>
     actions.some(
       (each) =>
@@ -359,14 +361,14 @@ const endingOfPods = (
     ),
   );
   const root =
-    isConfirmed(incident) && !status?.actions ? cause?.workloadUid : (reverted?.uid ?? own);
+    isConfirmed(tracked) && !tracked.actions ? cause?.workloadUid : (reverted?.uid ?? own);
   const reach = histories.filter(({ uid }) => !isOwnOnly || uid === own || uid === root);
   const all = reach.flatMap((history) =>
     [isLeak(incident) ? recorded : unlogged, ours, logged]
-      .flatMap((find) => find(incident, history, clearedMs))
+      .flatMap((find) => find(tracked, history, clearedMs))
       .map((each) => ({ ...each, uid: history.uid })),
   );
-  const fix = fixAmong(all, incident, root);
+  const fix = fixAmong(all, tracked, root);
   const isPodGone =
     isLeak(incident) && reach.every((each) => leakedIn(incident, each).length === 0);
   if (fix !== undefined) {
@@ -380,20 +382,20 @@ const endingOfPods = (
     );
     return { ...fix, manualFixes, ...(isPodGone && { reason: 'SubjectGone' }) };
   }
-  const revert = revertOfSuspect(incident, histories, clearedMs);
-  if (LASTING.includes(status?.outage?.reason ?? '') && !revert?.outcome)
+  const revert = revertOfSuspect(tracked, histories, clearedMs);
+  if (LASTING.includes(tracked.outage?.reason ?? '') && !revert?.outcome)
     return { outcome: 'FixedBySomeone', cause: '' };
   if (revert !== undefined) return revert;
   if (all.length > 0) return unknown(guessAmong(all));
   if (root && reach.every(({ uid }) => uid !== root))
     return unknown(`changes of ${cause?.name} are not visible here`);
-  return withoutFix(incident, reach, clearedMs);
+  return withoutFix(tracked, reach, clearedMs);
 };
 
-export const endingOf: typeof endingOfPods = (incident, histories, clearedMs) =>
-  isBatch(incident.spec.subject.workload) && !isLeak(incident)
-    ? endingOfRuns(incident, histories)
-    : endingOfPods(incident, histories, clearedMs);
+export const endingOf: typeof endingOfPods = (tracked, histories, clearedMs) =>
+  isBatch(tracked.incident.spec.subject.workload) && !isLeak(tracked.incident)
+    ? endingOfRuns(tracked, histories)
+    : endingOfPods(tracked, histories, clearedMs);
 
 /** Builds the state of an Incident that ends; `undefined` while its problem is not known to be over. */
 export const resolutionOf = (recovery: Recovery, ending: () => Ending) => {

@@ -23,17 +23,8 @@ import {
 } from './cases.ts';
 import { type Cause, lastHarmMs } from './cause.ts';
 import type { Observations } from './observations.ts';
-import {
-  isAffected,
-  isConfirmed,
-  isLeak,
-  isOnlySlow,
-  problemKey,
-  problemOf,
-  problemsOf,
-  recoveredAtMs,
-  subjectOf,
-} from './problems.ts';
+import { isLeak, problemKey, problemOf, subjectOf } from './problems.ts';
+import { isAffected, isConfirmed, isOnlySlow, recoveredAtMs } from './tracked.ts';
 
 /** A symptom that is away for less has only paused. */
 const PAUSE_MS = 30_000;
@@ -54,21 +45,17 @@ export const outlasts = (fault: Fault, endedMs: UnixMs): boolean =>
   ownSymptoms(fault).some((each) => problemOf(each).harmSeenMs > endedMs + RECOVERY_LAG_MS);
 
 /** Victims do not count: each looks like a cause itself while the real one fades. */
-const hasOtherRoot = ({ disturbance }: Fault, { incident }: Cause): boolean => {
+const hasOtherRoot = ({ disturbance }: Fault, cause: Cause): boolean => {
   if (disturbance === null || !isSure(disturbance)) return false;
   const { name, workload } = disturbance.suspects[0].party;
-  return (
-    name !== incident.status?.diagnosis?.cause?.name && !isAffected(incident, workload?.uid ?? '')
-  );
+  return name !== cause.diagnosis?.cause?.name && !isAffected(cause, workload?.uid ?? '');
 };
 
 /** Returns whether a fault goes on without the cause that the diagnosis of its Incident names. */
 export const outlastsDiagnosis = (fault: Fault, cause: Cause, nowMs: UnixMs): boolean => {
-  const { observedMs, incident } = cause;
+  const { observedMs } = cause;
   // After a revert, the kubelet takes minutes to bring a ConfigMap to the pods.
-  const isPending = incident.status?.changes?.some(
-    ({ suspect, type }) => suspect && type === 'ConfigMap',
-  );
+  const isPending = cause.changes?.some(({ suspect, type }) => suspect && type === 'ConfigMap');
   return (
     failsAfter(fault, observedMs + (isPending ? RECOVERY_LAG_MS : 0)) ||
     (hasOtherRoot(fault, cause) && nowMs > observedMs + AFTERMATH_MS) ||
@@ -81,14 +68,13 @@ export const outlastsDiagnosis = (fault: Fault, cause: Cause, nowMs: UnixMs): bo
 type Test = (fault: Fault, cause: Cause, seen: Observations) => boolean;
 
 /** Without a fix, or after a restart, the same harm in the same workload is the same fault again. */
-const beganAfterGap: Test = (fault, { incident, fix }, { nowMs }) => {
-  const recoveredMs = Math.max(fix?.atMs ?? 0, recoveredAtMs(incident));
+const beganAfterGap: Test = (fault, cause, { nowMs }) => {
+  const { incident, fix, listed } = cause;
+  const recoveredMs = Math.max(fix?.atMs ?? 0, recoveredAtMs(cause));
   if (fix === undefined)
-    return recoveredMs < Infinity && isOnlySlow(incident) && !ownSymptoms(fault).some(isOfDelay);
+    return recoveredMs < Infinity && isOnlySlow(cause) && !ownSymptoms(fault).some(isOfDelay);
   if (!fix.removesCause && workloadUidOf(fault) === symptomUidOf(incident)) return false;
-  const lasting = problemsOf(incident)
-    .filter(({ state }) => state !== 'Clear')
-    .map(problemKey);
+  const lasting = listed.filter(({ state }) => state !== 'Clear').map(problemKey);
   return ownSymptoms(fault).some((each) => {
     // With rare scrapes an onset is dated too early, so it also counts when the alarm was raised.
     const gapMs = beganAtMs(each) > fix.atMs + PAUSE_MS ? PAUSE_MS : RECOVERY_LAG_MS;
@@ -99,8 +85,8 @@ const beganAfterGap: Test = (fault, { incident, fix }, { nowMs }) => {
   });
 };
 
-const hasNewerOutage: Test = ({ symptoms: [first] }, { incident, fix }) => {
-  const [{ outage, subject }, known] = [first, incident.status?.outage];
+const hasNewerOutage: Test = ({ symptoms: [first] }, { outage: known, fix }) => {
+  const { outage, subject } = first;
   if (fix === undefined || outage === undefined || isOfProgram(outage.reason)) return false;
   return known
     ? known.reason !== outage.reason || known.workload !== subject.workload?.name
@@ -110,20 +96,23 @@ const hasNewerOutage: Test = ({ symptoms: [first] }, { incident, fix }) => {
 /** The callees of a proxy fail one after the other, while its own alarm never ends. */
 const hasNewerRoot: Test = (fault, cause, { nowMs }) => {
   const { incident, fix, observedMs } = cause;
-  const { cause: named, since = '' } = incident.status?.diagnosis ?? {};
+  const { cause: named, since = '' } = cause.diagnosis ?? {};
   const hasCalleeRecovered =
-    isConfirmed(incident) && named?.workloadUid !== subjectOf(incident) && observedMs < nowMs;
+    isConfirmed(cause) && named?.workloadUid !== subjectOf(incident) && observedMs < nowMs;
   const afterMs =
     fix?.atMs ?? (hasCalleeRecovered ? Date.parse(since) + RECOVERY_LAG_MS : Infinity);
   return hasOtherRoot(fault, cause) && (fault.disturbance?.onsetMs ?? 0) > afterMs;
 };
 
-const hasNewerChange: Test = ({ disturbance, symptoms }, { incident, fix }, { changesOf }) => {
+const hasNewerChange: Test = (
+  { disturbance, symptoms },
+  { incident, diagnosis, fix },
+  { changesOf },
+) => {
   if (fix === undefined || disturbance === null) return false;
   const [{ party, kind, release }] = disturbance.suspects;
   // After a restart the suspected release still runs, and the change may be its fix.
-  const isOtherRelease =
-    fix.removesCause || release?.template !== incident.status?.diagnosis?.release?.template;
+  const isOtherRelease = fix.removesCause || release?.template !== diagnosis?.release?.template;
   const isBlamed =
     (isSure(disturbance) && disturbance.onsetMs > fix.atMs) ||
     (release?.kind === 'Contrast' && isOtherRelease) ||
@@ -138,7 +127,8 @@ const hasNewerChange: Test = ({ disturbance, symptoms }, { incident, fix }, { ch
 };
 
 /** The cause was real and its failures have ended, so those that go on belong to a fault that overlapped it. */
-const hasOverlapped: Test = (fault, { incident, atRoot, fix, endedMs }) => {
+const hasOverlapped: Test = (fault, cause) => {
+  const { atRoot, fix, endedMs } = cause;
   // A regression ends with its template, whatever caused it.
   const ended = atRoot.filter(
     (each) => each.state === 'Clear' && each.detector !== 'RolloutRegression' && !isOfDelay(each),
@@ -148,7 +138,7 @@ const hasOverlapped: Test = (fault, { incident, atRoot, fix, endedMs }) => {
     fault.disturbance?.suspects[0].party.workload?.uid === uid &&
     (!fix?.removesCause || fault.symptoms.every((each) => subjectKey(each) !== uid));
   return (
-    (fix?.removesCause || isConfirmed(incident)) &&
+    (fix?.removesCause || isConfirmed(cause)) &&
     !isStillBlamed &&
     failsAfter(fault, Math.max(endedMs, lastHarmMs(ended)))
   );
@@ -157,14 +147,14 @@ const hasOverlapped: Test = (fault, { incident, atRoot, fix, endedMs }) => {
 /** Returns whether a fault is the next one after a cause. It then starts afresh, even in the same workload. */
 export const succeeds: Test = (fault, cause, seen) => {
   const { incident } = cause;
-  if (incident.status?.supersededBy !== undefined) return true;
+  if (cause.supersededBy !== undefined) return true;
   if (isLeak(incident)) return false;
   if (!isUnresolved(incident)) return beganAfterGap(fault, cause, seen);
   const template = fault.disturbance?.suspects[0].release?.template;
   // The telemetry may show that a suspended release was deployed again before its HealingAction does.
   const isRedeployed =
     template !== undefined &&
-    template === incident.status?.diagnosis?.release?.template &&
+    template === cause.diagnosis?.release?.template &&
     seen.actionsOf(incident).some(isSuspending);
   return (
     !isRedeployed &&

@@ -21,8 +21,9 @@ import type { Cause } from './cause.ts';
 import { outlasts, succeeds } from './expiry.ts';
 import type { Observations } from './observations.ts';
 import { hasOwnReason, isOutage } from './outages.ts';
-import { isAffected, isLeak, ongoingOf, openedFor, problemKey, subjectOf } from './problems.ts';
+import { isLeak, ongoingOf, openedFor, problemKey, subjectOf } from './problems.ts';
 import { isSameFault, RULES, type Rule } from './rules.ts';
+import { isAffected } from './tracked.ts';
 
 /** Without a rule, the fault is unexplained and gets an Incident. */
 export interface Explanation extends Pick<FaultCase, 'incident' | 'causedBy'> {
@@ -77,7 +78,7 @@ const isOfGroup = (found: Fault, incident: Violation): boolean => {
   if (disturbance && isGroup(disturbance.suspects[0].party, namespaceOf(found), incident))
     return true;
   // The evidence of the fault fades before the symptoms end.
-  return !(disturbance && isSure(disturbance)) && isAffected(incident, workloadUidOf(found));
+  return !(disturbance && isSure(disturbance)) && isAffected(status, workloadUidOf(found));
 };
 
 /** What the root cause analysis makes of a workload that waits for another. */
@@ -119,7 +120,7 @@ export const explainByItself = (fault: Fault, seen: Observations): Explanation =
   const openAt = (key: string) =>
     ongoingOf(
       openedFor(seen.incidents, namespaceOf(fault), key).filter(
-        ({ status }) => !status?.supersededBy,
+        (each) => !seen.trackedOf(each).supersededBy,
       ),
       seen.actionsOf,
     );
@@ -147,7 +148,7 @@ const candidatesFor = (
       (each) =>
         isLocal(each) ||
         each.incident.metadata.namespace === rootNamespace ||
-        isAffected(each.incident, workloadUidOf(fault)),
+        isAffected(each, workloadUidOf(fault)),
     )
     .filter(
       (each) => !isConcurrencyDetector(each.incident.spec.detector) && !succeeds(fault, each, seen),
@@ -178,14 +179,14 @@ export const explain = (fault: Fault, causes: Causes, seen: Observations): Expla
   const own = candidates.Open.find(
     (each) =>
       subjectOf(each.incident) === workloadUidOf(fault) && isSameFault({ ...each, fault, seen }),
-  )?.incident;
+  );
   for (const rule of Object.keys(RULES) as (keyof typeof RULES)[]) {
     const { among, holds, merges }: Rule = RULES[rule];
     const cause = candidates[among].find((each) => {
       const pair = { ...each, fault, own, seen };
-      return each.incident !== own && (own === undefined || merges?.(own, pair)) && holds(pair);
+      return each !== own && (own === undefined || merges?.(own, pair)) && holds(pair);
     });
     if (cause) return { rule, incident: cause.incident };
   }
-  return own ? { rule: 'Own', incident: own } : { incident: null };
+  return own ? { rule: 'Own', incident: own.incident } : { incident: null };
 };

@@ -10,10 +10,12 @@ import { oncePer } from '../../../../base/domain/once-per.ts';
 import type { LeakFacts } from '../leaks/recovery.ts';
 import type { Workloads } from './installation.ts';
 import { firstKeyOf, problemKey } from './problems.ts';
+import type { Tracked } from './tracked.ts';
 
 /** What is known in one pass. */
 export interface Observations extends Workloads {
   readonly incidents: readonly Incident[];
+  readonly trackedOf: (incident: Incident) => Tracked;
   readonly groups: readonly Violation[];
   readonly firing: readonly Evidence[];
   readonly disturbances: readonly Disturbance[];

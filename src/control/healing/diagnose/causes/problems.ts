@@ -2,7 +2,7 @@
 /** A problem is what one detector finds in one workload. An Incident stores its problems, and ends with them. Pure. */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
-import type { Incident, Violation } from '../../../../api/incident.ts';
+import type { Incident } from '../../../../api/incident.ts';
 import { type IncidentProblem, MAX_PROBLEMS } from '../../../../api/incident-problems.ts';
 import { timeText, type UnixMs } from '../../../../base/domain/clock.ts';
 import { type Evidence, hasCleared, subjectKey } from '../../../../base/domain/evidence.ts';
@@ -14,7 +14,7 @@ import { workloadOfEvidence } from '../../../../kubernetes/objects/released-text
 import { symptomUidOf } from '../../../incidents/new-incident.ts';
 import { occurredAtMs, openedAtMs } from '../../../incidents/occurrences.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
-import { isOfDelay, RECOVERY_LAG_MS } from './cases.ts';
+import { RECOVERY_LAG_MS } from './cases.ts';
 
 /** After this long a higher latency is the new baseline, even for an operator process that saw it begin. */
 const NEW_BASELINE_MS = 3 * 86_400_000;
@@ -144,33 +144,9 @@ export const problemsOf = (incident: Incident): readonly IncidentProblem[] => {
   return [...detectors].map((detector) => ({ ...common, detector, state: 'Unknown' }));
 };
 
-/** Returns when the workload of an Incident was seen to recover; Infinity if it was not. */
-export const recoveredAtMs = (incident: Incident, problems = problemsOf(incident)): UnixMs => {
-  const own = problems.filter(({ workloadUid }) => workloadUid === symptomUidOf(incident));
-  const hasRecovered =
-    own.some((each) => problemKey(each) === firstKeyOf(incident)) &&
-    own.some(({ state }) => state === 'Clear') &&
-    own.every(({ state }) => state !== 'Firing');
-  return hasRecovered
-    ? Math.max(...own.map((each) => Date.parse(each.lastTransitionTime)))
-    : Infinity;
-};
-
-/** Requests that fail at once are not slow, so an outage looks like the end of such an Incident. */
-export const isOnlySlow = (incident: Incident): boolean => problemsOf(incident).every(isOfDelay);
-
 /** Returns whether a problem is over for good, or may only pause. */
 export const hasEnded = ({ state, lastTransitionTime }: IncidentProblem, nowMs: UnixMs): boolean =>
   state !== 'Firing' && nowMs - Date.parse(lastTransitionTime) >= RECOVERY_LAG_MS;
-
-/** Returns whether a workload is a victim, which it can be before a trigger fires there, and in another namespace. */
-export const isAffected = ({ status }: Incident | Violation, uid: string): boolean =>
-  status?.diagnosis?.chain.some(({ workloadUid }) => workloadUid === uid) === true;
-
-/** Returns whether it is confirmed where the cause of an Incident is. */
-export const isConfirmed = ({ status }: Incident): boolean =>
-  status?.diagnosis !== undefined &&
-  (status.diagnosis.doubt === undefined || status.diagnosis.release !== undefined);
 
 /** The state of a problem, and what shows it. */
 export interface Reading {

@@ -37,7 +37,6 @@ import {
   isFading,
   isLeak,
   problemKey,
-  problemsOf,
   subjectOf,
   symptomKey,
 } from './problems.ts';
@@ -85,6 +84,7 @@ const explainAll = (seen: Observations, memory: Memory) => {
     nowMs - closedAtMs(each) < RECOVERY_LAG_MS;
   const causes = seen.incidents
     .filter((each) => isUnresolved(each) || isRecent(each))
+    .map(seen.trackedOf)
     .map((each) => causeOf(each, seen, memory.observed.get(causeKey(each))));
   const groups = seen.groups.filter(isRecent).sort((a, b) => closedAtMs(b) - closedAtMs(a));
   const faults = faultsOf(seen.firing, seen.disturbances);
@@ -99,8 +99,8 @@ const explainAll = (seen: Observations, memory: Memory) => {
     )
     .concat(present);
   const ofIncidents = causes.toSorted(
-    ({ incident: a }, { incident: b }) =>
-      Number(isUnresolved(b)) - Number(isUnresolved(a)) || bySuitability(a, b),
+    (a, b) =>
+      Number(isUnresolved(b.incident)) - Number(isUnresolved(a.incident)) || bySuitability(a, b),
   );
   const cases = faults.map((fault) =>
     caseOf(
@@ -210,7 +210,7 @@ const open = (
           follows.includes(incident) ||
           (!isLeak(incident) && (outlasts(fault, endedMs) || isUnexplained(fault))),
       )
-      .flatMap(({ incident }) => problemsOf(incident))
+      .flatMap(({ listed }) => listed)
       .some(
         (each) => each.state === 'Firing' && problemKey(each) === problemKey(fault.symptoms[0]),
       );
@@ -245,6 +245,6 @@ export const reconcile = (seen: Observations, memory: Memory) => {
       seen,
     ),
   );
-  const observed = new Map(causes.map((each) => [causeKey(each.incident), each.observedMs]));
+  const observed = new Map(causes.map((each) => [causeKey(each), each.observedMs]));
   return { cases, members, openings, updates, memory: { waiting, findings, observed } };
 };

@@ -29,17 +29,8 @@ import { type Cause, lastHarmMs } from './cause.ts';
 import { failsAfter } from './expiry.ts';
 import { evidenceFor, type Observations } from './observations.ts';
 import { hasOwnReason, isNodeLoss, isOutage } from './outages.ts';
-import {
-  firstKeyOf,
-  isAffected,
-  isConfirmed,
-  isFading,
-  isLeak,
-  problemKey,
-  problemsOf,
-  subjectOf,
-  symptomKey,
-} from './problems.ts';
+import { firstKeyOf, isFading, isLeak, problemKey, subjectOf, symptomKey } from './problems.ts';
+import { isAffected, isConfirmed, type Tracked } from './tracked.ts';
 
 /** Onsets that are this close cannot be ordered with a scrape each minute. */
 const SAME_TIME_MS = 120_000;
@@ -67,7 +58,7 @@ const CUTS_OFF = ['Service', 'NetworkPolicy', 'Replicas'];
 export interface Pair extends Cause {
   readonly fault: Fault;
   /** The Incident that the workload of the fault has already. */
-  readonly own: Incident | undefined;
+  readonly own: Tracked | undefined;
   readonly seen: Observations;
 }
 
@@ -81,7 +72,7 @@ export interface Rule {
   readonly among: 'Open' | 'Leak' | 'Live' | 'LiveAnywhere';
   readonly holds: (pair: Pair) => boolean;
   /** Whether it takes a fault from the Incident of its own workload, which is then merged. By default it does not. */
-  readonly merges?: (own: Incident, pair: Pair) => boolean;
+  readonly merges?: (own: Tracked, pair: Pair) => boolean;
 }
 
 const onsetOf = ({ symptoms }: Fault): UnixMs => beganAtMs(symptoms[0]);
@@ -90,10 +81,10 @@ const kindOf = ({ disturbance }: Fault): string => disturbance?.suspects[0].kind
 
 const isSettled = ({ disturbance }: Fault): boolean => disturbance !== null && isSure(disturbance);
 
-const isFolded = ({ status }: Incident): boolean => status?.foldedInto !== undefined;
+const isFolded = ({ foldedInto }: Tracked): boolean => foldedInto !== undefined;
 
-const beganAt = ({ spec, status }: Incident, atMs: UnixMs): boolean =>
-  [spec.since, status?.diagnosis?.since].some(
+const beganAt = ({ incident, diagnosis }: Tracked, atMs: UnixMs): boolean =>
+  [incident.spec.since, diagnosis?.since].some(
     (time = '') => Math.abs(Date.parse(time) - atMs) <= SAME_TIME_MS,
   );
 
@@ -110,33 +101,38 @@ const standsAlone = (fault: Fault): boolean => {
 };
 
 /** Returns whether the Incident has the problem of a symptom. Harm after a gap is a new problem. */
-const lists = ({ incident, seen }: Pair, symptom: Evidence): boolean =>
-  problemsOf(incident).some(
+const lists = ({ listed, seen }: Pair, symptom: Evidence): boolean =>
+  listed.some(
     (row) =>
       problemKey(row) === problemKey(symptom) &&
       (row.state === 'Firing' || seen.nowMs - Date.parse(row.lastTransitionTime) < SAME_TIME_MS),
   );
 
-const namesCause = ({ incident, fault: { disturbance } }: Pair): boolean =>
-  disturbance !== null &&
-  incident.status?.diagnosis?.cause?.name === disturbance.suspects[0].party.name;
+const namesCause = ({ diagnosis, fault: { disturbance } }: Pair): boolean =>
+  disturbance !== null && diagnosis?.cause?.name === disturbance.suspects[0].party.name;
 
 /** A workload that is nearer to another cause, and began to fail at another time, has a fault of its own. */
 const isRelated = (pair: Pair): boolean => {
   const [first] = pair.fault.symptoms;
   return (
-    !isFolded(pair.incident) &&
+    !isFolded(pair) &&
     (namesCause(pair) ||
       lists(pair, first) ||
       !isOwnTelemetry(first) ||
       subjectKey(first) === symptomUidOf(pair.incident) ||
-      beganAt(pair.incident, beganAtMs(first)))
+      beganAt(pair, beganAtMs(first)))
   );
 };
 
 /** One workload can have two faults: what opened the Incident is part of another, or an outage came much later. */
-export const isSameFault = ({ incident, fault, seen }: Omit<Pair, 'own'>): boolean => {
-  const { spec, status } = incident;
+export const isSameFault = ({
+  incident,
+  diagnosis,
+  outage,
+  fault,
+  seen,
+}: Omit<Pair, 'own'>): boolean => {
+  const { spec } = incident;
   const opener = evidenceFor(incident, firstKeyOf(incident), seen).find(
     (each) => each.firing && subjectKey(each) === subjectOf(incident),
   );
@@ -147,21 +143,21 @@ export const isSameFault = ({ incident, fault, seen }: Omit<Pair, 'own'>): boole
     hasOwnReason(fault) &&
     fault.symptoms.every(isOutage) &&
     spec.detector !== UNAVAILABLE &&
-    status?.outage?.reason !== fault.symptoms[0].outage?.reason &&
-    Date.parse(status?.diagnosis?.since ?? spec.since ?? '') < onsetOf(fault) - SAME_TIME_MS
+    outage?.reason !== fault.symptoms[0].outage?.reason &&
+    Date.parse(diagnosis?.since ?? spec.since ?? '') < onsetOf(fault) - SAME_TIME_MS
   );
 };
 
 /** Requests fail before Kubernetes reports that a workload has lost a node, and often recover before that too. */
-export const beganWithLoss = (incident: Incident, uid: string, lostMs: UnixMs): boolean => {
-  const { diagnosis, outage, foldedInto, actions } = incident.status ?? {};
+export const beganWithLoss = (tracked: Tracked, uid: string, lostMs: UnixMs): boolean => {
+  const { incident, diagnosis, outage, foldedInto, actions } = tracked;
   const { kind = '', workloadUid } = diagnosis?.cause ?? {};
-  const isConcerned = workloadUid === uid || isAffected(incident, uid);
-  const mayBeLoss = isConfirmed(incident)
+  const isConcerned = workloadUid === uid || isAffected(tracked, uid);
+  const mayBeLoss = isConfirmed(tracked)
     ? kind === 'Node' || kind === 'Zone' || (isConcerned && OF_LOSS.includes(kind))
     : isOfRequests(incident.spec) && !isOfChange(kind);
   const hasOtherCause = foldedInto || actions || (outage && outage.reason !== 'NodeLost');
-  return mayBeLoss && !hasOtherCause && beganAt(incident, lostMs);
+  return mayBeLoss && !hasOtherCause && beganAt(tracked, lostMs);
 };
 
 const killedAtMs = ({ status }: Incident): UnixMs =>
@@ -175,21 +171,21 @@ const mayRollBack = ({ fault, seen }: Pair): boolean =>
     (each) => subjectKey(each) === workloadUidOf(fault) && seen.hasRollbackStep(each),
   );
 
-const soleSuspectOf = (incident: Incident | undefined) => {
-  const [first, second] = incident?.status?.changes?.filter(({ suspect }) => suspect) ?? [];
+const soleSuspectOf = (tracked: Tracked | undefined) => {
+  const [first, second] = tracked?.changes?.filter(({ suspect }) => suspect) ?? [];
   return first && !second && CUTS_OFF.includes(first.type) ? first : undefined;
 };
 
 /** Orders the Incidents that suspect the same change: the first is kept. */
-export const bySuitability = (a: Incident, b: Incident): number => {
-  const rank = (each: Incident): number =>
-    4 * Number(each.status?.actions !== undefined) +
-    2 * Number(each.spec.subject.workload.name === soleSuspectOf(each)?.workload) +
-    Number(isConfirmed(each) && isOfRequests(each.spec));
+export const bySuitability = (a: Tracked, b: Tracked): number => {
+  const rank = (each: Tracked): number =>
+    4 * Number(each.actions !== undefined) +
+    2 * Number(each.incident.spec.subject.workload.name === soleSuspectOf(each)?.workload) +
+    Number(isConfirmed(each) && isOfRequests(each.incident.spec));
   return (
     rank(b) - rank(a) ||
-    openedAtMs(a) - openedAtMs(b) ||
-    a.metadata.uid.localeCompare(b.metadata.uid)
+    openedAtMs(a.incident) - openedAtMs(b.incident) ||
+    a.incident.metadata.uid.localeCompare(b.incident.metadata.uid)
   );
 };
 
@@ -210,8 +206,8 @@ const followsOwnChange = ({ fault, incident, seen }: Pair): boolean => {
   );
 };
 
-const wasEarlyVictim = ({ incident, fault, endedMs }: Pair): boolean =>
-  isAffected(incident, workloadUidOf(fault)) &&
+const wasEarlyVictim = ({ incident, diagnosis, fault, endedMs }: Pair): boolean =>
+  isAffected({ diagnosis }, workloadUidOf(fault)) &&
   !hasOwnReason(fault) &&
   onsetOf(fault) <
     Math.min(
@@ -220,7 +216,7 @@ const wasEarlyVictim = ({ incident, fault, endedMs }: Pair): boolean =>
     );
 
 /** A doubtful first suspect changes within seconds, which must not undo a merge. */
-const staysMerged = (own: Incident, { fault }: Pair): boolean =>
+const staysMerged = (own: Tracked, { fault }: Pair): boolean =>
   isFolded(own) && !hasOwnReason(fault);
 
 /** In order of precedence. */
@@ -248,39 +244,39 @@ export const RULES = {
       );
     },
     // A fast leak is killed a few times before it is established, so its crash loop may have got an Incident first.
-    merges: ({ spec, status }) =>
-      !status?.actions &&
-      (spec.detector === 'CrashLoop' ||
-        isOfProgram(status?.outage?.reason ?? '') ||
-        ['Crash', 'Memory'].includes(status?.diagnosis?.cause?.kind ?? '')),
+    merges: ({ incident, diagnosis, outage, actions }) =>
+      !actions &&
+      (incident.spec.detector === 'CrashLoop' ||
+        isOfProgram(outage?.reason ?? '') ||
+        ['Crash', 'Memory'].includes(diagnosis?.cause?.kind ?? '')),
   },
   /** A node, a zone or DNS, whose victims come and go. */
   Shared: {
     among: 'Open',
-    holds: (pair) => isShared(kindOf(pair.fault)) && namesCause(pair) && !isFolded(pair.incident),
+    holds: (pair) => isShared(kindOf(pair.fault)) && namesCause(pair) && !isFolded(pair),
     merges: (own, pair) =>
       isFolded(own) ||
-      !namesCause({ ...pair, incident: own }) ||
-      bySuitability(pair.incident, own) < 0,
+      !namesCause({ ...pair, diagnosis: own.diagnosis }) ||
+      bySuitability(pair, own) < 0,
   },
   /** Two Incidents suspect the same change and no other. */
   SameChange: {
     among: 'Open',
-    holds: ({ incident, own }) => {
-      const [one, other] = [soleSuspectOf(own), soleSuspectOf(incident)];
+    holds: (pair) => {
+      const [one, other] = [soleSuspectOf(pair.own), soleSuspectOf(pair)];
       return (
         one !== undefined &&
         one.kind === other?.kind &&
         one.name === other.name &&
         one.time === other.time &&
-        !isFolded(incident)
+        !isFolded(pair)
       );
     },
-    merges: (own, { incident, fault }) =>
-      !own.status?.actions &&
-      !hasOwnReason(fault) &&
-      !(standsAlone(fault) && fault.symptoms.some(isOfRequests)) &&
-      (isFolded(own) || bySuitability(incident, own) < 0),
+    merges: (own, pair) =>
+      !own.actions &&
+      !hasOwnReason(pair.fault) &&
+      !(standsAlone(pair.fault) && pair.fault.symptoms.some(isOfRequests)) &&
+      (isFolded(own) || bySuitability(pair, own) < 0),
   },
   /** The analysis traces the fault to the workload of the Incident, or to the cause that it names. */
   Callee: {
@@ -291,10 +287,10 @@ export const RULES = {
       const root = fault.disturbance?.suspects.find(({ probability }) => probability >= SURE);
       if (root?.party.workload?.uid === subjectOf(incident)) return isSameFault(pair);
       return (
-        namesCause(pair) && !isFolded(incident) && fault.symptoms.some((each) => lists(pair, each))
+        namesCause(pair) && !isFolded(pair) && fault.symptoms.some((each) => lists(pair, each))
       );
     },
-    merges: (own, pair) => staysMerged(own, pair) && !isFolded(pair.incident),
+    merges: (own, pair) => staysMerged(own, pair) && !isFolded(pair),
   },
   /** The Incident is at a caller that showed the same fault first. */
   Caller: {
@@ -302,7 +298,7 @@ export const RULES = {
     holds: (pair) =>
       !standsAlone(pair.fault) &&
       pair.fault.symptoms.some((each) => subjectKey(each) === symptomUidOf(pair.incident)) &&
-      (namesCause(pair) || !pair.incident.status?.actions) &&
+      (namesCause(pair) || !pair.actions) &&
       isRelated(pair) &&
       isSameFault(pair),
     merges: staysMerged,
@@ -329,12 +325,12 @@ export const RULES = {
     among: 'Open',
     holds: (pair) =>
       !standsAlone(pair.fault) &&
-      !isFolded(pair.incident) &&
+      !isFolded(pair) &&
       pair.fault.symptoms.some(
         (each, at) =>
           isNodeLoss(each) &&
           (lists(pair, each) ||
-            (at === 0 && beganWithLoss(pair.incident, subjectKey(each), beganAtMs(each)))),
+            (at === 0 && beganWithLoss(pair, subjectKey(each), beganAtMs(each)))),
       ),
   },
   /** It was a victim, and has shown no cause of its own. */
@@ -367,10 +363,7 @@ export const RULES = {
       );
       const isDown = active.length > 0 && active.every(({ detector }) => detector === UNAVAILABLE);
       const isVague = !isAtCause(fault) || OF_LOSS.includes(kindOf(fault));
-      return (
-        wasEarlyVictim(pair) &&
-        (isDown || (isVague && isShared(incident.status?.diagnosis?.cause?.kind)))
-      );
+      return wasEarlyVictim(pair) && (isDown || (isVague && isShared(pair.diagnosis?.cause?.kind)));
     },
   },
   /** While a cause is being removed, and just after it has ended, its victims look like causes themselves. */
@@ -404,28 +397,28 @@ export const RULES = {
       const isTimely = isLeak(incident)
         ? Math.abs(killedAtMs(incident) - onsetOf(fault)) <= SAME_TIME_MS
         : HURTS_CALLERS.includes(detector) &&
-          beganAt(incident, onsetOf(fault)) &&
+          beganAt(pair, onsetOf(fault)) &&
           onsetOf(fault) <= endedMs + SLACK_MS;
       return (
         isTimely &&
         isUnexplained(fault) &&
         !standsAlone(fault) &&
-        !isFolded(incident) &&
+        !isFolded(pair) &&
         !isBatch(subject.workload) &&
         subjectOf(incident) !== workloadUidOf(fault) &&
         !followsOwnChange(pair)
       );
     },
     // A victim may show before its cause.
-    merges: (own, { incident, endedMs }) =>
-      !isConfirmed(own) && isConfirmed(incident) && (isFolded(own) || endedMs === Infinity),
+    merges: (own, pair) =>
+      !isConfirmed(own) && isConfirmed(pair) && (isFolded(own) || pair.endedMs === Infinity),
   },
   /** Only its alarm is left, which stays where it was. */
   Fading: {
     among: 'Open',
     holds: (pair) =>
       isFading(pair.fault.symptoms) &&
-      !isFolded(pair.incident) &&
+      !isFolded(pair) &&
       pair.fault.symptoms.some((each) => lists(pair, each)),
     merges: isFolded,
   },

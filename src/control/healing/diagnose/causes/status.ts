@@ -117,7 +117,7 @@ export const inhibitedBy = ({
 });
 
 const withoutSymptom = (input: FaultCaseInput): Standing => {
-  const { incident, recovery, actions } = input;
+  const { recovery, actions } = input;
   const suspending = actions.find(isSuspending);
   if (suspending !== undefined) {
     const notice = noticeOf(suspending, input.incident.status?.gitBaseline);
@@ -134,7 +134,7 @@ const withoutSymptom = (input: FaultCaseInput): Standing => {
       message: recovery.message,
     };
   // How the fault ended is told by the Incident of its root cause.
-  const isMerged = incident.status?.foldedInto !== undefined && !actions.some(hasActed);
+  const isMerged = input.before.foldedInto !== undefined && !actions.some(hasActed);
   const resolution = resolutionOf(
     recovery,
     isMerged ? () => ({ outcome: 'Merged', cause: '' }) : input.ending,
@@ -386,12 +386,12 @@ const ownReport = (input: FaultCaseInput): IncidentReport => {
     evidence: before.evidence ?? symptoms?.slice(0, 4).map(evidenceRow),
     concurrency: updateConcurrency(namespace, before.concurrency, findings, stage === 'settled'),
     outage: withReplicas(
-      outageStatus(namespace, found, before.outage),
-      before.outage,
+      outageStatus(namespace, found, input.before.outage),
+      input.before.outage,
       input.availability,
     ),
     suspension: suspensionOf(input.actions, before.gitBaseline),
-    foldedInto: found === null ? before.foldedInto : undefined,
+    foldedInto: found === null ? input.before.foldedInto : undefined,
     ...standing,
     message: messageOf(standing, input),
     ...(diagnosis && { cause: causeOf(diagnosis) }),

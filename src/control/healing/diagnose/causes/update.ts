@@ -27,28 +27,26 @@ import { isNodeLoss, isOutage } from './outages.ts';
 import {
   firstKeyOf,
   hasEnded,
-  isAffected,
   isBeingConfirmed,
   isFading,
   isLeak,
-  isOnlySlow,
   nextProblems,
   ongoingOf,
   openedFor,
   problemKey,
-  problemsOf,
   type Reading,
   type Recovery,
   readingOf,
-  recoveredAtMs,
   subjectOf,
   symptomKey,
 } from './problems.ts';
 import { beganWithLoss } from './rules.ts';
+import { isAffected, isOnlySlow, recoveredAtMs, type Tracked } from './tracked.ts';
 
 /** How an unresolved Incident stands. */
 export interface Update {
   readonly incident: Incident;
+  readonly before: Tracked;
   /** The fault that keeps it open, which may belong to another Incident. */
   readonly found: FaultCase | null;
   /** Unexplained faults of other workloads that it lists. */
@@ -71,12 +69,12 @@ export interface Update {
 }
 
 /** Returns whether a fault is still that of its Incident, and not just a victim that is recovering. */
-const continues = (incident: Incident, found: Fault): boolean => {
+const continues = ({ incident, diagnosis }: Tracked, found: Fault): boolean => {
   const { disturbance, symptoms } = found;
   if (namespaceOf(found) !== incident.metadata.namespace) return false;
   if (symptoms.some((each) => subjectKey(each) === symptomUidOf(incident) || isNodeLoss(each)))
     return true;
-  const cause = incident.status?.diagnosis?.cause?.name;
+  const cause = diagnosis?.cause?.name;
   return (
     disturbance !== null &&
     (isRootOf(disturbance, subjectOf(incident)) || disturbance.suspects[0].party.name === cause)
@@ -84,9 +82,9 @@ const continues = (incident: Incident, found: Fault): boolean => {
 };
 
 /** Finds a node that was lost as an Incident began, while the trigger `unavailable` has yet to report it. */
-const lostNodeOf = (incident: Incident, seen: Observations): string | null | undefined =>
+const lostNodeOf = (cause: Cause, seen: Observations): string | null | undefined =>
   seen
-    .evidenceIn(incident.metadata.namespace)
+    .evidenceIn(cause.incident.metadata.namespace)
     .filter((each) => each.detector === UNAVAILABLE && isBeingConfirmed(each))
     .map(subjectKey)
     .flatMap((uid) =>
@@ -96,28 +94,30 @@ const lostNodeOf = (incident: Incident, seen: Observations): string | null | und
           ({ facts, trouble }) =>
             trouble?.state === 'NodeLost' &&
             !facts.deleting &&
-            beganWithLoss(incident, uid, trouble.sinceMs),
+            beganWithLoss(cause, uid, trouble.sinceMs),
         ),
     )[0]?.facts.nodeName;
 
 /** Finds failures that have begun where requests were slow, and are too new for an Incident. */
-const maskingFailureOf = (incident: Incident, seen: Observations): Evidence | undefined =>
-  isOnlySlow(incident) && seen.nowMs - recoveredAtMs(incident) < RECOVERY_LAG_MS
+const maskingFailureOf = (cause: Cause, seen: Observations): Evidence | undefined =>
+  isOnlySlow(cause) && seen.nowMs - recoveredAtMs(cause) < RECOVERY_LAG_MS
     ? seen
-        .evidenceIn(incident.metadata.namespace)
+        .evidenceIn(cause.incident.metadata.namespace)
         .filter((each) => each.detector === 'ErrorRate' && (each.firing || isBeingConfirmed(each)))
         .find(
           (each) =>
-            subjectKey(each) === symptomUidOf(incident) || isAffected(incident, subjectKey(each)),
+            subjectKey(each) === symptomUidOf(cause.incident) ||
+            isAffected(cause, subjectKey(each)),
         )
     : undefined;
 
 const recoveryOf = (
-  incident: Incident,
+  cause: Cause,
   problems: readonly IncidentProblem[],
   read: (key: string) => Reading,
   seen: Observations,
 ): Recovery => {
+  const { incident } = cause;
   const replicas = seen.replicasOf(incident);
   if (replicas === undefined)
     return { state: 'Gone', message: 'the workload was deleted or is no longer watched' };
@@ -133,13 +133,13 @@ const recoveryOf = (
   if (first.state !== 'Clear') return first;
   const own = lasting.find(({ workloadUid }) => workloadUid === symptomUidOf(incident));
   if (own !== undefined) return read(problemKey(own));
-  const failure = maskingFailureOf(incident, seen);
+  const failure = maskingFailureOf(cause, seen);
   if (failure !== undefined)
     return {
       state: 'Firing',
       message: `requests may be faster only because they fail: ${failure.summary}`,
     };
-  const node = lostNodeOf(incident, seen);
+  const node = lostNodeOf(cause, seen);
   const message = `the symptoms have ended, but node ${node} is still not Ready`;
   return node ? { state: 'Firing', message } : first;
 };
@@ -164,8 +164,8 @@ interface Cases {
 /** Lists the later faults that hide whether the problem of an Incident stays away. */
 const laterFaultsAt = (cause: Cause, { casesAt }: Cases, seen: Observations) => {
   const { incident, fix } = cause;
-  const isMaskable = isOnlySlow(incident) && fix === undefined;
-  const victims = isMaskable ? (incident.status?.diagnosis?.chain ?? []) : [];
+  const isMaskable = isOnlySlow(cause) && fix === undefined;
+  const victims = isMaskable ? (cause.diagnosis?.chain ?? []) : [];
   return [symptomUidOf(incident), ...victims.flatMap((each) => each.workloadUid ?? [])]
     .flatMap(casesAt)
     .filter((each) => symptomsIn(incident.metadata.namespace, each).length > 0)
@@ -174,16 +174,18 @@ const laterFaultsAt = (cause: Cause, { casesAt }: Cases, seen: Observations) => 
 
 /** Ends an Incident with its problems as they were when the later fault took over. */
 const superseded = (
-  { incident, fix }: Cause,
+  before: Cause,
   supersededBy: string,
   problems: readonly IncidentProblem[],
   seen: Observations,
 ): Update => {
-  const clearedMs = recoveredAtMs(incident, problems);
+  const { incident, fix } = before;
+  const clearedMs = recoveredAtMs({ incident, listed: problems });
   const isFixed = clearedMs < Infinity && fix !== undefined;
   const message = `what has failed since is Incident ${supersededBy}`;
   return {
     incident,
+    before,
     supersededBy,
     found: null,
     coinciding: [],
@@ -205,20 +207,22 @@ const weightIn = (incident: Incident, found: Fault): number => {
 };
 
 /** A kill silences the detector too, so the end of a leak needs a proof of its own. */
-const ofLeak = (incident: Incident, symptoms: readonly Evidence[], seen: Observations): Update => {
+const ofLeak = (cause: Cause, symptoms: readonly Evidence[], seen: Observations): Update => {
+  const { incident } = cause;
   const leak = leakOf(incident, seen.leakFactsOf(incident), seen.nowMs);
   const same = openedFor(seen.incidents, incident.metadata.namespace, firstKeyOf(incident));
   const ongoing = ongoingOf(same, seen.actionsOf);
   const keys = symptoms.map(problemKey);
   const problems = nextProblems(
     // A leak lasts for days, so it lists only what it explains now.
-    problemsOf(incident).filter((each) => keys.includes(problemKey(each))),
+    cause.listed.filter((each) => keys.includes(problemKey(each))),
     symptoms,
     () => ({ state: 'Firing' }),
     seen.nowMs,
   );
   return {
     incident,
+    before: cause,
     leak,
     duplicateOf: ongoing === incident ? undefined : ongoing,
     found: null,
@@ -235,14 +239,13 @@ export const update = (
   all: Cases,
   seen: Observations,
 ): Update => {
-  const { incident, fix } = cause;
-  const [{ namespace }, supersededBy] = [incident.metadata, incident.status?.supersededBy];
+  const { incident, fix, supersededBy } = cause;
+  const { namespace } = incident.metadata;
   const symptoms = members
     .flatMap((found) => symptomsIn(namespace, found))
     .filter(({ symptom }) => symptom);
-  if (isLeak(incident)) return ofLeak(incident, symptoms, seen);
-  if (supersededBy !== undefined)
-    return superseded(cause, supersededBy, problemsOf(incident), seen);
+  if (isLeak(incident)) return ofLeak(cause, symptoms, seen);
+  if (supersededBy !== undefined) return superseded(cause, supersededBy, cause.listed, seen);
   const later = laterFaultsAt(cause, all, seen);
   const evidenceOf = (key: string) => evidenceFor(incident, key, seen);
   const caseOf = (key: string) =>
@@ -262,7 +265,7 @@ export const update = (
     return staysClear ? 'Clear' : read(key).state;
   };
   const problems = nextProblems(
-    problemsOf(incident).filter(
+    cause.listed.filter(
       (each) =>
         (isOwn(each) && isLater(problemKey(each))) ||
         (caseOf(problemKey(each)) ?? { incident }).incident === incident,
@@ -278,11 +281,12 @@ export const update = (
   if (next !== undefined && !lasts)
     return superseded(cause, `${next.metadata.namespace}/${next.metadata.name}`, problems, seen);
   const [own] = members
-    .filter((each) => continues(incident, each))
+    .filter((each) => continues(cause, each))
     .sort((a, b) => weightIn(incident, b) - weightIn(incident, a));
   const times = problems.filter(isOwn).map((each) => Date.parse(each.lastTransitionTime));
   return {
     incident,
+    before: cause,
     found: own ?? (isLater(firstKeyOf(incident)) ? null : caseOf(firstKeyOf(incident))) ?? null,
     isCauseOutdated:
       own !== undefined &&
@@ -290,14 +294,13 @@ export const update = (
         (each) => namespaceOf(each) === namespace && outlastsDiagnosis(each, cause, seen.nowMs),
       ),
     coinciding: members.filter(
-      (each) =>
-        !continues(incident, each) && namespaceOf(each) === namespace && isUnexplained(each),
+      (each) => !continues(cause, each) && namespaceOf(each) === namespace && isUnexplained(each),
     ),
     problems,
     availability: problems.flatMap((each) =>
       evidenceOf(problemKey({ ...each, detector: UNAVAILABLE })),
     ),
     clearedMs: Math.max(0, ...times) || seen.nowMs,
-    recovery: unlessActive(recoveryOf(incident, problems, read, seen), symptoms),
+    recovery: unlessActive(recoveryOf(cause, problems, read, seen), symptoms),
   };
 };

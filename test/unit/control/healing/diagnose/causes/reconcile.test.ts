@@ -21,6 +21,7 @@ import {
   type Opening,
   reconcile,
 } from '../../../../../../src/control/healing/diagnose/causes/reconcile.ts';
+import { trackedFromStatus } from '../../../../../../src/control/healing/diagnose/causes/tracked.ts';
 import type { Update } from '../../../../../../src/control/healing/diagnose/causes/update.ts';
 import { nextStatus } from '../../../../../../src/control/incidents/status.ts';
 import { disturbanceAt, errorsIn } from '../../../../../model/disturbances.ts';
@@ -128,6 +129,7 @@ const play = (seed: number, namespaces = ['shop']) => {
     const [now, nowMs] = [histories.map((each) => each[step]!), step * STEP_MS];
     const seen: Observations = {
       incidents,
+      trackedOf: trackedFromStatus,
       groups: [],
       firing: now.flatMap(({ evidence }) => evidence.filter(({ firing }) => firing)),
       disturbances: now.flatMap(({ disturbances }) => disturbances),

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What the leader knows about an Incident between two passes. The status shows it, and a new leader starts from there. */
+import type { Incident, IncidentStatus } from '../../../../api/incident.ts';
+import type { IncidentProblem } from '../../../../api/incident-problems.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { symptomUidOf } from '../../../incidents/new-incident.ts';
+import { isOfDelay } from './cases.ts';
+import { firstKeyOf, problemKey, problemsOf } from './problems.ts';
+
+export interface Tracked
+  extends Readonly<
+    Pick<
+      IncidentStatus,
+      'diagnosis' | 'changes' | 'outage' | 'harm' | 'foldedInto' | 'supersededBy' | 'actions'
+    >
+  > {
+  readonly incident: Incident;
+  /** Its problems as of the last pass. */
+  readonly listed: readonly IncidentProblem[];
+}
+
+export const trackedFromStatus = (incident: Incident): Tracked => {
+  const { diagnosis, changes, outage, harm, foldedInto, supersededBy, actions } =
+    incident.status ?? {};
+  const listed = problemsOf(incident);
+  return { incident, listed, diagnosis, changes, outage, harm, foldedInto, supersededBy, actions };
+};
+
+/** Returns when the workload of an Incident was seen to recover; Infinity if it was not. */
+export const recoveredAtMs = ({ incident, listed }: Tracked): UnixMs => {
+  const own = listed.filter(({ workloadUid }) => workloadUid === symptomUidOf(incident));
+  const hasRecovered =
+    own.some((each) => problemKey(each) === firstKeyOf(incident)) &&
+    own.some(({ state }) => state === 'Clear') &&
+    own.every(({ state }) => state !== 'Firing');
+  return hasRecovered
+    ? Math.max(...own.map((each) => Date.parse(each.lastTransitionTime)))
+    : Infinity;
+};
+
+/** Requests that fail at once are not slow, so an outage looks like the end of such an Incident. */
+export const isOnlySlow = ({ listed }: Tracked): boolean => listed.every(isOfDelay);
+
+/** Returns whether a workload is a victim, which it can be before a trigger fires there, and in another namespace. */
+export const isAffected = ({ diagnosis }: Pick<Tracked, 'diagnosis'>, uid: string): boolean =>
+  diagnosis?.chain.some(({ workloadUid }) => workloadUid === uid) === true;
+
+/** Returns whether it is confirmed where the cause of an Incident is. */
+export const isConfirmed = ({ diagnosis }: Tracked): boolean =>
+  diagnosis !== undefined && (diagnosis.doubt === undefined || diagnosis.release !== undefined);
