@@ -41,7 +41,7 @@ import {
 } from './diagnose/assessment/assessment.ts';
 import { FindingsMemory } from './diagnose/assessment/memory.ts';
 import { type FaultCase, namespaceOf, workloadUidOf } from './diagnose/causes/cases.ts';
-import { updateDiagnosis, updateGroupDiagnosis } from './diagnose/causes/diagnosis.ts';
+import { updateGroupDiagnosis, withFault } from './diagnose/causes/diagnosis.ts';
 import { type Ending, endingOf } from './diagnose/causes/ending.ts';
 import type { Observations } from './diagnose/causes/observations.ts';
 import { isNodeLoss, isOutage, withMissingPods, withSuccessor } from './diagnose/causes/outages.ts';
@@ -328,9 +328,7 @@ export class RootCauseController {
       disturbance: { ...found.disturbance, suspects: [cause] },
     };
     await this.#incidents.amend(incident, {
-      diagnosis: updateDiagnosis(metadata.namespace, ofLeak, status.diagnosis, {
-        stage: 'settled',
-      }),
+      diagnosis: withFault(metadata.namespace, ofLeak, status.diagnosis),
     });
   }
 

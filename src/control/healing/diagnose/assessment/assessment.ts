@@ -11,11 +11,9 @@ import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
 import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import type { CauseVerdict } from '../../../../base/domain/release.ts';
-import { isOpen, isTrial } from '../../../../kubernetes/objects/healing-action.ts';
-import { isApplied } from '../../../incidents/text/action.ts';
 import type { AdviceFacts } from '../causes/advice.ts';
 import { type FaultCase, isFinding } from '../causes/cases.ts';
-import { type Stage, updateDiagnosis } from '../causes/diagnosis.ts';
+import { diagnose, withVictims } from '../causes/diagnosis.ts';
 import { explainedByOutage } from '../causes/outages.ts';
 import type { Update } from '../causes/update.ts';
 import { concluded } from '../changes/concluded.ts';
@@ -25,8 +23,9 @@ import type { Weighing } from '../changes/weighing.ts';
 import type { Limits } from '../limits/shortage.ts';
 import { withRollbacks } from '../release.ts';
 import { type Listing, listingOf } from './listing.ts';
-import { stageOf } from './stage.ts';
-import { isOfEdit, leadsOf, suspectsState, verdictsOnLeads } from './suspects.ts';
+import { shownOf } from './record.ts';
+import { type Stage, stageOf } from './stage.ts';
+import { isOfEdit, isRevised, leadsOf, verdictsOnLeads } from './suspects.ts';
 
 /** The part of an assessment that outlasts its pass, and its leader. */
 export interface Findings extends Listing {
@@ -75,25 +74,41 @@ export const restored = (status: IncidentStatus | undefined): Findings => {
 export const suspectRows = ({ leads }: Findings): readonly IncidentChange[] =>
   leads.flatMap(({ row }) => (row.suspect ? row : []));
 
+/** The advice follows the pods, which change while the cause stays. That on a statement or an edit refers to its evidence. */
+const adviceOf = (
+  shown: IncidentDiagnosis,
+  current: IncidentDiagnosis,
+  { conclusion }: Weighing,
+): string =>
+  current.cause?.name === shown.cause?.name &&
+  current.cause?.kind === shown.cause?.kind &&
+  (current.doubt === undefined) === (shown.doubt === undefined) &&
+  shown.cause?.kind !== 'SlowQuery' &&
+  (!isOfEdit(shown) || conclusion.cause !== undefined)
+    ? current.advice
+    : shown.advice;
+
 const findingsOf = (input: AssessmentInput, previous: Findings, stage: Stage): Findings => {
-  const {
-    update: { incident, found, coinciding },
-    actions,
-    podsOf,
-    verdict,
-    weighing,
-  } = input;
-  if (found === null || isFinding(found) || weighing === undefined) return previous;
-  const { namespace } = incident.metadata;
-  const suspects = suspectsState(weighing, previous);
-  const isOnTrial = actions.some((each) => isTrial(each) && isOpen(each) && isApplied(each));
-  const diagnosis = updateDiagnosis(
-    namespace,
-    explainedByOutage(namespace, found),
-    previous.diagnosis,
-    { stage, isOnTrial, podsOf, verdict, weighing, suspects, coinciding },
-  );
-  const leads = suspects === 'Revised' ? weighing.leads : leadsOf(diagnosis, weighing, previous);
+  const [{ update, weighing }, recorded] = [input, previous.diagnosis];
+  if (update.found === null || isFinding(update.found) || weighing === undefined) return previous;
+  const { namespace } = update.incident.metadata;
+  const found = explainedByOutage(namespace, update.found);
+  const current = diagnose(namespace, found, input);
+  const isNew = isRevised(weighing, previous);
+  const shown =
+    recorded === undefined || isNew || stage === 'acting'
+      ? current
+      : shownOf({ current, recorded, found, stage });
+  const diagnosis = {
+    ...withVictims(
+      namespace,
+      found,
+      [shown, shown === current ? recorded : current],
+      update.coinciding,
+    ),
+    advice: adviceOf(shown, current, weighing),
+  };
+  const leads = isNew ? weighing.leads : leadsOf(diagnosis, weighing, previous);
   return { diagnosis, ...listingOf(diagnosis, leads, weighing, previous) };
 };
 

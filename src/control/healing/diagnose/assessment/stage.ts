@@ -16,8 +16,18 @@ import {
 import { occurredAtMs } from '../../../incidents/occurrences.ts';
 import { isApplied } from '../../../incidents/text/action.ts';
 import type { FaultCase } from '../causes/cases.ts';
-import type { Stage } from '../causes/diagnosis.ts';
+import { isWorseHarm } from '../causes/expiry.ts';
+import { explainedByOutage } from '../causes/outages.ts';
 import type { Update } from '../causes/update.ts';
+
+/**
+ * How far an Incident has come.
+ * - `early`: evidence still arrives, as probes and metrics are later than traces.
+ * - `acting`: an action is being recorded on the newest diagnosis.
+ * - `settled`: its diagnosis has led to an action.
+ * - `refuted`: the harm has outlasted the cause in its diagnosis, or worse harm has begun.
+ */
+export type Stage = 'early' | 'open' | 'acting' | 'settled' | 'refuted';
 
 /** For so long after an Incident is opened, evidence that arrives late is added to its diagnosis. */
 const EARLY_MS = 180_000;
@@ -58,6 +68,12 @@ export const stageOf = (
     .some(
       (each) => isOpen(each) || phaseOf(each) === 'Simulated' || each.status?.actedAt !== undefined,
     );
+  if (
+    found &&
+    diagnosis &&
+    isWorseHarm(explainedByOutage(incident.metadata.namespace, found), diagnosis, hasLedToAction)
+  )
+    return 'refuted';
   if (hasLedToAction) return 'settled';
   return incident.status && nowMs - occurredAtMs(incident) < EARLY_MS ? 'early' : 'open';
 };

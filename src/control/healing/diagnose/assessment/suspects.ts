@@ -15,9 +15,6 @@ import { isSameWrite, type Lead } from '../changes/leads.ts';
 import { isListed } from '../changes/rows.ts';
 import type { Weighing } from '../changes/weighing.ts';
 
-/** `Revised`: the diagnosis must follow the new verdicts. `Unseen`: its cause is a change that this process cannot weigh. */
-export type SuspectsState = 'Revised' | 'Unseen' | 'Same';
-
 export const isOfEdit = (diagnosis: IncidentDiagnosis | null | undefined): boolean =>
   diagnosis?.cause?.kind === 'Configuration' || diagnosis?.cause?.kind === 'Scaling';
 
@@ -68,20 +65,17 @@ const isNewLead = ({ row }: Lead, { leads, changes = [] }: Previous): boolean =>
     (row.fields.length > 0 || row.operation !== 'Updated') &&
     !isListed(changes, row));
 
-export const suspectsState = (now: Weighing, previous: Previous): SuspectsState => {
+/** Returns whether a verdict has cleared a suspect or found a new one. No earlier diagnosis stands against that. */
+export const isRevised = (now: Weighing, previous: Previous): boolean => {
   const { diagnosis, leads } = previous;
   const verdicts = verdictsOnLeads(leads, now.weighed);
-  if (diagnosis === undefined || verdicts.some(({ check }) => check === 'Outlasted'))
-    return 'Revised';
+  if (diagnosis === undefined || verdicts.some(({ check }) => check === 'Outlasted')) return true;
   const isProven = isOfEdit(diagnosis) || diagnosis.release?.verdict === 'Cause';
   const hasNewCause = !isProven && now.conclusion.cause && !namesCause(now, diagnosis);
   const hasNewLead =
     (now.place === diagnosis.cause?.name || diagnosis.release === undefined) &&
     now.leads.some((each) => isNewLead(each, previous));
-  if (isAsInformed(now, diagnosis) && (hasNewCause || hasNewLead || verdicts.some(isRefuted)))
-    return 'Revised';
-  const isUnseen = verdicts.length < leads.filter(({ row }) => row.suspect).length;
-  return isOfEdit(diagnosis) && isUnseen ? 'Unseen' : 'Same';
+  return isAsInformed(now, diagnosis) && (hasNewCause || hasNewLead || verdicts.some(isRefuted));
 };
 
 /** Returns the leads of a diagnosis that no verdict has revised: the newest, unless those would lose one. */

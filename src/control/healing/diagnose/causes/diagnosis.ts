@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Builds `status.diagnosis` of an Incident. Pure. */
+/** Builds the diagnosis of a fault from its current evidence. Pure. */
 
 import type { Violation } from '../../../../api/incident.ts';
 import {
@@ -9,39 +9,25 @@ import {
 import { timeText } from '../../../../base/domain/clock.ts';
 import {
   type Disturbance,
-  isOfChange,
   isSure,
   percentOf,
   SURE,
   type Suspect,
   visibleIn,
 } from '../../../../base/domain/disturbance.ts';
-import { AFTERMATH_MS, beganAtMs, type Evidence } from '../../../../base/domain/evidence.ts';
-import { isOfProgram, isTotal } from '../../../../base/domain/outage.ts';
+import { beganAtMs, type Evidence } from '../../../../base/domain/evidence.ts';
 import type { CauseVerdict } from '../../../../base/domain/release.ts';
 import { withoutNumbers } from '../../../../kubernetes/client/write-status.ts';
-import { isLeftOver, withoutSubject } from '../../../incidents/text/diagnosis.ts';
+import { withoutSubject } from '../../../incidents/text/diagnosis.ts';
 import { isReplicated } from '../../../incidents/text/replication.ts';
-import { isOfEdit, type SuspectsState } from '../assessment/suspects.ts';
 import { adviceOnCause, adviceOnStop, firstCheck } from '../changes/advice.ts';
 import { concluded } from '../changes/concluded.ts';
 import type { Weighing } from '../changes/weighing.ts';
 import { worstImpact } from '../impact.ts';
 import { withVerdict } from '../release.ts';
 import { type AdviceFacts, adviceFor } from './advice.ts';
-import { type FaultCase, isOfDelay, isOfFailures, symptomsIn } from './cases.ts';
+import { type FaultCase, symptomsIn } from './cases.ts';
 import { outagesIn } from './outages.ts';
-import { isFading } from './problems.ts';
-import { isAsStrong, isSameClaim } from './strength.ts';
-
-/**
- * How far an Incident has come.
- * - `early`: evidence still arrives, as probes and metrics are later than traces.
- * - `acting`: an action is being recorded on the newest diagnosis.
- * - `settled`: its diagnosis has led to an action.
- * - `refuted`: the harm has outlasted the cause in its diagnosis.
- */
-export type Stage = 'early' | 'open' | 'acting' | 'settled' | 'refuted';
 
 /** Signs end with a full stop, and the summaries of triggers do not. */
 const clause = (text: string): string => text.replace(/\.$/, '').slice(0, MAX.text);
@@ -70,6 +56,9 @@ const unlinkedRow = ({ subject: { workload }, summary }: Evidence, through: stri
 const uniqueBy = <T>(rows: readonly T[], keyOf: (row: T) => string, max: number): T[] =>
   [...Map.groupBy(rows, keyOf).values()].flatMap((same) => same.slice(0, 1)).slice(0, max);
 
+const uniqueSymptoms = (rows: IncidentDiagnosis['symptoms']) =>
+  uniqueBy(rows, ({ workload, detector }) => `${workload} ${detector}`, MAX.rows);
+
 /** Says why the first suspect is not confirmed as the root cause; `null`: it is. */
 export const doubtAbout = (disturbance: Disturbance | null): string | null => {
   if (disturbance === null) return 'no other telemetry points to a root cause';
@@ -82,15 +71,9 @@ const factOf = ({ text }: { readonly text: string }): string => withoutNumbers(c
 
 /** What is known of a case besides its symptoms. */
 interface Context {
-  readonly stage: Stage;
-  /** A trial has changed pods, whose start and recovery look like new evidence about the same workload. */
-  readonly isOnTrial?: boolean;
-  /** Faults of other workloads that only their time links to it. */
-  readonly coinciding?: readonly FaultCase[];
   readonly podsOf?: AdviceFacts['podsOf'];
   readonly verdict?: CauseVerdict | undefined;
   readonly weighing?: Weighing | undefined;
-  readonly suspects?: SuspectsState;
 }
 
 const adviceOf = (
@@ -114,10 +97,11 @@ const adviceOf = (
   );
 };
 
-const buildDiagnosis = (
+/** @param namespace of the Incident; text from other namespaces is omitted */
+export const diagnose = (
   namespace: string,
   found: FaultCase,
-  context: Context,
+  context: Context = {},
 ): IncidentDiagnosis => {
   const [{ symptoms }, { weighing, verdict }] = [found, context];
   const seen = found.disturbance && visibleIn(namespace, found.disturbance);
@@ -179,131 +163,24 @@ const buildDiagnosis = (
       text: clause(text),
       traceIds: traceIds.slice(0, MAX.traces),
     })),
-    symptoms: symptoms.map(symptomRow),
+    symptoms: uniqueSymptoms(symptoms.map(symptomRow)),
     advice: advice.slice(0, MAX.text),
   };
 };
 
-const hasSameDoubt = (a: IncidentDiagnosis, b: IncidentDiagnosis): boolean =>
-  withoutNumbers(a.doubt ?? '') === withoutNumbers(b.doubt ?? '');
-
-/** Values change all the time, so the same cause is written again only with more to show. */
-const hasMoreToShow = (
-  now: IncidentDiagnosis,
-  before: IncidentDiagnosis,
-  stage: Stage,
-): boolean => {
-  const gain = (now.cause?.percent ?? 0) - (before.cause?.percent ?? 0);
-  if (gain > 0 || now.symptoms.length < before.symptoms.length) return gain > 0;
-  const known = new Set(before.evidence.map(factOf));
-  const addsEvidence =
-    stage === 'early' &&
-    now.evidence.length >= before.evidence.length &&
-    now.evidence.some((each) => !known.has(factOf(each)));
-  return (
-    !hasSameDoubt(now, before) ||
-    (gain === 0 && (addsEvidence || now.symptoms.length > before.symptoms.length))
-  );
-};
-
-/** An action is judged by the diagnosis that led to it. Only its doubt may still be settled. */
-const isPinned = (
-  now: IncidentDiagnosis,
-  before: IncidentDiagnosis,
-  { stage, isOnTrial }: Context,
-): boolean =>
-  stage === 'settled' &&
-  (before.doubt === undefined ||
-    (now.doubt !== undefined && !(now.release && before.release)) ||
-    (isOnTrial === true && now.cause?.name === before.cause?.name) ||
-    (isOfChange(before.cause?.kind) && isLeftOver(now.cause?.kind ?? '')));
-
-/** Failures are worse than slowness, and a later outage with a reason of its own is worse than failures. */
-const isWorseHarm = (
-  now: IncidentDiagnosis,
-  before: IncidentDiagnosis,
-  { outage }: FaultCase,
-  stage: Stage,
-): boolean => {
-  const isCutOff =
-    outage !== undefined &&
-    isTotal(outage) &&
-    !isOfProgram(outage.reason) &&
-    outage.reason !== 'NodeLost';
-  const isLater = Date.parse(now.since) > Date.parse(before.since) + AFTERMATH_MS;
-  return (
-    (isCutOff && isLater && stage !== 'settled') ||
-    (before.symptoms.every(isOfDelay) &&
-      now.symptoms.some(isOfFailures) &&
-      !isOfChange(before.cause?.kind))
-  );
-};
-
-const isBeingReplaced = (
-  { cause, release }: IncidentDiagnosis,
-  { disturbance }: FaultCase,
-  { podsOf }: Context,
-): boolean => {
-  const workload = disturbance?.suspects[0].party.workload;
-  const pods = (workload && workload.uid === cause?.workloadUid && podsOf?.(workload)) || [];
-  return release !== undefined && pods.some(({ facts }) => facts.templateHash !== release.template);
-};
-
-/** An Incident shows the strongest diagnosis of its worst harm that has not expired. */
-const showsNewest = (
-  now: IncidentDiagnosis,
-  before: IncidentDiagnosis,
-  found: FaultCase,
-  context: Context,
-): boolean => {
-  const { stage, suspects } = context;
-  if (suspects === 'Revised' || stage === 'acting') return true;
-  if (isFading(found.symptoms)) return false;
-  if (!isSameClaim(now, before) && isWorseHarm(now, before, found, stage)) return true;
-  if (suspects === 'Unseen' && now.release?.verdict !== 'Cause') return false;
-  if (isSameClaim(now, before)) {
-    const isNewReason =
-      found.outage !== undefined && before.evidence[0]?.text !== now.evidence[0]?.text;
-    return stage !== 'settled' && (isNewReason || hasMoreToShow(now, before, stage));
-  }
-  if (stage === 'refuted') return true;
-  const isReplaced = !now.release && isBeingReplaced(before, found, context);
-  return (
-    !isPinned(now, before, context) &&
-    isAsStrong(
-      { ...now, isInObjects: found.outage !== undefined },
-      { ...before, isInObjects: isReplaced },
-    )
-  );
-};
-
 /**
- * Updates the diagnosis of an Incident. Workloads that were affected by the same cause stay in it.
- * @param namespace of the Incident; text from other namespaces is omitted
+ * Adds the worst impact so far, and every workload that the same cause has affected.
+ * @param coinciding faults of other workloads that only their time links to it
  */
-export const updateDiagnosis = (
+export const withVictims = (
   namespace: string,
   found: FaultCase,
-  before: IncidentDiagnosis | undefined,
-  context: Context,
+  [kept, other]: readonly [IncidentDiagnosis, IncidentDiagnosis | undefined],
+  coinciding: readonly FaultCase[] = [],
 ): IncidentDiagnosis => {
-  const latest = buildDiagnosis(namespace, found, context);
-  const symptomsOf = (rows: IncidentDiagnosis['symptoms']) =>
-    uniqueBy(rows, ({ workload, detector }) => `${workload} ${detector}`, MAX.rows);
-  const now = { ...latest, symptoms: symptomsOf(latest.symptoms) };
-  const [kept, other] =
-    before === undefined || showsNewest(now, before, found, context)
-      ? [now, before]
-      : [before, now];
   const both =
     other !== undefined && other.cause?.name === kept.cause?.name ? [kept, other] : [kept];
-  // The advice follows the pods, which change while the diagnosis stays.
-  const isSame =
-    now.cause?.name === kept.cause?.name &&
-    now.cause?.kind === kept.cause?.kind &&
-    hasSameDoubt(now, kept) &&
-    (!isOfEdit(kept) || context.weighing?.conclusion.cause !== undefined);
-  const unlinked = (context.coinciding ?? []).map(({ symptoms }) => symptoms[0]);
+  const unlinked = coinciding.map(({ symptoms }) => symptoms[0]);
   const through = kept.cause?.name ?? found.symptoms[0].subject.workload?.name ?? '';
   const chain = uniqueBy(
     [
@@ -313,17 +190,28 @@ export const updateDiagnosis = (
     ({ name }) => name,
     MAX.rows,
   );
-  const impact = worstImpact(symptomsIn(namespace, found), chain, before?.impact);
+  const impact = worstImpact(symptomsIn(namespace, found), chain, kept.impact ?? other?.impact);
   return {
     ...kept,
     ...(impact && { impact }),
-    ...(isSame && kept.cause?.kind !== 'SlowQuery' && { advice: now.advice }),
     chain,
-    symptoms: symptomsOf([
+    symptoms: uniqueSymptoms([
       ...both.flatMap(({ symptoms }) => symptoms),
       ...unlinked.map(symptomRow),
     ]),
   };
+};
+
+/** The cause of a leak or a quorum group is observed directly, so later faults only add victims. */
+export const withFault = (
+  namespace: string,
+  found: FaultCase,
+  before: IncidentDiagnosis | undefined,
+): IncidentDiagnosis => {
+  const current = diagnose(namespace, found);
+  const isFirst =
+    before === undefined || (before.doubt !== undefined && current.doubt === undefined);
+  return withVictims(namespace, found, isFirst ? [current, before] : [before, current]);
 };
 
 /**
@@ -352,11 +240,6 @@ export const updateGroupDiagnosis = (
       ...found,
       disturbance: { ...disturbance, suspects: [cause], doubt: null },
     };
-    return Object.assign(
-      updateDiagnosis(metadata.namespace, attributed, before, { stage: 'settled' }),
-      {
-        advice,
-      },
-    );
+    return Object.assign(withFault(metadata.namespace, attributed, before), { advice });
   }, status?.diagnosis);
 };

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Compares the times of a fault with those of a cause. These limits hold for every rule of explanation. Pure. */
+import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
 import { isOwnChange } from '../../../../base/domain/change.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { isOfChange, isSure } from '../../../../base/domain/disturbance.ts';
@@ -9,13 +10,15 @@ import {
   outlastedMs,
   subjectKey,
 } from '../../../../base/domain/evidence.ts';
-import { isOfProgram } from '../../../../base/domain/outage.ts';
+import { isOfProgram, isTotal } from '../../../../base/domain/outage.ts';
 import { isSuspending } from '../../../../kubernetes/objects/healing-action.ts';
 import { symptomUidOf } from '../../../incidents/new-incident.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
 import {
   type Fault,
+  type FaultCase,
   isOfDelay,
+  isOfFailures,
   namespaceOf,
   RECOVERY_LAG_MS,
   symptomsIn,
@@ -62,6 +65,26 @@ export const outlastsDiagnosis = (fault: Fault, cause: Cause, nowMs: UnixMs): bo
     ownSymptoms(fault).some(
       (each) => isOfDelay(each) && problemOf(each).harmSeenMs > observedMs + WARM_UP_MS,
     )
+  );
+};
+
+/** Failures are worse than slowness, and a later outage with a reason of its own is worse than failures. */
+export const isWorseHarm = (
+  { outage, disturbance, symptoms }: FaultCase,
+  diagnosis: IncidentDiagnosis,
+  hasAction: boolean,
+): boolean => {
+  const isCutOff =
+    outage !== undefined &&
+    isTotal(outage) &&
+    !isOfProgram(outage.reason) &&
+    outage.reason !== 'NodeLost';
+  const isLater = (disturbance?.onsetMs ?? 0) > Date.parse(diagnosis.since) + AFTERMATH_MS;
+  return (
+    (isCutOff && isLater && !hasAction) ||
+    (diagnosis.symptoms.every(isOfDelay) &&
+      symptoms.some(isOfFailures) &&
+      !isOfChange(diagnosis.cause?.kind))
   );
 };
 

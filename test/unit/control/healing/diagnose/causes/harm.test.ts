@@ -3,11 +3,11 @@ import { expect, it } from 'vitest';
 import type { Disturbance } from '../../../../../../src/base/domain/disturbance.ts';
 import type { Evidence } from '../../../../../../src/base/domain/evidence.ts';
 import { faultsOf } from '../../../../../../src/control/healing/diagnose/causes/cases.ts';
-import { updateDiagnosis } from '../../../../../../src/control/healing/diagnose/causes/diagnosis.ts';
 import { explainedByOutage } from '../../../../../../src/control/healing/diagnose/causes/outages.ts';
 import { problemOf } from '../../../../../../src/control/healing/diagnose/causes/problems.ts';
 import { disturbanceAt, errorsIn } from '../../../../../model/disturbances.ts';
 import { Watched } from '../../../../analysis/watched.ts';
+import { nextDiagnosis } from './shown.ts';
 
 const workload = {
   apiVersion: 'apps/v1',
@@ -39,21 +39,14 @@ const refusal = disturbanceAt([db, web], { kind: 'Database', probability: 0.6 },
 
 /** The diagnosis of an Incident that began with jitter, once another symptom has joined. */
 const afterJitter = (next: Evidence, disturbances: readonly Disturbance[]) => {
-  const context = { stage: 'open' } as const;
-  const before = updateDiagnosis(
-    'shop',
-    { symptoms: [slow], disturbance: jitter, incident: null },
-    undefined,
-    context,
-  );
+  const before = nextDiagnosis('shop', { symptoms: [slow], disturbance: jitter, incident: null });
   const fault = faultsOf([slow, next], disturbances).find(({ symptoms }) =>
     symptoms.includes(next),
   )!;
-  const { cause, doubt } = updateDiagnosis(
+  const { cause, doubt } = nextDiagnosis(
     'shop',
     explainedByOutage('shop', { ...fault, incident: null }),
     before,
-    context,
   );
   return `${cause?.kind}${doubt ? ' in doubt' : ''}`;
 };
@@ -67,28 +60,20 @@ it.each([
 });
 
 it('lets a later outage replace the confirmed cause of errors', () => {
-  const context = { stage: 'open' } as const;
   const disturbance = disturbanceAt([web], { kind: 'Configuration' });
-  const before = updateDiagnosis(
-    'shop',
-    { symptoms: [failing], disturbance, incident: null },
-    undefined,
-    context,
-  );
+  const before = nextDiagnosis('shop', { symptoms: [failing], disturbance, incident: null });
   const [stopped] = faultsOf(
     [{ ...symptom('Unavailable', 100_000), outage: { ...outage, reason: 'ScaledToZero' } }],
     [],
   );
   const found = explainedByOutage('shop', { ...stopped!, incident: null });
-  expect(updateDiagnosis('shop', found, before, context).cause?.kind).toBe('Unavailable');
+  expect(nextDiagnosis('shop', found, before).cause?.kind).toBe('Unavailable');
 });
 
 it('keeps a diagnosis while only the alarm is left', () => {
   const fading = { ...slow, symptom: { ...slow.symptom!, harmSeenMs: 100_000 } };
-  const diagnose = (disturbance: Disturbance, before?: ReturnType<typeof updateDiagnosis>) =>
-    updateDiagnosis('shop', { symptoms: [fading], disturbance, incident: null }, before, {
-      stage: 'open',
-    });
+  const diagnose = (disturbance: Disturbance, before?: ReturnType<typeof nextDiagnosis>) =>
+    nextDiagnosis('shop', { symptoms: [fading], disturbance, incident: null }, before);
   expect(diagnose(jitter, diagnose(refusal)).cause?.name).toBe('db');
 });
 

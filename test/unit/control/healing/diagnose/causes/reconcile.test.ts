@@ -10,7 +10,6 @@ import {
   subjectKey,
 } from '../../../../../../src/base/domain/evidence.ts';
 import { faultsOf } from '../../../../../../src/control/healing/diagnose/causes/cases.ts';
-import { updateDiagnosis } from '../../../../../../src/control/healing/diagnose/causes/diagnosis.ts';
 import type { Observations } from '../../../../../../src/control/healing/diagnose/causes/observations.ts';
 import {
   firstKeyOf,
@@ -26,6 +25,7 @@ import type { Update } from '../../../../../../src/control/healing/diagnose/caus
 import { nextStatus } from '../../../../../../src/control/incidents/status.ts';
 import { disturbanceAt, errorsIn } from '../../../../../model/disturbances.ts';
 import { Dice } from '../../../../../soak/dice.ts';
+import { nextDiagnosis } from './shown.ts';
 
 const STEP_MS = 10_000;
 const [CALM_FROM, STEPS] = [100, 115];
@@ -113,7 +113,7 @@ const written = (update: Update, nowMs: number): Incident => {
   const { incident, found, problems } = update;
   const { metadata, status } = incident;
   const ofFault = found && {
-    diagnosis: updateDiagnosis(metadata.namespace, found, status?.diagnosis, { stage: 'open' }),
+    diagnosis: nextDiagnosis(metadata.namespace, found, status?.diagnosis),
     foldedInto: found.incident === incident ? undefined : found.incident?.metadata.uid,
   };
   const state = isEnding(update) || update.supersededBy ? 'Resolved' : 'Open';
