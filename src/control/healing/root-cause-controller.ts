@@ -468,6 +468,7 @@ export class RootCauseController {
       actions,
       symptoms: found && offer && this.#proposals.mayAct(offer) ? found.symptoms : [],
       refusal: offer?.plans[0] && this.#parts.refusals.of(name),
+      coinciding: update.coinciding.flatMap(({ symptoms }) => (isFading(symptoms) ? [] : symptoms)),
       isFading: isFading(found?.symptoms ?? []),
       ofPlatform: state.violations(this.#operatorNamespace),
       nowMs: clock.wallMs(),

@@ -9,6 +9,7 @@ import type { Incident, Violation } from '../../api/incident.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { beganAtMs, type Evidence } from '../../base/domain/evidence.ts';
 import { isAtLeast } from '../../base/domain/impact-level.ts';
+import { isRefusalReason } from '../../base/domain/verdict.ts';
 import { isAwaitingApproval, isOpen, phaseOf } from '../../kubernetes/objects/healing-action.ts';
 import { OF_DELAY } from './credit.ts';
 import { impactLevelOf } from './impact-level.ts';
@@ -28,12 +29,16 @@ const WAIT_MS = {
   rollout: 180_000,
 } as const;
 
+const WITHOUT_FIX = ['NoRemedy', 'NotConfident', 'Inhibited', 'Ineffective'];
+
 export interface EscalationFacts {
   readonly incident: Incident;
   /** Those of its newest occurrence, oldest first. */
   readonly actions: readonly HealingAction[];
   /** Empty unless its policy is in mode Approve or Auto: one that is only tried out calls nobody. */
   readonly symptoms: readonly Evidence[];
+  /** Those of other workloads that the Incident lists. They have no Incident that could escalate. */
+  readonly coinciding: readonly Evidence[];
   /** The harm has stopped, and only its alarms last. */
   readonly isFading: boolean;
   /** Of the next plan; `undefined`: there is none. `null`: its HealingAction is about to be created. */
@@ -80,6 +85,13 @@ const isDue = (facts: EscalationFacts): boolean => {
   );
 };
 
+/** `Detected` is only the moment between two decisions, and does not say why someone was called. */
+const lastDecision = (report: IncidentReport, { status }: Incident) => {
+  const { reason = 'Detected', message } = status ?? {};
+  const isWhy = isRefusalReason(reason) || WITHOUT_FIX.includes(reason);
+  return report.reason === 'Detected' && isWhy ? { reason, message } : {};
+};
+
 /** Escalates the report on a fault of a workload if it would leave users harmed, and nobody called. */
 export const withEscalation = (report: IncidentReport, facts: EscalationFacts): IncidentReport => {
   const { incident, actions, symptoms, nowMs } = facts;
@@ -95,7 +107,9 @@ export const withEscalation = (report: IncidentReport, facts: EscalationFacts): 
   if (isAttended) return report;
   const level = impactLevelOf({ ...incident, status }, nowMs);
   const useless = actions.findLast((each) => hasNotHelped(each, symptoms, nowMs));
-  const failures = symptoms.filter(({ detector }) => !OF_DELAY.includes(detector));
+  const failures = [...symptoms, ...facts.coinciding].filter(
+    ({ detector }) => !OF_DELAY.includes(detector),
+  );
   // Slowness alone calls nobody, unless a fix for it has failed.
   const begins =
     useless || status.reason === 'Ineffective'
@@ -110,6 +124,7 @@ export const withEscalation = (report: IncidentReport, facts: EscalationFacts): 
     ...report,
     state: 'Escalated',
     keepsTrying: true,
+    ...lastDecision(report, incident),
     ...(useless &&
       report.reason === 'Verifying' && {
         reason: 'Ineffective',

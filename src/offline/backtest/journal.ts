@@ -3,8 +3,7 @@
 import type { Incident } from '../../api/incident.ts';
 import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
 import { isStopgap, restoresTemplate } from '../../base/domain/action-traits.ts';
-import type { Clock } from '../../base/domain/clock.ts';
-import { timeText } from '../../base/domain/clock.ts';
+import { type Clock, timeText } from '../../base/domain/clock.ts';
 import type { Plan } from '../../base/domain/healing.ts';
 import type { Submission } from '../../control/healing/execute/executor-ports.ts';
 import { refusalOf } from '../../control/healing/execute/submissions.ts';
@@ -35,6 +34,9 @@ export interface Blocked extends Planned {
   readonly guard: Hindsight['guard'];
   readonly reason: string;
 }
+
+const isUndecidedAgain = (before: Incident['status'], now: Incident['status']): boolean =>
+  before?.reason === 'NoRemedy' && now?.reason === 'Detected';
 
 /** An incident from when it opened, with the status that it had when it was acted on, or else its last before it was resolved. */
 export interface Episode extends Pick<Incident, 'spec' | 'status'> {
@@ -85,6 +87,8 @@ export class Journal {
       action.diagnosis = status.diagnosis;
     // What it says after its action is of a past that would not have been.
     if (action === undefined && open?.status !== undefined && this.#answered.has(name)) return;
+    // While its alarms end, an Incident is `Detected` again, which must not hide why nothing was done.
+    if (action === undefined && isUndecidedAgain(open?.status, status)) return;
     const episode = open ?? { time, name, target: named(namespace, spec.subject.workload), spec };
     if (open === undefined) this.incidents.push(episode);
     this.#open.set(name, Object.assign(episode, { status }));

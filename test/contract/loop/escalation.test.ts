@@ -48,6 +48,14 @@ describe('requests that keep failing', () => {
     expect(await statusAfter(10)).toMatchObject({ state: 'Open', reason: 'NoRemedy' });
   });
 
+  it('keep the reason of their escalation while the alarm ends', async () => {
+    const { world, statusAfter } = await failing();
+    await statusAfter(145);
+    world.measures = { confirmations: 1 };
+    world.recover();
+    expect(await statusAfter(5)).toMatchObject({ state: 'Escalated', reason: 'NoRemedy' });
+  });
+
   it('call nobody in a dry run', async () => {
     const { statusAfter } = await failing({ mode: 'DryRun' });
     expect(await statusAfter(150)).toMatchObject({ state: 'Open' });

@@ -59,3 +59,27 @@ it.each([
   await world.pass(20);
   expect(incidents(world)).toEqual([`web Open ${cause}`]);
 });
+
+it('does not wait for a cause when the alarm itself has come late', async () => {
+  const world = observing();
+  world.fail('web');
+  world.blame({ kind: 'Code', probability: 0.4 }, ['web']);
+  await world.clock.advance(110_000);
+  await world.pass(5);
+  expect(incidents(world)).toEqual(['web Open web']);
+});
+
+it('does not explain failures by a release that came after them', async () => {
+  const world = observing();
+  await world.pass(15);
+  world.fail('web');
+  world.blame({ kind: 'Code', probability: 0.2 }, ['web']);
+  const earlier = world.disturbances;
+  await world.clock.advance(70_000);
+  world.workloads.get('stock')!.rollOut();
+  world.fail('web', 'stock');
+  world.blame({}, ['stock']);
+  world.disturbances = [...earlier, ...world.disturbances];
+  await world.pass(25);
+  expect(incidents(world)).toEqual(['stock Open stock', 'web Open web']);
+});

@@ -47,6 +47,18 @@ export const outlasts = (fault: Fault, endedMs: UnixMs): boolean =>
   failsAfter(fault, endedMs) ||
   ownSymptoms(fault).some((each) => problemOf(each).harmSeenMs > endedMs + RECOVERY_LAG_MS);
 
+/** Returns whether requests failed before the change that an Incident suspects. An onset can be early by one batch. */
+export const precedes = (fault: Fault, { diagnosis, changes = [] }: Cause): boolean => {
+  const times = changes.filter(({ suspect }) => suspect).map(({ time = '' }) => Date.parse(time));
+  const changedMs = Math.min(...times, Date.parse(diagnosis?.since ?? ''));
+  return (
+    times.length > 0 &&
+    ownSymptoms(fault)
+      .filter(isOfFailures)
+      .some((each) => beganAtMs(each) + Math.max(each.sampleIntervalMs, AFTERMATH_MS) < changedMs)
+  );
+};
+
 /** Victims do not count: each looks like a cause itself while the real one fades. */
 const hasOtherRoot = ({ disturbance }: Fault, cause: Cause): boolean => {
   if (disturbance === null || !isSure(disturbance)) return false;

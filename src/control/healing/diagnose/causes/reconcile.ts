@@ -48,6 +48,9 @@ const GRACE_MS = 20_000;
 /** Pods are scraped at different moments, so with a scrape each minute a cause may fire this long after its victim. */
 const CONFIRMATION_MS = 80_000;
 
+/** Rare scrapes raise an alarm late. Failures that have lasted this long must not wait much longer for their Incident. */
+const OVERDUE_MS = 100_000;
+
 /** What one pass leaves for the next. A new leader starts without it. */
 export interface Memory {
   /** When each problem without an Incident was first seen, and when one was first due. */
@@ -118,10 +121,19 @@ const mayFire = (each: Evidence): boolean =>
   isBeingConfirmed(each) ||
   (each.detector === 'RolloutRegression' && each.classification === 'unknown');
 
+/** An onset is the start of a batch, so the failures began half a batch later on average. */
+const isOverdue = ({ symptoms }: Fault, { nowMs }: Observations): boolean =>
+  symptoms.some(
+    (each) =>
+      each.symptom?.failingMs !== undefined &&
+      nowMs - beganAtMs(each) - each.sampleIntervalMs / 2 >= OVERDUE_MS,
+  );
+
 /** An outage is reported before the analysis has seen it in the calls, and until then a caller looks like the cause. */
-const beganWithOutage = (found: Fault, { firing }: Observations): boolean =>
+const beganWithOutage = (found: Fault, seen: Observations): boolean =>
   found.symptoms[0].detector === 'ErrorRate' &&
-  firing.some(
+  !isOverdue(found, seen) &&
+  seen.firing.some(
     (each) =>
       each.outage !== undefined &&
       isTotal(each.outage) &&
@@ -129,6 +141,14 @@ const beganWithOutage = (found: Fault, { firing }: Observations): boolean =>
       !found.symptoms.includes(each) &&
       Math.abs(beganAtMs(each) - beganAtMs(found.symptoms[0])) <= RECOVERY_LAG_MS,
   );
+
+const waitForCauseMs = (found: Fault, isVague: boolean, seen: Observations): number => {
+  const [uid, cause] = [workloadUidOf(found), found.disturbance?.suspects[0].party.workload?.uid];
+  const suspects = seen.evidenceIn(namespaceOf(found)).filter(mayFire).map(subjectKey);
+  const awaitsCause = suspects.some((each) => each !== uid && (isVague || each === cause));
+  if (isOverdue(found, seen)) return awaitsCause || cause !== uid ? GRACE_MS : 0;
+  return awaitsCause ? CONFIRMATION_MS : GRACE_MS;
+};
 
 /** Says where the Incident of a fault is opened, and how long to wait for a better place. */
 const openingOf = (fault: Fault, seen: Observations): Opening & { readonly waitMs: number } => {
@@ -161,9 +181,7 @@ const openingOf = (fault: Fault, seen: Observations): Opening & { readonly waitM
     return { ...found, waitMs: 0 };
   if (isAtCause(found) && !isVague)
     return { ...found, waitMs: beganWithOutage(found, seen) ? GRACE_MS : 0 };
-  const suspects = seen.evidenceIn(namespace).filter(mayFire).map(subjectKey);
-  const awaitsCause = suspects.some((each) => each !== uid && (isVague || each === cause?.uid));
-  return { ...found, waitMs: awaitsCause ? CONFIRMATION_MS : GRACE_MS };
+  return { ...found, waitMs: waitForCauseMs(found, isVague, seen) };
 };
 
 /** If the namespace of the root cause refuses the Incident, as a quota may, each affected namespace gets its own. */

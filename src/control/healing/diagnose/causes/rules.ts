@@ -26,7 +26,7 @@ import { hasActed, occurredAtMs, openedAtMs } from '../../../incidents/occurrenc
 import { isUnresolved } from '../../../incidents/status.ts';
 import { type Fault, isAtCause, isOfRequests, isUnexplained, workloadUidOf } from './cases.ts';
 import { type Cause, lastHarmMs } from './cause.ts';
-import { failsAfter } from './expiry.ts';
+import { failsAfter, precedes } from './expiry.ts';
 import { evidenceFor, type Observations } from './observations.ts';
 import { hasOwnReason, isNodeLoss, isOutage } from './outages.ts';
 import { firstKeyOf, isFading, isLeak, problemKey, subjectOf, symptomKey } from './problems.ts';
@@ -343,7 +343,7 @@ export const RULES = {
         (isUnexplained(fault) &&
           !namesCause(pair) &&
           endedMs === Infinity &&
-          followsOwnChange(pair)) ||
+          (followsOwnChange(pair) || precedes(fault, pair))) ||
         (!namesCause(pair) && (hasOwnReason(fault) || isSettled(fault)));
       const isVictim = (each: Evidence): boolean =>
         subjectKey(each) !== symptomUidOf(incident) &&
@@ -406,6 +406,7 @@ export const RULES = {
         !isFolded(pair) &&
         !isBatch(subject.workload) &&
         subjectOf(incident) !== workloadUidOf(fault) &&
+        !precedes(fault, pair) &&
         !followsOwnChange(pair)
       );
     },

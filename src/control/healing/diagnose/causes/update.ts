@@ -161,6 +161,20 @@ interface Cases {
   readonly casesAt: (workloadUid: string) => readonly FaultCase[];
 }
 
+/** Harm that a cause no longer explains stays listed until it has an Incident of its own, so that it is never out of sight. */
+const awaitingIncident = (
+  { incident: { metadata }, listed }: Cause,
+  { casesAt }: Cases,
+): readonly Evidence[] =>
+  listed
+    .filter(({ state }) => state === 'Firing')
+    .flatMap((row) =>
+      casesAt(row.workloadUid)
+        .filter(({ incident, causedBy }) => !incident && !causedBy)
+        .flatMap((each) => symptomsIn(metadata.namespace, each))
+        .filter((each) => problemKey(each) === problemKey(row) && !isFading([each])),
+    );
+
 /** Lists the later faults that hide whether the problem of an Incident stays away. */
 const laterFaultsAt = (cause: Cause, { casesAt }: Cases, seen: Observations) => {
   const { incident, fix } = cause;
@@ -264,9 +278,11 @@ export const update = (
     const staysClear = fixedMs < Infinity && problem.state === 'Clear' && !caseOf(key);
     return staysClear ? 'Clear' : read(key).state;
   };
+  const leaving = awaitingIncident(cause, all).filter((each) => !isLater(problemKey(each)));
   const problems = nextProblems(
     cause.listed.filter(
       (each) =>
+        leaving.map(problemKey).includes(problemKey(each)) ||
         (isOwn(each) && isLater(problemKey(each))) ||
         (caseOf(problemKey(each)) ?? { incident }).incident === incident,
     ),
@@ -301,6 +317,6 @@ export const update = (
       evidenceOf(problemKey({ ...each, detector: UNAVAILABLE })),
     ),
     clearedMs: Math.max(0, ...times) || seen.nowMs,
-    recovery: unlessActive(recoveryOf(cause, problems, read, seen), symptoms),
+    recovery: unlessActive(recoveryOf(cause, problems, read, seen), [...symptoms, ...leaving]),
   };
 };

@@ -20,7 +20,10 @@ import {
   type Opening,
   reconcile,
 } from '../../../../../../src/control/healing/diagnose/causes/reconcile.ts';
-import { trackedFromStatus } from '../../../../../../src/control/healing/diagnose/causes/tracked.ts';
+import {
+  isOnlySlow,
+  trackedFromStatus,
+} from '../../../../../../src/control/healing/diagnose/causes/tracked.ts';
 import type { Update } from '../../../../../../src/control/healing/diagnose/causes/update.ts';
 import { nextStatus } from '../../../../../../src/control/incidents/status.ts';
 import { disturbanceAt, errorsIn } from '../../../../../model/disturbances.ts';
@@ -163,14 +166,31 @@ it('stores a firing problem in the Incident of its fault, and in no other', () =
     expect(cases.size, where).toBe(seen.firing.length);
     for (const { incident, symptoms } of new Set(cases.values()))
       for (const key of symptoms.map(problemKey)) {
-        // An Incident that hands over to the next fault keeps its problems as they were.
+        // An Incident that hands over to the next fault keeps its problems as they were. A fault without one stays listed.
         const wrong = updates
-          .filter((each) => !each.supersededBy && (incident || each.found))
+          .filter((each) => !each.supersededBy && incident)
           .filter(
             (each) => each.problems.map(problemKey).includes(key) !== (each.incident === incident),
           );
         expect(wrong, where).toEqual([]);
       }
+  }
+});
+
+it('never drops a firing problem that has no other Incident yet', () => {
+  for (const { cases, updates, where } of RUNS.flat()) {
+    const waiting = [...cases.values()]
+      .flatMap((each) => (each.incident ? [] : each.symptoms))
+      .map(problemKey);
+    for (const { before, problems } of updates.filter(
+      (each) => !isOnlySlow(each.before) && each.found,
+    )) {
+      const due = before.listed
+        .filter(({ state }) => state === 'Firing')
+        .map(problemKey)
+        .filter((key) => waiting.includes(key));
+      expect(problems.map(problemKey), where).toEqual(expect.arrayContaining(due));
+    }
   }
 });
 
