@@ -11,6 +11,8 @@ import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
 import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import type { CauseVerdict } from '../../../../base/domain/release.ts';
+import { isOpen, isTrial } from '../../../../kubernetes/objects/healing-action.ts';
+import { isApplied } from '../../../incidents/text/action.ts';
 import type { AdviceFacts } from '../causes/advice.ts';
 import { type FaultCase, isFinding } from '../causes/cases.ts';
 import { diagnose, withVictims } from '../causes/diagnosis.ts';
@@ -25,7 +27,7 @@ import { withRollbacks } from '../release.ts';
 import { type Listing, listingOf } from './listing.ts';
 import { shownOf } from './record.ts';
 import { type Stage, stageOf } from './stage.ts';
-import { isOfEdit, isRevised, leadsOf, verdictsOnLeads } from './suspects.ts';
+import { isInherited, isOfEdit, isRevised, leadsOf, verdictsOnLeads } from './suspects.ts';
 
 /** The part of an assessment that outlasts its pass, and its leader. */
 export interface Findings extends Listing {
@@ -88,6 +90,18 @@ const adviceOf = (
     ? current.advice
     : shown.advice;
 
+const isInFlux = (
+  { release }: IncidentDiagnosis,
+  { update, actions, podsOf }: AssessmentInput,
+): boolean => {
+  const workload = update.found?.disturbance?.suspects[0].party.workload;
+  const pods = (release && workload && podsOf(workload)) || [];
+  return (
+    pods.some(({ facts }) => facts.templateHash !== release?.template) ||
+    actions.some((each) => isTrial(each) && isOpen(each) && isApplied(each))
+  );
+};
+
 const findingsOf = (input: AssessmentInput, previous: Findings, stage: Stage): Findings => {
   const [{ update, weighing }, recorded] = [input, previous.diagnosis];
   if (update.found === null || isFinding(update.found) || weighing === undefined) return previous;
@@ -98,7 +112,17 @@ const findingsOf = (input: AssessmentInput, previous: Findings, stage: Stage): F
   const shown =
     recorded === undefined || isNew || stage === 'acting'
       ? current
-      : shownOf({ current, recorded, found, stage });
+      : shownOf({
+          current,
+          recorded,
+          found,
+          stage,
+          isInherited: isInherited(weighing, previous),
+          isInFlux:
+            current.cause?.name === recorded.cause?.name &&
+            !current.release &&
+            isInFlux(recorded, input),
+        });
   const diagnosis = {
     ...withVictims(
       namespace,

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * An Incident shows the diagnosis of the current evidence. This has the only three reasons to show an earlier one, and
+ * An Incident shows the diagnosis of the current evidence. This has the only reasons to show an earlier one, and
  * all but the first end when the harm outlasts its cause. Pure.
  */
 import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
 import { isOfChange, isShared } from '../../../../base/domain/disturbance.ts';
 import { withoutNumbers } from '../../../../kubernetes/client/write-status.ts';
+import { isLeftOver } from '../../../incidents/text/diagnosis.ts';
 import type { FaultCase } from '../causes/cases.ts';
 import { isFading } from '../causes/problems.ts';
 import type { Stage } from './stage.ts';
@@ -18,6 +19,10 @@ interface Choice {
   readonly recorded: IncidentDiagnosis;
   readonly found: FaultCase;
   readonly stage: Stage;
+  /** The recorded cause is an edit that is not in the log of this process. */
+  readonly isInherited?: boolean;
+  /** A trial or a rollout is replacing the pods of the recorded cause. */
+  readonly isInFlux?: boolean;
 }
 
 /** 2: it knows why the fault began. 1: where it is, or the release that it came with. Less: it is a guess. */
@@ -39,15 +44,23 @@ const isConfirmedElsewhere = ({ current, recorded }: Choice): boolean =>
 const FROZEN = {
   /** Only the alarm is left. */
   Ended: ({ found }) => isFading(found.symptoms),
-  /** An action is judged by the diagnosis that led to it, and its own effects look like faults. */
-  Acted: (choice) =>
-    choice.stage === 'settled' &&
-    (choice.recorded.doubt === undefined ||
-      !(hasNewVerdict(choice) || isConfirmedElsewhere(choice))),
+  /** An action is judged by the diagnosis that led to it. Only its doubt may still be settled. */
+  Acted: (choice) => {
+    const { stage, current, recorded } = choice;
+    const isSettled =
+      current.doubt === undefined &&
+      !(isOfChange(recorded.cause?.kind) && isLeftOver(current.cause?.kind ?? ''));
+    return (
+      stage === 'settled' && (recorded.doubt === undefined || !(isSettled || hasNewVerdict(choice)))
+    );
+  },
+  /** Only an earlier leader has seen the cause. */
+  Inherited: ({ isInherited, stage, current }) =>
+    isInherited === true && stage !== 'refuted' && current.release?.verdict !== 'Cause',
   /** The cause is still live, but the pods or the onset that showed it are out of sight. */
   OutOfSight: (choice) =>
     choice.stage !== 'refuted' &&
-    depthOf(choice.current) < depthOf(choice.recorded) &&
+    depthOf(choice.current) < (choice.isInFlux ? 2 : depthOf(choice.recorded)) &&
     !hasNewVerdict(choice) &&
     !isConfirmedElsewhere(choice),
 } satisfies Record<string, (choice: Choice) => boolean>;
@@ -56,8 +69,8 @@ const claimOf = ({ cause, doubt, release }: IncidentDiagnosis): string =>
   [cause?.name, cause?.kind, doubt === undefined, release?.template, release?.check].join('/');
 
 /** Values change all the time, so the text about the same cause is written again only with more to show. */
-const isWorthAWrite = ({ current, recorded, found, stage }: Choice): boolean => {
-  if (stage === 'settled' || isFading(found.symptoms)) return false;
+const isWorthAWrite = ({ current, recorded, found, stage, isInherited }: Choice): boolean => {
+  if (isInherited || stage === 'settled' || isFading(found.symptoms)) return false;
   const gain = (current.cause?.percent ?? 0) - (recorded.cause?.percent ?? 0);
   const more = current.symptoms.length - recorded.symptoms.length;
   if (gain > 0 || (found.outage && current.evidence[0]?.text !== recorded.evidence[0]?.text))

@@ -78,6 +78,10 @@ export const isRevised = (now: Weighing, previous: Previous): boolean => {
   return isAsInformed(now, diagnosis) && (hasNewCause || hasNewLead || verdicts.some(isRefuted));
 };
 
+export const isInherited = ({ weighed }: Weighing, { diagnosis, leads }: Previous): boolean =>
+  isOfEdit(diagnosis) &&
+  verdictsOnLeads(leads, weighed).length < leads.filter(({ row }) => row.suspect).length;
+
 /** Returns the leads of a diagnosis that no verdict has revised: the newest, unless those would lose one. */
 export const leadsOf = (
   diagnosis: IncidentDiagnosis,
