@@ -136,9 +136,12 @@ const isTooSlight = ({ onsetMs, suspects: [first] }: Disturbance, symptom: Evide
 
 const withDoubtOfDelay = (fault: Fault): Fault => {
   const { disturbance, symptoms } = fault;
-  if (disturbance === null || !symptoms.some((each) => isTooSlight(disturbance, each)))
-    return fault;
-  const doubt = 'the delay began before the failures, and is too short to explain them';
+  if (disturbance === null) return fault;
+  const [{ kind, isSlightDelay }] = disturbance.suspects;
+  // A few milliseconds in transit fail no request, whenever they began.
+  const isJitter = isSlightDelay && kind === 'Network' && symptoms.some(isOfFailures);
+  if (!isJitter && !symptoms.some((each) => isTooSlight(disturbance, each))) return fault;
+  const doubt = 'the delay is too short to explain the failures';
   return { symptoms, disturbance: { ...disturbance, doubt } };
 };
 

@@ -48,9 +48,9 @@ export const outlasts = (fault: Fault, endedMs: UnixMs): boolean =>
   ownSymptoms(fault).some((each) => problemOf(each).harmSeenMs > endedMs + RECOVERY_LAG_MS);
 
 /** Returns whether requests failed before the change that an Incident suspects. An onset can be early by one batch. */
-export const precedes = (fault: Fault, { diagnosis, changes = [] }: Cause): boolean => {
+export const precedes = (fault: Fault, { incident, changes = [] }: Cause): boolean => {
   const times = changes.filter(({ suspect }) => suspect).map(({ time = '' }) => Date.parse(time));
-  const changedMs = Math.min(...times, Date.parse(diagnosis?.since ?? ''));
+  const changedMs = Math.min(...times, Date.parse(incident.spec.since ?? ''));
   return (
     times.length > 0 &&
     ownSymptoms(fault)

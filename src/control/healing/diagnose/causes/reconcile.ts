@@ -144,10 +144,14 @@ const beganWithOutage = (found: Fault, seen: Observations): boolean =>
 
 const waitForCauseMs = (found: Fault, isVague: boolean, seen: Observations): number => {
   const [uid, cause] = [workloadUidOf(found), found.disturbance?.suspects[0].party.workload?.uid];
-  const suspects = seen.evidenceIn(namespaceOf(found)).filter(mayFire).map(subjectKey);
-  const awaitsCause = suspects.some((each) => each !== uid && (isVague || each === cause));
-  if (isOverdue(found, seen)) return awaitsCause || cause !== uid ? GRACE_MS : 0;
-  return awaitsCause ? CONFIRMATION_MS : GRACE_MS;
+  const awaited = seen
+    .evidenceIn(namespaceOf(found))
+    .filter(mayFire)
+    .filter((each) => subjectKey(each) !== uid && (isVague || subjectKey(each) === cause));
+  // A bad release gets an Incident of its own, so its victim's would be a second page.
+  if (isOverdue(found, seen) && awaited.every(({ detector }) => detector !== 'RolloutRegression'))
+    return awaited.length > 0 || cause !== uid ? GRACE_MS : 0;
+  return awaited.length > 0 ? CONFIRMATION_MS : GRACE_MS;
 };
 
 /** Says where the Incident of a fault is opened, and how long to wait for a better place. */

@@ -55,6 +55,7 @@ it.each([
   ['Crash', { ...symptom('Unavailable', 200_000), outage }, [jitter]],
   ['Database in doubt', failing, [jitter, refusal]],
   ['Network in doubt', failing, [jitter]],
+  ['Network in doubt', symptom('ErrorRate', 0), [jitter]],
 ])('lets failures after a slight delay name the Incident: %s', (expected, next, disturbances) => {
   expect(afterJitter(next, disturbances)).toBe(expected);
 });
