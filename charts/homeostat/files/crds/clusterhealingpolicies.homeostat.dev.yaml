@@ -431,7 +431,7 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('5s') && duration(self) <= duration('24h')
                                 message: must be a duration from 5s to 24h, such as 90s or 1h30m
-                            description: Time from creation within which the first new pod must be Ready. Defaults to three times what previous pods took, between 1m and 10m, counted from its start; 2m more if it does not start, unless its image can never be pulled, or a pull fails and no previous pod serves. While previous pods serve, also at least what its startup probe allows, or 10m for init containers and scheduling.
+                            description: Time from creation within which the first new pod must be Ready. Defaults to three times what previous pods took, between 1m and 10m, counted from its start; 2m more if it does not start. While previous pods serve, also at least what its startup probe allows, or 10m for init containers and scheduling.
                         description: Watches for rollouts whose pods perform worse than those of the previous template.
                       slowQuery:
                         type: object

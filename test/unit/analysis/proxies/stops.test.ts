@@ -28,7 +28,7 @@ const signsOf = (seed: number, mixes: readonly Mix[], hasTotals = true) => {
   const totals = hasTotals ? new Responses() : undefined;
   const arrivals = (rate: number): number => {
     let count = -1;
-    for (let ms = 0; ms < scrapeMs; ms -= Math.log(1 - random.uniform()) / rate) count += 1;
+    for (let ms = 0; ms < scrapeMs; ms += -Math.log(1 - random.uniform()) / rate) count += 1;
     return count;
   };
   let nowMs = random.between(1e9, 2e9);
