@@ -225,7 +225,8 @@ const managementOf = (
   if (appliers.length > mostAppliers)
     return { managedBy: `the server-side apply of ${appliers.join(' and ')}`, git: null };
   const claim = claimOf(raw, field);
-  if (claim === null) return { managedBy: null, git: null };
+  // Fleet corrects no drift by default, so its workloads can be scaled.
+  if (claim === null || claim.tool === 'Fleet') return { managedBy: null, git: null };
   const isCertain = claim.isCertain && !(isOurValue && claim.tool === 'Argo CD');
   const object = { ...type, metadata: at(raw, 'metadata') };
   return { managedBy: isCertain ? claim.tool : null, git: { ...claim, isCertain, object } };

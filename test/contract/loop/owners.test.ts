@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Tools that put their values back. */
 import { expect, it } from 'vitest';
+import { workloadAsOwner } from '../../../src/kubernetes/objects/replica-owner.ts';
 import { say } from '../../model/people.ts';
-import type { Json } from '../../soak/cluster/objects.ts';
-import { BAD, GOOD, MAPS, RevertStage } from './revert-stage.ts';
+import { DEPLOYMENTS, type Json } from '../../soak/cluster/objects.ts';
+import { BAD, GOOD, MAPS, RevertStage, WEB } from './revert-stage.ts';
 
 const policy = { safety: { cooldown: { perTarget: '10s', perAction: '1s' } } };
 const results = ({ records }: RevertStage) =>
@@ -32,6 +33,16 @@ it.each([
   await stage.run(30);
   expect([stage.records, stage.incident.reason]).toEqual([[], 'OwnedByGit']);
   expect(stage.incident.message).toContain(tool);
+});
+
+it.each([
+  ['configsync.gke.io', 'Config Sync'],
+  ['fleetagent', null],
+])('leaves the replicas that %s has set to %s', (manager, tool) => {
+  const fieldsV1 = { 'f:spec': { 'f:replicas': {} } };
+  const raw = { metadata: { managedFields: [{ manager, fieldsV1 }] }, spec: { replicas: 3 } };
+  const place = { ...DEPLOYMENTS, ...WEB, version: 'v1' };
+  expect(workloadAsOwner(raw, place, 3).managedBy).toBe(tool);
 });
 
 it.each([0, 12])(
