@@ -11,6 +11,7 @@ import { BLOCK_REASONS } from '../base/domain/verdict.ts';
 import { type Choosable, choiceFields, exactlyOne } from './choice.ts';
 import { policyRefSchema } from './policy-ref.ts';
 import { reachedLimitSchema } from './reached-limit.ts';
+import { jobResultSchema, jobSchema, ruleSchema } from './remediation-rule.ts';
 import { changeReturnedSchema, MAX_REQUESTS, revertSchema, worsenedSchema } from './revert.ts';
 import { atomicList, immutable, mapOf, transitionRuled } from './rule.ts';
 import {
@@ -212,6 +213,8 @@ const specFields = {
   suspension: suspensionSchema.optional(),
   revert: revertSchema.optional(),
   trial: trialSchema.optional(),
+  rule: ruleSchema.optional(),
+  job: jobSchema.optional(),
   raisedLimit: reachedLimitSchema
     .optional()
     .describe('For `raiseLimit`: the limit, and the edit that makes the higher value last.'),
@@ -428,6 +431,7 @@ export const healingActionStatusSchema = transitionRuled(
       .optional()
       .describe('Verification that the action helped.'),
     trial: trialStatusSchema.optional(),
+    job: jobResultSchema.optional().describe('For a runbook: how its Job ended.'),
     suspension: suspensionStatusSchema.optional(),
     changeReturned: changeReturnedSchema.optional(),
     finishedAt: timeSchema.optional().describe('When the action reached its final phase.'),

@@ -37,7 +37,7 @@ export const healingApprovalSpecSchema = immutable(
     objects: writtenObjectsSchema()
       .optional()
       .describe(
-        'To approve a revert: its `spec.revert.objects`. You must be allowed to write each of them yourself.',
+        'To approve a revert: its `spec.revert.objects`; for a runbook, the creation of its Job. You must be allowed to write each of them yourself.',
       ),
     decision: z
       .enum(['Approve', 'Reject'])

@@ -17,7 +17,15 @@ import {
   fieldOf,
 } from './choice.ts';
 import { maintenanceWindowSchema } from './maintenance-window.ts';
+import { historySchema, verifySchema } from './policy-settings.ts';
 import { GROUP_ACTIONS, GROUP_TRIGGERS, SYSTEM_ACTIONS } from './quorum.ts';
+import {
+  invariantTrigger,
+  isRule,
+  namesItsTriggers,
+  stepTriggersSchema,
+  stepValidations,
+} from './remediation-rule.ts';
 import { listBy, ruled, setOf } from './rule.ts';
 import { safetySchema } from './safety.ts';
 import {
@@ -25,7 +33,6 @@ import {
   conditionsSchema,
   count,
   durationFrom,
-  durationSchema,
   nameSchema,
   type ObjectMeta,
   objectNameSchema,
@@ -94,6 +101,7 @@ export const detectorOf = ({ name: _, ...fields }: PolicyTrigger): Chosen => {
 
 const stepSettings = {
   name: nameSchema.describe('Name of the step, unique in the policy.'),
+  triggers: stepTriggersSchema,
   mode: z
     .enum(MODES)
     .optional()
@@ -118,12 +126,9 @@ const actionStepSchema = (actions: readonly Choosable[]): z.ZodType<PolicyAction
   const fields = choiceFields(actions);
   const { name, ...settings } = stepSettings;
   const schema = z.object({ name, ...fields, ...settings });
-  return exactlyOne(
-    schema,
-    'action',
-    Object.keys(fields),
-    'restart',
-  ) as z.ZodType<PolicyActionStep>;
+  const names = Object.keys(fields);
+  const step = exactlyOne(schema, 'action', names, 'restart') as z.ZodType<PolicyActionStep>;
+  return ruled(step, ...stepValidations(names));
 };
 
 const MAX_STEPS = 8;
@@ -134,9 +139,13 @@ const stepList = (step: z.ZodType<PolicyActionStep>) =>
 const stepsSchema = (actions: readonly Choosable[]) => {
   const fields = actions.map(({ id }) => fieldOf(id));
   return ruled(stepList(actionStepSchema(actions)), {
-    cel: fields.map((field) => `self.filter(step, has(step.${field})).size() <= 1`).join(' && '),
+    cel: fields
+      .map((field) => `self.filter(step, has(step.${field}) && !has(step.triggers)).size() <= 1`)
+      .join(' && '),
     holds: (steps) =>
-      fields.every((field) => steps.filter((step) => step[field] !== undefined).length <= 1),
+      fields.every(
+        (field) => steps.filter((step) => step[field] !== undefined && !isRule(step)).length <= 1,
+      ),
     message: 'must not name the same action in two steps: remove one of them',
   });
 };
@@ -147,35 +156,12 @@ export const actionOf = ({
   timeout: __,
   settle: ___,
   mode: ____,
+  triggers: _____,
   ...fields
 }: PolicyActionStep): Chosen => {
   const { field, params } = chosenField(fields);
   return { type: field, params };
 };
-
-const verifySchema = ruled(
-  z.object({
-    initialDelay: durationSchema
-      .default('30s')
-      .describe('Delay after the replacement is Ready before verification samples count.'),
-    window: durationFrom('1s').default('10m').describe('Length of the verification window.'),
-    interval: durationFrom('100ms')
-      .default('15s')
-      .describe('Interval between verification checks.'),
-    minSamples: z
-      .int32()
-      .min(1)
-      .max(10_000)
-      .default(5)
-      .describe('Minimum number of samples. With fewer, the action ends as Inconclusive.'),
-  }),
-  {
-    cel: `!${celIsDuration('self.window')} || !${celIsDuration('self.interval')} || duration(self.window) >= duration(self.interval)`,
-    holds: ({ window, interval }) => durationMs(window) >= durationMs(interval),
-    message:
-      '`window` must be at least `interval`, or the action is never verified: lengthen `window` or shorten `interval`',
-  },
-);
 
 /** `approval.timeout` of a policy that does not say; written into none, so that stored policies stay as they are. */
 export const APPROVAL_TIMEOUT = '24h';
@@ -186,24 +172,6 @@ const approvalSchema = z.object({
     .describe(
       `How long an action waits for approval. Defaults to ${APPROVAL_TIMEOUT}. The action then ends, and approval is requested again if it is still needed.`,
     ),
-});
-
-const historySchema = z.object({
-  successfulActionsLimit: z
-    .int32()
-    .min(0)
-    .max(1000)
-    .default(20)
-    .describe('Number of successful HealingActions to keep.'),
-  failedActionsLimit: z
-    .int32()
-    .min(0)
-    .max(1000)
-    .default(50)
-    .describe('Number of other finished HealingActions to keep.'),
-  ttl: durationFrom('1s')
-    .default('168h')
-    .describe('Finished HealingActions older than this are deleted.'),
 });
 
 const OF_GROUP = GROUP_TRIGGERS.map(({ id }) => `has(t.${fieldOf(id)})`).join(' || ');
@@ -247,7 +215,7 @@ const specFields = (trigger: z.ZodType<PolicyTrigger>, steps: z.ZodType<PolicyAc
         'Failures to detect; any one of them triggers the policy. `autoscale` and the quorum actions need no trigger.',
       ),
     actions: steps.describe(
-      'Remediation steps, each action at most once. The first that fits the cause is taken, and the next if that did not help.',
+      'Remediation steps, each action at most once in those without `triggers`. The first that fits the cause is taken, and the next if that did not help.',
     ),
     approval: approvalSchema.optional().describe('Approval settings, for Approve mode.'),
     windows: listBy('name', maintenanceWindowSchema, { min: 1, max: 16 })
@@ -341,9 +309,17 @@ const specSchema = (trigger: z.ZodType<PolicyTrigger>, steps: z.ZodType<PolicyAc
  * `api` must not import `analyze` and `execute`.
  */
 export const policySpecSchema = ({ detectors, actions }: PolicyChoices) =>
-  specSchema(
-    triggerSchema([...detectors, ...GROUP_TRIGGERS, unavailable]),
-    stepsSchema([...actions, autoscale, ...GROUP_ACTIONS]),
+  ruled(
+    specSchema(
+      triggerSchema([...detectors, ...GROUP_TRIGGERS, invariantTrigger, unavailable]),
+      stepsSchema([...actions, autoscale, ...GROUP_ACTIONS]),
+    ),
+    namesItsTriggers([
+      ...detectors.flatMap(({ id, releasedParams }) =>
+        releasedParams ? [fieldOf(id), 'detector'] : [],
+      ),
+      ...GROUP_TRIGGERS.map(({ id }) => fieldOf(id)),
+    ]),
   );
 
 /**

@@ -23,6 +23,7 @@ import { incidentPlatformSchema, platformIncidentSpecSchema } from './platform-i
 import { policyRefSchema } from './policy-ref.ts';
 import { groupIncidentSpecSchema, incidentQuorumSchema } from './quorum-incident.ts';
 import { reachedLimitSchema } from './reached-limit.ts';
+import { runbookFields } from './remediation-rule.ts';
 import { manualStepSchema } from './replication.ts';
 import { atomicList, immutable, mapOf, ruled } from './rule.ts';
 import {
@@ -425,6 +426,7 @@ export const incidentStatusSchema = z.object({
   actions: atomicList(objectNameSchema, { max: MAX_ACTIONS })
     .optional()
     .describe('The newest HealingActions created for this Incident.'),
+  ...runbookFields,
   platform: incidentPlatformSchema.optional(),
   quorum: incidentQuorumSchema.optional(),
   source: incidentSourceSchema.optional(),

@@ -14,9 +14,19 @@ export const MAX_REQUESTS = 4 * MAX_REVERTED + 2;
 
 const writtenObjectSchema = z.object({
   verb: z.enum(['create', 'patch']).describe('How the object is written.'),
-  group: z.enum(['', 'apps', 'argoproj.io']).describe('Its API group; empty for the core group.'),
+  group: z
+    .enum(['', 'apps', 'argoproj.io', 'batch'])
+    .describe('Its API group; empty for the core group.'),
   resource: z
-    .enum(['configmaps', 'services', 'deployments', 'statefulsets', 'daemonsets', 'rollouts'])
+    .enum([
+      'configmaps',
+      'services',
+      'deployments',
+      'statefulsets',
+      'daemonsets',
+      'rollouts',
+      'jobs',
+    ])
     .describe('Its resource.'),
   name: objectNameSchema.describe('Its name, in the same namespace.'),
 });

@@ -11,6 +11,8 @@ export const TRACK_RECORD_NAME = 'homeostat';
 /** Beyond `named` daily rows, there is at most one more for each day and action. */
 export const ROW_LIMITS = { recent: 200, named: 200, days: 1_200 } as const;
 
+export const MAX_SUBJECT = 320;
+
 const totalsSchema = <K extends string>(counters: Readonly<Record<K, string>>, subject: string) => {
   const fields = Object.entries<string>(counters).map(([name, text]) => [
     name,
@@ -20,7 +22,7 @@ const totalsSchema = <K extends string>(counters: Readonly<Record<K, string>>, s
     time: timeSchema.describe('When it ended, or the start of the day in UTC.'),
     subject: z
       .string()
-      .max(320)
+      .max(MAX_SUBJECT)
       .describe(`Kind and name of the ${subject}. Empty if dropped for lack of space.`),
     action: z.string().max(63).optional().describe('The remedy, in `remedies`.'),
     counts: z
@@ -44,7 +46,7 @@ export type Entry<K extends string> = Totals<K>['recent'][number];
 export const trackRecordSpecSchema = z.object({});
 
 export const trackRecordStatusSchema = z.object({
-  remedies: totalsSchema(REMEDY_COUNTERS, 'policy')
+  remedies: totalsSchema(REMEDY_COUNTERS, 'policy, followed by the step if that is a rule')
     .optional()
     .describe('What came of the HealingActions.'),
   incidents: totalsSchema(INCIDENT_COUNTERS, 'workload')

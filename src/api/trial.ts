@@ -96,6 +96,8 @@ export const trialStatusSchema = z
       .optional()
       .describe('The comparison over time, oldest first. It may begin before the trial.'),
   })
-  .describe('Progress and result of a trial.');
+  .describe(
+    'Progress and result of a trial. A restart by a rule compares nothing, and begins with Extending.',
+  );
 
 export type TrialStatus = z.output<typeof trialStatusSchema>;

@@ -193,6 +193,11 @@ export const SETTINGS = {
     default: '',
     help: 'tenant whose alerts are read, in the same header as for Prometheus; empty: no tenant header',
   },
+  alertmanagerTrusted: {
+    schema: z.enum(['true', 'false']).transform((text) => text === 'true'),
+    default: 'false',
+    help: 'whether a step that names an `alert` trigger may act without approval',
+  },
   alertmanagerMatchLabels: {
     schema: labelValues,
     default: '',

@@ -141,6 +141,7 @@ const createLoop = (
       changes: watches.state.changes,
       platformCause: (uid) => loop.platformCause(uid),
       isDeadlockVictim: (uid) => loop.isDeadlockVictim(uid),
+      evidenceOf: (trigger) => loop.evidenceOf(trigger),
       sharedFault: (uid) => loop.sharedFault(uid),
       inGit: (namespace, incident) => loop.inGit(namespace, incident),
       findingsOf: (namespace, incident) => loop.findingsOf(namespace, incident),
@@ -152,6 +153,7 @@ const createLoop = (
       writeDeadlineMs,
       argocd: { namespace: config.argocdNamespace, suspendable: config.argocdSuspendable },
       isTelemetryAuthenticated: config.otlpSenders !== '' || config.otlpClientCa !== '',
+      areAlertsTrusted: config.alertmanagerTrusted,
     },
   );
   const loop: Loop = new Loop(

@@ -19,7 +19,8 @@ import { GITOPS_KINDS } from '../control/gitops/application.ts';
 import { actions } from '../control/healing/actions/index.ts';
 import { revert } from '../control/healing/actions/revert/action.ts';
 import { rollback } from '../control/healing/actions/rollback/action.ts';
-import type { RbacRule } from '../control/healing/execute/action.ts';
+import { runbook } from '../control/healing/actions/runbook/action.ts';
+import type { Action, RbacRule } from '../control/healing/execute/action.ts';
 import { VERTICAL_AUTOSCALERS } from '../control/status/verification-input.ts';
 import {
   APPROVALS,
@@ -414,6 +415,9 @@ const merged = (grants: readonly Grant[]): readonly Grant[] => {
     });
 };
 
+const onRequest = ({ id, rbacOnRequest = [] }: Action): readonly Grant[] =>
+  merged(rbacOnRequest.map((rule) => ({ ...rule, why: `The ${id} action.` })));
+
 /** The rules of the operator by scope, one for each resource. */
 export const rbac = {
   watched: merged(watched),
@@ -443,13 +447,11 @@ export const rbac = {
     },
   ]),
   /** In each watched namespace, with the chart value `rbac.rollback`. */
-  rollback: merged(
-    (rollback.rbacOnRequest ?? []).map((rule) => ({ ...rule, why: 'The rollback action.' })),
-  ),
+  rollback: onRequest(rollback),
+  /** In the namespaces of the chart value `runbooks.namespaces`. */
+  runbook: onRequest(runbook),
   /** In the namespaces of the chart value `revert.namespaces`, for the kinds of `revert.kinds`. */
-  revert: merged(
-    (revert.rbacOnRequest ?? []).map((rule) => ({ ...rule, why: 'The revert action.' })),
-  ),
+  revert: onRequest(revert),
   /** In the operator's own namespace, with `revert.enabled`. The name stands for that of the installation. */
   revertOwn: merged([
     {
@@ -460,7 +462,7 @@ export const rbac = {
       why: 'The values of reverts and recent deploys. The chart creates it.',
     },
   ]),
-  /** Cluster-wide, with `revert.enabled`. */
+  /** Cluster-wide, with `revert.enabled` or `runbooks.namespaces`. */
   revertCluster: merged([
     {
       apiGroups: ['admissionregistration.k8s.io'],

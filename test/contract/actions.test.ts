@@ -109,8 +109,10 @@ describe('the registry of actions', () => {
   });
 });
 
-// A revert needs a change that the operator has observed: see loop/revert.test.ts.
-const ofPods = (actions as readonly Action[]).filter(({ withValues }) => withValues === undefined);
+// A revert needs a change that the operator has observed: see loop/revert.test.ts. A runbook needs a rule: see loop/rules.test.ts.
+const ofPods = (actions as readonly Action[]).filter(
+  ({ withValues, creates }) => (withValues ?? creates) === undefined,
+);
 
 describe.each(ofPods.map((action) => [action.id, action] as const))('%s', (_, action) => {
   let hand: Hand;

@@ -116,6 +116,7 @@ export class OperatorLife {
         changes: state.changes,
         platformCause: (uid) => this.loop.platformCause(uid),
         isDeadlockVictim: (uid) => this.loop.isDeadlockVictim(uid),
+        evidenceOf: (trigger) => this.loop.evidenceOf(trigger),
         sharedFault: (uid) => this.loop.sharedFault(uid),
         inGit: (namespace, incident) => this.loop.inGit(namespace, incident),
         findingsOf: (namespace, incident) => this.loop.findingsOf(namespace, incident),

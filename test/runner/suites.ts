@@ -66,7 +66,7 @@ export const suiteOf = (file: string): Suite => {
 const ON_VIRTUAL_CLOCK = [
   /^test\/contract\/(change|protocol|replication|scaling)\//,
   /^test\/contract\/(loop\/(?!notices\.)|quorum\/(?!etcd-access\.))/,
-  /^test\/contract\/(golden\.|soak\/(edge|episodes|oracles|slow-leaks)\.)/,
+  /^test\/contract\/(golden\.|soak\/(edge|episodes|oracles|rules|slow-leaks)\.)/,
   /^test\/unit\/analysis\//,
 ];
 

@@ -56,6 +56,10 @@ export interface Surroundings {
   /** Whether its Incidents get plots, which only the console needs. */
   readonly storesPlots: boolean;
   readonly sources?: SourceOptions;
+  readonly trust?: {
+    readonly areAlertsTrusted?: boolean;
+    readonly isTelemetryAuthenticated?: boolean;
+  };
   readonly platformKinds?: readonly string[];
   readonly hasCgroupV1?: boolean;
 }
@@ -143,6 +147,7 @@ export class Operator {
         changes: state.changes,
         platformCause: (uid) => this.#loop.platformCause(uid),
         isDeadlockVictim: (uid) => this.#loop.isDeadlockVictim(uid),
+        evidenceOf: (trigger) => this.#loop.evidenceOf(trigger),
         sharedFault: (uid) => this.#loop.sharedFault(uid),
         inGit: (namespace, incident) => this.#loop.inGit(namespace, incident),
         findingsOf: (namespace, incident) => this.#loop.findingsOf(namespace, incident),
@@ -150,6 +155,7 @@ export class Operator {
       {
         ...OPTIONS,
         ...revertOption(server),
+        ...around.trust,
         argocd: { namespace: 'argocd', suspendable: ['shop/shop'] },
       },
     );

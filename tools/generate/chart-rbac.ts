@@ -40,6 +40,7 @@ export const chartRbac: Generator = {
       ['revert-own-rules.yaml', rulesYaml(rbac.revertOwn)],
       ['revert-rules.yaml', rulesYaml(rbac.revert)],
       ['rollback-rules.yaml', rulesYaml(rbac.rollback)],
+      ['runbook-rules.yaml', rulesYaml(rbac.runbook)],
       ['shard-rules.yaml', rulesYaml(rbac.shards)],
       ['watched-rules.yaml', rulesYaml(rbac.watched)],
     ]),

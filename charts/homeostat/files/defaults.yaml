@@ -20,6 +20,8 @@ revert:
     - Deployment
     - StatefulSet
   namespaces: []
+runbooks:
+  namespaces: []
 recommendedPolicy:
   enabled: false
   version: 1
@@ -129,6 +131,7 @@ alertmanager:
   url: ""
   existingSecret: ""
   tenant: ""
+  trusted: false
   matchLabels: {}
 notices:
   existingSecret: ""

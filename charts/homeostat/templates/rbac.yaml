@@ -37,7 +37,7 @@ metadata:
   labels: {{- $labels | nindent 4 }}
 rules:
   {{- include "homeostat.named" (dict "text" (.Files.Get "files/cluster-rules.yaml") "root" .) | nindent 2 }}
-  {{- if .Values.revert.enabled }}
+  {{- if or .Values.revert.enabled (compact .Values.runbooks.namespaces) }}
   {{- include "homeostat.named" (dict "text" (.Files.Get "files/revert-cluster-rules.yaml") "root" .) | nindent 2 }}
   {{- end }}
   {{- if .Values.rbac.nodeMetrics }}

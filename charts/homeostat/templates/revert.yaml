@@ -1,5 +1,6 @@
 {{- include "homeostat.defaults" . -}}
-{{- if .Values.revert.enabled -}}
+{{- /* Runbooks need only the admission policies, which check the permissions of an approver. */ -}}
+{{- if or .Values.revert.enabled (compact .Values.runbooks.namespaces) -}}
 {{- $name := include "homeostat.name" . -}}
 {{- $cluster := printf "%s-%s" .Release.Namespace $name -}}
 {{- $labels := include "homeostat.labels" . -}}
@@ -11,6 +12,7 @@
 {{- end -}}
 {{- end -}}
 {{- end -}}
+{{- if .Values.revert.enabled -}}
 {{- /* Its data belongs to the operator, so an upgrade or a sync leaves it as it is. */ -}}
 apiVersion: v1
 kind: Secret
@@ -18,6 +20,7 @@ metadata:
   name: {{ $name }}-revert
   namespace: {{ .Release.Namespace }}
   labels: {{- $labels | nindent 4 }}
+{{- end }}
 {{- range $part := list "" "more-" }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -36,6 +39,7 @@ metadata:
 spec:
   {{- include "homeostat.named" (dict "text" ($.Files.Get (printf "files/revert-%sbinding-spec.yaml" $part)) "root" $) | nindent 2 }}
 {{- end }}
+{{- if .Values.revert.enabled }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -61,5 +65,6 @@ subjects:
   - kind: ServiceAccount
     name: {{ include "homeostat.serviceAccountName" $ }}
     namespace: {{ $.Release.Namespace }}
+{{- end }}
 {{- end }}
 {{- end }}

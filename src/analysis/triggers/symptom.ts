@@ -78,6 +78,7 @@ export interface Finding {
   readonly traceIds?: readonly string[];
   /** See `Symptom.key`. */
   readonly key?: string;
+  readonly runbookUrl?: string | undefined;
   readonly concurrency?: NonNullable<Evidence['concurrency']>;
   readonly measures?: Evidence['measures'];
   readonly deadlock?: NonNullable<Evidence['deadlock']>;
@@ -136,6 +137,7 @@ const symptomOf = (finding: Reported): Symptom => {
     ...(state === 'firing' && failingMs > 0 && { failingMs }),
     ...(state === 'fine' && endedMs > 0 && { endedMs }),
     ...(isRecalled && { isRecalled }),
+    ...(finding.runbookUrl && { runbookUrl: finding.runbookUrl }),
   };
 };
 

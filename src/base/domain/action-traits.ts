@@ -7,9 +7,9 @@
 interface Traits {
   /**
    * `Pod`: its target. `Pods`: its target first, and then the rest of the workload. `Template`: the workload's pod
-   * template. `Objects`: any objects of a deploy, so it needs no pod.
+   * template. `Objects`: any objects of a deploy, so it needs no pod. `Job`: a new Job, for the whole workload.
    */
-  readonly writes: 'Pod' | 'Pods' | 'Template' | 'Objects';
+  readonly writes: 'Pod' | 'Pods' | 'Template' | 'Objects' | 'Job';
   /**
    * `Stopgap`: gains time for the fix, runs beside it, is counted apart, and ends no Incident. `Replacement`: ends a
    * fault that was found in one process. `Undo`: takes back a change that the API server shows. `Trial`: needs no known
@@ -28,6 +28,8 @@ interface Traits {
     /** What its requests do, by the verb of their intent, for an approver. */
     readonly steps?: Readonly<Record<string, string>>;
   };
+  /** Those that differ when a rule takes the action. */
+  readonly ruleWords?: Partial<Traits['words']>;
 }
 
 const release =
@@ -79,6 +81,7 @@ const TRAITS = {
       will: (object) => `replaces one pod of ${object}, and the others if that helps`,
       steps: { release, evict },
     },
+    ruleWords: { noun: 'restart', will: (object) => `replaces all pods of ${object}, one by one` },
   },
   revert: {
     writes: 'Objects',
@@ -102,6 +105,17 @@ const TRAITS = {
         evict,
         handBack,
       },
+    },
+  },
+  runbook: {
+    writes: 'Job',
+    role: 'Other',
+    effect: 'Other',
+    words: {
+      noun: 'runbook',
+      did: 'ran a runbook for',
+      will: (object) => `starts a Job for ${object}, which cannot be predicted or undone`,
+      steps: { createJob: 'create a Job from the CronJob' },
     },
   },
 } satisfies Readonly<Record<string, Traits>>;

@@ -30,6 +30,8 @@ export interface Symptom {
   readonly traceIds: readonly string[];
   /** Where in the workload it shows: a statement, log pattern, pod template, volume or route. */
   readonly key?: string;
+  /** Of an alert: its annotation `runbook_url`. */
+  readonly runbookUrl?: string;
   /** The detector finds nothing itself, but has not seen a fault end that an earlier process found. */
   readonly isRecalled?: true;
   /** It rests on requests that `actOnAllRequestSources` has not been set for, so every fix needs approval. */

@@ -65,6 +65,8 @@ export interface Plan {
   readonly revert?: RevertProposal;
   /** Set if the action is tried on the target, and then applied to the other pods. */
   readonly trial?: TrialSpec;
+  /** Set if the step names the trigger, with the hash of the pod template. */
+  readonly rule?: { readonly revision: string };
   /** The HealingAction that it takes back, and whose cooldown and budget therefore do not hold it up. */
   readonly takesBack?: string;
 }
@@ -306,6 +308,8 @@ export interface PredictedState {
   readonly desiredReplicas: number;
   /** Of the present state: the policy lets an approver accept that one of two pods, or the only one, stops first. */
   readonly mayStopOne?: boolean;
+  /** Of the present state: the stricter default limits apply, even if every replica stays Ready. */
+  readonly countsAsDisruptive?: true;
 }
 
 /** Most pods that are predicted to come: anybody who may edit a workload can ask for two billion replicas. */
@@ -318,7 +322,9 @@ export const readyReplicasIn = ({ pods }: PredictedState): number =>
 /** Tells whether fewer replicas serve in any state than in the first, the present one. */
 export const isDisruptive = ([present, ...later]: readonly PredictedState[]): boolean =>
   // Without a present state nobody knows.
-  present === undefined || later.some((state) => readyReplicasIn(state) < readyReplicasIn(present));
+  present === undefined ||
+  present.countsAsDisruptive === true ||
+  later.some((state) => readyReplicasIn(state) < readyReplicasIn(present));
 
 /** A record as the limits see it. */
 export interface ActionSummary {
@@ -349,6 +355,8 @@ export interface ActionSummary {
   readonly resumedFor?: string | null;
   /** Says who has restored the values that it replaced. */
   readonly overwritten?: string;
+  /** For a rule: the name of its step. */
+  readonly rule?: string;
   /** For a revert: the digest of its values. */
   readonly digest?: string;
   /** For a trial: its problem, when that began, and what the comparison showed. */

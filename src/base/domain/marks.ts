@@ -20,6 +20,8 @@ export const HEAL = 'homeostat.dev/heal';
 export const NO_ROLLBACK = 'homeostat.dev/no-rollback';
 /** Annotation of a ConfigMap: with exactly `true`, `revert.automatic` applies to it. */
 export const AUTO_REVERT = 'homeostat.dev/auto-revert';
+/** Annotation of a suspended CronJob: with exactly `Approve` or `Auto`, the highest mode in which a rule may run it. */
+export const RUNBOOK = 'homeostat.dev/runbook';
 /** Annotation that we set on a pod template to restart its pods. Its value names the HealingAction. */
 export const RESTARTED_BY = 'homeostat.dev/restarted-by';
 /** Namespace annotation: the most powerful mode that policies of this namespace may have. */

@@ -76,7 +76,10 @@ export interface Alert {
   readonly sinceMs: UnixMs;
   /** It is silenced, or inhibited by another one. */
   readonly isSuppressed: boolean;
+  readonly runbookUrl?: string;
 }
+
+export const MAX_RUNBOOK_URL = 512;
 
 /** One poll of Alertmanager. */
 export interface AlertReading {

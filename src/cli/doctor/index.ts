@@ -22,6 +22,7 @@ import { quorumSetup } from './quorum-setup.ts';
 import { raisedLimits } from './raised-limits.ts';
 import { recommended } from './recommended.ts';
 import { reverts } from './reverts.ts';
+import { runbooks } from './runbooks.ts';
 import { shards } from './shards.ts';
 import { stores } from './stores.ts';
 import { telemetry } from './telemetry.ts';
@@ -39,6 +40,7 @@ export const checks: readonly Check[] = [
   podOwners,
   approvals,
   reverts,
+  runbooks,
   trials,
   raisedLimits,
   metricsServer,

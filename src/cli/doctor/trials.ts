@@ -6,7 +6,9 @@ import type { Check } from './check.ts';
 import { allPolicies, policyFindings } from './policies.ts';
 
 const messageOf = (policy: KubeObject): string => {
-  const step = listAt(policy, 'spec', 'actions').find((each) => at(each, 'restartWorkload'));
+  const step = listAt(policy, 'spec', 'actions').find(
+    (each) => at(each, 'restartWorkload') && !at(each, 'triggers'),
+  );
   const has = (trigger: string) =>
     listAt(policy, 'spec', 'triggers').some((each) => at(each, trigger));
   if (step === undefined || has('unavailable')) return '';

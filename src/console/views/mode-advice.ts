@@ -35,8 +35,12 @@ const namespaceOf = (policy: KubeObject): string | null =>
 const modeIn = (fields: unknown): Mode =>
   MODES.find((each) => each === at(fields, 'mode')) ?? 'Auto';
 
+/** A rule without a mode asks. */
 const modeOfStep = (policy: KubeObject, step: unknown): Mode =>
-  lowerMode(modeIn(at(policy, 'spec')), modeIn(step));
+  lowerMode(
+    modeIn(at(policy, 'spec')),
+    at(step, 'triggers') && !at(step, 'mode') ? 'Approve' : modeIn(step),
+  );
 
 /** What has lost the name of its policy counts against every policy, and for none. */
 const countsFor = (
@@ -116,7 +120,7 @@ const editOf = (policy: KubeObject, ready: readonly string[]): ModeAdvice['edit'
   };
 };
 
-/** Advises on the steps that have a record, and ask or are simulated. */
+/** Advises on the steps that have a record, and ask or are simulated. The mode of a rule is left to its author. */
 export const modeAdvice = (
   policies: readonly KubeObject[],
   facts: AdviceFacts,
@@ -126,7 +130,7 @@ export const modeAdvice = (
   ].flatMap((policy) => {
     const steps = listAt(policy, 'spec', 'actions').flatMap((step) => {
       const [mode, counts] = [modeOfStep(policy, step), countsFor(policy, step, facts)];
-      return counts.proposed && (mode === 'Approve' || mode === 'DryRun')
+      return counts.proposed && !at(step, 'triggers') && (mode === 'Approve' || mode === 'DryRun')
         ? { name: textAt(step, 'name'), ...verdictOn(mode, counts, whyNoEdit(policy, facts)) }
         : [];
     });

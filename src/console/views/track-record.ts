@@ -95,6 +95,18 @@ const summaryOf = (
   return isComplete ? text : `${text} A part of the record could not be read.`;
 };
 
+/** The subject of a rule is the kind of its policy, the policy and the step. */
+const remedyOf = ({
+  action = '',
+  subject,
+}: {
+  action?: string | undefined;
+  subject: string;
+}): string => {
+  const [, policy, step] = subject.split('/');
+  return step === undefined ? action : `${action} (${policy}/${step})`;
+};
+
 const ZEROS = Object.fromEntries(Object.keys(REMEDY_COUNTERS).map((name) => [name, 0]));
 
 export const trackRecordReport = (facts: ReportFacts): TrackRecordReport => {
@@ -125,7 +137,7 @@ export const trackRecordReport = (facts: ReportFacts): TrackRecordReport => {
       .map(({ namespace, incidents }) => ({ namespace, ...incidentTotals(incidents) }))
       .filter(({ total }) => total > 0),
     remedies: all.flatMap(({ namespace, remedies }) =>
-      [...Map.groupBy(remedies, ({ action = '' }) => action)]
+      [...Map.groupBy(remedies, remedyOf)]
         .map(
           ([action, rows]) =>
             ({ namespace, action, ...ZEROS, ...sumOf<RemedyCounter>(rows) }) as RemedyTotals,

@@ -200,6 +200,8 @@ const currentHash = (
 
 /** A workload as it is seen while an effect settles. */
 export interface SeenWorkload {
+  /** The further lists that an action follows, by name. */
+  readonly followed?: Readonly<Record<string, readonly unknown[]>>;
   /** The workload now; `null`: it is gone. */
   readonly workload: WorkloadFacts | null;
   /** Its pods now. */

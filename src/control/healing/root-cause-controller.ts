@@ -275,7 +275,8 @@ export class RootCauseController {
       replicasOf: (incident) => replicasOf(incident, policies.get(policyUidOf(incident))),
       hasRollbackStep: ({ trigger }) =>
         (policies.get(trigger.policyUid)?.policy.spec.actions ?? []).some(
-          (step) => restoresTemplate(actionOf(step).type) && step.mode !== 'Observe',
+          (step) =>
+            restoresTemplate(actionOf(step).type) && step.mode !== 'Observe' && !step.triggers,
         ),
       nowMs: clock.wallMs(),
       monoMs: clock.monoMs(),

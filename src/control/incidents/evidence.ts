@@ -28,3 +28,9 @@ export const measuresOf = (text: Readonly<Record<string, string>>): Record<strin
       .map(([name, value]) => [name, Number(value)] as const)
       .filter(([, value]) => Number.isFinite(value)),
   );
+
+/** Builds `status.runbookUrl`, which outlasts its alert. */
+export const runbookUrlIn = (symptoms: readonly Evidence[] | null): { runbookUrl?: string } => {
+  const runbookUrl = symptoms?.map(({ symptom }) => symptom?.runbookUrl).find(Boolean);
+  return runbookUrl ? { runbookUrl } : {};
+};

@@ -4,6 +4,7 @@
 import type { Refusal } from '../../api/container-decision.ts';
 import type { HealingAction } from '../../api/healing-action.ts';
 import { type Incident, type IncidentStatus, MAX_ACTIONS } from '../../api/incident.ts';
+import { JOB_LIMITS } from '../../api/remediation-rule.ts';
 import { timeText, type UnixMs } from '../../base/domain/clock.ts';
 import { isRefusalReason } from '../../base/domain/verdict.ts';
 import { isLeftToUser } from './left-to-user.ts';
@@ -67,11 +68,14 @@ export const isHandedOver = (status: Partial<IncidentStatus> | undefined): boole
 export const isGivenUp = (status: Partial<IncidentStatus> | undefined): boolean =>
   isHandedOver(status) && status?.manualStep === undefined && !isLeftToUser(status?.reason);
 
-/** Builds `status.actions`. */
-export const actionNames = (actions: readonly HealingAction[]): Pick<IncidentReport, 'actions'> =>
-  actions.length === 0
-    ? {}
-    : { actions: actions.slice(-MAX_ACTIONS).map(({ metadata }) => metadata.name) };
+/** Builds `status.actions` and `status.jobs`. */
+export const actionNames = (
+  actions: readonly HealingAction[],
+): Pick<IncidentReport, 'actions' | 'jobs'> => {
+  const names = actions.slice(-MAX_ACTIONS).map(({ metadata }) => metadata.name);
+  const jobs = actions.flatMap(({ status }) => status?.job ?? []).slice(-JOB_LIMITS.results);
+  return { ...(names.length > 0 && { actions: names }), ...(jobs.length > 0 && { jobs }) };
+};
 
 const closedAtOf = (
   before: IncidentStatus | undefined,

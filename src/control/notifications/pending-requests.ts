@@ -4,7 +4,6 @@ import type { HealingAction } from '../../api/healing-action.ts';
 import type { Incident, Violation } from '../../api/incident.ts';
 import { isAwaitingDecision } from '../../api/replica-hold.ts';
 import type { ObjectMeta } from '../../api/scalars.ts';
-import { traitsOf } from '../../base/domain/action-traits.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
 import {
@@ -16,11 +15,7 @@ import {
   type RequestKind,
   requestOf,
 } from '../../kubernetes/objects/approval-request.ts';
-import {
-  actedOn,
-  actionIdOf,
-  isAwaitingApproval,
-} from '../../kubernetes/objects/healing-action.ts';
+import { actedOn, isAwaitingApproval, wordsOf } from '../../kubernetes/objects/healing-action.ts';
 import { incidentLink } from './links.ts';
 import type { ApprovalPrompt } from './notification.ts';
 
@@ -44,7 +39,7 @@ const byName = <T extends { readonly metadata: ObjectMeta }>(records: readonly T
 const effectOf = (action: HealingAction): string | undefined => {
   const { kind, name } = actedOn(action);
   const { keepsReady, readyReplicas, desiredReplicas } = action.spec.predicted;
-  const change = traitsOf(actionIdOf(action)).words.will?.(`${kind} ${name}`);
+  const change = wordsOf(action).will?.(`${kind} ${name}`);
   const least = Math.min(desiredReplicas, ...readyReplicas);
   const cost = keepsReady
     ? 'No Ready replica is lost'

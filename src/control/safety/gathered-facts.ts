@@ -7,6 +7,7 @@
 import type { BoundObjects, BoundTelemetry } from '../../api/binding.ts';
 import type { InvariantSpec } from '../../api/invariant-spec.ts';
 import type { Disturbance } from '../../base/domain/disturbance.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
 import type { Fact } from '../../base/domain/fact.ts';
 import type { GroupStanding } from '../../base/domain/group-standing.ts';
 import type {
@@ -75,6 +76,8 @@ export interface GatheredFacts extends Omit<ChangeFacts, 'dryRun'> {
   readonly platformCause?: string | undefined;
   /** True if a deadlock explains the symptoms of the workload. */
   readonly isDeadlockVictim?: boolean;
+  /** For a rule: what its trigger has last found in each workload. */
+  readonly triggerEvidence?: Fact<readonly Evidence[]>;
   readonly invariantInputs: Fact<InvariantInputs>;
   /** Every state that the action passes through; the first is the present one. */
   readonly predicted: Fact<readonly PredictedState[]>;

@@ -17,6 +17,7 @@ import { isSameStatus, withoutNumbers, writeStatus } from '../../kubernetes/clie
 import { readBound } from '../gather/bound-objects.ts';
 import { readTelemetry } from '../gather/bound-telemetry.ts';
 import { NOT_ASKED, readNodes, readRequestMinutes, readRequests } from '../gather/invariants.ts';
+import type { InvariantTriggers } from '../healing/detect/invariant-triggers.ts';
 import { boundBy, evaluateInvariant, faultOf, neededFor } from '../safety/evaluate-invariants.ts';
 import type { InvariantFacts } from '../safety/gathered-facts.ts';
 import { StepBudget } from '../safety/step-budget.ts';
@@ -82,7 +83,10 @@ export class InvariantStatuses {
   /** By namespace, kind and name. */
   readonly #objects: ReadCache<Fact<readonly unknown[]>>;
 
-  constructor(ports: StatusPorts) {
+  readonly #triggers: InvariantTriggers | undefined;
+
+  constructor(ports: StatusPorts, triggers?: InvariantTriggers) {
+    this.#triggers = triggers;
     this.#ports = ports;
     this.#violations = new ViolationIncidents(ports);
     this.#nodes = new ReadCache(ports.clock);
@@ -115,9 +119,12 @@ export class InvariantStatuses {
         this.#pause(progress, pacer, steps),
       );
       if (signal.aborted) return;
+      const triggering = seen.evaluations.filter(({ workload, result }) =>
+        this.#triggers?.note(invariant, workload, result),
+      );
       const isFull = this.#violations.isFull(invariant);
       await this.#write(invariant, invariantStatus(invariant, { ...seen, isFull }, clock.wallMs()));
-      await this.#violations.reconcile(invariant, seen.evaluations);
+      await this.#violations.reconcile(invariant, seen.evaluations, triggering);
       if (!isDue) return;
       const restMs = REST * (clock.monoMs() - startedAtMs);
       progress.dueAtMs = startedAtMs + Math.min(MAX_ROUND_MS, Math.max(ROUND_MS, restMs));

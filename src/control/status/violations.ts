@@ -101,10 +101,11 @@ export class ViolationIncidents {
       .filter(({ status }) => status?.state !== 'Resolved');
   }
 
-  /** Reconciles the Incidents of one invariant. */
+  /** Reconciles the Incidents of one invariant. @param triggering those that get the Incident of a trigger instead */
   async reconcile(
     invariant: InvariantSpec,
     evaluations: readonly WorkloadEvaluation[],
+    triggering: readonly WorkloadEvaluation[] = [],
   ): Promise<void> {
     const open = this.openOf(invariant);
     const byUid = new Map(evaluations.map((each) => [each.workload.ref.uid, each]));
@@ -121,7 +122,10 @@ export class ViolationIncidents {
         await this.#incidents.report(violation, { ...openReport(invariant, row), ...timeline });
       }
     }
-    const reported = new Set(open.map(({ spec }) => spec.subject.workload.uid));
+    const reported = new Set([
+      ...open.map(({ spec }) => spec.subject.workload.uid),
+      ...triggering.map(({ workload }) => workload.ref.uid),
+    ]);
     for (const { workload, result } of evaluations) {
       const row = rows.get(nameOf(workload));
       if (result.verdict !== 'False' || row === undefined || reported.has(workload.ref.uid))

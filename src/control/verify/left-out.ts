@@ -17,7 +17,13 @@ const MODELLED = ['restart', 'resize', 'rollback', 'autoscale'];
 export const stepsLeftOut = ({ policies }: World): Invariants['notExplored'] =>
   policies.flatMap(({ id, value: { spec } }) => {
     const hasOnlyOutages = spec.triggers.every((each) => detectorOf(each).type === UNAVAILABLE);
-    return [...new Set(stepsInUse({ spec }).map((step) => actionOf(step).type))].flatMap((type) => {
+    return [
+      ...new Set(
+        stepsInUse({ spec }).map((step) =>
+          step.triggers ? 'actions[].triggers' : actionOf(step).type,
+        ),
+      ),
+    ].flatMap((type) => {
       if (!MODELLED.includes(type))
         return { object: id, reason: `because the model has no \`${type}\`` };
       return type === 'restart' && hasOnlyOutages
@@ -34,8 +40,13 @@ export const whyPartial = ({ model, graph }: Explored): string | null => {
   const costly = invariants.checked.find((each) => each.hasHitLimit());
   if (costly !== undefined)
     return `${objectText(costly.id)} exceeds the limits of a CEL rule (${MAX_PODS} pods, and its steps) at some sizes: simplify it, or use a built-in rule such as \`minReady\``;
-  const unexplored = ['revert', 'restartWorkload', 'raiseLimit'].find((action) =>
-    world.policies.some(({ value }) => stepsInUse(value).some((step) => action in step)),
+  const unexplored = ['revert', 'restartWorkload', 'raiseLimit', 'runbook', 'rollback'].find(
+    (action) =>
+      world.policies.some(({ value }) =>
+        stepsInUse(value).some(
+          (step) => action in step && (step.triggers || !MODELLED.includes(action)),
+        ),
+      ),
   );
   return unexplored && (world.isQuorum || invariants.checked.length > 0)
     ? `a \`${unexplored}\` may replace its pods, and was not explored against its InvariantSpecs or quorum`

@@ -19,6 +19,7 @@ import { isKnownKind, isLive, type Manifest } from './manifest.ts';
 import { OVERDUE } from './model-check.ts';
 import { keepsOwnData } from './own-data.ts';
 import type { Violation } from './properties/violation.ts';
+import { ruleFindings } from './remediation-rules.ts';
 import { type Checked, type Repair, Repairs } from './repair.ts';
 import { uncheckedIn } from './unchecked.ts';
 import { contradictedIn, unreadableIn } from './unreadable.ts';
@@ -224,7 +225,11 @@ export const checkManifests = (
   const unchecked = [...new Map(gaps.map((each) => [JSON.stringify(each), each])).values()];
   const repairs = new Repairs({ manifests, inventories: all, circumstances }, budget);
   const { findings: modelled, workloads } = checkModels(inventories, repairs, budget, copiesOf);
-  const findings = [...modelled, ...checkConfiguration(readable, repairs, modelled)];
+  const findings = [
+    ...modelled,
+    ...checkConfiguration(readable, repairs, modelled),
+    ...ruleFindings(manifests, readable, circumstances),
+  ];
   const others = manifests.filter((each) => !isUsable(each));
   const skipped = [...Map.groupBy(others, ({ id }) => id.kind)].map(([kind, { length }]) => [
     kind,

@@ -2,8 +2,8 @@
 /** Reads the alerts that fire, from Alertmanager. Polling survives a restart of the operator, and opens no port. */
 
 import { z } from 'zod';
-import type { Alert } from '../../base/domain/polled.ts';
-import { beginningOf, redact } from '../../base/domain/redact.ts';
+import { type Alert, MAX_RUNBOOK_URL } from '../../base/domain/polled.ts';
+import { beginningOf, hasCredential, redact } from '../../base/domain/redact.ts';
 import { ApiFailure, halvesOf, type JsonApi, nullIfTooLarge } from './http-api.ts';
 import { literally, quoted } from './promql.ts';
 import { TRUSTED_NAMESPACES } from './settings.ts';
@@ -35,6 +35,15 @@ const line = (text = ''): string =>
     .replace(/[\p{C}\s]+/gu, ' ')
     .trim();
 
+/** A link that is cut or masked leads nowhere, so it is taken whole or not at all. */
+const runbookOf = (text = ''): Pick<Alert, 'runbookUrl'> => {
+  const url = text.length <= MAX_RUNBOOK_URL ? URL.parse(text) : null;
+  if (url === null || !/^https?:$/.test(url.protocol) || url.username || url.password) return {};
+  return url.href.length > MAX_RUNBOOK_URL || hasCredential(url.href)
+    ? {}
+    : { runbookUrl: url.href };
+};
+
 const alertOf = (read: ReadAlert): Alert => ({
   name: line(read.labels['alertname']),
   labels: Object.fromEntries(
@@ -45,6 +54,7 @@ const alertOf = (read: ReadAlert): Alert => ({
   summary: line(redact(beginningOf(read.annotations?.['summary'] ?? ''))),
   sinceMs: Date.parse(read.startsAt),
   isSuppressed: read.status.state === 'suppressed',
+  ...runbookOf(read.annotations?.['runbook_url']),
 });
 
 type ReadAlert = z.output<typeof alertsSchema>[number];

@@ -9,7 +9,7 @@
 
 import type { HealingApproval } from '../../api/healing-approval.ts';
 import { revertedText, revertSchema, type WrittenObject } from '../../api/revert.ts';
-import { changesWorkload } from '../../base/domain/action-traits.ts';
+import { changesWorkload, traitsOf } from '../../base/domain/action-traits.ts';
 import { hashName } from '../../base/domain/hash-name.ts';
 import { at, listAt, textAt } from './raw-json.ts';
 
@@ -37,7 +37,7 @@ export interface ApprovalRequest {
   readonly decideBy?: string;
   /** Then only an approval that names `id` counts. */
   readonly deletesData: boolean;
-  /** What an approval must name, and its approver must be allowed to write. Only a revert has it. */
+  /** What an approval must name, and its approver must be allowed to write. Only a revert and a runbook have it. */
   readonly objects?: readonly WrittenObject[];
 }
 
@@ -49,9 +49,11 @@ const describeAction = (record: unknown): string => {
   const workload = at(record, 'spec', 'revert') ?? at(record, 'spec', 'workload');
   const revert = revertSchema.safeParse(workload).data;
   const pods = [at(record, 'spec', 'target'), ...listAt(record, 'spec', 'together')];
+  const rule = at(record, 'spec', 'rule');
+  const noun = (rule ? traitsOf(action).ruleWords?.noun : undefined) ?? action;
   const what =
-    changesWorkload(action) || at(record, 'spec', 'trial')
-      ? `${action} of ${revert ? revertedText(revert) : `${textAt(workload, 'kind')} ${textAt(workload, 'name')}`}`
+    changesWorkload(action) || at(record, 'spec', 'trial') || rule
+      ? `${noun} of ${revert ? revertedText(revert) : `${textAt(workload, 'kind')} ${textAt(workload, 'name')}`}`
       : `${action} of ${pods.length > 1 ? 'pods' : 'pod'} ${pods.map((pod) => textAt(pod, 'name')).join(', ')}`;
   const reason = textAt(record, 'spec', 'approvalReason');
   const suspended = (field: string): string =>
@@ -72,7 +74,10 @@ export const requestOf = (kind: RequestKind, record: unknown): ApprovalRequest =
   const meta = (field: string): string => textAt(record, 'metadata', field);
   const asked = (field: string): string => textAt(record, 'status', 'approval', field);
   const decideBy = textAt(record, 'status', 'decideBy');
-  const objects = listAt(record, 'spec', 'revert', 'objects') as readonly WrittenObject[];
+  const job = textAt(record, 'spec', 'job', 'name');
+  const objects: readonly WrittenObject[] = job
+    ? [{ verb: 'create', group: 'batch', resource: 'jobs', name: job }]
+    : (listAt(record, 'spec', 'revert', 'objects') as readonly WrittenObject[]);
   return {
     kind,
     name: meta('name'),

@@ -7,6 +7,7 @@ import {
   isReplacement,
   isStopgap,
   restoresObjects,
+  traitsOf,
 } from '../../base/domain/action-traits.ts';
 import type { ActionSummary } from '../../base/domain/healing.ts';
 
@@ -52,12 +53,18 @@ export const restoredConfigMaps = ({ spec }: HealingAction): readonly string[] =
     resource === 'configmaps' ? name : [],
   );
 
+export const wordsOf = (record: HealingAction) => {
+  const { words, ruleWords } = traitsOf(actionIdOf(record));
+  return { ...words, ...(record.spec.rule && ruleWords) };
+};
+
 /** The object that a record acts on, for messages. */
 export const actedOn = (
   record: HealingAction,
 ): { readonly kind: string; readonly name: string } => {
   const { workload, target, together = [] } = record.spec;
-  if (changesWorkload(actionIdOf(record)) || isTrial(record)) return record.spec.revert ?? workload;
+  if (changesWorkload(actionIdOf(record)) || isTrial(record) || record.spec.rule)
+    return record.spec.revert ?? workload;
   const name = [target, ...together].map((pod) => pod.name).join(', ');
   return { kind: together.length === 0 ? 'pod' : 'pods', name };
 };
@@ -136,6 +143,7 @@ export const summarise = (record: HealingAction): ActionSummary => {
     ...(status?.phase === 'Failed' &&
       status.reason === 'OwnedByController' && { overwritten: status.message ?? '' }),
     ...(spec.revert !== undefined && { digest: spec.revert.digest }),
+    ...(spec.rule !== undefined && { rule: spec.step.name }),
     ...(spec.trial !== undefined && {
       trial: {
         ...spec.trial,

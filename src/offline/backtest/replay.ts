@@ -79,7 +79,7 @@ const ANSWERED = {
 /** Some actions are permitted only because a person is asked. That person is taken to agree at once. */
 const asIn = (policy: HealingPolicy | undefined, plan: Plan): Plan => ({
   ...plan,
-  needsApproval: policy !== undefined && asksFirst(policy, plan.step.action),
+  needsApproval: policy !== undefined && asksFirst(policy, plan.step),
 });
 
 const ignore = (): void => undefined;
@@ -146,6 +146,7 @@ export class Replay {
         changes: state.changes,
         platformCause: (uid) => this.#loop.platformCause(uid),
         isDeadlockVictim: (uid) => this.#loop.isDeadlockVictim(uid),
+        evidenceOf: (trigger) => this.#loop.evidenceOf(trigger),
         sharedFault: (uid) => this.#loop.sharedFault(uid),
       },
       OPTIONS,
@@ -214,6 +215,7 @@ export class Replay {
   async #round(): Promise<void> {
     this.#cluster.catchUp();
     this.#sight.see(this.#analysis.tick());
+    this.#sight.see(this.#loop.invariantEvidence());
     this.#rounds += 1;
     if (this.#rounds % COVERAGE_ROUNDS === 0) this.#cover();
     this.#tape?.sample(this.engine, this.#clock.wallMs());
@@ -237,7 +239,7 @@ export class Replay {
     const { policy, approvalReason: why } = input;
     // Approval of a restart is also the second source for a symptom.
     const plan =
-      (isReplacement(input.plan.step.action) || input.plan.trial) &&
+      (isReplacement(input.plan.step.action) || input.plan.trial || input.plan.rule) &&
       why?.kind === 'known' &&
       why.value !== null
         ? { ...input.plan, needsApproval: true }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { detectorOf, isGroupTrigger } from '../../api/healing-policy.ts';
+import { invariantTrigger } from '../../api/remediation-rule.ts';
 import type { Analysis, Binding } from '../../base/domain/analysis.ts';
 import { type ServiceDelta, type ServiceFacts, serviceKey } from '../../base/domain/entity.ts';
 import type { OpenFault } from '../../base/domain/open-fault.ts';
@@ -22,7 +23,7 @@ interface Bound {
 const bindingsOf = ({ policy, targets }: WatchedPolicy): readonly Binding[] =>
   policy.spec.triggers.flatMap((trigger) => {
     const { type, params } = detectorOf(trigger);
-    if (isGroupTrigger(trigger) || type === UNAVAILABLE) return [];
+    if (isGroupTrigger(trigger) || type === UNAVAILABLE || type === invariantTrigger.id) return [];
     return {
       trigger: {
         policyUid: policy.metadata.uid,

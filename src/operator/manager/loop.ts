@@ -11,6 +11,7 @@
 
 import type { ContainerDecision, DecisionFilter } from '../../api/container-decision.ts';
 import { CONCERNS } from '../../api/policy-target.ts';
+import type { TriggerRef } from '../../base/domain/evidence.ts';
 import type { GroupLookup } from '../../base/domain/group-standing.ts';
 import type { NamespaceQueue } from '../../base/domain/namespace-queue.ts';
 import { oncePer } from '../../base/domain/once-per.ts';
@@ -23,6 +24,7 @@ import { valuePruning } from '../../control/healing/actions/revert/stored-values
 import { HealingController } from '../../control/healing/controller.ts';
 import { Availability } from '../../control/healing/detect/availability/availability.ts';
 import { EvidenceStore } from '../../control/healing/detect/evidence-store.ts';
+import { InvariantTriggers } from '../../control/healing/detect/invariant-triggers.ts';
 import { PlatformWatch } from '../../control/healing/detect/platform/platform-watch.ts';
 import { ResourceMetricsPoll } from '../../control/healing/detect/resource-metrics-poll.ts';
 import { Opener } from '../../control/healing/diagnose/causes/opener.ts';
@@ -128,6 +130,7 @@ export class Loop {
   readonly #causes: RootCauseController;
   readonly #availability: Availability;
   readonly #platform: PlatformWatch;
+  readonly #invariantTriggers: InvariantTriggers;
   readonly #scaling: ScalingController;
   readonly #groups: QuorumController;
   readonly #coverage: CoveragePoll;
@@ -146,6 +149,12 @@ export class Loop {
   readonly isDeadlockVictim = (uid: string): boolean => this.#causes.isDeadlockVictim(uid);
 
   readonly sharedFault = (uid: string) => this.#causes.sharedFault(uid);
+
+  readonly evidenceOf = ({ policyUid, trigger }: TriggerRef) =>
+    this.#evidenceStore.of(policyUid).filter((each) => each.trigger.trigger === trigger);
+
+  /** For a backtest, which sees the evidence of detectors itself. */
+  readonly invariantEvidence = () => this.#invariantTriggers.newest;
 
   readonly findingsOf = (namespace: string, name: string) =>
     this.#causes.findingsOf(namespace, name);
@@ -177,6 +186,7 @@ export class Loop {
     this.#causes = new RootCauseController(ports, options, parts, this.#changes);
     this.#platform = new PlatformWatch(ports, options);
     this.#availability = new Availability(ports, this.#evidenceStore, this.#platform);
+    this.#invariantTriggers = new InvariantTriggers(ports.clock, this.#evidenceStore);
     this.#decisions = new Decisions(ports.state, { ...parts, causes: this.#causes });
     this.#healing = new HealingController(ports, options, parts);
     this.#scaling = new ScalingController(ports, options);
@@ -260,6 +270,7 @@ export class Loop {
       this.#releases?.round(watched);
       const term = this.#term;
       this.#availability.round(watched, term?.signal.aborted === false);
+      this.#invariantTriggers.round(watched);
       if (term === null || term.signal.aborted) {
         this.#ports.observer?.groups?.([]);
         return this.#notices.standBy();
@@ -313,7 +324,7 @@ export class Loop {
       ...parts,
       verifications: this.#verifications,
     });
-    const invariants = new InvariantStatuses(ports);
+    const invariants = new InvariantStatuses(ports, this.#invariantTriggers);
     const orphanedPods = new OrphanedPods(ports);
     const suspensions = new SuspensionController(ports, this.#options);
     const holdIncidents = new HoldIncidents(ports);

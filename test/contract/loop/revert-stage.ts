@@ -116,6 +116,10 @@ export class RevertStage {
     return this.server.find(kind, WEB);
   }
 
+  get engine() {
+    return this.#operator?.engine;
+  }
+
   get records(): readonly Json[] {
     return this.server.peek(ours('healingactions'));
   }

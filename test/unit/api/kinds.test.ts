@@ -60,9 +60,9 @@ describe('kinds', () => {
     expect(rules).toEqual([
       [
         {
-          rule: '[has(self.memoryNearLimit), has(self.slowQuery), has(self.quorumLoss), has(self.networkPartition), has(self.replicationFailure), has(self.unavailable)].filter(isSet, isSet).size() == 1',
+          rule: '[has(self.memoryNearLimit), has(self.slowQuery), has(self.quorumLoss), has(self.networkPartition), has(self.replicationFailure), has(self.invariantViolated), has(self.unavailable)].filter(isSet, isSet).size() == 1',
           message:
-            'must have exactly one detector: `memoryNearLimit`, `slowQuery`, `quorumLoss`, `networkPartition`, `replicationFailure` or `unavailable`; without settings write `memoryNearLimit: {}`',
+            'must have exactly one detector: `memoryNearLimit`, `slowQuery`, `quorumLoss`, `networkPartition`, `replicationFailure`, `invariantViolated` or `unavailable`; without settings write `memoryNearLimit: {}`',
         },
       ],
       [

@@ -697,6 +697,7 @@ spec:
                               - ""
                               - apps
                               - argoproj.io
+                              - batch
                             description: Its API group; empty for the core group.
                           resource:
                             type: string
@@ -707,6 +708,7 @@ spec:
                               - statefulsets
                               - daemonsets
                               - rollouts
+                              - jobs
                             description: Its resource.
                           name:
                             type: string
@@ -824,6 +826,33 @@ spec:
                     - measure
                     - minSeconds
                   description: "Set if the action is a trial: how one pod is compared with the others."
+                rule:
+                  type: object
+                  properties:
+                    revision:
+                      type: string
+                      maxLength: 253
+                      description: Hash of the pod template. A restart stops if it changes.
+                  required:
+                    - revision
+                  description: Set if the step names its trigger, so that no diagnosis was needed.
+                job:
+                  type: object
+                  properties:
+                    name:
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                      description: Name of the Job.
+                    digest:
+                      type: string
+                      maxLength: 64
+                      description: Digest of the CronJob template. If that changes, no Job is created.
+                  required:
+                    - name
+                    - digest
+                  description: "For a runbook: the Job that it creates. An approver must be allowed to create it."
                 raisedLimit:
                   type: object
                   properties:
@@ -1182,7 +1211,7 @@ spec:
                             - Never
                             - WhenNotReady
                           description: "When mode Auto needs no approval. Never (the default). WhenNotReady: if the kubelet reports that pods have stopped being Ready, they have no volume that may hold data, and a replacement can start first. A trial that only telemetry calls for always asks."
-                      description: Replaces one pod of a workload whose pods all fail, and the others only if the new one does clearly better.
+                      description: Replaces one pod of a workload whose pods all fail, and the others only if the new one does clearly better. With `triggers`, it replaces all pods one by one.
                     revert:
                       type: object
                       properties:
@@ -1293,9 +1322,21 @@ spec:
                           type: boolean
                           description: Opens a pull request that reverts the release, if the administrator has listed its repository for this namespace. Defaults to false.
                       description: Returns to the template before a rollout that is the cause; aborts an update of an Argo Rollout that is in progress. In Approve and Auto it needs the chart value `rbac.rollback`.
+                    runbook:
+                      type: object
+                      properties:
+                        cronJob:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          description: "A suspended CronJob in the workload's namespace, with the annotation `homeostat.dev/runbook: Approve`, or `Auto` to allow a run without approval."
+                      required:
+                        - cronJob
+                      description: Runs one Job from the template of a CronJob, for at most the step's `timeout`. Needs `triggers`, and in Approve and Auto the chart value `runbooks.namespaces`.
                   x-kubernetes-validations:
-                    - rule: "[has(self.raiseLimit), has(self.resize), has(self.restart), has(self.restartWorkload), has(self.revert), has(self.rollback)].filter(isSet, isSet).size() == 1"
-                      message: "must have exactly one action: `raiseLimit`, `resize`, `restart`, `restartWorkload`, `revert` or `rollback`; without settings write `raiseLimit: {}`"
+                    - rule: "[has(self.raiseLimit), has(self.resize), has(self.restart), has(self.restartWorkload), has(self.revert), has(self.rollback), has(self.runbook)].filter(isSet, isSet).size() == 1"
+                      message: "must have exactly one action: `raiseLimit`, `resize`, `restart`, `restartWorkload`, `revert`, `rollback` or `runbook`; without settings write `raiseLimit: {}`"
                   description: The action with its parameters resolved.
               required:
                 - policyRef
@@ -1848,7 +1889,27 @@ spec:
                     - stage
                     - current
                     - completed
-                  description: Progress and result of a trial.
+                  description: Progress and result of a trial. A restart by a rule compares nothing, and begins with Extending.
+                job:
+                  type: object
+                  properties:
+                    name:
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                      description: Name of the Job.
+                    exitCode:
+                      type: integer
+                      format: int32
+                      description: Of the container that failed, else of the first. Unset if none was seen to exit.
+                    message:
+                      type: string
+                      maxLength: 512
+                      description: Its termination message, masked.
+                  required:
+                    - name
+                  description: "For a runbook: how its Job ended."
                 suspension:
                   type: object
                   properties:

@@ -109,6 +109,7 @@ spec:
                           - ""
                           - apps
                           - argoproj.io
+                          - batch
                         description: Its API group; empty for the core group.
                       resource:
                         type: string
@@ -119,6 +120,7 @@ spec:
                           - statefulsets
                           - daemonsets
                           - rollouts
+                          - jobs
                         description: Its resource.
                       name:
                         type: string
@@ -133,7 +135,7 @@ spec:
                       - name
                   maxItems: 16
                   x-kubernetes-list-type: atomic
-                  description: "To approve a revert: its `spec.revert.objects`. You must be allowed to write each of them yourself."
+                  description: "To approve a revert: its `spec.revert.objects`; for a runbook, the creation of its Job. You must be allowed to write each of them yourself."
                 decision:
                   type: string
                   enum:

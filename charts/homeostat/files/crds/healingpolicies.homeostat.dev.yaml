@@ -478,6 +478,18 @@ spec:
                       replicationFailure:
                         type: object
                         description: "A primary with replicas is at risk of losing writes or serving old data: TwoPrimaries, DataLost, NotReplicating, Lagging or CannotFailOver."
+                      invariantViolated:
+                        type: object
+                        properties:
+                          name:
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            description: Name of an InvariantSpec in the workload's namespace.
+                        required:
+                          - name
+                        description: Fires while an InvariantSpec does not hold for a target, once its `for` has passed.
                       unavailable:
                         type: object
                         properties:
@@ -559,8 +571,8 @@ spec:
                     required:
                       - name
                     x-kubernetes-validations:
-                      - rule: "[has(self.alert), has(self.crashLoop), has(self.deadlock), has(self.errorRate), has(self.latency), has(self.livelock), has(self.memoryLeak), has(self.newLogPattern), has(self.race), has(self.requestRate), has(self.rolloutRegression), has(self.slowQuery), has(self.staleRead), has(self.volumeFilling), has(self.quorumLoss), has(self.networkPartition), has(self.replicationFailure), has(self.unavailable), has(self.detector)].filter(isSet, isSet).size() == 1"
-                        message: "must have exactly one detector: `alert`, `crashLoop`, `deadlock`, `errorRate`, `latency`, `livelock`, `memoryLeak`, `newLogPattern`, `race`, `requestRate`, `rolloutRegression`, `slowQuery`, `staleRead`, `volumeFilling`, `quorumLoss`, `networkPartition`, `replicationFailure`, `unavailable` or `detector`; without settings write `memoryLeak: {}`"
+                      - rule: "[has(self.alert), has(self.crashLoop), has(self.deadlock), has(self.errorRate), has(self.latency), has(self.livelock), has(self.memoryLeak), has(self.newLogPattern), has(self.race), has(self.requestRate), has(self.rolloutRegression), has(self.slowQuery), has(self.staleRead), has(self.volumeFilling), has(self.quorumLoss), has(self.networkPartition), has(self.replicationFailure), has(self.invariantViolated), has(self.unavailable), has(self.detector)].filter(isSet, isSet).size() == 1"
+                        message: "must have exactly one detector: `alert`, `crashLoop`, `deadlock`, `errorRate`, `latency`, `livelock`, `memoryLeak`, `newLogPattern`, `race`, `requestRate`, `rolloutRegression`, `slowQuery`, `staleRead`, `volumeFilling`, `quorumLoss`, `networkPartition`, `replicationFailure`, `invariantViolated`, `unavailable` or `detector`; without settings write `memoryLeak: {}`"
                   maxItems: 32
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
@@ -668,7 +680,7 @@ spec:
                               - Never
                               - WhenNotReady
                             description: "When mode Auto needs no approval. Never (the default). WhenNotReady: if the kubelet reports that pods have stopped being Ready, they have no volume that may hold data, and a replacement can start first. A trial that only telemetry calls for always asks."
-                        description: Replaces one pod of a workload whose pods all fail, and the others only if the new one does clearly better.
+                        description: Replaces one pod of a workload whose pods all fail, and the others only if the new one does clearly better. With `triggers`, it replaces all pods one by one.
                       revert:
                         type: object
                         properties:
@@ -779,6 +791,18 @@ spec:
                             type: boolean
                             description: Opens a pull request that reverts the release, if the administrator has listed its repository for this namespace. Defaults to false.
                         description: Returns to the template before a rollout that is the cause; aborts an update of an Argo Rollout that is in progress. In Approve and Auto it needs the chart value `rbac.rollback`.
+                      runbook:
+                        type: object
+                        properties:
+                          cronJob:
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            description: "A suspended CronJob in the workload's namespace, with the annotation `homeostat.dev/runbook: Approve`, or `Auto` to allow a run without approval."
+                        required:
+                          - cronJob
+                        description: Runs one Job from the template of a CronJob, for at most the step's `timeout`. Needs `triggers`, and in Approve and Auto the chart value `runbooks.namespaces`.
                       autoscale:
                         type: object
                         properties:
@@ -1016,6 +1040,17 @@ spec:
                                 message: must be a duration from 10s to 8760h, such as 90s or 1h30m
                             description: How long the failure must last before a repair is proposed. Defaults to 10m.
                         description: Prepares to rebuild a `quorum` target that has lost its majority from the survivor with the newest log. Writes can be lost. Runs only after approval, even in Auto mode.
+                      triggers:
+                        type: array
+                        items:
+                          type: string
+                          minLength: 1
+                          maxLength: 63
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                        maxItems: 8
+                        minItems: 1
+                        x-kubernetes-list-type: set
+                        description: "Makes the step a rule: it runs when one of these triggers fires, without a diagnosis, and only then. The steps of one trigger are tried in order. A rule asks for approval unless its own `mode` is Auto."
                       mode:
                         type: string
                         enum:
@@ -1045,17 +1080,27 @@ spec:
                     required:
                       - name
                     x-kubernetes-validations:
-                      - rule: "[has(self.raiseLimit), has(self.resize), has(self.restart), has(self.restartWorkload), has(self.revert), has(self.rollback), has(self.autoscale), has(self.moveLeader), has(self.steer), has(self.fence), has(self.reload), has(self.replaceMember), has(self.recoverQuorum)].filter(isSet, isSet).size() == 1"
-                        message: "must have exactly one action: `raiseLimit`, `resize`, `restart`, `restartWorkload`, `revert`, `rollback`, `autoscale`, `moveLeader`, `steer`, `fence`, `reload`, `replaceMember` or `recoverQuorum`; without settings write `restart: {}`"
+                      - rule: "[has(self.raiseLimit), has(self.resize), has(self.restart), has(self.restartWorkload), has(self.revert), has(self.rollback), has(self.runbook), has(self.autoscale), has(self.moveLeader), has(self.steer), has(self.fence), has(self.reload), has(self.replaceMember), has(self.recoverQuorum)].filter(isSet, isSet).size() == 1"
+                        message: "must have exactly one action: `raiseLimit`, `resize`, `restart`, `restartWorkload`, `revert`, `rollback`, `runbook`, `autoscale`, `moveLeader`, `steer`, `fence`, `reload`, `replaceMember` or `recoverQuorum`; without settings write `restart: {}`"
+                      - rule: "!has(self.triggers) || has(self.restartWorkload) || has(self.rollback) || has(self.runbook)"
+                        message: must have one of `restartWorkload`, `rollback`, `runbook` to name `triggers`
+                      - rule: "!has(self.runbook) || has(self.triggers)"
+                        message: "must have `triggers` for `runbook`: name those that start it"
+                      - rule: '!has(self.triggers) || !has(self.restartWorkload) || !has(self.restartWorkload.automatic) || self.restartWorkload.automatic != "WhenNotReady"'
+                        message: "must not have both `triggers` and `restartWorkload.automatic: WhenNotReady`, which needs a diagnosis: remove one of them"
+                      - rule: '!has(self.triggers) || !has(self.rollback) || !has(self.rollback.git) || self.rollback.git != "Suspend"'
+                        message: "must not have both `triggers` and `rollback.git: Suspend`, which needs a diagnosis: remove one of them"
+                      - rule: "!has(self.triggers) || !has(self.rollback) || !has(self.rollback.pullRequest) || self.rollback.pullRequest != true"
+                        message: "must not have both `triggers` and `rollback.pullRequest: true`, which needs a diagnosis: remove one of them"
                   maxItems: 8
                   minItems: 1
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
                   x-kubernetes-validations:
-                    - rule: self.filter(step, has(step.raiseLimit)).size() <= 1 && self.filter(step, has(step.resize)).size() <= 1 && self.filter(step, has(step.restart)).size() <= 1 && self.filter(step, has(step.restartWorkload)).size() <= 1 && self.filter(step, has(step.revert)).size() <= 1 && self.filter(step, has(step.rollback)).size() <= 1 && self.filter(step, has(step.autoscale)).size() <= 1 && self.filter(step, has(step.moveLeader)).size() <= 1 && self.filter(step, has(step.steer)).size() <= 1 && self.filter(step, has(step.fence)).size() <= 1 && self.filter(step, has(step.reload)).size() <= 1 && self.filter(step, has(step.replaceMember)).size() <= 1 && self.filter(step, has(step.recoverQuorum)).size() <= 1
+                    - rule: self.filter(step, has(step.raiseLimit) && !has(step.triggers)).size() <= 1 && self.filter(step, has(step.resize) && !has(step.triggers)).size() <= 1 && self.filter(step, has(step.restart) && !has(step.triggers)).size() <= 1 && self.filter(step, has(step.restartWorkload) && !has(step.triggers)).size() <= 1 && self.filter(step, has(step.revert) && !has(step.triggers)).size() <= 1 && self.filter(step, has(step.rollback) && !has(step.triggers)).size() <= 1 && self.filter(step, has(step.runbook) && !has(step.triggers)).size() <= 1 && self.filter(step, has(step.autoscale) && !has(step.triggers)).size() <= 1 && self.filter(step, has(step.moveLeader) && !has(step.triggers)).size() <= 1 && self.filter(step, has(step.steer) && !has(step.triggers)).size() <= 1 && self.filter(step, has(step.fence) && !has(step.triggers)).size() <= 1 && self.filter(step, has(step.reload) && !has(step.triggers)).size() <= 1 && self.filter(step, has(step.replaceMember) && !has(step.triggers)).size() <= 1 && self.filter(step, has(step.recoverQuorum) && !has(step.triggers)).size() <= 1
                       message: "must not name the same action in two steps: remove one of them"
-                  description: Remediation steps, each action at most once. The first that fits the cause is taken, and the next if that did not help.
+                  description: Remediation steps, each action at most once in those without `triggers`. The first that fits the cause is taken, and the next if that did not help.
                 approval:
                   type: object
                   properties:
@@ -1414,6 +1459,8 @@ spec:
                   message: "must not have `autoscale` for a DaemonSet, or for Jobs and Pods: move that target to another policy"
                 - rule: "!has(self.windows) || self.windows.all(w, !has(w.actions) || w.actions.all(name, self.actions.exists(step, step.name == name)))"
                   message: must name in `windows[].actions` only actions of the policy, by their `name`
+                - rule: self.actions.all(step, !has(step.triggers) || step.triggers.all(name, self.triggers.exists(t, t.name == name && !has(t.memoryLeak) && !has(t.detector) && !has(t.quorumLoss) && !has(t.networkPartition) && !has(t.replicationFailure))))
+                  message: must name in `actions[].triggers` only triggers of the policy, by their `name`, and none for a memory leak or a quorum
               description: The desired behavior.
             status:
               type: object

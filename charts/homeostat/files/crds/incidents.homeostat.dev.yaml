@@ -1549,6 +1549,34 @@ spec:
                   maxItems: 16
                   x-kubernetes-list-type: atomic
                   description: The newest HealingActions created for this Incident.
+                runbookUrl:
+                  type: string
+                  maxLength: 512
+                  description: The annotation `runbook_url` of the Incident's alert.
+                jobs:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        description: Name of the Job.
+                      exitCode:
+                        type: integer
+                        format: int32
+                        description: Of the container that failed, else of the first. Unset if none was seen to exit.
+                      message:
+                        type: string
+                        maxLength: 512
+                        description: Its termination message, masked.
+                    required:
+                      - name
+                  maxItems: 8
+                  x-kubernetes-list-type: atomic
+                  description: How the newest Jobs of its runbooks ended.
                 platform:
                   type: object
                   properties:

@@ -66,7 +66,7 @@ spec:
                           subject:
                             type: string
                             maxLength: 320
-                            description: Kind and name of the policy. Empty if dropped for lack of space.
+                            description: Kind and name of the policy, followed by the step if that is a rule. Empty if dropped for lack of space.
                           action:
                             type: string
                             maxLength: 63
@@ -191,7 +191,7 @@ spec:
                           subject:
                             type: string
                             maxLength: 320
-                            description: Kind and name of the policy. Empty if dropped for lack of space.
+                            description: Kind and name of the policy, followed by the step if that is a rule. Empty if dropped for lack of space.
                           action:
                             type: string
                             maxLength: 63

@@ -70,6 +70,7 @@ class AlertWatch implements Watch {
         seen,
         summary: `the alert ${name} ${state}${summary === '' ? '' : `: ${summary}`}`,
         sinceMs: Math.min(first.sinceMs, nowMs),
+        runbookUrl: first.runbookUrl,
         measures: { alerts: own.length },
         blame: ({ ref }) => own.filter(({ podUid }) => podUid === ref.pod.uid).length,
       };
@@ -105,7 +106,7 @@ class AlertWatch implements Watch {
   }
 }
 
-/** Treats an alert as a symptom. An alert never shows the cause, so no action is based on it alone. */
+/** Treats an alert as a symptom. An alert never shows the cause, so only a rule acts on it alone. */
 export const alert = defineSymptom({
   id: 'Alert',
   title: 'An alert fires in Alertmanager',

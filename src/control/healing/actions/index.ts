@@ -8,6 +8,7 @@ import { restart } from './restart/action.ts';
 import { restartWorkload } from './restart-workload/action.ts';
 import { revert } from './revert/action.ts';
 import { rollback } from './rollback/action.ts';
+import { runbook } from './runbook/action.ts';
 
 /** Every action, sorted by id. One without traits does not compile. */
 export const actions = [
@@ -17,4 +18,5 @@ export const actions = [
   restartWorkload,
   revert,
   rollback,
+  runbook,
 ] as const satisfies readonly Action<ActionId>[];

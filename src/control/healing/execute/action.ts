@@ -123,7 +123,7 @@ export interface ActionFacts<Params = unknown> {
   readonly sinceMs?: UnixMs;
   /** The finding that the action responds to. */
   readonly evidence?: Pick<Evidence, 'deadlock' | 'measures'> &
-    Partial<Pick<Evidence, 'quantity' | 'symptom' | 'detector'>>;
+    Partial<Pick<Evidence, 'quantity' | 'symptom' | 'detector' | 'outage'>>;
   /** What the diagnosis has for and against the workload's last release; missing: that is no suspect. */
   readonly release?: ReleaseEvidence | undefined;
   /** The kind of the likeliest cause, and the classes of its errors. */
@@ -138,6 +138,7 @@ export interface ActionFacts<Params = unknown> {
     | undefined;
   /** True if the receiver accepts telemetry only from authenticated senders. */
   readonly isTelemetryAuthenticated?: boolean;
+  readonly areAlertsTrusted?: boolean | undefined;
   /** Where Argo CD runs, and the Applications that may be suspended, as `NAMESPACE/NAME`. */
   readonly argocd?:
     | { readonly namespace: string; readonly suspendable: readonly string[] }
@@ -149,6 +150,7 @@ export interface ActionFacts<Params = unknown> {
   /** For a revert: the facts of its further workloads. Its preconditions cover them all, and the guards run for each. */
   readonly others?: readonly ActionFacts[];
   readonly trial?: TrialSpec | undefined;
+  readonly rule?: HealingAction['spec']['rule'];
   /** The other pods of a call cycle. */
   readonly together?: readonly PodFacts[];
   /** Whether the action waits for approval. */
@@ -212,7 +214,15 @@ export interface SettleInput extends SeenWorkload {
 
 /** Whether the effect has settled, so that the next write or the verification can start. */
 export type SettleResult =
-  | { readonly kind: 'settled'; readonly replacement?: HealingActionStatus['replacement'] }
+  | ({ readonly kind: 'settled' } & Pick<HealingActionStatus, 'replacement' | 'job'>)
+  /** There is nothing to verify or to undo. */
+  | {
+      readonly kind: 'ended';
+      readonly phase: 'Failed' | 'Inconclusive';
+      readonly reason: NonNullable<HealingActionStatus['reason']>;
+      readonly message: string;
+      readonly job?: HealingActionStatus['job'];
+    }
   /**
    * `what` becomes the message on a timeout, such as `no replacement`. `keepWaiting` suspends the timeouts,
    * because giving up now would be harmful or premature. `unblock` is an additional write that the effect needs to
@@ -257,6 +267,8 @@ export interface VerifyInput {
   readonly windowMs: number;
   /** The logged changes of the namespace. */
   changes?(): readonly ObservedChange[];
+  /** For a rule: what its trigger has last found in the workload. */
+  triggerEvidence?(): Evidence | null;
   readonly nowMs: UnixMs;
 }
 
@@ -314,6 +326,13 @@ export interface Action<Id extends string = string, Params = unknown>
   claims?(facts: ActionFacts<Params>): readonly ClaimUse[];
   /** Says what a user has to check first; `null`: nothing. With a reason, mode Auto asks for approval too. */
   approvalReason?(facts: ActionFacts<Params>): string | null;
+  /** Present if a step that names its triggers can take the action. */
+  readonly asRule?: {
+    /** What the rule does, for an approver, as in "restarts Deployment web". */
+    effect(facts: ActionFacts<Params>): string;
+    /** Takes the place of `approvalReason`, without doubts about the cause. */
+    risks(facts: ActionFacts<Params>): string | null;
+  };
   readonly preconditions: readonly Precondition<Params>[];
   /**
    * Chooses a variant, or refuses all of them. An action with only one variant omits it.
@@ -325,12 +344,19 @@ export interface Action<Id extends string = string, Params = unknown>
   /** Every write in order; `seq` counts them from 0. */
   intents(facts: ActionFacts<Params>): readonly Intent[];
   readonly masking?: Masking;
+  /**
+   * The object that the first write creates, from the facts that the guards have just passed. `request` gets it as
+   * `object`. The write is never repeated after an unknown outcome, since the object may have come and gone.
+   */
+  creates?(facts: ActionFacts<Params>): unknown;
+  /** Lists that are read, one after the other, while the effect settles. `settle` gets them as `followed`. */
+  follows?(record: HealingAction): Readonly<Record<string, Place>>;
   /** Returns whether a later write must pass the dry run too, because it does not depend on the earlier ones. */
   isIndependent?(intent: Intent): boolean;
   /** The fields of the record that only this action has. */
   ownSpec?(
     facts: ActionFacts<Params>,
-  ): Pick<HealingAction['spec'], 'raisedLimit' | 'revert' | 'trial'>;
+  ): Partial<Pick<HealingAction['spec'], 'raisedLimit' | 'revert' | 'trial' | 'job' | 'predicted'>>;
   /** For an action whose values are kept in the operator's Secret, not in its intents: the functions that know them. */
   withValues?(values: Reversal): Pick<Action, 'request' | 'probe' | 'deployed' | 'replaced'>;
   /** The object of a write, with the test for the values that it replaced. Without it, the log of changes has to tell. */

@@ -54,7 +54,7 @@ export const modeInForce = (facts: GatheredFacts): Mode | null => {
   const { policy, namespace, operatorMaxMode } = facts;
   if (policy.kind === 'unknown' || namespace.kind === 'unknown') return null;
   const caps = { operatorMaxMode, namespaceAnnotations: namespace.value.annotations };
-  const specMode = stepMode(policy.value.spec.mode, policy.value, facts.plan.step.action);
+  const specMode = stepMode(policy.value.spec.mode, policy.value, facts.plan.step);
   return modeForAction(effectiveMode({ specMode, ...caps }), facts);
 };
 
@@ -134,9 +134,13 @@ const withFallback = (
   if (variantOf(preview) === variantOf(gathered.preview)) return null;
   const { predicted, objection } = preview;
   const facts = { ...gathered.facts, predicted, objection };
-  if (!facts.plan.trial || !facts.plan.live) return { ...gathered, preview, facts };
-  // Only the preferred variant of a trial may be automatic.
-  const approvalReason = mapFact(preview.actFacts, (each) => action.approvalReason?.(each) ?? null);
+  if (!(facts.plan.trial ?? facts.plan.rule) || !facts.plan.live)
+    return { ...gathered, preview, facts };
+  // Only the preferred variant of a trial or a rule may be automatic.
+  const approvalReason = mapFact(
+    preview.actFacts,
+    (each) => action.approvalReason?.(each.rule ? { ...each, needsApproval: true } : each) ?? null,
+  );
   const plan = { ...facts.plan, needsApproval: true };
   return { ...gathered, preview, facts: { ...facts, plan, approvalReason } };
 };
@@ -244,7 +248,11 @@ export const dryRunAction = async (
   const { request } = (facts.revert && action.withValues?.(facts.revert)) ?? action;
   const { masking } = action;
   const requestOf = (intent: Intent) => ({
-    ...request(intent, target, { preconditions: intent.preconditions, dryRun: true }),
+    ...request(intent, target, {
+      preconditions: intent.preconditions,
+      dryRun: true,
+      object: action.creates?.(facts),
+    }),
     ...(masking?.isMasked(masking.mask(intent, facts)) && { isConfidential: true }),
   });
   const { true: first = [], false: later = [] } = Object.groupBy(

@@ -8,6 +8,7 @@ import type { Analysis } from '../../../base/domain/analysis.ts';
 import type { Clock, UnixMs } from '../../../base/domain/clock.ts';
 import type { ApiReply, ClusterPort, Leadership } from '../../../base/domain/cluster.ts';
 import type { Disturbance } from '../../../base/domain/disturbance.ts';
+import type { Evidence, TriggerRef } from '../../../base/domain/evidence.ts';
 import type { GroupLookup } from '../../../base/domain/group-standing.ts';
 import type { Verdict } from '../../../base/domain/verdict.ts';
 import type { ClusterState, Neighbours } from '../../../kubernetes/cache/cluster-state.ts';
@@ -69,6 +70,8 @@ export interface ExecutionPorts {
   readonly platformCause?: (workloadUid: string) => string | undefined;
   /** The node or zone behind the symptoms of a workload. The analysis does not know where pods run. */
   readonly sharedFault?: (workloadUid: string) => Disturbance | undefined;
+  /** What a trigger has last found in each workload. Without it, no rule runs. */
+  readonly evidenceOf?: (trigger: TriggerRef) => readonly Evidence[];
   /** Whether a deadlock explains the symptoms of a workload. */
   readonly isDeadlockVictim?: (workloadUid: string) => boolean;
 }
@@ -78,6 +81,8 @@ export interface ExecutionOptions extends StoreOptions {
   readonly operatorMaxMode: Mode;
   /** True if the receiver accepts telemetry only from authenticated senders. */
   readonly isTelemetryAuthenticated?: boolean;
+  /** True if a rule may act on an alert without approval. */
+  readonly areAlertsTrusted?: boolean;
   /** Absent: no Application is suspended. */
   readonly argocd?: ActionFacts['argocd'];
   /** Deadline of every write in ms: 1/5 of the lease duration. */
@@ -123,7 +128,7 @@ export type DriveEnd =
 export interface GuardDecision {
   readonly verdict: Verdict;
   /** The version of the first request's object that was evaluated; `null` if it was not read. */
-  readonly target: ObjectPreconditions | null;
+  readonly target: (ObjectPreconditions & { readonly object?: unknown }) | null;
   /** The last moment at which an approval prevents the failure; missing or `null`: there is no estimate. */
   readonly decideByMs?: UnixMs | null;
   /** Response to the status write that admits the record, if one was sent. */

@@ -3,7 +3,12 @@
 
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { ApiReply, ClusterPort } from '../../../base/domain/cluster.ts';
-import { type Evidence, hasCleared, isReportedByCallers } from '../../../base/domain/evidence.ts';
+import {
+  type Evidence,
+  hasCleared,
+  isReportedByCallers,
+  subjectKey,
+} from '../../../base/domain/evidence.ts';
 import { isLeakPlan, type Plan } from '../../../base/domain/healing.ts';
 import { UNAVAILABLE } from '../../../base/domain/outage.ts';
 import { PASS, type Verdict } from '../../../base/domain/verdict.ts';
@@ -41,6 +46,7 @@ import { type DriverPorts, driveRecord } from './protocol/driver.ts';
 import { hasMaskedValues, withMaskedValues } from './protocol/masked-values.ts';
 import { planOfRecord, symptomUidOf, triggerOf } from './protocol/plan-of-record.ts';
 import { recoverPod } from './recover.ts';
+import { takenByRule } from './rule/rule.ts';
 import { ifRecoveryFollowed } from './shared/symptom-check.ts';
 import { isTargetDown, NEXT_POD_GUARDS } from './trial/guards.ts';
 
@@ -50,7 +56,7 @@ const unknownVerdict = (missing: string): Verdict => ({ kind: 'Unknown', missing
 const needsNoTelemetry = (record: HealingAction): boolean =>
   undoesDeploy(record) ||
   record.status?.trial !== undefined ||
-  record.spec.cause.type === UNAVAILABLE;
+  (record.spec.cause.type === UNAVAILABLE && !record.spec.rule);
 
 /** What only callers report is enough for a trial, which finds out whether the fault is in the pods. */
 const firingFor =
@@ -87,6 +93,17 @@ const whileLeakIsUnconfirmed = (
   );
 };
 
+const firstObject = (
+  action: Action,
+  { preview: { actFacts } }: GatheredPlan,
+): GuardDecision['target'] => {
+  if (actFacts.kind === 'unknown') return null;
+  const [first] = action.intents(actFacts.value);
+  return first
+    ? { ...first.preconditions, ...(action.creates && { object: action.creates(actFacts.value) }) }
+    : null;
+};
+
 /** Runs plans and drives their records; one per process. */
 export class Executor {
   readonly #ports: ExecutionPorts;
@@ -115,7 +132,7 @@ export class Executor {
 
   async #admit(plan: Plan, isOnlyCheck: boolean): Promise<Submission> {
     const ports = this.#ports;
-    const action = this.#action(plan.step.action);
+    const action = this.#action(plan.step.action, plan.rule);
     if (action === undefined) {
       const { facts } = await gather({ plan, recordName: null, action }, ports, this.#options);
       const missing = `the action ${plan.step.action}: this version does not have it`;
@@ -137,7 +154,7 @@ export class Executor {
     if (present !== undefined) return present;
     const epoch = this.#ports.leadership.epoch(namespace);
     if (epoch === null) return Promise.resolve({ kind: 'stopped', record });
-    const action = this.#action(actionIdOf(record));
+    const action = this.#action(actionIdOf(record), record.spec.rule);
     if (action === undefined) return Promise.resolve({ kind: 'foreign', record });
     const { analysis, clock, leadership, podsChanged, approvalsChanged, observer } = this.#ports;
     const cluster = this.#fenced(epoch, namespace);
@@ -145,6 +162,7 @@ export class Executor {
     const { leaseName, installation = leaseName } = leadership;
     const place = admissionPlace(this.#options.operatorNamespace, installation);
     const changes = () => this.#ports.changes?.in(namespace, 0) ?? [];
+    const triggerEvidence = () => this.#triggerEvidence(record);
     const ports: DriverPorts = {
       ...shared,
       observer,
@@ -153,7 +171,10 @@ export class Executor {
       action: {
         ...action,
         verify: (check) =>
-          ifRecoveryFollowed({ ...check, changes }, action.verify({ ...check, changes })),
+          ifRecoveryFollowed(
+            { ...check, changes },
+            action.verify({ ...check, changes, triggerEvidence }),
+          ),
       },
       readApprovalDecision: (open) =>
         readApprovalDecision(this.#ports, requestOf('healingaction', open), place),
@@ -214,8 +235,14 @@ export class Executor {
     return recoverPod(ports, { facts, actions: this.#actions, isLast: false });
   }
 
-  #action(id: string): Action | undefined {
-    return this.#actions.find((action) => action.id === id);
+  #action(id: string, rule: Plan['rule']): Action | undefined {
+    const action = this.#actions.find((each) => each.id === id);
+    return rule ? takenByRule(action) : action;
+  }
+
+  #triggerEvidence(record: HealingAction): Evidence | null {
+    const all = this.#ports.evidenceOf?.(triggerOf(record));
+    return all?.find((each) => subjectKey(each) === record.spec.workload.uid) ?? null;
   }
 
   #fenced(epoch: number, namespace: string | undefined): ClusterPort {
@@ -243,6 +270,7 @@ export class Executor {
 
   async #newestEvidence(record: HealingAction): Promise<Evidence | null> {
     if (needsNoTelemetry(record)) return null;
+    if (record.spec.rule) return this.#triggerEvidence(record);
     const { uid, container } = record.spec.target;
     const trigger = triggerOf(record);
     try {
@@ -279,12 +307,10 @@ export class Executor {
     const params = record.spec.action[action.id];
     const request = { plan, recordName: record.metadata.name, action, params };
     const gathered = await gather(request, this.#ports, this.#options);
-    const { actFacts } = gathered.preview;
     const { evaluate, facts } = changeOf(this.#ports, action, gathered.facts);
     const refusal = evaluate(facts, record.status?.trial && NEXT_POD_GUARDS);
-    const [first] = actFacts.kind === 'known' ? action.intents(actFacts.value) : [];
     const ofGuards = refusal === null ? PASS : verdictOf(refusal);
-    const decided = { target: first?.preconditions ?? null, gathered };
+    const decided = { target: firstObject(action, gathered), gathered };
     const isFinal = ofGuards.kind === 'Refuse' && !needsTelemetry(ofGuards);
     const isConfirmed = ifFiring(newest) !== null || (isTrial(record) && isTargetDown(facts));
     if (isConfirmed || isFinal || needsNoTelemetry(record))

@@ -9,6 +9,7 @@ import type { Plan } from '../../../base/domain/healing.ts';
 import type { BlockReason } from '../../../base/domain/verdict.ts';
 import { plannedRevert } from '../plan/planned-revert.ts';
 import { type Refusals, refusalKey } from '../plan/refusals.ts';
+import { afterRefusal } from '../plan/rules.ts';
 import type { HealingPorts } from '../ports.ts';
 import type { ActionRunner } from './action-runner.ts';
 import type { Submission } from './executor-ports.ts';
@@ -46,6 +47,7 @@ const ABOUT_ONE_STEP: ReadonlySet<string> = new Set([
 /** A revert and a rollback are two ways back, and either may exist without the other. */
 const givesWay = (plan: Plan, reason: string, next: Plan): boolean => {
   if (next.revert?.refusal) return reason === 'NoWayBack';
+  if (plan.rule || (next.rule && reason !== 'FactMissing')) return true;
   // What a revert waits for, such as another request for the same deploy, a rollback must wait for too.
   if (restoresObjects(plan.step.action)) return reason !== 'TargetBusy';
   // What follows a trial that is not possible is another remedy, with guards of its own.
@@ -151,7 +153,7 @@ export class Submissions {
     }
     const { reason } = refusalOf(submission);
     span.end({ ok: submission.kind === 'observed', message: `${submission.kind} ${reason}` });
-    const [next, ...rest] = later;
+    const [next, ...rest] = afterRefusal(plan, reason, later);
     // Why the whole deploy cannot be undone says more than why a part of it must not be.
     const isForGit =
       reason === 'NotConfident'
@@ -182,7 +184,7 @@ export class Submissions {
 
   /** Warns early, once for each chain of replacements, that restarts only gain time and do not fix the cause. */
   #warnOfRecurrence({ target, step }: Plan, { spec }: HealingAction): void {
-    if (spec.lineageGeneration !== 2 || isUndo(step.action)) return;
+    if (spec.lineageGeneration !== 2 || spec.rule || isUndo(step.action)) return;
     const { namespace, ...workload } = target.workload;
     this.#ports.events.emit({
       type: 'Warning',

@@ -109,11 +109,9 @@ const withTrials = (
 };
 
 const ranked = (remedies: readonly Remedy[], problem: PlanInput): readonly Entry[] => {
-  const steps = problem.policy.spec.actions.map((step, index) => ({
-    index,
-    name: step.name,
-    action: actionOf(step).type,
-  }));
+  const steps = problem.policy.spec.actions.flatMap((step, index) =>
+    step.triggers ? [] : { index, name: step.name, action: actionOf(step).type },
+  );
   const entries: Entry[] = [];
   for (const { id, treats, propose } of remedies) {
     const [first, ...later] = steps.filter(({ action }) => action === id);

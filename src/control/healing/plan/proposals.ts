@@ -30,6 +30,7 @@ import type { HealingOptions, HealingPorts } from '../ports.ts';
 import { plansFor } from './planner.ts';
 import { plausibleDiagnoses } from './plausible.ts';
 import type { ChangeContext, PlanInput } from './remedy.ts';
+import { concernsOtherSteps, withRules } from './rules.ts';
 import { trialContextOf } from './trial-context.ts';
 import { isOutlasted } from './trials.ts';
 
@@ -99,6 +100,24 @@ export class Proposals {
 
   /** Returns the offer of the most permissive policy that has a step; `undefined` if no policy may act. */
   offerFor(
+    found: AssessedCase,
+    policies: Policies,
+    actions: readonly HealingAction[],
+  ): Offer | undefined {
+    const offer = this.#byDiagnosis(found, policies, actions.filter(concernsOtherSteps));
+    if (offer === undefined) return undefined;
+    const plans = withRules(offer.plans, {
+      found,
+      actions,
+      policies,
+      modeOf: (policy) => modeOf(this.#ports, this.#options, policy),
+      podsOf: (uid) => this.#ports.state.podsOf(uid).map(({ facts }) => facts),
+    });
+    const policy = plans[0]?.rule && policies.get(plans[0].policyUid)?.policy;
+    return policy ? { policy, plans } : { ...offer, plans };
+  }
+
+  #byDiagnosis(
     found: AssessedCase,
     policies: Policies,
     actions: readonly HealingAction[],

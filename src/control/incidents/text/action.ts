@@ -2,10 +2,16 @@
 /** A HealingAction and its approval request in words. */
 
 import type { HealingAction } from '../../../api/healing-action.ts';
+import { jobResultText } from '../../../api/remediation-rule.ts';
 import { revertedText } from '../../../api/revert.ts';
 import { traitsOf } from '../../../base/domain/action-traits.ts';
 import type { ApprovalRequest } from '../../../kubernetes/objects/approval-request.ts';
-import { actedOn, actionIdOf, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
+import {
+  actedOn,
+  actionIdOf,
+  phaseOf,
+  wordsOf,
+} from '../../../kubernetes/objects/healing-action.ts';
 import { clockText, deadlineText, type Reading } from './time.ts';
 import { sentences } from './words.ts';
 
@@ -20,11 +26,11 @@ export const objectText = (action: HealingAction): string =>
 
 /** Such as `restart of pod web-1`. */
 export const actionText = (action: HealingAction): string =>
-  `${withNoun(actionIdOf(action))} of ${objectText(action)}`;
+  `${wordsOf(action).noun} of ${objectText(action)}`;
 
 /** Such as `replaced pod web-1`. */
 export const appliedText = (action: HealingAction): string =>
-  `${traitsOf(actionIdOf(action)).words.did} ${objectText(action)}`;
+  `${traitsOf(actionIdOf(action)).words.did} ${objectText(action)}${action.status?.job ? ` (${jobResultText(action.status.job)})` : ''}`;
 
 /** Says why an action asks, without the change that it undoes: the cause and the restored fields both name that. */
 export const approvalReasonText = ({ spec }: HealingAction): string | undefined =>

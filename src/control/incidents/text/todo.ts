@@ -334,8 +334,11 @@ const stepsOf = (facts: IncidentFacts, reading: Reading, program: string) => {
 export const todoOf = (facts: IncidentFacts, reading: Reading, program: string) => {
   const steps = stepsOf(facts, reading, program).filter((each): each is Step => each !== null);
   const otherwise = facts.status.state === 'Resolved' ? 'Nothing.' : 'Check the workload.';
+  const { runbookUrl, state } = facts.status;
+  // A full stop would become part of the link.
+  const link = runbookUrl && state !== 'Resolved' ? ` The alert's runbook: ${runbookUrl}` : '';
   return {
-    todo: sentences(...steps.map(({ text }) => text)) || otherwise,
+    todo: (sentences(...steps.map(({ text }) => text)) || otherwise) + link,
     commands: steps.flatMap(({ commands = [] }) => commands),
   };
 };

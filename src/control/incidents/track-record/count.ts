@@ -3,7 +3,7 @@
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { HealingApproval } from '../../../api/healing-approval.ts';
 import type { Incident, Violation } from '../../../api/incident.ts';
-import type { Entry, TrackRecordStatus } from '../../../api/track-record.ts';
+import { type Entry, MAX_SUBJECT, type TrackRecordStatus } from '../../../api/track-record.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import { hashName } from '../../../base/domain/hash-name.ts';
 import { oncePer } from '../../../base/domain/once-per.ts';
@@ -51,10 +51,14 @@ const incidentEntries = (incidents: readonly AnyIncident[]) => {
 const createdMs = ({ metadata }: Pick<HealingAction, 'metadata'>): UnixMs =>
   Date.parse(metadata.creationTimestamp);
 
+/** Each rule is counted apart from its policy. */
+const ruleOf = ({ spec }: HealingAction): string => (spec.rule ? `/${spec.step.name}` : '');
+
 const headOf = oncePer((action: HealingAction) => {
   const { metadata, spec, status } = action;
   const time = status?.finishedAt ?? metadata.creationTimestamp;
-  const subject = `${spec.policyRef.kind ?? 'HealingPolicy'}/${spec.policyRef.name}`;
+  const policy = `${spec.policyRef.kind ?? 'HealingPolicy'}/${spec.policyRef.name}`;
+  const subject = `${policy}${ruleOf(action)}`.slice(0, MAX_SUBJECT);
   return { id: idOf(metadata.name, time), time, subject, action: actionIdOf(action) };
 });
 
@@ -66,7 +70,9 @@ const dryRunEntries = (
   const first = actions.find((each) => phaseOf(each) === 'Simulated');
   if (first === undefined || incident?.status === undefined) return [];
   const counts = { proposed: 1, dryRuns: 1, [afterDryRun(first, incident.status)]: 1 };
-  return [{ ...headOf(first), id: idOf(incidentId(incident), actionIdOf(first)), counts }];
+  return [
+    { ...headOf(first), id: idOf(incidentId(incident), actionIdOf(first) + ruleOf(first)), counts },
+  ];
 };
 
 /** What an approved action still waits for, such as a cooldown, is no wait for approval. */
@@ -114,7 +120,7 @@ const remedyEntries = ({ incidents, actions, approvals }: History, stored: Reado
     actions.toSorted(
       (a, b) => createdMs(a) - createdMs(b) || (a.metadata.name < b.metadata.name ? -1 : 1),
     ),
-    (each) => `${each.spec.incidentRef.name} ${actionIdOf(each)}`,
+    (each) => `${each.spec.incidentRef.name} ${actionIdOf(each)}${ruleOf(each)}`,
   );
   return [...alike.values()].flatMap((own) => {
     const incident = byName.get(own[0]?.spec.incidentRef.name ?? '');

@@ -56,7 +56,7 @@ export const noStorm: Guard<'noStorm'> = {
       // Its population is without those that it is to cure, and the storm that is remembered may be theirs.
       const isCure =
         isUndo(plan.step.action) ||
-        plan.trial !== undefined ||
+        (plan.trial ?? plan.rule) !== undefined ||
         isLasting(plan.diagnosis.evidence.deadlock);
       if (isCure && total === 0) return PASS;
       if (!isPlausible(known.population)) {

@@ -60,7 +60,7 @@ const modeHasChanged = (
   { policy, namespace }: PauseControls,
 ): string | null => {
   const ofStep = effectiveMode({
-    specMode: stepMode(policy.spec.mode, policy, input.plan.step.action),
+    specMode: stepMode(policy.spec.mode, policy, input.plan.step),
     operatorMaxMode: input.operatorMaxMode,
     namespaceAnnotations: namespace.annotations,
   });

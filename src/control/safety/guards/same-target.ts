@@ -56,13 +56,16 @@ const isNoLongerSelected = ({ target }: Plan, { workload, policy }: Live): strin
 };
 
 /** The policy was edited since: it no longer asks for this action on this evidence. */
-const isNoLongerRequested = ({ diagnosis, step }: Plan, { policy }: Live): string | null => {
+const isNoLongerRequested = ({ diagnosis, step, rule }: Plan, { policy }: Live): string | null => {
   const { detector, trigger } = diagnosis.evidence;
   const { triggers, actions } = policy.spec;
   const isAsked = triggers.some(
     (each) => each.name === trigger.trigger && detectorOf(each).type === detector,
   );
   if (!isAsked) return `the policy has no trigger ${trigger.trigger} of ${detector} any more`;
+  const named = actions.find(({ name }) => name === step.name)?.triggers;
+  if (rule ? !named?.includes(trigger.trigger) : named)
+    return `the \`triggers\` of step ${step.name} have changed`;
   return actions.some((each) => each.name === step.name && actionOf(each).type === step.action)
     ? null
     : `the policy has no action ${step.name} that does ${step.action} any more`;
@@ -105,12 +108,13 @@ const OF_TRIAL = [podWasReplaced, podIsDeleting, ...OF_WORKLOAD] as const;
 
 const verdictOn = (plan: Plan, live: Live, isRecorded: boolean): Verdict => {
   const isOfWorkload = changesWorkload(plan.step.action);
-  const ofPod = plan.trial ? OF_TRIAL : OF_POD;
+  const isOfAllPods = (plan.trial ?? plan.rule) !== undefined;
+  const ofPod = isOfAllPods ? OF_TRIAL : OF_POD;
   for (const check of isOfWorkload ? OF_WORKLOAD : ofPod) {
     const message = check(plan, live);
     if (message !== null) return { kind: 'Refuse', reason: 'TargetChanged', message };
   }
-  const message = isOfWorkload || plan.trial ? null : containerIsNotTheOneSeen(plan, live);
+  const message = isOfWorkload || isOfAllPods ? null : containerIsNotTheOneSeen(plan, live);
   if (message === null) return PASS;
   // The approver is asked about the pod, whose leak outlives a container run. Only the evidence is outdated.
   const isRequest = isRecorded && plan.needsApproval === true && isLeakPlan(plan);

@@ -9,6 +9,7 @@ import {
   type PolicyTrigger,
 } from '../../../api/healing-policy.ts';
 import { rivalPolicies } from '../../../api/policy-target.ts';
+import { invariantTrigger } from '../../../api/remediation-rule.ts';
 import type { Diagnosis, PodFacts } from '../../../base/domain/healing.ts';
 import { UNAVAILABLE } from '../../../base/domain/outage.ts';
 import { actions } from '../../healing/actions/index.ts';
@@ -42,7 +43,7 @@ export const isOutranked = (
 const kindsOf = (trigger: PolicyTrigger): readonly ModelProblem['kind'][] => {
   const { type } = detectorOf(trigger);
   if (type === 'MemoryLeak') return ['leak'];
-  if (type === UNAVAILABLE) return [];
+  if (type === UNAVAILABLE || type === invariantTrigger.id) return [];
   return ['symptom', type === 'CrashLoop' ? 'crashingRelease' : 'release'];
 };
 

@@ -173,7 +173,7 @@ const deadHealingSteps = ({ model, graph }: Explored, policy: Parsed<HealingPoli
   const plans = model.problems.flatMap((each) => (each.policy === policy ? each.plans : []));
   return policy.value.spec.actions.flatMap((step, index) => {
     const { type } = actionOf(step);
-    if (step.mode === 'Observe') return [];
+    if (step.mode === 'Observe' || step.triggers) return [];
     if (runsOutsideModel(policy.value, type) || !actions.some(({ id }) => id === type)) return [];
     if (!plans.some((plan) => plan.step.index === index)) {
       const why = `no trigger of the policy detects a problem that a ${type} is used for`;

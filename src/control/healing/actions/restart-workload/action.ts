@@ -15,7 +15,7 @@ import { evict } from '../../execute/shared/writes.ts';
 import { trialGuards } from '../../execute/trial/guards.ts';
 import { asTrial } from '../../execute/trial/trial.ts';
 import { planTrial } from '../../plan/trials.ts';
-import { dataAtRisk } from './data.ts';
+import { dataAtRisk, emptiedStore } from './data.ts';
 import { preconditions } from './preconditions.ts';
 import { restartRemedy, startsReplacementFirst } from './remedy.ts';
 import { restartsFor, type Suspicion } from './suspicion.ts';
@@ -30,7 +30,7 @@ const params = z
       ),
   })
   .describe(
-    'Replaces one pod of a workload whose pods all fail, and the others only if the new one does clearly better.',
+    'Replaces one pod of a workload whose pods all fail, and the others only if the new one does clearly better. With `triggers`, it replaces all pods one by one.',
   );
 
 const isReplacementFirst = (facts: ActionFacts): boolean =>
@@ -117,6 +117,12 @@ export const restartWorkload: Action<'restartWorkload', z.output<typeof params>>
   },
   preconditions,
   approvalReason,
+  asRule: {
+    effect: (facts) =>
+      `replaces all pods of ${facts.workload.ref.name} one by one, each ${isReplacementFirst(facts) ? 'after its replacement is Ready' : 'before its replacement starts'}`,
+    risks: (facts) =>
+      nodeAtRisk(facts) ?? dataAtRisk(facts) ?? emptiedStore(facts) ?? workAtRisk(facts),
+  },
   resolve: (facts, denied) => {
     // A failed read must not decide that a pod is evicted first.
     if (facts.surroundings.kind === 'unknown')

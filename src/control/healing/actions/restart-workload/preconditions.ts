@@ -45,14 +45,14 @@ export const preconditions: readonly Precondition[] = [
   {
     title: 'Does the workload still have the pod template that the request was made for?',
     reason: 'TargetChanged',
-    objection: ({ trial, record, target, peers, workload: { ref, update } }) => {
+    objection: ({ trial, rule, record, target, peers, workload: { ref, update } }) => {
       const isNew =
         update.revision === ''
           ? peers.some(
               ({ uid, templateHash }) =>
                 !record.spec?.peersBefore.includes(uid) && templateHash !== target.templateHash,
             )
-          : update.revision !== trial?.revision;
+          : update.revision !== (trial ?? rule)?.revision;
       return record.spec && isNew ? `${ref.kind} ${ref.name} got another pod template` : null;
     },
   },

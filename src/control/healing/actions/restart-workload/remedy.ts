@@ -43,11 +43,16 @@ const untreated: TrialRemedy['untreated'] = (input) => {
   const hadFault = ({ facts, readySinceMs }: ObservedPod): boolean =>
     trial?.suspicion === 'StuckUpdate'
       ? blocking.includes(facts)
-      : (trial !== undefined && isByRequests(trial)) ||
+      : record.spec.rule !== undefined ||
+        (trial !== undefined && isByRequests(trial)) ||
         (readySinceMs ?? Infinity) >= beganAtMs(record);
   return living(input)
     .filter((pod) => isOld(input, pod) && hadFault(pod))
-    .sort((a, b) => inOrder(a.facts, b.facts));
+    .sort(
+      (a, b) =>
+        (record.spec.rule ? Number(a.facts.ready) - Number(b.facts.ready) : 0) ||
+        inOrder(a.facts, b.facts),
+    );
 };
 
 /** Only a StatefulSet says which pod replaces which. Elsewhere, the workload must be complete without the old one. */

@@ -53,7 +53,7 @@ const recover = (
   if (annotation?.isTrial) return giveBack(pod, annotation);
   if (annotation === null || settled.kind === 'settled') return evict({ target: pod }, 0);
   const isOver = isLast || nowMs > Date.parse(annotation.until);
-  const isDue = settled.kind === 'obsolete' || (!settled.keepWaiting && isOver);
+  const isDue = settled.kind !== 'waiting' || (!settled.keepWaiting && isOver);
   return isDue ? giveBack(pod, annotation) : null;
 };
 

@@ -100,6 +100,31 @@ const doubtAboutRelease = (facts: ActionFacts<RollbackParams>): string | null =>
   return verdict === 'Cause' || verdict === 'Pending' ? null : text;
 };
 
+/** The check of the timing leaves some slack, within which only a diagnosis tells the cause of a fault from its fix. */
+const mayBeResponse = (facts: ActionFacts<RollbackParams>): string | null => {
+  const plan = planRollback(facts);
+  return typeof plan !== 'string' &&
+    plan.from.createdAtMs > (facts.sinceMs ?? 0) &&
+    verdictOn(facts).verdict !== 'Cause'
+    ? `the problem may have begun before revision ${plan.from.number}, which could be its fix`
+    : null;
+};
+
+const risksWith = (doubt: string | null, facts: ActionFacts<RollbackParams>): string | null =>
+  [
+    interruption(facts),
+    doubt,
+    argoDoubt(facts),
+    leftBehind(facts),
+    nodeAtRisk(facts),
+    unreadConfigMaps(facts),
+    unreadableDependencies(neededByPrevious(facts), facts),
+    tooManyInARow(facts),
+    mayBeOverwritten(facts),
+  ]
+    .filter((each) => each !== null)
+    .join('; ') || null;
+
 /**
  * Rolls back like `kubectl rollout undo`: the workload's controller replaces the pods with its own strategy.
  * Whether and when there was a rollout is read from the API server, not from telemetry.
@@ -133,20 +158,11 @@ export const rollback: Action<'rollback', RollbackParams> = {
   }),
   jobs: jobsOfRelease,
   claims,
-  approvalReason: (facts) =>
-    [
-      interruption(facts),
-      doubtAboutRelease(facts),
-      argoDoubt(facts),
-      leftBehind(facts),
-      nodeAtRisk(facts),
-      unreadConfigMaps(facts),
-      unreadableDependencies(neededByPrevious(facts), facts),
-      tooManyInARow(facts),
-      mayBeOverwritten(facts),
-    ]
-      .filter((each) => each !== null)
-      .join('; ') || null,
+  approvalReason: (facts) => risksWith(doubtAboutRelease(facts), facts),
+  asRule: {
+    effect: ({ workload }) => `rolls back the last release of ${workload.ref.name}`,
+    risks: (facts) => risksWith(mayBeResponse(facts), facts),
+  },
   guards,
   preconditions,
   predict,

@@ -234,6 +234,8 @@ const stillStarting = (plan: RollbackPlan, facts: Facts): string | null => {
 };
 
 const evidenceToCome = (facts: Facts): string | null => {
+  // A rule waits for pods that are starting, but not for a comparison.
+  if (facts.rule && facts.peers.every(({ ready, deleting }) => ready || deleting)) return null;
   const { verdict, text } = verdictOn(facts);
   return verdict === 'Pending' && facts.needsApproval !== true
     ? `is not rolled back yet: ${text}`

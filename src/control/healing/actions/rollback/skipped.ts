@@ -50,7 +50,7 @@ export const clearedRelease = (facts: Facts): string | null => {
   const { diagnosed, isUnconfirmed, release, evidence } = facts;
   const isCleared =
     diagnosed && mayHideRelease(diagnosed) && !isUnconfirmed && !release && !evidence?.deadlock;
-  if (!isCleared) return null;
+  if (!isCleared || facts.rule) return null;
   const plan = planRollback(facts);
   return typeof plan !== 'string' && skippedBy(plan).length === 0
     ? `has a fault of the kind ${diagnosed.kind} now, which this rollback does not fix`

@@ -34,7 +34,7 @@ import {
   phaseOf,
 } from '../../../../kubernetes/objects/healing-action.ts';
 import { updateConcurrency } from '../../../incidents/concurrency.ts';
-import { evidenceRow } from '../../../incidents/evidence.ts';
+import { evidenceRow, runbookUrlIn } from '../../../incidents/evidence.ts';
 import { needsUserNow } from '../../../incidents/left-to-user.ts';
 import {
   areCountsDue,
@@ -93,6 +93,7 @@ export interface FaultCaseInput extends Update {
 
 interface Standing extends Refusal {
   readonly state: IncidentState;
+  readonly keepsTrying?: true;
   readonly foldedInto?: string | undefined;
   readonly blockedUntil?: string | undefined;
   readonly outcome?: IncidentStatus['outcome'];
@@ -238,9 +239,15 @@ const UNSUCCESSFUL: ReadonlySet<string> = new Set(['Failed', 'Undone', 'Inconclu
 const isStoppedTrial = ({ spec, status }: HealingAction): boolean =>
   spec.trial !== undefined && (status?.trial?.stop !== undefined || status?.phase === 'Undone');
 
-const withStep = ({ incident, refusal, isLive, nowMs }: FaultCaseInput): Standing => {
+/** After a rule has failed, only these refusals of the next step are waited out without calling anybody. */
+const BRIEF = ['Cooldown', 'FactMissing', 'StaleData', 'TargetBusy', 'TargetChanged', 'WarmingUp'];
+
+const withStep = ({ incident, actions, refusal, isLive, nowMs }: FaultCaseInput): Standing => {
   if (refusal === null) return open('Detected', 'Homeostat is preparing a fix');
   const { reason } = refusal;
+  const last = actions.at(-1);
+  if (last?.spec.rule && UNSUCCESSFUL.has(phaseOf(last)) && !BRIEF.includes(reason))
+    return { state: 'Escalated', keepsTrying: true, ...refused(refusal) };
   const isEscalated = reason === 'Recurrence' || (isLive && needsUserNow(incident, reason, nowMs));
   return { state: isEscalated ? 'Escalated' : 'Open', ...refused(refusal) };
 };
@@ -269,6 +276,8 @@ const withSymptom = (
       state: 'Escalated',
       reason,
       message: `no step is left after the ${describeAction(last)}: ${message}`,
+      // Another trigger, or a bad release, must still get its fix.
+      ...(last.spec.rule && { keepsTrying: true }),
     };
   return phase === 'Simulated' || phase === 'Rejected'
     ? open(reason, `${describeAction(last)}: ${message}`)
@@ -383,6 +392,7 @@ const ownReport = (input: FaultCaseInput): IncidentReport => {
   return {
     problems: input.problems,
     supersededBy: input.supersededBy,
+    ...runbookUrlIn(symptoms),
     evidence: before.evidence ?? symptoms?.slice(0, 4).map(evidenceRow),
     concurrency: updateConcurrency(namespace, before.concurrency, findings, stage === 'settled'),
     outage: withReplicas(

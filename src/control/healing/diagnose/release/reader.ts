@@ -30,7 +30,7 @@ const paramsOf = ({ ref }: WorkloadFacts, policies: Iterable<WatchedPolicy>) => 
     .filter(({ policy }) => policy.metadata.namespace === ref.namespace)
     .filter(({ targets }) => targets.workloads.some((each) => each.ref.uid === ref.uid))
     .sort((a, b) => b.policy.spec.priority - a.policy.spec.priority)
-    .flatMap(({ policy }) => policy.spec.actions.map(actionOf))
+    .flatMap(({ policy }) => policy.spec.actions.filter(({ triggers }) => !triggers).map(actionOf))
     .find(({ type }) => restoresTemplate(type));
   return timingParams.safeParse(step?.params).data ?? {};
 };

@@ -210,6 +210,7 @@ export const gatherActionFacts = (request: GatherRequest, read: CommonReads): Fa
       isUnconfirmed:
         disturbance.kind === 'known' && (disturbance.value === null || !isSure(disturbance.value)),
       trial: request.plan.trial,
+      rule: request.plan.rule,
       needsApproval: request.plan.needsApproval === true,
       history: records.value
         .filter((each) => each.spec.workload.uid === ref.uid || alsoRestores(each, ref.uid))

@@ -139,14 +139,14 @@ const gatherSelected = async (
 
 /** A bad release or a deadlock takes down its own pods and those of its callers. That is no storm to wait out. */
 const isFixedByPlan = (
-  { step, target, diagnosis, trial, together = [] }: Plan,
+  { step, target, diagnosis, trial, rule, together = [] }: Plan,
   disturbance: GatheredFacts['disturbance'],
   { ref }: WorkloadFacts,
 ): boolean => {
   const { deadlock } = diagnosis.evidence;
   if (isLasting(deadlock))
     return [...blockingWorkloads(deadlock), ...deadlock.witnesses].includes(ref.uid);
-  if (trial !== undefined) return ref.uid === target.workload.uid;
+  if (trial !== undefined || (rule && !isUndo(step.action))) return ref.uid === target.workload.uid;
   if (!isUndo(step.action) || disturbance.kind === 'unknown') return false;
   const victims = disturbance.value?.victims ?? [];
   return (
@@ -225,13 +225,13 @@ const startOwnerReads = (ports: ExecutionPorts, plan: Plan): ExecutionPorts => {
 /** Finds the disturbance in the latest diagnosis that the plan's failure belongs to. */
 const gatherDisturbance = async (
   { analysis, clock, sharedFault }: Pick<ExecutionPorts, 'analysis' | 'clock' | 'sharedFault'>,
-  { target, diagnosis, trial }: Plan,
+  { target, diagnosis, trial, rule }: Plan,
 ): Promise<Fact<Disturbance | null>> => {
   const nowMs = clock.wallMs();
   try {
     const { disturbances } = await analysis.query({ kind: 'disturbances', nowMs });
     const found =
-      (trial && sharedFault?.(trial.callerUid ?? target.workload.uid)) ??
+      ((trial ?? rule) && sharedFault?.(trial?.callerUid ?? target.workload.uid)) ??
       disturbanceOf(disturbances, target.workload.uid, beganAtMs(diagnosis.evidence));
     return known(found && visibleIn(target.workload.namespace, found), nowMs, 'the diagnosis');
   } catch (error) {
@@ -255,6 +255,12 @@ const gatherLivelocks = async (
     return unknown(`the livelocks: ${error instanceof Error ? error.message : 'lost'}`);
   }
 };
+
+const gatherTrigger = ({ evidenceOf, clock }: ExecutionPorts, { rule, diagnosis }: Plan) =>
+  rule &&
+  evidenceOf && {
+    triggerEvidence: known(evidenceOf(diagnosis.evidence.trigger), clock.wallMs(), 'the triggers'),
+  };
 
 /** Runs independent reads concurrently. */
 const readAll = async (
@@ -337,6 +343,7 @@ const readAll = async (
     corroboration: await gatherCorroboration(plan, peers, ports),
     disturbance: await disturbanceRead,
     livelocks: await gatherLivelocks(ports, plan),
+    ...gatherTrigger(ports, plan),
   };
 };
 
@@ -364,6 +371,7 @@ const gatherOne = async (
     inGit: ports.inGit?.(plan.target.workload.namespace, plan.incident),
     deploy: deployFacts(ports, plan, { ...read, records, revertSecret: options.revertSecret }),
     isTelemetryAuthenticated: options.isTelemetryAuthenticated === true,
+    areAlertsTrusted: options.areAlertsTrusted,
     together: together.flatMap(({ input }) => (input.kind === 'known' ? [input.value.target] : [])),
   };
   const own = await withOwnReads(

@@ -20,7 +20,7 @@ import {
   undoesDeploy,
 } from '../../../../kubernetes/objects/healing-action.ts';
 import type { ApprovalDecision } from '../../../change/approval/decision.ts';
-import { bothFacts, mapFact, readObject } from '../../../gather/reads.ts';
+import { bothFacts, mapFact, readList, readObject } from '../../../gather/reads.ts';
 import type { SeenWorkload } from '../../../gather/workloads.ts';
 import { observeWorkload, readWorkload } from '../../../gather/workloads.ts';
 import type { Action } from '../action.ts';
@@ -144,6 +144,17 @@ class ChangeListener {
         ...own,
         others: [...(own.others ?? []), next],
       }));
+    }
+    for (const [name, place] of Object.entries(this.#ports.action.follows?.(record) ?? {})) {
+      observation.isStale = true;
+      observation.seen = bothFacts(
+        observation.seen,
+        await readList(this.#ports, place),
+        (own, items) => ({
+          ...own,
+          followed: { ...own.followed, [name]: items },
+        }),
+      );
     }
     return { kind: 'observation', seen: observation.seen };
   }

@@ -321,6 +321,13 @@ const onNotDone = (
   return retryWrite(state, now, { httpStatus, note, waitMs: conflictMs ?? waitMs });
 };
 
+const NOT_REPEATED: TerminalStatus = {
+  phase: 'Inconclusive',
+  reason: 'FactMissing',
+  message:
+    'the request was interrupted, and what it creates does not exist. It may have run and been deleted, so it is not created again: check that, and run it yourself if not',
+};
+
 /** Handles the response to a probe. While the outcome stays unknown, the probe is repeated. */
 export const onProbe = (
   state: ProtocolState,
@@ -335,6 +342,7 @@ export const onProbe = (
     case 'conflict':
     case 'redeployed':
     case 'notDone':
+      if (probe.isOurs && state.action.creates) return finish(state, NOT_REPEATED, now);
       return onNotDone({ ...state, failures: 0 }, ifNotDone, now);
     case 'done': {
       const httpStatus = ifNotDone.kind === 'again' ? ifNotDone.httpStatus : null;

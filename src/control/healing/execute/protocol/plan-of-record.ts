@@ -75,5 +75,6 @@ export const planOfRecord = (record: HealingAction, evidence: Evidence | null): 
     live: spec.mode !== 'DryRun',
     needsApproval: spec.mode === 'Approve',
     ...(spec.trial && { trial: spec.trial }),
+    ...(spec.rule && { rule: spec.rule }),
   };
 };

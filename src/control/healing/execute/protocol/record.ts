@@ -295,7 +295,7 @@ const specOf = (parts: RecordParts): HealingActionSpec | null => {
     ...undoOf(action, actFacts),
     ...(suspension && { suspension }),
     ...(plan.trial && { trial: plan.trial }),
-    ...action.ownSpec?.(actFacts),
+    ...(plan.rule && { rule: plan.rule }),
     ...(parts.fallbackReason === null
       ? {}
       : { fallback: parts.fallbackReason.slice(0, MAX_SUMMARY) }),
@@ -309,6 +309,7 @@ const specOf = (parts: RecordParts): HealingActionSpec | null => {
       ...(isDisruptive(parts.predicted) ? {} : { keepsReady: true }),
       ...invariantsOf(parts),
     },
+    ...action.ownSpec?.(actFacts),
     lineageGeneration: parts.lineageGeneration,
     budgetsCharged: limitsFor(policy.spec.safety, isDisruptive(parts.predicted)).budgets.value.map(
       ({ name: budget }) => budget,

@@ -125,15 +125,18 @@ export const onObservation = (
     return continueTrial(recovered, { for: 'trial', remedy: settled.remedy, input }, now);
   if (phaseOf(record) === 'Undoing') return continueUndo(recovered, settled, now);
   if (settled.kind === 'waiting') return notSettled(recovered, settled, now);
+  if (settled.kind === 'ended')
+    return finish(recovered, settled, now, settled.job && { job: settled.job });
   if (settled.kind === 'obsolete') {
     const { reason = 'TargetChanged', what: message } = settled;
     return finishOrUndo(recovered, { phase: 'Failed', reason, message }, now);
   }
   if (done < record.spec.intents.length) return sendNext(recovered, now);
-  const { replacement } = settled;
+  const { replacement, job } = settled;
   return writeStatus(recovered, now, {
     phase: 'Verifying',
     ...(replacement === undefined ? {} : { replacement }),
+    ...(job && { job }),
     verification: { startedAt: iso(now.wallMs), samples: 0 },
   });
 };

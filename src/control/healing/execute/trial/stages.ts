@@ -8,6 +8,7 @@
  * ```
  *
  * Each stage and each pod's turn is recorded before anything is sent for it. Nothing leads out of Stopping.
+ * A rule needs no comparison, and begins with Extending.
  */
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { TrialStatus } from '../../../../api/trial.ts';
@@ -287,7 +288,7 @@ const nextPod = (context: Context): TrialMove => {
   const trial = { ...context.trial, completed: context.trial.completed + 1 };
   const next = remedy
     .untreated(context)
-    .find(({ facts }) => spec.measure !== 'Readiness' || !facts.ready);
+    .find(({ facts }) => context.record.spec.rule || spec.measure !== 'Readiness' || !facts.ready);
   if (next === undefined) return { kind: 'verify', trial };
   const pod = { name: next.facts.name, uid: next.facts.uid };
   if (admission === undefined) return { kind: 'admit', pod };
@@ -370,7 +371,8 @@ export const nextMove = (remedy: TrialRemedy, input: StageInput): TrialMove => {
   const {
     target,
     workload,
-    trial: spec = { measure: 'Readiness', minSeconds: MIN_TRIAL_SECONDS },
+    rule,
+    trial: spec = { measure: 'Readiness', minSeconds: MIN_TRIAL_SECONDS, ...rule },
   } = record.spec;
   const trial = record.status?.trial;
   if (trial === undefined) {
@@ -380,7 +382,12 @@ export const nextMove = (remedy: TrialRemedy, input: StageInput): TrialMove => {
     const current = { name: target.name, uid: target.uid, since: iso(actedAtMs(record)) };
     return {
       kind: 'record',
-      trial: { stage: 'Comparing', current, completed: 0, ...(points && { points }) },
+      trial: {
+        stage: rule ? 'Extending' : 'Comparing',
+        current,
+        completed: 0,
+        ...(points && { points }),
+      },
     };
   }
   const context = { ...input, remedy, spec, trial, current: trial.current };
@@ -390,7 +397,7 @@ export const nextMove = (remedy: TrialRemedy, input: StageInput): TrialMove => {
     return stop(
       context,
       'TargetChanged',
-      `${workload.kind} ${workload.name} ${why} during the trial`,
+      `${workload.kind} ${workload.name} ${why} ${rule ? 'meanwhile' : 'during the trial'}`,
     );
   return trial.stage === 'Comparing' ? comparing(context) : extending(context);
 };

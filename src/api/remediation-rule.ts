@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+/** A rule is a step that names its triggers. Its author's word takes the place of the diagnosis, and of nothing else. */
+
+import { z } from 'zod';
+import { MAX_RUNBOOK_URL } from '../base/domain/polled.ts';
+import { atomicList, type Rule, setOf } from './rule.ts';
+import { nameSchema, objectNameSchema } from './scalars.ts';
+
+type Step = Readonly<Record<string, unknown>> & {
+  readonly triggers?: readonly string[] | undefined;
+};
+
+export const isRule = ({ triggers }: Step): boolean => triggers !== undefined;
+
+export const stepTriggersSchema = setOf(nameSchema, { min: 1, max: 8 })
+  .optional()
+  .describe(
+    'Makes the step a rule: it runs when one of these triggers fires, without a diagnosis, and only then. The steps of one trigger are tried in order. A rule asks for approval unless its own `mode` is Auto.',
+  );
+
+/** The actions that a rule can take, each with its settings that depend on a diagnosis. */
+const RULE_ACTIONS: Readonly<Record<string, readonly (readonly [string, string | true])[]>> = {
+  restartWorkload: [['automatic', 'WhenNotReady']],
+  rollback: [
+    ['git', 'Suspend'],
+    ['pullRequest', true],
+  ],
+  runbook: [],
+};
+
+/** @param fields the actions that a step can name */
+export const stepValidations = (fields: readonly string[]): readonly Rule<Step>[] => {
+  const actions = fields.filter((each) => each in RULE_ACTIONS);
+  if (actions.length === 0) return [];
+  return [
+    {
+      cel: ['!has(self.triggers)', ...actions.map((each) => `has(self.${each})`)].join(' || '),
+      holds: (step) => !isRule(step) || actions.some((each) => step[each] !== undefined),
+      message: `must have one of \`${actions.join('`, `')}\` to name \`triggers\``,
+    },
+    ...actions
+      .filter((each) => each === 'runbook')
+      .map((action) => ({
+        cel: `!has(self.${action}) || has(self.triggers)`,
+        holds: (step: Step) => step[action] === undefined || isRule(step),
+        message: `must have \`triggers\` for \`${action}\`: name those that start it`,
+      })),
+    ...actions.flatMap((action) =>
+      (RULE_ACTIONS[action] ?? []).map(([field, value]) => ({
+        cel: `!has(self.triggers) || !has(self.${action}) || !has(self.${action}.${field}) || self.${action}.${field} != ${JSON.stringify(value)}`,
+        holds: (step: Step) => !isRule(step) || Object(step[action])[field] !== value,
+        message: `must not have both \`triggers\` and \`${action}.${field}: ${value}\`, which needs a diagnosis: remove one of them`,
+      })),
+    ),
+  ];
+};
+
+/** @param excluded the detectors whose findings are not about a whole workload */
+export const namesItsTriggers = (
+  excluded: readonly string[],
+): Rule<{ readonly actions: readonly Step[]; readonly triggers: readonly { name: string }[] }> => ({
+  cel: `self.actions.all(step, !has(step.triggers) || step.triggers.all(name, self.triggers.exists(t, t.name == name${excluded.map((each) => ` && !has(t.${each})`).join('')})))`,
+  holds: ({ actions, triggers }) =>
+    actions
+      .flatMap((step) => step.triggers ?? [])
+      .every((name) =>
+        triggers.some((each) => each.name === name && !excluded.some((field) => field in each)),
+      ),
+  message:
+    'must name in `actions[].triggers` only triggers of the policy, by their `name`, and none for a memory leak or a quorum',
+});
+
+export const invariantTrigger = {
+  id: 'InvariantViolated',
+  params: z
+    .object({
+      name: objectNameSchema.describe("Name of an InvariantSpec in the workload's namespace."),
+    })
+    .describe(
+      'Fires while an InvariantSpec does not hold for a target, once its `for` has passed.',
+    ),
+} as const;
+
+/** Schema of `HealingAction.spec.rule`. */
+export const ruleSchema = z
+  .object({
+    revision: z
+      .string()
+      .max(253)
+      .describe('Hash of the pod template. A restart stops if it changes.'),
+  })
+  .describe('Set if the step names its trigger, so that no diagnosis was needed.');
+
+const jobName = objectNameSchema.describe('Name of the Job.');
+
+/** Schema of `HealingAction.spec.job`. */
+export const jobSchema = z
+  .object({
+    name: jobName,
+    digest: z
+      .string()
+      .max(64)
+      .describe('Digest of the CronJob template. If that changes, no Job is created.'),
+  })
+  .describe('For a runbook: the Job that it creates. An approver must be allowed to create it.');
+
+export const JOB_LIMITS = { message: 512, results: 8 } as const;
+
+export const jobResultSchema = z.object({
+  name: jobName,
+  exitCode: z
+    .int32()
+    .optional()
+    .describe('Of the container that failed, else of the first. Unset if none was seen to exit.'),
+  message: z
+    .string()
+    .max(JOB_LIMITS.message)
+    .optional()
+    .describe('Its termination message, masked.'),
+});
+
+export type JobResult = z.output<typeof jobResultSchema>;
+
+export const jobResultText = ({ name, exitCode, message }: JobResult): string =>
+  `Job ${name} ended with ${exitCode === undefined ? 'no known exit code' : `exit code ${exitCode}`}${message ? `: ${JSON.stringify(message)}` : ''}`;
+
+/** Part of `Incident.status`. */
+export const runbookFields = {
+  runbookUrl: z
+    .string()
+    .max(MAX_RUNBOOK_URL)
+    .optional()
+    .describe("The annotation `runbook_url` of the Incident's alert."),
+  jobs: atomicList(jobResultSchema, { max: JOB_LIMITS.results })
+    .optional()
+    .describe('How the newest Jobs of its runbooks ended.'),
+};

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+import { z } from 'zod';
+import { objectNameSchema } from '../../../../api/scalars.ts';
+import { RUNBOOK } from '../../../../base/domain/marks.ts';
+import { CRON_JOBS, JOBS } from '../../../../base/domain/workloads/batch.ts';
+import { at, listAt } from '../../../../kubernetes/objects/raw-json.ts';
+import {
+  type Action,
+  type ActionFacts,
+  type Intent,
+  NEW_OBJECT,
+  type Precondition,
+} from '../../execute/action.ts';
+import { RULE_GUARDS } from '../../execute/rule/guards.ts';
+import { verifyTrigger } from '../../execute/rule/rule.ts';
+import {
+  allowedMode,
+  digestOf,
+  jobFrom,
+  programText,
+  STARTED_BY,
+  whyNoRunbook,
+} from './cron-job.ts';
+import { follows, listOfOne, named, settle } from './outcome.ts';
+
+const params = z
+  .object({
+    cronJob: objectNameSchema.describe(
+      `A suspended CronJob in the workload's namespace, with the annotation \`${RUNBOOK}: Approve\`, or \`Auto\` to allow a run without approval.`,
+    ),
+  })
+  .describe(
+    "Runs one Job from the template of a CronJob, for at most the step's `timeout`. Needs `triggers`, and in Approve and Auto the chart value `runbooks.namespaces`.",
+  );
+
+type Params = z.output<typeof params>;
+
+const cronJobOf = ({ dependencies, params: { cronJob } }: ActionFacts<Params>): unknown =>
+  named(listAt(dependencies, 'cronJobs', 'items'), cronJob);
+
+const about = (facts: ActionFacts<Params>, clause: string | null | false): string | null =>
+  clause ? `CronJob ${facts.workload.ref.namespace}/${facts.params.cronJob} ${clause}` : null;
+
+const jobOf = ({ path }: Intent): string => path.split('/').at(-1) ?? '';
+
+const preconditions: readonly Precondition<Params>[] = [
+  {
+    title: 'May the operator list CronJobs?',
+    reason: 'RBACDenied',
+    objection: (facts) =>
+      about(
+        facts,
+        !at(facts.dependencies, 'cronJobs') &&
+          'cannot be read: the operator needs `list` on cronjobs.batch',
+      ),
+  },
+  {
+    title:
+      'Does the CronJob exist, has it opted in, is it suspended, and does it keep the summary out of its commands?',
+    reason: 'Protected',
+    objection: (facts) =>
+      about(
+        facts,
+        cronJobOf(facts)
+          ? whyNoRunbook(cronJobOf(facts))
+          : 'does not exist: create it, or correct `runbook.cronJob`',
+      ),
+  },
+  {
+    title: 'Does the step still name the CronJob, and is its template the one that was planned?',
+    reason: 'TargetChanged',
+    objection: (facts) => {
+      const { spec } = facts.record;
+      if (at(facts.policyParams, 'cronJob') !== facts.params.cronJob)
+        return about(facts, 'is no longer the one that the step names');
+      return about(
+        facts,
+        spec !== undefined &&
+          spec.job?.digest !== digestOf(cronJobOf(facts)) &&
+          'has changed since the Job was planned',
+      );
+    },
+  },
+];
+
+/** The Job has the name of its HealingAction. The record has only a digest of the template, which may hold passwords. */
+export const runbook: Action<'runbook', Params> = {
+  id: 'runbook',
+  title: 'Runs a Job of your own, made from a suspended CronJob.',
+  fits: 'Nothing by itself: only a rule runs it, when a trigger that it names fires.',
+  treats: 'Pod',
+  propose: () => [],
+  params,
+  rbac: [],
+  // A Job can use every ServiceAccount and Secret of its namespace.
+  rbacOnRequest: [
+    { apiGroups: [JOBS.group], resources: [JOBS.resource], verbs: ['get', 'create'] },
+  ],
+  grantedBy: 'the value `runbooks.namespaces`',
+  reads: () => ({}),
+  dependencies: ({ workload, params: { cronJob } }) => ({
+    cronJobs: listOfOne(CRON_JOBS, workload.ref.namespace, cronJob),
+  }),
+  guards: { ...RULE_GUARDS, othersWishes: { exempt: 'because Homeostat evicts no pod for it' } },
+  preconditions,
+  asRule: {
+    effect: (facts) =>
+      `starts a Job, which cannot be predicted or undone, from CronJob ${facts.params.cronJob} (${programText(cronJobOf(facts))})`,
+    risks: (facts) =>
+      about(facts, allowedMode(cronJobOf(facts)) !== 'Auto' && 'allows no run without approval'),
+  },
+  predict: ({ peers: pods, workload: { desiredReplicas } }) => [
+    { pods, desiredReplicas },
+    { pods, desiredReplicas },
+  ],
+  ownSpec: (facts) => ({
+    job: { name: facts.record.name, digest: digestOf(cronJobOf(facts)) },
+    // The guards can check only the present state, which an approver must not take for a prediction.
+    predicted: { readyReplicas: [], desiredReplicas: facts.workload.desiredReplicas },
+  }),
+  intents: ({ workload, record }) => [
+    {
+      seq: 0,
+      verb: 'createJob',
+      path: `/apis/batch/v1/namespaces/${workload.ref.namespace}/jobs/${record.name}`,
+      preconditions: { uid: NEW_OBJECT, resourceVersion: '' },
+    },
+  ],
+  creates: (facts) => jobFrom(cronJobOf(facts), facts),
+  request: (intent, { namespace }, { dryRun, object }) => ({
+    verb: 'create',
+    group: JOBS.group,
+    version: JOBS.version,
+    resource: JOBS.resource,
+    namespace,
+    dryRun,
+    isConfidential: true,
+    body: object ?? { metadata: { name: jobOf(intent) } },
+  }),
+  probe: (intent, job) =>
+    at(job, 'metadata', 'labels', STARTED_BY) === jobOf(intent) ? 'done' : 'notDone',
+  follows,
+  settle,
+  verify: verifyTrigger,
+  undo: { reason: 'What a Job does cannot be predicted or undone.' },
+};

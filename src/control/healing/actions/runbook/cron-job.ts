@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What makes a CronJob a runbook, and the Job that is made from it. Pure. */
+
+import type { HealingAction } from '../../../../api/healing-action.ts';
+import { durationMs } from '../../../../base/domain/duration.ts';
+import { digestWith } from '../../../../base/domain/hash-name.ts';
+import { RUNBOOK } from '../../../../base/domain/marks.ts';
+import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
+import type { ActionFacts } from '../../execute/action.ts';
+
+/** Label of the Job, with the name of its HealingAction. */
+export const STARTED_BY = 'homeostat.dev/started-by';
+/** The only variable that has free text. */
+const SUMMARY = 'HOMEOSTAT_SUMMARY';
+/** Long enough to read its logs, and for a new leader to find it. */
+const KEPT_SECONDS = 86_400;
+
+const templateOf = (cronJob: unknown): unknown => at(cronJob, 'spec', 'jobTemplate');
+
+const podOf = (cronJob: unknown): unknown => at(templateOf(cronJob), 'spec', 'template');
+
+const containersOf = (cronJob: unknown): readonly unknown[] =>
+  ['initContainers', 'containers'].flatMap((list) => listAt(podOf(cronJob), 'spec', list));
+
+export const allowedMode = (cronJob: unknown): string =>
+  textAt(cronJob, 'metadata', 'annotations', RUNBOOK);
+
+/** Returns a clause about the CronJob; `null`: it is a runbook. */
+export const whyNoRunbook = (cronJob: unknown): string | null => {
+  if (!['Approve', 'Auto'].includes(allowedMode(cronJob)))
+    return `has not opted in: annotate it with \`${RUNBOOK}: Approve\``;
+  if (at(cronJob, 'spec', 'suspend') !== true)
+    return 'runs on its own schedule: set its `spec.suspend` to true';
+  return JSON.stringify(containersOf(cronJob)).includes(`$(${SUMMARY})`)
+    ? `has \`$(${SUMMARY})\`, which lets Kubernetes paste text from telemetry into a command: read the variable in the program instead`
+    : null;
+};
+
+/** The uid is the key, so the digest alone does not help to guess a value of the template. */
+export const digestOf = (cronJob: unknown): string =>
+  digestWith(textAt(cronJob, 'metadata', 'uid'), templateOf(cronJob) ?? null);
+
+export const programText = (cronJob: unknown): string => {
+  const images = new Set(containersOf(cronJob).map((each) => textAt(each, 'image')));
+  const account = textAt(podOf(cronJob), 'spec', 'serviceAccountName') || 'default';
+  return `ServiceAccount ${account}, image ${[...images].join(', ')}`;
+};
+
+/** From the record, so that the Job gets what its approver saw. Kubernetes expands `$(NAME)`, and reads `$$` as `$`. */
+const variablesOf = (
+  action: string,
+  { target, workload, incidentRef, cause }: HealingAction['spec'],
+) =>
+  Object.entries({
+    HOMEOSTAT_NAMESPACE: target.namespace,
+    HOMEOSTAT_WORKLOAD_KIND: workload.kind,
+    HOMEOSTAT_WORKLOAD: workload.name,
+    HOMEOSTAT_POD: target.name,
+    HOMEOSTAT_INCIDENT: incidentRef.name,
+    HOMEOSTAT_ACTION: action,
+    HOMEOSTAT_TRIGGER: cause.trigger,
+    [SUMMARY]: cause.summary,
+  }).map(([name, value]) => ({
+    name,
+    value: value.replace(/\p{C}/gu, ' ').replaceAll('$', () => '$$'),
+  }));
+
+/** One pod and one attempt, whatever the template says: a second run is a decision for the guards. */
+export const jobFrom = (
+  cronJob: unknown,
+  { record, nowMs }: Pick<ActionFacts, 'record' | 'nowMs'>,
+) => {
+  const [template, pod] = [templateOf(cronJob), podOf(cronJob)];
+  const variables = record.spec ? variablesOf(record.name, record.spec) : [];
+  // They come last, so that no other variable can refer to them.
+  const withVariables = (list: string) =>
+    listAt(pod, 'spec', list).map((container) => ({
+      ...Object(container),
+      env: [
+        ...listAt(container, 'env').filter((each) =>
+          variables.every(({ name }) => name !== at(each, 'name')),
+        ),
+        ...variables,
+      ],
+    }));
+  const timeoutMs = record.spec ? durationMs(record.spec.limits.timeout) : record.untilMs - nowMs;
+  return {
+    apiVersion: 'batch/v1',
+    kind: 'Job',
+    metadata: {
+      name: record.name,
+      labels: { ...textsAt(template, 'metadata', 'labels'), [STARTED_BY]: record.name },
+      annotations: textsAt(template, 'metadata', 'annotations'),
+    },
+    spec: {
+      backoffLimit: 0,
+      activeDeadlineSeconds: Math.min(
+        Math.ceil(timeoutMs / 1_000),
+        Number(at(template, 'spec', 'activeDeadlineSeconds') ?? Infinity),
+      ),
+      ttlSecondsAfterFinished: KEPT_SECONDS,
+      template: {
+        ...Object(pod),
+        spec: {
+          ...Object(at(pod, 'spec')),
+          restartPolicy: 'Never',
+          initContainers: withVariables('initContainers'),
+          containers: withVariables('containers'),
+        },
+      },
+    },
+  };
+};

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Turns the evaluations of InvariantSpecs into the evidence of the triggers that name them. */
+
+import { detectorOf, type HealingPolicy } from '../../../api/healing-policy.ts';
+import type { InvariantSpec } from '../../../api/invariant-spec.ts';
+import { invariantTrigger } from '../../../api/remediation-rule.ts';
+import type { Clock, UnixMs } from '../../../base/domain/clock.ts';
+import { durationMs } from '../../../base/domain/duration.ts';
+import type { WorkloadRef } from '../../../base/domain/entity.ts';
+import type { Evidence, TriggerRef } from '../../../base/domain/evidence.ts';
+import type { WorkloadFacts } from '../../../base/domain/healing.ts';
+import { oncePer } from '../../../base/domain/once-per.ts';
+import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
+import type { InvariantResult } from '../../safety/invariant.ts';
+import type { EvidenceStore } from './evidence-store.ts';
+
+const INTERVAL_MS = 5_000;
+/** Evaluations are at most ten seconds apart, and stop when the InvariantSpec is deleted or no longer applies. */
+const STALE_MS = 30_000;
+
+interface Reading extends Pick<InvariantResult, 'verdict' | 'values'> {
+  readonly atMs: UnixMs;
+  /** Since when, and in how many evaluations, it has had this verdict. */
+  readonly sinceMs: UnixMs;
+  readonly samples: number;
+  readonly firing: boolean;
+}
+
+const triggersOf = oncePer(({ metadata, spec, cluster }: HealingPolicy) =>
+  spec.triggers.flatMap((each) => {
+    const { type, params } = detectorOf(each);
+    const name =
+      type === invariantTrigger.id && invariantTrigger.params.safeParse(params).data?.name;
+    const trigger: TriggerRef = {
+      policyUid: metadata.uid,
+      policyNamespace: metadata.namespace,
+      policyName: metadata.name,
+      ...(cluster !== undefined && { ofCluster: true }),
+      trigger: each.name,
+    };
+    return name ? { name, trigger } : [];
+  }),
+);
+
+const OF_VERDICT = {
+  True: ['healthy', 'holds'],
+  False: ['violated', 'does not hold'],
+  Unknown: ['unknown', 'cannot be evaluated'],
+} as const;
+
+const UNREAD: Reading = {
+  verdict: 'Unknown',
+  values: 'check that it exists and applies to this workload',
+  atMs: 0,
+  sinceMs: 0,
+  samples: 0,
+  firing: false,
+};
+
+const evidenceOf = (
+  { name, trigger }: ReturnType<typeof triggersOf>[number],
+  workload: WorkloadRef,
+  { verdict, values, atMs, sinceMs, samples, firing }: Reading,
+): Evidence => {
+  const [classification, text] = OF_VERDICT[verdict];
+  return {
+    detector: invariantTrigger.id,
+    trigger,
+    subject: { pod: { namespace: workload.namespace, name: '', uid: '' }, workload, container: '' },
+    symptom: { sinceMs: verdict === 'False' ? sinceMs : null, traceIds: [] },
+    classification,
+    firing,
+    quantity: 'invariant',
+    window: { fromMs: sinceMs, toMs: atMs },
+    newestSampleMs: atMs,
+    sampleIntervalMs: INTERVAL_MS,
+    samples,
+    summary: `${workload.name}: InvariantSpec ${name} ${text}: ${values}`,
+    measures: { confirmations: Number(verdict === 'False') },
+  };
+};
+
+export class InvariantTriggers {
+  newest: readonly Evidence[] = [];
+  readonly #clock: Clock;
+  readonly #store: EvidenceStore;
+  /** One for each InvariantSpec and workload that a trigger watches. */
+  #readings = new Map<string, Reading>();
+  #dueAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(clock: Clock, store: EvidenceStore) {
+    this.#clock = clock;
+    this.#store = store;
+  }
+
+  /** Takes an evaluation, and returns whether a trigger reports it. */
+  note(
+    { metadata, spec, status }: InvariantSpec,
+    { ref }: WorkloadFacts,
+    { verdict, values }: InvariantResult,
+  ): boolean {
+    const key = `${metadata.name}/${ref.uid}`;
+    const [before, atMs] = [this.#readings.get(key), this.#clock.wallMs()];
+    if (before === undefined) return false;
+    // The status has the onset that an earlier leader saw.
+    const row = status?.workloads?.find(
+      (each) => each.workload === `${ref.kind}/${ref.name}` && each.verdict === verdict,
+    );
+    const { sinceMs, samples } =
+      before.verdict === verdict
+        ? before
+        : { sinceMs: row ? Date.parse(row.since) : atMs, samples: 0 };
+    const firing = verdict === 'False' && atMs - sinceMs >= durationMs(spec.for);
+    this.#readings.set(key, { verdict, values, atMs, sinceMs, samples: samples + 1, firing });
+    return true;
+  }
+
+  round(watched: readonly WatchedPolicy[]): void {
+    if (this.#clock.monoMs() < this.#dueAtMs) return;
+    this.#dueAtMs = this.#clock.monoMs() + INTERVAL_MS;
+    const nowMs = this.#clock.wallMs();
+    const recent = new Map(
+      [...this.#readings].filter(([, { atMs }]) => Math.abs(nowMs - atMs) <= STALE_MS),
+    );
+    const rows = watched.flatMap(({ policy, targets }) =>
+      triggersOf(policy).flatMap((trigger) =>
+        targets.workloads
+          .filter(({ desiredReplicas }) => desiredReplicas > 0)
+          .map(({ ref }) => ({ trigger, ref, key: `${trigger.name}/${ref.uid}` })),
+      ),
+    );
+    this.#readings = new Map(rows.map(({ key }) => [key, recent.get(key) ?? UNREAD]));
+    this.newest = rows.map(({ trigger, ref, key }) =>
+      evidenceOf(trigger, ref, recent.get(key) ?? UNREAD),
+    );
+    this.#store.add(this.newest);
+  }
+}

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Plans the steps that name their triggers, and puts them beside those that follow from the diagnosis. Pure. */
+
+import type { HealingAction } from '../../../api/healing-action.ts';
+import {
+  actionOf,
+  type HealingPolicy,
+  isActingMode,
+  type Mode,
+} from '../../../api/healing-policy.ts';
+import { policyUidOf } from '../../../api/policy-ref.ts';
+import { stepMode } from '../../../api/step-mode.ts';
+import { verifiedPhase } from '../../../base/domain/action-result.ts';
+import { isUndo } from '../../../base/domain/action-traits.ts';
+import { containerKey } from '../../../base/domain/entity.ts';
+import { type Evidence, isReportedByCallers, subjectKey } from '../../../base/domain/evidence.ts';
+import {
+  diagnosisOf,
+  type Plan,
+  type PlanStep,
+  type PodFacts,
+} from '../../../base/domain/healing.ts';
+import { RELEASED } from '../../../base/domain/marks.ts';
+import { healableIn, type WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
+import {
+  actionIdOf,
+  isAwaitingApproval,
+  isOpen,
+  phaseOf,
+  summarise,
+} from '../../../kubernetes/objects/healing-action.ts';
+import { isLiving } from '../../gather/population.ts';
+import type { AssessedCase } from '../diagnose/assessment/assessment.ts';
+
+interface RuleInput {
+  readonly found: AssessedCase;
+  /** The HealingActions of the Incident's newest occurrence, oldest first. */
+  readonly actions: readonly HealingAction[];
+  readonly policies: ReadonlyMap<string, WatchedPolicy>;
+  modeOf(policy: HealingPolicy): Mode;
+  podsOf(workloadUid: string): readonly PodFacts[];
+}
+
+/** After a rejection, an unknown result or a deploy in between, nothing shows that a stronger remedy is needed. */
+const didNotHelp = (record: HealingAction): boolean =>
+  ['Failed', 'Undone'].includes(phaseOf(record)) && record.status?.reason !== 'TargetChanged';
+
+/** A trigger that fires again after a success begins with its first step. */
+const stepsLeft = (
+  steps: readonly PlanStep[],
+  records: readonly HealingAction[],
+): readonly PlanStep[] => {
+  const all = records.filter(
+    (each) =>
+      steps.some(({ name }) => name === each.spec.step.name) &&
+      !['Blocked', 'Expired'].includes(phaseOf(each)),
+  );
+  const tried = all.slice(
+    all.findLastIndex((each) => verifiedPhase(summarise(each)) === 'Succeeded') + 1,
+  );
+  const last = steps.findLastIndex(({ name }) => tried.some(({ spec }) => spec.step.name === name));
+  return tried.every(didNotHelp) ? steps.slice(last + 1) : [];
+};
+
+/** Prefers the pod where the trigger shows most. */
+const targetOf = ({ subject }: Evidence, { targets }: WatchedPolicy, pods: readonly PodFacts[]) => {
+  const watched = new Set(targets.containers);
+  const rank = ({ ready, uid }: PodFacts): number =>
+    2 * Number(uid !== subject.pod.uid) + Number(ready);
+  return pods
+    .filter((pod) => isLiving(pod) && !Object.hasOwn(pod.annotations, RELEASED))
+    .sort((a, b) => rank(a) - rank(b))
+    .flatMap((pod) =>
+      [subject.container, ...pod.containers.map(({ name }) => name)].map((container) => ({
+        pod,
+        container,
+      })),
+    )
+    .find(({ pod, container }) => watched.has(containerKey(pod.uid, container)));
+};
+
+const ladderFor = (input: RuleInput, evidence: Evidence, incident: string): readonly Plan[] => {
+  const { policyUid, trigger } = evidence.trigger;
+  const watched = input.policies.get(policyUid);
+  const steps = watched?.policy.spec.actions.flatMap((step, index) =>
+    step.triggers?.includes(trigger) ? { index, name: step.name, action: actionOf(step).type } : [],
+  );
+  if (!watched || !steps?.length) return [];
+  const workload = healableIn(watched.targets).find(({ ref }) => ref.uid === subjectKey(evidence));
+  const target = targetOf(evidence, watched, input.podsOf(subjectKey(evidence)));
+  if (!workload || !target) return [];
+  const modeOf = (step: PlanStep) => stepMode(input.modeOf(watched.policy), watched.policy, step);
+  const live = steps.map(modeOf).some(isActingMode);
+  const { namespace, name, uid, templateHash } = target.pod;
+  return stepsLeft(
+    steps.filter((step) => (live ? isActingMode(modeOf(step)) : modeOf(step) === 'DryRun')),
+    input.actions.filter(
+      (each) => policyUidOf(each) === policyUid && (each.spec.mode !== 'DryRun') === live,
+    ),
+  ).map((step) => ({
+    policyUid,
+    incident,
+    step,
+    live,
+    needsApproval: modeOf(step) === 'Approve',
+    diagnosis: diagnosisOf(incident, evidence),
+    target: { pod: { namespace, name, uid }, container: target.container, workload: workload.ref },
+    rule: { revision: workload.rollout === null ? workload.update.revision : templateHash },
+  }));
+};
+
+/** The other steps wait while a rule acts, but neither for its approver nor because of how it ended. */
+export const concernsOtherSteps = (record: HealingAction): boolean =>
+  record.spec.rule === undefined || (isOpen(record) && !isAwaitingApproval(record));
+
+/**
+ * Adds the plans of rules. They go first, unless the release is proven bad. The other workloads of an Incident are its
+ * victims, and get none. An unanswered request holds up neither an undo nor the rules of another trigger.
+ */
+export const withRules = (diagnosed: readonly Plan[], input: RuleInput): readonly Plan[] => {
+  const { incident, symptoms, assessment } = input.found;
+  const open = input.actions.filter(isOpen);
+  if (incident === null || !open.every(isAwaitingApproval)) return diagnosed;
+  const asking = open.filter(({ spec }) => spec.rule);
+  const others = diagnosed.filter(
+    ({ step, needsApproval }) =>
+      asking.length === 0 ||
+      (isUndo(step.action) && !(needsApproval && asking.map(actionIdOf).includes(step.action))),
+  );
+  const rules = symptoms
+    .filter(
+      (each) =>
+        subjectKey(each) === incident.spec.subject.workload.uid && !isReportedByCallers(each),
+    )
+    .flatMap((each) => ladderFor(input, each, incident.metadata.name))
+    .sort((a, b) => a.step.index - b.step.index);
+  const first = others.filter(
+    ({ step }) => assessment.releaseVerdict === 'Cause' && isUndo(step.action),
+  );
+  return [...first, ...rules, ...others.filter((each) => !first.includes(each))];
+};
+
+/** Refusals that show a step not to fit, such as a rollback without a recent release. */
+const IMPOSSIBLE = [
+  'NoWayBack',
+  'NotCorroborated',
+  'OwnedByGit',
+  'OwnedByController',
+  'UnsupportedOwner',
+];
+
+const ladderOf = ({ rule, policyUid, diagnosis }: Plan) =>
+  rule && `${policyUid}/${diagnosis.evidence.trigger.trigger}`;
+
+/** Returns the plans that may follow a refused one. The next step of a trigger gets around no pause or limit. */
+export const afterRefusal = (
+  plan: Plan,
+  reason: string,
+  later: readonly Plan[],
+): readonly Plan[] =>
+  plan.rule && !IMPOSSIBLE.includes(reason)
+    ? later.filter((each) => ladderOf(each) !== ladderOf(plan))
+    : later;

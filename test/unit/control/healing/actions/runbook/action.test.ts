@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { runbook } from '../../../../../../src/control/healing/actions/runbook/action.ts';
+import {
+  jobFrom,
+  whyNoRunbook,
+} from '../../../../../../src/control/healing/actions/runbook/cron-job.ts';
+import { takenByRule } from '../../../../../../src/control/healing/execute/rule/rule.ts';
+import { cronJob } from '../../../../../fixtures/runbook.ts';
+import type { Json } from '../../../../../soak/cluster/objects.ts';
+
+const jobFor = (summary: string) => {
+  const named = { name: 'a', namespace: 'a', kind: 'a' };
+  const spec: Json = {
+    target: named,
+    workload: named,
+    incidentRef: named,
+    cause: { trigger: 'a', summary },
+    limits: { timeout: '2m' },
+  };
+  return jobFrom(cronJob(), { record: { name: 'a', untilMs: 0, spec }, nowMs: 0 }).spec;
+};
+
+it('runs one pod once, with a deadline, whatever the template says', () => {
+  const { template, ...rest } = jobFor('');
+  expect(rest).toEqual({
+    backoffLimit: 0,
+    activeDeadlineSeconds: 120,
+    ttlSecondsAfterFinished: 86_400,
+  });
+  expect(template.spec.restartPolicy).toBe('Never');
+});
+
+it('passes any summary so that the kubelet expands nothing in it', () => {
+  const expanded = (value: string) =>
+    value.replace(/\$\$|\$\(KEY\)/g, (found) => (found === '$$' ? '$' : 'secret'));
+  fc.assert(
+    fc.property(fc.string({ unit: fc.constantFrom('$', '(KEY)', '$(KEY)', 'a') }), (summary) => {
+      expect(expanded(jobFor(summary).template.spec.containers[0].env.at(-1).value)).toBe(summary);
+    }),
+  );
+});
+
+it.each<[string, (each: Json) => unknown]>([
+  ['has no annotation', ({ metadata }) => Object.assign(metadata, { annotations: {} })],
+  ['is not suspended', ({ spec }) => Object.assign(spec, { suspend: false })],
+  [
+    'has the summary in a command',
+    ({ spec }) =>
+      Object.assign(spec.jobTemplate.spec.template.spec.containers[0], {
+        args: ['echo $(HOMEOSTAT_SUMMARY)'],
+      }),
+  ],
+])('refuses a CronJob that %s', (_, edit) => {
+  const each = cronJob();
+  expect(whyNoRunbook(each)).toBeNull();
+  edit(each);
+  expect(whyNoRunbook(each)).not.toBeNull();
+});
+
+it.each([
+  ['Crashing', false],
+  ['RouteBackend', true],
+  ['ResponsesStopped', true],
+])('for the outage %s and unauthenticated telemetry, asks: %s', (reason, asks) => {
+  const facts: Json = {
+    params: { cronJob: 'fix' },
+    dependencies: { cronJobs: { items: [cronJob()] } },
+    evidence: { detector: 'Unavailable', outage: { reason } },
+  };
+  expect(typeof takenByRule(runbook)?.approvalReason?.(facts) === 'string').toBe(asks);
+});
