@@ -143,7 +143,12 @@ it('counts the class 5xx as errors, except in the gap of a Recreate', () => {
     .run(120)
     .remove('a-1');
   const podTrouble = { state: 'Starting', text: '', sinceMs: edge.nowMs } as const;
-  edge.put('a-2', { templateHash: 'v2', podReady: false, podTrouble });
+  const created = { templateHash: 'v1', podCreatedAtMs: edge.nowMs };
+  edge.put('a-2', { ...created, podReady: false, podTrouble });
   edge.run(90, (each) => each !== 'c' && { status: 503 });
+  // The last errors of the gap are scraped after the pod is Ready.
+  edge.put('a-2', { ...created, readyAfterMs: 90_000 });
+  edge.run(5, (each) => each !== 'c' && { status: 503 }).run(60);
+  expect(edge.served('a-2')).toMatchObject({ errors: 0 });
   expect(new Set(edge.fired.map(({ subject }) => subject.pod.namespace))).toEqual(new Set(['b']));
 });
