@@ -17,6 +17,8 @@ const LONG_MS = 30_000;
 const BURST_MS = 10_000;
 /** Fewer observations may all lie in one burst, however long the batch. */
 const BURST_SAMPLES = 30;
+/** Consecutive batches with fewer must be bad for two bursts, and have this many together. */
+const STREAK_SAMPLES = 20;
 /** The share of bad observations in an outage. */
 const OUTAGE = 0.9;
 /** Observations over which the share of a fault is averaged besides the newest batch; at least two batches. */
@@ -117,6 +119,8 @@ export class ShareAlarm extends Alarm {
   #lastBadMs = 0;
   /** The observations since the last batch that was above the limit. */
   #since = { samples: 0, bad: 0 };
+  /** The batches in a row that were above the limit, and for how long their excess stands. */
+  #streak: { readonly samples: number; readonly badMs: number } | null = null;
 
   /** The recent share, up to the last batch that was above the limit. */
   get share(): number {
@@ -147,8 +151,10 @@ export class ShareAlarm extends Alarm {
     const ratioFor = (bad: number): number =>
       samples * shareRatio(share, withOdds(limit, 1 / 2), Math.max(slight, bad));
     this.#follow(share, samples, limit);
+    const hasLasted = this.#extendStreak(share - limit, samples, time);
     if (this.state !== 'firing') {
-      const isLasting = samples >= BURST_SAMPLES && share >= limit + BURST_MS / time.lengthMs;
+      const isLasting =
+        hasLasted || (samples >= BURST_SAMPLES && share >= limit + BURST_MS / time.lengthMs);
       this.add(ratioFor(slight), time, { outageRatio: ratioFor(OUTAGE), isLasting });
     } else if (share > slight) {
       this.add(Math.max(ratioFor(slight), ratioFor(this.#share / 2)), time);
@@ -161,6 +167,18 @@ export class ShareAlarm extends Alarm {
     // All bad observations may lie at the start of the batch.
     this.#lastBadMs = Math.round(time.fromMs + share * time.lengthMs);
     if (share > slight) this.#confirmedMs = this.#lastBadMs;
+  }
+
+  /** Returns whether no burst explains the streak. Otherwise frequent scrapes of a quiet service would prove less than rare ones. */
+  #extendStreak(excess: number, samples: number, { lengthMs }: BatchTime): boolean {
+    const before = this.#streak;
+    this.#streak = null;
+    if (excess <= 0 || lengthMs <= BURST_MS || lengthMs >= LONG_MS) return false;
+    this.#streak = {
+      samples: (before?.samples ?? 0) + samples,
+      badMs: (before?.badMs ?? 0) + excess * lengthMs,
+    };
+    return this.#streak.samples >= STREAK_SAMPLES && this.#streak.badMs >= 2 * BURST_MS;
   }
 
   #follow(share: number, samples: number, limit: number): void {
