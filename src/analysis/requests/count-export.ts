@@ -7,7 +7,7 @@ import { Tally } from '../histograms/tally.ts';
 import type { Account } from './account.ts';
 import { hasFailed, kindOfPoint, type Measured, type ReadPoint, readPoint } from './definition.ts';
 import { type MetricCounts, SAME_EXPORT_MS } from './metric-counts.ts';
-import { type Durations, KEPT_MS } from './request-counts.ts';
+import { Durations, KEPT_MS } from './request-counts.ts';
 import type { CountedExport } from './sources.ts';
 import { MAX_AGE_MS } from './traffic/traffic.ts';
 
@@ -110,8 +110,11 @@ export const countExport = (
     .map(({ route, point }) => [route, point.distribution.count] as const);
   store.noteSuspects(process, suspects, { lengthMs, mostProbes: account.mostProbes(lengthMs) + 2 });
   learn(account, store, usable);
-  const durations = store.durationsAt(toMs, account.group.durationsMs(nowMs));
+  const stepMs = account.group.durationsMs(nowMs);
+  const share = store.isShare && usable[0]?.point.distribution;
+  const durations = share ? new Durations(fromMs, toMs) : store.durationsAt(toMs, stepMs);
   const { tally, streams, maybeProbes } = addUp(account, store, usable, durations);
+  if (share) store.addShare(share, durations, stepMs);
   // Probes that the metric cannot distinguish from work must not look like requests that spans missed.
   const doubtful = Math.min(maybeProbes, account.mostProbes(toMs - fromMs));
   const { calls: requests, errors } = tally;

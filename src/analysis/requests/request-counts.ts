@@ -34,6 +34,8 @@ export class Durations {
   #streams: Tally | undefined;
   readonly fromMs: UnixMs;
   readonly toMs: UnixMs;
+  /** Several pods refer to it, so it must not change. */
+  isShared = false;
 
   constructor(fromMs: UnixMs, toMs: UnixMs) {
     this.fromMs = fromMs;
@@ -44,7 +46,20 @@ export class Durations {
     this.#streams ??= new Tally();
     return this.#streams;
   }
+
+  merge(other: Durations): void {
+    this.work.merge(other.work);
+    if (other.#streams) this.streams.merge(other.#streams);
+  }
 }
+
+/** For each export that pods have equal shares of: what it has made of their earlier durations. */
+const SHARED = new WeakMap<object, Map<Durations | undefined, Durations>>();
+
+const intervalAt = (timeMs: UnixMs, lengthMs: number): Durations => {
+  const fromMs = Math.floor(timeMs / lengthMs) * lengthMs;
+  return new Durations(fromMs, fromMs + lengthMs);
+};
 
 /** One pod's requests of the last ten minutes, from one source, by end time. */
 export class RequestCounts {
@@ -92,22 +107,48 @@ export class RequestCounts {
 
   /** Finds the interval that contains a time, or creates one of `lengthMs`. */
   durationsAt(timeMs: UnixMs, lengthMs: number): Durations {
-    for (let at = this.#durations.length - 1; at >= 0; at -= 1) {
-      const each = this.#durations[at]!;
-      if (timeMs >= each.fromMs && timeMs < each.toMs && each.toMs - each.fromMs <= lengthMs)
-        return each;
+    return this.#find(timeMs, lengthMs, false) ?? this.#keep(intervalAt(timeMs, lengthMs));
+  }
+
+  /**
+   * Adds the pod's share of a Service's durations. They are most of a pod's memory, so equal pods keep one copy.
+   * @param key the same object for all pods that get this share
+   */
+  addShare(key: object, share: Durations, lengthMs: number): void {
+    const before = this.#find(share.toMs, lengthMs, true);
+    const sums = SHARED.get(key) ?? new Map<Durations | undefined, Durations>();
+    let sum = sums.get(before);
+    if (sum === undefined) {
+      sum = intervalAt(share.toMs, before ? before.toMs - before.fromMs : lengthMs);
+      sum.isShared = true;
+      if (before) sum.merge(before);
+      sum.merge(share);
+      SHARED.set(key, sums.set(before, sum));
     }
-    const fromMs = Math.floor(timeMs / lengthMs) * lengthMs;
-    const made = new Durations(fromMs, fromMs + lengthMs);
-    const isKept = (each: Durations): boolean =>
-      Math.abs(each.fromMs - fromMs) <= KEPT_MS + lengthMs;
-    this.#durations = [...this.#durations.filter(isKept), made];
-    return made;
+    this.#keep(sum, before);
   }
 
   /** The intervals that overlap a time range. */
   durations(fromMs: UnixMs, toMs: UnixMs): readonly Durations[] {
     return this.#durations.filter((each) => each.toMs > fromMs && each.fromMs < toMs);
+  }
+
+  #find(timeMs: UnixMs, lengthMs: number, isShared: boolean): Durations | undefined {
+    for (let at = this.#durations.length - 1; at >= 0; at -= 1) {
+      const each = this.#durations[at]!;
+      const fits =
+        timeMs >= each.fromMs && timeMs < each.toMs && each.toMs - each.fromMs <= lengthMs;
+      if (fits && each.isShared === isShared) return each;
+    }
+    return undefined;
+  }
+
+  #keep(made: Durations, replaced?: Durations): Durations {
+    const { fromMs, toMs } = made;
+    const isKept = (each: Durations): boolean =>
+      each !== replaced && Math.abs(each.fromMs - fromMs) <= KEPT_MS + toMs - fromMs;
+    this.#durations = this.#durations.filter(isKept).concat(made);
+    return made;
   }
 
   #cover(fromMs: UnixMs, toMs: UnixMs): void {
