@@ -162,7 +162,7 @@ export class RelayedSpans {
     const route = onlyService(bestOf(routes));
     if (route === undefined) return undefined;
     const backend = this.#backendOf(route);
-    // Such a rule also matches the requests of routes that are not watched, such as Traefik's own kind.
+    // Such a rule also matches the requests of routes that are not watched, such as those in a proxy's own files.
     const isVague = route.rule.host === '' || route.rule.host.startsWith('*');
     if (isVague && backend.pods.some(({ podReady }) => podReady)) return undefined;
     return { backend, servedBy: proxy.hasCalled || call?.host ? 'none' : 'unknown' };

@@ -14,7 +14,13 @@ const SEPARATED = [
 ];
 
 /** What Traefik and Envoy Gateway call the backend of a rule. Traefik merges consecutive hyphens. */
-const namesOf = ({ namespace, name, rule: { port, httpRoute } }: Route): readonly string[] => {
+const namesOf = ({
+  namespace,
+  name,
+  rule: { port, httpRoute, traefikNames },
+}: Route): readonly string[] => {
+  if (traefikNames)
+    return traefikNames.map((each) => `${each.replace(/[-.]+/g, '-')}@kubernetescrd`);
   const joined = (end: string) => `${namespace}-${name}-${end}`.replace(/-+/g, '-');
   if (httpRoute === undefined) return [joined(`${port}@kubernetes`)];
   return [

@@ -131,7 +131,7 @@ export interface ServiceFacts {
 
 export type ServiceName = Pick<ServiceFacts, 'name' | 'namespace'>;
 
-/** One host, path and backend of an Ingress or an HTTPRoute. */
+/** One host, path and backend of an Ingress, HTTPRoute or IngressRoute. */
 export interface RouteRule {
   /** Empty: any. */
   readonly host: string;
@@ -141,6 +141,8 @@ export interface RouteRule {
   readonly service: string;
   readonly port: string;
   readonly httpRoute?: { readonly name: string; readonly index: number };
+  /** What Traefik's metrics call the rule of an IngressRoute, and its backend, before punctuation becomes hyphens. */
+  readonly traefikNames?: readonly string[];
 }
 
 /** A change of the Services that the analysis worker may know of, or all routes to those of a namespace. */

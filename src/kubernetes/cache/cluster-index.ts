@@ -162,6 +162,8 @@ export class ClusterIndex implements ClusterState {
       this.routes.seeRoute('Ingress', namespace, name, object),
     httproutes: ({ namespace, name }, object) =>
       this.routes.seeRoute('HTTPRoute', namespace, name, object),
+    ingressroutes: ({ namespace, name }, object) =>
+      this.routes.seeRoute('IngressRoute', namespace, name, object),
     healingactions: ({ namespace, name }, object) => {
       this.#actions.set(namespace, name, object && parseHealingAction(object));
     },

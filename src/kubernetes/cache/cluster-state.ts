@@ -96,6 +96,7 @@ export const LOGGED = [
   logged('gateway.networking.k8s.io', 'httproutes', 'HTTPRoute'),
   logged('networking.k8s.io', 'ingresses', 'Ingress'),
   logged('networking.k8s.io', 'networkpolicies', 'NetworkPolicy'),
+  { ...logged('traefik.io', 'ingressroutes', 'IngressRoute'), version: 'v1alpha1' },
 ] as const;
 
 /** The collections that are always watched, by plural resource name. */
@@ -204,7 +205,7 @@ export interface ClusterState {
   services(): readonly ServiceFacts[];
   /** Whether these resources of a namespace are being watched, so that what is missing does not exist. */
   isCurrent(resources: readonly string[], namespace: string): boolean;
-  /** Ingresses and HTTPRoutes. */
+  /** Ingresses, HTTPRoutes and IngressRoutes. */
   readonly routes: Pick<RouteIndex, 'in' | 'brokenIn' | 'hasService'>;
   /** What changed since the last call. There can be only one caller, because the call clears the changes. */
   takeChanges(): StateChanges;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The Services of its own namespace to which an Ingress or an HTTPRoute sends requests. */
+/** The Services of its own namespace to which an Ingress, HTTPRoute or IngressRoute sends requests. */
 import { at, listAt, textAt } from './raw-json.ts';
 
 export interface Backend {
@@ -26,20 +26,27 @@ export const ingressBackends = (raw: object): readonly Backend[] =>
       return { service: textAt(each, 'name'), port, ...(isIdle && { isIdle }) };
     });
 
-export const isOwnService = (httpRoute: object, backendRef: unknown): boolean =>
+/** To Traefik, a name with `@` is that of another provider. */
+export const isOwnService = (route: object, backendRef: unknown): boolean =>
+  !textAt(backendRef, 'name').includes('@') &&
   ['', 'Service'].includes(textAt(backendRef, 'kind')) &&
   ['', 'core'].includes(textAt(backendRef, 'group')) &&
-  ['', textAt(httpRoute, 'metadata', 'namespace')].includes(textAt(backendRef, 'namespace'));
+  ['', textAt(route, 'metadata', 'namespace')].includes(textAt(backendRef, 'namespace'));
 
-export const httpRouteBackends = (raw: object): readonly Backend[] =>
-  listAt(raw, 'spec', 'rules')
-    .flatMap((rule) => listAt(rule, 'backendRefs'))
-    .filter((each) => isOwnService(raw, each))
-    .map((each) => ({
-      service: textAt(each, 'name'),
-      port: at(each, 'port'),
-      ...(at(each, 'weight') === 0 && { isIdle: true }),
-    }));
+const referencesIn =
+  (rules: string, references: string) =>
+  (raw: object): readonly Backend[] =>
+    listAt(raw, 'spec', rules)
+      .flatMap((rule) => listAt(rule, references))
+      .filter((each) => isOwnService(raw, each))
+      .map((each) => ({
+        service: textAt(each, 'name'),
+        port: at(each, 'port'),
+        ...(at(each, 'weight') === 0 && { isIdle: true }),
+      }));
+
+export const httpRouteBackends = referencesIn('rules', 'backendRefs');
+export const ingressRouteBackends = referencesIn('routes', 'services');
 
 const MAX_BACKENDS = 64;
 
@@ -48,7 +55,11 @@ export const backendKey = ({ service, port }: Backend): string => `${service}:${
 /** The distinct backends that get requests. */
 export const backendsOf = (raw: object): { readonly backends: readonly Backend[] } => {
   if (!('spec' in raw)) return { backends: listAt(raw, 'backends') as readonly Backend[] };
-  const used = [...ingressBackends(raw), ...httpRouteBackends(raw)].filter(({ isIdle }) => !isIdle);
+  const used = [
+    ...ingressBackends(raw),
+    ...httpRouteBackends(raw),
+    ...ingressRouteBackends(raw),
+  ].filter(({ isIdle }) => !isIdle);
   return {
     backends: [...new Map(used.map((each) => [backendKey(each), each])).values()].slice(
       0,

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Which requests an Ingress or an HTTPRoute takes. No rule is left out, since its requests would count for another. */
+/** Which requests an Ingress, HTTPRoute or IngressRoute takes. No rule is left out, since its requests would count for another. */
+import { hash } from 'node:crypto';
 import type { RouteRule } from '../../base/domain/entity.ts';
 import { at, listAt, textAt } from './raw-json.ts';
 import { isOwnService } from './route-backends.ts';
@@ -38,6 +39,38 @@ const ofHttpRoute = (raw: object, rule: unknown, index: number): readonly RouteR
     });
 };
 
+/** Each pair of a host and a path is a rule, and the API server limits neither. */
+const MAX_MATCHERS = 16;
+
+/** The arguments of a matcher, such as Host(`a`, `b`). With a negation, or too many of them, anything may match. */
+const argumentsOf = (match: string, matcher: RegExp): readonly string[] => {
+  const calls = [...match.matchAll(matcher)].filter(([, negation]) => !negation);
+  const all = calls.flatMap(([, , list = '']) => list.match(/[^`",\s]+/g) ?? []);
+  return all.length === 0 || all.length > MAX_MATCHERS || match.includes('!(')
+    ? ['']
+    : [...new Set(all)];
+};
+
+/** Source: traefik, pkg/provider/kubernetes/crd/kubernetes_http.go. */
+const ofIngressRoute = (raw: object, route: unknown): readonly RouteRule[] => {
+  const [namespace, name] = ['namespace', 'name'].map((key) => textAt(raw, 'metadata', key));
+  const match = textAt(route, 'match');
+  const ofRule = `${namespace}-${name}-${hash('sha256', match).slice(0, 20)}`;
+  const hosts = argumentsOf(match, /(!?)\bHost\(([^()]*)\)/g);
+  const paths = argumentsOf(match, /(!?)\bPath(?:Prefix)?\(([^()]*)\)/g).map(prefixOf);
+  return listAt(route, 'services')
+    .filter((each) => at(each, 'weight') !== 0)
+    .slice(0, MAX_MATCHERS)
+    .flatMap((backend) => {
+      const service = isOwnService(raw, backend) ? textAt(backend, 'name') : '';
+      const port = String(at(backend, 'port'));
+      const traefikNames = [ofRule, ...(service ? [`${namespace}-${service}-${port}`] : [])];
+      return hosts.flatMap((host) =>
+        paths.map((path) => ({ host: host.toLowerCase(), path, service, port, traefikNames })),
+      );
+    });
+};
+
 /** Also reads what a watch has kept of the object. */
 export const rulesOf = (raw: object): readonly RouteRule[] => {
   if (!('spec' in raw)) return listAt(raw, 'rules') as readonly RouteRule[];
@@ -49,5 +82,6 @@ export const rulesOf = (raw: object): readonly RouteRule[] => {
       ),
       ...ofHttpRoute(raw, rule, index),
     ])
+    .concat(listAt(raw, 'spec', 'routes').flatMap((each) => ofIngressRoute(raw, each)))
     .concat(fallback ? ofIngress('', '', fallback) : []);
 };

@@ -394,6 +394,7 @@ const WATCHED_PARTS: Readonly<Record<string, (raw: object) => Fields>> = {
   jobs: watchedJob,
   ingresses: watchedRoute,
   httproutes: watchedRoute,
+  ingressroutes: watchedRoute,
   replicasets: (raw) => identityOf(raw, 'labels', 'annotations', 'ownerReferences'),
   services: (raw) => ({
     ...identityOf(raw),

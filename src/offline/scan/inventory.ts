@@ -35,7 +35,8 @@ const AROUND_PODS: readonly ResourceType[] = [
   ...WATCHED.filter(({ group, kind }) => !group.includes('.') && !isHealable(kind)).filter(
     ({ kind }) => kind !== 'Pod' && kind !== 'Namespace',
   ),
-  ...LOGGED,
+  // The role `view` does not cover them, and a scan reads other projects' kinds only where they are installed.
+  ...LOGGED.filter(({ kind }) => kind !== 'IngressRoute'),
 ];
 
 export const OF_PLATFORM: readonly ResourceType[] = [...PLATFORM_KINDS, ...SCAN_ONLY_KINDS];

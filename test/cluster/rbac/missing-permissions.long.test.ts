@@ -73,7 +73,7 @@ const ONLY_TO_SCALE =
   /quorumgroups|endpoints|releaseverdicts|trackrecords|replicaholds|podautoscalers|scaledobjects|resize|rollouts|controllerrevisions|fluxcd|applications|\/scale\./;
 /** Without these, an Incident says that their changes are unknown, or the log that their faults are. */
 const ONLY_LOGGED =
-  /httproutes|ingresses|limitranges|resourcequotas|webhookconfigurations|apiservices|^own incidents/;
+  /httproutes|ingressroutes|ingresses|limitranges|resourcequotas|webhookconfigurations|apiservices|^own incidents/;
 const removed = ofLength(
   allGrants.filter((each) => TELLING.has(titleOf(each))),
   allGrants.filter(

@@ -9,7 +9,13 @@ import { ARGO_HASH } from '../argo-rollout.ts';
 import { configurationOf, settingsOf } from '../configuration.ts';
 import { isControlPlane, nodeFacts } from '../placement.ts';
 import { at, listAt, textAt, textsAt } from '../raw-json.ts';
-import { type Backend, backendKey, httpRouteBackends, ingressBackends } from '../route-backends.ts';
+import {
+  type Backend,
+  backendKey,
+  httpRouteBackends,
+  ingressBackends,
+  ingressRouteBackends,
+} from '../route-backends.ts';
 import { selectingService, selectorAt } from '../selecting-facts.ts';
 import { type Fields, type Group, groupOf, shown } from './fields.ts';
 
@@ -245,6 +251,7 @@ export const ADAPTERS = new Map<string, readonly [string, ...Adapter[]]>([
   ['services', ['Service', service]],
   ['ingresses', ['Ingress', route(ingressBackends)]],
   ['httproutes', ['HTTPRoute', route(httpRouteBackends)]],
+  ['ingressroutes', ['IngressRoute', route(ingressRouteBackends)]],
   ['networkpolicies', ['NetworkPolicy', networkPolicy]],
   ['resourcequotas', ['ResourceQuota', quota]],
   ['limitranges', ['LimitRange', quota]],

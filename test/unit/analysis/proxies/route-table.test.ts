@@ -32,6 +32,25 @@ const ROUTES = {
       },
     },
   ],
+  blog: [
+    {
+      metadata: { name: 'test.route', namespace: 'blog' },
+      spec: {
+        routes: [
+          { match: 'Host(`foo.com`) && PathPrefix(`/bar`)', services: [CART] },
+          {
+            match: '(Host(`foo.com`) || Host(`Foo.org`)) && !Path(`/bar`)',
+            services: [
+              { name: 'web', port: 'http' },
+              { ...CART, weight: 0 },
+            ],
+          },
+          { match: 'Host(`foo.com`) && Path(`/api`)', services: [{ name: 'api@internal' }] },
+          { match: 'Host(`foo.net`)', services: [{ ...CART, namespace: 'shop' }] },
+        ],
+      },
+    },
+  ],
   'shop-eu': [ingress('both.example', '/', 'web'), ingress('shop.example', '/eu', 'web')],
 };
 const table = new RouteTable();
@@ -46,6 +65,10 @@ it.each([
   ['shop_svc_web_80', 'shop/web'],
   ['shop/web/80/da39a3ee5e', 'shop/web'],
   ['shop/web', 'shop/web'],
+  // The hash that Traefik's own tests expect for this rule.
+  ['blog-test-route-6b204d94623b3df4370c@kubernetescrd', 'blog/cart'],
+  ['blog-web-http@kubernetescrd', 'blog/web'],
+  ['shop-cart-80@kubernetescrd', undefined],
   ['shop-eu-web-80@kubernetes', undefined],
   ['shop-web-80@file', undefined],
   ['httproute/shop/main/rule/1', undefined],
@@ -62,6 +85,10 @@ it.each([
   ['de.shop.example', '/', 'shop/eu-web'],
   ['cart.example', '/', 'shop/cart'],
   ['cart.example', '/other', undefined],
+  ['foo.com', '/bar/7', 'blog/cart'],
+  ['foo.org', '/', 'blog/web'],
+  ['foo.com', '/api', undefined],
+  ['foo.net', '/', undefined],
   ['both.example', '/', undefined],
   ['unknown.example', '/', undefined],
 ])('resolves a request for %s%s to %s', (host, path, expected) => {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds routes to a Service that no workload serves any more. One that is scaled to zero is taken to rest on purpose. Pure. */
 import type { ServiceFacts, WorkloadRef } from '../../../../base/domain/entity.ts';
+import { LOGGED } from '../../../../kubernetes/cache/cluster-state.ts';
 import { fitsLabels, selectedBy } from '../availability/services.ts';
 import { serviceOf } from './backends.ts';
 import { kubectl, type PlatformFinding, type View } from './finding.ts';
@@ -34,7 +35,8 @@ export const emptyRoutes = (view: View): readonly PlatformFinding[] =>
   [...view.namespaces].filter(view.sees).flatMap((namespace) =>
     view.state.routes.in(namespace).flatMap(({ kind, name, backends }) => {
       const { changedAtMs, isAbandoned } = view;
-      const apiVersion = `${kind === 'Ingress' ? '' : 'gateway.'}networking.k8s.io/v1`;
+      const type = LOGGED.find((each) => each.kind === kind);
+      const apiVersion = `${type?.group}/${type?.version}`;
       const object = { apiVersion, kind, namespace, name, uid: '' };
       const empty = backends
         .flatMap(({ service }) => serviceOf(view.state, namespace, service) ?? [])
