@@ -50,6 +50,8 @@ export interface EdgeSpec {
   readonly serviceLabel: 'service' | 'exported_service';
   /** The chart value `actOnAllRequestSources` is not set. */
   readonly isAdvisory?: true;
+  /** The analysis does not trust Traefik's namespace. */
+  readonly isUntrusted?: true;
 }
 
 /** A workload with its Service and its program. */

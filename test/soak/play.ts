@@ -206,7 +206,10 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
     notifier: recorder.notifier,
     git: world.git?.hosts,
     scrapes: telemetry.scrapes,
-    sources: { trustedNamespaces: [PROXY], actsOnAllSources: !episode.edge?.isAdvisory },
+    sources: {
+      trustedNamespaces: episode.edge?.isUntrusted ? [] : [PROXY],
+      actsOnAllSources: !episode.edge?.isAdvisory,
+    },
     storesPlots: options.tape !== undefined,
     complain: (message: string) =>
       recorder.complaints.set(message, recorder.complaints.get(message) ?? world.nowS),

@@ -14,6 +14,7 @@ import { releaseEvidence, whyCleared } from './release/evidence.ts';
 import { releaseFactsOf } from './release/facts.ts';
 import type { Situation } from './situation.ts';
 import { situationOf } from './situation.ts';
+import { withUnattributedFailures } from './unattributed-failures.ts';
 import { withUnobservedStores } from './unobserved-stores.ts';
 
 /** How long a diagnosis is cached. Signals change in slots of 5 s. */
@@ -132,9 +133,9 @@ export class DiagnosisCache {
     if (Math.abs(nowMs - this.#madeMs) >= keptMs) {
       const situation = situationOf(this.#use, nowMs);
       this.#situation = situation;
-      this.#disturbances = disturbancesOf(situation).map((each) =>
-        withUnobservedStores(this.#alternatives.addTo(each), this.#use, nowMs),
-      );
+      this.#disturbances = disturbancesOf(situation)
+        .map((each) => withUnobservedStores(this.#alternatives.addTo(each), this.#use, nowMs))
+        .map((each) => withUnattributedFailures(each, this.#use));
       this.#madeMs = nowMs;
       this.#firing = firing;
     }

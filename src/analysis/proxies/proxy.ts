@@ -31,6 +31,8 @@ export class ReverseProxy {
   hasCalled = false;
   /** Missing: its pods are not watched. */
   workload: WorkloadRef | undefined;
+  /** When its spans last showed a failure that may be a backend's. */
+  passedOnMs: UnixMs = Number.NEGATIVE_INFINITY;
   heardMs: UnixMs = 0;
   /** When its latest release began. */
   releasedMs: UnixMs = Number.NEGATIVE_INFINITY;

@@ -19,7 +19,7 @@ import { Span } from '../core/span.ts';
 import type { Use } from '../core/stores.ts';
 import { GraphStore } from '../graph/graph-store.ts';
 import { CLIENT_CLOSED } from '../requests/status-codes.ts';
-import { type Backend, backendOf } from './backend.ts';
+import { type Backend, backendOf, isUnanswered } from './backend.ts';
 import type { Proxies } from './proxies.ts';
 import type { ReverseProxy } from './proxy.ts';
 import { bestOf, onlyService, type Route, type RouteTable } from './route-table.ts';
@@ -127,6 +127,8 @@ export class RelayedSpans {
     const status = span.has(SPAN_TRAIT.abandoned)
       ? CLIENT_CLOSED
       : Number(span.attribute(CONCURRENCY_ATTRIBUTE.status));
+    if (isProxy && (isUnanswered(status) || (call && status >= 500)))
+      proxy.passedOnMs = proxy.heardMs;
     const routes = this.#routes.matching(...targetOf(span));
     const [first] = routes;
     if (!(status >= 100 && status < 600 && first && proxy.mayReportOn(first.namespace)))

@@ -46,7 +46,12 @@ export class AccountGroup {
     messages: new SpanCompleteness(),
   };
   /** Present if the workload may be a proxy. The errors and durations in its metrics are then those of its backends. */
-  proxy?: { readonly isOnlyWitness: boolean };
+  proxy?: {
+    readonly isOnlyWitness: boolean;
+    readonly isSuspect: boolean;
+    readonly isTrusted: boolean;
+    readonly passedOnMs: UnixMs;
+  };
   /** Time of the last query that needs durations in short steps. */
   scaledMs: UnixMs = Number.NEGATIVE_INFINITY;
 
