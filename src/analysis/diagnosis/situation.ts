@@ -113,8 +113,20 @@ const withoutCallerReports = (firing: readonly Evidence[]): readonly Evidence[] 
   );
 };
 
+/** A proxy's counts stand in for those of the pods, so requests that hang look like error responses. */
+const hangsBehindProxy = (evidence: Evidence, ledger: RequestLedger): boolean => {
+  const [uid, fromMs] = [subjectKey(evidence), beganAtMs(evidence)];
+  const toMs = ledger.callers.find(uid)?.abandonedMs ?? 0;
+  if (evidence.detector !== 'ErrorRate' || toMs <= fromMs || !ledger.isCountedByProxy(uid))
+    return false;
+  const untilMs = Math.max(toMs, evidence.window.toMs);
+  const totals = ledger.callers.totals(uid, fromMs, untilMs, untilMs);
+  return totals !== null && 2 * totals.hung > totals.errors;
+};
+
 /** The calls of a proxy are not among the signals, which would show this. */
 const silenceToProxy = (evidence: Evidence, use: Use): 'silence' | undefined => {
+  if (hangsBehindProxy(evidence, use(RequestLedger))) return 'silence';
   const counts = use(RequestLedger).callers.find(subjectKey(evidence));
   const [silentMs, answeredMs] = [counts?.silentToProxyMs ?? 0, counts?.errorResponsesMs ?? 0];
   return isReportedByCallers(evidence) && silentMs > Math.max(answeredMs, beganAtMs(evidence))

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/** A proxy shows that a workload responds with errors, but not what it calls. Its database may be the cause. */
+/** A proxy or a client library shows that a workload responds with errors, but not what it calls. Its database may be the cause. */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { Disturbance, Suspect } from '../../base/domain/disturbance.ts';
 import { hasOrdinals } from '../../base/domain/workload-kinds.ts';
 import type { Use } from '../core/stores.ts';
+import { isNewerExporter } from '../proxies/advisory.ts';
 import { RequestLedger } from '../requests/ledger.ts';
 import { WorkloadStore } from '../workloads/workload-store.ts';
 
@@ -15,7 +16,9 @@ export const withUnobservedStores = (found: Disturbance, use: Use, nowMs: UnixMs
   const [{ party, kind, probability }, second] = found.suspects;
   if (party.workload === null || kind !== 'Code' || found.doubt === null || second) return found;
   const [{ uid, namespace }, ledger] = [party.workload, use(RequestLedger)];
-  if (!ledger.isCountedByProxy(uid)) return found;
+  const has = (isNewer: boolean): boolean =>
+    ledger.hasSource(uid, ({ via }) => isNewerExporter(via) === isNewer, nowMs);
+  if (!ledger.isCountedByProxy(uid) && (has(false) || !has(true))) return found;
   const stores = [...use(WorkloadStore).inNamespace(namespace)].filter(
     (each) => hasOrdinals(each.kind) && !ledger.hasSource(each.uid, () => true, nowMs),
   );

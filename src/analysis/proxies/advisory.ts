@@ -20,8 +20,11 @@ const ALWAYS_ACTED_ON: ReadonlySet<string> = new Set([
   'spanmetrics',
 ]);
 
+export const isNewerExporter = (via: string | undefined): boolean =>
+  via !== undefined && !ALWAYS_ACTED_ON.has(via);
+
 const needsConsent = ({ series: { via, quantity } }: MetricPoint): boolean =>
-  via !== undefined && REQUEST_METRICS.has(quantity) && !ALWAYS_ACTED_ON.has(via);
+  isNewerExporter(via) && REQUEST_METRICS.has(quantity);
 
 /** Marks the points of all other exporters, or drops them if their workload has a source that is acted on. */
 export const markAdvisory = (

@@ -67,6 +67,8 @@ export class CallerCounts {
   errorResponsesMs: UnixMs = 0;
   /** Until when a proxy that is in no call graph got no response. */
   silentToProxyMs: UnixMs = 0;
+  /** Until when the clients of such a proxy gave up waiting. Unlike a 504, a backend cannot have sent that. */
+  abandonedMs: UnixMs = 0;
   readonly #traced = ringOf(5);
   readonly #awaited = new Map<number, { readonly timeMs: UnixMs; readonly weight: number }>();
   readonly #counted = new Map<

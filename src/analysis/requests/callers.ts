@@ -137,6 +137,7 @@ export class Callers {
       count * Number(isFailed || isErrorResponse),
       count * Number(isFailed && hasHung),
     ];
+    if (isOfProxy && end === 'caller' && hung > 0) callee.counts.abandonedMs = toMs;
     callee.counts.addCounted(source, {
       fromMs,
       toMs,

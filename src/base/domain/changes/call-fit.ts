@@ -82,6 +82,14 @@ const isGuessedRelease = ({ fault }: Question): boolean =>
   !fault.isConfirmed &&
   fault.detectors?.every((each) => each === 'ErrorRate') === true;
 
+/** No trace shows the calls, but the settings of the cause name the workload, and the fault began as that stopped. */
+export const stopsDependency = ({ change, role, isAddressed, fault }: Question): boolean =>
+  role === 'other' &&
+  isAddressed === true &&
+  isRemoval(change) &&
+  (mayBeAnywhere(fault) || isKind(fault, 'Silent')) &&
+  Math.abs(fault.onsetMs - change.atMs) <= AFTER_MS.reported;
+
 export const cutsOffCalls = (asked: Question): boolean =>
   reroutes(asked) &&
   (asked.role === 'cause'

@@ -16,6 +16,7 @@ import {
   mayMisroute,
   precedesCutOff,
   removesCallee,
+  stopsDependency,
 } from './call-fit.ts';
 import type { Candidate, FaultFacts, Question } from './facts.ts';
 import { addedReplicas, hasExactReason, leadsToReason, touches } from './outage-fit.ts';
@@ -144,7 +145,7 @@ const CHECKS = [
   ['ReleaseMetReason', 'Possible', isSuspectedRelease],
   ['OtherReason', 'Unproven', ({ fault }) => hasExactReason(fault)],
   ['RemovesCallee', 'Certain', removesCallee],
-  ['CutsOffCalls', 'Likely', cutsOffCalls],
+  ['CutsOffCalls', 'Likely', (asked) => cutsOffCalls(asked) || stopsDependency(asked)],
   ['BlocksCalls', 'Likely', blocksCalls],
   ['ScaledDown', 'Likely', isScaledDown],
   ['ReleaseBeforeOutage', 'Likely', isReleaseBeforeOutage],

@@ -162,6 +162,14 @@ const OF_PLAIN_FAILURE = {
           (kind) => isOfChange(kind) || isOfEnvironment(kind) || FAILS_CALLERS.includes(kind ?? ''),
         ),
   ],
+  // A new pod gets the same volume, and may not even start if that is full.
+  fullVolume: [
+    REPAIR_MS,
+    (input) =>
+      !isConfirmed(input) &&
+      input.disturbance?.suspects[0].kind === 'Code' &&
+      input.pods.some(({ writableVolume }) => writableVolume !== undefined),
+  ],
   // Replicas that run into a bug together share what sets it off: a flag, data or a request.
   sharedInput: [REPAIR_MS, (input) => input.pods.length > 1 && hasError(input, 'ProgramBug')],
 } satisfies Record<string, Explanation>;

@@ -189,6 +189,12 @@ const stepFor = (suspect: Suspect, { podsOf, symptoms }: AdviceFacts): Step => {
     return withVerb({ check: 'it has no pods; check its replicas and Events' }, 'describe');
   const pod = pods && decisivePod(suspect, pods);
   if (pod) return podStep(pod);
+  const volume = pods?.[0]?.facts.writableVolume;
+  if (kind === 'Code' && volume !== undefined)
+    return withVerb(
+      { check: `check that volume ${volume} is not full, and ${step.check}`, fix: step.check },
+      command,
+    );
   const isRefused = symptoms.some(
     (each) => isRefusedToCallers(each) && subjectKey(each) === workload.uid,
   );

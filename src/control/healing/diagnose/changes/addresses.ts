@@ -12,6 +12,7 @@ import {
   settingsOf,
 } from '../../../../kubernetes/objects/configuration.ts';
 import { at, listAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { fitsLabels } from '../../detect/availability/services.ts';
 
 export interface Needs {
   readonly configMaps: readonly string[];
@@ -35,17 +36,20 @@ export const needsOf = (versions: Versions, workload: ObjectName, beforeMs: Unix
 
 /** Returns the test for a workload behind one of the hosts. */
 export const addressedBy = (
-  state: Pick<ClusterState, 'services' | 'podsOf'>,
+  state: Pick<ClusterState, 'services' | 'podsOf' | 'workloads'>,
   namespace: string,
   { hosts }: Needs,
 ): ((workloadUid: string) => boolean) => {
   const services = state
     .services()
     .filter((each) => each.namespace === namespace && hosts.has(each.name));
+  const stopped = state.workloads(namespace).filter((each) => each.desiredReplicas === 0);
   return (uid) =>
-    services.some(({ selector }) =>
-      state
-        .podsOf(uid)
-        .some(({ facts }) => selectorMatches({ matchLabels: selector }, facts.labels)),
+    services.some(
+      (service) =>
+        stopped.some((each) => each.ref.uid === uid && fitsLabels(service, each)) ||
+        state
+          .podsOf(uid)
+          .some(({ facts }) => selectorMatches({ matchLabels: service.selector }, facts.labels)),
     );
 };
