@@ -194,6 +194,59 @@ describe('an application that reports nothing itself', () => {
   });
 });
 
+describe('at one request a second', () => {
+  const play = async (fault: Event, wiki: Partial<Service>, edge: Partial<Episode['edge']>) => {
+    const episode = episodeOf([{ ...fault, atS: 180, forS: 100 }], {
+      rps: 1,
+      replicas: 1,
+      calls: [DATABASE.name],
+      ...wiki,
+    });
+    const run = await examine({
+      ...episode,
+      services: episode.services.filter((each) => each !== FORUM),
+      intervals: { ...episode.intervals, scrapeS: 15 },
+      edge: { ...episode.edge!, addRoutersLabels: false, ...edge },
+    });
+    const causes = run.recorder.incidents
+      .filter(({ object }) => !edge?.isUntrusted || object.metadata.namespace === PROXY)
+      .flatMap(({ object }) => object.status?.diagnosis?.cause ?? []);
+    const fixes = fixesOf(run).map(({ type, service }) => `${type} ${service}`);
+    return { found: [`${causes[0]?.kind} ${causes[0]?.name}`, ...fixes], story: storyOf(run) };
+  };
+
+  it.each<[string[], Event, Partial<Service>]>([
+    [['Rollout wiki', 'rollback wiki'], event('failing-image', ''), {}],
+    [['Scaling wiki-db', 'revert wiki-db'], event('database', 'stopped'), {}],
+    [['Silent wiki', 'restartWorkload wiki'], event('run-time', 'frozen'), { probes: 'none' }],
+    // A full volume looks the same.
+    [
+      ['Code wiki'],
+      event('run-time', 'revoked-login'),
+      { store: { kind: 'Deployment', hasClaim: true } },
+    ],
+  ])("Traefik's metrics alone lead to %j", async (expected, fault, wiki) => {
+    const { found, story } = await play(
+      fault,
+      { telemetry: 'cadvisor', ...wiki },
+      { telemetry: 'prometheus' },
+    );
+    expect(found, story).toEqual(expected);
+  });
+
+  it.each<[string, Event, Partial<Service>]>([
+    ['Upstream traefik', event('operation', 'upgrade'), { strategy: 'recreate', startS: 95 }],
+    ['Code wiki', event('run-time', 'revoked-login'), {}],
+  ])('the spans of an untrusted Traefik lead to %s, and to no fix', async (cause, fault, wiki) => {
+    const { found, story } = await play(
+      fault,
+      { telemetry: 'none', ...wiki },
+      { isUntrusted: true },
+    );
+    expect(found, story).toEqual([cause]);
+  });
+});
+
 /** Instead of the previous template, it writes the bad one again. */
 const restartsInstead = (request: ApiRequest): ApiRequest =>
   request.resource === 'deployments' && request.verb === 'patch'

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
+import { RequestLedger } from '../../../../src/analysis/requests/ledger.ts';
 import { Edge, type Signal } from './edge.ts';
 
 const failing =
@@ -90,6 +91,21 @@ it("does not give a recreated pod a share of its predecessor's requests", () => 
   edge.put('a-2', { templateHash: 'v2', podCreatedAtMs: edge.nowMs + 3_000 }).run(5);
   edge.run(60, (each) => each === 'a' && { status: 500 });
   expect(edge.served('a-2')).toMatchObject({ requests: 60, errors: 60 });
+});
+
+it('keeps one copy of the durations that pods share, and counts them once', () => {
+  const edge = new Edge(['metrics']).run(20).put('a-2').run(120, failing(500, 'a'));
+  const [first = [], second = []] = ['a-1', 'a-2'].map((uid) =>
+    edge.engine
+      .use(RequestLedger)
+      .find(uid)
+      ?.sources.get('requests')
+      ?.lastMetric?.durations(0, Infinity),
+  );
+  expect(first.at(-1)).toBe(second.at(-1));
+  expect([first, second].map((all) => all.reduce((sum, { work }) => sum + work.calls, 0))).toEqual([
+    160, 120,
+  ]);
 });
 
 it('counts a request for the pod that the span names', () => {
