@@ -207,3 +207,7 @@
 - apiGroups: [source.toolkit.fluxcd.io]
   resources: [ocirepositories]
   verbs: [get]
+# What changed before an Incident.
+- apiGroups: [traefik.io]
+  resources: [ingressroutes]
+  verbs: [list, watch]
