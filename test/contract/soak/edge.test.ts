@@ -205,6 +205,7 @@ describe('at one request a second', () => {
     const run = await examine({
       ...episode,
       services: episode.services.filter((each) => each !== FORUM),
+      approverS: null,
       intervals: { ...episode.intervals, scrapeS: 15 },
       edge: { ...episode.edge!, addRoutersLabels: false, ...edge },
     });
@@ -234,16 +235,12 @@ describe('at one request a second', () => {
     expect(found, story).toEqual(expected);
   });
 
-  it.each<[string, Event, Partial<Service>]>([
-    ['Upstream traefik', event('operation', 'upgrade'), { strategy: 'recreate', startS: 95 }],
-    ['Code wiki', event('run-time', 'revoked-login'), {}],
-  ])('the spans of an untrusted Traefik lead to %s, and to no fix', async (cause, fault, wiki) => {
-    const { found, story } = await play(
-      fault,
-      { telemetry: 'none', ...wiki },
-      { isUntrusted: true },
-    );
-    expect(found, story).toEqual([cause]);
+  it.each<[string[], Event]>([
+    [['Upstream traefik', 'revert wiki'], event('bad-upgrade', 'selector')],
+    [['Code wiki'], event('run-time', 'revoked-login')],
+  ])('the spans of an untrusted Traefik lead to %j', async (expected, fault) => {
+    const { found, story } = await play(fault, { telemetry: 'none' }, { isUntrusted: true });
+    expect(found, story).toEqual(expected);
   });
 });
 
