@@ -218,6 +218,10 @@ rules:
   - apiGroups: [source.toolkit.fluxcd.io]
     resources: [ocirepositories]
     verbs: [get]
+  # What changed before an Incident.
+  - apiGroups: [traefik.io]
+    resources: [ingressroutes]
+    verbs: [list, watch]
   - apiGroups: ["cert-manager.io"]
     resources: ["certificates"]
     verbs: [list]
