@@ -185,6 +185,14 @@ describe('an application that reports nothing itself', () => {
     expect([fixesOf(run), run.recorder.pages], storyOf(run)).toEqual([[], []]);
   });
 
+  it('gets a request when a pipeline deploys the bad release again during its rollback', async () => {
+    const run = await examine({ ...drawEdge(6), seconds: 560 });
+    expect(fixesOf(run), storyOf(run)).toMatchObject([
+      { type: 'rollback', isAutomatic: true },
+      { type: 'rollback', isAutomatic: false },
+    ]);
+  });
+
   it('has its database suspected when it responds with errors', async () => {
     const run = await play(event('database', 'read-only'));
     expect(run.recorder.incidents.at(-1)?.object.status?.diagnosis).toMatchObject({

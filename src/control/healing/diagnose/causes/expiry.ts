@@ -2,6 +2,7 @@
 /** Compares the times of a fault with those of a cause. These limits hold for every rule of explanation. Pure. */
 import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
 import { isOwnChange } from '../../../../base/domain/change.ts';
+import { isInverse } from '../../../../base/domain/changes/program-fit.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { isOfChange, isSure } from '../../../../base/domain/disturbance.ts';
 import {
@@ -161,6 +162,27 @@ const hasNewerChange: Test = (
   );
 };
 
+/** A pipeline has deployed the release again while its undo was rolling out, so the alarm never ended. */
+const wasOverwritten: Test = ({ disturbance }, { incident, fix }, { changesOf, actionsOf }) => {
+  const { party, kind } = disturbance?.suspects[0] ?? {};
+  if (
+    !fix?.removesCause ||
+    kind !== 'Rollout' ||
+    party?.workload?.namespace !== incident.metadata.namespace
+  )
+    return false;
+  const fromMs =
+    Math.max(
+      0,
+      ...actionsOf(incident).map(({ status }) => Date.parse(status?.actedAt ?? '') || 0),
+    ) - LOGGED_MS;
+  const [undo, last, next] = changesOf(party.workload, fromMs).filter(
+    (each) => each.kind === 'Template' && each.atMs >= fromMs,
+  );
+  if (!undo || !last || next || last.atMs > fix.atMs + LOGGED_MS) return false;
+  return fromMs > 0 && !isOwnChange(last) && isInverse(undo, last);
+};
+
 /** The cause was real and its failures have ended, so those that go on belong to a fault that overlapped it. */
 const hasOverlapped: Test = (fault, cause) => {
   const { atRoot, fix, endedMs } = cause;
@@ -193,8 +215,13 @@ export const succeeds: Test = (fault, cause, seen) => {
     seen.actionsOf(incident).some(isSuspending);
   return (
     !isRedeployed &&
-    [beganAfterGap, hasNewerOutage, hasNewerRoot, hasNewerChange, hasOverlapped].some((test) =>
-      test(fault, cause, seen),
-    )
+    [
+      beganAfterGap,
+      hasNewerOutage,
+      hasNewerRoot,
+      hasNewerChange,
+      wasOverwritten,
+      hasOverlapped,
+    ].some((test) => test(fault, cause, seen))
   );
 };
