@@ -22,7 +22,11 @@ export const isAttempt = ({ phase }: ActionSummary): boolean =>
 
 /** The remedy was applied, and did not end the fault. */
 export const wasInVain = ({ finishedAtMs, trial }: ActionSummary): boolean =>
-  finishedAtMs !== null && ['NotBetter', 'NoTraffic', 'Unclear'].includes(trial?.verdict ?? '');
+  finishedAtMs !== null &&
+  (trial?.verdict === 'NotBetter' ||
+    trial?.verdict === 'Unclear' ||
+    // A pod without requests clears nothing, but an expired certificate may as well be the server's.
+    (trial?.verdict === 'NoTraffic' && trial.suspicion === 'CertificateExpired'));
 
 /** Finds the trial on another workload that may have the same fault, unless that has helped, or has ruled out the caller. */
 export const rivalTrial = (
