@@ -33,7 +33,15 @@ spec:
               envFrom:
                 - secretRef: { name: postgres-runbook }
               terminationMessagePolicy: FallbackToLogsOnError
-              command: [psql, --host=postgres, --dbname=orders, --tuples-only, --output=/dev/termination-log, --command]
+              command:
+                [
+                  psql,
+                  --host=postgres,
+                  --dbname=orders,
+                  --tuples-only,
+                  --output=/dev/termination-log,
+                  --command,
+                ]
               args:
                 - >-
                   SELECT count(pg_terminate_backend(pid)) || ' connections ended'

@@ -168,6 +168,11 @@ const pass = async (world: World): Promise<void> => {
 const neighborQueue = ({ nowS }: World, queues: Record<'first' | 'last', Export[]>): Export[] =>
   nowS <= WARM_UP_STEP_S ? queues.first : queues.last;
 
+const sourcesOf = ({ edge }: Episode) => ({
+  trustedNamespaces: edge?.isUntrusted ? [] : [PROXY],
+  actsOnAllSources: !edge?.isAdvisory,
+});
+
 /** Runs an episode. It ends early when all has been calm for a while. */
 export const play = async (episode: Episode, options: PlayOptions = {}): Promise<Played> => {
   const world = new World(episode);
@@ -206,10 +211,7 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
     notifier: recorder.notifier,
     git: world.git?.hosts,
     scrapes: telemetry.scrapes,
-    sources: {
-      trustedNamespaces: episode.edge?.isUntrusted ? [] : [PROXY],
-      actsOnAllSources: !episode.edge?.isAdvisory,
-    },
+    sources: sourcesOf(episode),
     storesPlots: options.tape !== undefined,
     complain: (message: string) =>
       recorder.complaints.set(message, recorder.complaints.get(message) ?? world.nowS),

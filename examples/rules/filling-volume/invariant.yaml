@@ -10,6 +10,8 @@ spec:
     expression: free.min > 0.2 * total.max
     bindings:
       - name: free
-        metric: { name: k8s.pod.volume.available, attributes: { k8s.volume.name: cache }, window: 1m }
+        metric:
+          { name: k8s.pod.volume.available, attributes: { k8s.volume.name: cache }, window: 1m }
       - name: total
-        metric: { name: k8s.pod.volume.capacity, attributes: { k8s.volume.name: cache }, window: 1m }
+        metric:
+          { name: k8s.pod.volume.capacity, attributes: { k8s.volume.name: cache }, window: 1m }

@@ -36,7 +36,12 @@ spec:
           containers:
             - name: clean
               image: busybox:1.37
-              command: [sh, -ec, "find /cache -type f -mmin +60 -delete; df -h /cache | tail -1 >/dev/termination-log"]
+              command:
+                [
+                  sh,
+                  -ec,
+                  "find /cache -type f -mmin +60 -delete; df -h /cache | tail -1 >/dev/termination-log",
+                ]
               volumeMounts:
                 - { name: cache, mountPath: /cache }
           volumes:

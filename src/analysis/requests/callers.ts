@@ -54,6 +54,15 @@ export interface PointOrigin {
 
 const floorToStep = (ms: UnixMs): UnixMs => Math.floor(ms / SLICE_MS) * SLICE_MS;
 
+/** Returns the time that a point covers; `null`: it is too old. */
+const periodOf = (point: Measured, nowMs: UnixMs) => {
+  const toMs = Math.min(point.timeMs, nowMs);
+  // Many senders of deltas put their process's start time into every point.
+  const isOld = nowMs - (point.fromMs ?? toMs) > MAX_AGE_MS;
+  if (nowMs - toMs > MAX_AGE_MS || (isOld && point.isDelta !== true)) return null;
+  return { fromMs: isOld ? toMs - EXPORT_MS : Math.min(point.fromMs ?? toMs, toMs), toMs };
+};
+
 export class Callers {
   /** Gets each point whose caller may report on the workload. */
   onPoint: ((origin: PointOrigin, point: Measured, nowMs: UnixMs) => void) | null = null;
@@ -112,10 +121,9 @@ export class Callers {
     nowMs: UnixMs,
   ): void {
     const { count, sum } = point.distribution;
-    const toMs = Math.min(point.timeMs, nowMs);
-    // Many senders of deltas put their process's start time into every point.
-    const isOld = nowMs - (point.fromMs ?? toMs) > MAX_AGE_MS;
-    if (count === 0 || nowMs - toMs > MAX_AGE_MS || (isOld && point.isDelta !== true)) return;
+    const period = periodOf(point, nowMs);
+    if (count === 0 || period === null) return;
+    const { fromMs, toMs } = period;
     const callee = this.open(caller, workload, nowMs);
     if (callee === null) return;
     const { isAdvisory, isOfProxy } = point.series;
@@ -130,7 +138,6 @@ export class Callers {
       end !== null &&
       (end === 'proxy' || hasHung || callee.isDown) &&
       this.counts(caller, workload, callee, meanMs);
-    const fromMs = isOld ? toMs - EXPORT_MS : Math.min(point.fromMs ?? toMs, toMs);
     const isErrorResponse =
       end === null && outcomeOf(attributes) === 'failure' && isUncounted?.() === true;
     const [errors, hung] = [

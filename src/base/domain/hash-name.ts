@@ -53,3 +53,6 @@ const KEY = newDigestKey();
 /** Shows whether a value has changed. Only this process knows the key, so a digest does not help to guess a password. */
 export const digest = (value: unknown): string =>
   hash('sha256', KEY + JSON.stringify(value), 'base64url').slice(0, 6);
+
+/** For names that other programs derive. */
+export const sha256Hex = (text: string): string => hash('sha256', text);

@@ -114,6 +114,11 @@ export const restoredAtMs = (record: HealingAction): number | null =>
 export const isTakenBack = ({ metadata }: HealingAction, all: readonly HealingAction[]): boolean =>
   all.some((each) => each.spec.revert?.takesBack === metadata.name && restoredAtMs(each) !== null);
 
+const overwriteOf = ({ status }: HealingAction) =>
+  status?.phase === 'Failed' && status.reason === 'OwnedByController'
+    ? { overwritten: status.message ?? '' }
+    : {};
+
 /** Reduces a record to what budgets, breaker, recurrence and cooldown count. */
 export const summarise = (record: HealingAction): ActionSummary => {
   const { spec, status, metadata } = record;
@@ -140,8 +145,7 @@ export const summarise = (record: HealingAction): ActionSummary => {
     replacedAtMs: timeOrNull(status?.replacement?.readyAt),
     finishedAtMs: timeOrNull(status?.finishedAt),
     ...(spec.suspension !== undefined && { resumedFor: status?.suspension?.reason ?? null }),
-    ...(status?.phase === 'Failed' &&
-      status.reason === 'OwnedByController' && { overwritten: status.message ?? '' }),
+    ...overwriteOf(record),
     ...(spec.revert !== undefined && { digest: spec.revert.digest }),
     ...(spec.rule !== undefined && { rule: spec.step.name }),
     ...(spec.trial !== undefined && {

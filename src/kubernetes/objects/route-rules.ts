@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which requests an Ingress, HTTPRoute or IngressRoute takes. No rule is left out, since its requests would count for another. */
-import { hash } from 'node:crypto';
 import type { RouteRule } from '../../base/domain/entity.ts';
+import { sha256Hex } from '../../base/domain/hash-name.ts';
 import { at, listAt, textAt } from './raw-json.ts';
 import { isOwnService } from './route-backends.ts';
 
@@ -55,7 +55,7 @@ const argumentsOf = (match: string, matcher: RegExp): readonly string[] => {
 const ofIngressRoute = (raw: object, route: unknown): readonly RouteRule[] => {
   const [namespace, name] = ['namespace', 'name'].map((key) => textAt(raw, 'metadata', key));
   const match = textAt(route, 'match');
-  const ofRule = `${namespace}-${name}-${hash('sha256', match).slice(0, 20)}`;
+  const ofRule = `${namespace}-${name}-${sha256Hex(match).slice(0, 20)}`;
   const hosts = argumentsOf(match, /(!?)\bHost\(([^()]*)\)/g);
   const paths = argumentsOf(match, /(!?)\bPath(?:Prefix)?\(([^()]*)\)/g).map(prefixOf);
   return listAt(route, 'services')

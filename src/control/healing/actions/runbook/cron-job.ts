@@ -5,6 +5,7 @@ import type { HealingAction } from '../../../../api/healing-action.ts';
 import { durationMs } from '../../../../base/domain/duration.ts';
 import { digestWith } from '../../../../base/domain/hash-name.ts';
 import { RUNBOOK } from '../../../../base/domain/marks.ts';
+import { JOBS } from '../../../../base/domain/workloads/batch.ts';
 import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 
@@ -86,7 +87,7 @@ export const jobFrom = (
   const timeoutMs = record.spec ? durationMs(record.spec.limits.timeout) : record.untilMs - nowMs;
   return {
     apiVersion: 'batch/v1',
-    kind: 'Job',
+    kind: JOBS.kind,
     metadata: {
       name: record.name,
       labels: { ...textsAt(template, 'metadata', 'labels'), [STARTED_BY]: record.name },
