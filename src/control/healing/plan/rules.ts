@@ -134,6 +134,7 @@ export const withRules = (diagnosed: readonly Plan[], input: RuleInput): readonl
     )
     .flatMap((each) => ladderFor(input, each, incident.metadata.name))
     .sort((a, b) => a.step.index - b.step.index);
+  if (rules.length === 0) return others;
   const first = others.filter(
     ({ step }) => assessment.releaseVerdict === 'Cause' && isUndo(step.action),
   );
