@@ -90,16 +90,10 @@ const adviceOf = (
     ? current.advice
     : shown.advice;
 
-const isInFlux = (
-  { release }: IncidentDiagnosis,
-  { update, actions, podsOf }: AssessmentInput,
-): boolean => {
+const isInFlux = ({ release }: IncidentDiagnosis, { update, podsOf }: AssessmentInput): boolean => {
   const workload = update.found?.disturbance?.suspects[0].party.workload;
   const pods = (release && workload && podsOf(workload)) || [];
-  return (
-    pods.some(({ facts }) => facts.templateHash !== release?.template) ||
-    actions.some((each) => isTrial(each) && isOpen(each) && isApplied(each))
-  );
+  return pods.some(({ facts }) => facts.templateHash !== release?.template);
 };
 
 const findingsOf = (input: AssessmentInput, previous: Findings, stage: Stage): Findings => {
@@ -118,6 +112,9 @@ const findingsOf = (input: AssessmentInput, previous: Findings, stage: Stage): F
           found,
           stage,
           isInherited: isInherited(weighing, previous),
+          isOnTrial:
+            current.cause?.name === recorded.cause?.name &&
+            input.actions.some((each) => isTrial(each) && isOpen(each) && isApplied(each)),
           isInFlux:
             current.cause?.name === recorded.cause?.name &&
             !current.release &&

@@ -21,8 +21,10 @@ interface Choice {
   readonly stage: Stage;
   /** The recorded cause is an edit that is not in the log of this process. */
   readonly isInherited?: boolean;
-  /** A trial or a rollout is replacing the pods of the recorded cause. */
+  /** A rollout is replacing the pods of the recorded cause. */
   readonly isInFlux?: boolean;
+  /** A trial is doing so, and its pods must not count as evidence. */
+  readonly isOnTrial?: boolean;
 }
 
 /** 2: it knows why the fault began. 1: where it is, or the release that it came with. Less: it is a guess. */
@@ -51,7 +53,10 @@ const FROZEN = {
       current.doubt === undefined &&
       !(isOfChange(recorded.cause?.kind) && isLeftOver(current.cause?.kind ?? ''));
     return (
-      stage === 'settled' && (recorded.doubt === undefined || !(isSettled || hasNewVerdict(choice)))
+      stage === 'settled' &&
+      (recorded.doubt === undefined ||
+        choice.isOnTrial === true ||
+        !(isSettled || hasNewVerdict(choice)))
     );
   },
   /** Only an earlier leader has seen the cause. */
