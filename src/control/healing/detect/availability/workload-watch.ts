@@ -317,7 +317,16 @@ export class WorkloadWatch {
   ): readonly Finding[] {
     // A scheduling gate is a fault only if it keeps a workload down that has been serving.
     const isInterrupted = known.isDown && (this.#hasServed || this.#outage !== undefined);
+    // A pod that is Ready again will soon have crashed or settled, so no outage begins with it meanwhile.
+    const { nowMs, past } = evaluation;
     const troubled = pods
+      .filter(
+        (pod) =>
+          this.#outage ||
+          past ||
+          pod.trouble ||
+          nowMs - (pod.readySinceMs ?? nowMs) < CONFIRMATION_MS,
+      )
       .filter(
         (pod) =>
           !isGated(pod) ||
