@@ -113,7 +113,7 @@ const withoutCallerReports = (firing: readonly Evidence[]): readonly Evidence[] 
   );
 };
 
-/** A proxy's counts stand in for those of the pods, so requests that hang look like error responses. */
+/** A proxy's counts replace those of the pods, so requests that hang look like error responses. */
 const hangsBehindProxy = (evidence: Evidence, ledger: RequestLedger): boolean => {
   const [uid, fromMs] = [subjectKey(evidence), beganAtMs(evidence)];
   const toMs = ledger.callers.find(uid)?.abandonedMs ?? 0;

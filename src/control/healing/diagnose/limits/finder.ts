@@ -148,7 +148,7 @@ export class LimitFinder {
     const found = workerShortage(state.podsOf(party.workload.uid), onsetMs, (uid, container) =>
       Math.max(0, ...metrics.series(uid, container, range).map(({ bytes }) => bytes)),
     );
-    // With cgroup v2, the kernel kills all processes of a container unless the kubelet is told otherwise.
+    // With cgroup v2, the kernel kills all processes of a container unless the kubelet sets singleProcessOOMKill.
     if (found === undefined || this.#hasCgroupV1) return found;
     return this.#ports.clock.wallMs() - onsetMs < RESTART_DUE_MS
       ? undefined
