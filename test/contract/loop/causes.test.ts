@@ -271,7 +271,7 @@ describe('the diagnosis in an Incident', () => {
     }
   });
 
-  it('takes in evidence that comes late, but only in its first minutes', async () => {
+  it('follows new evidence, but not new values of the same evidence', async () => {
     const world = await inCascade({}, { kind: 'Network', ...saying('calls fail') });
     const firstAfter = async (text: string, seconds: number) => {
       world.blame({ kind: 'Network', ...saying(text) });
@@ -280,7 +280,8 @@ describe('the diagnosis in an Incident', () => {
     };
     await world.pass(10);
     expect(await firstAfter('its pod is not Ready', 180)).toBe('its pod is not Ready');
-    expect(await firstAfter('calls fail', 10)).toBe('its pod is not Ready');
+    expect(await firstAfter('40 calls fail', 10)).toBe('40 calls fail');
+    expect(await firstAfter('41 calls fail', 10)).toBe('40 calls fail');
   });
 
   it('has advice that follows the pods', async () => {

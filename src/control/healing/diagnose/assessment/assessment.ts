@@ -11,23 +11,20 @@ import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
 import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import type { CauseVerdict } from '../../../../base/domain/release.ts';
-import { isOpen, isTrial } from '../../../../kubernetes/objects/healing-action.ts';
-import { isApplied } from '../../../incidents/text/action.ts';
 import type { AdviceFacts } from '../causes/advice.ts';
 import { type FaultCase, isFinding } from '../causes/cases.ts';
-import { diagnose, withVictims } from '../causes/diagnosis.ts';
+import { diagnose, withSteadyValues, withVictims } from '../causes/diagnosis.ts';
 import { explainedByOutage } from '../causes/outages.ts';
 import type { Update } from '../causes/update.ts';
 import { concluded } from '../changes/concluded.ts';
-import { unloggedLead } from '../changes/leads.ts';
+import { unloggedLead, verdictsOnLeads } from '../changes/leads.ts';
 import { isNewConfigMap } from '../changes/rows.ts';
 import type { Weighing } from '../changes/weighing.ts';
 import type { Limits } from '../limits/shortage.ts';
 import { withRollbacks } from '../release.ts';
+import { heldUntil, isOfEdit } from './hold.ts';
 import { type Listing, listingOf } from './listing.ts';
-import { shownOf } from './record.ts';
 import { type Stage, stageOf } from './stage.ts';
-import { isInherited, isOfEdit, isRevised, leadsOf, verdictsOnLeads } from './suspects.ts';
 
 /** The part of an assessment that outlasts its pass, and its leader. */
 export interface Findings extends Listing {
@@ -90,46 +87,23 @@ const adviceOf = (
     ? current.advice
     : shown.advice;
 
-const isInFlux = ({ release }: IncidentDiagnosis, { update, podsOf }: AssessmentInput): boolean => {
-  const workload = update.found?.disturbance?.suspects[0].party.workload;
-  const pods = (release && workload && podsOf(workload)) || [];
-  return pods.some(({ facts }) => facts.templateHash !== release?.template);
-};
-
 const findingsOf = (input: AssessmentInput, previous: Findings, stage: Stage): Findings => {
-  const [{ update, weighing }, recorded] = [input, previous.diagnosis];
+  const [{ update, weighing }, last] = [input, previous.diagnosis];
   if (update.found === null || isFinding(update.found) || weighing === undefined) return previous;
   const { namespace } = update.incident.metadata;
   const found = explainedByOutage(namespace, update.found);
   const current = diagnose(namespace, found, input);
-  const isNew = isRevised(weighing, previous);
-  const shown =
-    recorded === undefined || isNew || stage === 'acting'
-      ? current
-      : shownOf({
-          current,
-          recorded,
-          found,
-          stage,
-          isInherited: isInherited(weighing, previous),
-          isOnTrial:
-            current.cause?.name === recorded.cause?.name &&
-            input.actions.some((each) => isTrial(each) && isOpen(each) && isApplied(each)),
-          isInFlux:
-            current.cause?.name === recorded.cause?.name &&
-            !current.release &&
-            isInFlux(recorded, input),
-        });
+  const endsHold =
+    last && heldUntil({ ...input, diagnosis: last, leads: previous.leads, found, weighing, stage });
+  const isHeld = last && endsHold && !endsHold(current);
+  const shown = isHeld
+    ? last
+    : withSteadyValues(current, stage === 'acting' ? undefined : last, found);
   const diagnosis = {
-    ...withVictims(
-      namespace,
-      found,
-      [shown, shown === current ? recorded : current],
-      update.coinciding,
-    ),
+    ...withVictims(namespace, found, [shown, last, current], update.coinciding),
     advice: adviceOf(shown, current, weighing),
   };
-  const leads = isNew ? weighing.leads : leadsOf(diagnosis, weighing, previous);
+  const { leads } = isHeld ? previous : weighing;
   return { diagnosis, ...listingOf(diagnosis, leads, weighing, previous) };
 };
 
@@ -145,7 +119,7 @@ const doubtOf = (
 export const assess = (
   input: AssessmentInput,
   previous: Findings,
-  stage = stageOf(input.update, previous.diagnosis, input.actions, input.nowMs),
+  stage = stageOf(input.update, previous.diagnosis, input.actions),
 ): Assessment => {
   const { actions, weighing, shortages } = input;
   const findings = findingsOf(input, previous, stage);

@@ -6,8 +6,7 @@ import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
 import { deployOf } from '../changes/deploy.ts';
 import { isSameWrite, type Lead } from '../changes/leads.ts';
 import { isListed, listed } from '../changes/rows.ts';
-import type { Weighing } from '../changes/weighing.ts';
-import { hasSameOnset } from './suspects.ts';
+import { hasSameOnset, type Weighing } from '../changes/weighing.ts';
 
 export interface Listing
   extends Readonly<Pick<IncidentStatus, 'changes' | 'deploy' | 'unknownChanges'>> {

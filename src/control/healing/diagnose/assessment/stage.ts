@@ -4,7 +4,6 @@
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
 import { restoresTemplate } from '../../../../base/domain/action-traits.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { beganAtMs, subjectKey } from '../../../../base/domain/evidence.ts';
 import {
   actionIdOf,
@@ -13,7 +12,6 @@ import {
   isTrial,
   phaseOf,
 } from '../../../../kubernetes/objects/healing-action.ts';
-import { occurredAtMs } from '../../../incidents/occurrences.ts';
 import { isApplied } from '../../../incidents/text/action.ts';
 import type { FaultCase } from '../causes/cases.ts';
 import { isWorseHarm } from '../causes/expiry.ts';
@@ -22,15 +20,11 @@ import type { Update } from '../causes/update.ts';
 
 /**
  * How far an Incident has come.
- * - `early`: evidence still arrives, as probes and metrics are later than traces.
  * - `acting`: an action is being recorded on the newest diagnosis.
  * - `settled`: its diagnosis has led to an action.
  * - `refuted`: the harm has outlasted the cause in its diagnosis, or worse harm has begun.
  */
-export type Stage = 'early' | 'open' | 'acting' | 'settled' | 'refuted';
-
-/** For so long after an Incident is opened, evidence that arrives late is added to its diagnosis. */
-const EARLY_MS = 180_000;
+export type Stage = 'open' | 'acting' | 'settled' | 'refuted';
 
 /** Finds a rollback that has finished and was verified, while a symptom from before it still fires. */
 export const needlessRollback = (
@@ -54,7 +48,6 @@ export const stageOf = (
   { incident, found, isCauseOutdated }: Update,
   diagnosis: IncidentDiagnosis | undefined,
   actions: readonly HealingAction[],
-  nowMs: UnixMs,
 ): Stage => {
   if (isCauseOutdated) return 'refuted';
   if (needlessRollback(actions, found) !== undefined)
@@ -74,6 +67,5 @@ export const stageOf = (
     isWorseHarm(explainedByOutage(incident.metadata.namespace, found), diagnosis, hasLedToAction)
   )
     return 'refuted';
-  if (hasLedToAction) return 'settled';
-  return incident.status && nowMs - occurredAtMs(incident) < EARLY_MS ? 'early' : 'open';
+  return hasLedToAction ? 'settled' : 'open';
 };

@@ -29,6 +29,9 @@ import { type AdviceFacts, adviceFor } from './advice.ts';
 import { type FaultCase, symptomsIn } from './cases.ts';
 import { outagesIn } from './outages.ts';
 
+/** A probability that moves by less is not written again. */
+const STEADY_PERCENT = 10;
+
 /** Signs end with a full stop, and the summaries of triggers do not. */
 const clause = (text: string): string => text.replace(/\.$/, '').slice(0, MAX.text);
 
@@ -168,6 +171,26 @@ export const diagnose = (
   };
 };
 
+/** Values change in every pass, which is not worth a write. So a diagnosis that adds no fact repeats the last values. */
+export const withSteadyValues = (
+  current: IncidentDiagnosis,
+  last: IncidentDiagnosis | undefined,
+  { outage }: FaultCase,
+): IncidentDiagnosis => {
+  const factsOf = ({ cause, release, doubt = '', evidence }: IncidentDiagnosis) => [
+    [cause?.name, cause?.kind, release?.template, release?.check, withoutNumbers(doubt)].join('/'),
+    ...evidence.map(factOf),
+    // Pods are counted, not measured.
+    outage && evidence[0]?.text,
+  ];
+  if (last === undefined) return current;
+  const known = factsOf(last);
+  const drift = Math.abs((current.cause?.percent ?? 0) - (last.cause?.percent ?? 0));
+  return drift < STEADY_PERCENT && factsOf(current).every((each) => known.includes(each))
+    ? last
+    : current;
+};
+
 /**
  * Adds the worst impact so far, and every workload that the same cause has affected.
  * @param coinciding faults of other workloads that only their time links to it
@@ -175,28 +198,32 @@ export const diagnose = (
 export const withVictims = (
   namespace: string,
   found: FaultCase,
-  [kept, other]: readonly [IncidentDiagnosis, IncidentDiagnosis | undefined],
+  [kept, ...others]: readonly [IncidentDiagnosis, ...(IncidentDiagnosis | undefined)[]],
   coinciding: readonly FaultCase[] = [],
 ): IncidentDiagnosis => {
-  const both =
-    other !== undefined && other.cause?.name === kept.cause?.name ? [kept, other] : [kept];
+  const all = [kept, ...others].filter((each) => each !== undefined);
+  const ofCause = all.filter(({ cause }) => cause?.name === kept.cause?.name);
   const unlinked = coinciding.map(({ symptoms }) => symptoms[0]);
   const through = kept.cause?.name ?? found.symptoms[0].subject.workload?.name ?? '';
   const chain = uniqueBy(
     [
-      ...both.flatMap((each) => each.chain),
+      ...ofCause.flatMap((each) => each.chain),
       ...unlinked.map((each) => unlinkedRow(each, through)).filter(({ name }) => name !== through),
     ],
     ({ name }) => name,
     MAX.rows,
   );
-  const impact = worstImpact(symptomsIn(namespace, found), chain, kept.impact ?? other?.impact);
+  const impact = worstImpact(
+    symptomsIn(namespace, found),
+    chain,
+    all.find((each) => each.impact)?.impact,
+  );
   return {
     ...kept,
     ...(impact && { impact }),
     chain,
     symptoms: uniqueSymptoms([
-      ...both.flatMap(({ symptoms }) => symptoms),
+      ...ofCause.flatMap(({ symptoms }) => symptoms),
       ...unlinked.map(symptomRow),
     ]),
   };

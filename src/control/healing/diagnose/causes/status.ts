@@ -57,8 +57,8 @@ import {
 } from '../../../incidents/text/diagnosis.ts';
 import { withReplicas } from '../../detect/availability/replica-history.ts';
 import type { Assessment } from '../assessment/assessment.ts';
+import { isOfEdit } from '../assessment/hold.ts';
 import { needlessRollback } from '../assessment/stage.ts';
-import { isOfEdit } from '../assessment/suspects.ts';
 import {
   type FaultCase,
   isFinding,

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { IncidentChange } from '../../../../api/incident-changes.ts';
+import { isRestartOnly } from '../../../../base/domain/change.ts';
+import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 
 /** Two replicas see the same change at about the same time. */
@@ -37,3 +39,15 @@ export const idOf = ({ type, kind, name, operation, time = '' }: IncidentChange)
 
 /** For what the log of this process may not have. */
 export const unloggedLead = (row: IncidentChange): Lead => ({ change: idOf(row), row });
+
+/** Returns the newest verdict on each lead that is in the log. One lead stands for all writes within a moment. */
+export const verdictsOnLeads = (
+  leads: readonly Lead[],
+  weighed: readonly WeighedChange[],
+): readonly WeighedChange[] =>
+  leads.flatMap(({ change, row }) => {
+    const own = weighed.filter(
+      (each) => each.workload.name === row.workload && isSameWrite(each.change, change),
+    );
+    return own.findLast((each) => !isRestartOnly(each.change)) ?? own[0] ?? [];
+  });

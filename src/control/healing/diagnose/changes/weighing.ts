@@ -5,7 +5,12 @@ import type { Incident, IncidentStatus } from '../../../../api/incident.ts';
 import type { IncidentChange } from '../../../../api/incident-changes.ts';
 import type { FaultFacts } from '../../../../base/domain/changes/facts.ts';
 import { touches } from '../../../../base/domain/changes/outage-fit.ts';
-import { BEFORE_MS, cameWith, isAfterOnset } from '../../../../base/domain/changes/timing.ts';
+import {
+  AFTER_MS,
+  BEFORE_MS,
+  cameWith,
+  isAfterOnset,
+} from '../../../../base/domain/changes/timing.ts';
 import {
   suspectsAmong,
   verdictsOn,
@@ -156,3 +161,7 @@ export const changesBefore = (
   );
   return changes.length === 0 ? {} : { changes };
 };
+
+/** The onset moves as evidence fades, and would then make the fix a suspect. */
+export const hasSameOnset = ({ fault }: Weighing, { since }: { readonly since: string }): boolean =>
+  fault.onsetMs <= Date.parse(since) + AFTER_MS.reported;

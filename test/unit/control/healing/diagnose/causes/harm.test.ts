@@ -93,3 +93,10 @@ it('dates the last harm while the alarm still fires', () => {
   expect(evidence?.firing).toBe(true);
   expect(Math.abs(evidence!.symptom!.harmSeenMs! - endMs)).toBeLessThanOrEqual(5_000);
 });
+
+it('keeps no guess against a later one, however likely it was', () => {
+  const guess = (disturbance: Disturbance, before?: ReturnType<typeof nextDiagnosis>) =>
+    nextDiagnosis('shop', { symptoms: [failing], disturbance, incident: null }, before);
+  const later = disturbanceAt([web], { kind: 'Code', probability: 0.4 });
+  expect(guess(later, guess(refusal)).cause?.name).toBe('web');
+});

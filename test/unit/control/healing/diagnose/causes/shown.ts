@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { IncidentDiagnosis } from '../../../../../../src/api/incident-diagnosis.ts';
-import { shownOf } from '../../../../../../src/control/healing/diagnose/assessment/record.ts';
-import type { FaultCase } from '../../../../../../src/control/healing/diagnose/causes/cases.ts';
 import {
-  diagnose,
-  withVictims,
-} from '../../../../../../src/control/healing/diagnose/causes/diagnosis.ts';
-import { isWorseHarm } from '../../../../../../src/control/healing/diagnose/causes/expiry.ts';
+  type AssessmentInput,
+  assess,
+} from '../../../../../../src/control/healing/diagnose/assessment/assessment.ts';
+import type { FaultCase } from '../../../../../../src/control/healing/diagnose/causes/cases.ts';
 
 /** The next diagnosis of an Incident without actions or changes. */
 export const nextDiagnosis = (
   namespace: string,
   found: FaultCase,
-  recorded?: IncidentDiagnosis,
+  diagnosis?: IncidentDiagnosis,
 ): IncidentDiagnosis => {
-  const current = diagnose(namespace, found);
-  const stage = recorded && isWorseHarm(found, recorded, false) ? 'refuted' : 'open';
-  const shown = recorded ? shownOf({ current, recorded, found, stage }) : current;
-  return withVictims(namespace, found, [shown, shown === current ? recorded : current]);
+  const input = {
+    update: { incident: { metadata: { namespace } }, found },
+    weighing: { fault: {}, conclusion: {}, weighed: [], leads: [], rows: [], unknown: [] },
+    actions: [],
+    podsOf: () => null,
+  } as unknown as AssessmentInput;
+  return assess(input, { diagnosis, leads: [] }).diagnosis!;
 };
