@@ -52,6 +52,25 @@ export class Ring {
     this.#newest = 0;
   }
 
+  copy(): Ring {
+    const ring = new Ring({
+      stepMs: this.#stepMs,
+      buckets: this.#buckets,
+      columns: this.#columns,
+      empty: this.#empty,
+    });
+    ring.#cells = this.#cells?.slice() ?? null;
+    ring.#newest = this.#newest;
+    return ring;
+  }
+
+  /** @param other has the same shape */
+  equals(other: Ring): boolean {
+    const [own, cells] = [this.#cells, other.#cells];
+    if (own === null || cells === null) return own === cells;
+    return this.#newest === other.#newest && own.every((value, at) => value === cells[at]);
+  }
+
   /** Advances to a time, and returns the offset of its bucket for {@link addAt}; -1: it is too old. */
   open(timeMs: UnixMs): number {
     const bucket = this.#bucketOf(timeMs);

@@ -8,10 +8,17 @@ import { type Mass, type Percentile, percentileOf } from './percentile.ts';
 /** Senders choose the bounds, so their number is limited. Values in further buckets count as unbounded. */
 const MAX_BUCKETS = 1_024;
 
+/** An array that grows in place reserves 16 more elements, and most of these have only a few. */
+export const inserted = (all: number[], at: number, ...values: number[]): number[] => {
+  if (all.length < 16) return all.toSpliced(at, 0, ...values);
+  all.splice(at, 0, ...values);
+  return all;
+};
+
 /** The sum of distributions with any buckets, or none, without losing what is known about their values. */
 export class Histogram {
   /** Low bound, high bound and count of each non-empty bucket, ascending. Flat, because the ledger holds many. */
-  readonly #buckets: number[] = [];
+  #buckets: number[] = [];
   #count = 0;
   #sum: number | null = 0;
   #min = Infinity;
@@ -103,7 +110,7 @@ export class Histogram {
     const at = 3 * from;
     if (all[at] === low && all[at + 1] === high) all[at + 2]! += count;
     else if (all.length < 3 * MAX_BUCKETS || (low === -Infinity && high === Infinity))
-      all.splice(at, 0, low, high, count);
+      this.#buckets = inserted(all, at, low, high, count);
     else {
       this.#put(-Infinity, Infinity, count);
       return;

@@ -2,7 +2,7 @@
 import type { Distribution } from '../../base/domain/metrics.ts';
 import type { DurationQuantiles } from '../../base/domain/service-graph.ts';
 import { masses } from './distribution.ts';
-import { Histogram } from './histogram.ts';
+import { Histogram, inserted } from './histogram.ts';
 import { bucketOf, lowerBoundNs } from './log-linear.ts';
 import type { Mass } from './percentile.ts';
 
@@ -50,8 +50,8 @@ export class Tally {
   #summed = 0;
   #sumMs = 0;
   /** Ranges of durations in ascending order, and the calls in each. The ledger holds many, so this is no Map. */
-  readonly #ranges: number[] = [];
-  readonly #counts: number[] = [];
+  #ranges: number[] = [];
+  #counts: number[] = [];
   /** All durations with the exact bounds of their buckets; `null`: all are from spans. */
   #histogram: Histogram | null = null;
 
@@ -249,8 +249,8 @@ export class Tally {
     this.#timed += count;
     if (ranges[at] === range) this.#counts[at] = (this.#counts[at] ?? 0) + count;
     else {
-      ranges.splice(at, 0, range);
-      this.#counts.splice(at, 0, count);
+      this.#ranges = inserted(ranges, at, range);
+      this.#counts = inserted(this.#counts, at, count);
     }
   }
 }

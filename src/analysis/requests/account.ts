@@ -77,10 +77,8 @@ export class Account implements ServingPod {
   /** When a span last arrived later than {@link MAX_DELAY_MS}. */
   lateMs: UnixMs = Number.NEGATIVE_INFINITY;
   readonly sources = new Map<RequestFamily, RequestSources>();
-  /** Uids of the workloads from which the pod has got a response. */
-  readonly reached = new Set<string>();
-  /** Ids of the operations whose client spans show their response; many that are written by hand never do. */
-  readonly confirmed = new Set<number>();
+  #reached: Set<string> | undefined;
+  #confirmed: Set<number> | undefined;
   readonly #readers: RequestConsumers;
   /** State of the current batch. */
   #nowMs: UnixMs = 0;
@@ -94,6 +92,18 @@ export class Account implements ServingPod {
     this.facts = facts;
     this.group = group;
     this.#readers = readers;
+  }
+
+  /** Uids of the workloads from which the pod has got a response. */
+  get reached(): Set<string> {
+    this.#reached ??= new Set();
+    return this.#reached;
+  }
+
+  /** Ids of the operations whose client spans show their response; many that are written by hand never do. */
+  get confirmed(): Set<number> {
+    this.#confirmed ??= new Set();
+    return this.#confirmed;
   }
 
   /** The most requests that the pod's probes can make in `ms`. The kubelet also probes outside its schedule. */
@@ -183,6 +193,8 @@ export class Account implements ServingPod {
     const { uid } = this.facts.ref.pod;
     const own = this.group.proxy?.isOnlyWitness ? asSuccesses(exported) : exported;
     this.#readers.trafficOf(uid)?.addExport(this.facts, own, nowMs);
+    // One proxy counts for every pod of a cluster, and days of their load would take the room of their memory samples.
+    if (exported.isOfProxy) return;
     const { fromMs, toMs, stampMs, counts } = exported;
     const addLoad = this.#readers.loadOf(uid, nowMs);
     if (uncounted === null) {

@@ -114,12 +114,12 @@ export const countExport = (
   const share = store.isShare && usable[0]?.point.distribution;
   const durations = share ? new Durations(fromMs, toMs) : store.durationsAt(toMs, stepMs);
   const { tally, streams, maybeProbes } = addUp(account, store, usable, durations);
-  if (share) store.addShare(share, durations, stepMs);
   // Probes that the metric cannot distinguish from work must not look like requests that spans missed.
   const doubtful = Math.min(maybeProbes, account.mostProbes(toMs - fromMs));
   const { calls: requests, errors } = tally;
   const counts = { requests, samples: requests - doubtful, errors, streams, reports: 1 };
   store.hasStatus ||= usable.some(({ outcome }) => outcome !== 'unknown');
   store.add(fromMs, toMs, counts);
-  return { fromMs, toMs, stampMs, counts, tally };
+  if (share) store.addShare(share, durations, stepMs);
+  return { fromMs, toMs, stampMs, counts, tally, isOfProxy: store.isOfProxy };
 };

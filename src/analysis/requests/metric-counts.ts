@@ -10,6 +10,7 @@ const DEFAULT_INTERVAL_MS = 60_000;
 export const SAME_EXPORT_MS = 1_000;
 /** Preforked workers export one by one. */
 const MAX_PROCESSES = 64;
+const NO_ROUTES: ReadonlySet<string> = new Set();
 
 interface Process {
   /** Times of its last two exports, by its own clock. */
@@ -18,7 +19,7 @@ interface Process {
   /** The process exports deltas, and omits series that did not change. */
   isDelta: boolean;
   /** Requests in its last export that may be probes, by route. */
-  readonly suspects: Map<string, number>;
+  suspects: Map<string, number> | null;
 }
 
 /** The requests of one pod, as reported by the histograms of one program. */
@@ -39,7 +40,7 @@ export class MetricCounts extends RequestCounts {
   /** When a first export was last skipped as unusable, by the sender's clock. */
   skippedMs: UnixMs = Number.NEGATIVE_INFINITY;
   /** Routes that serve a probe's path and have no more requests, over all processes, than the probes make. */
-  onlyProbed: ReadonlySet<string> = new Set();
+  onlyProbed: ReadonlySet<string> = NO_ROUTES;
   readonly #processes = new Map<string, Process>();
 
   /** False after two missed exports. */
@@ -69,12 +70,12 @@ export class MetricCounts extends RequestCounts {
       previousMs: null,
       lastMs: timeMs,
       isDelta,
-      suspects: new Map(),
+      suspects: null,
     };
     if (Math.abs(timeMs - process.lastMs) > SAME_EXPORT_MS) {
       process.previousMs = timeMs > process.lastMs ? process.lastMs : null;
       process.lastMs = timeMs;
-      process.suspects.clear();
+      process.suspects = null;
       // One lost export must not double the interval.
       this.intervalMs = Math.min(1.5 * this.intervalMs, timeMs - (process.previousMs ?? 0));
     }
@@ -99,10 +100,11 @@ export class MetricCounts extends RequestCounts {
     const add = (into: Map<string, number>, counts: Iterable<(typeof suspects)[number]>): void => {
       for (const [route, count] of counts) into.set(route, (into.get(route) ?? 0) + count);
     };
+    own.suspects ??= new Map();
     add(own.suspects, suspects);
     const totals = new Map<string, number>();
     for (const each of this.#processes.values())
-      if (own.lastMs - each.lastMs <= lengthMs + SAME_EXPORT_MS) add(totals, each.suspects);
+      if (own.lastMs - each.lastMs <= lengthMs + SAME_EXPORT_MS) add(totals, each.suspects ?? []);
     const probed = [...totals].filter(([, count]) => count <= mostProbes);
     this.onlyProbed = new Set(probed.map(([route]) => route));
   }

@@ -55,6 +55,11 @@ export class Durations {
 
 /** For each export that pods have equal shares of: what it has made of their earlier durations. */
 const SHARED = new WeakMap<object, Map<Durations | undefined, Durations>>();
+/** Likewise the different counts that they have after it. New pods differ from the others for ten minutes. */
+const SHARED_RINGS = new WeakMap<object, Ring[]>();
+const MAX_SHARED_RINGS = 8;
+/** Most pods have only one source, and never write to the ring of the other. */
+const EMPTY = new Ring({ stepMs: SLICE_MS, buckets: KEPT, columns: 5 });
 
 const intervalAt = (timeMs: UnixMs, lengthMs: number): Durations => {
   const fromMs = Math.floor(timeMs / lengthMs) * lengthMs;
@@ -68,7 +73,9 @@ export class RequestCounts {
   /** The time range reported on. */
   firstMs: UnixMs = Number.POSITIVE_INFINITY;
   lastMs: UnixMs = Number.NEGATIVE_INFINITY;
-  readonly #ring = new Ring({ stepMs: SLICE_MS, buckets: KEPT, columns: 5 });
+  #ring = EMPTY;
+  /** Other pods may refer to the ring, so a write copies it first. */
+  #isRingShared = true;
   #durations: Durations[] = [];
 
   get isEmpty(): boolean {
@@ -111,7 +118,7 @@ export class RequestCounts {
   }
 
   /**
-   * Adds the pod's share of a Service's durations. They are most of a pod's memory, so equal pods keep one copy.
+   * Adds the pod's share of a Service's durations, after its counts. Equal pods keep one copy of both.
    * @param key the same object for all pods that get this share
    */
   addShare(key: object, share: Durations, lengthMs: number): void {
@@ -126,6 +133,12 @@ export class RequestCounts {
       SHARED.set(key, sums.set(before, sum));
     }
     this.#keep(sum, before);
+    const rings = SHARED_RINGS.get(key) ?? [];
+    const same = rings.find((each) => each.equals(this.#ring));
+    if (same === undefined)
+      SHARED_RINGS.set(key, [this.#ring, ...rings].slice(0, MAX_SHARED_RINGS));
+    this.#ring = same ?? this.#ring;
+    this.#isRingShared = true;
   }
 
   /** The intervals that overlap a time range. */
@@ -152,6 +165,8 @@ export class RequestCounts {
   }
 
   #cover(fromMs: UnixMs, toMs: UnixMs): void {
+    if (this.#isRingShared) this.#ring = this.#ring.copy();
+    this.#isRingShared = false;
     if (fromMs < this.firstMs) this.firstMs = fromMs;
     if (toMs > this.lastMs) this.lastMs = toMs;
     // Callers pass nothing older than `KEPT_MS`, so twice that age means that our clock was set back.

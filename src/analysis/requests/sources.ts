@@ -35,6 +35,7 @@ export interface CountedExport {
   readonly counts: Counts;
   /** Streams are counted here without their durations. */
   readonly tally: Tally;
+  readonly isOfProxy: boolean;
 }
 
 /**
