@@ -41,9 +41,15 @@ const exporterOf = (
   return null;
 };
 
+interface Wanted {
+  readonly workload: WorkloadRef;
+  /** Since when it could have been read. */
+  queuedMs?: UnixMs | undefined;
+}
+
 /** Stays empty until the first call of {@link next}. */
 export class Histories {
-  readonly #wanted = new OnDemand<string, WorkloadRef>(HELD_MS);
+  readonly #wanted = new OnDemand<string, Wanted>(HELD_MS);
   readonly #held = new OnDemand<string, WorkloadHistory>(HELD_MS);
   readonly #requested = new OnDemand<string, true>(RETRY_MS);
   /** The workloads whose history the autoscaler has received. */
@@ -54,7 +60,8 @@ export class Histories {
   /** Returns `null` until the history arrives. It stays wanted as long as the calls continue. */
   ask(workload: WorkloadRef, nowMs: UnixMs): WorkloadHistory | null {
     const held = this.#held.peek(workload.uid) ?? null;
-    if (held === null && this.#isOffered) this.#wanted.set(workload.uid, nowMs, workload);
+    if (held === null && this.#isOffered)
+      this.#wanted.read(workload.uid, nowMs, () => ({ workload }));
     return held;
   }
 
@@ -80,22 +87,25 @@ export class Histories {
     const inTurn = this.#wanted
       .values()
       .sort(
-        (a, b) =>
+        ({ workload: a }, { workload: b }) =>
           isLater(a) - isLater(b) ||
           Number(a.namespace > b.namespace) - Number(a.namespace < b.namespace),
       );
-    for (const workload of inTurn) {
-      if (this.#requested.peek(workload.uid)) continue;
+    let request: HistoryRequest | null = null;
+    for (const wanted of inTurn) {
+      const { workload, queuedMs = nowMs } = wanted;
+      if (this.#requested.peek(workload.uid) || (request && wanted.queuedMs)) continue;
       const [first, ...others] = accountsOf(workload).flatMap(
         (each) => exporterOf(each, nowMs) ?? [],
       );
-      if (first === undefined || others.some(({ exporter }) => exporter !== first.exporter))
-        continue;
-      this.#requested.set(workload.uid, nowMs, true);
-      this.#lastNamespace = workload.namespace;
-      return { workload, ...first };
+      const isReadable = first && others.every(({ exporter }) => exporter === first.exporter);
+      wanted.queuedMs = isReadable && request ? queuedMs : undefined;
+      if (isReadable) request ??= { workload, queuedMs, ...first };
     }
-    return null;
+    if (request === null) return null;
+    this.#requested.set(request.workload.uid, nowMs, true);
+    this.#lastNamespace = request.workload.namespace;
+    return request;
   }
 
   take(workloadUid: string, history: WorkloadHistory, nowMs: UnixMs): void {

@@ -112,4 +112,6 @@ export interface HistoryRequest {
   readonly hasDurations: boolean;
   /** The labels that its series have now; missing: none. */
   readonly cluster?: ClusterLabels;
+  /** When it began to wait for its turn. Baselines are read up to then; missing: up to now. */
+  readonly queuedMs?: UnixMs;
 }

@@ -175,7 +175,7 @@ const NO_HISTORY: WorkloadHistory = {
 /** Reads up to two weeks, from the exporter that counts the workload's requests now. @throws ApiFailure */
 export const readHistory = async (
   api: JsonApi,
-  { workload, exporter, hasDurations, cluster = {} }: HistoryRequest,
+  { workload, exporter, hasDurations, cluster = {}, queuedMs }: HistoryRequest,
   { nowMs: toMs, ...filter }: SeriesFilter & { readonly nowMs: UnixMs },
 ): Promise<WorkloadHistory> => {
   // Earlier pods cannot be looked up, so they count if they had the labels of the present ones.
@@ -195,7 +195,9 @@ export const readHistory = async (
   if (await isMiscounted(api, source, subject, toMs)) return NO_HISTORY;
   const { p50, p95, ...counts } = partsOf(source, subject, STEP_MS);
   const parts = { ...counts, ...(hasDurations && p50 && p95 && { p50, p95 }) };
-  const range = { fromMs: toMs - DAYS * DAY_MS - 12 * STEP_MS, toMs, stepMs: STEP_MS };
+  // The wait depends on other namespaces, and a fault may have begun during it.
+  const endMs = Math.min(toMs, queuedMs ?? toMs);
+  const range = { fromMs: endMs - DAYS * DAY_MS - 12 * STEP_MS, toMs: endMs, stepMs: STEP_MS };
   const course = await readCourses(api, parts, range, true);
   const failed = new Map(course('failed'));
   return {
