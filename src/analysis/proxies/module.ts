@@ -9,7 +9,7 @@ import { markAdvisory } from './advisory.ts';
 import { Attribution } from './attribution.ts';
 import { MetricReports } from './metric-reports.ts';
 import { Proxies } from './proxies.ts';
-import { type RelayedRequest, RelayedSpans } from './relayed-spans.ts';
+import { isAttributed, RelayedSpans } from './relayed-spans.ts';
 import { RouteTable } from './route-table.ts';
 import { SpanReports } from './span-reports.ts';
 import { RouteStops } from './stops/route-stops.ts';
@@ -70,8 +70,8 @@ export const proxies: Module<SourceOptions> = {
       },
       span: (span) => {
         const { relayed } = span;
-        if (relayed && isRequest(span.requestKind))
-          ofSpans.add(relayed as RelayedRequest, span, batchMs);
+        if (isAttributed(relayed) && isRequest(span.requestKind))
+          ofSpans.add(relayed, span, batchMs);
       },
       expire: (nowMs) => stops.assess(nowMs),
       queries: {

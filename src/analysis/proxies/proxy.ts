@@ -29,6 +29,8 @@ export class ReverseProxy {
   readonly namespace: string;
   /** Its spans have shown a call to the backend of a route. */
   hasCalled = false;
+  /** It sends client spans, so a request without one was not passed on. */
+  tracesCalls = false;
   /** Missing: its pods are not watched. */
   workload: WorkloadRef | undefined;
   /** When its spans last showed a failure that may be a backend's. */

@@ -38,6 +38,21 @@ export interface RelayedRequest extends Relayed {
   readonly status: number;
 }
 
+/** A request that found no pod, on a route that its proxy may not report on. It counts for nobody. */
+const WITHOUT_ENDPOINTS: Relayed = { ownNs: 0, isAtFault: false };
+const UNAVAILABLE = 503;
+/** For this long after its own release, a proxy may be why it has no endpoints. */
+const RELEASE_MS = 600_000;
+
+const foundNoPod = (proxy: ReverseProxy, status: number, call: Call | undefined): boolean =>
+  status === UNAVAILABLE &&
+  call === undefined &&
+  proxy.tracesCalls &&
+  proxy.heardMs - proxy.releasedMs > RELEASE_MS;
+
+export const isAttributed = (request: Relayed | undefined): request is RelayedRequest =>
+  request !== undefined && request !== WITHOUT_ENDPOINTS;
+
 interface Call {
   readonly host: string;
   readonly durationNs: number;
@@ -61,6 +76,11 @@ const targetOf = (span: Span): readonly [host: string, path: string] => {
   return [host.replace(/\.?(?::\d+)?$/, '').toLowerCase(), url?.pathname ?? target];
 };
 
+const statusOf = (span: Span): number =>
+  span.has(SPAN_TRAIT.abandoned)
+    ? CLIENT_CLOSED
+    : Number(span.attribute(CONCURRENCY_ATTRIBUTE.status));
+
 export class RelayedSpans {
   readonly #use: Use;
   readonly #routes: RouteTable;
@@ -79,18 +99,20 @@ export class RelayedSpans {
   }
 
   /** @returns the requests by the row of their server span */
-  find({ spans: rows }: Batch, nowMs: UnixMs): ReadonlyMap<number, RelayedRequest> | undefined {
+  find({ spans: rows }: Batch, nowMs: UnixMs): ReadonlyMap<number, Relayed> | undefined {
     if (rows === undefined || (this.#routes.isEmpty && this.#stops.isEmpty)) return undefined;
     const senders = rows.senders.map((each) => this.#senderOf(each, nowMs));
     if (!senders.some(Boolean)) return undefined;
-    const [span, found] = [this.#span, new Map<number, RelayedRequest>()];
-    span.preview(rows, SPAN_KIND.client, senders, ({ calls }) => {
+    const [span, found] = [this.#span, new Map<number, Relayed>()];
+    span.preview(rows, SPAN_KIND.client, senders, ({ calls, proxy }) => {
+      proxy.tracesCalls = true;
       const call = { host: span.peerAddress || span.peerHost, durationNs: span.durationNs };
       calls.set(span.parentId, call).set(traceKey(span), call);
     });
     span.preview(rows, SPAN_KIND.server, senders, (sender, row) => {
-      const request = this.#read(span, sender);
-      if (request !== undefined) found.set(row, request);
+      const read = this.#read(span, sender);
+      if (read !== undefined) found.set(row, read);
+      const request = isAttributed(read) ? read : undefined;
       if (sender.isProxy || sender.proxy.hasCalled)
         this.#stops.addSpan({
           proxy: sender.proxy,
@@ -120,19 +142,18 @@ export class RelayedSpans {
   #read(
     span: Span,
     { proxy, isProxy, calls, workloadUid }: ProxySender,
-  ): RelayedRequest | undefined {
+  ): Relayed | RelayedRequest | undefined {
     const call = calls.get(span.id) ?? calls.get(traceKey(span));
     calls.delete(span.id);
     calls.delete(traceKey(span));
-    const status = span.has(SPAN_TRAIT.abandoned)
-      ? CLIENT_CLOSED
-      : Number(span.attribute(CONCURRENCY_ATTRIBUTE.status));
+    const status = statusOf(span);
     if (isProxy && (isUnanswered(status) || (call && status >= 500)))
       proxy.passedOnMs = proxy.heardMs;
     const routes = this.#routes.matching(...targetOf(span));
     const [first] = routes;
-    if (!(status >= 100 && status < 600 && first && proxy.mayReportOn(first.namespace)))
-      return undefined;
+    if (!(status >= 100 && status < 600 && first)) return undefined;
+    if (!proxy.mayReportOn(first.namespace))
+      return foundNoPod(proxy, status, call) ? WITHOUT_ENDPOINTS : undefined;
     // An application sees the same host as its proxy.
     if (workloadUid && routes.some((each) => this.#backendOf(each).workload?.uid === workloadUid))
       return undefined;

@@ -221,7 +221,8 @@ describe('at one request a second', () => {
       .filter(({ object }) => !edge?.isUntrusted || object.metadata.namespace === PROXY)
       .flatMap(({ object }) => object.status?.diagnosis?.cause ?? []);
     const fixes = fixesOf(run).map(({ type, service }) => `${type} ${service}`);
-    return { found: [`${causes[0]?.kind} ${causes[0]?.name}`, ...fixes], story: storyOf(run) };
+    const first = causes.slice(0, 1).map(({ kind, name }) => `${kind} ${name}`);
+    return { found: [...first, ...fixes], story: storyOf(run) };
   };
 
   it.each<[string[], Event, Partial<Service>]>([
@@ -244,7 +245,7 @@ describe('at one request a second', () => {
   });
 
   it.each<[string[], Event]>([
-    [['Upstream traefik', 'revert wiki'], event('bad-upgrade', 'selector')],
+    [['revert wiki'], event('bad-upgrade', 'selector')],
     [['Code wiki'], event('run-time', 'revoked-login')],
   ])('the spans of an untrusted Traefik lead to %j', async (expected, fault) => {
     const { found, story } = await play(fault, { telemetry: 'none' }, { isUntrusted: true });

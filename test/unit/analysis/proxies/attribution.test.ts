@@ -108,6 +108,22 @@ it('keeps one copy of the durations that pods share, and counts them once', () =
   ]);
 });
 
+it('does not count for a pod what those with the same counts serve after it is unready', () => {
+  const edge = new Edge(['metrics']).put('a-2').run(60).put('a-2', { podReady: false }).run(60);
+  expect([edge.served('a-1'), edge.served('a-2')]).toMatchObject([
+    { requests: 90 },
+    { requests: 30 },
+  ]);
+});
+
+it.each([
+  [{ status: 503, pod: null }, []],
+  [{ status: 503 }, ['edge errors']],
+])('an untrusted proxy that responds with %j has the alarms %j', (response, alarms) => {
+  const edge = new Edge(['spans'], { trustedNamespaces: [] }).run(60);
+  expect(edge.run(90, (each) => each === 'a' && response).alarms).toEqual(alarms);
+});
+
 it('counts a request for the pod that the span names', () => {
   const edge = new Edge(['spans'])
     .put('a-2')
