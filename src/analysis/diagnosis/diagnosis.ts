@@ -10,6 +10,7 @@ import { SignalStore } from '../signals/signal-store.ts';
 import { Triggers } from '../triggers/triggers.ts';
 import { disturbancesOf } from './disturbances.ts';
 import { leading } from './finding.ts';
+import { withFullVolumes } from './full-volumes.ts';
 import { releaseEvidence, whyCleared } from './release/evidence.ts';
 import { releaseFactsOf } from './release/facts.ts';
 import type { Situation } from './situation.ts';
@@ -135,7 +136,8 @@ export class DiagnosisCache {
       this.#situation = situation;
       this.#disturbances = disturbancesOf(situation)
         .map((each) => withUnobservedStores(this.#alternatives.addTo(each), this.#use, nowMs))
-        .map((each) => withUnattributedFailures(each, this.#use));
+        .map((each) => withUnattributedFailures(each, this.#use))
+        .map((each) => withFullVolumes(each, this.#use, nowMs));
       this.#madeMs = nowMs;
       this.#firing = firing;
     }

@@ -44,6 +44,23 @@ const nameOf = (level: PodLevel): string =>
   claimOf(level) ?? level.attributes.get('k8s.volume.name') ?? '';
 const keyOf = (level: PodLevel): string => claimOf(level) ?? `${level.podUid}/${nameOf(level)}`;
 
+/** A file system refuses writes a little before its last block. */
+const LEAST_FREE_SHARE = 0.005;
+
+/** Finds a claim of some pods that has no space or inodes left. */
+export const fullClaimOf = (view: Pick<WorkloadView, 'use' | 'containers'>, nowMs: UnixMs) =>
+  RESOURCES.flatMap(({ what, free, all }) => {
+    const capacities = new Map(
+      podLevels(view, all, nowMs).map((each) => [keyOf(each), each.value]),
+    );
+    return podLevels(view, free, nowMs)
+      .filter(
+        (each) =>
+          claimOf(each) && each.value < LEAST_FREE_SHARE * (capacities.get(keyOf(each)) ?? 0),
+      )
+      .map((each) => ({ what, claim: nameOf(each).slice(0, 63) }));
+  })[0];
+
 const findingOf = ({ key, fill, text, podUid }: Volume): Finding => {
   const { alarm, share, fullInMs, seen } = fill;
   const summary = `${percent(share)} of ${text} used`;
