@@ -26,6 +26,7 @@ const [UPGRADE, NIGHT, DELETED] = [
   event('operation no-traffic'),
   event('bad-route deleted'),
 ];
+const STOPPED = event('database stopped');
 const RECREATE = { strategy: 'recreate', startS: 55 } as const;
 
 /** What happens, the kind of the changed object, and the source with which it is a short test. */
@@ -38,7 +39,7 @@ const FAULTS: [string, Event[], string, string?][] = [
     'spans',
   ],
   ['another class', [event('bad-route class')], 'Ingress'],
-  ['another host', [event('denial host')], 'Ingress'],
+  ['another host', [event('denial host')], 'Ingress', 'spans'],
   ['a middleware that does not exist', [event('denial middleware', 404)], 'Ingress'],
   ['a redirect loop', [event('denial middleware', 308)], 'Ingress'],
   ['an image without the pages', [event('denial image', 404)], 'Deployment'],
@@ -58,6 +59,7 @@ const CONTROLS: [string, Event[], Partial<Service>?, string?][] = [
     [{ ...UPGRADE, service: PROXY }, NIGHT, { ...NIGHT, service: 'forum' }],
   ],
   ['a move to another controller', [event('bad-route class'), NIGHT]],
+  ['a scaling to zero for the night', [STOPPED, NIGHT]],
   ['a rate limit', [event('denial middleware', 429)]],
   ['denials without a change', [event('denial expired-token', 403)], {}, 'spans'],
   ['an uninstall', [event('denial uninstall')]],
@@ -103,6 +105,7 @@ describe.each([
       expect(status?.outage).toMatchObject({ reason: 'ResponsesStopped', workload: owner });
       expect(status?.changes?.filter(({ suspect }) => suspect)).toMatchObject([{ kind }]);
       expect(status?.diagnosis?.advice).toMatch(new RegExp(`: helm rollback \\S+ -n ${owner}$`));
+      expect(status?.summary?.todo).toContain('helm rollback');
       expect(JSON.stringify(status)).not.toMatch(owner === PROXY ? /wiki|forum/ : /forum/);
       expect([records, pages.map(({ namespace }) => namespace)]).toEqual([[], [owner]]);
       expect(
@@ -117,6 +120,11 @@ describe.each([
         new Set(incidents.flatMap(({ object }) => object.status?.outage?.reason ?? [])),
       ).toEqual(new Set(['RouteBackend']));
     });
+
+  it('reports a scaling to zero, although no series of its Service counts the rejections', async () => {
+    const { incidents } = await recordOf([STOPPED], AT_S + FOR_S - 10);
+    expect(incidents.at(-1)?.object.status?.outage).toMatchObject({ reason: 'ScaledToZero' });
+  });
 
   for (const [name, events, wiki] of CONTROLS.filter(isRun))
     it(`opens nothing for ${name}`, async () => {

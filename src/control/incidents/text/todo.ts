@@ -135,7 +135,10 @@ const isUndoneInVain = ({ status, actions }: IncidentFacts): boolean =>
 const undoStep = (facts: IncidentFacts): Step | null => {
   const { status } = facts;
   const { kind, name, undoCommand } = status.changes?.find(({ suspect }) => suspect) ?? {};
-  return undoCommand === undefined || isUndoneInVain(facts)
+  // The advice undoes the whole deploy with its owner's tool, and a patch would take the field from that.
+  const [advised = 'kubectl'] = stepOf(status.diagnosis?.advice ?? '').commands ?? [];
+  const isOfOwner = status.outage?.reason === 'ResponsesStopped' && !advised.startsWith('kubectl');
+  return undoCommand === undefined || isOfOwner || isUndoneInVain(facts)
     ? null
     : {
         text: `undo the change to ${kind} ${name} only if it was a mistake`,

@@ -14,10 +14,10 @@ const workload = {
   uid: 'w',
 };
 
-const pod = (name: string, status: object): ObservedPod =>
+const pod = (name: string, status: object, envFrom: object[] = []): ObservedPod =>
   observedPod({
     metadata: { namespace: 'shop', name, uid: name, resourceVersion: '1', creationTimestamp: TIME },
-    spec: { nodeName: 'n1', containers: [{ name: 'app' }] },
+    spec: { nodeName: 'n1', containers: [{ name: 'app', envFrom }] },
     status: { phase: 'Running', ...status },
   })!;
 const conditions = (all: Record<string, string>) => ({
@@ -63,6 +63,28 @@ const advice = (
 const commandOf = (text: string) => /kubectl (.*) -n shop$/.exec(text)?.[1];
 
 describe('the advice', () => {
+  it.each([
+    ['login', true],
+    ['backup', false],
+  ])(
+    'for unexplained errors names the Secret, if the database reads %s: %s',
+    (ofStore, isNamed) => {
+      const web = suspect('Code', { name: 'web', workload: { ...workload, name: 'web' } });
+      const text = adviceFor([web, suspect('Database')], false, {
+        podsOf: ({ name }) => [
+          pod(name, { ...conditions({ Ready: 'True' }), ...RUNNING }, [
+            { secretRef: { name: name === 'web' ? 'login' : ofStore } },
+          ]),
+        ],
+        symptoms: [],
+      });
+      expect([text.includes('Secret login'), commandOf(text)]).toEqual([
+        isNamed,
+        'logs deployment/web',
+      ]);
+    },
+  );
+
   it.each<[FaultKind, string | undefined, readonly ObservedPod[] | null]>([
     ['Code', 'logs deployment/db', [READY, PENDING]],
     ['Code', 'describe pod/pending', [PENDING]],

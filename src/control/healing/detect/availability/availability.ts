@@ -270,6 +270,7 @@ export class Availability {
         recalled: recalled?.service,
         changesSince: (fromMs) => state.changes.of(workload.ref, fromMs),
         recalledReason: recalled?.reason,
+        stoppedRoutes: () => this.#stops.routesOf(workload.ref),
         stop: isFailing ? undefined : this.#stops.of(workload.ref),
       },
       { ...limits, eventsOf, nodes, failuresAt, failingNodes },

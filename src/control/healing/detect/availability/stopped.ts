@@ -3,6 +3,7 @@
 import type { WorkloadChange } from '../../../../base/domain/change.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { DOWNSCALER_SAVED } from '../../../../base/domain/marks.ts';
+import type { StoppedRoute } from '../../../../base/domain/stopped-route.ts';
 import type { Evaluation, Finding } from './finding.ts';
 import { fitsLabels, type Served, selectedBy } from './services.ts';
 
@@ -13,11 +14,21 @@ const IN_FLIGHT_MS = 15_000;
 /** More than health checks and crawlers send. */
 const LEAST_FAILURES = 10;
 
+export interface Scaled extends Omit<Served, 'pods'> {
+  readonly changesSince?: (fromMs: UnixMs) => readonly WorkloadChange[];
+  readonly stoppedRoutes?: () => readonly StoppedRoute[];
+}
+
+/** Without endpoints, Traefik responds with 404, or with a 503 that no series of the Service counts. */
+const isRejected = (name: string, { stoppedRoutes }: Scaled, scaledMs: UnixMs): boolean =>
+  (stoppedRoutes?.() ?? []).some(
+    ({ service, sign, latestMs }) =>
+      service === name && (sign === 'proxy' || sign === 'totals') && latestMs >= scaledMs,
+  );
+
 /** Once reported, it lasts until the Service has pods or is deleted: clients that give up are no recovery. */
 export const stoppedFinding = (
-  given: Omit<Served, 'pods'> & {
-    readonly changesSince?: (fromMs: UnixMs) => readonly WorkloadChange[];
-  },
+  given: Scaled,
   { nowMs, afterMs, failuresAt }: Evaluation,
 ): Finding | null => {
   const { state, workload, recalled, changesSince } = given;
@@ -33,7 +44,9 @@ export const stoppedFinding = (
     .filter((each) => selectedBy(each, given).every(({ facts }) => facts.deleting))
     .find(
       (each) =>
-        each.name === recalled || (failuresAt(each, sinceMs + IN_FLIGHT_MS) ?? 0) >= LEAST_FAILURES,
+        each.name === recalled ||
+        isRejected(each.name, given, sinceMs) ||
+        (failuresAt(each, sinceMs + IN_FLIGHT_MS) ?? 0) >= LEAST_FAILURES,
     )?.name;
   if (service === undefined) return null;
   return {

@@ -2,7 +2,6 @@
 /** Decides whether one workload is unavailable. It reads no clock and does no I/O. */
 
 import { type IncidentOutage, OUTAGE_LIMITS } from '../../../../api/unavailable.ts';
-import type { WorkloadChange } from '../../../../base/domain/change.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
 import { getsTraffic } from '../../../../base/domain/healing.ts';
@@ -21,8 +20,8 @@ import { type PodContext, podFinding, startedAtMs } from './pod-findings.ts';
 import { RouteWatch } from './routes.ts';
 import { evaluateRuns, type RunsResult } from './runs.ts';
 import { isGated } from './scheduling.ts';
-import { type Served, ServiceWatch } from './services.ts';
-import { stoppedFinding } from './stopped.ts';
+import { ServiceWatch } from './services.ts';
+import { type Scaled, stoppedFinding } from './stopped.ts';
 
 /** A pod that has been Ready for this long has started, and a workload that has been available has recovered. */
 const CALM_MS = 30_000;
@@ -53,12 +52,11 @@ export interface Recalled
   readonly sinceMs: UnixMs;
 }
 
-type Given = Omit<Served, 'pods'> & {
+type Given = Scaled & {
   readonly state: Pick<ClusterState, 'podsOf' | 'runsOf'>;
   /** Its good responses have stopped. Every other finding says more. */
   readonly stop?: { readonly finding: Finding; readonly seenMs: UnixMs } | undefined;
   readonly recalledReason?: string | undefined;
-  readonly changesSince?: (fromMs: UnixMs) => readonly WorkloadChange[];
 };
 
 /** A pod that is not Ready, or has only just become so, as it was when that was first seen. */

@@ -38,6 +38,11 @@ export class StopWatch {
     return this.#kept.get(uid);
   }
 
+  /** Its routes that have stopped, whether or not a change explains that. */
+  routesOf({ uid }: WorkloadRef): readonly StoppedRoute[] {
+    return this.#answer?.stopped.filter(({ workload }) => workload.uid === uid) ?? [];
+  }
+
   /** Takes over what an earlier process has found. This one has not seen the route serve. */
   recall(
     { uid }: WorkloadRef,

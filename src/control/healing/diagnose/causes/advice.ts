@@ -9,6 +9,7 @@ import {
   isReportedByCallers,
   subjectKey,
 } from '../../../../base/domain/evidence.ts';
+import { usesOf } from '../../../../kubernetes/objects/configuration.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 
 /** What is known besides the diagnosis. */
@@ -209,6 +210,23 @@ const stepFor = (suspect: Suspect, { podsOf, symptoms }: AdviceFacts): Step => {
   return withVerb(kind === 'Upstream' ? STEPS.Silent : step, command);
 };
 
+const secretsOf = ({ party: { workload } }: Suspect, { podsOf }: AdviceFacts): readonly string[] =>
+  usesOf((workload && podsOf(workload)) ?? []).flatMap(({ kind, name }) =>
+    kind === 'Secret' ? name : [],
+  );
+
+/** A rotated or revoked password changes nothing that is watched, and a count of errors does not say what they are. */
+const loginHint = (first: Suspect, store: Suspect | undefined, facts: AdviceFacts): string => {
+  if (
+    first.kind !== 'Code' ||
+    store?.kind !== 'Database' ||
+    first.signs.some(({ errors }) => errors)
+  )
+    return '';
+  const shared = secretsOf(first, facts).find((name) => secretsOf(store, facts).includes(name));
+  return shared ? `, such as ${store.party.name} refusing the login from Secret ${shared}` : '';
+};
+
 /** True when the API server shows that a suspect cannot serve at all. */
 const isDown = ({ party: { workload } }: Suspect, { podsOf }: AdviceFacts): boolean =>
   (workload && podsOf(workload))?.every(({ facts }) => !facts.ready) ?? false;
@@ -247,8 +265,9 @@ export const adviceFor = (
     flag && kind !== 'Configuration'
       ? `check whether the flag ${flag.key} was changed; if not, `
       : '';
+  const login = check.endsWith(STEPS.Code.check) ? loginHint(first, second, facts) : '';
   const end = command === undefined ? '.' : `: kubectl ${command} -n ${workload?.namespace}`;
   return isConfirmed
     ? written(`${name}: `, '', `${hint}${fix}${end}`)
-    : written('Start', 'start', ` with ${order}: ${hint}${check}${end}`);
+    : written('Start', 'start', ` with ${order}: ${hint}${check}${login}${end}`);
 };
