@@ -20,6 +20,7 @@ import { Excess, WORSE } from '../excess.ts';
 import { Backfill } from '../history.ts';
 import { shareFalls } from '../rechecks.ts';
 import { NO_REQUESTS, SliceReader } from '../slice-reader.ts';
+import { mayEndByRestart } from './self-healing.ts';
 import { MAX_BASELINE, respondsAgain, UnansweredRequests } from './unanswered.ts';
 
 class ErrorWatch implements Watch {
@@ -32,6 +33,7 @@ class ErrorWatch implements Watch {
   readonly #increase: number;
   /** An alarm that has ended shows that the workload is fine, even without a baseline. */
   #hasFired = false;
+  #isReported = false;
 
   constructor(increase: number) {
     this.#increase = increase;
@@ -61,7 +63,10 @@ class ErrorWatch implements Watch {
     if (own.state === 'firing') this.#unanswered.restart(nowMs);
     const unanswered = this.#unanswered.look(view, own.seen !== undefined, this.#limit, nowMs);
     this.#hasFired ||= unanswered !== null;
-    return unanswered ?? own;
+    const found = unanswered ?? own;
+    const isFiring = found.state === 'firing';
+    this.#isReported = isFiring && (this.#isReported || !mayEndByRestart(found, view, nowMs));
+    return isFiring && !this.#isReported ? { ...found, state: 'suspect' } : found;
   }
 
   #lookAtPods(view: WorkloadView, nowMs: UnixMs): Finding {

@@ -68,6 +68,22 @@ describe.each(['spans', 'metrics'] as const)('with the %s of a proxy', (signal) 
     expect(edge.alarms).toEqual(alarms);
   });
 
+  it.each([
+    ['Error', 200, false],
+    ['Error', 502, true],
+    ['OOMKilled', 200, true],
+  ])('after a restart for %s, and then status %i, fires: %s', (reason, status, fires) => {
+    const edge = steady().run(15, (each) => each === 'a' && { status: 504 });
+    const old = { podCreatedAtMs: 1, startedAtMs: 1 };
+    const podTrouble = { state: 'NotReady', text: '', sinceMs: edge.nowMs } as const;
+    edge.put('a-1', { ...old, podReady: false, podTrouble });
+    edge.run(25, (each) => each === 'a' && { status: 503, pod: null });
+    const lastTermination = { reason, finishedAtMs: edge.nowMs };
+    edge.put('a-1', { podCreatedAtMs: 1, restartCount: 1, lastTermination });
+    edge.run(fires ? 70 : 200, (each) => each === 'a' && { status });
+    expect(edge.alarms.length > 0).toBe(fires);
+  });
+
   // traefik/traefik#4452: connections to the deleted pod are refused, or time out after 30 s.
   it('does not blame a rolling update for the calls to its previous pod', () => {
     const edge = steady().put('a-2', { templateHash: 'v2' }).run(10).remove('a-1');
