@@ -114,9 +114,15 @@ export const precedesCutOff = (asked: Question): boolean => {
     .some((each) => cutsOffCalls({ ...asked, ...each }));
 };
 
+/** Calls that are cut off fail or hang. Requests that were slow before a change, and still succeed, have not noticed it. */
+const wasOnlySlowBefore = ({ change, fault }: Question): boolean =>
+  fault.detectors?.every((each) => each === 'Latency') === true &&
+  (change.earliestMs ?? change.atMs) > fault.onsetMs + AFTER_MS.steps;
+
 export const mayCutOffCalls = (asked: Question): boolean => {
   const { role, fault } = asked;
   if (!reroutes(asked) || role === 'caller') return false;
+  if (role === 'other' && wasOnlySlowBefore(asked)) return false;
   if (role === 'cause') return !fault.isConfirmed;
   return role === 'callee' ? isUnanswered(asked) || isUnexplained(fault) : mayBeAnywhere(fault);
 };

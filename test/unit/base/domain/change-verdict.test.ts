@@ -92,6 +92,12 @@ it.each<[string, Partial<FaultFacts>, readonly Candidate[], readonly string[]]>(
     ],
     ['cart'],
   ],
+  [
+    "no edit of another workload's Service after requests became slow",
+    { kind: 'Slow', isConfirmed: false },
+    [changed('Service', 'db', 'other', { atMs: 55_000, fields: [{ path: 'spec.ports' }] })],
+    [],
+  ],
   ['no route when the program fails', {}, [changed('Route', 'web', 'cause')], []],
   [
     'the cordon, and not the release that met it',
