@@ -71,7 +71,7 @@ export interface PlanInput {
 export interface Ranking {
   /** It is offered after all others, in case they are refused. */
   readonly isLastResort?: boolean;
-  /** It undoes a release together with its settings, which no rollback can, whatever the verdict on it will be. */
+  /** It does not wait for the verdict on a release, because no rollback would follow, or only minutes later. */
   readonly needsNoVerdict?: boolean;
   /** It undoes a release too, and more of its deploy than a rollback would. */
   readonly coversRelease?: boolean;

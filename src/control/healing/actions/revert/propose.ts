@@ -18,7 +18,7 @@ import type { Candidate, ChangeContext, PlanInput, Remedy } from '../../plan/rem
 import { proposalFor } from './proposal.ts';
 import { Scope } from './scope.ts';
 import { takeBackFor } from './take-back.ts';
-import { awaitedBy, isForRollback, rulesOutRollback } from './timing.ts';
+import { awaitedBy, isForRollback, isStalledBySettings, rulesOutRollback } from './timing.ts';
 
 /** A workload without pods is represented by a caller's, or else is its own target. */
 const targetFor = (
@@ -91,13 +91,15 @@ const isUndone = ({ context: { state }, suspect: { change }, deploys }: Scope): 
     );
 
 const candidatesFor = (problem: PlanInput, step: PlanStep, scope: Scope): readonly Candidate[] => {
-  const { nowMs } = problem;
+  const { nowMs, mode, releaseVerdict } = problem;
+  const isStalled =
+    mode === 'Auto' && releaseVerdict === 'Pending' && isStalledBySettings(scope, nowMs);
   const rows = scope.context.suspectRows.filter(({ type }) => type !== 'Flag');
   const revert = proposalFor(scope, rows, nowMs);
   if (
     revert === undefined ||
     isUndone(scope) ||
-    (isForRollback(scope, revert, problem.policy) && !isRecalled(problem, scope))
+    (isForRollback(scope, revert, problem.policy) && !isRecalled(problem, scope) && !isStalled)
   )
     return [];
   const waitsUntil = awaitedBy(scope, revert, nowMs);
@@ -105,7 +107,7 @@ const candidatesFor = (problem: PlanInput, step: PlanStep, scope: Scope): readon
     (plan) => ({
       ...plan,
       ranking: {
-        needsNoVerdict: rulesOutRollback(scope, revert, nowMs),
+        needsNoVerdict: isStalled || rulesOutRollback(scope, revert, nowMs),
         coversRelease: revert.objects.some(({ kinds }) => kinds.includes('Template')),
         isImpossible: revert.refusal !== undefined,
       },

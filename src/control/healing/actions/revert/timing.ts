@@ -16,16 +16,19 @@ import type { RevertProposal } from '../../../../base/domain/revert.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { unavailable } from '../../../../kubernetes/objects/max-unavailable.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+import { GIT_MANAGERS } from '../../../../kubernetes/objects/replica-owner.ts';
 import { FAILS_ALL } from '../../../safety/failing-pods.ts';
 import { RECOVERY_LAG_MS } from '../../diagnose/causes/cases.ts';
 import { MIN_CRASHES } from './approval.ts';
 import { revertStepOf } from './healthy-versions.ts';
-import { isOf, isOfRequests, matters, type Scope } from './scope.ts';
+import { hasNewImage, isOf, isOfRequests, matters, type Scope } from './scope.ts';
 
 /** A poll of the ConfigMaps is due by then. */
 const POLL_MS = 90_000;
 /** Most doubts end by themselves within this time, and so do the exits of pods that wait for one another. */
 const DOUBT_MS = 60_000;
+/** The verdict on pods that crash may be `Pending` for a minute. A request just before an automatic rollback is wasted. */
+const VERDICT_MS = 75_000;
 /** What a new pod gets to become Ready, if no other pod shows how long that takes. */
 const START_MS = { unknown: 120_000, margin: 30_000 } as const;
 
@@ -197,6 +200,34 @@ export const isForRollback = (
   );
 };
 
+const isVerdictOverdue = (scope: Scope, nowMs: UnixMs): boolean =>
+  nowMs >=
+  Math.max(lastMsOf(scope), Math.min(...scope.context.symptoms.map(beganAtMs))) + VERDICT_MS;
+
+/**
+ * An automatic rollback gives new pods minutes, because a new image may be migrating data. With the same images that is
+ * unlikely, so an approver may end the wait. Under Git a revert could open a pull request, which needs a confirmed cause.
+ */
+export const isStalledBySettings = (scope: Scope, nowMs: UnixMs): boolean => {
+  const { first, changes, suspect, suspected, context } = scope;
+  const isOfSettings =
+    changes.some((each) => each.kind === 'Template' && isOf(each, first) && matters(each)) &&
+    !changes.some((each) => hasNewImage(each) || GIT_MANAGERS.has(each.manager));
+  const pods = scope
+    .podsOf(first)
+    .map(({ facts }) => facts)
+    .filter(({ deleting, createdAtMs }) => !deleting && createdAtMs > suspected.fromMs - 1_000);
+  // A scale-up also adds pods of the previous template.
+  const stuck = [...Map.groupBy(pods, ({ templateHash }) => templateHash).values()]
+    .filter((same) => same.every(({ ready }) => !ready))
+    .flat();
+  if (!isOfSettings || stuck.length === 0 || !isVerdictOverdue(scope, nowMs)) return false;
+  return stuck.some(({ phase }) => phase === 'Running')
+    ? servingSinceMs(scope, first, suspected.fromMs, nowMs).includes(-Infinity)
+    : suspect.check === 'LeadsToReason' &&
+        context.symptoms.some(({ outage }) => outage?.reason === 'ConfigMissing');
+};
+
 /** The verdict on a release is not waited for if none would lead to a rollback, as while its settings would stay. */
 export const rulesOutRollback = (
   scope: Scope,
@@ -217,7 +248,11 @@ export const rulesOutRollback = (
   // A verdict that comes later still leads to the automatic rollback.
   const isOverdue =
     objects.length > 1 && nowMs >= Math.min(...context.symptoms.map(beganAtMs)) + DOUBT_MS;
+  // A ConfigMap that the template no longer reads may still exist, and then a rollback is enough.
+  const isDue = objects.some(({ mayBePruned }) => mayBePruned)
+    ? isVerdictOverdue(scope, nowMs)
+    : nowMs >= lastMsOf(scope) + DOUBT_MS;
   return isFailing
     ? hasSettings || isOverdue || scope.deploys.length > 1 || !mayBeRolledBack(scope)
-    : hasSettings && isCrashing && nowMs >= lastMsOf(scope) + DOUBT_MS;
+    : hasSettings && isCrashing && isDue;
 };

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+// A rollout gets no further, while the previous pods serve.
+import { expect, it } from 'vitest';
+import type { Json } from '../../soak/cluster/objects.ts';
+import { BAD, RevertStage } from './revert-stage.ts';
+
+const policy = {
+  triggers: [
+    { name: 'outage', unavailable: {} },
+    { name: 'crashes', crashLoop: {} },
+    { name: 'release', rolloutRegression: {} },
+  ],
+  actions: [
+    { name: 'back', rollback: { startupGrace: '100s' } },
+    { name: 'undo', revert: { healthyFor: '20s' } },
+  ],
+};
+const SETTING = { env: [{ name: 'PORT', value: BAD }] };
+const isBad = (spec: Json): boolean => JSON.stringify(spec).includes(BAD);
+
+const stalled = async (how: 'exit' | 'hang', container: object, seconds = 100) => {
+  const stage = await RevertStage.healthy({ policy });
+  if (how === 'exit') stage.crashes = isBad;
+  else stage.startS = (spec) => (isBad(spec) ? 9_000 : 3);
+  const template = structuredClone(stage.cluster.templateOf('web'));
+  Object.assign(template.spec.containers[0], container);
+  stage.cluster.edit('web', { template }, 'helm');
+  return stage.run(seconds, () => stage.action);
+};
+
+it.each(['exit', 'hang'] as const)('asks to undo a setting with which pods %s', async (how) => {
+  const stage = await stalled(how, SETTING);
+  expect([stage.action?.phase, stage.changed]).toEqual(['AwaitingApproval', []]);
+  await stage.decide();
+  expect([stage.action.phase, isBad(stage.cluster.templateOf('web'))]).toEqual([
+    'Succeeded',
+    false,
+  ]);
+});
+
+it('still rolls back automatically if nobody responds', async () => {
+  const stage = await stalled('exit', SETTING);
+  await stage.run(400, () => stage.changed.length > 0);
+  await stage.run(30);
+  expect(
+    stage.records.map(({ spec, status }) => [...Object.keys(spec.action), 'actedAt' in status]),
+  ).toEqual([
+    ['revert', false],
+    ['rollback', true],
+  ]);
+  expect(stage.records[0].status.phase).toBe('Blocked');
+});
+
+it('asks nobody just before the verdict, if the template only stops reading a ConfigMap', async () => {
+  expect((await stalled('exit', { ...SETTING, envFrom: [] }, 72)).records).toEqual([]);
+});
+
+it.each([
+  ['a new image', 'exit', { ...SETTING, image: 'web:2' }],
+  ['a startup probe', 'hang', { ...SETTING, startupProbe: { failureThreshold: 30 } }],
+] as const)('gives %s its time', async (_, how, container) => {
+  expect((await stalled(how, container)).records).toEqual([]);
+});
