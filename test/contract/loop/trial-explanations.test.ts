@@ -83,6 +83,21 @@ it.each([
   expect(await phasesAfter(await failing({ kind: 'Code', probability }), 70)).toEqual(phases);
 });
 
+it.each([
+  ['Code', 0.5, 0.3, []],
+  ['Code', 0.5, 0.6, ['AwaitingApproval']],
+  ['Code', 0.99, 0.3, ['AwaitingApproval']],
+  ['Silent', 0.5, 0.3, ['AwaitingApproval']],
+  ['Silent', 0.5, 0.05, []],
+] as const)(
+  'weighs a fault (%s, %d) that fails %d of the requests',
+  async (kind, probability, errorShare, phases) => {
+    const world = await failing({ kind, probability, podUid: null });
+    world.measures = { errorShare };
+    expect(await phasesAfter(world, 70)).toEqual(phases);
+  },
+);
+
 it.each<[Partial<Suspect>, string]>([
   [{ kind: 'Surge' }, 'AwaitingApproval'],
   [{ kind: 'Configuration', flag: { key: 'checkout' } }, 'Blocked'],

@@ -58,6 +58,17 @@ describe('the soak', () => {
     ).toEqual([1, 1]);
   });
 
+  it.runIf(IS_LONG)(
+    'does not ask to undo a release whose pods started after the failure',
+    async () => {
+      const run = await examine(drawEpisode(66200145));
+      const asked = [...run.recorder.requests.values()].filter(
+        ({ object }) => 'rollback' in object.spec.action,
+      );
+      expect(asked, storyOf(run)).toEqual([]);
+    },
+  );
+
   // Hard cases too. The first pod is replaced before anything can tell a cache from a leak.
   it.each([
     { name: 'cache-fills-in-four-pods', most: 1 },

@@ -42,6 +42,19 @@ const unreadyPod = ({ symptoms, pods }: Input): Evidence | undefined =>
 const outlastsRollout = (symptoms: readonly Evidence[], pods: readonly PodFacts[]): boolean =>
   pods.some(({ createdAtMs }) => createdAtMs < outlastedRolloutMs(symptoms));
 
+/** The first pod of the release was still waiting, as for a node, when the failure was detected, so the previous pods had it. */
+const startedTooLate = (
+  pods: readonly PodFacts[],
+  releasedMs: number,
+  detectedMs: number,
+): boolean =>
+  pods.some(({ createdAtMs }) => Math.abs(createdAtMs - releasedMs) <= POD_CLOCK_MS) &&
+  pods.every(({ containers }) =>
+    containers.every(
+      ({ restartCount, startedAtMs }) => restartCount === 0 && (startedAtMs ?? 0) > detectedMs,
+    ),
+  );
+
 /** The crashes are older than the last rollout, so the analysis suspects no release. But its pods crash too. */
 const crashesAgain = ({ change, verdict }: WeighedChange, { found, pods }: Input): boolean => {
   const last = found.assessment.weighing?.weighed.findLast(
@@ -79,6 +92,7 @@ const failureAfterRelease = (input: Input): Evidence | undefined => {
   const isPlausible =
     (only.check === 'OneOfReleases' ? outlastsRollout(symptoms, pods) : only.isOnlyRelease) &&
     pods.every(({ templateHash }) => templateHash === pods[0]?.templateHash) &&
+    !startedTooLate(pods, only.change.atMs, occurredAtMs(incident)) &&
     (disturbance === null || !isSure(disturbance));
   if (!isPlausible) return undefined;
   return (

@@ -43,7 +43,9 @@ const REPAIR_MS = 600_000;
 /** Below this probability, the first suspect is only where the fault shows most. */
 const UNLIKELY = 0.4;
 
+/** Shares of failed requests. */
 const FEW_ERRORS = 0.1;
+const MOST_REQUESTS = 0.5;
 
 const FAILS_CALLERS = ['Crash', 'Database', 'Unavailable', 'Upstream'];
 
@@ -58,11 +60,8 @@ const isUnobserved = ({ symptoms, workload }: Input): boolean =>
 const answersOnlyProbes = (input: Input): boolean =>
   isSilent(input) && input.state.podsOf(input.workload.ref.uid).every(({ probes }) => probes);
 
-const mayBeTimeouts = ({ subject, proposal: { evidence } }: Lead): boolean =>
-  (evidence.measures['errorShare'] ?? 1) < FEW_ERRORS &&
-  subject.symptoms.some(
-    (each) => each.detector === 'Latency' && beganAtMs(each) <= beganAtMs(evidence),
-  );
+const failsLessThan = (share: number, { proposal }: Lead): boolean =>
+  (proposal.evidence.measures['errorShare'] ?? 1) < share;
 
 const coincides = (input: Input): boolean => simultaneousIncidents(input).length > 0;
 
@@ -91,6 +90,8 @@ const OF_ANY_FAULT = {
 
 /** An alarm fires for longer than its fault lasts. */
 const OF_REQUESTS = {
+  // They may be the first timeouts behind a slow dependency, and a trial could hardly tell them from chance.
+  fewErrors: [REPAIR_MS, (input, lead) => !isConfirmed(input) && failsLessThan(FEW_ERRORS, lead)],
   recovering: [
     Infinity,
     (input, { subject, proposal }) => mayBeRecovering(input, subject, proposal.evidence),
@@ -148,8 +149,16 @@ const OF_PLAIN_FAILURE = {
     REPAIR_MS,
     ({ disturbance }) => (disturbance?.suspects[0].probability ?? 1) < UNLIKELY,
   ],
-  // Slowness that may be a dependency's gets no trial, and its first timeouts say no more about its place.
-  slowDependency: [REPAIR_MS, (input, lead) => !isConfirmed(input) && mayBeTimeouts(lead)],
+  // Replicas that still serve most requests fail for some input or callee. If it is one of them, nothing says which.
+  someRequests: [
+    REPAIR_MS,
+    (input, lead) =>
+      !isConfirmed(input) &&
+      !isSilent(input) &&
+      !input.disturbance?.suspects[0].podUid &&
+      input.pods.length > 1 &&
+      failsLessThan(MOST_REQUESTS, lead),
+  ],
   recentEdit: [REPAIR_MS, (input) => !isConfirmed(input) && input.followsEdit],
   // Only its own spans can show that a workload does not pass on the fault of another.
   failingCallee: [

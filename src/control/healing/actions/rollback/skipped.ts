@@ -30,7 +30,7 @@ const failsToo = ({ from, revisions }: RollbackPlan, facts: Facts): boolean => {
   if (allCrash(own)) return true;
   // The previous pods fail requests until the last of them has gone. Only a ReplicaSet records when that was.
   const rolledOutMs =
-    revisions[1]?.scaledAtMs ||
+    Math.max(0, ...revisions.slice(1).map(({ scaledAtMs }) => scaledAtMs)) ||
     Math.max(from.createdAtMs, ...pods.map(({ createdAtMs }) => createdAtMs));
   return (
     own.length === pods.length &&
