@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The approval requests of a screen: those that are pending, and what became of the one that a link names. */
+
 import type { HealingAction } from '../api/healing-action.ts';
 import type { RequestId, RequestParams, Requests } from './model/approvals.ts';
 import type { ScreenData } from './screen-data.ts';
 import type { AnyIncident } from './views/objects.ts';
 import { firstRows, mapPart } from './views/parts.ts';
+import { withFields } from './views/request-fields.ts';
 import { type OutcomeFacts, outcomeOf, type RequestLink } from './views/request-outcome.ts';
 
 const MAX_PENDING = 50;
@@ -34,7 +36,10 @@ const requestsOf = async (
   link: RequestLink | undefined,
   isShown: (request: RequestId) => boolean,
 ): Promise<Requests> => {
-  const pending = await data.pending();
+  const [pending, { value: incidents = [] }] = await Promise.all([
+    data.pending(),
+    data.incidents(),
+  ]);
   const rank = ({ request }: { request: RequestId }) => Number(request.uid !== link?.uid);
   const shown = (pending.value ?? []).filter(({ request }) => isShown(request));
   const { rows, omitted } = firstRows(
@@ -45,12 +50,14 @@ const requestsOf = async (
     rows.map(async (row) => {
       const { namespace, uid } = row.request;
       const permission = await data.reader.may({ verb: 'create', kind: 'approvals', namespace });
-      const isRevert = facts.actions.some(
-        ({ metadata, spec }) => metadata.uid === uid && spec.revert,
+      const action = facts.actions.find(({ metadata }) => metadata.uid === uid);
+      if (action === undefined || data.settings.hidesValues) return { ...row, permission };
+      const difference = action.spec.revert && (await data.reader.difference?.(row.request));
+      const incident = incidents.find(
+        ({ metadata }) => metadata.namespace === namespace && metadata.name === row.incident?.name,
       );
-      const difference =
-        isRevert && !data.settings.hidesValues && (await data.reader.difference?.(row.request));
-      return { ...row, permission, ...(difference && { difference }) };
+      const known = { values: difference?.value, changes: incident?.status?.changes };
+      return { ...withFields(row, action, known), permission, ...(difference && { difference }) };
     }),
   );
   const others = rows

@@ -235,12 +235,13 @@ const incident: Screen<'incident'> = async (data, { namespace, name, ...params }
 
 const approvals: Screen<'approvals'> = async (data, params) => {
   const [requests, decisions] = await Promise.all([allRequests(data, params), data.approvals()]);
+  const { value: actions = [] } = await data.actions();
   return {
     ...(await data.base()),
     ...requests,
     decided: mapPart(decisions, (all) =>
       firstRows(
-        all.map(decisionRow).sort((a, b) => b.atMs - a.atMs),
+        all.map((each) => decisionRow(each, actions)).sort((a, b) => b.atMs - a.atMs),
         LIMITS.decided,
       ),
     ),

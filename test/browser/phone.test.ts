@@ -68,7 +68,7 @@ it('has the harm, the cause and the buttons on the first screen, and the effect 
   await button('More of the warnings').tap();
   await button('Less of the warnings').waitFor();
   await button(/^Approve/).tap();
-  expect(await page.locator('dialog .callout p').allTextContents()).toEqual(
+  expect(await page.locator('dialog .callout li').allTextContents()).toEqual(
     withLongTexts(views).incident.incident.value?.approvals[0]?.warnings,
   );
   await button('Cancel').tap();

@@ -84,12 +84,21 @@ export interface RevertProposal {
   readonly refusal?: string;
 }
 
+/** A value is `null` where the field is not set, and missing where it is not shown. */
+export interface FieldDifference {
+  readonly path: string;
+  readonly now?: string | null;
+  readonly after?: string | null;
+}
+
 /** What a revert changes in one object. */
 export interface ObjectDifference {
   readonly kind: string;
   readonly name: string;
   /** As in a unified diff of YAML, in which `+` is restored; `null`: the user may not read the object. */
   readonly lines: readonly string[] | null;
+  /** The same by field, without long values and credentials. Missing without `lines`, and from an earlier operator. */
+  readonly fields?: readonly FieldDifference[];
 }
 
 /** Begins the advice on a change that other workloads depend on. */

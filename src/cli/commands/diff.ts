@@ -28,7 +28,7 @@ export const diff: Subcommand = {
     );
     if ('problem' in read) throw new Failure(EXIT.finding, read.problem);
     return {
-      data: read.page,
+      data: { objects: read.page.objects.map(({ kind, name, lines }) => ({ kind, name, lines })) },
       print: (page) => {
         for (const { kind, name, lines } of read.page.objects) {
           page.line({ strong: `${kind} ${name}` }, { faint: ' (- before, + after the revert)' });

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import type { FieldDifference } from '../../base/domain/revert.ts';
 import type { Badge, ObjectId, Part, Permission, Rows, ViewBase, WorkloadId } from './parts.ts';
 
 /** Identifies exactly one approval request. The page sends it back unchanged. */
@@ -23,18 +24,28 @@ export interface ApprovalRow {
   readonly deletesData: boolean;
 }
 
+/** One field that an action writes. */
+export interface ChangedField extends FieldDifference {
+  /** Such as `Deployment web`. */
+  readonly object: string;
+  /** A checksum, or a label that every deploy changes. */
+  readonly isMinor: boolean;
+}
+
 /** A pending approval request in full. */
 export interface ApprovalDetail extends ApprovalRow {
   readonly requestedMs: number | null;
   /** What will be sent, in order. */
   readonly steps: readonly {
     readonly summary: string;
-    /** It changes no value, so it is listed only among the API requests. */
+    /** It changes no value, or `fields` shows it, so it is listed only among the API requests. */
     readonly isBookkeeping?: boolean;
     /** Path and indented JSON body of an API request; `null` for other steps. */
     readonly path: string | null;
     readonly body: string | null;
   }[];
+  /** The most meaningful first. */
+  readonly fields?: readonly ChangedField[];
   /** Only of a revert: a unified diff of each object, or `null` if the user may not read it. */
   readonly difference?: Part<
     readonly {
@@ -96,6 +107,8 @@ export interface Requests {
 export interface DecisionRow extends ObjectId {
   /** Name of the object that was decided. */
   readonly subject: string;
+  /** Such as `restart of pod web-1`, while its HealingAction is stored. */
+  readonly what?: string;
   readonly decision: 'Approve' | 'Reject';
   readonly approver: string;
   readonly reason: string;

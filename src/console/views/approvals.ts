@@ -57,10 +57,12 @@ const indented = (body: string): string => {
 
 const predictionsOf = ({ spec: { predicted, limits } }: HealingAction): readonly string[] => {
   const { readyReplicas, desiredReplicas, keepsReady, invariants = [] } = predicted;
+  const counts = readyReplicas.filter((each, index) => each !== readyReplicas[index - 1]);
   return sentences(
-    readyReplicas.length > 0 &&
-      `Ready replicas: ${readyReplicas.join(', then ')}, of ${desiredReplicas} desired.`,
-    keepsReady === true && 'The number of ready replicas never drops.',
+    counts.length === 1 && `Ready replicas stay at ${counts[0]} of ${desiredReplicas}.`,
+    counts.length > 1 &&
+      `Ready replicas: ${counts.join(', then ')}, of ${desiredReplicas} desired.`,
+    keepsReady === true && counts.length !== 1 && 'The number of ready replicas never drops.',
     ...invariants.map(
       ({ name, states }) =>
         `Invariant ${name}: ${states.map(({ verdict }) => verdict).join(', then ')} (${states.at(-1)?.values}).`,
@@ -192,12 +194,17 @@ export const approvalRow = (pending: PendingRequest): ApprovalRow => {
 const RESULT_HEALTH = { Counted: 'ok', Ignored: 'warning', Pending: 'unknown' } as const;
 
 /** Describes a decision. */
-export const decisionRow = ({ metadata, spec, status }: HealingApproval): DecisionRow => {
+export const decisionRow = (
+  { metadata, spec, status }: HealingApproval,
+  actions: readonly HealingAction[],
+): DecisionRow => {
+  const action = actions.find((each) => each.metadata.uid === spec.actionRef.uid);
   const text = status?.result ?? 'Pending';
   return {
     namespace: metadata.namespace,
     name: metadata.name,
     subject: spec.actionRef.name,
+    ...(action && { what: titleOf(action) }),
     decision: spec.decision,
     approver: spec.approver,
     reason: spec.reason ?? '',

@@ -62,7 +62,7 @@ it("lets only a user whose group may edit the objects see a revert's values and 
     const { page, problems } = await stage.phone(`${stage.origin}/#/approvals?namespace=${BANK}`);
     await logInAs(page, 'alice');
     await page.getByText('Show the values').click();
-    await page.getByText('<b>web</b>').waitFor();
+    await page.locator('.difference').getByText('<b>web</b>').waitFor();
     await expectUsable(page, 'revert');
     expect(problems).toEqual([]);
   }

@@ -12,6 +12,13 @@ const shortImage = (image: string): string =>
     .replace(/(:[^@]+)@.*/, '$1')
     .replace(/([0-9a-f]{12})[0-9a-f]{28,}$/, '$1');
 
+/** The images that a row of `status.changes` has replaced. */
+export const replacedImages = ({ fields }: { readonly fields: readonly string[] }) =>
+  fields.flatMap((each) => {
+    const [, path, from, to] = /^(\S+\.image) from (\S+) to (\S+)$/.exec(each) ?? [];
+    return path && from && to ? [{ path, from, to }] : [];
+  });
+
 /** Such as `image web:2.4.0, commit 5d9c7b1`. Without an image, it says what changed. @param said is not repeated */
 export const releaseName = (
   { changes, deploy, source }: IncidentStatus,

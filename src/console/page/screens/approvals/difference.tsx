@@ -1,6 +1,70 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { ApprovalDetail } from '../../../model/approvals.ts';
+
+import type { ApprovalDetail, ChangedField } from '../../../model/approvals.ts';
+import { counted } from '../../format.ts';
 import { Disclosure } from '../../ui/disclosure.tsx';
+import { type Column, Table } from '../../ui/table.tsx';
+
+const OPEN_ROWS = 8;
+
+const Value = ({ text, Mark }: { text: string | null | undefined; Mark: 'del' | 'ins' }) => {
+  if (text === undefined) return <span class="muted">not shown</span>;
+  return text === null ? <span class="muted">not set</span> : <Mark>{text || '""'}</Mark>;
+};
+
+/** A registry that stays the same would push the tag out of sight. */
+const withoutRegistry = (field: ChangedField): ChangedField => {
+  const { path, now, after } = field;
+  if (!path.endsWith('.image') || !now || !after) return field;
+  const [one = '', other] = [now, after].map((each) => each.slice(0, each.lastIndexOf('/') + 1));
+  return one === other
+    ? { ...field, now: now.slice(one.length), after: after.slice(one.length) }
+    : field;
+};
+
+const COLUMNS: readonly Column<ChangedField>[] = [
+  {
+    title: 'Field',
+    cell: ({ object, path }) => (
+      <>
+        <strong>{object}</strong>
+        <p class="muted small">{path}</p>
+      </>
+    ),
+  },
+  { title: 'Now', cell: ({ now }) => <Value text={now} Mark="del" /> },
+  { title: 'After approval', cell: ({ after }) => <Value text={after} Mark="ins" /> },
+];
+
+const FieldTable = ({ label, rows }: { label: string; rows: readonly ChangedField[] }) => (
+  <Table
+    label={label}
+    columns={rows.some((each) => 'now' in each || 'after' in each) ? COLUMNS : COLUMNS.slice(0, 1)}
+    rows={rows.map(withoutRegistry)}
+    isGrid
+  />
+);
+
+/** Before and after. What is folded still names its objects, because they are written too. */
+export const Fields = ({ fields }: { fields: readonly ChangedField[] }) => {
+  const count = Math.min(OPEN_ROWS, fields.filter(({ isMinor }) => !isMinor).length || OPEN_ROWS);
+  const rest = fields.slice(count);
+  const what = rest.every(({ isMinor }) => isMinor)
+    ? counted(rest.length, 'checksum or label', 'checksums and labels')
+    : counted(rest.length, 'more field');
+  return (
+    <div class="fields">
+      <FieldTable label="Changed fields" rows={fields.slice(0, count)} />
+      {rest.length > 0 && (
+        <Disclosure
+          summary={`${what} in ${[...new Set(rest.map(({ object }) => object))].join(', ')}`}
+        >
+          {() => <FieldTable label="Other changed fields" rows={rest} />}
+        </Disclosure>
+      )}
+    </div>
+  );
+};
 
 const Line = ({ text }: { text: string }) => {
   if (text.startsWith('+')) return <ins>{text}</ins>;
@@ -9,7 +73,7 @@ const Line = ({ text }: { text: string }) => {
 
 /** Closed at first, because a value may be a password and the screen may be shared. */
 export const Difference = ({ objects }: { objects: NonNullable<ApprovalDetail['difference']> }) => (
-  <Disclosure summary="Show the values">
+  <Disclosure summary="Show the values in full">
     {() => (
       <div class="stack tight">
         <p class="muted">

@@ -17,7 +17,7 @@ import { Prose } from '../../ui/prose.tsx';
 import { Status } from '../../ui/status.tsx';
 import { Scroller } from '../../ui/table.tsx';
 import { Time } from '../../ui/time.tsx';
-import { Difference } from './difference.tsx';
+import { Difference, Fields } from './difference.tsx';
 
 const Steps = ({ steps }: Pick<ApprovalDetail, 'steps'>) => (
   <ol class="numbered">
@@ -31,12 +31,15 @@ const Steps = ({ steps }: Pick<ApprovalDetail, 'steps'>) => (
   </ol>
 );
 
-const Paragraphs = ({ texts }: { texts: readonly string[] }) =>
-  texts.map((text) => (
-    <p key={text}>
-      <Prose text={text} />
-    </p>
-  ));
+const Warnings = ({ texts }: { texts: readonly string[] }) => (
+  <ul class="warnings">
+    {texts.map((text) => (
+      <li key={text}>
+        <Prose text={text} />
+      </li>
+    ))}
+  </ul>
+);
 
 /** The dialog has every step and warning in full, because a phone shows only their first lines on the card. */
 const changeOf = (
@@ -56,11 +59,12 @@ const changeOf = (
             Request: `${request.kind}/${request.name}`,
           }}
         />
+        {isApproval && detail.fields && <Fields fields={detail.fields} />}
         {isApproval && <Steps steps={steps} />}
         {isApproval && predictions.length > 0 && <p class="muted">{predictions.join(' ')}</p>}
         {isApproval && warnings.length > 0 && (
           <Callout health="warning" title="Before you approve">
-            <Paragraphs texts={warnings} />
+            <Warnings texts={warnings} />
           </Callout>
         )}
       </>
@@ -186,20 +190,21 @@ export const RequestCard = (props: { detail: ApprovalDetail; hasBackground: bool
         {!props.hasBackground && detail.deletesData && <Why text={detail.why} />}
         <div class="effect">
           <h3>What will happen</h3>
+          {detail.fields && <Fields fields={detail.fields} />}
           <Clamp lines={warnings.length > 0 ? 4 : 8} of="what will happen">
             <Steps steps={steps} />
             {predictions.length > 0 && <p class="muted">{predictions.join(' ')}</p>}
           </Clamp>
         </div>
-        {detail.difference && <Difference objects={detail.difference} />}
         {warnings.length > 0 && (
           <Callout health="warning" title="Before you approve">
             <Clamp lines={3} of="the warnings">
-              <Paragraphs texts={warnings} />
+              <Warnings texts={warnings} />
             </Clamp>
           </Callout>
         )}
         <Decision detail={detail} />
+        {detail.difference && <Difference objects={detail.difference} />}
         <Disclosure summary="Expiry, command and API requests">
           {() => <Particulars {...detail} />}
         </Disclosure>

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { ApprovalDetail, DecisionRow, Requests } from '../../../model/approvals.ts';
 import type { Rows } from '../../../model/parts.ts';
+import { capitalized } from '../../format.ts';
 import { useNavigation, useRequestParams } from '../../state/navigation.ts';
 import { useView } from '../../state/use-view.ts';
 import { requestKey } from '../../ui/approval-list.tsx';
@@ -25,7 +27,8 @@ const DECISIONS: readonly Column<DecisionRow>[] = [
   {
     title: 'Request',
     onPhone: 'bare',
-    cell: ({ namespace, subject }) => `${namespace}/${subject}`,
+    cell: ({ namespace, subject, what }) =>
+      what ? `${capitalized(what)} in ${namespace}` : `${namespace}/${subject}`,
   },
   { title: 'User', cell: ({ approver }) => approver },
   { title: 'Reason', cell: ({ reason }) => reason },
@@ -34,7 +37,7 @@ const DECISIONS: readonly Column<DecisionRow>[] = [
     onPhone: 'bare',
     cell: ({ result, message }) => (
       <>
-        <Status {...result} isPlain />
+        <Status {...result} text={result.text === 'Counted' ? 'Accepted' : result.text} isPlain />
         {message && (
           <p class="muted">
             <Prose text={message} />

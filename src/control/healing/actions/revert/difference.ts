@@ -1,10 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a revert would write, for its approver. The values may be passwords, so only a reader of the object gets them. */
-import { structuredPatch } from 'diff';
+
+import { diffLines, structuredPatch } from 'diff';
 import { stringify } from 'yaml';
-import type { ObjectDifference } from '../../../../base/domain/revert.ts';
+import { hasCredential } from '../../../../base/domain/redact.ts';
+import type { FieldDifference, ObjectDifference } from '../../../../base/domain/revert.ts';
+import { shellQuoted } from '../../../../base/domain/shell-quote.ts';
+import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { placeOf } from './adapters.ts';
 import { type Edit, isDeleted, patchOf, type Side } from './edits.ts';
+import { checksumAt, entriesOf } from './fields.ts';
 
 /** The cost of a comparison grows with the square of this. */
 const MAX_CHANGED_LINES = 400;
@@ -39,6 +44,53 @@ const linesOf = (edit: Edit): readonly string[] => {
   return [...marked('-', now), ...marked('+', then)];
 };
 
+/** What is searched for credentials, and what fits into the cell of a table. */
+const MAX_VALUE = { length: 16_384, shownLength: 400, shownLines: 12 } as const;
+
+const valueText = (value: unknown): string | null => {
+  if (value === undefined || value === null) return null;
+  if (typeof value === 'string') return value;
+  // Only as a command line do arguments show which of them is a password.
+  if (Array.isArray(value) && value.every((each) => typeof each === 'string'))
+    return value.map(shellQuoted).join(' ');
+  return textAt(value, 'value') || stringify(value, { lineWidth: 0 }).trimEnd();
+};
+
+/** The table is open on a screen that may be shared. The name of a nested variable or header is on another line than its value. */
+const isConfidential = (path: string, text: string): boolean => {
+  if (/ontainers\[[^\]]+\]\.image$/.test(path)) return false;
+  const name = path.replace(/\](\.value)?$/, '').replace(/^data\.|^.*[[/]/, '');
+  return (
+    text.length > MAX_VALUE.length ||
+    /^[ -]*(?:value|args|command):/m.test(text) ||
+    hasCredential(text) ||
+    (!checksumAt(path) && hasCredential(`${name}=${text}`))
+  );
+};
+
+/** Of two versions of a file, keeps the lines that differ; `undefined`: too many do. */
+const changedLines = (now: string, after: string) => {
+  const parts = diffLines(now, after, { maxEditLength: MAX_VALUE.shownLines });
+  const side = (name: 'removed' | 'added') =>
+    (parts ?? [])
+      .flatMap((each) => (each[name] ? each.value : []))
+      .join('')
+      .trimEnd() || '(no such line)';
+  return parts && { now: side('removed'), after: side('added') };
+};
+
+const fieldsOf = (edit: Edit): readonly FieldDifference[] =>
+  entriesOf(edit).map(([path, changed, healthy]) => {
+    const [now, after] = [valueText(changed), valueText(healthy)];
+    if (isDeleted(edit) || [now, after].some((each) => each && isConfidential(path, each)))
+      return { path };
+    const shown = now && after ? changedLines(now, after) : { now, after };
+    const isLong = Object.values(shown ?? {}).some(
+      (each) => each && each.length > MAX_VALUE.shownLength,
+    );
+    return isLong ? { path } : { path, ...shown };
+  });
+
 export const differencesOf = (
   edits: readonly Edit[],
   mayGet: (place: ReturnType<typeof placeOf>) => Promise<boolean>,
@@ -46,6 +98,8 @@ export const differencesOf = (
   Promise.all(
     edits.map(async (edit) => {
       const { kind, name } = edit.object;
-      return { kind, name, lines: (await mayGet(placeOf(edit.object))) ? linesOf(edit) : null };
+      return (await mayGet(placeOf(edit.object)))
+        ? { kind, name, lines: linesOf(edit), fields: fieldsOf(edit) }
+        : { kind, name, lines: null };
     }),
   );

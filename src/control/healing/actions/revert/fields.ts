@@ -16,6 +16,7 @@ export const checksumAt = (path: string) =>
   path.startsWith(POD_ANNOTATION) ? checksumOf(path) : undefined;
 
 type Entry = readonly [path: string, value: unknown];
+type Part = readonly [...Entry, healthy?: unknown];
 
 /** A patch replaces a whole list, but `containers` would not tell an approver which variable is written. */
 const childrenOf = (path: string, value: unknown): readonly Entry[] => {
@@ -28,8 +29,8 @@ const childrenOf = (path: string, value: unknown): readonly Entry[] => {
     : value.map((each) => [`${path}[${textAt(each, 'name')}]`, each]);
 };
 
-/** Returns the smallest parts that differ, each with its changed value. */
-const partsOf = (path: string, changed: unknown, healthy: unknown): readonly Entry[] => {
+/** Returns the smallest parts that differ, each with its changed and its healthy value. */
+const partsOf = (path: string, changed: unknown, healthy: unknown): readonly Part[] => {
   if (isDeepStrictEqual(changed, healthy)) return [];
   const [now, before] = [new Map(childrenOf(path, changed)), new Map(childrenOf(path, healthy))];
   const isComparable =
@@ -41,10 +42,10 @@ const partsOf = (path: string, changed: unknown, healthy: unknown): readonly Ent
           partsOf(each, now.get(each), before.get(each)),
         )
       : [];
-  return parts.length > 0 ? parts : [[path, changed]];
+  return parts.length > 0 ? parts : [[path, changed, healthy]];
 };
 
-const entriesOf = (edit: Edit): readonly Entry[] =>
+export const entriesOf = (edit: Edit): readonly Part[] =>
   isDeleted(edit)
     ? [[WHOLE, null]]
     : edit.fields.flatMap(({ path, changed, healthy }) =>
@@ -56,7 +57,7 @@ export const pathsIn = (edit: Edit): readonly string[] => entriesOf(edit).map(([
 const digestOf = (
   key: string,
   { kind, namespace, name }: ObjectName,
-  [path, value]: Entry,
+  [path, value]: Part,
 ): string => digestWith(key, [kind, namespace, name, path, value ?? null]);
 
 export const writtenFields = (edits: readonly Edit[], key: string): WrittenField[] =>

@@ -49,4 +49,44 @@ it('has no value of an object that the user may not read', async () => {
     async ({ resource, name }) => `${resource}/${name}` === 'configmaps/open',
   );
   expect(found.map(({ lines }) => lines?.length)).toEqual([2, undefined]);
+  expect(found[1]).toEqual({ kind: 'ConfigMap', name: 'closed', lines: null });
+});
+
+const fieldsOf = async (...fields: Edit['fields']) =>
+  (await differencesOf([editOf('web', { fields })], async () => true))[0]!.fields;
+const container = (changed: object, healthy: object = {}) => ({
+  path: ['containers'],
+  changed: [{ name: 'app', ...changed }],
+  healthy: [{ name: 'app', ...healthy }],
+});
+
+it('has both values of each field, and of a file only the lines that differ', async () => {
+  const healthy = file(100, 'a');
+  expect(
+    await fieldsOf(
+      { path, healthy, changed: healthy.replace('a 50', 'b') },
+      container(
+        { image: 'r.example:5000/auth-token:2', env: [{ name: 'MODE', value: 'x' }] },
+        { image: 'web:1' },
+      ),
+    ),
+  ).toEqual([
+    { path: 'data.app.conf', now: 'b', after: 'a 50' },
+    { path: 'containers[app].image', now: 'r.example:5000/auth-token:2', after: 'web:1' },
+    { path: 'containers[app].env[MODE]', now: 'x', after: null },
+  ]);
+});
+
+const env = (value: string) => ({ env: [{ name: 'DB_PASSWORD', value }] });
+
+it.each([
+  { path: ['data', 'db.password'], changed: 'swordfish' },
+  { path, changed: 'a: 1\npassword: swordfish\n', healthy: 'a: 1\n' },
+  { path: ['data', 'URL'], healthy: 'postgres://app:swordfish@db/shop' },
+  container(env('swordfish')),
+  container(env('swordfish'), env('other')),
+  container({ args: ['--password', 'swordfish'] }),
+  { ...container(env('swordfish')), healthy: [{ name: 'other' }] },
+])('keeps a password out of the fields: %j', async (field) => {
+  expect(JSON.stringify(await fieldsOf(field))).not.toContain('swordfish');
 });
