@@ -184,6 +184,7 @@ const MAY_IMPORT = {
     'control/incidents/text',
     'control/incidents/impact-level.ts',
     'control/incidents/outcome.ts',
+    'control/incidents/harm-end.ts',
     'control/incidents/track-record',
     'control/gitops/source-text.ts',
     'control/incidents/concurrency-text.ts',

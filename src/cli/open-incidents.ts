@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The section of `status` about open Incidents. */
-import { worstImpactFirst } from '../base/domain/impact-level.ts';
-import { PARSERS } from '../console/views/objects.ts';
-import { impactLevelOf } from '../control/incidents/impact-level.ts';
+
+import type { ListedIncident } from '../console/model/parts.ts';
+import { faultRows } from '../console/views/incident-list.ts';
+import { actionsByIncident, PARSERS } from '../console/views/objects.ts';
 import { factsOf } from '../control/incidents/text/facts.ts';
 import { summaryOf } from '../control/incidents/text/summary.ts';
+import { lengthText } from '../control/incidents/text/time.ts';
 import type { KubeObject } from '../kubernetes/client/resource.ts';
 import { textAt } from '../kubernetes/objects/raw-json.ts';
 import type { Page } from './page.ts';
@@ -12,7 +14,7 @@ import type { Asked } from './subcommand.ts';
 import { printSummary } from './summary.ts';
 
 const MARGIN = 10;
-/** With more Incidents, each gets one line. */
+/** With more causes, each gets one line. */
 const MAX_IN_FULL = 10;
 
 interface Listed {
@@ -21,31 +23,50 @@ interface Listed {
   readonly isWide: boolean;
 }
 
-/** Prints each Incident with its title and its four lines, the worst impact first. */
+const reference = ({ name, namespace }: Pick<KubeObject['metadata'], 'name' | 'namespace'>) =>
+  `incident/${name} -n ${namespace}`;
+
+/** Prints each cause with its other Incidents under it, the worst impact first. */
 export const printOpenIncidents = (
   page: Page,
   { open, actions, isWide }: Listed,
   { program, now }: Pick<Asked, 'program' | 'now'>,
 ): void => {
   if (open.length === 0) return;
-  const parsed = actions.flatMap(PARSERS.actions);
-  const isFull = isWide || open.length <= MAX_IN_FULL;
+  const incidents = new Map(
+    open.flatMap(PARSERS.incidents).map((each) => [reference(each.metadata), each]),
+  );
+  const actionsOf = actionsByIncident(actions.flatMap(PARSERS.actions));
+  const reading = { nowMs: now, medium: 'screen' } as const;
+  const rows = faultRows([...incidents.values()], { actionsOf, reading });
+  const isFull = isWide || rows.length <= MAX_IN_FULL;
+  const print = (row: ListedIncident, indent: string, hasLines: boolean): void => {
+    page.line(
+      `${indent}${row.title}: `,
+      { bad: row.state.text },
+      `, ${lengthText(row.durationMs)}`,
+      { faint: ` (${reference(row)})` },
+    );
+    const incident = incidents.get(reference(row));
+    if (!hasLines || incident === undefined) return;
+    const facts = factsOf(incident, actionsOf(incident));
+    const inner = ' '.repeat(indent.length + 2);
+    printSummary(page, summaryOf(facts, reading, program), MARGIN + indent.length, inner);
+  };
   page.line();
   page.line({ strong: 'Open incidents' });
-  const levelOf = (raw: KubeObject) =>
-    PARSERS.incidents(raw).map((each) => impactLevelOf(each, now))[0] ?? 'Unknown';
-  for (const raw of open.toSorted((a, b) => worstImpactFirst(levelOf(a), levelOf(b)))) {
-    const { name, namespace } = raw.metadata;
-    const [summary] = PARSERS.incidents(raw).map((each) =>
-      summaryOf(factsOf(each, parsed), { nowMs: now, medium: 'screen' }, program),
+  for (const row of rows) {
+    print(row, '', isFull);
+    for (const each of row.related) print(each, '  + ', isWide);
+  }
+  // An Incident of a newer version still has its message.
+  for (const raw of open.filter(({ metadata }) => !incidents.has(reference(metadata)))) {
+    page.line(
+      `${textAt(raw, 'spec', 'subject', 'workload', 'name')}: `,
+      { bad: textAt(raw, 'status', 'state') || 'Open' },
+      { faint: ` (${reference(raw.metadata)})` },
     );
-    const title = summary?.title ?? textAt(raw, 'spec', 'subject', 'workload', 'name');
-    const state = textAt(raw, 'status', 'state') || 'Open';
-    page.line(`${title}: `, { bad: state }, { faint: ` (incident/${name} -n ${namespace})` });
-    if (!isFull) continue;
-    // An Incident of a newer version still has its message.
-    if (summary === undefined) page.beside(2, [], textAt(raw, 'status', 'message'));
-    else printSummary(page, summary, MARGIN, '  ');
+    if (isFull) page.beside(2, [], textAt(raw, 'status', 'message'));
   }
   if (!isFull) page.line({ faint: 'For their causes and what to do: -o wide' });
 };

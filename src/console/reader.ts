@@ -12,6 +12,7 @@ import type { Missing, ObjectId, Part, Permission, Rows, WorkloadId } from './mo
 import type { PodsView } from './model/pods.ts';
 import type { SessionView } from './model/session.ts';
 import type { WhyFacts } from './timeline/activity.ts';
+import type { TotalsByOwner } from './views/pods.ts';
 
 /** The kinds that the screens are made of. */
 export type ListName =
@@ -97,6 +98,7 @@ export interface Reader {
   difference?(action: ObjectId): Promise<Part<readonly ObjectDifference[]>>;
   /** A recording has no Events and no logs. */
   pods?(workload: WorkloadId): Promise<PodsView>;
+  podTotals?(namespace: string): Promise<Part<TotalsByOwner>>;
   may(access: Access): Promise<Permission>;
   /** Only in the shared console, where each request has the scope that it asks for. */
   reach?(): Promise<Reach>;

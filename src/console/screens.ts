@@ -14,10 +14,13 @@ import type { Plot } from './model/plot.ts';
 import type { ViewName, Views } from './model/protocol.ts';
 import { type ConsoleSettings, doctorCommand, type Reader } from './reader.ts';
 import { ScreenData } from './screen-data.ts';
+import { withHealth } from './screen-health.ts';
 import { allRequests, incidentRequests } from './screen-requests.ts';
 import { approvalRow, decisionRow } from './views/approvals.ts';
+import { faultsText } from './views/faults.ts';
 import { incidentDetail } from './views/incident.ts';
-import { incidentRow, newestFirst } from './views/incident-row.ts';
+import { listedIncident } from './views/incident-list.ts';
+import { newestFirst } from './views/incident-row.ts';
 import {
   type AnyIncident,
   actionsByIncident,
@@ -52,7 +55,11 @@ const zone = z.object({ utcOffset: z.coerce.number().min(-1_440).max(1_440).opti
 
 const PARAMS = {
   session: filter,
-  overview: filter.extend({ search: z.string().max(512).optional() }),
+  overview: filter.extend({
+    search: z.string().max(512).optional(),
+    sort: z.string().optional(),
+    health: z.string().optional(),
+  }),
   incident: objectId.extend(link),
   approvals: filter.extend(link),
   map: filter.extend({ focus: z.string().max(4_096).optional() }),
@@ -145,7 +152,7 @@ const pausesOf = async (data: ScreenData, policies: readonly KubeObject[]) => {
   };
 };
 
-const overview: Screen<'overview'> = async (data, { search = '' }) => {
+const overview: Screen<'overview'> = async (data, { search = '', sort, health }) => {
   const [incidents, pending, coverage, policies] = await Promise.all([
     data.incidents(),
     data.undecided(),
@@ -155,7 +162,7 @@ const overview: Screen<'overview'> = async (data, { search = '' }) => {
   data.note(...missingIn(policies));
   const { program, operatorNamespace } = data.settings;
   const pauses = await pausesOf(data, policies.value ?? []);
-  return overviewView({
+  const view = overviewView({
     ...(await data.base()),
     ...pauses,
     incidents,
@@ -166,8 +173,10 @@ const overview: Screen<'overview'> = async (data, { search = '' }) => {
     fleet: await data.fleet(),
     reading: data.reading,
     search,
+    sort,
     collectorCommand: `${program} manifests collector --operator ${operatorNamespace} | kubectl apply -f -`,
   });
+  return health ? withHealth(view, data.reader) : view;
 };
 
 /** The stored plot, with the operator's newest samples until it is complete. */
@@ -319,8 +328,8 @@ const workload: Screen<'workload'> = async (data, id) => {
     ),
     memory: plots(
       memoryPlots,
-      'memory',
-      'The operator has no memory samples of this workload. It keeps them only for containers that a `memoryLeak` trigger watches.',
+      'the memory plot',
+      'Memory is not plotted for this workload: the operator keeps its history only for containers that a `memoryLeak` trigger watches.',
     ),
     requests: plots(
       requestPlots,
@@ -338,7 +347,7 @@ const workload: Screen<'workload'> = async (data, id) => {
           isFailure(each) &&
           (isThis(each.spec.subject.workload) || diagnosisNames(each, covered?.workload.uid)),
       )
-      .map((each) => incidentRow(each, actionsOf(each), data.reading))
+      .map((each) => listedIncident(each, { actionsOf, reading: data.reading }))
       .sort(newestFirst)
       .slice(0, LIMITS.decided),
   };
@@ -394,6 +403,7 @@ const policies: Screen<'policies'> = async (data) => {
   return {
     ...(await data.base()),
     trackRecord,
+    faults: faultsText(incidents.value ?? []),
     policies: mapPart(all, () => ({ rows: described, omitted })),
   };
 };

@@ -14,12 +14,13 @@ export const report: Subcommand = {
   hasMarkdown: true,
   run: async (asked) => {
     const { readReport } = await import('../report/read.ts');
-    const data = await readReport(asked);
+    const read = await readReport(asked);
+    const { faults: _, ...data } = read;
     return {
       data,
       code: data.missing.length > 0 ? EXIT.finding : EXIT.fine,
-      markdown: () => markdownOf(data),
-      print: (page) => printReport(page, data),
+      markdown: () => markdownOf(read),
+      print: (page) => printReport(page, read),
     };
   },
 };

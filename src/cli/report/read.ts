@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { TrackRecordReport } from '../../console/model/track-record.ts';
+import { faultsText } from '../../console/views/faults.ts';
 import { PARSERS } from '../../console/views/objects.ts';
 import { trackRecordReport } from '../../console/views/track-record.ts';
 import { hasResource } from '../../kubernetes/client/discovery.ts';
@@ -11,6 +13,8 @@ import type { Asked } from '../subcommand.ts';
 export interface Report extends TrackRecordReport {
   /** `null`: all. */
   readonly namespace: string | null;
+  /** The number of faults and their time to recovery, in sentences; empty without Incidents. */
+  readonly faults: string;
   readonly missing: readonly string[];
 }
 
@@ -54,5 +58,10 @@ export const readReport = async (asked: Asked): Promise<Report> => {
     isComplete: missing.length === 0,
     nowMs: asked.now,
   });
-  return { namespace: scope.namespace ?? null, ...totals, missing: missing.sort() };
+  return {
+    namespace: scope.namespace ?? null,
+    ...totals,
+    faults: faultsText(incidents),
+    missing: missing.sort(),
+  };
 };

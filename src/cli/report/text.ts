@@ -82,6 +82,7 @@ const stepText = ({ name, isReady, why }: ModeAdvice['steps'][number]): string =
 export const printReport = (page: Page, report: Report): void => {
   page.line({ strong: titleOf(report) });
   page.beside(0, [], report.summary);
+  if (report.faults) page.beside(0, [], report.faults);
   for (const each of report.missing) page.beside(0, [], { warn: `Could not read: ${each}` });
   for (const { title, names, rows } of tablesOf(report)) {
     page.line();
@@ -109,7 +110,7 @@ const tableRow = (cells: readonly string[]): string => `| ${cells.map(escaped).j
 export const markdownOf = (report: Report): string =>
   [
     `# ${escaped(titleOf(report))}`,
-    report.summary,
+    `${report.summary} ${report.faults}`.trim(),
     ...report.missing.map((each) => `**Could not read:** ${escaped(each)}`),
     ...tablesOf(report).flatMap(({ title, names, rows }) => [
       `## ${title}`,

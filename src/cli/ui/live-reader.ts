@@ -29,10 +29,16 @@ import { LISTED, workloadNotFound, workloadTypeOf } from './kinds.ts';
 import type { OperatorLink, Presence } from './operator-link.ts';
 import { bindCommand, type Caller, explainFailure, grantCommand } from './remedies.ts';
 import type { WatchedLists } from './watched-lists.ts';
-import { POD_LOGS, readPods } from './workload-pods.ts';
+import { POD_LOGS, readPods, readPodTotals } from './workload-pods.ts';
 
 /** How long a result is reused. Pages fetch again every five seconds, and should get a new one then. */
-const KEEP_MS = { data: 3_000, pods: 8_000, timeline: 12_000, permissions: 30_000 } as const;
+const KEEP_MS = {
+  data: 3_000,
+  pods: 8_000,
+  podTotals: 20_000,
+  timeline: 12_000,
+  permissions: 30_000,
+} as const;
 /** A screen does not wait longer to learn that the API server is unreachable. */
 const PROBE_MS = 4_000;
 const MAX_ROWS = 5_000;
@@ -148,6 +154,18 @@ export class LiveReader implements Reader {
             : this.#grant({ verbs: 'get,list', type, namespace }, user),
       });
     return readPods({ cluster: this.#parts.cluster, nowMs: this.nowMs, read }, workload);
+  }
+
+  podTotals(namespace: string) {
+    return this.#read(
+      `pod totals ${namespace}`,
+      'Ready pods, restarts and versions',
+      () => readPodTotals(this.#parts.cluster, namespace),
+      {
+        keepMs: KEEP_MS.podTotals,
+        grant: (user) => this.#grant({ verbs: 'get,list', type: BUILT_IN.pods, namespace }, user),
+      },
+    );
   }
 
   async difference({ namespace, name }: ObjectId): Promise<Part<readonly ObjectDifference[]>> {

@@ -7,6 +7,7 @@ import type { RecordingInfo } from '../../console/model/session.ts';
 import { MAP_WINDOW_MS, type Reader } from '../../console/reader.ts';
 import { Refused } from '../../console/request-checks.ts';
 import type { Backend } from '../../console/server.ts';
+import { countPods } from '../../console/views/pods.ts';
 import { guardedActions } from '../../control/registered.ts';
 import { backtest, type Question, type Report } from '../../offline/backtest/backtest.ts';
 import { placeOf } from '../../offline/backtest/past-cluster.ts';
@@ -115,6 +116,11 @@ const readerOf = (
       };
     },
     series: async (query) => ({ value: tape.seriesAt(query, nowMs) }),
+    podTotals: async (namespace) => ({
+      value: countPods(
+        tape.objectsAt('pods', nowMs).filter(({ metadata }) => metadata.namespace === namespace),
+      ),
+    }),
     why: async (workload) => {
       const { namespace, name } = workload;
       const type = workloadTypeOf(workload);

@@ -8,11 +8,13 @@ import type { Part, Rows, WorkloadId } from '../../console/model/parts.ts';
 import type { EventRow, LogSource, PodsView } from '../../console/model/pods.ts';
 import { mapPart } from '../../console/views/parts.ts';
 import {
+  countPods,
   type DescribedPod,
   describePod,
   eventOf,
   mergedEvents,
   refersTo,
+  type TotalsByOwner,
   troubledFirst,
 } from '../../console/views/pods.ts';
 import { ApiError } from '../../kubernetes/client/api-error.ts';
@@ -121,4 +123,24 @@ export const readPods = async (source: Source, workload: WorkloadId): Promise<Po
     events,
     log,
   };
+};
+
+/** Keeps no pod, only sums. @throws ApiError */
+export const readPodTotals = async (
+  { transport }: Cluster,
+  namespace: string,
+): Promise<TotalsByOwner> => {
+  const totals: TotalsByOwner = new Map();
+  await listPages(
+    transport,
+    { type: BUILT_IN.pods, namespace },
+    {
+      deadlineMs: DEADLINE_MS,
+      restarted: () => totals.clear(),
+      onPage: (page) => {
+        countPods(page, totals);
+      },
+    },
+  );
+  return totals;
 };

@@ -103,6 +103,14 @@ export interface IncidentRow extends ObjectId {
   readonly closedMs: number | null;
 }
 
+/** An Incident in a list of the page. */
+export interface ListedIncident extends IncidentRow {
+  /** From the start of the failure until its end, or until now. */
+  readonly durationMs: number;
+  /** The other Incidents with the same cause. Its `impactLevel` is the worst of them all. */
+  readonly related: readonly ListedIncident[];
+}
+
 /** What every view has. */
 export interface ViewBase {
   /** The time that it shows: now, or the position in a recording. */

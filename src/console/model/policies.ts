@@ -83,5 +83,7 @@ export interface PolicyRow {
 /** The screen of policies. */
 export interface PoliciesView extends ViewBase {
   readonly trackRecord: Part<TrackRecordReport>;
+  /** The number of faults and their time to recovery, in sentences. */
+  readonly faults?: string;
   readonly policies: Part<Rows<PolicyRow>>;
 }

@@ -38,7 +38,11 @@ interface Filter {
 export interface Views {
   readonly session: { readonly params: Filter; readonly view: SessionView };
   readonly overview: {
-    readonly params: Filter & { readonly search?: string };
+    readonly params: Filter & {
+      readonly search?: string;
+      readonly sort?: string;
+      readonly health?: string;
+    };
     readonly view: OverviewView;
   };
   readonly incident: { readonly params: ObjectId & RequestParams; readonly view: IncidentView };

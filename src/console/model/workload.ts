@@ -1,6 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { WorkloadRow } from './overview.ts';
-import type { Health, IncidentRow, ObjectId, Part, Rows, ViewBase, WorkloadId } from './parts.ts';
+import type {
+  Health,
+  ListedIncident,
+  ObjectId,
+  Part,
+  Rows,
+  ViewBase,
+  WorkloadId,
+} from './parts.ts';
 import type { Plot } from './plot.ts';
 
 /** The lanes of a timeline, by who acted. */
@@ -40,5 +48,5 @@ export interface WorkloadView extends ViewBase {
   readonly requests: Part<readonly Plot[]>;
   /** Demand with its forecast, and replicas; `null`: no policy scales it. */
   readonly scaling: Part<readonly Plot[]> | null;
-  readonly incidents: readonly IncidentRow[];
+  readonly incidents: readonly ListedIncident[];
 }

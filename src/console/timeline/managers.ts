@@ -4,7 +4,11 @@ import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { at, listAt, textAt, timeAt } from '../../kubernetes/objects/raw-json.ts';
 
 /** The API server writes whole seconds, and controllers act a moment later. */
-const NEAR_MS = 5_000;
+export const NEAR_MS = 5_000;
+
+/** `kubectl-client-side-apply` becomes `kubectl apply`. */
+export const managerName = (manager = ''): string =>
+  manager.replace(/^kubectl-(client-side-)?/, 'kubectl ');
 
 /**
  * Finds who changed a field of an object at a time, as `metadata.managedFields` has it: the program, such as
@@ -27,6 +31,5 @@ export const changedBy = (
       (time === null ? isLast : Math.abs(time - atMs) <= NEAR_MS)
     );
   });
-  // `kubectl-client-side-apply` and `kubectl-edit` are how people do not call it.
-  return textAt(found, 'manager').replace(/^kubectl-(client-side-)?/, 'kubectl ');
+  return managerName(textAt(found, 'manager'));
 };

@@ -6,7 +6,8 @@ import { maskedChangeCause } from '../../kubernetes/objects/masked-template.ts';
 import { listAt, textAt, textsAt, timeAt } from '../../kubernetes/objects/raw-json.ts';
 import { revisionKeyIn } from '../../kubernetes/objects/revision.ts';
 import type { Activity, WhyFacts } from './activity.ts';
-import { changedBy } from './managers.ts';
+import { recordedRollout } from './changes.ts';
+import { changedBy, managerName } from './managers.ts';
 import { stepsOf } from './replica-steps.ts';
 
 const RESTARTED = 'kubectl.kubernetes.io/restartedAt';
@@ -46,7 +47,7 @@ const restartedAt = (set: KubeObject): string =>
   textsAt(set, 'spec', 'template', 'metadata', 'annotations')[RESTARTED] ?? '';
 
 /** What a version has that the one before it had not. */
-const difference = (set: KubeObject, before: KubeObject): string => {
+const difference = (set: KubeObject, before: KubeObject, fields: readonly string[]): string => {
   const images = containersOf(before);
   const changed = [...containersOf(set)]
     .filter(([name, image]) => images.get(name) !== image)
@@ -57,7 +58,7 @@ const difference = (set: KubeObject, before: KubeObject): string => {
     );
   if (changed.length > 0) return changed.join('; ');
   return restartedAt(set) === restartedAt(before)
-    ? 'same images, but something else in the pod template changed'
+    ? fields.join(', ') || 'same images, but something else in the pod template changed'
     : 'a restart was requested, nothing else changed';
 };
 
@@ -84,9 +85,13 @@ const returnedAtMs = ({ set }: Revision, afterMs: number, isLatest: boolean, fac
   return grown?.atMs ?? (isLatest ? timeAt(progress, 'lastUpdateTime') : null);
 };
 
-const changeText = ({ number, set, isBack }: Revision, before: Revision | undefined): string => {
+const changeText = (
+  { number, set, isBack }: Revision,
+  before: Revision | undefined,
+  fields: readonly string[] = [],
+): string => {
   const images = [...containersOf(set).values()].join(', ');
-  const what = before === undefined ? images : difference(set, before.set);
+  const what = before === undefined ? images : difference(set, before.set, fields);
   const verb = before === undefined ? 'rolled out' : 'rolled out a change';
   return `${isBack ? 'rolled back to an earlier version' : verb}: ${what} (revision ${number})`;
 };
@@ -105,13 +110,14 @@ export const rollouts = (facts: WhyFacts): readonly Activity[] => {
     lastMs = atMs;
     // The HealingAction has a line of its own.
     if (ownMs !== null) return [];
+    const recorded = recordedRollout(facts, atMs);
     // A return may be a rollback by Homeostat whose HealingAction was deleted.
     const manager = changedBy(facts.workload, { field: 'template', atMs, isLast: false });
     return [
       {
         atMs,
-        who: manager || (isBack ? 'unknown' : 'somebody'),
-        did: changeText(revision, revisions[index - 1]),
+        who: manager || managerName(recorded?.manager) || (isBack ? 'unknown' : 'somebody'),
+        did: changeText(revision, revisions[index - 1], recorded?.fields),
         because: isBack ? '' : maskedChangeCause(notesOf(set)[CAUSE] ?? ''),
         mark: 'plain',
         see: `replicaset/${set.metadata.name}`,

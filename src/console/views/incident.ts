@@ -3,7 +3,6 @@
 import type { HealingAction, Phase } from '../../api/healing-action.ts';
 import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
 import type { IncidentSource } from '../../api/incident-source.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
 import type { WorkloadRef } from '../../base/domain/entity.ts';
 import { ACTION_PHASES } from '../../base/domain/reasons/status.ts';
 import type { Series } from '../../base/domain/series.ts';
@@ -24,13 +23,13 @@ import { furtherEvidence, summaryOf } from '../../control/incidents/text/summary
 import type { Reading } from '../../control/incidents/text/time.ts';
 import { timelineOf } from '../../control/incidents/text/timeline.ts';
 import { phaseOf } from '../../kubernetes/objects/healing-action.ts';
-import { onsetOf } from '../../kubernetes/objects/plot-query.ts';
 import type { ActionRow, IncidentDetail, SourceView } from '../model/incident.ts';
 import type { Health, Missing, Part } from '../model/parts.ts';
 import { type ConsoleSettings, doctorCommand } from '../reader.ts';
 import { titleOf } from './approvals.ts';
 import { branchesOf } from './chain.ts';
 import { changesView } from './changes.ts';
+import { beganMs } from './faults.ts';
 import { findingView } from './finding.ts';
 import { type GuardFacts, guardVerdicts } from './guards.ts';
 import { asActedOn, incidentPlots, replicaPlots } from './incident-plots.ts';
@@ -138,10 +137,10 @@ const plotsOf = (facts: IncidentFacts, settings: ConsoleSettings): IncidentDetai
   );
 };
 
-const subjectOf = (incident: AnyIncident, openedMs: UnixMs) => {
+const subjectOf = (incident: AnyIncident) => {
   if (!isOfTrigger(incident))
     return {
-      sinceMs: msOf(incident.status?.platform?.since) ?? openedMs,
+      sinceMs: beganMs(incident),
       pod: null,
       container: null,
     };
@@ -151,7 +150,7 @@ const subjectOf = (incident: AnyIncident, openedMs: UnixMs) => {
   const { cause } = status?.diagnosis ?? {};
   const isOwn = cause === undefined || cause.workloadUid === spec.subject.workload.uid;
   return {
-    sinceMs: onsetOf(incident),
+    sinceMs: beganMs(incident),
     pod: isOwn && place ? place.pod.name : null,
     container: isOwn && place ? place.container : null,
   };
@@ -195,7 +194,7 @@ export const incidentDetail = (facts: IncidentFacts, settings: ConsoleSettings):
   const findings = status?.concurrency ?? [];
   const detail = {
     ...row,
-    ...subjectOf(plotted, row.openedMs),
+    ...subjectOf(plotted),
     policy: 'policyRef' in spec ? spec.policyRef.name : null,
     plots: plotsOf({ ...facts, incident: plotted }, settings),
     diagnosis: status?.diagnosis ? diagnosisOf(status.diagnosis, facts.workloads) : null,

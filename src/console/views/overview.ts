@@ -9,6 +9,7 @@ import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import type { ApprovalRow } from '../model/approvals.ts';
 import type { OverviewView, WorkloadRow } from '../model/overview.ts';
 import type { Badge, IncidentRow, Missing, Part, Rows, ViewBase } from '../model/parts.ts';
+import { faultRows, listedIncident, selectedRows } from './incident-list.ts';
 import { byUrgency, incidentRow, newestFirst } from './incident-row.ts';
 import { type AnyIncident, isUnresolved } from './objects.ts';
 import { firstRows, mapPart } from './parts.ts';
@@ -42,6 +43,7 @@ export interface OverviewFacts extends ViewBase, Pick<OverviewView, 'pause' | 'o
   readonly fleet: FleetFacts;
   readonly reading: Reading;
   readonly search: string;
+  readonly sort?: string | undefined;
   /** Installs the Collector that sends the metrics of every container. */
   readonly collectorCommand: string;
 }
@@ -128,13 +130,13 @@ const rankWorkloads = ({ coverage, fleet }: OverviewFacts): Ranked => {
 /** Builds the first screen. */
 export const overviewView = (facts: OverviewFacts): OverviewView => {
   const { nowMs, missing, pause, otherPauses, incidents, waiting, policies } = facts;
-  const rowsWhere = (isOpen: boolean) =>
+  const where = (isOpen: boolean) =>
     mapPart(incidents, (all) =>
-      all
-        .filter((each) => isFailure(each) && isUnresolved(each) === isOpen)
-        .map((each) => incidentRow(each, facts.actionsOf(each), facts.reading)),
+      all.filter((each) => isFailure(each) && isUnresolved(each) === isOpen),
     );
-  const broken = rowsWhere(true);
+  const broken = mapPart(where(true), (all) =>
+    all.map((each) => incidentRow(each, facts.actionsOf(each), facts.reading)),
+  );
   const ranked = rankWorkloads(facts);
   const rows = mapPart(ranked, (all) => all.map(({ row }) => row));
   // Pods that do not run send nothing, and a collector would not change that.
@@ -152,7 +154,12 @@ export const overviewView = (facts: OverviewFacts): OverviewView => {
     otherPauses,
     waiting: mapPart(waiting, (all) => firstRows(all, LIMITS.waiting)),
     broken: mapPart(broken, (all) => firstRows(all.sort(byUrgency), LIMITS.broken)),
-    healed: mapPart(rowsWhere(false), (all) => firstRows(all.sort(newestFirst), LIMITS.healed)),
+    faults: mapPart(where(true), (all) =>
+      firstRows(selectedRows(faultRows(all, facts), facts), LIMITS.broken),
+    ),
+    healed: mapPart(where(false), (all) =>
+      firstRows(all.map((each) => listedIncident(each, facts)).sort(newestFirst), LIMITS.healed),
+    ),
     unhealthy: mapPart(rows, (all) => firstRows(all.filter(isUnhealthy), LIMITS.unhealthy)),
     unobserved: mapPart(ranked, (all) => {
       const blind = all

@@ -3,9 +3,11 @@
 
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { selectorText } from '../../base/domain/label-selector.ts';
+import { shortImage } from '../../control/incidents/text/release.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { messageOf } from '../../kubernetes/objects/message.ts';
 import { at, countAt, listAt, textAt, textsAt, timeAt } from '../../kubernetes/objects/raw-json.ts';
+import type { PodTotals } from '../model/overview.ts';
 import type { Badge, WorkloadId } from '../model/parts.ts';
 import type { EventRow, LogSource, PodRow } from '../model/pods.ts';
 import { worstFirst } from './parts.ts';
@@ -168,3 +170,57 @@ export const mergedEvents = (events: readonly EventRow[]): readonly EventRow[] =
     count: same.reduce((sum, { count }) => sum + count, 0),
   }));
 };
+
+/** Keyed by `Kind/name` of the owner. */
+export type TotalsByOwner = Map<string, PodTotals>;
+
+const NO_PODS: PodTotals = { ready: 0, total: 0, restarts: 0, versions: [] };
+
+const added = (a: PodTotals, b: PodTotals): PodTotals => ({
+  ready: a.ready + b.ready,
+  total: a.total + b.total,
+  restarts: a.restarts + b.restarts,
+  versions: [...new Set([...a.versions, ...b.versions])].sort(),
+});
+
+/** The tag, else the start of the digest, of the container that kubectl would choose. */
+const versionOf = (pod: KubeObject): string => {
+  const containers = listAt(pod, 'spec', 'containers');
+  const name = pod.metadata.annotations?.['kubectl.kubernetes.io/default-container'];
+  const main = containers.find((each) => at(each, 'name') === name) ?? containers[0];
+  return shortImage(textAt(main, 'image')).split(':')[1] ?? 'latest';
+};
+
+/** Adds pods of one namespace to its totals. */
+export const countPods = (
+  pods: readonly KubeObject[],
+  totals: TotalsByOwner = new Map(),
+): TotalsByOwner => {
+  for (const pod of pods) {
+    if (
+      at(pod, 'metadata', 'deletionTimestamp') ||
+      ['Succeeded', 'Failed'].includes(textAt(pod, 'status', 'phase'))
+    )
+      continue;
+    const { kind, name } = pod.metadata.ownerReferences?.[0] ?? {
+      kind: 'Pod',
+      name: pod.metadata.name,
+    };
+    const own = {
+      ready: Number(stateOf(pod, undefined).health === 'ok'),
+      total: 1,
+      restarts: describePod(pod, 0).row.restarts,
+      versions: [versionOf(pod)],
+    };
+    totals.set(`${kind}/${name}`, added(totals.get(`${kind}/${name}`) ?? NO_PODS, own));
+  }
+  return totals;
+};
+
+export const podTotalsOf = (workload: WorkloadId, totals: TotalsByOwner): PodTotals =>
+  [...totals]
+    .filter(([key]) => {
+      const [kind, name] = key.split('/');
+      return refersTo(workload, { kind, name });
+    })
+    .reduce((sum, [, each]) => added(sum, each), NO_PODS);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Picks the part of the service graph that is worth drawing. */
 import type { GraphEdge, GraphNode, ServiceWorkload } from '../../base/domain/service-graph.ts';
-import type { Health } from '../model/parts.ts';
+import type { Health, WorkloadId } from '../model/parts.ts';
 import type { MapEdge, MapNode, ServiceMap, Traffic } from '../model/service-map.ts';
 import type { GraphAnswer } from '../reader.ts';
 import { incidentHealth } from './incident-row.ts';
@@ -56,6 +56,15 @@ const workloadsBehind = ({ workloads = [] }: GraphAnswer) => {
   );
   return (node: GraphNode): readonly ServiceWorkload['workload'][] =>
     (byService.get(idOf(node)) ?? []).map(({ workload }) => workload);
+};
+
+/** Returns a function that gives the share of failed requests to a workload, as the map has it. */
+export const errorRatiosIn = (graph: GraphAnswer) => {
+  const keyOf = ({ namespace, kind, name }: WorkloadId) => `${namespace}/${kind}/${name}`;
+  // The requests of a service cannot be divided among several workloads.
+  const keys = graph.nodes.map(workloadsBehind(graph)).map((all) => all.map(keyOf).join());
+  const incoming = Map.groupBy(graph.edges, ({ server }) => keys[server]);
+  return (workload: WorkloadId) => trafficOf(incoming.get(keyOf(workload)) ?? [], 1).errorRatio;
 };
 
 /**

@@ -8,8 +8,10 @@ import type { ReplicaHold } from '../../api/replica-hold.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { TriggerFinding, WatchedCoverage } from '../../base/domain/coverage.ts';
 import { EXHAUSTION } from '../../base/domain/exhaustion.ts';
+import { isAtLeast } from '../../base/domain/impact-level.ts';
 import { isTotal, UNAVAILABLE } from '../../base/domain/outage.ts';
 import { isBatch } from '../../base/domain/workloads/batch.ts';
+import { impactLevelOf } from '../../control/incidents/impact-level.ts';
 import { detectorOf } from '../../control/incidents/text/facts.ts';
 import { inWords } from '../../control/incidents/text/words.ts';
 import { type StateName, WORKLOAD_STATES, type WorkloadState } from '../model/workload-state.ts';
@@ -75,10 +77,16 @@ const outageOf = (incident: AnyIncident) => {
   return isCause ? outage : undefined;
 };
 
-const severityOf = (incident: AnyIncident): StateName => {
+const severityOf = (incident: AnyIncident, nowMs: UnixMs): StateName => {
   const { quorum, concurrency, diagnosis } = incident.status ?? {};
   const outage = outageOf(incident);
   if (outage !== undefined && isTotal(outage) && diagnosis?.doubt === undefined) return 'Failing';
+  // A bad release may be slow or failing, and its Incident says which.
+  if (
+    detectorOf(incident) === 'RolloutRegression' &&
+    isAtLeast(impactLevelOf(incident, nowMs), 'Failing')
+  )
+    return 'Failing';
   return (
     SEVERITY.get(quorum?.verdict ?? concurrency?.[0]?.kind) ??
     SEVERITY.get(detectorOf(incident)) ??
@@ -137,7 +145,7 @@ const ofIncident = (involvement: Involvement, facts: StateFacts): WorkloadState 
     return claim('Recovering', `${reason}: an action is in progress`);
   if (incident.status?.reason === 'NoData')
     return claim('Unknown', `${reason}: no data shows whether it is over`);
-  const severity = severityOf(incident);
+  const severity = severityOf(incident, facts.nowMs);
   if (isSubject) {
     const hasNewer = findingsOf(facts).some(({ detector }) => detector === detectorOf(incident));
     return claim(severity, reason, hasNewer ? null : storedExhaustion(incident, facts.nowMs));

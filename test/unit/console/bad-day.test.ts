@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { describe, expect, it } from 'vitest';
-import { badDayReader, badDayView } from '../../fixtures/console/bad-day.ts';
+import { faultsOf, faultsText } from '../../../src/console/views/faults.ts';
+import { type AnyIncident, PARSERS } from '../../../src/console/views/objects.ts';
+import { countPods, podTotalsOf } from '../../../src/console/views/pods.ts';
+import { statesFrom } from '../../../src/console/views/workloads.ts';
+import type { KubeObject } from '../../../src/kubernetes/client/resource.ts';
+import { BAD_DAY, badDayReader, badDayView } from '../../fixtures/console/bad-day.ts';
 import { StoredRequest } from '../../fixtures/console/stored-request.ts';
 
 describe('a request', () => {
@@ -30,5 +36,115 @@ describe('a request', () => {
   it('has the fields of a rollback', async () => {
     const { pending } = await new StoredRequest('rollback-approval').view('approvals');
     expect(pending.value?.rows[0]?.fields?.[0]?.path).toMatch(/^containers\[/);
+  });
+});
+
+const INCIDENTS = (BAD_DAY as unknown as readonly KubeObject[])
+  .filter(({ kind }) => kind === 'Incident')
+  .flatMap(PARSERS.incidents);
+const inNamespace = (name: string) =>
+  INCIDENTS.filter(({ metadata }) => metadata.namespace === name);
+const DEPLOY = inNamespace('pending')[0]!;
+const copyOf = (incident: AnyIncident, metadata: object, status: object = {}) =>
+  ({
+    ...incident,
+    metadata: { ...incident.metadata, ...metadata },
+    status: { ...incident.status, ...status },
+  }) as AnyIncident;
+
+describe('the lists', () => {
+  const rowsOf = async (params = {}) => (await badDayView('overview', params)).faults.value!.rows;
+
+  it('have every open Incident once, and victims under their causes', async () => {
+    const [rows, { broken }] = [await rowsOf(), await badDayView('overview')];
+    const names = (all: readonly { name: string }[]) => all.map(({ name }) => name).sort();
+    expect(names(rows.flatMap((row) => [row, ...row.related]))).toEqual(names(broken.value!.rows));
+    expect(
+      rows
+        .filter(({ related }) => related.length > 0)
+        .map(({ workload }) => workload.name)
+        .sort(),
+    ).toEqual(['n1', 'policy', 'tls']);
+  });
+
+  it('find a cause by its victim, and sort by duration', async () => {
+    expect(await rowsOf({ search: ' Blog/web  lost' })).toMatchObject([{ object: 'Node n1' }]);
+    const durations = (await rowsOf({ sort: 'longest' })).map(({ durationMs }) => durationMs);
+    expect(durations).toEqual(durations.toSorted((a, b) => b - a));
+  });
+
+  it('keep apart namesakes in two namespaces, and two failures of one node', () => {
+    const own = [
+      DEPLOY,
+      ...inNamespace('blog').filter(({ status }) => !status?.outage?.causedBy?.shared),
+    ];
+    expect(
+      faultsOf([
+        ...own,
+        ...own.map((each) =>
+          JSON.parse(JSON.stringify(each).replaceAll(/"(blog|pending)"/g, '"other"')),
+        ),
+      ]),
+    ).toHaveLength(4);
+    const node = inNamespace('homeostat-system').find(
+      ({ status }) => status?.state === 'Resolved',
+    )!;
+    expect(
+      faultsOf([node, copyOf(node, { name: 'again' }, { openedAt: '2027-02-01T00:00:00Z' })]),
+    ).toHaveLength(2);
+  });
+
+  it('count one change as one fault, which has recovered when its last Incident has', () => {
+    const healed = (minute: number) =>
+      copyOf(
+        DEPLOY,
+        { name: `web-${minute}` },
+        {
+          state: 'Resolved',
+          reason: 'Effective',
+          actions: [],
+          closedAt: `2027-01-01T14:${minute}:41Z`,
+        },
+      );
+    expect(faultsText([38, 40, 42].map(healed))).toMatch(/^1 fault .* 3 Incidents .* 7 minutes/);
+    expect(faultsText([healed(38), DEPLOY])).not.toContain('recover');
+  });
+
+  it('call a workload Failing whose release fails requests', () => {
+    const infer = statesFrom({
+      incidents: [DEPLOY],
+      holds: [],
+      invariants: [],
+      isCertain: true,
+      nowMs: 0,
+    });
+    expect(infer({ ...DEPLOY.spec.subject.workload, namespace: 'pending' }, null).state).toBe(
+      'Failing',
+    );
+  });
+
+  it('add up the running pods of all revisions of a workload', () => {
+    const pod = (owner: string, image: string, status: string, phase = 'Running'): KubeObject =>
+      Object({
+        metadata: { name: 'pod', ownerReferences: [{ kind: 'ReplicaSet', name: owner }] },
+        spec: { containers: [{ name: 'app', image }] },
+        status: {
+          phase,
+          conditions: [{ type: 'Ready', status }],
+          containerStatuses: [{ restartCount: 2 }],
+        },
+      });
+    const totals = countPods([
+      pod('web-a', 'r.example:5000/web:1', 'True'),
+      pod('web-b', 'web:2@sha256:ab', 'False'),
+      pod('web-b', 'web:2', 'False', 'Failed'),
+      pod('web-api-a', 'api:3', 'True'),
+    ]);
+    expect(podTotalsOf({ namespace: 'shop', kind: 'Deployment', name: 'web' }, totals)).toEqual({
+      ready: 1,
+      total: 2,
+      restarts: 4,
+      versions: ['1', '2'],
+    });
   });
 });

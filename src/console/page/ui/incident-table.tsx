@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Badge, IncidentRow, Rows } from '../../model/parts.ts';
+import type { Badge, IncidentRow, ListedIncident, Rows } from '../../model/parts.ts';
+import { counted, dateTimeText, durationText } from '../format.ts';
 import { incidentPath } from '../state/route.ts';
+import { Disclosure } from './disclosure.tsx';
 import { Link, WorkloadLink } from './link.tsx';
 import { Prose } from './prose.tsx';
 import { Status } from './status.tsx';
-import { type Column, Table } from './table.tsx';
+import { Omitted } from './table.tsx';
 import { Time } from './time.tsx';
 
 const IMPACTS: Readonly<Partial<Record<IncidentRow['impactLevel'], Badge>>> = {
@@ -22,51 +24,72 @@ export const Impact = ({ level }: { level: IncidentRow['impactLevel'] }) => {
   return badge ? <Status {...badge} isPlain /> : null;
 };
 
-const COLUMNS: readonly Column<IncidentRow>[] = [
-  { title: 'State', onPhone: 'bare', kind: 'narrow', cell: ({ state }) => <Status {...state} /> },
-  {
-    title: 'Incident',
-    onPhone: 'bare',
-    cell: (row) => (
-      <>
-        <Link path={incidentPath(row)} class="strong">
-          {row.title}
-        </Link>{' '}
-        <Impact level={row.impactLevel} />
-        <p class="clamped">
-          <Prose text={row.cause} />
-        </p>
-        <p class="clamped muted">
-          <Prose text={row.impact} />
-        </p>
-      </>
-    ),
-  },
-  {
-    title: 'Response',
-    onPhone: 'bare',
-    cell: ({ message }) => (
-      <p class="clamped muted">
-        <Prose text={message} />
-      </p>
-    ),
-  },
-  {
-    title: 'Workload',
-    onPhone: 'bare',
-    cell: ({ workload, object }) => object ?? <WorkloadLink workload={workload} />,
-  },
-  { title: 'Opened', kind: 'number', cell: ({ openedMs }) => <Time ms={openedMs} /> },
-];
+const keyOf = ({ namespace, name }: IncidentRow): string => `${namespace}/${name}`;
 
-/** Incidents, each linked to its screen. */
-export const IncidentTable = (props: Rows<IncidentRow> & { label: string; empty: string }) => (
-  <div class="incidents">
-    <Table
-      {...props}
-      columns={COLUMNS}
-      keyOf={({ namespace, name }) => `${namespace}/${name}`}
-      hint="Select a namespace to see fewer."
-    />
-  </div>
+const relatedText = (related: readonly ListedIncident[]): string => {
+  const escalated = related.filter(({ state }) => state.text === 'Escalated').length;
+  return `${counted(related.length, 'more Incident')} with this cause${escalated > 0 ? `, ${escalated} escalated` : ''}`;
+};
+
+const stateText = ({ state, reason, standing }: IncidentRow): string => {
+  if (state.text === 'Resolved') return standing;
+  return state.text === 'Open' && reason === 'AwaitingApproval' ? 'Needs approval' : state.text;
+};
+
+const Row = ({ row }: { row: ListedIncident }) => (
+  <li>
+    <div class="incident">
+      <Link path={incidentPath(row)} class="strong">
+        {row.title}
+      </Link>
+      <span class="where">{row.object ? null : <WorkloadLink workload={row.workload} />}</span>
+      <span class="standing">
+        <Impact level={row.impactLevel} />
+        <Status {...row.state} text={stateText(row)} />
+      </span>
+      <span class="duration" title={`Opened ${dateTimeText(row.openedMs)}`}>
+        for {durationText(row.durationMs)}
+      </span>
+      <p class="muted">
+        {row.state.text === 'Resolved' && row.closedMs !== null && (
+          <>
+            <Time ms={row.closedMs} />
+            {' · '}
+          </>
+        )}
+        <Prose text={row.cause} />
+      </p>
+    </div>
+    {row.related.length > 0 && (
+      <Disclosure summary={relatedText(row.related)}>
+        {() => (
+          <ul>
+            {row.related.map((each) => (
+              <Row key={keyOf(each)} row={each} />
+            ))}
+          </ul>
+        )}
+      </Disclosure>
+    )}
+  </li>
 );
+
+/** Incidents in two lines each, linked to their screens. */
+export const IncidentTable = ({
+  rows,
+  omitted,
+  label,
+  empty,
+}: Rows<ListedIncident> & { label: string; empty: string }) =>
+  rows.length === 0 ? (
+    <p class="empty">{empty}</p>
+  ) : (
+    <>
+      <ul class="incidents" aria-label={label}>
+        {rows.map((row) => (
+          <Row key={keyOf(row)} row={row} />
+        ))}
+      </ul>
+      <Omitted count={omitted} hint="Select a namespace to see fewer." />
+    </>
+  );

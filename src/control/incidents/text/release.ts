@@ -6,7 +6,7 @@ import type { IncidentStatus } from '../../../api/incident.ts';
 const NEW_IMAGE = /\.image (?:from \S+|set) to (\S+)$/;
 
 /** Leaves out the registry, and the digest of an image that has a tag. */
-const shortImage = (image: string): string =>
+export const shortImage = (image: string): string =>
   image
     .replace(/^.*\//, '')
     .replace(/(:[^@]+)@.*/, '$1')

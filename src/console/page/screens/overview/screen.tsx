@@ -1,18 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { useContext } from 'preact/hooks';
 import type { OverviewView } from '../../../model/overview.ts';
 import type { Part, Rows } from '../../../model/parts.ts';
+import { useNavigation } from '../../state/navigation.ts';
 import { useView } from '../../state/use-view.ts';
 import { ApprovalList } from '../../ui/approval-list.tsx';
 import { Callout } from '../../ui/callout.tsx';
 import { Card } from '../../ui/card.tsx';
 import { Command } from '../../ui/command.tsx';
 import { IncidentTable } from '../../ui/incident-table.tsx';
-import { Link } from '../../ui/link.tsx';
+import { Choices, Link } from '../../ui/link.tsx';
 import { WithPart } from '../../ui/missing.tsx';
 import { PauseCallout, PauseSwitch } from '../../ui/pause-switch.tsx';
 import { Prose } from '../../ui/prose.tsx';
 import { FrameContext, Screen } from '../../ui/screen.tsx';
+import { Search } from '../../ui/search.tsx';
 import { Omitted } from '../../ui/table.tsx';
 import { NoWorkloads, WorkloadTable } from '../workload/workload-table.tsx';
 import { countOf, Summary } from './summary.tsx';
@@ -20,7 +23,20 @@ import { countOf, Summary } from './summary.tsx';
 /** A cluster without a Collector has hundreds, and one remedy for all. */
 const UNOBSERVED_ROWS = 8;
 
+/** More would push the Incidents off the first screen. */
+const WAITING_ROWS = 3;
+
+const ORDERS = [
+  ['', 'Worst'],
+  ['newest', 'Newest'],
+  ['longest', 'Longest'],
+] as const;
+
 const isEmpty = (part: Part<Rows<unknown>>): boolean => countOf(part) === 0;
+
+/** The list of workloads follows the search, and the totals do not. */
+const hasNoWorkloads = ({ totals }: OverviewView): boolean =>
+  totals.value !== undefined && Object.values(totals.value).every((count) => count === 0);
 
 const PolicyProblems = ({ problems }: { problems: OverviewView['policyProblems'] }) =>
   problems.length > 0 ? (
@@ -43,6 +59,7 @@ const Unobserved = ({ part }: { part: OverviewView['unobserved'] }) => (
         <>
           <WorkloadTable
             label="Workloads without current telemetry"
+            shows="telemetry"
             rows={rows.slice(0, UNOBSERVED_ROWS)}
             omitted={omitted + Math.max(rows.length - UNOBSERVED_ROWS, 0)}
             hint="Search for one under Workloads."
@@ -62,28 +79,48 @@ const Unobserved = ({ part }: { part: OverviewView['unobserved'] }) => (
   </Card>
 );
 
+const OpenIncidents = ({ broken, faults }: OverviewView) => {
+  const { search } = useNavigation().route.params;
+  const count = countOf(broken);
+  const controls = (search || (count ?? 0) > 2) && (
+    <>
+      <Search label="Search Incidents" />
+      <Choices label="Order" param="sort" choices={ORDERS} />
+    </>
+  );
+  return (
+    <Card title="Open Incidents" count={count} aside={controls}>
+      <WithPart part={faults}>
+        {(rows) => (
+          <IncidentTable
+            {...rows}
+            label="Open Incidents"
+            empty={count ? `No open Incident matches "${search}".` : 'No Incident is open.'}
+          />
+        )}
+      </WithPart>
+    </Card>
+  );
+};
+
 const Overview = ({ view }: { view: OverviewView }) => (
   <>
     <Summary view={view} />
     {view.pause.value && <PauseCallout pause={view.pause.value} />}
-    {isEmpty(view.workloads) && <NoWorkloads />}
+    {hasNoWorkloads(view) && <NoWorkloads />}
     {!isEmpty(view.waiting) && (
       <Card title="Waiting for approval" count={countOf(view.waiting)}>
         <WithPart part={view.waiting}>
           {({ rows, omitted }) => (
             <>
-              <ApprovalList rows={rows} />
-              <Omitted count={omitted} hint="See Approvals." />
+              <ApprovalList rows={rows.slice(0, WAITING_ROWS)} />
+              <Omitted count={omitted + rows.slice(WAITING_ROWS).length} hint="See Approvals." />
             </>
           )}
         </WithPart>
       </Card>
     )}
-    <Card title="Open Incidents" count={countOf(view.broken)}>
-      <WithPart part={view.broken}>
-        {(rows) => <IncidentTable {...rows} label="Open Incidents" empty="No Incident is open." />}
-      </WithPart>
-    </Card>
+    <OpenIncidents {...view} />
     {Boolean(countOf(view.unhealthy)) && (
       <Card title="Workloads to check" count={countOf(view.unhealthy)}>
         <WithPart part={view.unhealthy}>
@@ -91,6 +128,7 @@ const Overview = ({ view }: { view: OverviewView }) => (
             <WorkloadTable
               {...rows}
               label="Workloads that are not healthy"
+              shows="state"
               hint="See Workloads."
               empty=""
             />
@@ -115,13 +153,14 @@ const Overview = ({ view }: { view: OverviewView }) => (
         )}
       </WithPart>
     </Card>
-    {!isEmpty(view.workloads) && <Unobserved part={view.unobserved} />}
+    {!hasNoWorkloads(view) && <Unobserved part={view.unobserved} />}
   </>
 );
 
 /** What waits for the user, what is broken, what was healed and what is not observed. */
 export const OverviewScreen = () => {
-  const loaded = useView('overview');
+  const { search, sort } = useNavigation().route.params;
+  const loaded = useView('overview', { search, sort });
   const { recording } = useContext(FrameContext);
   const pause = loaded.view?.pause.value;
   return (

@@ -85,10 +85,12 @@ const Policies = ({ rows, omitted }: Rows<PolicyRow>) => {
 /** What each policy did or would have done: the evidence for switching it to Auto. */
 export const PoliciesScreen = () => (
   <Screen title="Policies" loaded={useView('policies')}>
-    {({ policies, trackRecord }) => (
+    {({ policies, trackRecord, faults }) => (
       <>
         {policies.value && (
-          <WithPart part={trackRecord}>{(report) => <TrackRecord {...report} />}</WithPart>
+          <WithPart part={trackRecord}>
+            {(report) => <TrackRecord {...report} faults={faults} />}
+          </WithPart>
         )}
         <WithPart part={policies}>{(rows) => <Policies {...rows} />}</WithPart>
       </>

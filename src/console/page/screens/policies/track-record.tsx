@@ -134,7 +134,8 @@ export const TrackRecord = ({
   remedies,
   recurring,
   advice,
-}: TrackRecordReport) =>
+  faults,
+}: TrackRecordReport & { faults: string | undefined }) =>
   since === null ? null : (
     <>
       <Card
@@ -147,6 +148,7 @@ export const TrackRecord = ({
       >
         <p class="cause">{summary}</p>
         <Shares parts={ENDINGS} counts={incidents} />
+        {faults && <p>{faults}</p>}
         {remedies
           .toSorted((a, b) => b.proposed - a.proposed)
           .slice(0, MAX.remedies)

@@ -14,7 +14,7 @@ export const WorkloadListScreen = () => {
   return (
     <Screen
       title="Workloads"
-      loaded={useView('overview', { search })}
+      loaded={useView('overview', { search, health: '1' })}
       actions={<Search label="Search by name" />}
     >
       {({ workloads }) => (
@@ -27,6 +27,7 @@ export const WorkloadListScreen = () => {
                 <WorkloadTable
                   {...rows}
                   label="Workloads"
+                  shows="health"
                   hint="Search by name, or select a namespace."
                   empty={`No workload has "${search}" in its name.`}
                 />

@@ -4,7 +4,7 @@ import { useContext } from 'preact/hooks';
 import type { SignalState, WorkloadRow } from '../../../model/overview.ts';
 import type { Health, Rows } from '../../../model/parts.ts';
 import { WORKLOAD_STATES, type WorkloadState } from '../../../model/workload-state.ts';
-import { durationText, valueText } from '../../format.ts';
+import { durationText, UNKNOWN, valueText } from '../../format.ts';
 import { Callout } from '../../ui/callout.tsx';
 import { WorkloadLink } from '../../ui/link.tsx';
 import { FrameContext } from '../../ui/screen.tsx';
@@ -45,7 +45,7 @@ export const StateReason = ({ reason, worsens }: Pick<WorkloadState, 'reason' | 
   </span>
 );
 
-const COLUMNS: readonly Column<WorkloadRow>[] = [
+const STATE: readonly Column<WorkloadRow>[] = [
   {
     title: 'State',
     onPhone: 'bare',
@@ -70,6 +70,9 @@ const COLUMNS: readonly Column<WorkloadRow>[] = [
     kind: 'narrow',
     cell: ({ kind }) => <span class="muted">{kind}</span>,
   },
+];
+
+const TELEMETRY: readonly Column<WorkloadRow>[] = [
   { title: 'Pods', kind: 'number', cell: ({ pods }) => valueText(pods, 'count') },
   ...SIGNALS.map(
     ([signal, title]): Column<WorkloadRow> => ({
@@ -80,13 +83,54 @@ const COLUMNS: readonly Column<WorkloadRow>[] = [
   ),
 ];
 
-/** Workloads with their state and telemetry. */
+const Ready = ({ podTotals, pods }: WorkloadRow) => {
+  if (!podTotals)
+    return (
+      <>
+        {UNKNOWN}/{pods}
+      </>
+    );
+  const { ready, total } = podTotals;
+  const text = `${ready}/${total}`;
+  return ready < total ? (
+    <Status health={ready === 0 ? 'critical' : 'warning'} text={text} isPlain />
+  ) : (
+    <span>{text}</span>
+  );
+};
+
+const VITALS: readonly Column<WorkloadRow>[] = [
+  { title: 'Ready', kind: 'number', cell: (row) => <Ready {...row} /> },
+  {
+    title: 'Restarts',
+    kind: 'number',
+    cell: ({ podTotals }) => valueText(podTotals?.restarts, 'count'),
+  },
+  {
+    title: 'Errors (1m)',
+    kind: 'number',
+    cell: ({ errorRatio }) => valueText(errorRatio, 'ratio'),
+  },
+  { title: 'Version', cell: ({ podTotals }) => podTotals?.versions.join(', ') || UNKNOWN },
+];
+
+const COLUMNS = {
+  state: STATE,
+  health: [...STATE, ...VITALS],
+  telemetry: [...STATE, ...TELEMETRY],
+};
+
 export const WorkloadTable = (
-  props: Rows<WorkloadRow> & { label: string; empty: string; hint: string },
+  props: Rows<WorkloadRow> & {
+    label: string;
+    empty: string;
+    hint: string;
+    shows: keyof typeof COLUMNS;
+  },
 ) => (
   <Table
     {...props}
-    columns={COLUMNS}
+    columns={COLUMNS[props.shows]}
     keyOf={({ namespace, kind, name }) => `${namespace}/${kind}/${name}`}
   />
 );
