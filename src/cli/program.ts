@@ -62,6 +62,9 @@ export const COMMON = [
   ),
 ];
 
+/** The help lists these first. */
+const DAILY = ['scan', 'status', 'explain', 'approve', 'reject', 'ui'];
+
 const helpOf = ({ summary, examples, more }: Subcommand, program: string): string => {
   const lines = examples.flatMap(([question, line]) => [
     `  # ${question}`,
@@ -179,10 +182,12 @@ export const runCommandLine = async (surroundings: Surroundings): Promise<ExitCo
   const { argv, program: called, commands, out, complain } = surroundings;
   const { program, askedWith, clusters } = prepare(surroundings);
   let code: ExitCode = EXIT.fine;
-  for (const subcommand of commands) {
+  const daily = DAILY.flatMap((name) => commands.filter((each) => each.name === name));
+  for (const subcommand of new Set([...daily, ...commands])) {
     const command = program
       .command([subcommand.name, subcommand.args].filter(Boolean).join(' '))
       .summary(subcommand.summary)
+      .helpGroup(daily.includes(subcommand) ? 'Daily commands:' : 'Commands:')
       .description(helpOf(subcommand, called));
     for (const [flags, meaning] of subcommand.options ?? []) command.option(flags, meaning);
     command.action(async () => {

@@ -50,6 +50,20 @@ describe('help', () => {
   });
 });
 
+it('lists the six daily commands first', async () => {
+  const { out } = await say(new CannedTransport([]), ['--help']);
+  const [, daily = '', others] = out.split(/^.*commands:$/im);
+  expect(daily.match(/(?<=^ {2})\w+/gm)).toEqual([
+    'scan',
+    'status',
+    'explain',
+    'approve',
+    'reject',
+    'ui',
+  ]);
+  expect(others).toContain('doctor');
+});
+
 describe('status', () => {
   it('tells what waits, what is wrong and who paused what, and ends with 1 for a person', async () => {
     const objects = [...ONE_NIGHT, policy];
