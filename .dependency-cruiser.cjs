@@ -173,6 +173,18 @@ const MAY_IMPORT = {
     'operator/manager',
     'offline/simulate',
   ],
+  'offline/demo': [
+    ...BELOW_CONTROLLERS,
+    'theory',
+    'ingestion',
+    'analysis',
+    'control/healing',
+    'control/registered.ts',
+    'control/quorum/adapters/databases.ts',
+    'operator/manager',
+    'offline/backtest',
+    'offline/simulate',
+  ],
   'console/model': ['base/domain'],
   'console/page': ['console/model'],
   console: [

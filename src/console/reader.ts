@@ -60,7 +60,7 @@ export interface ConsoleSettings {
   readonly operatorNamespace: string;
   /** The only namespace that is read; `null`: all. */
   readonly scope: string | null;
-  /** True for a replay, where no command on a cluster would help. */
+  /** True for a replay or a model, where no command on a cluster would help. */
   readonly isRecording?: boolean;
   /** True in the console with a login, whose users may have neither a terminal nor a kubeconfig. */
   readonly isShared?: boolean;

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// The page on a replayed recording, served by the bundled plugin.
+// The page on a replayed recording and on the modelled cluster, served by the bundled plugin.
+
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { IS_LONG } from '../length.ts';
 import { accessibilityViolations, openTab, startBrowser, tabTo } from '../rig/browser.ts';
 import { installPlugin } from '../rig/operator/bundle-operator.ts';
 import { startDemoConsole } from './demo-console.ts';
@@ -54,5 +56,23 @@ it('shows a bad release from its onset to its root cause, by keyboard and at any
   await page.getByRole('navigation').getByRole('link', { name: 'Service map' }).click();
   expect(await page.locator('.node.root').getAttribute('title')).toBe(workload);
   expect(await page.locator('.edge-label[data-health=critical]').count()).toBeGreaterThan(0);
+  expect(problems).toEqual([]);
+});
+
+it('lets a visitor undo a bad deploy on the modelled cluster', async () => {
+  const { url, stop } = await startDemoConsole([], join(folder, 'plugin.cjs'));
+  onTestFinished(stop);
+  const { page, problems } = await openTab(browser, url);
+  await page.getByRole('link', { name: /^Review/ }).click();
+  await page.locator('.fields tr', { hasText: /web:1.2.0.*web:1.1.0/ }).waitFor();
+  await page.getByRole('button', { name: /^Approve/ }).click();
+  await page.getByRole('button', { name: 'Confirm approval' }).click();
+  await page.locator('[data-request-state=approved]').waitFor();
+  await page.getByRole('navigation').getByRole('link', { name: 'Workloads' }).click();
+  await page.locator('tr', { hasText: /shop\/web.*3\/3.*1\.1\.0/ }).waitFor();
+  if (IS_LONG) {
+    await page.getByRole('link', { name: 'See the track record' }).click();
+    await page.getByText('1 of 1 Incident').waitFor();
+  }
   expect(problems).toEqual([]);
 });

@@ -67,25 +67,25 @@ const saveAll = async (
   }
 };
 
-const ofDemo = async (): Promise<void> => {
-  const demo = await startDemoConsole(folder === undefined ? ['cascade'] : []);
+/** @param recording none for the modelled cluster */
+const ofDemo = async (...recording: readonly string[]): Promise<void> => {
+  const demo = await startDemoConsole(recording);
   try {
-    const { page } = await openTab(browser, demo.url, { viewport: { width: 1280, height: 1_112 } });
-    const scenes: Record<string, Scene> = {};
-    for (const name of folder === undefined ? ['cascade'] : ['leak', 'rollout', 'cascade']) {
-      await show(page, `#/?recording=${name}`);
-      const routes = {
-        overview: `#/?recording=${name}`,
-        incident: await firstLink(page, 'incidents'),
-        workload: await firstLink(page, 'workloads'),
-        map: `#/map?recording=${name}`,
-        policies: `#/policies?recording=${name}`,
-      };
-      for (const [screen, route] of Object.entries(routes))
-        scenes[`demo-${name}-${screen}`] = { route };
-    }
-    if (folder !== undefined) return await saveAll(demo.url, scenes);
-    await show(page, scenes['demo-cascade-incident']?.route ?? '');
+    const { page } = await openTab(browser, demo.url, { viewport: { width: 1280, height: 860 } });
+    await show(page, '#/');
+    const routes = {
+      overview: '#/',
+      incident: await firstLink(page, 'incidents'),
+      workload: await firstLink(page, 'workloads'),
+      map: '#/map',
+      policies: '#/policies',
+    };
+    const scenes = Object.entries(routes).map(([screen, route]) => [
+      ['demo', ...recording, screen].join('-'),
+      { route },
+    ]);
+    if (folder !== undefined) return await saveAll(demo.url, Object.fromEntries(scenes));
+    await show(page, routes.incident);
     await save(page, join(DOCS, 'console-incident.png'), false);
   } finally {
     await demo.stop();
@@ -157,7 +157,10 @@ const ofFixtures = async (): Promise<void> => {
 
 const browser = await startBrowser();
 try {
-  if (pattern === '' || pattern.includes('demo')) await ofDemo();
+  if (pattern === '' || pattern.includes('demo')) {
+    await ofDemo();
+    if (folder !== undefined) for (const name of ['leak', 'rollout', 'cascade']) await ofDemo(name);
+  }
   await ofFixtures();
 } finally {
   await browser.close();

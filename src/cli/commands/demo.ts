@@ -17,7 +17,8 @@ export const demo: Subcommand = {
   examples: [
     ['Run all scenarios', 'demo'],
     [`Run one of ${NAMES.join(', ')}`, 'demo cascade'],
-    ['Explore the recordings in the web console', 'demo --ui'],
+    ['Undo a bad deploy in the web console, on a modelled cluster', 'demo --ui'],
+    ['Explore a recording in the web console', 'demo cascade --ui'],
     ['Also list the checks that a replay cannot run', 'demo leak -o wide'],
   ],
   more: LABEL,
@@ -28,7 +29,9 @@ export const demo: Subcommand = {
     if (scenes.length === 0) {
       throw new Failure(EXIT.usage, `unknown demo ${name}: choose one of ${NAMES.join(', ')}`);
     }
-    // Loaded only here: it is most of the operator.
+    // Loaded only here: they are most of the operator.
+    if (name === undefined && wantsConsole(asked))
+      return (await import('../demo/modelled.ts')).openModelledCluster(asked);
     const { openScenes, playScene } = await import('../demo/play.ts');
     if (wantsConsole(asked)) return openScenes(scenes, asked);
     const played: (readonly [Scene, Answer])[] = [];

@@ -69,7 +69,7 @@ export const replayForConsole = async (
 
 /** Lists as an API server would. `gatherWhy` checks owners itself, so label selectors need not be applied. */
 const pastCluster = (
-  tape: Tape,
+  tape: Pick<Tape, 'objectsAt'>,
   namespace: string,
   atMs: UnixMs,
 ): Pick<Cluster, 'list' | 'namespace'> => ({
@@ -84,16 +84,15 @@ const pastCluster = (
   },
 });
 
-const readerOf = (
-  all: readonly Replayed[],
-  { info, report, tape }: Replayed,
+/** Reads the objects and telemetry of an operator in this process. @param fromMs when its telemetry began */
+export const offlineReader = (
+  tape: Pick<Tape, 'frameAt' | 'objectsAt' | 'seriesAt'>,
+  fromMs: UnixMs,
   nowMs: UnixMs,
-): Reader => {
+): Omit<Reader, 'source' | 'may'> => {
   const frame = tape.frameAt(nowMs);
-  const recordings = all.map((each) => each.info);
   return {
     nowMs,
-    source: async () => ({ kind: 'recording', recordings, notes: [...NOTES, ...report.notes] }),
     problems: async () => [],
     list: async (kind) => {
       const objects = tape.objectsAt(LISTED[kind].resource, nowMs);
@@ -108,7 +107,7 @@ const readerOf = (
       return {
         value: {
           ...(frame?.graph.graph ?? { nodes: [], edges: [] }),
-          sinceMs: Math.max(untilMs - MAP_WINDOW_MS, Math.min(info.fromMs, untilMs - 1_000)),
+          sinceMs: Math.max(untilMs - MAP_WINDOW_MS, Math.min(fromMs, untilMs - 1_000)),
           untilMs,
           omittedEdges: frame?.graph.omitted ?? 0,
           workloads: frame?.services ?? [],
@@ -136,6 +135,18 @@ const readerOf = (
       const { facts } = await gatherWhy(past, found, place);
       return { value: { facts, missing: [] } };
     },
+  };
+};
+
+const readerOf = (
+  all: readonly Replayed[],
+  { info, report, tape }: Replayed,
+  nowMs: UnixMs,
+): Reader => {
+  const recordings = all.map((each) => each.info);
+  return {
+    ...offlineReader(tape, info.fromMs, nowMs),
+    source: async () => ({ kind: 'recording', recordings, notes: [...NOTES, ...report.notes] }),
     may: async () => ({
       isAllowed: false,
       message: 'A recording cannot be changed.',

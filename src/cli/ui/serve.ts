@@ -43,7 +43,7 @@ export const serveConsole = async (
       page.line('  ', { strong: server.url });
       page.line();
       const warning =
-        'writers' in backend && backend.writers === null
+        'writers' in backend && backend.settings.isRecording
           ? ''
           : 'Anyone on this machine who has this URL acts as you. ';
       page.line(`${warning}Press Ctrl+C to stop.`);

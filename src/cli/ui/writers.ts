@@ -18,7 +18,7 @@ import type { Answer, Asked } from '../subcommand.ts';
 import type { LiveParts } from './live-reader.ts';
 import { explainFailure } from './remedies.ts';
 
-const STALE: WriteResult = {
+export const STALE: WriteResult = {
   outcome: 'stale',
   message:
     'Nothing was decided: this request is no longer pending. It has expired, was decided, or was replaced by another one.',

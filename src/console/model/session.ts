@@ -18,6 +18,9 @@ export interface RecordingInfo {
   }[];
 }
 
+/** How far the visitor of the demo has got. */
+export type DemoStage = 'asking' | 'fixing' | 'healed' | 'declined';
+
 /** What the frame around every screen shows. */
 export interface SessionView extends ViewBase {
   readonly version: string;
@@ -30,6 +33,8 @@ export interface SessionView extends ViewBase {
         readonly user: Part<string>;
         /** The leader and the ready replicas. */
         readonly operator: Badge & { readonly detail: string };
+        /** Set if the cluster is the model of the demo. */
+        readonly demo?: DemoStage;
       }
     | {
         readonly kind: 'recording';

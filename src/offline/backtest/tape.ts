@@ -35,6 +35,22 @@ export interface Frame {
   readonly services: AnalysisAnswer<'service-workloads'>['workloads'];
 }
 
+export const currentFrame = (
+  engine: Pick<AnalysisEngine, 'query'>,
+  nowMs: UnixMs,
+  graphWindowMs: number,
+): Frame => ({
+  atMs: nowMs,
+  coverage: engine.query({ kind: 'watched-coverage', nowMs }).workloads,
+  services: engine.query({ kind: 'service-workloads', nowMs }).workloads,
+  graph: engine.query({
+    kind: 'graph',
+    sinceMs: nowMs - graphWindowMs,
+    untilMs: nowMs,
+    limit: LIMITS.edges,
+  }),
+});
+
 /** An object from a time on; `null`: it was deleted. */
 interface Version {
   readonly atMs: UnixMs;
@@ -78,11 +94,8 @@ export class Tape {
   sample(engine: Pick<AnalysisEngine, 'query'>, nowMs: UnixMs, isLast = false): void {
     const lastMs = this.#frames.at(-1)?.atMs ?? this.#grid.fromMs - this.#frameMs;
     if (nowMs - lastMs < this.#frameMs && !isLast) return;
-    const range = { sinceMs: nowMs - this.#graphWindowMs, untilMs: nowMs, limit: LIMITS.edges };
-    const coverage = engine.query({ kind: 'watched-coverage', nowMs }).workloads;
-    const services = engine.query({ kind: 'service-workloads', nowMs }).workloads;
-    const graph = engine.query({ kind: 'graph', ...range });
-    this.#frames.push({ atMs: nowMs, coverage, graph, services });
+    const frame = currentFrame(engine, nowMs, this.#graphWindowMs);
+    this.#frames.push(frame);
     const { fromMs, stepMs } = this.#grid;
     const last = Math.floor((nowMs - fromMs) / stepMs);
     const first = Math.max(
@@ -91,7 +104,7 @@ export class Tape {
       Math.floor((lastMs - LATE_MS - fromMs) / stepMs),
     );
     const grid = { fromMs: fromMs + first * stepMs, stepMs, points: last - first + 1 };
-    for (const { workload } of grid.points > 0 ? coverage : []) {
+    for (const { workload } of grid.points > 0 ? frame.coverage : []) {
       const { series } = engine.query({ kind: 'series', workload, ...grid, nowMs });
       for (const line of series.lines) this.#extend(workloadKey(workload), line, first);
       const known = this.#rolloutsMs.get(workloadKey(workload)) ?? [];

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { useEffect, useState } from 'preact/hooks';
 import type { WriteResult } from '../../model/protocol.ts';
 import type { SessionView } from '../../model/session.ts';
@@ -10,6 +11,7 @@ import { ClusterBar } from '../ui/cluster-name.tsx';
 import { type Change, ConfirmContext, ConfirmDialog, Outcome } from '../ui/confirm.tsx';
 import { FrameContext } from '../ui/screen.tsx';
 import { InOwnNamespace } from './account.tsx';
+import { DemoBar } from './demo-bar.tsx';
 import { PhoneBar } from './phone-bar.tsx';
 import { Sidebar } from './sidebar.tsx';
 import { TimeSlider } from './time-slider.tsx';
@@ -74,6 +76,7 @@ export const Frame = ({ isConnected, onChanged, onToggleTheme }: FrameProps) => 
           {source?.kind === 'recording' && frame.recording && (
             <TimeSlider recording={frame.recording} recordings={source.recordings} />
           )}
+          {source?.kind === 'cluster' && source.demo && <DemoBar stage={source.demo} />}
         </header>
         <FrameContext.Provider value={frame}>
           <ConfirmContext.Provider value={setChange}>
