@@ -111,13 +111,18 @@ export class ScreenData {
   }
 
   async pending(): Promise<Part<readonly PendingRequest[]>> {
-    const [actions, holds, groups] = await Promise.all([
+    const [incidents, actions, holds, groups] = await Promise.all([
+      this.incidents(),
       this.actions(),
       this.holds(),
       this.groups(),
     ]);
     if (actions.missing === undefined) this.note(...missingIn(holds, groups));
-    const others = { holds: holds.value ?? [], groups: groups.value ?? [] };
+    const others = {
+      holds: holds.value ?? [],
+      groups: groups.value ?? [],
+      incidents: incidents.value ?? [],
+    };
     return mapPart(actions, (all) =>
       pendingRequests({ actions: all, ...others }, this.settings.program, this.reading),
     );

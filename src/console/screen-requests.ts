@@ -57,7 +57,11 @@ const requestsOf = async (
         ({ metadata }) => metadata.namespace === namespace && metadata.name === row.incident?.name,
       );
       const known = { values: difference?.value, changes: incident?.status?.changes };
-      return { ...withFields(row, action, known), permission, ...(difference && { difference }) };
+      return {
+        ...withFields(row, action, known),
+        permission,
+        ...(difference && { difference }),
+      };
     }),
   );
   const others = rows

@@ -109,7 +109,9 @@ export const status: Subcommand = {
     const missing = [policies, actions, incidents].map((each) => each.missing).filter(Boolean);
     // Loaded only here: they need the schemas of the kinds.
     const { printStates, readStates } = await import('../workload-states.ts');
-    const { printOpenIncidents } = await import('../open-incidents.ts');
+    const { printOpenIncidents, printWarnings, requestTitle } = await import(
+      '../open-incidents.ts'
+    );
     // Without them, the text still has what the Incidents have counted.
     const history =
       open.length === 0 ? actions : await cluster.list({ type: KINDS.actions, ...scope });
@@ -163,8 +165,11 @@ export const status: Subcommand = {
           page,
           'Waiting for approval',
           ['DEADLINE', 'TO APPROVE', 'WHAT'],
-          requests.toSorted((a, b) => dueMs(a) - dueMs(b)).map((each) => requestRow(each, asked)),
+          requests
+            .toSorted((a, b) => dueMs(a) - dueMs(b))
+            .map((each) => requestRow({ ...each, what: requestTitle(each, waiting) }, asked)),
         );
+        printWarnings(page, waiting, asked);
         printOpenIncidents(page, { open, actions: history.items, isWide }, asked);
         printStates(page, states, isWide);
         printSection(

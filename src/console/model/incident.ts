@@ -145,6 +145,12 @@ export interface IncidentDetail extends IncidentRow {
 /** The screen of one Incident. */
 export interface IncidentView extends ViewBase {
   readonly incident: Part<IncidentDetail>;
+  /** The top of the screen. Without it, that has the longer texts of `incident`. */
+  readonly short?: Pick<IncidentRow, 'title' | 'cause' | 'impact'> & {
+    readonly error?: string | undefined;
+    /** Those that a fault of the platform harms. */
+    readonly victims: readonly WorkloadId[];
+  };
   /** While its workload is unavailable or crashes. */
   readonly live?: PodsView;
 }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { HealingApproval } from '../../api/healing-approval.ts';
 import type { QuorumGroup } from '../../api/quorum-group.ts';
@@ -11,6 +12,8 @@ import {
   withNoun,
 } from '../../control/incidents/text/action.ts';
 import { observedText } from '../../control/incidents/text/exhaustion.ts';
+import { factsOf, isLeak } from '../../control/incidents/text/facts.ts';
+import { shortFormOf } from '../../control/incidents/text/short-form.ts';
 import type { Reading } from '../../control/incidents/text/time.ts';
 import { sentence } from '../../control/incidents/text/words.ts';
 import {
@@ -21,6 +24,7 @@ import {
 } from '../../kubernetes/objects/approval-request.ts';
 import { actionIdOf } from '../../kubernetes/objects/healing-action.ts';
 import type { ApprovalDetail, ApprovalRow, DecisionRow } from '../model/approvals.ts';
+import type { AnyIncident } from './objects.ts';
 import { msOf } from './parts.ts';
 
 /** A pending request, before the user's permission is known. */
@@ -89,11 +93,30 @@ const stepText = (action: HealingAction, verb: string, path: string): string => 
     : `replace the pods of ${object} by a rollout`;
 };
 
-const ofAction = (action: HealingAction): Particulars => {
+/** The figure that a request has stored would differ from that of its Incident. A rule rests on its trigger alone. */
+const whyOf = (
+  action: HealingAction,
+  incidents: readonly AnyIncident[],
+  reading: Reading,
+): string => {
+  const {
+    metadata: { namespace },
+    spec,
+  } = action;
+  const incident = incidents.find(
+    ({ metadata }) => metadata.namespace === namespace && metadata.name === spec.incidentRef.name,
+  );
+  if (!incident?.status?.diagnosis?.impact || spec.rule || isLeak(incident))
+    return sentence(`when requested: ${observedText(spec.cause, spec.target.container)}`);
+  const { impact, cause } = shortFormOf(factsOf(incident, [action]), reading);
+  return `${impact} ${cause}`;
+};
+
+const ofAction = (action: HealingAction, why: string): Particulars => {
   const { metadata, spec, status } = action;
   return {
     what: titleOf(action),
-    why: sentence(`when requested: ${observedText(spec.cause, spec.target.container)}`),
+    why,
     incident: { namespace: metadata.namespace, name: spec.incidentRef.name },
     steps: spec.intents.map(({ verb, path, body }) => ({
       summary: stepText(action, verb, path),
@@ -148,7 +171,7 @@ const ofGroup = ({ status }: QuorumGroup): Particulars => {
 
 /** Lists the pending requests, the most urgent first. */
 export const pendingRequests = (
-  objects: Requesters,
+  objects: Requesters & { readonly incidents?: readonly AnyIncident[] },
   program: string,
   reading: Reading,
 ): readonly PendingRequest[] => {
@@ -177,7 +200,9 @@ export const pendingRequests = (
       return { pending, atMs: dueMs(request) };
     });
   return [
-    ...of('healingaction', objects.actions, ofAction),
+    ...of('healingaction', objects.actions, (each) =>
+      ofAction(each, whyOf(each, objects.incidents ?? [], reading)),
+    ),
     ...of('replicahold', objects.holds, ofHold),
     ...of('quorumgroup', objects.groups, ofGroup),
   ]

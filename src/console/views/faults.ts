@@ -43,6 +43,9 @@ const keysOf = ({
     `incident ${namespace}/${name}`,
     status?.foldedInto && `incident ${status.foldedInto}`,
     object && `object ${object.shared ? '' : namespace}/${object.kind}/${object.name}`,
+    change &&
+      status?.deploy?.origin &&
+      `deploy ${namespace}/${status.deploy.origin.name} ${status.deploy.time}`,
     change && `change ${namespace}/${change.kind}/${change.name} ${change.time}`,
     ...(status?.actions ?? []).map((each) => `action ${namespace}/${each}`),
   ].flatMap((key) => key || []);
@@ -96,6 +99,6 @@ export const faultsText = (incidents: readonly AnyIncident[]): string => {
   ];
   if (longest === undefined) return count;
   return times.length === 1
-    ? `${count} 1 has recovered, after ${lengthText(longest)}.`
+    ? `${count} Time to recovery${faults.length > 1 ? ' of the one that recovered' : ''}: ${lengthText(longest)}.`
     : `${count} Time to recovery of the ${times.length} that recovered: median ${lengthText((low + high) / 2)}, longest ${lengthText(longest)}.`;
 };

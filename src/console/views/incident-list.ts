@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The lists of Incidents of the page and of `status`. */
+
 import type { HealingAction } from '../../api/healing-action.ts';
+import { shortFormOf } from '../../control/incidents/text/short-form.ts';
 import type { Reading } from '../../control/incidents/text/time.ts';
 import type { ListedIncident } from '../model/parts.ts';
 import { beganMs, endedMs, faultsOf } from './faults.ts';
@@ -15,11 +17,14 @@ interface ListFacts {
 export const listedIncident = (
   incident: AnyIncident,
   { actionsOf, reading }: ListFacts,
-): ListedIncident => ({
-  ...incidentRow(incident, actionsOf(incident), reading),
-  durationMs: Math.max(0, Math.min(reading.nowMs, endedMs(incident)) - beganMs(incident)),
-  related: [],
-});
+): ListedIncident => {
+  const actions = actionsOf(incident);
+  return {
+    ...incidentRow(incident, actions, reading, shortFormOf),
+    durationMs: Math.max(0, Math.min(reading.nowMs, endedMs(incident)) - beganMs(incident)),
+    related: [],
+  };
+};
 
 /** One row for each cause, which is as urgent as the most urgent of its Incidents. */
 export const faultRows = (

@@ -36,6 +36,7 @@ export const incidentRow = (
   incident: AnyIncident,
   actions: readonly HealingAction[],
   reading: Reading,
+  summarize = summaryOf,
 ): IncidentRow => {
   const facts = factsOf(incident, actions);
   const {
@@ -43,7 +44,7 @@ export const incidentRow = (
     spec,
     status,
   } = facts;
-  const { title, cause, impact, response } = summaryOf(facts, reading);
+  const { title, cause, impact, response } = summarize(facts, reading);
   return {
     namespace,
     name,

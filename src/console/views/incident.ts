@@ -19,11 +19,12 @@ import {
 } from '../../control/gitops/source-text.ts';
 import { faultLabel, kindText, shownCause } from '../../control/incidents/text/diagnosis.ts';
 import { factsOf, isOfTrigger, placeOf } from '../../control/incidents/text/facts.ts';
+import { shortFormOf } from '../../control/incidents/text/short-form.ts';
 import { furtherEvidence, summaryOf } from '../../control/incidents/text/summary.ts';
 import type { Reading } from '../../control/incidents/text/time.ts';
 import { timelineOf } from '../../control/incidents/text/timeline.ts';
 import { phaseOf } from '../../kubernetes/objects/healing-action.ts';
-import type { ActionRow, IncidentDetail, SourceView } from '../model/incident.ts';
+import type { ActionRow, IncidentDetail, IncidentView, SourceView } from '../model/incident.ts';
 import type { Health, Missing, Part } from '../model/parts.ts';
 import { type ConsoleSettings, doctorCommand } from '../reader.ts';
 import { titleOf } from './approvals.ts';
@@ -226,4 +227,18 @@ export const incidentDetail = (facts: IncidentFacts, settings: ConsoleSettings):
       ),
     },
   };
+};
+
+export const shortView = ({
+  incident,
+  actions,
+  reading,
+}: IncidentFacts): NonNullable<IncidentView['short']> => {
+  const { title, cause, impact, error } = shortFormOf(
+    factsOf(incident, actions.value ?? []),
+    reading,
+  );
+  const victims =
+    incident.status?.platform?.workloads.filter(({ role }) => role !== 'Backend') ?? [];
+  return { title, cause, impact, error, victims };
 };

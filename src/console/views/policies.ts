@@ -9,14 +9,16 @@ import { humanDuration } from '../../base/domain/duration.ts';
 import { counted } from '../../base/domain/format.ts';
 import { GUARD_REASONS } from '../../base/domain/reasons/actions.ts';
 import { isRefusalReason } from '../../base/domain/verdict.ts';
+import { shortFormOf } from '../../control/incidents/text/short-form.ts';
 import type { Reading } from '../../control/incidents/text/time.ts';
 import { afterDryRun, decisionOf, endingOf } from '../../control/incidents/track-record/results.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
-import { isApprovedButDelayed, requestOf } from '../../kubernetes/objects/approval-request.ts';
+import { isApprovedButDelayed } from '../../kubernetes/objects/approval-request.ts';
 import { phaseOf } from '../../kubernetes/objects/healing-action.ts';
 import { at, countAt, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Health, IncidentRow, PauseState } from '../model/parts.ts';
 import type { Ending, PolicyCase, PolicyRow } from '../model/policies.ts';
+import { titleOf } from './approvals.ts';
 import { incidentRow } from './incident-row.ts';
 import type { AnyIncident } from './objects.ts';
 import { firstRows, msOf } from './parts.ts';
@@ -54,7 +56,7 @@ const responseOf = (incident: AnyIncident, actions: readonly HealingAction[]): R
   const by = (response: Response['response'], action: HealingAction | undefined) =>
     action && {
       response,
-      responseText: requestOf('healingaction', action).what,
+      responseText: titleOf(action),
       respondedMs: msOf(action.status?.actedAt ?? action.metadata.creationTimestamp),
     };
   const inPhase = (phase: string) => actions.find((action) => phaseOf(action) === phase);
@@ -222,7 +224,7 @@ export const policyRow = (facts: PolicyFacts): PolicyRow => {
   const problem = problemOf(policy);
   const cases = incidents
     .map((each): PolicyCase => {
-      const incident = incidentRow(each, actionsOf(each), facts.reading);
+      const incident = incidentRow(each, actionsOf(each), facts.reading, shortFormOf);
       return {
         incident,
         ...responseOf(each, actionsOf(each)),

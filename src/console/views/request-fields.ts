@@ -108,7 +108,9 @@ export const withFields = (
         : step,
     ),
     warnings: request.warnings
-      .flatMap(clausesOf)
+      .flatMap((each, index) =>
+        index === 0 && action.spec.approvalReason ? clausesOf(each) : each,
+      )
       .filter((each) => !(isListed && /^the revert restores \w+ \S+ \(/i.test(each)))
       // Any other first word may be the name of a workload.
       .map((each) =>

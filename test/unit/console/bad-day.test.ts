@@ -8,6 +8,7 @@ import { statesFrom } from '../../../src/console/views/workloads.ts';
 import type { KubeObject } from '../../../src/kubernetes/client/resource.ts';
 import { BAD_DAY, badDayReader, badDayView } from '../../fixtures/console/bad-day.ts';
 import { StoredRequest } from '../../fixtures/console/stored-request.ts';
+import { CannedTransport, say } from '../cli/canned-cluster.ts';
 
 describe('a request', () => {
   const requestFor = async (mayRead: boolean) =>
@@ -31,6 +32,21 @@ describe('a request', () => {
     expect((await requestFor(false)).fields).toEqual(
       (await requestFor(true)).fields?.map(({ now, after, ...field }) => field),
     );
+  });
+
+  it('has both images of a rollback whose Incident saw the release', async () => {
+    const objects = BAD_DAY.map((each) =>
+      each.kind === 'HealingAction' ? { ...each, status: { phase: 'AwaitingApproval' } } : each,
+    );
+    const { pending } = await badDayView(
+      'approvals',
+      { namespace: 'flux' },
+      badDayReader(true, objects),
+    );
+    expect(pending.value?.rows[0]?.fields?.[0]).toMatchObject({
+      now: 'registry.example.com/web:1.2.0',
+      after: 'registry.example.com/web:1.1.0',
+    });
   });
 
   it('has the fields of a rollback', async () => {
@@ -107,6 +123,7 @@ describe('the lists', () => {
         },
       );
     expect(faultsText([38, 40, 42].map(healed))).toMatch(/^1 fault .* 3 Incidents .* 7 minutes/);
+    expect(faultsOf(inNamespace('charts')).map(({ length }) => length)).toEqual([3]);
     expect(faultsText([healed(38), DEPLOY])).not.toContain('recover');
   });
 
@@ -146,5 +163,48 @@ describe('the lists', () => {
       restarts: 4,
       versions: ['1', '2'],
     });
+  });
+});
+
+describe('the short form', () => {
+  const shortOf = async ({ metadata: { namespace, name } }: AnyIncident) =>
+    (await badDayView('incident', { namespace, name })).short!;
+
+  it('has one figure and a short cause for every stored diagnosis', async () => {
+    for (const incident of INCIDENTS.filter(({ status }) => status?.diagnosis)) {
+      const { cause, impact, error } = await shortOf(incident);
+      expect(`${impact} ${cause} ${error}`.split('%').length, cause).toBeLessThanOrEqual(2);
+      expect(cause.split(' ').length, cause).toBeLessThanOrEqual(30);
+    }
+  });
+
+  it('names a deploy as one suspect, and keeps the doubt', async () => {
+    expect(await shortOf(DEPLOY)).toMatchObject({
+      cause: expect.stringMatching(
+        /^Possibly .* shop: web 1.1.0 to 1.2.0, and ConfigMap web-config\.$/,
+      ),
+      error: 'GET /items fails with "HTTP 500"',
+    });
+  });
+
+  it('still says what was observed if no harm was measured', async () => {
+    expect((await shortOf(inNamespace('flux')[0]!)).error).toMatch(/Ready|terminat/);
+  });
+
+  it('follows a trial only if it helped', async () => {
+    expect((await shortOf(inNamespace('ledger')[0]!)).cause).toMatch(/pods of cart.*trial/);
+    expect((await shortOf(inNamespace('legacy')[0]!)).cause).not.toContain('trial');
+  });
+
+  it('is what `status` prints, with each warning once', async () => {
+    const objects = BAD_DAY.map((object) => ({
+      in: `${object.kind.toLowerCase()}s`,
+      object: Object(object),
+    }));
+    const { out } = await say(new CannedTransport(objects), ['status', '-A'], {
+      columns: null,
+    });
+    expect(out).toContain((await shortOf(DEPLOY)).cause);
+    expect(out.match(/may have been intended/g)).toHaveLength(1);
   });
 });

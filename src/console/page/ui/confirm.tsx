@@ -25,6 +25,8 @@ export const ConfirmContext = createContext<(change: Change) => void>(() => unde
 /** Returns the function that opens the confirmation dialog. */
 export const useConfirm = (): ((change: Change) => void) => useContext(ConfirmContext);
 
+/** The details may have controls of their own, which would get the focus first. */
+const AT_REASON = { autofocus: true } as const;
 const AT_TITLE = { tabIndex: -1, autofocus: true } as const;
 
 interface DialogProps {
@@ -40,6 +42,7 @@ export const ConfirmDialog = ({ change, identity, onResult, onClose }: DialogPro
   const dialog = useRef<HTMLDialogElement>(null);
   const [isSending, setSending] = useState(false);
   useLayoutEffect(() => dialog.current?.showModal(), []);
+  const isTouch = matchMedia('(pointer: coarse)').matches;
   const send = async (form: HTMLFormElement) => {
     if (isSending) return;
     setSending(true);
@@ -60,7 +63,7 @@ export const ConfirmDialog = ({ change, identity, onResult, onClose }: DialogPro
         onKeyDown={(event) => event.key === 'Enter' && event.repeat && event.preventDefault()}
       >
         {/* With the focus in the field, a phone's keyboard would cover the buttons. */}
-        <h2 id="confirm-title" {...(matchMedia('(pointer: coarse)').matches && AT_TITLE)}>
+        <h2 id="confirm-title" {...(isTouch && AT_TITLE)}>
           {change.title}
         </h2>
         <TargetCluster />
@@ -68,7 +71,13 @@ export const ConfirmDialog = ({ change, identity, onResult, onClose }: DialogPro
         {change.hasReason && (
           <label class="field">
             Reason (optional)
-            <input name="reason" type="text" maxLength={256} autoComplete="off" />
+            <input
+              name="reason"
+              type="text"
+              maxLength={256}
+              autoComplete="off"
+              {...(!isTouch && AT_REASON)}
+            />
           </label>
         )}
         {change.acknowledgement && (

@@ -42,7 +42,13 @@ const Row = ({ row }: { row: ListedIncident }) => (
       <Link path={incidentPath(row)} class="strong">
         {row.title}
       </Link>
-      <span class="where">{row.object ? null : <WorkloadLink workload={row.workload} />}</span>
+      <span class="where">
+        {row.object ? (
+          <span class="muted">{row.namespace}</span>
+        ) : (
+          <WorkloadLink workload={row.workload} />
+        )}
+      </span>
       <span class="standing">
         <Impact level={row.impactLevel} />
         <Status {...row.state} text={stateText(row)} />

@@ -68,6 +68,8 @@ const effectText = (facts: IncidentFacts, said: string): string => {
   return effect ? `Effect: ${withoutSubject(cause.name, effect.text)}.` : '';
 };
 
+export const doubtText = (doubt: string): string => `Not confirmed, because ${doubt}.`;
+
 const diagnosedCause = (diagnosis: IncidentDiagnosis, facts: IncidentFacts): string => {
   const { cause, doubt, evidence } = diagnosis;
   if (cause === undefined || (cause.percent === 0 && doubt !== undefined))
@@ -78,12 +80,12 @@ const diagnosedCause = (diagnosis: IncidentDiagnosis, facts: IncidentFacts): str
     : withoutSubject(cause.name, evidence[0]?.text ?? '');
   const name = suspectName(cause, facts, fact);
   const suspect = [name, fact].filter(Boolean).join(': ');
-  if (doubt !== undefined) return `Possibly ${suspect}. Not confirmed, because ${doubt}.`;
+  if (doubt !== undefined) return `Possibly ${suspect}. ${doubtText(doubt)}`;
   const isNamed = fact !== '' && (cause.kind === 'Configuration' || fact.startsWith(`${name} `));
   return `${placeText(diagnosis, fact) ?? (isNamed ? fact : suspect.replace(/^the /, 'The '))}.`;
 };
 
-const confidenceText = ({ cause, doubt }: IncidentDiagnosis): string =>
+export const confidenceText = ({ cause, doubt }: IncidentDiagnosis): string =>
   cause && doubt === undefined && hasProbability(cause) ? `Confidence: ${cause.percent} %.` : '';
 
 const observedCause = (facts: IncidentFacts, reading: Reading): string => {
@@ -215,7 +217,11 @@ const symptomOf = (facts: IncidentFacts, cause: string, reading: Reading): HarmT
 const STATES: Readonly<Record<string, string>> = { errors: 'failing', slow: 'slow' };
 
 /** The worst comes first. A workload that is down needs no share of failed requests. */
-const harmsOf = (facts: IncidentFacts, cause: string, reading: Reading): readonly HarmText[] => {
+export const harmsOf = (
+  facts: IncidentFacts,
+  cause: string,
+  reading: Reading,
+): readonly HarmText[] => {
   const pods = isLeak(facts) ? undefined : availabilityText(facts, reading);
   const requests = requestsText(facts, reading);
   const all = pods?.isTotal

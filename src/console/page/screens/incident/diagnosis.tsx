@@ -102,7 +102,7 @@ export const Diagnosis = ({
         label="Other suspects"
         columns={SUSPECTS}
         rows={others}
-        empty={root ? 'There is no other suspect.' : 'No suspect was found.'}
+        empty={root ? 'No other service is a suspect.' : 'No suspect was found.'}
       />
     </Card>
   );

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { IncidentDetail, SourceView } from '../../../model/incident.ts';
+import { Fragment } from 'preact';
+import type { IncidentDetail, IncidentView, SourceView } from '../../../model/incident.ts';
 import type { ObjectId } from '../../../model/parts.ts';
-import type { PodsView } from '../../../model/pods.ts';
 import { exactDurationText } from '../../format.ts';
 import { PlotFigure, PlotGrid } from '../../plot/plot-figure.tsx';
 import { useRequestParams } from '../../state/navigation.ts';
@@ -13,6 +13,7 @@ import { Callout } from '../../ui/callout.tsx';
 import { Card, Facts } from '../../ui/card.tsx';
 import { Clamp } from '../../ui/clamp.tsx';
 import { Command } from '../../ui/command.tsx';
+import { Disclosure } from '../../ui/disclosure.tsx';
 import { Icon } from '../../ui/icon.tsx';
 import { Impact } from '../../ui/incident-table.tsx';
 import { Link, WorkloadLink } from '../../ui/link.tsx';
@@ -40,9 +41,16 @@ const download = ({ fileName, markdown }: IncidentDetail['postMortem']): void =>
   URL.revokeObjectURL(link.href);
 };
 
-const factsOf = (incident: IncidentDetail) => ({
+const factsOf = (incident: WithLog) => ({
   Workload: incident.object ? null : <WorkloadLink workload={incident.workload} />,
   Object: incident.object ?? null,
+  Affected: incident.short?.victims.length ? (
+    <span class="tally">
+      {incident.short.victims.map((each, index) => (
+        <WorkloadLink key={index} workload={each} />
+      ))}
+    </span>
+  ) : null,
   Pod: incident.pod,
   Container: incident.container,
   Policy: incident.policy,
@@ -89,25 +97,45 @@ const Line = (props: { label: string; text: string; lines: number; class?: strin
   </>
 );
 
-type WithLog = IncidentDetail & { readonly logLine: string | undefined };
+type WithLog = IncidentDetail & {
+  readonly short: IncidentView['short'];
+  readonly logLine: string | undefined;
+};
 
 /** The first two of the four lines. */
-const ProblemSummary = ({ cause, impact, logLine }: WithLog) => (
-  <>
-    <Line label="Impact" text={impact} lines={3} class="harm" />
-    <Line label="Cause" text={cause} lines={logLine ? 3 : 5} class="cause" />
-    {logLine && (
-      <>
-        <dt>Log</dt>
-        <dd class="log-line">
-          <Clamp lines={2} of="the log line">
-            <samp>{logLine}</samp>
-          </Clamp>
-        </dd>
-      </>
-    )}
-  </>
-);
+const ProblemSummary = ({ short, logLine, ...full }: WithLog) => {
+  const { cause, impact } = short ?? full;
+  const quoted = Object.entries({ Error: short?.error, Log: logLine }).filter(([, text]) => text);
+  return (
+    <>
+      <Line label="Impact" text={impact} lines={3} class="harm" />
+      <Line label="Cause" text={cause} lines={quoted.length > 0 ? 3 : 5} class="cause" />
+      {quoted.map(([label, text]) => (
+        <Fragment key={label}>
+          <dt>{label}</dt>
+          <dd class="log-line">
+            <Clamp lines={2} of={`the ${label.toLowerCase()} line`}>
+              <samp>{text}</samp>
+            </Clamp>
+          </dd>
+        </Fragment>
+      ))}
+    </>
+  );
+};
+
+const InFull = ({ short, cause, impact }: WithLog) =>
+  short && (short.cause !== cause || short.impact !== impact) ? (
+    <Disclosure summary="Impact and diagnosis in full">
+      {() =>
+        [impact, cause].map((text) => (
+          <p key={text}>
+            <Prose text={text} />
+          </p>
+        ))
+      }
+    </Disclosure>
+  ) : null;
 
 /** The other two. While a request is pending, its card stands for them. */
 const Handling = ({ message, advice }: IncidentDetail) => (
@@ -170,10 +198,11 @@ const Source = ({ source }: { source: SourceView }) => {
   );
 };
 
-const Context = (incident: IncidentDetail) => {
+const Context = (incident: WithLog) => {
   const { foldedInto } = incident;
   return (
     <>
+      <InFull {...incident} />
       <Facts facts={factsOf(incident)} />
       {foldedInto && (
         <Callout health="neutral" title="This is a symptom of another Incident">
@@ -227,13 +256,14 @@ const Lead = (incident: WithLog) => {
   );
 };
 
-const Incident = ({ incident, live }: { incident: IncidentDetail; live: PodsView | undefined }) => {
+const Incident = ({ incident, view }: { incident: IncidentDetail; view: IncidentView }) => {
+  const { live, short } = view;
   const { diagnosis, guards } = incident;
   const hasAnalysis = diagnosis !== null || incident.evidence.length > 0;
   const related = incident.plots.value?.slice(1) ?? [];
   return (
     <>
-      <Lead {...incident} logLine={live?.log?.tellingLine} />
+      <Lead {...incident} short={short} logLine={live?.log?.tellingLine} />
       {live?.log && <Log {...live.log} />}
       <div class="columns">
         <div class="stack">
@@ -272,7 +302,7 @@ export const IncidentScreen = (id: ObjectId) => {
   );
   return (
     <Screen
-      title={shown?.title ?? 'Incident'}
+      title={loaded.view?.short?.title ?? shown?.title ?? 'Incident'}
       parent={
         <>
           <Link path={[]}>Overview</Link> / {id.namespace} / {id.name}
@@ -292,7 +322,7 @@ export const IncidentScreen = (id: ObjectId) => {
       {(view) => (
         <>
           <WithPart part={view.incident}>
-            {(incident) => <Incident incident={incident} live={view.live} />}
+            {(incident) => <Incident incident={incident} view={view} />}
           </WithPart>
           <p class="phone-only">{exportButton}</p>
         </>

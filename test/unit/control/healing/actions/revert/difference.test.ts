@@ -84,6 +84,10 @@ it.each([
   { path, changed: 'a: 1\npassword: swordfish\n', healthy: 'a: 1\n' },
   { path: ['data', 'URL'], healthy: 'postgres://app:swordfish@db/shop' },
   container(env('swordfish')),
+  {
+    path: ['metadata', 'annotations', 'kubectl.kubernetes.io/last-applied-configuration'],
+    changed: JSON.stringify(env('swordfish')),
+  },
   container(env('swordfish'), env('other')),
   container({ args: ['--password', 'swordfish'] }),
   { ...container(env('swordfish')), healthy: [{ name: 'other' }] },

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * An Incident for a reader with ten seconds: one figure, one suspect and one error. The summary has the doubts and
+ * statistics that this leaves out. Pure.
+ *
+ * ```
+ * Impact  web has been failing for 2 minutes (since 14:35); at worst, 64 % of requests fail.
+ * Cause   Possibly the Helm upgrade of shop: web 1.1.0 to 1.2.0, and ConfigMap web-config.
+ * Error   GET /items fails with "HTTP 500"
+ * ```
+ */
+
+import type { IncidentStatus } from '../../../api/incident.ts';
+import type { IncidentChange } from '../../../api/incident-changes.ts';
+import { deployName } from '../../../base/domain/deploy.ts';
+import { isOfChange } from '../../../base/domain/disturbance.ts';
+import { phaseOf } from '../../../kubernetes/objects/healing-action.ts';
+import { withoutSubject } from './diagnosis.ts';
+import { type IncidentFacts, isLeak } from './facts.ts';
+import { confidenceText, doubtText, harmsOf } from './problem.ts';
+import { replacedImages, shortImage } from './release.ts';
+import { type Summary, summaryOf } from './summary.ts';
+import { type Reading, withClockTimes } from './time.ts';
+
+export interface ShortForm extends Summary {
+  /** What the workload or Kubernetes says, unless the cause has it. */
+  readonly error?: string | undefined;
+}
+
+const MAX_PARTS = 3;
+
+/** The evidence has the words of a workload only inside these sentences. */
+const QUOTED_ERRORS = [
+  /: (.* fails? with ".*") \d+ % of the time/,
+  /: it has begun to log the \w+ "(.*)"/,
+];
+const RATE = / \d+ % of the time instead of \d+ %(?:, though none of its calls does)?/g;
+
+/** @param isReplaced the cause no longer says what was observed */
+const errorOf = (
+  { outage, diagnosis }: IncidentStatus,
+  isReplaced: boolean,
+): string | undefined => {
+  const own = (diagnosis?.evidence ?? []).filter(({ text }) =>
+    text.startsWith(`${diagnosis?.cause?.name}: `),
+  );
+  const quoted = QUOTED_ERRORS.flatMap((pattern) =>
+    own.flatMap(({ text }) => pattern.exec(text)?.[1] ?? []),
+  );
+  // A status code alone says least.
+  const telling = quoted.find((each) => !/"HTTP \d+"$/.test(each)) ?? quoted[0];
+  if (!isReplaced) return telling;
+  // Evidence of a change has its distance from "the fault". The impact has the one figure.
+  const [observed] = own
+    .map(({ text }) => withoutSubject(diagnosis?.cause?.name ?? '', text).replaceAll(RATE, ''))
+    .filter((text) => !text.includes(' the fault') && !(diagnosis?.impact && text.includes('%')));
+  return outage?.message ?? telling ?? observed;
+};
+
+/** Such as `web 1.1.0 to 1.2.0`. */
+const versionsOf = (change: IncidentChange): readonly string[] =>
+  replacedImages(change).map(({ from, to }) => {
+    const [before, after] = [shortImage(from), shortImage(to)];
+    if (before === after) return `another image of ${change.name}`;
+    const name = /^[^:]+:/.exec(before)?.[0] ?? '';
+    return name === `${change.name}:` && after.startsWith(name)
+      ? `${change.name} ${before.slice(name.length)} to ${after.slice(name.length)}`
+      : `${change.name} from ${before} to ${after}`;
+  });
+
+const listed = (parts: readonly string[]): string => {
+  const shown = parts.slice(0, MAX_PARTS).concat(parts.length > MAX_PARTS ? 'more' : []);
+  return [shown.slice(0, -1).join(', '), shown.at(-1)].filter(Boolean).join(', and ');
+};
+
+/** The parts of one deploy are one suspect. */
+const suspectOf = ({ changes = [], deploy }: IncidentStatus): string | undefined => {
+  const suspects = changes.filter(({ suspect, type }) => suspect && type !== 'Secret');
+  const [first] = suspects;
+  if (first === undefined) return undefined;
+  const isOfDeploy = ({ manager, time = '' }: IncidentChange): boolean =>
+    deploy !== undefined &&
+    manager === deploy.manager &&
+    time >= deploy.time &&
+    time <= deploy.lastTime;
+  const versions = changes.filter((each) => each.suspect || isOfDeploy(each)).flatMap(versionsOf);
+  const others = suspects
+    .filter((each) => versionsOf(each).length === 0)
+    .map(
+      ({ kind, name, operation = 'Updated' }) =>
+        `${kind} ${name}${operation === 'Updated' ? '' : ` was ${operation.toLowerCase()}`}`,
+    );
+  const parts = [...new Set([...versions, ...others])];
+  const fields =
+    first.fields.length > 0
+      ? ` (${first.fields[0]}${first.fields.length > 1 ? ' and more' : ''})`
+      : '';
+  const what = `${listed(parts)}${versions.length === 0 && parts.length === 1 ? fields : ''}`;
+  if (deploy?.origin === undefined || !suspects.every(isOfDeploy)) {
+    const { manager } = first;
+    const by =
+      manager &&
+      suspects.every((each) => each.manager === manager) &&
+      ` by ${deployName({ manager })}`;
+    return `${others.length === 0 ? 'release' : 'change'}${by || ''}: ${what}`;
+  }
+  const { kind, name } = deploy.origin;
+  return `${kind === 'Helm' ? `Helm upgrade of ${name}` : `deploy of ${deployName(deploy)}`}: ${what}`;
+};
+
+/** A trial is an experiment, so its result counts for more than the diagnosis. */
+const afterTrial = ({ actions }: IncidentFacts): Pick<Summary, 'title' | 'cause'> | undefined => {
+  const last = actions.at(-1);
+  if (
+    last?.status?.trial?.verdict !== 'Better' ||
+    !['Verifying', 'Succeeded'].includes(phaseOf(last))
+  )
+    return undefined;
+  const { raisedLimit, workload, rule } = last.spec;
+  if (rule) return undefined;
+  return raisedLimit
+    ? {
+        title: `Limit too low in ${workload.name}`,
+        cause: `The ${raisedLimit.field} of ${workload.name} was too low: in a trial, a pod did clearly better with ${raisedLimit.proposed} than with ${raisedLimit.current}.`,
+      }
+    : {
+        title: `Bad state in the pods of ${workload.name}`,
+        cause: `Something that the running pods of ${workload.name} held: in a trial, a new pod did clearly better.`,
+      };
+};
+
+const blamedChange = (status: IncidentStatus): string | undefined => {
+  const { cause, doubt } = status.diagnosis ?? {};
+  const isBlamed = isOfChange(cause?.kind);
+  // Kubernetes says what is down, and a change before that is only a suspect.
+  const suspect = (isBlamed || status.outage) && !status.outage?.causedBy && suspectOf(status);
+  if (!suspect) return undefined;
+  return `${isBlamed && doubt === undefined ? 'The' : 'Possibly the'} ${suspect}.`;
+};
+
+/** @param program how the reader calls the plugin */
+export const shortFormOf = (
+  facts: IncidentFacts,
+  reading: Reading,
+  program?: string,
+): ShortForm => {
+  const summary = summaryOf(facts, reading, program);
+  const { status } = facts;
+  const { diagnosis } = status;
+  if (diagnosis === undefined || status.quorum || isLeak(facts)) return summary;
+  const diagnosed = summary.cause
+    .replace(withClockTimes(doubtText(diagnosis.doubt ?? ''), reading), '')
+    .replace(confidenceText(diagnosis), '')
+    .replaceAll(RATE, '')
+    .replaceAll(/ {2,}/g, ' ')
+    .trim();
+  const lines = afterTrial(facts) ?? { cause: blamedChange(status) ?? diagnosed };
+  const error = withClockTimes(errorOf(status, lines.cause !== diagnosed) ?? '', reading);
+  return {
+    ...summary,
+    ...lines,
+    impact: harmsOf(facts, summary.cause, reading)[0]?.text ?? summary.impact,
+    error: lines.cause.toLowerCase().includes(error.toLowerCase()) ? undefined : error,
+  };
+};
