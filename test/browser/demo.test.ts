@@ -59,7 +59,7 @@ it('shows a bad release from its onset to its root cause, by keyboard and at any
   expect(problems).toEqual([]);
 });
 
-it('lets a visitor undo a bad deploy on the modelled cluster', async () => {
+it.runIf(IS_LONG)('lets a visitor undo a bad deploy on the modelled cluster', async () => {
   const { url, stop } = await startDemoConsole([], join(folder, 'plugin.cjs'));
   onTestFinished(stop);
   const { page, problems } = await openTab(browser, url);
@@ -70,9 +70,7 @@ it('lets a visitor undo a bad deploy on the modelled cluster', async () => {
   await page.locator('[data-request-state=approved]').waitFor();
   await page.getByRole('navigation').getByRole('link', { name: 'Workloads' }).click();
   await page.locator('tr', { hasText: /shop\/web.*3\/3.*1\.1\.0/ }).waitFor();
-  if (IS_LONG) {
-    await page.getByRole('link', { name: 'See the track record' }).click();
-    await page.getByText('1 of 1 Incident').waitFor();
-  }
+  await page.getByRole('link', { name: 'See the track record' }).click();
+  await page.getByText('1 of 1 Incident').waitFor();
   expect(problems).toEqual([]);
 });

@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { KINDS } from '../../../src/cli/kinds.ts';
+import { ModelledCluster } from '../../../src/offline/demo/modelled-cluster.ts';
 import { IS_LONG } from '../../length.ts';
+import { say as decide } from '../../model/people.ts';
 import { CannedTransport, say } from './canned-cluster.ts';
 
 const nobody = new CannedTransport([], [{ path: /./, code: 0, message: 'asked a cluster' }]);
@@ -69,4 +73,15 @@ describe('demo', () => {
     const { code, complaint } = await say(nobody, ['demo', 'leak']);
     expect([code, complaint]).toEqual([2, expect.stringContaining('TMPDIR')]);
   });
+});
+
+it('asks to undo the bad deploy of the modelled cluster, and heals it after the approval', async () => {
+  const onError = vi.fn();
+  const cluster = await ModelledCluster.afterBadDeploy(Date.parse('2026-03-01T00:03:21Z'), onError);
+  const actions = cluster.server.all(KINDS.actions);
+  expect(actions).toMatchObject([{ status: { phase: 'AwaitingApproval' } }]);
+  decide(cluster.server, actions[0]!);
+  await cluster.pass(12 * 60_000);
+  expect(cluster.server.all(KINDS.incidents)).toMatchObject([{ status: { outcome: 'Healed' } }]);
+  expect(onError).not.toHaveBeenCalled();
 });
