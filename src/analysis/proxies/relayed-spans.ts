@@ -44,11 +44,13 @@ const UNAVAILABLE = 503;
 /** For this long after its own release, a proxy may be why it has no endpoints. */
 const RELEASE_MS = 600_000;
 
-const foundNoPod = (proxy: ReverseProxy, status: number, call: Call | undefined): boolean =>
+const ofForeignRoute = (proxy: ReverseProxy, status: number, call: Call | undefined) =>
   status === UNAVAILABLE &&
   call === undefined &&
   proxy.tracesCalls &&
-  proxy.heardMs - proxy.releasedMs > RELEASE_MS;
+  proxy.heardMs - proxy.releasedMs > RELEASE_MS
+    ? WITHOUT_ENDPOINTS
+    : undefined;
 
 export const isAttributed = (request: Relayed | undefined): request is RelayedRequest =>
   request !== undefined && request !== WITHOUT_ENDPOINTS;
@@ -152,8 +154,7 @@ export class RelayedSpans {
     const routes = this.#routes.matching(...targetOf(span));
     const [first] = routes;
     if (!(status >= 100 && status < 600 && first)) return undefined;
-    if (!proxy.mayReportOn(first.namespace))
-      return foundNoPod(proxy, status, call) ? WITHOUT_ENDPOINTS : undefined;
+    if (!proxy.mayReportOn(first.namespace)) return ofForeignRoute(proxy, status, call);
     // An application sees the same host as its proxy.
     if (workloadUid && routes.some((each) => this.#backendOf(each).workload?.uid === workloadUid))
       return undefined;

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the route that is meant for a workload, and names a Service or a port that does not exist. */
+import { AT_ONCE_MS } from '../../../../base/domain/changes/timing.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import type { BrokenBackend } from '../../../../kubernetes/cache/route-index.ts';
 import type { Evaluation, Finding } from './finding.ts';
 import { isPartOf, type Served, stemOf } from './services.ts';
+import type { WithChanges } from './stopped.ts';
 
 /** ingress-nginx accepts that, and most other controllers do not. */
 const namesTargetPort = ({ kind, found, port }: BrokenBackend): boolean =>
@@ -41,11 +43,27 @@ export const routeFinding = (backend: BrokenBackend, sinceMs: UnixMs): Finding =
   };
 };
 
+/** An edit has broken the only backend of a route that worked. A deleted Service may be the start of an uninstall. */
+const wasMisdirected = (
+  backend: BrokenBackend,
+  { changesSince }: WithChanges,
+  sinceMs: UnixMs,
+): boolean =>
+  backend.isOnly &&
+  backend.ledTo !== undefined &&
+  !namesTargetPort(backend) &&
+  (changesSince?.(sinceMs - AT_ONCE_MS) ?? []).some(
+    ({ object }) => object.kind === backend.kind && object.name === backend.name,
+  );
+
 export class RouteWatch {
   #sinceMs: UnixMs | undefined;
 
   /** Returns a backend that has stayed broken; `pending`: there is only a new one. */
-  look(served: Served, { nowMs, afterMs, past }: Evaluation): Finding | 'pending' | null {
+  look(
+    served: Served & WithChanges,
+    { nowMs, afterMs, afterChangeMs = Infinity, past }: Evaluation,
+  ): Finding | 'pending' | null {
     const broken = served.state.routes
       .brokenIn(served.workload.ref.namespace)
       .find((each) => isMeant(each, served));
@@ -59,6 +77,8 @@ export class RouteWatch {
     const sinceMs = this.#sinceMs ?? changedMs ?? nowMs;
     this.#sinceMs = broken && sinceMs;
     if (broken === undefined) return null;
+    if (nowMs - sinceMs >= afterChangeMs && wasMisdirected(broken, served, sinceMs))
+      return { ...routeFinding(broken, sinceMs), followsChange: true };
     return nowMs - sinceMs < afterMs ? 'pending' : routeFinding(broken, sinceMs);
   }
 }

@@ -14,13 +14,13 @@ const IN_FLIGHT_MS = 15_000;
 /** More than health checks and crawlers send. */
 const LEAST_FAILURES = 10;
 
-export interface Scaled extends Omit<Served, 'pods'> {
+export interface WithChanges extends Omit<Served, 'pods'> {
   readonly changesSince?: (fromMs: UnixMs) => readonly WorkloadChange[];
   readonly stoppedRoutes?: () => readonly StoppedRoute[];
 }
 
 /** Without endpoints, Traefik responds with 404, or with a 503 that no series of the Service counts. */
-const isRejected = (name: string, { stoppedRoutes }: Scaled, scaledMs: UnixMs): boolean =>
+const isRejected = (name: string, { stoppedRoutes }: WithChanges, scaledMs: UnixMs): boolean =>
   (stoppedRoutes?.() ?? []).some(
     ({ service, sign, latestMs }) =>
       service === name && (sign === 'proxy' || sign === 'totals') && latestMs >= scaledMs,
@@ -28,7 +28,7 @@ const isRejected = (name: string, { stoppedRoutes }: Scaled, scaledMs: UnixMs): 
 
 /** Once reported, it lasts until the Service has pods or is deleted: clients that give up are no recovery. */
 export const stoppedFinding = (
-  given: Scaled,
+  given: WithChanges,
   { nowMs, afterMs, failuresAt }: Evaluation,
 ): Finding | null => {
   const { state, workload, recalled, changesSince } = given;

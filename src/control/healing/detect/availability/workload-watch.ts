@@ -21,7 +21,7 @@ import { RouteWatch } from './routes.ts';
 import { evaluateRuns, type RunsResult } from './runs.ts';
 import { isGated } from './scheduling.ts';
 import { ServiceWatch } from './services.ts';
-import { type Scaled, stoppedFinding } from './stopped.ts';
+import { stoppedFinding, type WithChanges } from './stopped.ts';
 
 /** A pod that has been Ready for this long has started, and a workload that has been available has recovered. */
 const CALM_MS = 30_000;
@@ -52,7 +52,7 @@ export interface Recalled
   readonly sinceMs: UnixMs;
 }
 
-type Given = Scaled & {
+type Given = WithChanges & {
   readonly state: Pick<ClusterState, 'podsOf' | 'runsOf'>;
   /** Its good responses have stopped. Every other finding says more. */
   readonly stop?: { readonly finding: Finding; readonly seenMs: UnixMs } | undefined;
