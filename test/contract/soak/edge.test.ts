@@ -253,6 +253,25 @@ describe('at one request a second', () => {
   });
 });
 
+it.each([
+  ['operation', 'upgrade', 100, ['restartWorkload wiki']],
+  ['failing-image', '', 260, ['rollback forum', 'restartWorkload wiki']],
+])(
+  'offers a restart despite an unrelated deploy in the namespace: %s',
+  async (kind, variant, forS, expected) => {
+    const episode = episodeOf([
+      event(kind, variant, { service: FORUM.name, atS: 180, forS }),
+      event('run-time', 'rotated-login', { atS: 190, forS }),
+    ]);
+    const services = [TRAEFIK, { ...WIKI, telemetry: FORUM.telemetry }, { ...FORUM, setup: SETUP }];
+    const run = await examine({ ...episode, services });
+    expect(
+      fixesOf(run).map(({ type, service }) => `${type} ${service}`),
+      storyOf(run),
+    ).toEqual(expected);
+  },
+);
+
 /** Instead of the previous template, it writes the bad one again. */
 const restartsInstead = (request: ApiRequest): ApiRequest =>
   request.resource === 'deployments' && request.verb === 'patch'

@@ -11,6 +11,7 @@ import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
 import { healableIn, type WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import { isTrial, summarise } from '../../../kubernetes/objects/healing-action.ts';
 import { isLiving } from '../../gather/population.ts';
+import { FAILS_ALL } from '../../safety/failing-pods.ts';
 import { type AssessedCase, suspectRows } from '../diagnose/assessment/assessment.ts';
 import { isFinding, workloadUidOf } from '../diagnose/causes/cases.ts';
 import type { Shortages } from '../diagnose/limits/shortage.ts';
@@ -36,7 +37,10 @@ export interface TrialContext extends TrialSubject, Shortages {
   readonly isShownAsVictim: boolean;
   /** The trials in the namespace. */
   readonly history: readonly ActionSummary[];
-  readonly state: Pick<ClusterState, 'podsOf' | 'workloads' | 'changes' | 'incidents' | 'services'>;
+  readonly state: Pick<
+    ClusterState,
+    'podsOf' | 'workloads' | 'changes' | 'incidents' | 'services' | 'actions'
+  >;
   readonly subjectOf: (workloadUid?: string) => TrialSubject | undefined;
   readonly isWatched: (pod: PodFacts, container: string) => boolean;
 }
@@ -47,6 +51,21 @@ const isStrong = ({ verdict, change }: WeighedChange): boolean =>
 
 const isOpenEdit = ({ verdict, change, isUnrelated }: WeighedChange): boolean =>
   verdict !== 'Cleared' && !isUnrelated && isEdit(change) && change.kind !== 'Replicas';
+
+/** Neither a trace nor a setting suggests that the failing workload calls the changed one. */
+const isOfNeighbor = ({ role, isAddressed, verdict, change }: WeighedChange): boolean =>
+  role === 'other' && !isAddressed && verdict === 'Unproven' && change.kind !== 'NetworkPolicy';
+
+/** While nearly every request fails, waiting for a coincidence to be ruled out costs more than a trial. */
+const followsEdit = ({ assessment }: AssessedCase, { symptoms }: TrialSubject): boolean => {
+  const failsAll = symptoms.some(({ measures }) => (measures['errorShare'] ?? 0) >= FAILS_ALL);
+  return (
+    suspectRows(assessment).length > 0 ||
+    (assessment.weighing?.weighed ?? []).some(
+      (each) => isOpenEdit(each) && !(failsAll && isOfNeighbor(each)),
+    )
+  );
+};
 
 export const trialContextOf = (
   state: ClusterState,
@@ -86,10 +105,7 @@ export const trialContextOf = (
         cause?.flag !== undefined ||
         found.assessment.releaseVerdict === 'Pending' ||
         found.assessment.releaseVerdict === 'Cause',
-      followsEdit: Boolean(
-        suspectRows(found.assessment).length > 0 ||
-          found.assessment.weighing?.weighed.some(isOpenEdit),
-      ),
+      followsEdit: followsEdit(found, subject),
       isShownAsVictim:
         shown?.cause !== undefined &&
         found.assessment.doubt === undefined &&

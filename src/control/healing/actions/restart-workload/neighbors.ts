@@ -4,7 +4,7 @@ import type { Incident } from '../../../../api/incident.ts';
 import { isEdit } from '../../../../base/domain/change.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import type { ErrorClass } from '../../../../base/domain/disturbance.ts';
-import type { Evidence } from '../../../../base/domain/evidence.ts';
+import { type Evidence, outlastedMs } from '../../../../base/domain/evidence.ts';
 import type { PodFacts } from '../../../../base/domain/healing.ts';
 import { isHealable } from '../../../../base/domain/workload-kinds.ts';
 import { isLiving } from '../../../gather/population.ts';
@@ -54,6 +54,22 @@ export const followsOutage = (input: Input, subject: TrialSubject, sinceMs: Unix
     return pods.every(({ ready }) => !ready) && isAround(downMs, input) && !mayBeVictim;
   });
 
+/** An Incident stays open while its fix is verified, but does not explain requests that still fail well after that fix. */
+const wasFixedBefore = (
+  { spec, status }: Incident,
+  { state, workload, symptoms, onsetMs }: Input,
+): boolean =>
+  status?.reason === 'Verifying' &&
+  !status.problems?.some((each) => each.state === 'Firing') &&
+  state.actions(workload.ref.namespace).some((each) => {
+    const fixedMs = Date.parse(each.status?.verification?.startedAt ?? '');
+    return (
+      each.spec.workload.uid === spec.subject.workload.uid &&
+      fixedMs > onsetMs - TOGETHER_MS &&
+      fixedMs < outlastedMs(symptoms)
+    );
+  });
+
 /** The open Incidents of other workloads that began at the same time. */
 export const simultaneousIncidents = (input: Input): readonly Incident[] => {
   const { state, workload, affected } = input;
@@ -65,7 +81,8 @@ export const simultaneousIncidents = (input: Input): readonly Incident[] => {
         status?.state !== 'Resolved' &&
         !own.includes(spec.subject.workload.uid) &&
         isAround(Date.parse(status?.diagnosis?.since ?? spec.since ?? ''), input),
-    );
+    )
+    .filter((each) => !wasFixedBefore(each, input));
 };
 
 /** It, or a workload that may be its server, has come back, and no request is known to have failed well after that. */
