@@ -49,6 +49,11 @@ describe('the soak', () => {
     expect(run.recorder.actions, storyOf(run)).toEqual([]);
   });
 
+  it('undoes a scaling to zero that follows one which it has undone', async () => {
+    const run = await examine(SUITES.changes(66200078));
+    expect(failuresOf(run), storyOf(run)).toEqual([]);
+  });
+
   it('does not ask to take back a sound revert when other faults began just before it', async () => {
     const run = await examine(SUITES.changes(1025797445));
     // The second action restores a Service, whose deletion is one of those faults.

@@ -41,6 +41,10 @@ export const matters = (change: ObservedChange): boolean =>
   !['Flag', 'Node'].includes(change.kind) &&
   (change.kind !== 'Replicas' || change.fields[0]?.to === '0');
 
+/** It ends a scaling to zero. A write to the scale subresource may have no known manager. */
+const isScaledBack = ({ kind, fields }: ObservedChange): boolean =>
+  kind === 'Replicas' && fields[0]?.from === '0';
+
 export const isSame = (a: ObservedChange, b: ObservedChange): boolean =>
   a.atMs === b.atMs && isOfSamePart(a, b);
 
@@ -146,7 +150,7 @@ export class Scope {
     );
   }
 
-  /** Its object has not been healthy since, and Homeostat has not undone it. */
+  /** Its object has not been healthy since, and it has not been undone. */
   isUnproven(change: ObservedChange): boolean {
     const healthy = this.context.versions.before(change.object, this.suspected.fromMs);
     return (
@@ -154,7 +158,10 @@ export class Scope {
       healthy !== undefined &&
       change.atMs > (healthy.againMs ?? healthy.sinceMs) + 1_000 &&
       !this.log.some(
-        (each) => isOwnChange(each) && isOfSamePart(each, change) && each.atMs > change.atMs,
+        (each) =>
+          (isOwnChange(each) || isScaledBack(each)) &&
+          isOfSamePart(each, change) &&
+          each.atMs > change.atMs,
       )
     );
   }
