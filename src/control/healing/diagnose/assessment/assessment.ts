@@ -17,7 +17,7 @@ import { diagnose, withSteadyValues, withVictims } from '../causes/diagnosis.ts'
 import { explainedByOutage } from '../causes/outages.ts';
 import type { Update } from '../causes/update.ts';
 import { concluded } from '../changes/concluded.ts';
-import { unloggedLead, verdictsOnLeads } from '../changes/leads.ts';
+import { unloggedLead, verdictsOnLeads, withUnlogged } from '../changes/leads.ts';
 import { isNewConfigMap } from '../changes/rows.ts';
 import type { Weighing } from '../changes/weighing.ts';
 import type { Limits } from '../limits/shortage.ts';
@@ -103,7 +103,9 @@ const findingsOf = (input: AssessmentInput, previous: Findings, stage: Stage): F
     ...withVictims(namespace, found, [shown, last, current], update.coinciding),
     advice: adviceOf(shown, current, weighing),
   };
-  const { leads } = isHeld ? previous : weighing;
+  const isSameCause =
+    shown.cause?.name === last?.cause?.name && shown.cause?.kind === last?.cause?.kind;
+  const leads = isHeld ? previous.leads : withUnlogged(weighing, isSameCause ? previous.leads : []);
   return { diagnosis, ...listingOf(diagnosis, leads, weighing, previous) };
 };
 

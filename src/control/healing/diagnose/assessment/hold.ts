@@ -54,9 +54,9 @@ const isReleaseBeingReplaced = ({
   found,
   podsOf,
 }: Facts): boolean => {
-  const first = found.disturbance?.suspects[0];
-  const workload = first?.party.workload;
-  if (!release || !workload || workload.uid !== cause?.workloadUid || first.release) return false;
+  const suspects = found.disturbance?.suspects ?? [];
+  const { workload } = suspects.find(({ party }) => party.name === cause?.name)?.party ?? {};
+  if (!release || !workload || suspects[0]?.release) return false;
   return (podsOf(workload) ?? []).some(({ facts }) => facts.templateHash !== release.template);
 };
 

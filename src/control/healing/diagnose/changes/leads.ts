@@ -51,3 +51,21 @@ export const verdictsOnLeads = (
     );
     return own.findLast((each) => !isRestartOnly(each.change)) ?? own[0] ?? [];
   });
+
+/** Falls back on the suspects that only an earlier leader has seen. After a restart, an object's last write is an update without fields. */
+export const withUnlogged = (
+  {
+    leads,
+    weighed,
+  }: { readonly leads: readonly Lead[]; readonly weighed: readonly WeighedChange[] },
+  earlier: readonly Lead[],
+): readonly Lead[] => {
+  const isObserved = ({ row }: Lead): boolean =>
+    row.suspect === true &&
+    row.time !== undefined &&
+    (row.fields.length > 0 || row.operation !== 'Updated');
+  const unlogged = earlier.filter(
+    (each) => isObserved(each) && verdictsOnLeads([each], weighed).length === 0,
+  );
+  return unlogged.length === 0 || leads.some(isObserved) ? leads : unlogged;
+};
