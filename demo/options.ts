@@ -8,6 +8,7 @@ export const SCENARIO_NAMES = [
   'cascade',
   'config',
   'trial',
+  'rule',
   'surge',
   'partition',
 ] as const;
@@ -60,6 +61,9 @@ export const parseOptions = (args: readonly string[]): Options => {
       : [oneOf('SCENARIO', values.scenario, SCENARIO_NAMES)];
   if (node === 'process' && scenarios.includes('partition')) {
     throw new Error('SCENARIO=partition drops packets between real nodes: leave out NODE=process.');
+  }
+  if (node === 'process' && scenarios.includes('rule')) {
+    throw new Error('SCENARIO=rule runs PostgreSQL in a container: leave out NODE=process.');
   }
   const keepsCluster = YES.includes(oneOf('KEEP', values.keep, [...YES, ...NO]));
   return { scenarios, node, isLong: values.long, keepsCluster };

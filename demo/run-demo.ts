@@ -13,6 +13,7 @@ import { config } from './scenarios/config.ts';
 import { leak } from './scenarios/leak/index.ts';
 import { partition } from './scenarios/partition.ts';
 import { rollout } from './scenarios/rollout.ts';
+import { rule } from './scenarios/rule/index.ts';
 import { surge } from './scenarios/surge.ts';
 import { trial } from './scenarios/trial.ts';
 import type { Stage } from './stage.ts';
@@ -23,6 +24,7 @@ const SCENARIOS: Readonly<Record<ScenarioName, Scenario>> = {
   cascade,
   config,
   trial,
+  rule,
   surge,
   partition,
 };

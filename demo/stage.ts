@@ -65,6 +65,10 @@ export interface StageOptions {
   readonly images?: readonly string[];
   /** How often the kubelet of a real node measures what containers use, in seconds; 10 by default. */
   readonly statsSeconds?: number;
+  /** Fields of the KubeletConfiguration of a real node. */
+  readonly kubelet?: Readonly<Record<string, unknown>>;
+  /** On a real node: creates what further chart values refer to, and returns them as `name=value`. */
+  readonly beforeInstall?: (cluster: RealNodeCluster) => Promise<readonly string[]>;
   readonly onProgress: (line: string) => void;
 }
 
@@ -91,8 +95,10 @@ const helmInstall = async (
   );
 };
 
+type RealStage = Omit<Stage, 'cluster'> & { readonly cluster: RealNodeCluster };
+
 /** Describes a cluster with a real node in which the chart is installed. */
-export const realStage = (cluster: RealNodeCluster): Stage => ({
+export const realStage = (cluster: RealNodeCluster): RealStage => ({
   kind: 'real',
   cluster,
   endpoint: `http://${RELEASE}.${OPERATOR_NAMESPACE}:4318`,
@@ -109,7 +115,7 @@ export const realStage = (cluster: RealNodeCluster): Stage => ({
   stop: () => cluster.stop(),
 });
 
-const setRealStage = async (options: StageOptions): Promise<Stage> => {
+export const setRealStage = async (options: StageOptions): Promise<RealStage> => {
   const { name = `demo-${process.pid}`, images = [], statsSeconds = 10, onProgress } = options;
   // Bundled while the node starts. An error is thrown below, where the node is stopped.
   const tree = operatorTree();
@@ -117,6 +123,7 @@ const setRealStage = async (options: StageOptions): Promise<Stage> => {
   const cluster = await startRealNode({
     name,
     statsSeconds,
+    kubelet: options.kubelet ?? {},
     // Otherwise the runtime, the kubelet and all pods together get the CPU time of one program beside them.
     weight: 20,
     onProgress,
@@ -124,6 +131,7 @@ const setRealStage = async (options: StageOptions): Promise<Stage> => {
     controlPlane: etcdOf(options),
   });
   try {
+    const values = (await options.beforeInstall?.(cluster)) ?? [];
     onProgress("packing the operator's image");
     // In the cluster's own folder, because several clusters may start at once.
     const archive = join(cluster.dir, 'operator.oci.tar');
@@ -137,6 +145,7 @@ const setRealStage = async (options: StageOptions): Promise<Stage> => {
       'image.pullPolicy=Never',
       'logLevel=info',
       'queries.restricted=true',
+      ...values,
     ]);
     onProgress('both replicas of the operator are Ready');
     return realStage(cluster);

@@ -40,6 +40,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   'sentinel-charts': { files: /^scenario\/sentinel-charts\./, tools: 'cluster' },
   'sentinel-events': { files: /^scenario\/sentinel-events\./, tools: 'cluster' },
   surge: { files: /^scenario\/(surge|spike|worker-pool|prometheus)\./, tools: 'cluster' },
+  rules: { files: /^scenario\/rules\./, tools: 'gitops' },
   growth: { files: /^scenario\/growth\./ },
   scenario: { files: /^scenario\//, tools: 'cluster' },
   rig: { files: /^rig\//, tools: 'cluster' },

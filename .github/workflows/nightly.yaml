@@ -80,6 +80,7 @@ jobs:
           - sentinel-charts
           - sentinel-events
           - surge
+          - rules
           - growth
           - scenario
           - rig

@@ -4,8 +4,7 @@ import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { vi } from 'vitest';
-import { DEADLINE } from '../patience.ts';
+import { waitFor } from './control-plane/wait-for.ts';
 import { ensureDebianPackages } from './toolchain/debian.ts';
 
 /** Debian's Alertmanager on a loopback address. It gossips with nobody, so it shows only what was sent to it. */
@@ -30,7 +29,7 @@ export class Alertmanager {
    * Starts one that notifies a webhook of each change in a namespace, including what is resolved.
    * @param urgent gets what is critical, which inhibits lesser alerts of its name, as with the routes of kube-prometheus
    */
-  static async start(address: string, webhook: string, urgent?: string): Promise<Alertmanager> {
+  static async start(address: string, webhook?: string, urgent?: string): Promise<Alertmanager> {
     await ensureDebianPackages(['prometheus-alertmanager']);
     const folder = await mkdtemp(join(tmpdir(), 'alertmanager-'));
     const critical = ['severity="critical"'];
@@ -53,12 +52,12 @@ export class Alertmanager {
           ]
         : [],
       receivers: Object.entries({ hook: webhook, urgent: urgent ?? webhook }).map(
-        ([name, url]) => ({ name, webhook_configs: [{ url, send_resolved: true }] }),
+        ([name, url]) => ({ name, webhook_configs: url ? [{ url, send_resolved: true }] : [] }),
       ),
     };
     await writeFile(join(folder, 'config.yaml'), JSON.stringify(config));
     const started = new Alertmanager(address, folder);
-    await vi.waitFor(() => started.firing(), DEADLINE);
+    await waitFor('Alertmanager answers', () => started.firing());
     return started;
   }
 

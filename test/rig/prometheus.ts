@@ -4,9 +4,8 @@ import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { vi } from 'vitest';
-import { DEADLINE } from '../patience.ts';
 import { freePort } from './control-plane/ports.ts';
+import { waitFor } from './control-plane/wait-for.ts';
 import { condaSource } from './toolchain/conda.ts';
 import { debianProgram } from './toolchain/debian.ts';
 import { runOrThrow } from './toolchain/run-command.ts';
@@ -72,7 +71,7 @@ export const startPrometheus = async (options: PrometheusOptions): Promise<Prome
     if (address === undefined || !log.includes('Server is ready')) throw new Error(log);
     return `http://${address}`;
   };
-  const url = await vi.waitFor(listening, DEADLINE).catch(async (error: unknown) => {
+  const url = await waitFor('Prometheus is ready', listening).catch(async (error: unknown) => {
     await stop();
     throw error;
   });

@@ -5,8 +5,9 @@ const QUORUM = ['handovers', 'partition', 'quorum', 'patroni', 'sentinel', 'sent
 
 /** The parts of `make test-long` that cover a folder. A file has those of every folder that contains it. */
 export const SOURCE_PARTS: Readonly<Record<string, readonly string[]>> = {
-  demo: ['leaks', 'demo'],
+  demo: ['leaks', 'demo', 'rules'],
   examples: ['demo', 'scenario', 'data-stores'],
+  'examples/rules': ['rules'],
   'src/analysis': ['analysis', 'rest'],
   'src/analysis/concurrency': ['deadlocks'],
   'src/analysis/demand': ['surge'],
@@ -22,6 +23,7 @@ export const SOURCE_PARTS: Readonly<Record<string, readonly string[]>> = {
   'src/control/change': ['kill-sweep'],
   'src/control/gitops': ['gitops'],
   'src/control/healing': ['kill-sweep', 'cluster', 'replacement', 'data-stores', 'demo'],
+  'src/control/healing/actions/runbook': ['rules'],
   'src/control/incidents': ['upgrade', 'growth', 'scenario'],
   'src/control/quorum': QUORUM,
   'src/control/scaling': ['cluster', 'surge'],

@@ -40,7 +40,7 @@ spec:
                 [
                   sh,
                   -ec,
-                  "find /cache -type f -mmin +60 -delete; df -h /cache | tail -1 >/dev/termination-log",
+                  "find /cache -type f -mmin +60 -exec rm {} +; df -h /cache | tail -1 >/dev/termination-log",
                 ]
               volumeMounts:
                 - { name: cache, mountPath: /cache }
