@@ -29,6 +29,15 @@ const policy = (step: object, trigger: object = { alert: {} }): Json => ({
   },
 });
 
+const STORED = {
+  name: 'rules',
+  namespace: 'shop',
+  uid: 'u',
+  generation: 1,
+  resourceVersion: '1',
+  creationTimestamp: past.time(0),
+};
+
 const web: Json = deployment();
 const single = { ...web, spec: { ...web.spec, replicas: 1, strategy: { type: 'Recreate' } } };
 
@@ -51,10 +60,38 @@ it.each([
   [false, 'problem'],
 ])('doctor, if Jobs may be created: %s', async (allowed, state) => {
   const cluster = {
-    list: async ({ type }: Json) => ({ items: type.kind === 'HealingPolicy' ? [policy(JOB)] : [] }),
+    list: async ({ type }: Json) => ({
+      items: type.kind === 'HealingPolicy' ? [{ ...policy(JOB), metadata: STORED }] : [],
+    }),
     request: async () => ({ status: { allowed } }),
   };
   expect(await runbooks({ cluster, operator: 'o' } as Json)).toMatchObject([{ state }]);
+});
+
+it.each([
+  [['a', 'b'], ['fine']],
+  [['a'], ['fine', 'warning']],
+  [['other', 'protected'], ['problem']],
+])('doctor on a cluster policy for a and b, with Jobs in %j', async (granted, states) => {
+  const labels = { team: 'shop' };
+  const spec = { ...policy(JOB).spec, namespaceSelector: { matchLabels: labels } };
+  const objects: Json = {
+    ClusterHealingPolicy: [{ metadata: { ...STORED, namespace: undefined }, spec }],
+    Namespace: [
+      { name: 'a', labels },
+      { name: 'b', labels },
+      { name: 'other' },
+      { name: 'protected', labels, annotations: { 'homeostat.dev/protected': 'true' } },
+    ].map((metadata) => ({ metadata })),
+  };
+  const cluster = {
+    list: async ({ type }: Json) => ({ items: objects[type.kind] ?? [] }),
+    request: async ({ body }: Json) => ({
+      status: { allowed: granted.includes(body.spec.resourceAttributes.namespace) },
+    }),
+  };
+  const findings = await runbooks({ cluster, operator: 'o' } as Json);
+  expect(findings.map(({ state }) => state)).toEqual(states);
 });
 
 it('the advice to raise another step leaves a rule asking', () => {
