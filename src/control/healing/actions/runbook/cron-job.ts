@@ -5,7 +5,7 @@ import type { HealingAction } from '../../../../api/healing-action.ts';
 import { durationMs } from '../../../../base/domain/duration.ts';
 import { digestWith } from '../../../../base/domain/hash-name.ts';
 import { RUNBOOK } from '../../../../base/domain/marks.ts';
-import { JOBS } from '../../../../base/domain/workloads/batch.ts';
+import { CRON_JOBS, JOBS } from '../../../../base/domain/workloads/batch.ts';
 import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 
@@ -92,6 +92,15 @@ export const jobFrom = (
       name: record.name,
       labels: { ...textsAt(template, 'metadata', 'labels'), [STARTED_BY]: record.name },
       annotations: textsAt(template, 'metadata', 'annotations'),
+      // Argo CD prunes a Job with its label and no owner. As its controller, the CronJob would delete it by its history limits.
+      ownerReferences: [
+        {
+          apiVersion: 'batch/v1',
+          kind: CRON_JOBS.kind,
+          name: textAt(cronJob, 'metadata', 'name'),
+          uid: textAt(cronJob, 'metadata', 'uid'),
+        },
+      ],
     },
     spec: {
       backoffLimit: 0,

@@ -54,10 +54,17 @@ const endsOf = (pod: unknown): readonly unknown[] => {
     .flatMap((each) => at(each, 'state', 'terminated') ?? []);
 };
 
+/** A proxy that a webhook has added as an ordinary container keeps the Job running until its deadline. */
+const hasOnlyInjectedLeft = (job: unknown, pod: unknown): boolean => {
+  const own = listAt(job, 'spec', 'template', 'spec', 'containers').map((each) => at(each, 'name'));
+  const left = listAt(pod, 'status', 'containerStatuses').filter(
+    (each) => !at(each, 'state', 'terminated'),
+  );
+  return left.length > 0 && left.every((each) => !own.includes(at(each, 'name')));
+};
+
 const resultOf = (job: unknown, pods: readonly unknown[]): JobResult => {
-  const ends = pods
-    .filter((pod) => controllerOf(pod)?.uid === at(job, 'metadata', 'uid'))
-    .flatMap(endsOf);
+  const ends = pods.flatMap(endsOf);
   const end = ends.find((each) => at(each, 'exitCode') !== 0) ?? ends[0];
   const message = redact(beginningOf(textAt(end, 'message')))
     .replace(/[\p{C}\s]+/gu, ' ')
@@ -78,13 +85,20 @@ export const settle = ({ record, followed, nowMs }: SettleInput): SettleResult =
     const message = `Job ${name} was deleted before its result was read, and is not created again`;
     return { kind: 'ended', phase: 'Inconclusive', reason: 'TargetChanged', message };
   }
-  const job = resultOf(found, listAt(followed, 'pods'));
+  const pods = listAt(followed, 'pods').filter(
+    (pod) => controllerOf(pod)?.uid === at(found, 'metadata', 'uid'),
+  );
+  const job = resultOf(found, pods);
+  // A program that is being stopped may exit with 0 too.
+  const hasEnded = pods.some(
+    (pod) => !at(pod, 'metadata', 'deletionTimestamp') && hasOnlyInjectedLeft(found, pod),
+  );
   const [complete, failed] = ['Complete', 'Failed'].map((type) =>
     listAt(found, 'status', 'conditions').find(
       (each) => at(each, 'type') === type && at(each, 'status') === 'True',
     ),
   );
-  if (complete) return { kind: 'settled', job };
+  if (complete || (hasEnded && job.exitCode === 0)) return { kind: 'settled', job };
   const look = `kubectl describe job/${name} -n ${namespace}`;
   if (at(failed, 'reason') === 'DeadlineExceeded')
     return {
@@ -94,7 +108,7 @@ export const settle = ({ record, followed, nowMs }: SettleInput): SettleResult =
       message: `Job ${name} was stopped at its deadline: ${look}`,
       job,
     };
-  if (failed)
+  if (failed || hasEnded)
     return {
       kind: 'ended',
       phase: 'Failed',

@@ -71,3 +71,38 @@ it.each([
   };
   expect(typeof takenByRule(runbook)?.approvalReason?.(facts) === 'string').toBe(asks);
 });
+
+it('gives the Job an owner, since Argo CD prunes what has only the labels of its application', () => {
+  const each = cronJob();
+  each.metadata.uid = 'u';
+  expect(jobFrom(each, { record: { name: 'a', untilMs: 0 }, nowMs: 0 }).metadata).toHaveProperty(
+    'ownerReferences',
+    [{ apiVersion: 'batch/v1', kind: 'CronJob', name: 'fix', uid: 'u' }],
+  );
+});
+
+const RUNS = { running: {} };
+const exits = (exitCode: number) => ({ terminated: { exitCode } });
+
+it.each([
+  [RUNS, RUNS, { kind: 'waiting' }],
+  [RUNS, exits(0), { kind: 'waiting' }],
+  [exits(0), RUNS, { kind: 'settled', job: { exitCode: 0 } }],
+  [exits(3), RUNS, { phase: 'Failed', reason: 'Ineffective', job: { exitCode: 3 } }],
+])('follows its container (%j), and not an injected proxy (%j)', (fix, proxy, result) => {
+  const metadata = { name: 'a', uid: 'u' };
+  const containerStatuses = Object.entries({ proxy, fix }).map(([name, state]) => ({
+    name,
+    state,
+  }));
+  const ownerReferences = [{ ...metadata, apiVersion: 'batch/v1', kind: 'Job', controller: true }];
+  const input: Json = {
+    record: { metadata, spec: { limits: { timeout: '2m' } }, status: { actedAt: '1970-01-01' } },
+    followed: {
+      jobs: [{ metadata, spec: jobFor('') }],
+      pods: [{ metadata: { ownerReferences }, status: { containerStatuses } }],
+    },
+    nowMs: 0,
+  };
+  expect(runbook.settle(input)).toMatchObject(result);
+});
