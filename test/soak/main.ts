@@ -7,9 +7,12 @@ import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { benchFlags } from '../bench/bench-flags.ts';
 import type { Episode } from './episode.ts';
-import { examine, failuresOf, shrink } from './examine.ts';
+import { examine, type Finding, failuresOf, shrink } from './examine.ts';
 import { oraclesFor } from './oracles/index.ts';
 import { readRates, recordRates } from './rates.ts';
+import { drawRules, type RuleEpisode } from './rules/draw.ts';
+import { RULE_ORACLES, ruleStoryOf, ruleSummaryOf } from './rules/oracles.ts';
+import { playRules } from './rules/play.ts';
 import { addedFailures, knownFailures, savedEpisode, savedFiles, surprisesOf } from './saved.ts';
 import { type Line, podWatcher, storyOf } from './story.ts';
 import { SUITES } from './suites.ts';
@@ -60,6 +63,7 @@ const flags = benchFlags({
     default: false,
     about: 'seeds give episodes with several namespaces behind one Traefik',
   },
+  rules: { type: 'boolean', default: false, about: 'seeds give episodes with alerts and rules' },
   from: { type: 'string', default: '1', about: 'the first seed of a run of many' },
   episodes: { type: 'string', default: '200', about: 'how many to run' },
   quick: { type: 'boolean', default: false, about: `runs ${QUICK_EPISODES}` },
@@ -90,9 +94,11 @@ const suite =
       'second-faults',
       'trials',
       'edge',
+      'rules',
     ] as const
   ).find((each) => flags[each]) ?? 'half-hours';
-const draw = SUITES[suite];
+type AnyEpisode = Episode | RuleEpisode;
+const draw: (seed: number) => AnyEpisode = { ...SUITES, rules: drawRules }[suite];
 
 const numberOf = (
   name: 'seed' | 'from' | 'episodes' | 'jobs' | 'stories',
@@ -104,13 +110,28 @@ const numberOf = (
   return process.exit(2);
 };
 
-const save = (episode: Episode): void => {
+const save = (episode: AnyEpisode): void => {
   if (flags.save === undefined) return;
   mkdirSync(flags.save, { recursive: true });
   writeFileSync(join(flags.save, `${episode.seed}.json`), `${JSON.stringify(episode, null, 2)}\n`);
 };
 
-const replay = async (given: Episode): Promise<boolean> => {
+const replayRules = async (episode: RuleEpisode): Promise<boolean> => {
+  const run = await playRules(episode);
+  console.log(`\n${ruleStoryOf(run)}`);
+  save(episode);
+  return failuresOf(ruleSummaryOf(run)).length === 0;
+};
+
+const printFailure = async (given: AnyEpisode, failure: Finding): Promise<void> => {
+  if ('ladder' in given) return void (await replayRules(given));
+  const episode = flags['no-shrink'] ? given : await shrink(given, failure);
+  console.log(`\n${storyOf(await examine(episode))}`);
+  save(episode);
+};
+
+const replay = async (given: AnyEpisode): Promise<boolean> => {
+  if ('ladder' in given) return replayRules(given);
   const [failure] = flags.shrink ? failuresOf(await examine(given)) : [];
   const episode = failure ? await shrink(given, failure) : given;
   const pods: Line[] = [];
@@ -126,7 +147,7 @@ const replay = async (given: Episode): Promise<boolean> => {
   return failuresOf(run).length === 0;
 };
 
-const runAll = async (episodes: readonly Episode[]): Promise<Summary[]> => {
+const runAll = async (episodes: readonly AnyEpisode[]): Promise<Summary[]> => {
   const summaries: Summary[] = [];
   const queue = episodes.entries();
   let done = 0;
@@ -195,7 +216,7 @@ const soak = async (): Promise<boolean> => {
     summaries,
     cpuSeconds,
     readRates()[suite]?.oracles ?? {},
-    oraclesFor(draw(0)),
+    suite === 'rules' ? RULE_ORACLES : oraclesFor(SUITES[suite](0)),
   );
   if (flags.json !== undefined)
     writeFileSync(flags.json, JSON.stringify({ ...tally, suite, cpuSeconds, summaries }));
@@ -211,15 +232,13 @@ const soak = async (): Promise<boolean> => {
       const failure = failuresOf(summaries.find((each) => each.seed === seed)!).find(
         ({ oracle }) => oracle === name,
       )!;
-      const episode = flags['no-shrink'] ? draw(seed) : await shrink(draw(seed), failure);
-      console.log(`\n${storyOf(await examine(episode))}`);
-      save(episode);
+      await printFailure(draw(seed), failure);
     }
   }
   return tally.oracles.every(({ isMet }) => isMet);
 };
 
-const chosen = (): Episode | null => {
+const chosen = (): AnyEpisode | null => {
   if (flags.episode !== undefined) return JSON.parse(readFileSync(flags.episode, 'utf8'));
   return flags.seed === undefined ? null : draw(numberOf('seed', 0));
 };
@@ -227,6 +246,10 @@ const chosen = (): Episode | null => {
 const one = chosen();
 if (one === null && (flags.ui || flags.shrink)) {
   console.error('--ui and --shrink need one episode: add --seed or --episode');
+  process.exit(2);
+}
+if (one !== null && 'ladder' in one && (flags.ui || flags.shrink)) {
+  console.error('--ui and --shrink do not work for an episode of --rules');
   process.exit(2);
 }
 const runMany = flags.saved ? runSaved : soak;

@@ -26,4 +26,5 @@ export const SUITES = {
   edge: drawEdge,
 };
 
-export type Suite = keyof typeof SUITES;
+/** Rules have episodes of another shape. */
+export type Suite = keyof typeof SUITES | 'rules';

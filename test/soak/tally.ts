@@ -110,7 +110,7 @@ const withoutMisses = (all: Sample): Sample =>
   );
 
 const oracleTallyOf = (
-  { name, share, isStrict }: Oracle,
+  { name, share, isStrict }: Omit<Oracle, 'check'>,
   summaries: readonly Summary[],
   record: Rates['oracles'][string] | undefined,
 ) => {
@@ -161,7 +161,7 @@ export const tallyOf = (
   summaries: readonly Summary[],
   cpuSeconds: number,
   rates: Rates['oracles'],
-  applied = ORACLES,
+  applied: readonly Omit<Oracle, 'check'>[] = ORACLES,
 ) => {
   const hours = summaries.reduce((sum, { seconds }) => sum + seconds, 0) / 3_600;
   const oracles = applied.map((oracle) => oracleTallyOf(oracle, summaries, rates[oracle.name]));

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Turns a seed into an episode with a fault that only an alert shows, and a ladder of two rules for it. */
+import { seedOf } from '../../../src/theory/series/random.ts';
+import { Dice } from '../dice.ts';
+
+export const drawRules = (seed: number) => {
+  const dice = new Dice(seedOf(`rules ${seed}`));
+  return {
+    seed,
+    ladder: dice.pick([
+      ['job', 'restart'],
+      ['restart', 'job'],
+    ]),
+    curedBy: dice.pick(['job', 'job', 'restart', 'restart', 'nothing']),
+    /** `Lost`: it never gets a condition. `Deleted`: before it has ended. */
+    job: dice.chance(0.5) ? 'Succeeds' : dice.pick(['Fails', 'Hangs', 'Lost', 'Deleted']),
+    alert: dice.chance(0.5) ? 'steady' : dice.pick(['flapping', 'flapping', 'silenced', 'unread']),
+    /** When an alert that is not steady first stops showing, and for how long. */
+    gap: { atS: dice.whole(5, 120), forS: dice.pick([10, 40, 80, 200]) },
+    /** How long the alert outlasts its fault. */
+    lagS: dice.whole(0, 45),
+    /** Further workloads with the same fault. */
+    others: dice.chance(0.06) ? 49 : dice.pick([0, 0, 1]),
+    areAlertsTrusted: dice.chance(0.7),
+    cronJobAllows: dice.pick(['Auto', 'Auto', 'Approve']),
+    budget: dice.pick([1, 4, 4, 4]),
+    /** The chance that the operator is killed after a write. */
+    killRate: dice.pick([0, 0, 0.1, 0.3]),
+  } as const;
+};
+
+export type RuleEpisode = ReturnType<typeof drawRules>;
+
+export const isStorm = ({ others }: RuleEpisode): boolean => others > 1;
