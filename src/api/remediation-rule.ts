@@ -21,10 +21,8 @@ export const stepTriggersSchema = setOf(nameSchema, { min: 1, max: 8 })
 /** The actions that a rule can take, each with its settings that depend on a diagnosis. */
 const RULE_ACTIONS: Readonly<Record<string, readonly (readonly [string, string | true])[]>> = {
   restartWorkload: [['automatic', 'WhenNotReady']],
-  rollback: [
-    ['git', 'Suspend'],
-    ['pullRequest', true],
-  ],
+  rollback: [],
+  revert: [['automatic', true]],
   runbook: [],
 };
 

@@ -89,11 +89,14 @@ export type WorkloadSnapshot = Omit<ChangeFacts, 'plan'> & {
   readonly plan: Omit<ProposedChange, 'step'>;
 };
 
-/** Lowers the mode of a snapshot to that of the step with an action. */
-export const inStepMode = (snapshot: WorkloadSnapshot, action: string): WorkloadSnapshot => {
+/** Lowers the mode of a snapshot to that of a step, which may be given by its action. */
+export const inStepMode = (
+  snapshot: WorkloadSnapshot,
+  step: string | ProposedChange['step'],
+): WorkloadSnapshot => {
   const { plan, policy } = snapshot;
   if (plan.mode === undefined || policy.kind === 'unknown') return snapshot;
-  const mode = stepMode(plan.mode, policy.value, action);
+  const mode = stepMode(plan.mode, policy.value, step);
   return mode === plan.mode
     ? snapshot
     : { ...snapshot, plan: { ...plan, mode, live: isActingMode(mode) } };
@@ -106,6 +109,6 @@ export const proposing = (
   alsoChanged: readonly ChangedObject[],
 ): ChangeFacts => ({
   ...snapshot,
-  plan: { ...inStepMode(snapshot, step.action).plan, step },
+  plan: { ...inStepMode(snapshot, step).plan, step },
   alsoChanged,
 });

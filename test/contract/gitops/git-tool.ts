@@ -104,6 +104,7 @@ export class GitTool {
       reads && {
         ...reads,
         hasToken,
+        defaultBranch: async () => 'main',
         branchHead: async (branch) => (branch === 'main' ? this.head : null),
         createBranch: async () => undefined,
         findPullRequest: async ({ head }) => all.get(head) ?? null,

@@ -55,7 +55,8 @@ export class RuleStage {
         adjust?.(workload, server);
       },
       prepare: (stage: RevertStage) => {
-        stage.surroundings = { trust };
+        options.prepare?.(stage);
+        stage.surroundings = { ...stage.surroundings, trust };
         rules = new RuleStage(stage);
       },
     });

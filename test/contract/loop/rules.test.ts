@@ -117,6 +117,15 @@ describe('a rule', () => {
     expect(rules.results).toEqual(['restart Inconclusive TooFewSamples']);
   });
 
+  it('is followed by the next if its alert is away only as the verification ends', async () => {
+    const rules = await RuleStage.of([RESTART, RUNBOOK]);
+    await (await until(rules.fire(), 'Verifying')).run(120);
+    rules.alerts?.clear();
+    await rules.stage.run(50);
+    await rules.fire().run(40);
+    expect(rules.results).toEqual(['restart Failed Ineffective', expect.stringMatching(/^job/)]);
+  });
+
   it('is followed by none after a rejection', async () => {
     const rules = await RuleStage.of([{ ...RESTART, mode: 'Approve' }, RUNBOOK]);
     await (await rules.fire().asked()).decide('Reject');
@@ -255,6 +264,21 @@ describe('a runbook', () => {
       [],
     ]);
     expect(JSON.stringify([stage.writes, stage.messages])).not.toContain('swordfish');
+  });
+
+  it('runs once for an alert on each pod, also if a restarted exporter makes them all new', async () => {
+    const rules = await RuleStage.of([RUNBOOK]);
+    rules.job = 'Fails';
+    for (const instance of ['10.0.0.1', '10.0.0.2']) {
+      for (const { name: pod } of rules.stage.cluster.podsOf('web'))
+        rules.fire({ labels: { pod, instance } }, pod);
+      await rules.stage.run(60);
+      rules.alerts?.clear();
+      await rules.stage.run(30);
+    }
+    expect([rules.created.length, rules.stage.server.peek(ours('incidents')).length]).toEqual([
+      1, 1,
+    ]);
   });
 
   it('is refused if its CronJob has not opted in', async () => {

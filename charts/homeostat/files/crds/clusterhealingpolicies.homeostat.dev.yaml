@@ -1090,16 +1090,14 @@ spec:
                     x-kubernetes-validations:
                       - rule: "[has(self.raiseLimit), has(self.resize), has(self.restart), has(self.restartWorkload), has(self.revert), has(self.rollback), has(self.runbook), has(self.autoscale), has(self.moveLeader), has(self.steer), has(self.fence), has(self.reload), has(self.replaceMember), has(self.recoverQuorum)].filter(isSet, isSet).size() == 1"
                         message: "must have exactly one action: `raiseLimit`, `resize`, `restart`, `restartWorkload`, `revert`, `rollback`, `runbook`, `autoscale`, `moveLeader`, `steer`, `fence`, `reload`, `replaceMember` or `recoverQuorum`; without settings write `restart: {}`"
-                      - rule: "!has(self.triggers) || has(self.restartWorkload) || has(self.rollback) || has(self.runbook)"
-                        message: must have one of `restartWorkload`, `rollback`, `runbook` to name `triggers`
+                      - rule: "!has(self.triggers) || has(self.restartWorkload) || has(self.revert) || has(self.rollback) || has(self.runbook)"
+                        message: must have one of `restartWorkload`, `revert`, `rollback`, `runbook` to name `triggers`
                       - rule: "!has(self.runbook) || has(self.triggers)"
                         message: "must have `triggers` for `runbook`: name those that start it"
                       - rule: '!has(self.triggers) || !has(self.restartWorkload) || !has(self.restartWorkload.automatic) || self.restartWorkload.automatic != "WhenNotReady"'
                         message: "must not have both `triggers` and `restartWorkload.automatic: WhenNotReady`, which needs a diagnosis: remove one of them"
-                      - rule: '!has(self.triggers) || !has(self.rollback) || !has(self.rollback.git) || self.rollback.git != "Suspend"'
-                        message: "must not have both `triggers` and `rollback.git: Suspend`, which needs a diagnosis: remove one of them"
-                      - rule: "!has(self.triggers) || !has(self.rollback) || !has(self.rollback.pullRequest) || self.rollback.pullRequest != true"
-                        message: "must not have both `triggers` and `rollback.pullRequest: true`, which needs a diagnosis: remove one of them"
+                      - rule: "!has(self.triggers) || !has(self.revert) || !has(self.revert.automatic) || self.revert.automatic != true"
+                        message: "must not have both `triggers` and `revert.automatic: true`, which needs a diagnosis: remove one of them"
                   maxItems: 8
                   minItems: 1
                   x-kubernetes-list-type: map

@@ -332,6 +332,8 @@ export interface Action<Id extends string = string, Params = unknown>
     effect(facts: ActionFacts<Params>): string;
     /** Takes the place of `approvalReason`, without doubts about the cause. */
     risks(facts: ActionFacts<Params>): string | null;
+    /** If more than the end of the trigger has to be checked. */
+    verify?(check: VerifyInput): VerifyResult;
   };
   readonly preconditions: readonly Precondition<Params>[];
   /**

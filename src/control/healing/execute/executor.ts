@@ -54,9 +54,8 @@ const unknownVerdict = (missing: string): Verdict => ({ kind: 'Unknown', missing
 
 /** A precondition of these checks on live objects that the problem goes on. A trial that has begun has its own evidence. */
 const needsNoTelemetry = (record: HealingAction): boolean =>
-  undoesDeploy(record) ||
   record.status?.trial !== undefined ||
-  (record.spec.cause.type === UNAVAILABLE && !record.spec.rule);
+  (!record.spec.rule && (undoesDeploy(record) || record.spec.cause.type === UNAVAILABLE));
 
 /** What only callers report is enough for a trial, which finds out whether the fault is in the pods. */
 const firingFor =
@@ -295,7 +294,8 @@ export class Executor {
   ): Promise<GuardDecision & { readonly gathered: GatheredPlan }> {
     const [parts, ifFiring] = [otherPartsOf(record), firingFor(record)];
     const [own = null, ...others] = await Promise.all(
-      [record, ...parts].map((each) => this.#newestEvidence(each)),
+      // The trigger of a rule fires only for the first workload of a deploy.
+      [record, ...parts].map((each) => this.#newestEvidence(record.spec.rule ? record : each)),
     );
     const together = parts.map((part, at) => planOfRecord(part, ifFiring(others[at])));
     const plan = {

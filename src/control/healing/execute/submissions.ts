@@ -46,8 +46,8 @@ const ABOUT_ONE_STEP: ReadonlySet<string> = new Set([
 
 /** A revert and a rollback are two ways back, and either may exist without the other. */
 const givesWay = (plan: Plan, reason: string, next: Plan): boolean => {
-  if (next.revert?.refusal) return reason === 'NoWayBack';
   if (plan.rule || (next.rule && reason !== 'FactMissing')) return true;
+  if (next.revert?.refusal) return reason === 'NoWayBack';
   // What a revert waits for, such as another request for the same deploy, a rollback must wait for too.
   if (restoresObjects(plan.step.action)) return reason !== 'TargetBusy';
   // What follows a trial that is not possible is another remedy, with guards of its own.
@@ -71,6 +71,10 @@ const objectionOf = (submission: Submission | NotRecorded): BlockReason | undefi
   const reason = submission.facts.objection.value?.reason;
   return reason === refusalOf(submission).reason ? reason : undefined;
 };
+
+/** The refusal of a later rule must not replace the one that leads to a pull request. */
+const hidesGit = ({ rule }: Plan, earlier: NotRecorded): boolean =>
+  rule !== undefined && objectionOf(earlier) === 'OwnedByGit';
 
 /** Only the owners of two workloads that need different settings can settle that, and each new pod adds to the harm. */
 const escalating = <T extends Refusal>({ live, revert }: Plan, refusal: T): T =>
@@ -160,7 +164,11 @@ export class Submissions {
         ? before && objectionOf(before.submission) === 'OwnedByGit'
         : reason === 'OwnedByGit' && this.#parts.refusals.reverts.get(plan.incident);
     const shown =
-      before?.plan.revert && (reason === 'NoWayBack' || isForGit) ? before : { plan, submission };
+      before &&
+      ((before.plan.revert && (reason === 'NoWayBack' || isForGit)) ||
+        hidesGit(plan, before.submission))
+        ? before
+        : { plan, submission };
     const awaitsSources = isUndo(plan.step.action) && objectionOf(submission) === 'FactMissing';
     if (next !== undefined && !awaitsSources && givesWay(plan, reason, next))
       return this.#submit(policy, [next, ...rest], signal, shown);
@@ -203,7 +211,7 @@ export class Submissions {
       refusalKey(plan),
       {
         ...escalating(plan, refusal),
-        action: plan.step.action,
+        step: plan.step,
         policyGeneration: policy.metadata.generation,
       },
       wait,

@@ -5,6 +5,8 @@ import type { Plan } from '../../../base/domain/healing.ts';
 import type { ChangedObject } from '../../../base/domain/revert.ts';
 
 export interface PlannedRevert {
+  /** Name of its step. */
+  readonly step: string;
   readonly workload: Plan['target']['workload'];
   readonly objects: readonly Pick<ChangedObject, 'object' | 'kinds' | 'manager' | 'atMs'>[];
   /** When the last deploy that it undoes ended; missing for an edit or a deletion alone. */
@@ -15,7 +17,7 @@ export interface PlannedRevert {
 
 /** Returns `undefined` unless the step suspends, or opens pull requests. */
 export const plannedRevert = (
-  { revert, target }: Plan,
+  { revert, target, step }: Plan,
   params: unknown,
   isLeftToGit: boolean,
 ): PlannedRevert | undefined => {
@@ -28,6 +30,7 @@ export const plannedRevert = (
     atMs,
   }));
   return {
+    step: step.name,
     workload: target.workload,
     objects,
     lastMs: revert.deploy?.toMs,

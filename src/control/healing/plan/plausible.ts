@@ -84,7 +84,9 @@ const failureAfterRelease = (input: Input): Evidence | undefined => {
     nowMs - occurredAtMs(incident) >= DOUBT_MS &&
     !policy.spec.actions.some(
       (step) =>
-        restoresTemplate(actionOf(step).type) && Object(actionOf(step).params).pullRequest === true,
+        !step.triggers &&
+        restoresTemplate(actionOf(step).type) &&
+        Object(actionOf(step).params).pullRequest === true,
     );
   if (!isOnlySuspect) return undefined;
   const crashes = symptoms.find(({ detector }) => detector === 'CrashLoop');

@@ -112,9 +112,14 @@ export class Proposals {
       policies,
       modeOf: (policy) => modeOf(this.#ports, this.#options, policy),
       podsOf: (uid) => this.#ports.state.podsOf(uid).map(({ facts }) => facts),
+      remedies: this.#ports.remedies,
+      problemOf: (watched, evidence) => ({
+        ...this.#problem(watched.policy, found, subjectKey(evidence)),
+        changes: this.#changeContext(watched, found, [evidence]),
+      }),
     });
     const policy = plans[0]?.rule && policies.get(plans[0].policyUid)?.policy;
-    return policy ? { policy, plans } : { ...offer, plans };
+    return policy ? { policy, ...due(plans) } : { ...offer, ...due(plans) };
   }
 
   #byDiagnosis(
@@ -147,7 +152,6 @@ export class Proposals {
     policies: Policies,
     all: readonly HealingAction[],
   ): Offer | undefined {
-    const { state } = this.#ports;
     // A restart that only waits for approval must not delay a rollback or a revert that has become possible, nor must a trial.
     const pending = isFinding(found)
       ? []
@@ -190,26 +194,31 @@ export class Proposals {
     const problem = problems.find((each) => plansFor(remedies, each).length > 0) ?? problems[0];
     if (problem === undefined) return undefined;
     const { policy } = problem;
-    const { uid, namespace } = policy.metadata;
-    const [targets, versions] = [policies.get(uid)?.targets, this.#versions];
-    const own = found.symptoms.filter(({ trigger }) => trigger.policyUid === uid);
-    const changes =
-      targets && versions && !isFinding(found) && found.incident?.metadata.namespace === namespace
-        ? {
-            state,
-            targets,
-            versions,
-            symptoms: own,
-            weighed: found.assessment.weighing?.weighed ?? [],
-            suspectRows: suspectRows(found.assessment),
-            disturbance: found.disturbance,
-          }
-        : undefined;
+    const changes = this.#changeContext(policies.get(policy.metadata.uid), found);
     const pendingAction = pending.map(summarise)[0]?.action;
     const plans = plansFor(remedies, { ...problem, changes, pendingAction }).map((plan) =>
       useless.length > 0 ? { ...plan, needsApproval: true } : plan,
     );
     return { policy, ...due(plans) };
+  }
+
+  #changeContext(
+    watched: WatchedPolicy | undefined,
+    found: AssessedCase,
+    symptoms: readonly Evidence[] = found.symptoms,
+  ): ChangeContext | undefined {
+    if (!watched || !this.#versions || isFinding(found)) return undefined;
+    const { uid, namespace } = watched.policy.metadata;
+    if (found.incident?.metadata.namespace !== namespace) return undefined;
+    return {
+      state: this.#ports.state,
+      targets: watched.targets,
+      versions: this.#versions,
+      symptoms: symptoms.filter(({ trigger }) => trigger.policyUid === uid),
+      weighed: found.assessment.weighing?.weighed ?? [],
+      suspectRows: suspectRows(found.assessment),
+      disturbance: found.disturbance,
+    };
   }
 
   /** An undo that was overwritten has tried nothing, so the next deploy gets its own. */

@@ -11,7 +11,7 @@ import type { Blocker } from './remedy.ts';
 
 interface RefusalEntry extends Refusal {
   readonly policyGeneration: number;
-  readonly action?: string;
+  readonly step?: Plan['step'];
   /** The actions that were on offer at this refusal or an earlier one. */
   readonly offered: readonly string[];
   readonly delayMs: number;
@@ -73,9 +73,9 @@ export class Refusals {
     return all[0] === undefined ? null : { ...all[0], forMs };
   }
 
-  /** Returns the action that was refused last. */
-  actionOf(key: string): string | undefined {
-    return this.#byKey.get(key)?.action;
+  /** Returns the step that was refused last. */
+  stepOf(key: string): Plan['step'] | undefined {
+    return this.#byKey.get(key)?.step;
   }
 
   /** Returns the last refusal for display, including that of the stopgap if it differs. */
@@ -124,7 +124,7 @@ export class Refusals {
    */
   note(
     key: string,
-    refusal: Refusal & Pick<RefusalEntry, 'policyGeneration' | 'action'>,
+    refusal: Refusal & Pick<RefusalEntry, 'policyGeneration' | 'step'>,
     wait: { readonly retryAfterMs: number | null; readonly againInMs: number | null },
     nowMs: MonoMs,
   ): boolean {

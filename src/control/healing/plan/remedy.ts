@@ -101,4 +101,6 @@ export interface Remedy {
   readonly treats: 'Pod' | 'Release' | 'Change' | 'Trial';
   /** The most urgent first. It need not consider other remedies. */
   propose(problem: PlanInput, steps: Steps): readonly Candidate[];
+  /** For a rule whose plan needs more than its trigger, which is the only symptom in `problem.changes`. */
+  proposeForRule?(problem: PlanInput, step: PlanStep): readonly Candidate[];
 }

@@ -31,12 +31,15 @@ import {
 } from '../../../kubernetes/objects/healing-action.ts';
 import { isLiving } from '../../gather/population.ts';
 import type { AssessedCase } from '../diagnose/assessment/assessment.ts';
+import type { PlanInput, Remedy } from './remedy.ts';
 
 interface RuleInput {
   readonly found: AssessedCase;
   /** The HealingActions of the Incident's newest occurrence, oldest first. */
   readonly actions: readonly HealingAction[];
   readonly policies: ReadonlyMap<string, WatchedPolicy>;
+  readonly remedies: readonly Remedy[];
+  problemOf(watched: WatchedPolicy, evidence: Evidence): PlanInput;
   modeOf(policy: HealingPolicy): Mode;
   podsOf(workloadUid: string): readonly PodFacts[];
 }
@@ -92,21 +95,42 @@ const ladderFor = (input: RuleInput, evidence: Evidence, incident: string): read
   const modeOf = (step: PlanStep) => stepMode(input.modeOf(watched.policy), watched.policy, step);
   const live = steps.map(modeOf).some(isActingMode);
   const { namespace, name, uid, templateHash } = target.pod;
-  return stepsLeft(
-    steps.filter((step) => (live ? isActingMode(modeOf(step)) : modeOf(step) === 'DryRun')),
+  const rule = { revision: workload.rollout === null ? workload.update.revision : templateHash };
+  const plansOf = (step: PlanStep): readonly Plan[] =>
+    input.remedies
+      .find(({ id }) => id === step.action)
+      ?.proposeForRule?.({ ...input.problemOf(watched, evidence), mode: modeOf(step) }, step) ?? [
+      {
+        policyUid,
+        incident,
+        step,
+        live,
+        needsApproval: modeOf(step) === 'Approve',
+        diagnosis: diagnosisOf(incident, evidence),
+        target: {
+          pod: { namespace, name, uid },
+          container: target.container,
+          workload: workload.ref,
+        },
+      },
+    ];
+  const inUse = steps.filter((step) =>
+    live ? isActingMode(modeOf(step)) : modeOf(step) === 'DryRun',
+  );
+  const left = stepsLeft(
+    inUse,
     input.actions.filter(
       (each) => policyUidOf(each) === policyUid && (each.spec.mode !== 'DryRun') === live,
     ),
-  ).map((step) => ({
-    policyUid,
-    incident,
-    step,
-    live,
-    needsApproval: modeOf(step) === 'Approve',
-    diagnosis: diagnosisOf(incident, evidence),
-    target: { pod: { namespace, name, uid }, container: target.container, workload: workload.ref },
-    rule: { revision: workload.rollout === null ? workload.update.revision : templateHash },
-  }));
+  );
+  return inUse
+    .flatMap(plansOf)
+    .filter(({ step, takesBack }) => takesBack || left.includes(step))
+    .map(({ together, ...plan }) => ({
+      ...plan,
+      rule,
+      ...(together && { together: together.map((each) => ({ ...each, rule })) }),
+    }));
 };
 
 /** The other steps wait while a rule acts, but neither for its approver nor because of how it ended. */
@@ -135,6 +159,9 @@ export const withRules = (diagnosed: readonly Plan[], input: RuleInput): readonl
     .flatMap((each) => ladderFor(input, each, incident.metadata.name))
     .sort((a, b) => a.step.index - b.step.index);
   if (rules.length === 0) return others;
+  // A revert that has made things worse is taken back before anything else is tried.
+  const back = [...others, ...rules].find(({ takesBack, live }) => takesBack && live);
+  if (back) return [back];
   const first = others.filter(
     ({ step }) => assessment.releaseVerdict === 'Cause' && isUndo(step.action),
   );

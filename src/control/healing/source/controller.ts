@@ -9,7 +9,6 @@ import { isActingMode } from '../../../api/healing-policy.ts';
 import type { Incident } from '../../../api/incident.ts';
 import type { IncidentSource } from '../../../api/incident-source.ts';
 import { GROUP, VERSION } from '../../../api/scalars.ts';
-import { stepMode } from '../../../api/step-mode.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { Task } from '../../../base/domain/tasks.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
@@ -45,10 +44,10 @@ import type { ReleaseQuery } from './find-release.ts';
 import {
   actionFor,
   actionsAbout,
-  asksForPullRequest,
   isBeingUndone,
   isLiveRollback,
   objectionToOpening,
+  pullRequestSteps,
   type SourcePorts,
   type Subject,
 } from './pull-request-checks.ts';
@@ -150,7 +149,7 @@ export class SourceController {
       incident,
       source: this.#sourceOf(incident),
       actions: this.#actionsOf(incident),
-      refusedAction: this.#refusals?.actionOf(name),
+      refused: this.#refusals?.stepOf(name),
       planned: this.#refusals?.reverts.get(name),
       isRevertDecided: this.#refusals?.reverts.has(name) === true,
     };
@@ -225,12 +224,8 @@ export class SourceController {
   ) {
     return watched
       .filter(({ policy }) => policy.metadata.namespace === metadata.namespace)
-      .filter(({ policy }) => policy.spec.actions.some(asksForPullRequest(actionFor(source))))
-      .filter(({ policy }) =>
-        isActingMode(
-          stepMode(modeOf(this.#ports, this.#options, policy), policy, actionFor(source)),
-        ),
-      )
+      .filter(({ policy }) => pullRequestSteps(policy, actionFor(source)).length > 0)
+      .filter(({ policy }) => isActingMode(modeOf(this.#ports, this.#options, policy)))
       .toSorted((a, b) => b.policy.spec.priority - a.policy.spec.priority)
       .flatMap(({ policy, targets }) =>
         healableIn(targets)

@@ -8,18 +8,27 @@ import {
   MAX_LISTED,
   type PullRequestStatus,
 } from '../../../api/incident-source.ts';
+import { isRule } from '../../../api/remediation-rule.ts';
 import { restoresObjects, restoresTemplate, UNDO_OF } from '../../../base/domain/action-traits.ts';
+import type { PlanStep } from '../../../base/domain/healing.ts';
 import { isSuspending } from '../../../kubernetes/objects/healing-action.ts';
 import { deployHashOf } from '../../gitops/suspension.ts';
 import type { PlannedRevert } from '../plan/planned-revert.ts';
 import { type DeployQuery, deployQuery } from './find-deploy.ts';
-import { asksForPullRequest, isBeingUndone, isLiveRollback } from './pull-request-checks.ts';
+import {
+  actionFor,
+  actionsAbout,
+  isBeingUndone,
+  isLive,
+  isLiveRollback,
+  pullRequestSteps,
+} from './pull-request-checks.ts';
 
 export interface SourceFacts {
   readonly incident: Incident;
   readonly source: IncidentSource | undefined;
   readonly actions: readonly HealingAction[];
-  readonly refusedAction: string | undefined;
+  readonly refused: PlanStep | undefined;
   readonly planned: PlannedRevert | undefined;
   /** It is known whether a revert is possible. */
   readonly isRevertDecided: boolean;
@@ -28,8 +37,8 @@ export interface SourceFacts {
 const suspectOf = ({ status }: Incident) => status?.changes?.find(({ suspect }) => suspect);
 
 /** A rollback that suspends reconciliation waits for its release to be recorded. */
-const isAwaited = ({ incident, refusedAction }: SourceFacts): boolean =>
-  incident.status?.reason === 'FactMissing' && restoresTemplate(refusedAction ?? '');
+const isAwaited = ({ incident, refused }: SourceFacts): boolean =>
+  incident.status?.reason === 'FactMissing' && restoresTemplate(refused?.action ?? '');
 
 const isForRollback = (facts: SourceFacts): boolean =>
   facts.actions.some(isLiveRollback) || isAwaited(facts);
@@ -43,14 +52,14 @@ export const deployOf = (facts: SourceFacts): DeployQuery | undefined => {
 
 /** A rollback may also be proposed for another cause, such as an outage or a deadlock, and then waits for the release. */
 export const isAboutRelease = (facts: SourceFacts): boolean => {
-  const { incident, refusedAction } = facts;
+  const { incident, refused } = facts;
   const { spec, status } = incident;
   return (
     spec.since !== undefined &&
     (status?.cause?.type === 'Rollout' ||
       (status?.diagnosis?.cause?.kind === 'Rollout' && status.diagnosis.release !== undefined) ||
       (status?.reason === 'OwnedByGit' &&
-        (!restoresObjects(refusedAction ?? '') || suspectOf(incident) !== undefined)) ||
+        (!restoresObjects(refused?.action ?? '') || suspectOf(incident) !== undefined)) ||
       isForRollback(facts) ||
       deployOf(facts) !== undefined)
   );
@@ -123,6 +132,12 @@ export const withPullRequest = (
   };
 };
 
+/** The settings of a rule count for that rule alone, and no others count for it. */
+const wantsPullRequest = (policy: HealingPolicy, action: string, step: string | undefined) => {
+  const rule = policy.spec.actions.find((each) => each.name === step && isRule(each));
+  return pullRequestSteps(policy, action).some((each) => (rule ? each === rule : !isRule(each)));
+};
+
 /** Returns whether the guards have agreed that the release should be undone. */
 export const isRevertDue = (facts: SourceFacts, policy: HealingPolicy): boolean => {
   const {
@@ -141,9 +156,15 @@ export const isRevertDue = (facts: SourceFacts, policy: HealingPolicy): boolean 
   const awaitsRevert =
     status?.manualStep &&
     !facts.isRevertDecided &&
-    policy.spec.actions.some(asksForPullRequest(UNDO_OF.Objects));
+    !pullRequestSteps(policy, UNDO_OF.Objects).every(isRule);
   const isLeftToGit = source.deploy
     ? planned?.isLeftToGit
     : status?.reason === 'OwnedByGit' && !awaitsRevert;
-  return isLeftToGit || isBeingUndone(source, actions);
+  const refused = source.deploy ? planned?.step : facts.refused?.name;
+  return [
+    ...(isLeftToGit ? [refused] : []),
+    ...actionsAbout(source, actions)
+      .filter(isLive)
+      .map(({ spec }) => spec.step.name),
+  ].some((step) => wantsPullRequest(policy, actionFor(source), step));
 };

@@ -4,11 +4,7 @@
  * or a revert that has passed them, or that only Git's ownership has stopped.
  */
 import type { HealingAction } from '../../../api/healing-action.ts';
-import {
-  actionOf,
-  type HealingPolicy,
-  type PolicyActionStep,
-} from '../../../api/healing-policy.ts';
+import { type HealingPolicy, isActingMode } from '../../../api/healing-policy.ts';
 import type { IncidentSource } from '../../../api/incident-source.ts';
 import { rivalPolicies } from '../../../api/policy-target.ts';
 import { restoresTemplate, UNDO_OF } from '../../../base/domain/action-traits.ts';
@@ -48,15 +44,13 @@ export interface Subject {
 export const actionFor = (source: IncidentSource | undefined) =>
   source?.deploy ? UNDO_OF.Objects : UNDO_OF.Template;
 
-/** Returns whether a step of a policy is this action, and asks for pull requests. */
-export const asksForPullRequest =
-  (action: string) =>
-  (step: PolicyActionStep): boolean => {
-    const { type, params } = actionOf(step);
-    return type === action && at(params, 'pullRequest') === true;
-  };
+/** The steps with this action that ask for pull requests, and whose own mode lets them act. */
+export const pullRequestSteps = ({ spec }: HealingPolicy, action: string) =>
+  spec.actions.filter(
+    (step) => at(step, action, 'pullRequest') === true && isActingMode(step.mode ?? 'Auto'),
+  );
 
-const isLive = (action: HealingAction): boolean =>
+export const isLive = (action: HealingAction): boolean =>
   action.spec.mode !== 'DryRun' && !['Blocked', 'Rejected', 'Expired'].includes(phaseOf(action));
 
 /** Returns whether a HealingAction is a real rollback that nothing has stopped. */
@@ -95,7 +89,7 @@ export const objectionToOpening = async (
 ): Promise<Objection | null> => {
   const { kind, namespace, name } = workload.ref;
   const step = {
-    name: policy.spec.actions.find(asksForPullRequest(actionFor(source)))?.name ?? '',
+    name: pullRequestSteps(policy, actionFor(source))[0]?.name ?? '',
     action: actionFor(source),
   };
   const gather = (): ChangeFacts => {

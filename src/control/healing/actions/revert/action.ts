@@ -4,6 +4,7 @@ import { readyReplicasIn } from '../../../../base/domain/healing.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { SCALERS } from '../../../../kubernetes/objects/replica-owner.ts';
 import type { Action } from '../../execute/action.ts';
+import { verifyTrigger } from '../../execute/rule/rule.ts';
 import { dependencies } from '../../execute/shared/deploy/dependencies.ts';
 import { placeOf } from './adapters.ts';
 import { approvalReason } from './approval.ts';
@@ -51,6 +52,11 @@ export const revert: Action<'revert', RevertParams> = underGit({
   dependencies: (facts) => dependencies(neededByPrevious(facts), facts),
   claims,
   approvalReason,
+  asRule: {
+    effect: () => 'undoes a deploy',
+    risks: approvalReason,
+    verify: (check) => verify(check, verifyTrigger),
+  },
   guards,
   preconditions,
   resolve: (facts, denied) =>

@@ -75,8 +75,11 @@ interface Use {
   steadySinceMs(): UnixMs;
 }
 
+/** Versions are kept once for a policy, so the step without `triggers` decides, else the first rule. */
 export const revertStepOf = ({ spec }: HealingPolicy) =>
-  spec.actions.map(actionOf).find(({ type }) => type === 'revert');
+  [...spec.actions.filter(({ triggers }) => !triggers), ...spec.actions]
+    .map(actionOf)
+    .find(({ type }) => type === 'revert');
 
 const isAvailable = (workload: WorkloadFacts): boolean => {
   const { desiredReplicas, readyReplicas, updatedReplicas, presentReplicas } = workload;

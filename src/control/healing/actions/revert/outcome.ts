@@ -129,7 +129,8 @@ const settleWorkload = (input: SettleInput): SettleResult => {
   return isLate ? { kind: 'settled' } : { ...rollout, keepWaiting: true };
 };
 
-export const verify = (check: VerifyInput): VerifyResult => {
+/** @param conclude decides unless the revert has made things worse */
+export const verify = (check: VerifyInput, conclude = verdictOn): VerifyResult => {
   const { record, answers, elapsedMs, watchedMs, windowMs } = check;
   const observedMs = Math.min(elapsedMs, watchedMs);
   if (record.spec.revert?.takesBack) {
@@ -156,7 +157,7 @@ export const verify = (check: VerifyInput): VerifyResult => {
       at(answers, 'incident', 'object'),
     ),
   ];
-  return (compares ? ifWorse(check, problems) : undefined) ?? verdictOn(check, problems);
+  return (compares ? ifWorse(check, problems) : undefined) ?? conclude(check, problems);
 };
 
 const verdictOn = (check: VerifyInput, problems: readonly IncidentProblem[]): VerifyResult => {

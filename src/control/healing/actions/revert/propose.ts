@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { HealingPolicy } from '../../../../api/healing-policy.ts';
 import { selectingTarget } from '../../../../api/policy-target.ts';
+import { isOwnChange } from '../../../../base/domain/change.ts';
+import { BEFORE_MS } from '../../../../base/domain/changes/timing.ts';
 import { containerKey } from '../../../../base/domain/entity.ts';
-import { subjectKey } from '../../../../base/domain/evidence.ts';
+import { beganAtMs, subjectKey } from '../../../../base/domain/evidence.ts';
 import {
   diagnosisOf,
   type Plan,
@@ -16,7 +18,7 @@ import { healableIn } from '../../../../kubernetes/cache/targets.ts';
 import { planOn, wasTried } from '../../plan/candidates.ts';
 import type { Candidate, ChangeContext, PlanInput, Remedy } from '../../plan/remedy.ts';
 import { proposalFor } from './proposal.ts';
-import { Scope } from './scope.ts';
+import { matters, Scope } from './scope.ts';
 import { takeBackFor } from './take-back.ts';
 import { awaitedBy, isForRollback, isStalledBySettings, rulesOutRollback } from './timing.ts';
 
@@ -90,7 +92,12 @@ const isUndone = ({ context: { state }, suspect: { change }, deploys }: Scope): 
         spec.revert?.fields?.some((each) => keyOf(each) === keyOf(change.object)),
     );
 
-const candidatesFor = (problem: PlanInput, step: PlanStep, scope: Scope): readonly Candidate[] => {
+const candidatesFor = (
+  problem: PlanInput,
+  step: PlanStep,
+  scope: Scope,
+  isRule = false,
+): readonly Candidate[] => {
   const { nowMs, mode, releaseVerdict } = problem;
   const isStalled =
     mode === 'Auto' && releaseVerdict === 'Pending' && isStalledBySettings(scope, nowMs);
@@ -99,7 +106,10 @@ const candidatesFor = (problem: PlanInput, step: PlanStep, scope: Scope): readon
   if (
     revert === undefined ||
     isUndone(scope) ||
-    (isForRollback(scope, revert, problem.policy) && !isRecalled(problem, scope) && !isStalled)
+    (!isRule &&
+      isForRollback(scope, revert, problem.policy) &&
+      !isRecalled(problem, scope) &&
+      !isStalled)
   )
     return [];
   const waitsUntil = awaitedBy(scope, revert, nowMs);
@@ -126,9 +136,29 @@ const takingBack = (
   return first ? planFor(problem, step, revert, first) : [];
 };
 
+/** An alert may be pending for longer than a change stays a suspect, so a rule takes the last one before its trigger. */
+const proposeForRule = (problem: PlanInput, step: PlanStep): readonly Candidate[] => {
+  const { changes: context } = problem;
+  const evidence = context?.symptoms[0];
+  if (!context || !evidence) return [];
+  const back = takingBack(problem, step, context);
+  if (back.length > 0) return back;
+  const workload = healableIn(context.targets).find(({ ref }) => ref.uid === subjectKey(evidence));
+  const [last] = context.weighed
+    .filter((each) => each.workload.uid === workload?.ref.uid)
+    .filter(({ change }) => matters(change) || (isOwnChange(change) && change.kind !== 'Replicas'))
+    .filter(({ change }) => change.atMs >= beganAtMs(evidence) - BEFORE_MS.listed)
+    .sort((a, b) => b.change.atMs - a.change.atMs);
+  // A later change may be the fix.
+  if (!workload || !last || !matters(last.change) || last.change.atMs > beganAtMs(evidence))
+    return [];
+  return candidatesFor(problem, step, new Scope(context, last, [last], workload), true);
+};
+
 export const proposal: Omit<Remedy, 'id'> = {
   fits: 'The deploy or edit behind the first suspect change of an Incident that can be reverted, and belongs to a target of the policy.',
   treats: 'Change',
+  proposeForRule,
   propose: (problem, [step]) => {
     const { changes: context, suspects = [] } = problem;
     if (context === undefined) return [];

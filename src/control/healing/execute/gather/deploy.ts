@@ -26,6 +26,7 @@ const canRevert = ({ policy, revertSecret }: Reads): boolean =>
   Boolean(revertSecret) &&
   policy.kind === 'known' &&
   policy.value.spec.actions
+    .filter(({ triggers }) => !triggers)
     .map(actionOf)
     .some(
       ({ type }) => restoresObjects(type) && isActingMode(stepMode('Auto', policy.value, type)),

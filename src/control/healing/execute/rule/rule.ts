@@ -49,13 +49,20 @@ export const verifyTrigger = (check: VerifyInput): VerifyResult => {
     },
   });
   if (result.kind === 'end' && result.phase === 'Succeeded') return result;
-  return lateMs < OVERTIME_MS ? { kind: 'continue' } : unlessSuperseded(check, result);
+  // An alert that has only just gone will soon have ended or be back, and an unknown result would stop the next step.
+  const isUndecided =
+    newest?.detector === 'Alert' &&
+    newest.classification === 'unknown' &&
+    check.nowMs - newest.newestSampleMs < OVERTIME_MS;
+  return lateMs < (isUndecided ? 2 : 1) * OVERTIME_MS
+    ? { kind: 'continue' }
+    : unlessSuperseded(check, result);
 };
 
 /** `undefined`: no rule can take this action. */
 export const takenByRule = (action: Action | undefined): Action | undefined => {
   if (action?.asRule === undefined) return undefined;
-  const { effect, risks } = action.asRule;
+  const { effect, risks, verify = verifyTrigger } = action.asRule;
   return {
     ...action,
     guards: { ...RULE_GUARDS, othersWishes: action.guards.othersWishes },
@@ -68,6 +75,6 @@ export const takenByRule = (action: Action | undefined): Action | undefined => {
     // No diagnosis has shown it to be harmless.
     predict: (facts) =>
       action.predict(facts).map((state) => ({ ...state, countsAsDisruptive: true })),
-    verify: verifyTrigger,
+    verify,
   };
 };
