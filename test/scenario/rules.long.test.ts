@@ -124,7 +124,9 @@ const cleansVolume = async () => {
     ['invariant', 'rule'].flatMap((file) => example(`filling-volume/${file}`)),
   );
   await cluster.waitFor('the invariant holds', async () =>
-    (await kubectl('get invariantspecs -ojsonpath={..verdict}')).includes('True'),
+    (
+      await kubectl('get invariantspecs -ojsonpath={..conditions[?(@.type=="Holds")].status}')
+    ).includes('True'),
   );
   await inVolume(cluster, 'fallocate -l 1M new; fallocate -l 8M old; touch -d yesterday old');
   const { ended } = followRule(stage, 'filling-volume', narrator);

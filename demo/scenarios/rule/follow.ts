@@ -25,7 +25,7 @@ export const followRule = (stage: Stage, policy: string, narrator: Narrator) => 
       const actions = await own<HealingAction>('healingactions');
       const [[incident], [action]] = [incidents, actions];
       const { state, reason = '', message } = incident?.status ?? {};
-      if (reason !== said) narrator.say('homeostat', `${policy} is ${state}: ${message}`);
+      if (reason !== said) narrator.sayOnce('homeostat', `${policy} is ${state}: ${message}`);
       said = reason;
       if (!action || !incident || !holds(action, incident))
         throw new Error(message ?? 'there is no Incident');

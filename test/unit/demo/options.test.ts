@@ -20,6 +20,7 @@ describe('the options of the demo', () => {
   });
 
   it.each([
+    [['--scenario=rule', '--node=process'], 'leave out NODE=process'],
     [['--scenario=leek'], SCENARIO_NAMES.join(', ')],
     [['--node=kind'], 'auto, real, process'],
     [['--keep=maybe'], 'KEEP'],
