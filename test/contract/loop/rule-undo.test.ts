@@ -2,6 +2,7 @@
 // Rules that undo a deploy whose fault only an alert shows.
 
 import { describe, expect, it } from 'vitest';
+import { IS_LONG } from '../../length.ts';
 import { say } from '../../model/people.ts';
 import { GitTool } from '../gitops/git-tool.ts';
 import { chartOf, contentOf, liveContent, upgrade } from './chart-stage.ts';
@@ -50,7 +51,7 @@ describe('a rule with `revert`', () => {
     expect(rules.results).toEqual(['revert Failed Ineffective', expect.stringMatching(/^restart/)]);
   });
 
-  it('leaves an edit that is over half an hour old', async () => {
+  it.runIf(IS_LONG)('leaves an edit that is over half an hour old', async () => {
     expect((await edited(1_830)).results).toEqual([expect.stringMatching(/^restart/)]);
   });
 
