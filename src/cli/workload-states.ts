@@ -120,12 +120,12 @@ export const printStates = (
   if (shown.length > 0)
     page.table(
       ['NAMESPACE', 'WORKLOAD', 'STATE', 'EXPECTED', 'REASON'],
-      shown.map(({ namespace, name, state, reason, worsens }) => [
+      shown.map(({ namespace, name, state, reason, worsens, failsRequests }) => [
         namespace,
         name,
         { [STYLES[state]]: state },
         worsens === null ? '-' : `${worsens.what} in ${humanDuration(1_000 * worsens.inSeconds)}`,
-        reason,
+        failsRequests ? `${reason}: requests are failing` : reason,
       ]),
     );
   if (workloadsMissing !== '')

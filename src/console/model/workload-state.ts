@@ -19,6 +19,8 @@ export interface WorkloadState {
   readonly state: StateName;
   /** Why, in a few words. */
   readonly reason: string;
+  /** It is Degraded by a bad release, whose Incident has the impact Failing or worse. */
+  readonly failsRequests?: true;
   /** What is predicted to go wrong next, such as `out of memory`, and when; `null`: nothing is. */
   readonly worsens: { readonly what: string; readonly inSeconds: number } | null;
 }

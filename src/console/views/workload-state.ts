@@ -77,16 +77,10 @@ const outageOf = (incident: AnyIncident) => {
   return isCause ? outage : undefined;
 };
 
-const severityOf = (incident: AnyIncident, nowMs: UnixMs): StateName => {
+const severityOf = (incident: AnyIncident): StateName => {
   const { quorum, concurrency, diagnosis } = incident.status ?? {};
   const outage = outageOf(incident);
   if (outage !== undefined && isTotal(outage) && diagnosis?.doubt === undefined) return 'Failing';
-  // A bad release may be slow or failing, and its Incident says which.
-  if (
-    detectorOf(incident) === 'RolloutRegression' &&
-    isAtLeast(impactLevelOf(incident, nowMs), 'Failing')
-  )
-    return 'Failing';
   return (
     SEVERITY.get(quorum?.verdict ?? concurrency?.[0]?.kind) ??
     SEVERITY.get(detectorOf(incident)) ??
@@ -145,7 +139,7 @@ const ofIncident = (involvement: Involvement, facts: StateFacts): WorkloadState 
     return claim('Recovering', `${reason}: an action is in progress`);
   if (incident.status?.reason === 'NoData')
     return claim('Unknown', `${reason}: no data shows whether it is over`);
-  const severity = severityOf(incident, facts.nowMs);
+  const severity = severityOf(incident);
   if (isSubject) {
     const hasNewer = findingsOf(facts).some(({ detector }) => detector === detectorOf(incident));
     return claim(severity, reason, hasNewer ? null : storedExhaustion(incident, facts.nowMs));
@@ -210,6 +204,12 @@ const ofCoverage = ({ coverage, isCertain }: StateFacts): WorkloadState => {
   );
 };
 
+/** A bad release may be slow or failing, and its Incident says which. */
+const isFailingRelease = ({ incident, isSubject }: Involvement, { nowMs }: StateFacts): boolean =>
+  isSubject &&
+  detectorOf(incident) === 'RolloutRegression' &&
+  isAtLeast(impactLevelOf(incident, nowMs), 'Failing');
+
 /** Returns the worst state that any source claims, with the nearest prediction of any. */
 export const stateOf = (facts: StateFacts): WorkloadState => {
   const observed = ofCoverage(facts);
@@ -224,5 +224,7 @@ export const stateOf = (facts: StateFacts): WorkloadState => {
   const [worsens = null] = claims
     .flatMap((each) => each.worsens ?? [])
     .sort((a, b) => a.inSeconds - b.inSeconds);
-  return { ...worst, worsens };
+  const failsRequests =
+    worst.state === 'Degraded' && facts.involvements.some((each) => isFailingRelease(each, facts));
+  return { ...worst, worsens, ...(failsRequests && { failsRequests }) };
 };

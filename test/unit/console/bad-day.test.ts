@@ -127,7 +127,7 @@ describe('the lists', () => {
     expect(faultsText([healed(38), DEPLOY])).not.toContain('recover');
   });
 
-  it('call a workload Failing whose release fails requests', () => {
+  it('keep the released state of a workload, and add that its release fails requests', () => {
     const infer = statesFrom({
       incidents: [DEPLOY],
       holds: [],
@@ -135,9 +135,10 @@ describe('the lists', () => {
       isCertain: true,
       nowMs: 0,
     });
-    expect(infer({ ...DEPLOY.spec.subject.workload, namespace: 'pending' }, null).state).toBe(
-      'Failing',
-    );
+    expect(infer({ ...DEPLOY.spec.subject.workload, namespace: 'pending' }, null)).toMatchObject({
+      state: 'Degraded',
+      failsRequests: true,
+    });
   });
 
   it('add up the running pods of all revisions of a workload', () => {

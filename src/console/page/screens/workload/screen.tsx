@@ -23,10 +23,10 @@ const Plots = ({ title, part }: { title: string; part: Part<readonly Plot[]> }) 
 const Workload = ({ view }: { view: WorkloadView }) => (
   <>
     <WithPart part={view.row}>
-      {({ kind, namespace, pods, signals, reason, worsens }) => (
+      {({ kind, namespace, pods, signals, ...state }) => (
         <Facts
           facts={{
-            Reason: <StateReason reason={reason} worsens={worsens} />,
+            Reason: <StateReason {...state} />,
             Kind: kind,
             Namespace: namespace,
             Pods: pods,

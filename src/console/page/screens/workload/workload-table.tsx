@@ -32,9 +32,10 @@ export const Signal = ({ state }: { state: SignalState }) => (
 );
 
 /** Why a workload is in its state, and what is predicted for it. */
-export const StateReason = ({ reason, worsens }: Pick<WorkloadState, 'reason' | 'worsens'>) => (
+export const StateReason = ({ reason, worsens, failsRequests }: Omit<WorkloadState, 'state'>) => (
   <span>
     {reason}
+    {failsRequests && <strong>{' · '}requests are failing</strong>}
     {worsens && (
       <strong>
         {' · '}
