@@ -8,8 +8,7 @@ import { faultRows } from '../console/views/incident-list.ts';
 import { actionsByIncident, PARSERS } from '../console/views/objects.ts';
 import { withFields } from '../console/views/request-fields.ts';
 import { factsOf } from '../control/incidents/text/facts.ts';
-import { shortFormOf } from '../control/incidents/text/short-form.ts';
-import { summaryOf } from '../control/incidents/text/summary.ts';
+import { longFormOf, shortFormOf } from '../control/incidents/text/short-form.ts';
 import { lengthText } from '../control/incidents/text/time.ts';
 import type { KubeObject } from '../kubernetes/client/resource.ts';
 import type { ApprovalRequest } from '../kubernetes/objects/approval-request.ts';
@@ -66,7 +65,7 @@ export const printOpenIncidents = (
     const inner = ' '.repeat(indent.length + 2);
     printSummary(
       page,
-      (isWide ? summaryOf : shortFormOf)(facts, reading, program),
+      (isWide ? longFormOf : shortFormOf)(facts, reading, program),
       MARGIN + indent.length,
       inner,
     );

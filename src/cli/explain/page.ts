@@ -10,7 +10,8 @@ import { certainOutcome } from '../../control/incidents/outcome.ts';
 import { suspectsOf } from '../../control/incidents/text/diagnosis.ts';
 import type { IncidentFacts } from '../../control/incidents/text/facts.ts';
 import { stateText } from '../../control/incidents/text/response.ts';
-import { furtherEvidence, summaryOf } from '../../control/incidents/text/summary.ts';
+import { longFormOf } from '../../control/incidents/text/short-form.ts';
+import { furtherEvidence } from '../../control/incidents/text/summary.ts';
 import { timelineOf } from '../../control/incidents/text/timeline.ts';
 import { printFindings } from '../findings.ts';
 import { printManualSteps, printMatrix } from '../matrix.ts';
@@ -81,7 +82,7 @@ export const printIncident = (
     'objectRef' in spec
       ? spec.objectRef
       : { ...spec.subject.workload, namespace: metadata.namespace };
-  const summary = summaryOf(facts, { nowMs: now, medium: 'screen' }, program);
+  const summary = longFormOf(facts, { nowMs: now, medium: 'screen' }, program);
   const isOver = status.state === 'Resolved' && certainOutcome(status) !== 'NoLongerObserved';
   page.line(
     { strong: `${summary.title} (${objectText(object)}): ` },

@@ -130,6 +130,7 @@ export interface IncidentDetail extends IncidentRow {
       readonly atMs: number | null;
       readonly workload: string;
       readonly isSuspect: boolean;
+      readonly isOfDeploy?: true;
     }[];
     /** What the rows lack. */
     readonly note: string | null;
@@ -148,6 +149,8 @@ export interface IncidentView extends ViewBase {
   /** The top of the screen. Without it, that has the longer texts of `incident`. */
   readonly short?: Pick<IncidentRow, 'title' | 'cause' | 'impact'> & {
     readonly error?: string | undefined;
+    /** The cause in full, if it is a deploy of which the diagnosis names only a part. */
+    readonly wholeDeploy?: string | undefined;
     /** Those that a fault of the platform harms. */
     readonly victims: readonly WorkloadId[];
   };

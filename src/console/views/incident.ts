@@ -19,7 +19,11 @@ import {
 } from '../../control/gitops/source-text.ts';
 import { faultLabel, kindText, shownCause } from '../../control/incidents/text/diagnosis.ts';
 import { factsOf, isOfTrigger, placeOf } from '../../control/incidents/text/facts.ts';
-import { shortFormOf } from '../../control/incidents/text/short-form.ts';
+import {
+  longFormOf,
+  shortFormOf,
+  wholeDeployLines,
+} from '../../control/incidents/text/short-form.ts';
 import { furtherEvidence, summaryOf } from '../../control/incidents/text/summary.ts';
 import type { Reading } from '../../control/incidents/text/time.ts';
 import { timelineOf } from '../../control/incidents/text/timeline.ts';
@@ -222,7 +226,7 @@ export const incidentDetail = (facts: IncidentFacts, settings: ConsoleSettings):
       fileName: `${row.name}.md`,
       markdown: postMortem(
         detail,
-        summaryOf(textFacts, { ...reading, medium: 'stored' }, settings.program),
+        longFormOf(textFacts, { ...reading, medium: 'stored' }, settings.program),
         findings,
       ),
     },
@@ -234,11 +238,10 @@ export const shortView = ({
   actions,
   reading,
 }: IncidentFacts): NonNullable<IncidentView['short']> => {
-  const { title, cause, impact, error } = shortFormOf(
-    factsOf(incident, actions.value ?? []),
-    reading,
-  );
+  const facts = factsOf(incident, actions.value ?? []);
+  const { title, cause, impact, error } = shortFormOf(facts, reading);
+  const wholeDeploy = wholeDeployLines(facts, summaryOf(facts, reading))?.cause;
   const victims =
     incident.status?.platform?.workloads.filter(({ role }) => role !== 'Backend') ?? [];
-  return { title, cause, impact, error, victims };
+  return { title, cause, impact, error, victims, wholeDeploy };
 };

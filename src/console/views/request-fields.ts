@@ -7,7 +7,7 @@ import { parseJson } from '../../base/domain/json.ts';
 import { MASK } from '../../base/domain/redaction/rule.ts';
 import type { FieldDifference, ObjectDifference } from '../../base/domain/revert.ts';
 import { replacedImages } from '../../control/incidents/text/release.ts';
-import { sentence } from '../../control/incidents/text/words.ts';
+import { clausesOf, sentence } from '../../control/incidents/text/words.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { ChangedField } from '../model/approvals.ts';
 import type { PendingRequest } from './approvals.ts';
@@ -76,10 +76,6 @@ const ofLimit = ({ spec: { raisedLimit } }: HealingAction): readonly Field[] => 
 
 const rankOf = ({ path, isMinor }: ChangedField): number =>
   isMinor ? 2 : Number(!path.endsWith('.image'));
-
-/** Splits at the semicolons outside of commands, quotations and parentheses. */
-const clausesOf = (text: string): readonly string[] =>
-  (text.match(/(?:`[^`]*`|"[^"]*"|\([^()]*\)|;(?! )|[^;])+/g) ?? []).map((each) => each.trim());
 
 /** Adds the fields to a request, and takes out of its steps and warnings what they show. */
 export const withFields = (

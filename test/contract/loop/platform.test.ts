@@ -342,3 +342,23 @@ it('has one Incident and no page for thirty Jobs that fail alike', async () => {
     [],
   ]);
 });
+
+it('gives one start to a node that was lost before the operator began, and to its victims', async () => {
+  policy(true);
+  put(
+    node('n1', 'Ready Unknown', 420),
+    app('a/web', ['n1 lost', 'n1 lost'], { ageS: 420 }),
+    app('b/web', ['n1 lost', 'n2'], { ageS: 420 }),
+  );
+  await stage.run(130);
+  const starts = [
+    faults()[0]?.status?.platform?.since,
+    ...stage.incidents.flatMap(({ status }) => [
+      status?.diagnosis?.since,
+      status?.harm?.pods?.downSince,
+    ]),
+  ];
+  expect(starts.flatMap((each) => (each ? Date.parse(each) : []))).toEqual(
+    Array(4).fill(Date.parse(ago(420))),
+  );
+});

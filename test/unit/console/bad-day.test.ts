@@ -171,8 +171,8 @@ describe('the short form', () => {
   const shortOf = async ({ metadata: { namespace, name } }: AnyIncident) =>
     (await badDayView('incident', { namespace, name })).short!;
 
-  it('has one figure and a short cause for every stored diagnosis', async () => {
-    for (const incident of INCIDENTS.filter(({ status }) => status?.diagnosis)) {
+  it('has one figure and a short cause for every stored Incident', async () => {
+    for (const incident of INCIDENTS) {
       const { cause, impact, error } = await shortOf(incident);
       expect(`${impact} ${cause} ${error}`.split('%').length, cause).toBeLessThanOrEqual(2);
       expect(cause.split(' ').length, cause).toBeLessThanOrEqual(30);
@@ -185,6 +185,26 @@ describe('the short form', () => {
         /^Possibly .* shop: web 1.1.0 to 1.2.0, and ConfigMap web-config\.$/,
       ),
       error: 'GET /items fails with "HTTP 500"',
+    });
+  });
+
+  it('blames no part of a deploy that changed both image and settings', async () => {
+    const both = inNamespace('charts')[0]!;
+    expect(both.status?.diagnosis?.cause).toMatchObject({ kind: 'Configuration', percent: 99 });
+    expect(await shortOf(both)).toMatchObject({
+      title: expect.stringMatching(/^Bad deploy of app-\d$/),
+      wholeDeploy: expect.not.stringContaining('99 %'),
+    });
+    expect((await shortOf(DEPLOY)).title).toBe('Bad deploy of web (suspected)');
+    for (const single of [...inNamespace('second'), ...inNamespace('flux')])
+      expect((await shortOf(single)).wholeDeploy).toBeUndefined();
+  });
+
+  it('keeps the doubt and the example of a fault of the platform', async () => {
+    const node = INCIDENTS.find(({ status }) => status?.platform?.reason === 'PodsFailOnNode')!;
+    expect(await shortOf(node)).toMatchObject({
+      cause: expect.stringContaining('not certain'),
+      error: expect.stringMatching(/^pod .*CrashLoopBackOff$/),
     });
   });
 

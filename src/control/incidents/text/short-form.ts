@@ -21,6 +21,7 @@ import { confidenceText, doubtText, harmsOf } from './problem.ts';
 import { replacedImages, shortImage } from './release.ts';
 import { type Summary, summaryOf } from './summary.ts';
 import { type Reading, withClockTimes } from './time.ts';
+import { clausesOf } from './words.ts';
 
 export interface ShortForm extends Summary {
   /** What the workload or Kubernetes says, unless the cause has it. */
@@ -73,16 +74,21 @@ const listed = (parts: readonly string[]): string => {
   return [shown.slice(0, -1).join(', '), shown.at(-1)].filter(Boolean).join(', and ');
 };
 
+export const isPartOf = (
+  deploy: IncidentStatus['deploy'],
+  { manager, time = '' }: IncidentChange,
+): boolean =>
+  deploy !== undefined &&
+  manager === deploy.manager &&
+  time >= deploy.time &&
+  time <= deploy.lastTime;
+
 /** The parts of one deploy are one suspect. */
 const suspectOf = ({ changes = [], deploy }: IncidentStatus): string | undefined => {
   const suspects = changes.filter(({ suspect, type }) => suspect && type !== 'Secret');
   const [first] = suspects;
   if (first === undefined) return undefined;
-  const isOfDeploy = ({ manager, time = '' }: IncidentChange): boolean =>
-    deploy !== undefined &&
-    manager === deploy.manager &&
-    time >= deploy.time &&
-    time <= deploy.lastTime;
+  const isOfDeploy = (change: IncidentChange): boolean => isPartOf(deploy, change);
   const versions = changes.filter((each) => each.suspect || isOfDeploy(each)).flatMap(versionsOf);
   const others = suspects
     .filter((each) => versionsOf(each).length === 0)
@@ -138,6 +144,53 @@ const blamedChange = (status: IncidentStatus): string | undefined => {
   return `${isBlamed && doubt === undefined ? 'The' : 'Possibly the'} ${suspect}.`;
 };
 
+/**
+ * A diagnosis names a release or a setting. If one deploy gave a workload both, no pod has run one without the other,
+ * and the probability is that of the deploy. Returns the lines of the summary that then differ.
+ */
+export const wholeDeployLines = (
+  { status }: IncidentFacts,
+  summary: Pick<Summary, 'cause'>,
+): Pick<Summary, 'title' | 'cause'> | undefined => {
+  const { diagnosis, deploy, changes = [] } = status;
+  const blamed = blamedChange(status);
+  if (!blamed || !diagnosis?.cause || !isOfChange(diagnosis.cause.kind)) return undefined;
+  const { name } = diagnosis.cause;
+  const suspects = changes.filter(({ suspect, type }) => suspect && type !== 'Secret');
+  const isMixed =
+    suspects.every((each) => isPartOf(deploy, each)) &&
+    suspects.some(({ type }) => type === 'ConfigMap') &&
+    changes.some(
+      (each) => each.name === name && isPartOf(deploy, each) && versionsOf(each).length > 0,
+    );
+  if (!isMixed) return undefined;
+  const detail = summary.cause.replace(confidenceText(diagnosis), '').trim();
+  return {
+    title: `Bad deploy of ${name}${diagnosis.doubt === undefined ? '' : ' (suspected)'}`,
+    cause: `${blamed} The image and the settings changed together, so either may be at fault. ${detail}`,
+  };
+};
+
+/** The summary with all doubts and statistics, for `explain` and its like. */
+export const longFormOf = (facts: IncidentFacts, reading: Reading, program?: string): ShortForm => {
+  const summary = summaryOf(facts, reading, program);
+  return { ...summary, ...wholeDeployLines(facts, summary) };
+};
+
+/** A finding of the platform is a fact, followed by clauses with examples and doubts. */
+const platformCause = (cause: string): Pick<ShortForm, 'cause' | 'error'> => {
+  const [fact = cause, ...rest] = clausesOf(cause.replace(/\.$/, ''));
+  const isDoubt = (clause: string): boolean => clause.startsWith('not certain, ');
+  return {
+    cause: `${fact}${rest.some(isDoubt) ? ' (not certain)' : ''}.`,
+    error:
+      rest
+        .filter((each) => !isDoubt(each))
+        .join('; ')
+        .replace(/^for example, /, '') || undefined,
+  };
+};
+
 /** @param program how the reader calls the plugin */
 export const shortFormOf = (
   facts: IncidentFacts,
@@ -147,6 +200,7 @@ export const shortFormOf = (
   const summary = summaryOf(facts, reading, program);
   const { status } = facts;
   const { diagnosis } = status;
+  if (status.platform) return { ...summary, ...platformCause(summary.cause) };
   if (diagnosis === undefined || status.quorum || isLeak(facts)) return summary;
   const diagnosed = summary.cause
     .replace(withClockTimes(doubtText(diagnosis.doubt ?? ''), reading), '')
@@ -158,6 +212,7 @@ export const shortFormOf = (
   const error = withClockTimes(errorOf(status, lines.cause !== diagnosed) ?? '', reading);
   return {
     ...summary,
+    ...wholeDeployLines(facts, summary),
     ...lines,
     impact: harmsOf(facts, summary.cause, reading)[0]?.text ?? summary.impact,
     error: lines.cause.toLowerCase().includes(error.toLowerCase()) ? undefined : error,

@@ -46,3 +46,7 @@ export const withoutAdvice = (text: string, commands: readonly string[]): string
   text.replace(/(?:\. |, so )(?:(?!\. |, so )[^`])*: `([^`]+)`\.$/, (clause, command) =>
     commands.includes(command) ? '.' : clause,
   );
+
+/** Splits at the semicolons outside of commands, quotations and parentheses. */
+export const clausesOf = (text: string): readonly string[] =>
+  (text.match(/(?:`[^`]*`|"[^"]*"|\([^()]*\)|;(?! )|[^;])+/g) ?? []).map((each) => each.trim());

@@ -5,8 +5,13 @@ import { Card } from '../../ui/card.tsx';
 import { Status } from '../../ui/status.tsx';
 import { Time } from '../../ui/time.tsx';
 
-/** The changes before the failure, the suspects first. */
-export const Changes = ({ deploy, rows, note }: NonNullable<IncidentDetail['changes']>) => (
+/** The changes before the failure, the suspects first. `isWhole`: no part of the deploy is more suspect than another. */
+export const Changes = ({
+  deploy,
+  rows,
+  note,
+  isWhole,
+}: NonNullable<IncidentDetail['changes']> & { isWhole: boolean }) => (
   <Card title="What changed before">
     {deploy && (
       <div>
@@ -22,15 +27,16 @@ export const Changes = ({ deploy, rows, note }: NonNullable<IncidentDetail['chan
     )}
     {rows.length > 0 && (
       <ol class="steps">
-        {rows.map(({ text, atMs, workload, isSuspect }, index) => (
+        {rows.map(({ text, atMs, workload, isSuspect, isOfDeploy }, index) => (
           <li key={index}>
             <div class="line">
               <span class="grow">{text}</span>
-              {isSuspect && <Status health="critical" text="Suspect" />}
+              {isSuspect && !(isWhole && isOfDeploy) && <Status health="critical" text="Suspect" />}
             </div>
             {atMs !== null && (
               <p class="muted small">
                 <Time ms={atMs} /> · reaches {workload}
+                {isOfDeploy && ' · part of this deploy'}
               </p>
             )}
           </li>

@@ -76,7 +76,9 @@ const SUSPECTS: readonly Column<Suspect>[] = [
 /** The root cause, the chain of services that it affects, and the other suspects. */
 export const Diagnosis = ({
   diagnosis,
+  isDeploy,
 }: {
+  isDeploy: boolean;
   diagnosis: NonNullable<IncidentDetail['diagnosis']>;
 }) => {
   const { root, doubt, chain, others } = diagnosis;
@@ -92,7 +94,9 @@ export const Diagnosis = ({
         {root && (
           <div class="link root" data-health={health}>
             <strong>{root.name}</strong>
-            <span class="grow">{capitalized(root.label)}</span>
+            <span class="grow">
+              {isDeploy ? 'A deploy of an image and settings' : capitalized(root.label)}
+            </span>
             <Status health={health} text={doubt === null ? 'Root cause' : 'Suspect'} isPlain />
           </div>
         )}

@@ -128,7 +128,7 @@ const InFull = ({ short, cause, impact }: WithLog) =>
   short && (short.cause !== cause || short.impact !== impact) ? (
     <Disclosure summary="Impact and diagnosis in full">
       {() =>
-        [impact, cause].map((text) => (
+        [impact, short.wholeDeploy ?? cause].map((text) => (
           <p key={text}>
             <Prose text={text} />
           </p>
@@ -259,6 +259,7 @@ const Lead = (incident: WithLog) => {
 const Incident = ({ incident, view }: { incident: IncidentDetail; view: IncidentView }) => {
   const { live, short } = view;
   const { diagnosis, guards } = incident;
+  const isDeploy = short?.wholeDeploy !== undefined;
   const hasAnalysis = diagnosis !== null || incident.evidence.length > 0;
   const related = incident.plots.value?.slice(1) ?? [];
   return (
@@ -267,9 +268,9 @@ const Incident = ({ incident, view }: { incident: IncidentDetail; view: Incident
       {live?.log && <Log {...live.log} />}
       <div class="columns">
         <div class="stack">
-          {incident.changes && <Changes {...incident.changes} />}
+          {incident.changes && <Changes {...incident.changes} isWhole={isDeploy} />}
           {live && <Pods {...live} />}
-          {diagnosis && <Diagnosis diagnosis={diagnosis} />}
+          {diagnosis && <Diagnosis diagnosis={diagnosis} isDeploy={isDeploy} />}
           {incident.evidence.length > 0 && <Evidence evidence={incident.evidence} />}
           {!hasAnalysis && <Timeline {...incident} />}
         </div>
