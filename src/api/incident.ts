@@ -12,6 +12,7 @@ import { workloadRefSchema } from './healing-action.ts';
 import { incidentChangesFields } from './incident-changes.ts';
 import { incidentConcurrencySchema } from './incident-concurrency.ts';
 import { incidentCourseFields } from './incident-course.ts';
+import { crashLogSchema } from './incident-crash.ts';
 import { incidentDiagnosisSchema } from './incident-diagnosis.ts';
 import { incidentHarmSchema } from './incident-harm.ts';
 import { occurrencesSchema } from './incident-occurrences.ts';
@@ -326,6 +327,7 @@ export const incidentStatusSchema = z.object({
       'Set if the problem is over, but `outcome` may not say why. ChangesNotObserved: a fix may have been missed. FixUnknown: what ended it was not determined.',
     ),
   problems: problemsSchema.optional(),
+  crashLog: crashLogSchema.optional(),
   harm: incidentHarmSchema.optional(),
   occurrences: occurrencesSchema.optional().describe('What has happened since `openedAt`.'),
   current: z

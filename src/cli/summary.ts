@@ -7,8 +7,9 @@ import type { Page } from './page.ts';
 export const printSummary = (page: Page, summary: ShortForm, margin: number, indent = ''): void => {
   for (const [label, text] of labeledLines(summary)) {
     page.beside(margin, [indent, { strong: label }], text);
-    if (label === 'Cause' && summary.error)
-      page.beside(margin, [indent, { strong: 'Error' }], summary.error);
+    if (label !== 'Cause') continue;
+    if (summary.error) page.beside(margin, [indent, { strong: 'Error' }], summary.error);
+    if (summary.log) page.beside(margin, [indent, { strong: 'Log' }], summary.log);
   }
   // A command is not wrapped, so that it can be copied.
   for (const command of summary.commands) page.line(' '.repeat(margin), command);

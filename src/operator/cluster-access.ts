@@ -195,7 +195,7 @@ const createObservedTransport = (
         (target?.verb === 'patch' &&
           rbac.rollback.some(({ resources }) => resources.includes(target.resource))) ||
         (target?.verb === 'get' &&
-          ['configmaps', 'endpoints', 'serviceaccounts'].includes(target.resource)) ||
+          ['configmaps', 'endpoints', 'pods/log', 'serviceaccounts'].includes(target.resource)) ||
         (target !== null && isOnlyForChanges(target.verb, target.resource)) ||
         (target !== null && isForRevert(target.verb, target.resource)) ||
         rbac.gitops.some(({ resources }) => resources.includes(target?.resource ?? '')) ||

@@ -168,6 +168,11 @@ export const SETTINGS = {
     default: 'false',
     help: 'whether requests that Traefik, Envoy, HAProxy, Prometheus client libraries or declared metrics count may lead to automatic actions, scaling, verdicts and invariants',
   },
+  quoteCrashLogs: {
+    schema: z.enum(['true', 'false']).transform((text) => text === 'true'),
+    default: 'false',
+    help: 'whether an Incident quotes one masked line from the log of a crashed container; needs `get` on `pods/log`',
+  },
   prometheusInterval: {
     schema: duration.refine((ms) => ms >= 1_000 && ms <= 60_000, 'must be from 1s to 1m'),
     default: '15s',

@@ -5,6 +5,7 @@ import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { ResourceMetricsStore } from '../analysis/windows/resource-metrics.ts';
+import type { LogPlace } from '../base/domain/log-text.ts';
 import type { Log } from '../base/instrumentation/log.ts';
 import { createMetrics, type Metrics } from '../base/instrumentation/metrics.ts';
 import { systemClock } from '../base/instrumentation/system-clock.ts';
@@ -23,6 +24,7 @@ import { createPeerKeys, type PeerKeys } from '../ingestion/otlp/peers/peer-keys
 import { chargesIn } from '../kubernetes/cache/charges.ts';
 import { EventMemory } from '../kubernetes/cache/event-memory.ts';
 import { watchEvents } from '../kubernetes/cache/watches/event-watch.ts';
+import { readLogEnd } from '../kubernetes/client/container-log.ts';
 import type { StopReason } from '../kubernetes/client/lease/lease-options.ts';
 import type { Endpoint } from '../kubernetes/client/transport/credentials.ts';
 import type { Checkpointer } from './checkpoint/checkpointer.ts';
@@ -105,6 +107,11 @@ const gitHostsOf = ({ gitRepositories }: Config, log: Log): GitHosts =>
       }),
   });
 
+const logReader =
+  ({ transport }: ClusterAccess) =>
+  (from: LogPlace) =>
+    readLogEnd({ request: async (request) => (await transport.request(request)).body }, from);
+
 const createLoop = (
   { config, log, metrics, tracer, telemetry, verifier, notifications, fenced }: Parts,
   access: ClusterAccess,
@@ -180,6 +187,7 @@ const createLoop = (
       detectorFailures: () => analysis.status().failures,
       ...(notifications.notifier && { notifier: notifications.notifier }),
       ...(config.gitRepositories === '' ? {} : { git: gitHostsOf(config, log) }),
+      ...(config.quoteCrashLogs && { readLog: logReader(access) }),
       observer: observeLoop(metrics, () => fenced.abort()),
     },
     {

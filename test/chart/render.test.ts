@@ -85,6 +85,16 @@ describe('the chart', () => {
     );
   });
 
+  it.each([
+    ['offerFixes=true', false],
+    ['quoteCrashLogs=true', true],
+  ])('with %s reads logs: %s', async (value, isOn) => {
+    const text = JSON.stringify(await objects(['--set', value]));
+    expect(
+      ['pods/log', `${flagOf('quoteCrashLogs')}=true`].map((each) => text.includes(each)),
+    ).toEqual([isOn, isOn]);
+  });
+
   it('passes `declaredMetrics` as the operator reads them', async () => {
     const all = await objects([
       '--set-json',

@@ -12,6 +12,7 @@ import { BudgetLedger } from '../../src/control/change/budget-ledger.ts';
 import type { GitHosts } from '../../src/control/gitops/git-host.ts';
 import { actions as remedies } from '../../src/control/healing/actions/index.ts';
 import { Executor } from '../../src/control/healing/execute/executor.ts';
+import type { HealingPorts } from '../../src/control/healing/ports.ts';
 import type { Notifier } from '../../src/control/notifications/mail-room.ts';
 import { createDatabases } from '../../src/control/quorum/adapters/databases.ts';
 import { Ingest } from '../../src/ingestion/otlp/ingest.ts';
@@ -61,6 +62,7 @@ export interface Surroundings {
     readonly isTelemetryAuthenticated?: boolean;
   };
   readonly platformKinds?: readonly string[];
+  readonly readLog?: HealingPorts['readLog'];
   readonly hasCgroupV1?: boolean;
 }
 
@@ -174,6 +176,7 @@ export class Operator {
         databases: createDatabases(''),
         notifier: around.notifier,
         ...(around.git && { git: around.git }),
+        ...(around.readLog && { readLog: around.readLog }),
         denials: () => [],
         detectorFailures: () => engine.failures(),
       },

@@ -12,6 +12,7 @@ logLevel: info
 traceEndpoint: ""
 offerFixes: false
 actOnAllRequestSources: false
+quoteCrashLogs: false
 revert:
   enabled: false
   kinds:

@@ -84,6 +84,9 @@ spec:
             {{- if .Values.alertmanager.trusted }}
             - --alertmanager-trusted=true
             {{- end }}
+            {{- if .Values.quoteCrashLogs }}
+            - --quote-crash-logs=true
+            {{- end }}
             {{- if .Values.actOnAllRequestSources }}
             - --act-on-all-request-sources=true
             {{- end }}

@@ -20,6 +20,12 @@ rules:
   {{- if .Values.rbac.configMaps }}
   {{- .Files.Get "files/config-map-rules.yaml" | trim | nindent 2 }}
   {{- end }}
+  {{- if .Values.quoteCrashLogs }}
+  # An Incident quotes the last error of a crashed container.
+  - apiGroups: [""]
+    resources: [pods/log]
+    verbs: [get]
+  {{- end }}
   {{- if .Values.rbac.podOwners }}
   # Only who may delete a pod may change its owner. An admission policy denies the deletion itself.
   - apiGroups: [""]

@@ -4,6 +4,14 @@
 import { beginningOf, redact } from './redact.ts';
 import { MASK } from './redaction/rule.ts';
 
+export interface LogPlace {
+  readonly namespace: string;
+  readonly pod: string;
+  readonly container: string;
+  /** Of the run before the present one. */
+  readonly previous: boolean;
+}
+
 const MAX_LINE = 400;
 /** No credential, but a log has those of customers. */
 const MAILBOX = /(?<![\w.+/-])[\w.+-]+(?=@[a-z][\w-]*\.[a-z])/gi;

@@ -3,6 +3,7 @@
 
 import { countedWithCommas } from '../../base/domain/format.ts';
 import { ApiError, isNotFound } from '../../kubernetes/client/api-error.ts';
+import { readLogEnd } from '../../kubernetes/client/container-log.ts';
 import {
   BUILT_IN,
   collectionPath,
@@ -13,7 +14,6 @@ import { listPages } from '../../kubernetes/client/watch/list.ts';
 import { SCANNED } from '../../offline/scan/inventory.ts';
 import type { Source } from '../../offline/scan/source.ts';
 import type { Cluster } from '../cluster.ts';
-import { readLogEnd } from '../container-log.ts';
 import { EXIT, Failure } from '../exit.ts';
 import type { Asked } from '../subcommand.ts';
 import { customKinds } from './custom-kinds.ts';

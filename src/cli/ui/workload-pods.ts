@@ -18,11 +18,11 @@ import {
   troubledFirst,
 } from '../../console/views/pods.ts';
 import { ApiError } from '../../kubernetes/client/api-error.ts';
+import { readLogEnd } from '../../kubernetes/client/container-log.ts';
 import { BUILT_IN, type KubeObject, type ResourceType } from '../../kubernetes/client/resource.ts';
 import { type ListQuery, listPages } from '../../kubernetes/client/watch/list.ts';
 import { selectorAt } from '../../kubernetes/objects/selecting-facts.ts';
 import type { Cluster } from '../cluster.ts';
-import { readLogEnd } from '../container-log.ts';
 import { KINDS } from '../kinds.ts';
 import { workloadTypeOf } from './kinds.ts';
 

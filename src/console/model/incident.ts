@@ -149,6 +149,7 @@ export interface IncidentView extends ViewBase {
   /** The top of the screen. Without it, that has the longer texts of `incident`. */
   readonly short?: Pick<IncidentRow, 'title' | 'cause' | 'impact'> & {
     readonly error?: string | undefined;
+    readonly log?: string | undefined;
     /** The cause in full, if it is a deploy of which the diagnosis names only a part. */
     readonly wholeDeploy?: string | undefined;
     /** Those that a fault of the platform harms. */

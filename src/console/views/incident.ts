@@ -190,7 +190,7 @@ export const incidentDetail = (facts: IncidentFacts, settings: ConsoleSettings):
   const { incident, reading } = facts;
   const plotted = isOfTrigger(incident) ? asActedOn(incident, actions) : incident;
   const textFacts = factsOf(incident, actions);
-  const summary = summaryOf(textFacts, reading, settings.program);
+  const summary = longFormOf(textFacts, reading, settings.program);
   const trace = (id: string) => ({ id, url: traceUrlOf(settings.traceUrl, id) });
   const { spec, status } = incident;
   const row = incidentRow(incident, actions, reading);
@@ -243,5 +243,5 @@ export const shortView = ({
   const wholeDeploy = wholeDeployLines(facts, summaryOf(facts, reading))?.cause;
   const victims =
     incident.status?.platform?.workloads.filter(({ role }) => role !== 'Backend') ?? [];
-  return { title, cause, impact, error, victims, wholeDeploy };
+  return { title, cause, impact, error, victims, wholeDeploy, log: facts.status.crashLog?.line };
 };

@@ -6,6 +6,7 @@ import type { Analysis } from '../../base/domain/analysis.ts';
 import type { Leadership } from '../../base/domain/cluster.ts';
 import type { GroupLookup } from '../../base/domain/group-standing.ts';
 import type { Plan } from '../../base/domain/healing.ts';
+import type { LogPlace } from '../../base/domain/log-text.ts';
 import type { DecisionTracer } from '../../base/instrumentation/trace.ts';
 import type { ControllerPorts } from '../../kubernetes/cache/ports.ts';
 import type { ObservedPod } from '../../kubernetes/objects/pod-facts.ts';
@@ -49,6 +50,8 @@ export interface HealingPorts extends ControllerPorts {
   readonly tracer: DecisionTracer;
   /** Absent if the administrator has listed no repositories. */
   readonly git?: GitHosts;
+  /** Returns the masked end of a log. Absent unless the administrator lets Incidents quote logs. */
+  readonly readLog?: (from: LogPlace) => Promise<readonly string[]>;
   readonly observer?: HealingObserver;
 }
 

@@ -55,6 +55,7 @@ import { withDependents, withWholeAdvice } from './diagnose/changes/advice.ts';
 import { IncidentChanges } from './diagnose/changes/incident-changes.ts';
 import type { ChangeTracker } from './diagnose/changes/tracker.ts';
 import { changesBefore } from './diagnose/changes/weighing.ts';
+import { CrashLogs } from './diagnose/crash-logs.ts';
 import { harmStatus } from './diagnose/harm.ts';
 import { leakFactsOf, leakingRuns } from './diagnose/leaks/runs.ts';
 import { leakReport } from './diagnose/leaks/status.ts';
@@ -102,6 +103,7 @@ export class RootCauseController {
   readonly #shared: SharedCauses;
   readonly #releases: VerdictReader;
   readonly #limits: LimitFinder;
+  readonly #crashLogs: CrashLogs;
   readonly #queue: NamespaceQueue;
   readonly #findings = new FindingsMemory();
   /** How often in a row the write before a request has failed, by the uid of the Incident. */
@@ -129,6 +131,7 @@ export class RootCauseController {
     this.#shared = new SharedCauses(ports);
     this.#releases = new VerdictReader(ports);
     this.#limits = new LimitFinder(ports, options.hasCgroupV1);
+    this.#crashLogs = new CrashLogs(ports);
     this.#queue = namespaceQueue(ports, 'the root cause analysis failed');
   }
 
@@ -462,6 +465,7 @@ export class RootCauseController {
       ...withDependents(withWholeAdvice(report), assessment.weighing?.dependents),
       ...actionNames(actionsFor(state, incident)),
       harm: harmStatus(state, update, clock.wallMs()),
+      crashLog: this.#crashLogs.of(incident),
       reachedLimits: reached?.length ? [...reached] : undefined,
     };
     return withEscalation(whole, {

@@ -384,6 +384,35 @@ spec:
                   maxItems: 64
                   x-kubernetes-list-type: atomic
                   description: The problems in this namespace that belong to the Incident. That of a leak lists only those that fire.
+                crashLog:
+                  type: object
+                  properties:
+                    pod:
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                      description: The pod that crashed.
+                    container:
+                      type: string
+                      maxLength: 63
+                      description: Its container.
+                    time:
+                      type: string
+                      maxLength: 40
+                      pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                      format: date-time
+                      description: When the container terminated.
+                    line:
+                      type: string
+                      maxLength: 512
+                      description: The last error of its log, or else the last line; masked.
+                  required:
+                    - pod
+                    - container
+                    - time
+                    - line
+                  description: What a container logged before it crashed. Needs the chart value `quoteCrashLogs`.
                 harm:
                   type: object
                   properties:

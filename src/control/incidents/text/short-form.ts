@@ -21,11 +21,14 @@ import { confidenceText, doubtText, harmsOf } from './problem.ts';
 import { replacedImages, shortImage } from './release.ts';
 import { type Summary, summaryOf } from './summary.ts';
 import { type Reading, withClockTimes } from './time.ts';
+import { PROGRAM } from './todo.ts';
 import { clausesOf } from './words.ts';
 
 export interface ShortForm extends Summary {
   /** What the workload or Kubernetes says, unless the cause has it. */
   readonly error?: string | undefined;
+  /** What a crashed container logged, or how to read that. */
+  readonly log?: string | undefined;
 }
 
 const MAX_PARTS = 3;
@@ -171,9 +174,34 @@ export const wholeDeployLines = (
   };
 };
 
+/** `kubectl rollout` does not know Helm's revisions. This only reads too: a rollback may have been refused for good reason. */
+const ownersCommand = (command: string, { deploy }: IncidentStatus): string => {
+  const { origin, objects = [] } = deploy ?? {};
+  const isOfDeploy = objects.some(({ kind, name }) =>
+    command.startsWith(`kubectl rollout history ${kind.toLowerCase()}/${name} `),
+  );
+  return isOfDeploy && origin?.kind === 'Helm'
+    ? `helm history ${origin.name} -n ${origin.namespace}`
+    : command;
+};
+
+const screenSummary = (facts: IncidentFacts, reading: Reading, program = PROGRAM): ShortForm => {
+  const { commands, ...lines } = summaryOf(facts, reading, program);
+  const summary = { ...lines, commands: commands.map((each) => ownersCommand(each, facts.status)) };
+  const { crashLog, state, harm, outage, occurrences } = facts.status;
+  if (crashLog) return { ...summary, log: crashLog.line };
+  const isCrashing =
+    state !== 'Resolved' &&
+    !harm?.recoveredAt &&
+    (outage?.reason === 'Crashing' || !!occurrences?.crashes);
+  return isCrashing && !summary.commands.some((each) => each.startsWith('kubectl logs --previous'))
+    ? { ...summary, log: `To see why it crashes: ${program} scan -n ${facts.metadata.namespace}` }
+    : summary;
+};
+
 /** The summary with all doubts and statistics, for `explain` and its like. */
 export const longFormOf = (facts: IncidentFacts, reading: Reading, program?: string): ShortForm => {
-  const summary = summaryOf(facts, reading, program);
+  const summary = screenSummary(facts, reading, program);
   return { ...summary, ...wholeDeployLines(facts, summary) };
 };
 
@@ -197,7 +225,7 @@ export const shortFormOf = (
   reading: Reading,
   program?: string,
 ): ShortForm => {
-  const summary = summaryOf(facts, reading, program);
+  const summary = screenSummary(facts, reading, program);
   const { status } = facts;
   const { diagnosis } = status;
   if (status.platform) return { ...summary, ...platformCause(summary.cause) };

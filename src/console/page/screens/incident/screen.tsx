@@ -264,7 +264,7 @@ const Incident = ({ incident, view }: { incident: IncidentDetail; view: Incident
   const related = incident.plots.value?.slice(1) ?? [];
   return (
     <>
-      <Lead {...incident} short={short} logLine={live?.log?.tellingLine} />
+      <Lead {...incident} short={short} logLine={live?.log?.tellingLine ?? short?.log} />
       {live?.log && <Log {...live.log} />}
       <div class="columns">
         <div class="stack">
