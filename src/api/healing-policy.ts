@@ -215,7 +215,7 @@ const specFields = (trigger: z.ZodType<PolicyTrigger>, steps: z.ZodType<PolicyAc
         'Failures to detect; any one of them triggers the policy. `autoscale` and the quorum actions need no trigger.',
       ),
     actions: steps.describe(
-      'Remediation steps, each action at most once in those without `triggers`. The first that fits the cause is taken, and the next if that did not help.',
+      'Remediation steps, each action at most once in those without `triggers`. Those that fit the cause are tried in order, but undoing a suspect change comes first.',
     ),
     approval: approvalSchema.optional().describe('Approval settings, for Approve mode.'),
     windows: listBy('name', maintenanceWindowSchema, { min: 1, max: 16 })

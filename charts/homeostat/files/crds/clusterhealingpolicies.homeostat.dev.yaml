@@ -1106,7 +1106,7 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.filter(step, has(step.raiseLimit) && !has(step.triggers)).size() <= 1 && self.filter(step, has(step.resize) && !has(step.triggers)).size() <= 1 && self.filter(step, has(step.restart) && !has(step.triggers)).size() <= 1 && self.filter(step, has(step.restartWorkload) && !has(step.triggers)).size() <= 1 && self.filter(step, has(step.revert) && !has(step.triggers)).size() <= 1 && self.filter(step, has(step.rollback) && !has(step.triggers)).size() <= 1 && self.filter(step, has(step.runbook) && !has(step.triggers)).size() <= 1 && self.filter(step, has(step.autoscale) && !has(step.triggers)).size() <= 1 && self.filter(step, has(step.moveLeader) && !has(step.triggers)).size() <= 1 && self.filter(step, has(step.steer) && !has(step.triggers)).size() <= 1 && self.filter(step, has(step.fence) && !has(step.triggers)).size() <= 1 && self.filter(step, has(step.reload) && !has(step.triggers)).size() <= 1 && self.filter(step, has(step.replaceMember) && !has(step.triggers)).size() <= 1 && self.filter(step, has(step.recoverQuorum) && !has(step.triggers)).size() <= 1
                       message: "must not name the same action in two steps: remove one of them"
-                  description: Remediation steps, each action at most once in those without `triggers`. The first that fits the cause is taken, and the next if that did not help.
+                  description: Remediation steps, each action at most once in those without `triggers`. Those that fit the cause are tried in order, but undoing a suspect change comes first.
                 approval:
                   type: object
                   properties:
