@@ -78,6 +78,7 @@ describe('rollouts', () => {
       replicaSets: [set('old', 0, [1, 3]), set('new', 100, [2, 4])],
       events: [step(400, 'old', 0, 1), step(900, 'new', 0, 1)],
       actions,
+      incidents: [],
     } as unknown as WhyFacts).map(({ atMs, who }) => `${atMs / SECOND} ${who}`);
 
   it("attributes Homeostat's rollback to nobody else, even without its HealingAction", () => {
