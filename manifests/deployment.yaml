@@ -59,6 +59,8 @@ spec:
           env:
             - name: HOMEOSTAT_POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: HOMEOSTAT_POD_IP
+              valueFrom: { fieldRef: { fieldPath: status.podIP } }
           ports:
             - { name: otlp-grpc, containerPort: 4317 }
             - { name: otlp-http, containerPort: 4318 }

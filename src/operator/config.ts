@@ -23,9 +23,9 @@ import {
   inClusterEndpoint,
   kubeconfigEndpoint,
 } from '../kubernetes/client/transport/kubeconfig.ts';
+import { GIT_SETTINGS } from './git-settings.ts';
 import {
   address,
-  applications,
   baseUrl,
   bytes,
   connections,
@@ -76,7 +76,7 @@ export const SETTINGS = {
   otlpGrpcAddress: {
     schema: address,
     default: '0.0.0.0:4317',
-    help: 'listen address for OTLP/gRPC; in every listen address, 0.0.0.0 includes IPv6',
+    help: 'listen address for OTLP/gRPC; a listen address without a host, such as :4317, includes IPv6',
   },
   otlpHttpAddress: {
     schema: address,
@@ -223,20 +223,11 @@ export const SETTINGS = {
     default: '',
     help: 'directory with certificates and passwords for the databases of quorum targets; empty: no credentials',
   },
-  gitRepositories: {
-    schema: file,
-    default: '',
-    help: 'YAML file that lists the Git repositories, their tokens and the namespaces that may use them, reloaded when it changes; empty: no Git host is contacted',
-  },
-  argocdNamespace: {
-    schema: z.string().max(63),
-    default: 'argocd',
-    help: 'the namespace in which Argo CD runs',
-  },
-  argocdSuspendable: {
-    schema: applications,
-    default: '',
-    help: 'Argo CD Applications that a rollback or a revert may suspend, as NAMESPACE/NAME separated by commas; empty: none',
+  ...GIT_SETTINGS,
+  singleProcessOomKill: {
+    schema: z.enum(['true', 'false']).transform((text) => text === 'true'),
+    default: 'true',
+    help: 'whether any node may OOM-kill a single process of a container, as with cgroup v1',
   },
   platformKinds: {
     schema: customResources,
@@ -313,6 +304,11 @@ export const SETTINGS = {
     schema: z.string().max(200),
     default: '',
     help: 'identity of this replica in the Lease; empty: the pod or host name with a random suffix',
+  },
+  podIp: {
+    schema: z.string(),
+    default: '',
+    help: "first address of this replica's pod; if it is IPv6, the default listen addresses include IPv6",
   },
   podName: {
     schema: z.string().max(253),
@@ -444,10 +440,14 @@ export const readConfig = (
 ): Config => {
   const flags = readFlags(argv);
   const problems: string[] = [];
-  const entries = NAMES.map((name) => {
+  const given = (name: keyof Settings): string | undefined => {
     const flag = flags[kebab(name)];
-    const text =
-      typeof flag === 'string' ? flag : (environment[variableOf(name)] ?? SETTINGS[name].default);
+    return typeof flag === 'string' ? flag : environment[variableOf(name)];
+  };
+  // The kubelet and the other replicas connect to that address.
+  const wildcard = given('podIp')?.includes(':') ? '[::]' : '0.0.0.0';
+  const entries = NAMES.map((name) => {
+    const text = given(name) ?? SETTINGS[name].default.replace('0.0.0.0', wildcard);
     const parsed = SETTINGS[name].schema.safeParse(text);
     if (!parsed.success) {
       const why = parsed.error.issues.map((issue) => issue.message).join('; ');

@@ -2,7 +2,6 @@
 /** One process: telemetry threads, access to the API server, executor, loop, health endpoints. */
 
 import { randomUUID } from 'node:crypto';
-import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { ResourceMetricsStore } from '../analysis/windows/resource-metrics.ts';
 import type { LogPlace } from '../base/domain/log-text.ts';
@@ -199,7 +198,7 @@ const createLoop = (
       argocdNamespace: config.argocdNamespace,
       argocdSuspendable: config.argocdSuspendable,
       platformKinds: config.platformKinds,
-      hasCgroupV1: existsSync('/sys/fs/cgroup/memory'),
+      hasCgroupV1: config.singleProcessOomKill,
       storesPlots: true,
       comparesReleases: true,
       keepsTrackRecords: true,

@@ -310,11 +310,8 @@ describe('the account of the chart', () => {
   });
 });
 
-it('turns `rbac.podOwners` on for OpenShift', async () => {
-  const { stdout } = await template([
-    '-s',
-    'templates/pod-owners.yaml',
-    '--api-versions=security.openshift.io/v1',
-  ]);
-  expect(stdout).toContain('ValidatingAdmissionPolicyBinding');
+it('neither grants nor denies deletions on OpenShift without `rbac.podOwners`', async () => {
+  const { stdout } = await template(['--api-versions=security.openshift.io/v1']);
+  expect(stdout).toContain('kind: ClusterRole');
+  expect(stdout).not.toMatch(/pod-owners|resources: \[pods\]\s+verbs: \[delete\]/);
 });

@@ -187,7 +187,7 @@ export class Operator {
         comparesReleases: true,
         keepsTrackRecords: true,
         platformKinds: around.platformKinds ?? [],
-        hasCgroupV1: around.hasCgroupV1 ?? false,
+        hasCgroupV1: around.hasCgroupV1 ?? true,
         ...(around.git && { argocdNamespace: 'argocd' }),
       },
     );

@@ -13,6 +13,7 @@ traceEndpoint: ""
 offerFixes: false
 actOnAllRequestSources: false
 quoteCrashLogs: false
+singleProcessOOMKill: true
 revert:
   enabled: false
   kinds:

@@ -31,9 +31,6 @@
 {{- if and $values.rbac.rollback (ge (int $values.recommendedPolicy.version) 3) -}}
 {{- $_ = set $values.rbac "configMaps" true -}}
 {{- end -}}
-{{- if .Capabilities.APIVersions.Has "security.openshift.io/v1" -}}
-{{- $_ = set $values.rbac "podOwners" true -}}
-{{- end -}}
 {{- /* `--set` makes numbers of `{0,1}`, and one empty name of `{}`. */ -}}
 {{- $_ = set $values.shards "names" ($values.shards.names | toStrings | compact) -}}
 {{- end -}}

@@ -135,7 +135,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | 
 {{- /* What the schema cannot say: settings that contradict each other. */ -}}
 {{- define "homeostat.checks" -}}
 {{- include "homeostat.shardChecks" . -}}
-{{- $variables := list "HOMEOSTAT_POD_NAME" -}}
+{{- $variables := list "HOMEOSTAT_POD_NAME" "HOMEOSTAT_POD_IP" -}}
 {{- range .Values.extraEnv -}}
 {{- if has .name $variables -}}
 {{- fail (printf "extraEnv has %s, which is already set: each variable may be set only once" .name) -}}

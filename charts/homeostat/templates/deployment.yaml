@@ -55,7 +55,7 @@ spec:
             {{- end }}
             {{- if .Values.console.enabled }}
             - {{ printf "--console-url=%s" .Values.console.url | quote }}
-            - --namespace-query-address=0.0.0.0:8443
+            - --namespace-query-address=:8443
             - --namespace-query-tls-cert=/etc/homeostat/query-tls/tls.crt
             - --namespace-query-tls-key=/etc/homeostat/query-tls/tls.key
             {{- end }}
@@ -89,6 +89,9 @@ spec:
             {{- end }}
             {{- if .Values.actOnAllRequestSources }}
             - --act-on-all-request-sources=true
+            {{- end }}
+            {{- if not .Values.singleProcessOOMKill }}
+            - --single-process-oom-kill=false
             {{- end }}
             {{- with .Values.declaredMetrics }}
             - {{ printf "--declared-metrics=%s" (toJson .) | quote }}
@@ -144,6 +147,8 @@ spec:
           env:
             - name: HOMEOSTAT_POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: HOMEOSTAT_POD_IP
+              valueFrom: { fieldRef: { fieldPath: status.podIP } }
             {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

@@ -100,7 +100,7 @@ export type ScalerPauses = Readonly<Record<'all' | 'up' | 'down', string | null>
 
 /** A GitOps tool that has sent the field. */
 export interface GitClaim {
-  readonly tool: 'Argo CD' | 'Flux' | 'Config Sync' | 'Fleet';
+  readonly tool: 'Argo CD' | 'Flux' | 'Config Sync';
   /** False: the value is a default of the API server, or our own, so Git may well leave the field out. */
   readonly isCertain: boolean;
   /** `apiVersion`, `kind` and `metadata` of the object, by which its application is found. */

@@ -61,7 +61,7 @@ export interface HealingOptions extends OperatorSettings, StoreOptions {
   readonly resourceMetricsIntervalMs: number;
   /** The kinds of other operators whose conditions are read, as `RESOURCE.GROUP`. */
   readonly platformKinds?: readonly string[];
-  /** The operator's own node has it. No API says which version the other nodes have. */
+  /** Some node may have it, or kills single processes as it does. No API says so, hence it is a setting. */
   readonly hasCgroupV1?: boolean;
   /** Where Argo CD runs. Absent in a replay, which does not look for the source of a release. */
   readonly argocdNamespace?: string;

@@ -83,7 +83,6 @@ export const GIT_MANAGERS: ReadonlyMap<string, GitClaim['tool']> = new Map([
   ['kustomize-controller', 'Flux'],
   ['helm-controller', 'Flux'],
   ['configsync.gke.io', 'Config Sync'],
-  ['fleetagent', 'Fleet'],
 ]);
 
 /** Only of these tools are the applications read, which a suspension and a pull request need. */
@@ -225,8 +224,7 @@ const managementOf = (
   if (appliers.length > mostAppliers)
     return { managedBy: `the server-side apply of ${appliers.join(' and ')}`, git: null };
   const claim = claimOf(raw, field);
-  // Fleet corrects no drift by default, so its workloads can be scaled.
-  if (claim === null || claim.tool === 'Fleet') return { managedBy: null, git: null };
+  if (claim === null) return { managedBy: null, git: null };
   const isCertain = claim.isCertain && !(isOurValue && claim.tool === 'Argo CD');
   const object = { ...type, metadata: at(raw, 'metadata') };
   return { managedBy: isCertain ? claim.tool : null, git: { ...claim, isCertain, object } };

@@ -25,14 +25,19 @@ const released = async (manager: string) => {
   return { stage, deploy };
 };
 
-it.each([
-  ['Config Sync', 'configsync.gke.io'],
-  ['Fleet', 'fleetagent'],
-])('leaves a release of %s to Git', async (tool, manager) => {
-  const { stage } = await released(manager);
+it('leaves a release of Config Sync to Git', async () => {
+  const { stage } = await released('configsync.gke.io');
   await stage.run(30);
   expect([stage.records, stage.incident.reason]).toEqual([[], 'OwnedByGit']);
-  expect(stage.incident.message).toContain(tool);
+  expect(stage.incident.message).toContain('Config Sync');
+});
+
+it('rolls back a release of Fleet, and names Fleet if it corrects that', async () => {
+  const { stage, deploy } = await released('fleetagent');
+  expect(stage.cluster.templateOf('web').spec.containers[0].image).toBe('web:1');
+  deploy('web:2');
+  expect(results(await stage.run(10))).toEqual(['back OwnedByController']);
+  expect(stage.action.message).toContain('Fleet');
 });
 
 it.each([
@@ -90,10 +95,15 @@ it('takes the first overwrite by Helm for a deploy, and the second for a loop', 
   ]);
 });
 
-it('offers no overwritten undo again after a restart of the operator', async () => {
-  const { stage, deploy } = await released('syncer');
-  await stage.run(12);
-  deploy('web:2');
-  (await stage.run(130)).kill();
-  expect(results(await stage.run(90))).toEqual(['back OwnedByController']);
-});
+it.each([12])(
+  'after an overwrite at %i s and a restart of the operator, asks only about the next deploy',
+  async (seconds) => {
+    const { stage, deploy } = await released('syncer');
+    await stage.run(seconds);
+    deploy('web:2');
+    (await stage.run(130)).kill();
+    expect(results(await stage.run(90))).toEqual(['back OwnedByController']);
+    deploy('web:3');
+    expect((await stage.asked()).action.phase, stage.incident.message).toBe('AwaitingApproval');
+  },
+);

@@ -35,7 +35,7 @@ export const GUARD_REASONS = {
   NotResizable: 'The limit of this container cannot be raised, or not again.',
   NoWayBack: 'There is no previous pod template that is safe to roll back to.',
   OwnedByGit:
-    'Argo CD, Flux, Config Sync or Fleet would undo the rollback or the revert. Revert the change in Git.',
+    'Argo CD, Flux or Config Sync would undo the rollback or the revert. Revert the change in Git.',
   OwnedByController:
     'Another controller owns the workload or its limits, and would undo the change, or has just done so. Make it in the owner that the message names.',
   TargetBusy:

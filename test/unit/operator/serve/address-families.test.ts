@@ -9,12 +9,15 @@ const hasIPv6 = Object.values(networkInterfaces())
   .flat()
   .some((each) => each?.address === '::1');
 
+const fine = () => ({ ok: true, message: 'ok' });
+const metrics = async () => ({ contentType: 'text/plain', body: '' });
+
 it.each(['127.0.0.1', ...(hasIPv6 ? ['[::1]'] : [])])(
-  'serves probes and OTLP at %s by default',
+  'serves probes and OTLP at %s in a pod with an IPv6 address',
   async (host) => {
-    const { httpAddress, otlpGrpcAddress, otlpHttpAddress } = readConfig([], {});
-    const fine = () => ({ ok: true, message: 'ok' });
-    const metrics = async () => ({ contentType: 'text/plain', body: '' });
+    const { httpAddress, otlpGrpcAddress, otlpHttpAddress } = readConfig([], {
+      HOMEOSTAT_POD_IP: 'fd00::7',
+    });
     const probes = await startHttp(
       { ...httpAddress, port: 0 },
       { healthy: fine, ready: fine, metrics },
@@ -34,3 +37,14 @@ it.each(['127.0.0.1', ...(hasIPv6 ? ['[::1]'] : [])])(
     ]).toEqual([200, 200]);
   },
 );
+
+it.each([
+  [{ HOMEOSTAT_POD_IP: '10.0.0.7' }],
+  [{ HOMEOSTAT_POD_IP: 'fd00::7', HOMEOSTAT_HTTP_ADDRESS: '0.0.0.0:8080' }],
+])('accepts only IPv4 with %j', async (environment) => {
+  const address = { ...readConfig([], environment).httpAddress, port: 0 };
+  const { port, close } = await startHttp(address, { healthy: fine, ready: fine, metrics });
+  onTestFinished(close);
+  expect((await fetch(`http://127.0.0.1:${port}/healthz`)).status).toBe(200);
+  await expect(fetch(`http://[::1]:${port}/healthz`)).rejects.toThrow();
+});

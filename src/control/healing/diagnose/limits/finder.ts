@@ -67,7 +67,7 @@ export class LimitFinder {
   /** By the uid of the Incident. `key` stands for the symptoms, and the objects are read again when they change. */
   readonly #known = new Map<string, Limits & { readonly key: string; readonly untilMs: number }>();
 
-  constructor(ports: HealingPorts, hasCgroupV1 = false) {
+  constructor(ports: HealingPorts, hasCgroupV1 = true) {
     this.#ports = ports;
     this.#hasCgroupV1 = hasCgroupV1;
   }

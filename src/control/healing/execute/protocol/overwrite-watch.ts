@@ -26,6 +26,12 @@ const WATCH_MS = 5_000;
 /** These do not watch, so their first overwrite is a deploy that happened to follow. Only a second shows a loop. */
 const ONE_OFF = /^(?:helm$|kubectl)/;
 
+/** Fleet corrects drift only with `correctDrift`, which its objects do not show. So its deploys are undone like any other. */
+const NAMES = new Map([
+  ['', 'another client'],
+  ['fleetagent', 'Fleet'],
+]);
+
 const writerAfter = (live: unknown, doneMs: UnixMs): string | undefined =>
   listAt(live, 'metadata', 'managedFields')
     .filter((each) => textAt(each, 'subresource') !== 'status')
@@ -72,7 +78,7 @@ export class OverwriteWatch {
     const found = replaced ? await this.#read(record) : this.#logged(record);
     if (found === undefined || (ONE_OFF.test(found.manager) && !this.#isRepeated(record, found)))
       return undefined;
-    const [{ kind, name }, manager] = [found.object, found.manager || 'another client'];
+    const [{ kind, name }, manager] = [found.object, NAMES.get(found.manager) ?? found.manager];
     const message = `${manager} restored its values in ${kind} ${name} within ${OVERWRITE_MS / 1_000} s of this fix, so the fix cannot last and is not offered again: make it in the source that ${manager} applies`;
     return { phase: 'Failed', reason: 'OwnedByController', message };
   }
