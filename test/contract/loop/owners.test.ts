@@ -95,7 +95,7 @@ it('takes the first overwrite by Helm for a deploy, and the second for a loop', 
   ]);
 });
 
-it.each([12])(
+it.each([0, 12])(
   'after an overwrite at %i s and a restart of the operator, asks only about the next deploy',
   async (seconds) => {
     const { stage, deploy } = await released('syncer');

@@ -35,7 +35,12 @@ const SAME_MS = 2_000;
 const isBefore = ({ change: a }: Entry, { change: b }: Entry): boolean =>
   a.atMs + SAME_MS < (b.earliestMs ?? b.atMs);
 
+/** A tool that corrects drift answers a write within that time too. */
+const isAnswered = ({ change: a }: Entry, { change: b }: Entry): boolean =>
+  a.manager !== b.manager && b.overwritesMs !== undefined;
+
 const isSameChange = (a: Entry, b: Entry): boolean =>
+  !isAnswered(a, b) &&
   !isBefore(a, b) &&
   !isBefore(b, a) &&
   sourceOf(a) === sourceOf(b) &&
