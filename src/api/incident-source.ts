@@ -60,6 +60,13 @@ export const gitReleaseSchema = z.object({
   application: applicationRefSchema
     .optional()
     .describe('The application that lists the workload among its resources.'),
+  trackedBy: z
+    .string()
+    .max(507)
+    .optional()
+    .describe(
+      "Without `application`: the Argo CD Application that the workload's own labels or annotations name. It may be in another cluster.",
+    ),
   parent: applicationRefSchema
     .optional()
     .describe('Set if the release changed a HelmRelease: the application that applies that.'),

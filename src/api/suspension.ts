@@ -31,6 +31,14 @@ const suspendedObjectSchema = z.object({
 export const suspensionSchema = z
   .object({
     object: suspendedObjectSchema.describe('The object whose reconciliation is suspended.'),
+    parent: z
+      .object({
+        kind: z.enum(['ApplicationSet', 'Application']).describe('Its kind.'),
+        namespace: objectNameSchema.describe('Its namespace.'),
+        name: objectNameSchema.describe('Its name.'),
+      })
+      .optional()
+      .describe('Argo CD: what manages the Application, and ignores its automated sync settings.'),
     others: atomicList(
       z.object({
         object: suspendedObjectSchema.describe('The object.'),
@@ -67,7 +75,7 @@ export const suspensionStatusSchema = z
     state: z
       .enum(['Suspended', 'Overdue', 'Resuming', 'Resumed'])
       .describe(
-        'Overdue: still suspended after `escalateAfter`. Resuming: recorded before the request that resumes is sent.',
+        'Overdue: still suspended after `escalateAfter`, or undone by the parent before Git is fixed. Resuming: recorded before the request that resumes is sent.',
       ),
     reason: z.enum(namesOf(RESUME_REASONS)).optional().describe('Why the suspension ends.'),
     message: z.string().max(2048).describe('Human-readable explanation.'),

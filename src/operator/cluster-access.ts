@@ -19,6 +19,7 @@ import type { Metrics } from '../base/instrumentation/metrics.ts';
 import type { DecisionTracer } from '../base/instrumentation/trace.ts';
 import { tracedPort } from '../base/instrumentation/traced-port.ts';
 import { VERSION } from '../base/version.ts';
+import { APPLICATION_SETS } from '../control/gitops/parent.ts';
 import { highestRecordEpoch } from '../control/healing/execute/protocol/adopt.ts';
 import { Denials } from '../control/status/denials.ts';
 import { VERTICAL_AUTOSCALERS } from '../control/status/verification-input.ts';
@@ -38,6 +39,7 @@ import { type Guard, withoutTerm } from '../kubernetes/client/write-guard.ts';
 import { SCALERS } from '../kubernetes/objects/replica-owner.ts';
 import { bulkOf, trimmed } from '../kubernetes/objects/trimmed.ts';
 import type { Config } from './config.ts';
+import { HubConnection } from './hub-connection.ts';
 import { LeaderEvents } from './manager/leader-events.ts';
 import { createClaimStore } from './manager/shards/claim-store.ts';
 import { namespaceToOwn, shardLeadership } from './manager/shards/fence.ts';
@@ -53,6 +55,7 @@ import { isForRevert, isOnlyForChanges, rbac } from './rbac.ts';
 const TOLD_ELSEWHERE: ReadonlySet<string> = new Set([
   CLUSTER_POLICIES.resource,
   APPROVALS.resource,
+  APPLICATION_SETS.resource,
   HOLDS.resource,
   ...SCALERS.map(({ place }) => place.resource),
   VERTICAL_AUTOSCALERS.resource,
@@ -94,6 +97,7 @@ export interface ClusterAccessOptions {
 export interface ClusterAccess {
   readonly transport: Transport;
   readonly cluster: ClusterPort;
+  readonly hub: HubConnection | undefined;
   readonly election: LeaseElection;
   readonly leadership: Leadership;
   readonly events: EventRecorder;
@@ -141,6 +145,9 @@ const createElection = (
       log.warn('an attempt to acquire or renew the Lease failed', { error: String(error) }),
   });
 };
+
+const hubOf = ({ config: { argocdKubeconfig }, clock, log }: ClusterAccessOptions) =>
+  argocdKubeconfig === '' ? undefined : new HubConnection(argocdKubeconfig, clock, log);
 
 const shardOf = ({ shard, shards }: Config): ShardIdentity | undefined =>
   shard === '' ? undefined : { name: shard, all: shards };
@@ -260,7 +267,7 @@ export const createClusterAccess = (options: ClusterAccessOptions): ClusterAcces
     operatorNamespace: config.namespace,
     shard: shardOf(config),
   });
-  const parts = { transport, cluster, election, watches, writeDeadlineMs };
+  const parts = { transport, cluster, election, watches, writeDeadlineMs, hub: hubOf(options) };
   const shard = createOwnership(options, parts, origin);
   const recorder = {
     transport,

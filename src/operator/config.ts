@@ -396,6 +396,10 @@ const CROSS_CHECKS: readonly ((config: Config) => string | null)[] = [
     shards.length > 0 && watchNamespaces.length > 0
       ? `${row('watchNamespaces')}\n  cannot be combined with ${flagOf('shards')}: shards choose their namespaces by label`
       : null,
+  ({ argocdKubeconfig, argocdDestinations }) =>
+    argocdKubeconfig !== '' && argocdDestinations.length === 0
+      ? `${row('argocdKubeconfig')}\n  needs ${flagOf('argocdDestinations')}, which says which Applications deploy to this cluster`
+      : null,
   ({ otlpInFlight, otlpMaxBody }) =>
     otlpInFlight >= otlpMaxBody
       ? null

@@ -11,6 +11,7 @@ import { systemClock } from '../base/instrumentation/system-clock.ts';
 import { createTracer, type DecisionTracer, noTracer } from '../base/instrumentation/trace.ts';
 import { BudgetLedger } from '../control/change/budget-ledger.ts';
 import { LongLists } from '../control/gather/long-lists.ts';
+import { withArgoHub } from '../control/gitops/argo-hub.ts';
 import type { GitHosts } from '../control/gitops/git-host.ts';
 import { createGitHosts } from '../control/gitops/hosts/listed-hosts.ts';
 import { actions as remedies } from '../control/healing/actions/index.ts';
@@ -111,6 +112,7 @@ const logReader =
   (from: LogPlace) =>
     readLogEnd({ request: async (request) => (await transport.request(request)).body }, from);
 
+/** The executor does not get Argo CD's hub, whose Applications cannot be suspended. */
 const createLoop = (
   { config, log, metrics, tracer, telemetry, verifier, notifications, fenced }: Parts,
   access: ClusterAccess,
@@ -125,7 +127,7 @@ const createLoop = (
   );
   const execution = new Executor(
     {
-      cluster,
+      cluster: withArgoHub(cluster, config.argocdDestinations),
       analysis,
       clock,
       leadership,
@@ -167,7 +169,7 @@ const createLoop = (
       clock,
       shard,
       state: watches.state,
-      cluster: backOffForbidden(cluster, clock),
+      cluster: withArgoHub(backOffForbidden(cluster, clock), config.argocdDestinations, access.hub),
       analysis,
       leadership,
       execution,
@@ -438,7 +440,7 @@ export const startOperator = async (
       await Promise.all([watches.stop(), running, telemetry.stop(), health.close()]);
       await Promise.all([events.stop(), notices.stop(), queries.close()]);
       await Promise.all([polling.stop(), tracer.stop()]);
-      await transport.close();
+      await Promise.all([transport.close(), access.hub?.close()]);
     },
   };
 };

@@ -47,7 +47,7 @@ export const optionalAddress = z
   .transform((text) => (text === '' ? null : text))
   .pipe(address.nullable());
 
-const list = z.string().transform((text) =>
+export const list = z.string().transform((text) =>
   text
     .split(',')
     .map((each) => each.trim())
@@ -86,7 +86,7 @@ export const namespaces = list.refine(
 );
 
 export const applications = list.refine(
-  (all) => all.every((name) => /^[a-z0-9][-a-z0-9]*\/[a-z0-9][-a-z0-9.]*$/.test(name)),
+  (all) => all.every((name) => /^[a-z0-9][-a-z0-9]*\/[a-z0-9*][-a-z0-9.*]*$/.test(name)),
   'must be a comma-separated list of NAMESPACE/NAME',
 );
 

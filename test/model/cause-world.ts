@@ -66,6 +66,7 @@ export class CauseWorld {
   /** For the operators that start from now on. */
   isTelemetryAuthenticated = false;
   argocdSuspendable: readonly string[] | undefined;
+  hub: ConstructorParameters<typeof OperatorLife>[0]['hub'];
   git: GitHosts | undefined;
   notifier: Notifier | undefined;
   metrics: Metrics | undefined;
@@ -244,6 +245,7 @@ export class CauseWorld {
       approvalsChanged: approvalsChangedOn(this.server),
       analysis,
       faults,
+      hub: this.hub,
       argocdSuspendable: this.argocdSuspendable,
       isTelemetryAuthenticated: this.isTelemetryAuthenticated,
       events: { emit: () => undefined },

@@ -12,6 +12,7 @@ import type { DecisionTracer } from '../../src/base/instrumentation/trace.ts';
 import { tracedPort } from '../../src/base/instrumentation/traced-port.ts';
 import { BudgetLedger } from '../../src/control/change/budget-ledger.ts';
 import { fencedPort } from '../../src/control/change/fence.ts';
+import { withArgoHub } from '../../src/control/gitops/argo-hub.ts';
 import type { GitHosts } from '../../src/control/gitops/git-host.ts';
 import { actions as remedies } from '../../src/control/healing/actions/index.ts';
 import { Executor } from '../../src/control/healing/execute/executor.ts';
@@ -58,6 +59,8 @@ export interface LifeOptions {
   readonly resourceMetricsIntervalMs: number;
   readonly isTelemetryAuthenticated?: boolean;
   /** With it, even empty, the operator looks for the source of a release. */
+  /** Another cluster with Argo CD, which calls this one `east`. */
+  readonly hub?: ClusterPort | undefined;
   readonly argocdSuspendable?: readonly string[] | undefined;
   readonly git?: GitHosts | undefined;
   /** Missing: all. */
@@ -140,7 +143,7 @@ export class OperatorLife {
         log: silentLog,
         state,
         cluster: fencedPort({
-          cluster: parts.cluster,
+          cluster: withArgoHub(parts.cluster, options.hub ? ['east'] : [], options.hub),
           leadership,
           epoch: options.epoch,
           clock,

@@ -145,6 +145,8 @@ gitops:
   argocd:
     namespace: argocd
     suspendable: []
+    destinations: []
+    existingSecret: ""
 checkpoint:
   enabled: true
   interval: 2m

@@ -105,6 +105,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | 
 {{- with .Values.notices.existingSecret }}{{ $mounts = append $mounts (dict "volume" "notices" "secret" . "folder" "notices") }}{{ end -}}
 {{- with .Values.quorum.existingSecret }}{{ $mounts = append $mounts (dict "volume" "quorum" "secret" . "folder" "quorum") }}{{ end -}}
 {{- with .Values.gitops.existingSecret }}{{ $mounts = append $mounts (dict "volume" "git" "secret" . "folder" "git") }}{{ end -}}
+{{- with .Values.gitops.argocd.existingSecret }}{{ $mounts = append $mounts (dict "volume" "argocd" "secret" . "folder" "argocd") }}{{ end -}}
 {{- with .Values.prometheus.existingSecret }}{{ $mounts = append $mounts (dict "volume" "prometheus" "secret" . "folder" "prometheus") }}{{ end -}}
 {{- with .Values.alertmanager.existingSecret }}{{ $mounts = append $mounts (dict "volume" "alertmanager" "secret" . "folder" "alertmanager") }}{{ end -}}
 {{- if .Values.console.enabled }}{{ $mounts = append $mounts (dict "volume" "query-tls" "secret" (include "homeostat.queryTLSSecret" .) "folder" "query-tls") }}{{ end -}}
@@ -135,6 +136,9 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | 
 {{- /* What the schema cannot say: settings that contradict each other. */ -}}
 {{- define "homeostat.checks" -}}
 {{- include "homeostat.shardChecks" . -}}
+{{- if and .Values.gitops.argocd.existingSecret (not .Values.gitops.argocd.destinations) -}}
+{{- fail "gitops.argocd.existingSecret needs gitops.argocd.destinations: the name or address by which Argo CD knows this cluster" -}}
+{{- end -}}
 {{- $variables := list "HOMEOSTAT_POD_NAME" "HOMEOSTAT_POD_IP" -}}
 {{- range .Values.extraEnv -}}
 {{- if has .name $variables -}}

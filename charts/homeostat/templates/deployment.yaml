@@ -129,6 +129,12 @@ spec:
             {{- with .Values.gitops.argocd.suspendable }}
             - --argocd-suspendable={{ join "," . }}
             {{- end }}
+            {{- with .Values.gitops.argocd.destinations }}
+            - {{ printf "--argocd-destinations=%s" (join "," .) | quote }}
+            {{- end }}
+            {{- if .Values.gitops.argocd.existingSecret }}
+            - --argocd-kubeconfig=/etc/homeostat/argocd/kubeconfig
+            {{- end }}
             {{- with compact .Values.platform.kinds }}
             - --platform-kinds={{ join "," . }}
             {{- end }}

@@ -2,7 +2,8 @@
 {{- /*
   Lets a rollback suspend the listed Argo CD Applications. RBAC can only allow patching them whole, which would let the
   operator deploy anything. The admission policy leaves it two changes: to remove `automated` while it adds its own
-  annotation, and to restore `automated` while it removes the last of them.
+  annotation, and to restore `automated` while it removes the last of them, which a parent may have erased already.
+  RBAC has no patterns either, so the policy checks those.
 */ -}}
 {{- if .Values.gitops.argocd.suspendable }}
 {{- $cluster := printf "%s-%s-suspend" .Release.Namespace (include "homeostat.name" .) -}}
@@ -10,6 +11,9 @@
 {{- $labels := include "homeostat.labels" . -}}
 {{- $names := dict -}}
 {{- range .Values.gitops.argocd.suspendable }}
+{{- if not (regexMatch "^[a-z0-9][-a-z0-9]*/[a-z0-9*][-a-z0-9.*]*$" .) }}
+{{- fail (printf "gitops.argocd.suspendable has %q: write NAMESPACE/NAME, with * only in the name" .) }}
+{{- end }}
 {{- $parts := splitList "/" . }}
 {{- $_ := set $names (first $parts) (append (get $names (first $parts) | default list) (last $parts)) }}
 {{- end }}
@@ -23,8 +27,16 @@ metadata:
 rules:
   - apiGroups: [argoproj.io]
     resources: [applications]
+    {{- if contains "*" (join "," $applications) }}
+    verbs: [get, list, patch]
+    {{- else }}
     resourceNames: {{ uniq $applications | toJson }}
     verbs: [get, patch]
+    {{- end }}
+  # Whether the parent of an Application would undo its suspension.
+  - apiGroups: [argoproj.io]
+    resources: [applicationsets]
+    verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -74,10 +86,14 @@ spec:
       expression: variables.notes.exists(k, k.startsWith('suspended.homeostat.dev/'))
     - name: wasHeld
       expression: variables.notesBefore.exists(k, k.startsWith('suspended.homeostat.dev/'))
+    - name: hasParent
+      expression: >-
+        'ownerReferences' in variables.metaBefore || 'argocd.argoproj.io/tracking-id' in variables.notesBefore
+        || ['argocd.argoproj.io/instance', 'app.kubernetes.io/instance'].exists(k, k in variables.metaBefore.?labels.orValue({}))
     - name: isSwitched
       expression: >-
         'automated' in variables.sync
-        ? !('automated' in variables.syncBefore) && variables.wasHeld && !variables.isHeld
+        ? !('automated' in variables.syncBefore) && (variables.wasHeld || variables.hasParent) && !variables.isHeld
         : variables.isHeld
     - name: refused
       expression: >-
@@ -90,6 +106,13 @@ spec:
     - expression: variables.refused.size() == 0
       reason: Forbidden
       messageExpression: "'Homeostat may not change these parts of an Application: ' + variables.refused.join(', ')"
+    {{- range $namespace, $applications := $names }}
+    {{- if contains "*" (join "," $applications) }}
+    - expression: request.namespace != '{{ $namespace }}' || request.name.matches('^({{ join "|" $applications | replace "." "[.]" | replace "*" ".*" }})$')
+      reason: Forbidden
+      message: Homeostat may change only the Applications in gitops.argocd.suspendable
+    {{- end }}
+    {{- end }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

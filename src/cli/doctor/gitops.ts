@@ -91,7 +91,7 @@ export const gitops: Check = async ({ cluster }) => {
   });
 };
 
-/** Only the operator knows the listed repositories, so this repeats the condition `FixRecognizable`. */
+/** Only the operator knows the listed repositories and Applications, so this repeats the conditions of `git: Suspend`. */
 export const unlistedRepositories: Check = async ({ cluster }) => {
   const lists = await Promise.all(
     [KINDS.clusterPolicies, KINDS.policies].map((type) => cluster.list({ type })),
@@ -100,8 +100,10 @@ export const unlistedRepositories: Check = async ({ cluster }) => {
     .flatMap(({ items }) => items)
     .flatMap((policy) => {
       const { namespace, name } = policy.metadata;
-      const message = textAt(conditionOf(policy, 'FixRecognizable'), 'message');
-      return message ? { policy: namespace ? `${namespace}/${name}` : name, message } : [];
+      return ['FixRecognizable', 'Suspendable'].flatMap((type) => {
+        const message = textAt(conditionOf(policy, type), 'message');
+        return message ? { policy: namespace ? `${namespace}/${name}` : name, message } : [];
+      });
     });
   return [...Map.groupBy(warnings, ({ message }) => message)].map(([message, same]) => ({
     state: 'warning',

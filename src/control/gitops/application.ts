@@ -46,12 +46,26 @@ export const placeOf = ({ kind, namespace, name }: GitOpsName): Place => ({
 });
 
 /** Names an object in a message, such as `Kustomization flux-system/shop`. */
-export const nameOf = ({ kind, namespace, name }: GitOpsName): string =>
+export const nameOf = ({ kind, namespace, name }: GitOpsName<string>): string =>
   `${kind} ${namespace}/${name}`;
 
 /** Returns whether a name that a user wrote can be part of a request's path. */
-export const isValidName = ({ namespace, name }: GitOpsName): boolean =>
+export const isValidName = ({ namespace, name }: GitOpsName<string>): boolean =>
   [namespace, name].every((each) => objectNameSchema.safeParse(each).success);
+
+/** @param patterns as `NAMESPACE/NAME`, where `*` in the name stands for any characters */
+export const isAmong = (
+  patterns: readonly string[],
+  { namespace, name }: Omit<GitOpsName, 'kind'>,
+): boolean =>
+  patterns.some((each) =>
+    new RegExp(`^${each.replaceAll('.', '[.]').replaceAll('*', '.*')}$`).test(
+      `${namespace}/${name}`,
+    ),
+  );
+
+/** Argo CD's name for the cluster in which it runs. */
+export const IN_CLUSTER = 'in-cluster';
 
 type Candidate = GitOpsName<ApplicationRef['kind']>;
 
@@ -119,7 +133,7 @@ export const lists = ({ kind }: Candidate, raw: unknown, object: unknown): boole
 /** Another cluster may have an object of the same name. */
 const isLocal = ({ kind }: Candidate, raw: unknown): boolean =>
   kind === 'Application'
-    ? textAt(raw, 'spec', 'destination', 'name') === 'in-cluster' ||
+    ? textAt(raw, 'spec', 'destination', 'name') === IN_CLUSTER ||
       /^https:\/\/kubernetes\.default\.svc(\.cluster\.local)?(:443)?\/?$/.test(
         textAt(raw, 'spec', 'destination', 'server'),
       )
@@ -159,6 +173,8 @@ export const readApplication = async (
     const fact = await readIfPermitted(ports, place);
     if (fact.kind === 'unknown') return fact;
     read[name] = fact.value;
+    // The next candidate may be in another cluster, which need not answer.
+    if (typeof applicationOf(object, read, argocdNamespace) !== 'string') break;
   }
   return known(applicationOf(object, read, argocdNamespace), ports.clock.wallMs(), 'GET');
 };

@@ -13,6 +13,11 @@ const selects = (rule: unknown, object: unknown): boolean => {
   );
 };
 
+/** @param field a path below `spec`, such as `syncPolicy/automated` */
+export const ignoresField = (rule: unknown, field: string): boolean =>
+  listAt(rule, 'jsonPointers').includes(`/spec/${field}`) ||
+  listAt(rule, 'jqPathExpressions').includes(`.spec.${field.replaceAll('/', '.')}`);
+
 /**
  * Returns whether the Application neither reverts a field of `spec` nor resets it in a sync: `ignoreDifferences` does
  * the first, and only `RespectIgnoreDifferences` the second. A rule counts if it names the field as a plain path;
@@ -23,8 +28,5 @@ export const leavesFieldAlone = (application: unknown, object: unknown, field: s
     'RespectIgnoreDifferences=true',
   ) &&
   listAt(application, 'spec', 'ignoreDifferences').some(
-    (rule) =>
-      selects(rule, object) &&
-      (listAt(rule, 'jsonPointers').includes(`/spec/${field}`) ||
-        listAt(rule, 'jqPathExpressions').includes(`.spec.${field}`)),
+    (rule) => selects(rule, object) && ignoresField(rule, field),
   );

@@ -86,9 +86,18 @@ export const automationText = ({
   return automation && texts[automation.tool];
 };
 
+/** Says how to find and undo a commit with `argocd`, which works wherever Argo CD runs; empty without a name. */
+export const trackedText = (name: string | undefined, prefix = ''): string =>
+  name === undefined
+    ? ''
+    : `${prefix}Find the commit of Application ${name} with \`argocd app history ${name}\`, and after the revert run \`argocd app sync ${name}\``;
+
 /** Lists what a user must know before reverting, as sentences. */
 export const adviceOf = (
-  source: Pick<IncidentSource, 'automation' | 'hydrated' | 'isShared' | 'revert' | 'files'>,
+  source: Pick<
+    IncidentSource,
+    'automation' | 'hydrated' | 'isShared' | 'revert' | 'files' | 'trackedBy'
+  >,
 ): readonly string[] => {
   const { hydrated, isShared, revert } = source;
   const shared =
@@ -96,6 +105,7 @@ export const adviceOf = (
     (isShared && revert === undefined && 'the application also deploys the workloads of others');
   return [
     automationText(source),
+    source.trackedBy && `${trackedText(source.trackedBy)}.`,
     hydrated &&
       `Make the change in the dry source, not in branch ${hydrated.branch}: Argo CD's source hydrator overwrites that.`,
     shared && `Undo only this workload's change by hand, because ${shared}.`,
@@ -110,10 +120,13 @@ export const patchCommand = ({ patch }: GitRelease): string | undefined =>
 export const applicationText = ({
   application,
   parent,
-}: Pick<GitRelease, 'application' | 'parent'>): string =>
-  [application, parent]
-    .flatMap((ref) => (ref === undefined ? [] : [`${ref.kind} ${ref.namespace}/${ref.name}`]))
-    .join(', applied by ');
+  trackedBy,
+}: Pick<GitRelease, 'application' | 'parent' | 'trackedBy'>): string =>
+  trackedBy
+    ? `Application ${trackedBy}`
+    : [application, parent]
+        .flatMap((ref) => (ref === undefined ? [] : [`${ref.kind} ${ref.namespace}/${ref.name}`]))
+        .join(', applied by ');
 
 /** Names the repository, branch and directory; empty if they are unknown. */
 export const locationText = ({

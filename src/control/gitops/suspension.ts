@@ -7,7 +7,9 @@
  *
  * An Application loses `spec.syncPolicy.automated`, which every version of Argo CD understands and which keeps its sync
  * status current. Each HealingAction adds an annotation of its own with the removed value, and the last restores it.
+ * A parent may erase these annotations, so under one the HealingActions stand in for them.
  */
+import type { HealingAction } from '../../api/healing-action.ts';
 import type { GitDeploy } from '../../api/incident-source.ts';
 import type { Suspension } from '../../api/suspension.ts';
 import type { ObjectName } from '../../base/domain/change.ts';
@@ -34,16 +36,36 @@ export const AUTOMATED = ['spec', 'syncPolicy', 'automated'] as const;
 /** One HealingAction's share in a suspension. */
 export interface Hold extends Pick<Suspension, 'object' | 'label' | 'previous' | 'others'> {
   readonly action: { readonly namespace: string; readonly name: string };
+  /** It counts without its annotation, which a parent may have erased. */
+  readonly isRecorded?: boolean;
+  /** So does another hold on the same Application. */
+  readonly isJoined?: boolean;
+  /** The parent has undone it. If automated sync is off again, that is a user's choice. */
+  readonly isLost?: boolean;
 }
 
 /** The hold that a HealingAction has recorded. */
 export const holdOf = (
-  { metadata }: { readonly metadata: Hold['action'] },
+  { metadata, status }: { readonly metadata: Hold['action'] } & Pick<HealingAction, 'status'>,
   suspension: Suspension,
 ): Hold => ({
   ...suspension,
   action: { namespace: metadata.namespace, name: metadata.name },
+  ...(suspension.parent && {
+    // While the action runs, the outcome of its first write may be unknown.
+    isRecorded: (status?.finishedAt ? status.doneAt : status?.steps)?.[0] !== undefined,
+    isLost: status?.suspension?.reason === 'RestoredByParent',
+  }),
 });
+
+/** Returns the holds under a parent that have not begun to end. */
+export const recordedHolds = (records: readonly HealingAction[]): readonly Hold[] =>
+  records.flatMap((record) => {
+    const { spec, status } = record;
+    if (!spec.suspension?.parent || status?.suspension?.reason !== undefined) return [];
+    const hold = holdOf(record, spec.suspension);
+    return hold.isRecorded ? hold : [];
+  });
 
 /** Divides a hold into one for each object, in the order of the writes: configuration comes before its readers. */
 export const partsOf = ({ others = [], ...first }: Hold): readonly Hold[] => [
@@ -101,10 +123,17 @@ const notesOf = (application: unknown): readonly (readonly [string, string])[] =
  * Returns the annotation that a HealingAction of a namespace adds to an Application; `null` if automated sync is off
  * by a user's choice, so that there is nothing to suspend and nothing to resume.
  */
-export const noteFor = (application: unknown, namespace: string): string | null => {
+export const noteFor = (
+  application: unknown,
+  namespace: string,
+  recorded: readonly Hold[],
+): string | null => {
   const automated = at(application, ...AUTOMATED) ?? null;
   if (automated === null) {
-    const shared = parseJson(notesOf(application)[0]?.[1]);
+    const other = recorded.find(
+      ({ object }) => object.uid === textAt(application, 'metadata', 'uid'),
+    );
+    const shared = parseJson(notesOf(application)[0]?.[1] ?? other?.previous);
     return shared instanceof Object ? JSON.stringify({ ...shared, namespace }) : null;
   }
   if (at(automated, 'enabled') === false) return null;
@@ -161,14 +190,18 @@ const isMarked = ({ object, action }: Hold, raw: unknown): boolean =>
 
 /** Returns whether a hold is in effect. It is not if a user has changed the switch, or has removed our marker. */
 export const isInEffect = (hold: Hold, raw: unknown): boolean =>
-  isMarked(hold, raw) &&
+  !hold.isLost &&
+  (isMarked(hold, raw) ||
+    (hold.isRecorded === true && hold.object.uid === textAt(raw, 'metadata', 'uid'))) &&
   (hold.object.kind === 'Application'
     ? at(raw, ...AUTOMATED) === undefined
     : isDisabled(labelsOf(raw)[hold.label ?? '']));
 
 /** Returns whether other HealingActions keep an Application suspended too. */
 export const isShared = (hold: Hold, raw: unknown): boolean =>
-  isInEffect(hold, raw) && holdsOn(hold.object.kind, raw).length > 1;
+  isInEffect(hold, raw) &&
+  (hold.isJoined === true ||
+    holdsOn(hold.object.kind, raw).some(({ action }) => action.name !== hold.action.name));
 
 const removal = (hold: Hold, restores: boolean): { metadata: object; spec?: object } => {
   const { object, action, label = '', previous } = hold;
@@ -185,7 +218,7 @@ const removal = (hold: Hold, restores: boolean): { metadata: object; spec?: obje
 
 /** The merge patch that ends a hold on exactly this version of the object; `null` if nothing of it is left. */
 export const resumePatch = (hold: Hold, raw: unknown): object | null => {
-  if (!isMarked(hold, raw)) return null;
+  if (!isMarked(hold, raw) && !isInEffect(hold, raw)) return null;
   const patch = removal(hold, isInEffect(hold, raw) && !isShared(hold, raw));
   const resourceVersion = textAt(raw, 'metadata', 'resourceVersion');
   return { ...patch, metadata: { ...patch.metadata, resourceVersion } };

@@ -64,6 +64,10 @@ export const refused = ({ until, remedy, ...refusal }: Refusal) => ({
 export const isHandedOver = (status: Partial<IncidentStatus> | undefined): boolean =>
   status?.state === 'Escalated' && status.closedAt !== undefined;
 
+/** The suspension controller makes and ends these escalations. */
+export const isOfSuspension = (reason: string | undefined): boolean =>
+  reason === 'SuspensionOverdue' || reason === 'RestoredByParent';
+
 /** Returns whether an escalation outlasts the refusal that caused it. One that asks for a manual fix ends with that. */
 export const isGivenUp = (status: Partial<IncidentStatus> | undefined): boolean =>
   isHandedOver(status) && status?.manualStep === undefined && !isLeftToUser(status?.reason);

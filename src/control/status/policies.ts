@@ -26,7 +26,7 @@ import { modeOf, type OperatorSettings } from '../change/watched-facts.ts';
 import { population } from '../gather/population.ts';
 import type { Decisions } from '../healing/plan/decisions.ts';
 import { maySuspend } from '../healing/suspension/baselines.ts';
-import { UnlistedSources } from '../healing/suspension/unlisted-sources.ts';
+import { type ArgoOptions, UnlistedSources } from '../healing/suspension/unlisted-sources.ts';
 import type { QuorumController } from '../quorum/controller.ts';
 import { effectiveMode } from '../safety/effective-mode.ts';
 import { scalingCondition } from '../scaling/condition.ts';
@@ -135,7 +135,7 @@ export class PolicyStatuses {
 
   constructor(
     ports: StatusPorts,
-    options: OperatorSettings & { readonly argocdNamespace?: string },
+    options: OperatorSettings & ArgoOptions,
     parts: {
       readonly decisions: Decisions;
       readonly coverage: CoveragePoll;
@@ -146,7 +146,7 @@ export class PolicyStatuses {
   ) {
     this.#ports = ports;
     this.#writer = new PolicyStatusWriter(ports);
-    this.#unlisted = new UnlistedSources(ports, options.argocdNamespace);
+    this.#unlisted = new UnlistedSources(ports, options);
     this.#options = options;
     this.#decisions = parts.decisions;
     this.#coverage = parts.coverage;
@@ -244,8 +244,8 @@ export class PolicyStatuses {
     const { policy } = watched;
     const missing = (await this.#ports.permissions?.missingFor(policy)) ?? [];
     const support = await this.#ports.features?.conditionFor(policy);
-    const gitFix = maySuspend(policy) ? await this.#unlisted.conditionFor(watched) : undefined;
-    const status = this.#statusOf(watched, missing, { support, gitFix });
+    const git = maySuspend(policy) ? await this.#unlisted.conditionsFor(watched) : undefined;
+    const status = this.#statusOf(watched, missing, { support, ...git });
     if (policy.cluster === undefined) return { untilMs: await this.#writer.write(policy, status) };
     const { namespace } = policy.metadata;
     const overridden = this.#ports.state.allWorkloads(namespace).flatMap((workload) => {
@@ -322,7 +322,7 @@ export class PolicyStatuses {
   #statusOf(
     { policy, targets, overLimit }: WatchedPolicy,
     missing: readonly string[],
-    conditions: Pick<PolicyStatusInput, 'support' | 'gitFix'>,
+    conditions: Pick<PolicyStatusInput, 'support' | 'gitFix' | 'gitParent'>,
   ): HealingPolicyStatus {
     const { state, clock, denials, isForActing } = this.#ports;
     const records = state.actions(policy.metadata.namespace);

@@ -80,6 +80,7 @@ export interface PolicyStatusInput {
   readonly support?: ConditionResult | undefined;
   /** Set if `git: Suspend` would not recognize a fix. */
   readonly gitFix?: ConditionResult | undefined;
+  readonly gitParent?: ConditionResult | undefined;
   /** The result of the model checker; absent where none runs. */
   readonly verified?: ConditionResult | undefined;
   readonly holds?: readonly Charge[];
@@ -298,8 +299,7 @@ const conditionsOf = (input: PolicyStatusInput): readonly ConditionResult[] => {
     },
     ...permittedToAct(input),
     ...stateConditions(policy, input.stores ?? []),
-    ...(input.support === undefined ? [] : [input.support]),
-    ...(input.gitFix === undefined ? [] : [input.gitFix]),
+    ...[input.support, input.gitFix, input.gitParent].flatMap((each) => each ?? []),
     ...(CONCERNS.heals(policy) ? [refusalCondition(input), dataCondition(input)] : []),
     ...(CONCERNS.scales(policy) ? [scalingCondition(input.scaled ?? [])] : []),
     ...(input.groups === undefined ? [] : [input.groups]),

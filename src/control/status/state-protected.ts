@@ -36,9 +36,11 @@ export const stateConditions = (
   return [{ type: STATE_PROTECTED, holds: false, reason: 'StatefulTargets', message }];
 };
 
-/** The API server refuses a status with too many conditions, and these two are only advice. */
-export const withinLimit = (conditions: readonly Condition[]): Condition[] =>
-  conditions.filter(
-    ({ type }) =>
-      ![STATE_PROTECTED, 'FixRecognizable'].includes(type) || conditions.length <= MAX_CONDITIONS,
-  );
+const ADVICE = ['Suspendable', STATE_PROTECTED, 'FixRecognizable'];
+
+/** The API server refuses a status with too many conditions, so as much advice is dropped as needed, in that order. */
+export const withinLimit = (conditions: readonly Condition[]): Condition[] => {
+  const present = ADVICE.filter((type) => conditions.some((each) => each.type === type));
+  const dropped = present.slice(0, Math.max(0, conditions.length - MAX_CONDITIONS));
+  return conditions.filter(({ type }) => !dropped.includes(type));
+};

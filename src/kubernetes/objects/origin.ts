@@ -56,3 +56,10 @@ export const originOf = (raw: unknown, manager?: string): Origin | undefined => 
     ? { kind, namespace, name, ...(chart && { chart }) }
     : undefined;
 };
+
+/** The Application that an object names, as `argocd` takes it. It may be in another cluster. */
+export const argoNameOf = (raw: unknown): string | undefined => {
+  const { kind, namespace, name } = originOf(raw) ?? {};
+  if (kind !== 'Application') return undefined;
+  return namespace === ARGOCD ? name : `${namespace}/${name}`;
+};

@@ -317,12 +317,20 @@ const BULK: Readonly<Record<string, Unread>> = {
 export const bulkOf = ({ group, resource }: Collection): Unread =>
   BULK[`${group}/${resource}`] ?? { metadata: META };
 
+/** Its status lists every resource twice, and ten earlier deploys. */
+const trimmedApplication = (raw: object): Fields => {
+  const { resources: _resources, history: _history, ...status } = Object(at(raw, 'status'));
+  const operationState = pick(status.operationState, 'phase', 'message', 'finishedAt');
+  return { ...raw, status: { ...status, operationState } };
+};
+
 const TRIMMERS: Readonly<Record<string, (raw: object) => Fields>> = {
   '/nodes': trimmedNode,
   '/pods': trimmedPod,
   '/services': (raw) => ({ ...raw, metadata: trimmedMeta(raw) }),
   ...ofWorkloads(trimmedOwner),
   'apps/replicasets': trimmedOwner,
+  'argoproj.io/applications': trimmedApplication,
   'homeostat.dev/invariantspecs': trimmedInvariant,
 };
 

@@ -17,6 +17,7 @@ import type { NamespaceQueue } from '../../base/domain/namespace-queue.ts';
 import { oncePer } from '../../base/domain/once-per.ts';
 import { namespaceQueue, serveTasks, stackOf, type Task } from '../../base/domain/tasks.ts';
 import { approvalTasks } from '../../control/change/approval/status.ts';
+import { recordedHolds } from '../../control/gitops/suspension.ts';
 import { HealthyVersions } from '../../control/healing/actions/revert/healthy-versions.ts';
 import { returnedValueTasks } from '../../control/healing/actions/revert/returned-values.ts';
 import { SavedDeploys } from '../../control/healing/actions/revert/saved-deploys.ts';
@@ -163,8 +164,13 @@ export class Loop {
   readonly platformCause = (uid: string): string | undefined => this.#platform.causeOf(uid);
 
   /** Returns what an Incident has recorded about its release in Git. */
-  readonly inGit = (namespace: string, name: string): ActionFacts['inGit'] =>
-    this.#ports.state.incidents(namespace).find(({ metadata }) => metadata.name === name)?.status;
+  readonly inGit = (namespace: string, name: string): ActionFacts['inGit'] => {
+    const { state } = this.#ports;
+    const status = state
+      .incidents(namespace)
+      .find(({ metadata }) => metadata.name === name)?.status;
+    return status && { ...status, holds: recordedHolds(state.actions()) };
+  };
 
   constructor(world: Omit<LoopPorts, 'group'>, options: LoopOptions) {
     const ports = { ...world, group: this.group };

@@ -8,6 +8,7 @@ import { silentLog } from '../../rig/silent-log.ts';
 import { type Json, noteWrite } from '../../soak/cluster/objects.ts';
 import { BAD, GOOD, MAPS, ours, RevertStage, SERVICES } from '../loop/revert-stage.ts';
 import { type Change, GitTool } from './git-tool.ts';
+import { addParent } from './parent-model.ts';
 
 type Kind = ConstructorParameters<typeof GitTool>[1];
 
@@ -212,3 +213,23 @@ it.each([
     undefined,
   ]);
 });
+
+it.each([false, true])(
+  'reverts under an ApplicationSet, unless that restores the sync: %s',
+  async (restores) => {
+    const { stage, tool, push, stateAfter } = await deployed('Application', SUSPEND);
+    const place = { namespace: 'shop', name: 'shop' };
+    addParent({ server: stage.server, place }, 'ApplicationSet').restores = restores;
+    tool.hasToken = true;
+    await push(SELECTOR);
+    await stage.decide();
+    await stage.run(12);
+    expect([stage.incident.reason, stage.incident.source.pullRequest.state, tool.applied]).toEqual([
+      restores ? 'RestoredByParent' : 'AwaitingRevert',
+      'Open',
+      ['Service'],
+    ]);
+    await stateAfter(FIRST);
+    expect([stage.action.suspension.state, tool.suspended]).toEqual(['Resumed', []]);
+  },
+);

@@ -32,8 +32,8 @@ it.each([
   expect([checks.includes(gitops), findings.map(({ state }) => state)]).toEqual([true, states]);
 });
 
-it('doctor repeats that a policy would recognize only a revert', async () => {
-  const conditions = [{ type: 'FixRecognizable', status: 'False', message: 'shop.git' }];
+it.each(['FixRecognizable', 'Suspendable'])('doctor repeats the condition %s', async (type) => {
+  const conditions = [{ type, status: 'False', message: 'shop.git' }];
   const object = { metadata: { namespace: 'shop', name: 'heal' }, status: { conditions } };
   const transport = new CannedTransport([{ in: 'healingpolicies', object }]);
   expect(JSON.parse((await say(transport, ['doctor', '-ojson'])).out)).toContainEqual({

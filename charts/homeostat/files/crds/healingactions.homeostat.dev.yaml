@@ -551,6 +551,32 @@ spec:
                         - name
                         - uid
                       description: The object whose reconciliation is suspended.
+                    parent:
+                      type: object
+                      properties:
+                        kind:
+                          type: string
+                          enum:
+                            - ApplicationSet
+                            - Application
+                          description: Its kind.
+                        namespace:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          description: Its namespace.
+                        name:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          description: Its name.
+                      required:
+                        - kind
+                        - namespace
+                        - name
+                      description: "Argo CD: what manages the Application, and ignores its automated sync settings."
                     others:
                       type: array
                       items:
@@ -1920,7 +1946,7 @@ spec:
                         - Overdue
                         - Resuming
                         - Resumed
-                      description: "Overdue: still suspended after `escalateAfter`. Resuming: recorded before the request that resumes is sent."
+                      description: "Overdue: still suspended after `escalateAfter`, or undone by the parent before Git is fixed. Resuming: recorded before the request that resumes is sent."
                     reason:
                       type: string
                       enum:
@@ -1928,6 +1954,7 @@ spec:
                         - Redeployed
                         - NotRolledBack
                         - ChangedByUser
+                        - RestoredByParent
                         - Uninstalled
                       description: Why the suspension ends.
                     message:

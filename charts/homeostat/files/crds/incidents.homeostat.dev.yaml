@@ -1919,6 +1919,10 @@ spec:
                         - name
                         - uid
                       description: The application that lists the workload among its resources.
+                    trackedBy:
+                      type: string
+                      maxLength: 507
+                      description: "Without `application`: the Argo CD Application that the workload's own labels or annotations name. It may be in another cluster."
                     parent:
                       type: object
                       properties:

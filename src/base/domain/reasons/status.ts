@@ -62,6 +62,8 @@ export const RESUME_REASONS = {
   NotRolledBack: 'The action ended before it restored anything, or was taken back.',
   ChangedByUser:
     "Somebody resumed reconciliation, removed the operator's marker, or deleted the object. Their change stays.",
+  RestoredByParent:
+    'An ApplicationSet or a parent Application has switched automated sync on again. Revert the release in Git.',
   Uninstalled: 'The operator was uninstalled.',
 } as const;
 
@@ -104,6 +106,8 @@ export const CONDITION_REASONS = {
     PermissionNeeded:
       '`PermittedToAct` is False: the policy works in Observe and DryRun, but Approve and Auto will need the permission that the message names.',
     NothingRefused: '`HealingRefused`: no guard refuses an action now.',
+    ParentRestoresSync:
+      '`Suspendable` is False: `git: Suspend` will be refused, because [the parent of an Application](gitops.md#applications-with-a-parent) would undo it. The message has the lines to add.',
     RevertOnly:
       '`FixRecognizable` is False: `git: Suspend` cannot read a source, so [only a plain revert](gitops.md#without-a-listed-repository) ends a suspension.',
     SuspensionRefused:

@@ -45,6 +45,7 @@ import type { ClaimUse } from '../../../kubernetes/objects/claims.ts';
 import type { JobFacts } from '../../../kubernetes/objects/job-facts.ts';
 import type { Place } from '../../gather/reads.ts';
 import type { SeenWorkload } from '../../gather/workloads.ts';
+import type { Hold } from '../../gitops/suspension.ts';
 import type { Objection } from '../../safety/gathered-facts.ts';
 import type { GuardInput } from '../../safety/guard.ts';
 import type { GuardedAction, Refusal } from '../../safety/guard-table.ts';
@@ -143,8 +144,10 @@ export interface ActionFacts<Params = unknown> {
   readonly argocd?:
     | { readonly namespace: string; readonly suspendable: readonly string[] }
     | undefined;
-  /** What the Incident has recorded about the release in Git. */
-  readonly inGit?: Pick<IncidentStatus, 'source' | 'gitBaseline'> | undefined;
+  /** What the Incident has recorded about the release in Git, and the holds that an Application may not show. */
+  readonly inGit?:
+    | (Pick<IncidentStatus, 'source' | 'gitBaseline'> & { readonly holds?: readonly Hold[] })
+    | undefined;
   /** For a revert: its values, and its objects as they are now. */
   readonly revert?: RevertFacts;
   /** For a revert: the facts of its further workloads. Its preconditions cover them all, and the guards run for each. */

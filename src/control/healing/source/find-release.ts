@@ -4,6 +4,7 @@ import type { IncidentChange } from '../../../api/incident-changes.ts';
 import type { IncidentSource } from '../../../api/incident-source.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { WorkloadFacts } from '../../../base/domain/healing.ts';
+import { argoNameOf } from '../../../kubernetes/objects/origin.ts';
 import { GIT_MANAGERS, gitToolOf } from '../../../kubernetes/objects/replica-owner.ts';
 import { type Place, type ReadPorts, readList, readObject } from '../../gather/reads.ts';
 import { readApplication } from '../../gitops/application.ts';
@@ -49,6 +50,16 @@ const templatesOf = ({ from, to, revisions }: RollbackPlan, query: ReleaseQuery)
   return { good, bad, firstMs: Math.min(...[bad, ...steps].map((each) => each.createdAtMs)) };
 };
 
+const unreadOrigin = (workload: unknown, missing: string): Origin => {
+  const trackedBy = argoNameOf(workload);
+  return trackedBy === undefined
+    ? { missing }
+    : {
+        trackedBy,
+        missing: `${missing}; if Argo CD runs outside this cluster, see the chart values \`gitops.argocd.destinations\` and \`gitops.argocd.existingSecret\``,
+      };
+};
+
 /** Returns whether a release also made another change, as when a ConfigMap comes with its checksum. */
 const hasMade = async (
   release: Origin & { readonly atMs: UnixMs },
@@ -91,7 +102,7 @@ export const findRelease = async (
   const { good, bad, firstMs } = templates;
   const originAt = async (fromMs: UnixMs, lastMs = fromMs): Promise<Origin> =>
     typeof application === 'string'
-      ? { missing: application }
+      ? unreadOrigin(raw.value, application)
       : readOrigin(
           ports,
           application,

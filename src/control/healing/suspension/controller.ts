@@ -21,16 +21,18 @@ import {
   isOpen,
   isSuspending,
   isTakenBack,
+  RECORDS,
   restoredAtMs,
 } from '../../../kubernetes/objects/healing-action.ts';
+import { parseHealingAction } from '../../../kubernetes/objects/parse-kinds.ts';
 import { readObject } from '../../gather/reads.ts';
 import { type BadTemplateAnswer, holdsBadTemplate } from '../../gitops/bad-template.ts';
-import { holdOf, partsOf, placeOf } from '../../gitops/suspension.ts';
-import { isHandedOver } from '../../incidents/status.ts';
+import { holdOf, partsOf, placeOf, recordedHolds } from '../../gitops/suspension.ts';
+import { isHandedOver, isOfSuspension } from '../../incidents/status.ts';
 import { IncidentWriter } from '../../incidents/writer.ts';
 import type { HealingPorts } from '../ports.ts';
 import { baselineTasks } from './baselines.ts';
-import { afterAnswer, isOverdue, type SuspensionFacts, withoutPurpose } from './decide.ts';
+import { afterAnswer, isOverdue, lossOf, type SuspensionFacts, withoutPurpose } from './decide.ts';
 import type { SuspensionScope } from './holds.ts';
 import { reportOrphans } from './orphans.ts';
 import { recordSuspension, resume, resumeFailure } from './resume.ts';
@@ -44,6 +46,12 @@ const isWritten = (record: HealingAction): boolean =>
   record.spec.intents.slice(record.status?.doneAt?.length).every(({ verb }) => verb === 'evict');
 
 const objectIn = (fact: Fact<unknown>): unknown => (fact.kind === 'known' ? fact.value : undefined);
+
+/** A suspension that its parent has undone has healed nothing, so its Incident ends only with the symptoms. */
+const reportsFor = (reason: SuspensionStatus['reason']) =>
+  reason === 'RestoredByParent'
+    ? ({ late: reason, ended: { state: 'Escalated' } } as const)
+    : ({ late: 'SuspensionOverdue', ended: { state: 'Resolved', outcome: 'Healed' } } as const);
 
 export class SuspensionController {
   readonly #ports: HealingPorts;
@@ -89,31 +97,31 @@ export class SuspensionController {
 
   /** Escalates the Incident, and resolves it again. Until then the root cause controller reports on it. */
   async #reportOnIncident(record: HealingAction): Promise<void> {
-    const { state, message, error } = record.status?.suspension ?? {};
+    const { state, message, error, reason } = record.status?.suspension ?? {};
     const incident = state === undefined || isOpen(record) ? undefined : this.#incidentOf(record);
     if (incident?.status === undefined) return;
-    const isOurs = incident.status.reason === 'SuspensionOverdue';
+    const isOurs = isOfSuspension(incident.status.reason);
     const isLate =
       state === 'Overdue' || (error !== undefined && isOverdue(record, this.#ports.clock.wallMs()));
-    if (isLate && (isOurs || !isHandedOver(incident.status))) {
-      const report = { state: 'Escalated', reason: 'SuspensionOverdue' } as const;
-      await this.#incidents.report(incident, { ...report, message: error ?? message });
-    }
-    if (state === 'Resumed' && isOurs)
+    const { late, ended } = reportsFor(reason);
+    if (isLate && (isOurs || !isHandedOver(incident.status)))
       await this.#incidents.report(incident, {
-        state: 'Resolved',
-        reason: 'Resumed',
-        outcome: 'Healed',
-        message,
+        state: 'Escalated',
+        reason: late,
+        message: error ?? message,
       });
+    if (state === 'Resumed' && isOurs)
+      await this.#incidents.report(incident, { ...ended, reason: 'Resumed', message });
   }
 
-  async #askGit(record: HealingAction): Promise<BadTemplateAnswer> {
+  async #askGit(record: HealingAction, isLost: boolean): Promise<BadTemplateAnswer> {
     const { source: release, gitBaseline: baseline } = this.#incidentOf(record)?.status ?? {};
     if (release === undefined)
       return { answer: 'Unknown', message: 'the Incident with the bad revision was deleted' };
     const workload = { ...record.spec.workload, namespace: record.metadata.namespace };
-    return holdsBadTemplate(this.#ports, { ...release, baseline }, workload, restoredAtMs(record));
+    // Once the sync is on again, being in sync may mean that the bad release is back.
+    const goodSinceMs = isLost ? null : restoredAtMs(record);
+    return holdsBadTemplate(this.#ports, { ...release, baseline }, workload, goodSinceMs);
   }
 
   async #reconcile(record: HealingAction, suspension: Suspension): Promise<void> {
@@ -134,6 +142,7 @@ export class SuspensionController {
       baseline,
       ...read,
       isTakenBack: isTakenBack(record, ports.state.actions(namespace)),
+      isJoined: recordedHolds(this.#sharing(record)).length > 0,
       nowMs: ports.clock.wallMs(),
     };
     const before = record.status?.suspension;
@@ -147,9 +156,34 @@ export class SuspensionController {
       );
       return;
     }
-    const next = withoutPurpose(facts) ?? afterAnswer(facts, await this.#askGit(record));
+    const next =
+      withoutPurpose(facts) ??
+      afterAnswer(facts, await this.#askGit(record, lossOf(facts) !== null));
     if (next.state === 'Resuming') await this.#resume(facts, next);
     else await this.#store(record, next);
+  }
+
+  /** The other HealingActions that are planned to suspend the same Application under a parent, or do so. */
+  #sharing({ metadata, spec: { suspension } }: HealingAction): readonly HealingAction[] {
+    return (suspension?.parent ? this.#ports.state.actions() : []).filter(
+      (each) =>
+        each.metadata.uid !== metadata.uid &&
+        each.spec.suspension?.object.uid === suspension?.object.uid &&
+        (isOpen(each) || isSuspending(each)),
+    );
+  }
+
+  /** Reads live, after this one is Resuming: from the cache, two that end together could each leave it to the other. `null`: unknown. */
+  async #isJoined(record: HealingAction): Promise<boolean | null> {
+    const reads = await Promise.all(
+      this.#sharing(record).map(({ metadata: { namespace, name } }) =>
+        readObject(this.#ports, { ...RECORDS, namespace, name }),
+      ),
+    );
+    if (reads.some(({ kind }) => kind === 'unknown')) return null;
+    return (
+      recordedHolds(reads.flatMap((each) => parseHealingAction(objectIn(each)) ?? [])).length > 0
+    );
   }
 
   async #resume(
@@ -158,8 +192,9 @@ export class SuspensionController {
   ): Promise<void> {
     const error = record.status?.suspension?.error;
     const stored = await this.#store(record, { ...next, ...(error && { error }) });
-    if (stored === null) return;
-    const hold = holdOf(record, suspension);
+    const isJoined = stored && (await this.#isJoined(record));
+    if (stored === null || isJoined === null) return;
+    const hold = { ...holdOf(record, suspension), isJoined };
     for (const [at, part] of partsOf(hold).entries()) {
       const reply = await resume(this.#ports, part, objects[at]);
       if (reply.kind === 'refused' && reply.status !== 409)

@@ -10,6 +10,7 @@ import {
   undoesDeploy,
 } from '../../../kubernetes/objects/healing-action.ts';
 import type { BadTemplateAnswer } from '../../gitops/bad-template.ts';
+import { restoredByParent } from '../../gitops/parent.ts';
 import {
   holdOf,
   isInEffect,
@@ -31,15 +32,24 @@ export interface SuspensionFacts {
   readonly workload: unknown;
   readonly baseline?: GitBaseline | undefined;
   readonly isTakenBack?: boolean;
+  readonly isJoined?: boolean;
   readonly nowMs: UnixMs;
 }
 
+/** Says that the parent has undone the suspension, which is final. */
+export const lossOf = ({ record, suspension, objects }: SuspensionFacts): string | null => {
+  const before = record.status?.suspension;
+  return before?.reason === 'RestoredByParent'
+    ? before.message
+    : restoredByParent(suspension, objects[0]);
+};
+
 const resuming = (
-  { record, suspension, objects }: SuspensionFacts,
+  { record, suspension, objects, isJoined = false }: SuspensionFacts,
   reason: NonNullable<SuspensionStatus['reason']>,
   why: string,
 ): SuspensionStatus => {
-  const outcome = isShared(holdOf(record, suspension), objects[0])
+  const outcome = isShared({ ...holdOf(record, suspension), isJoined }, objects[0])
     ? 'stays suspended only for another Incident'
     : 'is resumed';
   return { state: 'Resuming', reason, message: `${suspendedText(suspension)} ${outcome}: ${why}` };
@@ -53,6 +63,7 @@ export const withoutPurpose = (facts: SuspensionFacts): SuspensionStatus | null 
     isInEffect(each, objects[at]),
   );
   if (!isHeld && before?.state === 'Resuming') return before;
+  if (lossOf(facts) !== null) return null;
   if (restoredAtMs(record) === null)
     return resuming(facts, 'NotRolledBack', `the ${actionIdOf(record)} was not carried out`);
   if (facts.isTakenBack) return resuming(facts, 'NotRolledBack', 'the revert was taken back');
@@ -84,6 +95,18 @@ export const afterAnswer = (
 ): SuspensionStatus => {
   const { record, suspension, nowMs } = facts;
   const message = whole.slice(0, 1024);
+  const loss = lossOf(facts);
+  // Without self-heal, the bad release returns only with the next commit, so the Incident stays open.
+  // Nothing is held, so the deadline ends the wait for a fix that cannot be recognized.
+  if (loss !== null)
+    return answer === 'No' || (answer === 'Unknown' && isOverdue(record, nowMs))
+      ? {
+          state: 'Resuming',
+          reason: 'RestoredByParent',
+          message,
+          ...(revertedIn && { revertedIn }),
+        }
+      : { state: 'Overdue', reason: 'RestoredByParent', message: loss };
   if (answer === 'No')
     return { ...resuming(facts, 'FixedInGit', message), ...(revertedIn && { revertedIn }) };
   const what = suspendedText(suspension);

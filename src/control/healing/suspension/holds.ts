@@ -10,6 +10,7 @@ import { isSuspending, RECORDS } from '../../../kubernetes/objects/healing-actio
 import { parseHealingAction } from '../../../kubernetes/objects/parse-kinds.ts';
 import { listAt } from '../../../kubernetes/objects/raw-json.ts';
 import { type ReadPorts, readIfPermitted, readList, readObject } from '../../gather/reads.ts';
+import { isAmong } from '../../gitops/application.ts';
 import {
   collectionFor,
   type Hold,
@@ -42,13 +43,26 @@ export const readApplicationHolds = async (
 ): Promise<FoundHolds> => {
   const holds: Hold[] = [];
   const unread: string[] = [];
-  for (const [namespace = '', name = ''] of argocdSuspendable.map((each) => each.split('/'))) {
-    const read = await readIfPermitted(ports, placeOf({ kind: 'Application', namespace, name }));
+  // A pattern needs the list of its namespace.
+  const reads = new Set(argocdSuspendable.map((each) => each.replace(/\/.*\*.*/, '')));
+  for (const [namespace = '', name] of [...reads].map((each) => each.split('/'))) {
+    if (name !== undefined && reads.has(namespace)) continue;
+    const read = await readIfPermitted(ports, {
+      ...collectionFor('Application'),
+      namespace,
+      ...(name && { name }),
+    });
     if (read.kind === 'unknown') unread.push(read.missing);
-    else holds.push(...holdsOn('Application', read.value));
+    else
+      holds.push(
+        ...(name ? [read.value] : listAt(read.value, 'items')).flatMap((each) =>
+          holdsOn('Application', each),
+        ),
+      );
   }
-  const isOwn = ({ action }: Hold): boolean =>
-    watchNamespaces.length === 0 || watchNamespaces.includes(action.namespace);
+  const isOwn = ({ action, object }: Hold): boolean =>
+    isAmong(argocdSuspendable, object) &&
+    (watchNamespaces.length === 0 || watchNamespaces.includes(action.namespace));
   return { holds: holds.filter(isOwn), unread };
 };
 

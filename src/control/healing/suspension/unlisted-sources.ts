@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Warns a policy with `git: Suspend`, before any bad release, that a fix in Git would not be recognized. It asks no Git host. */
+/** Warns a policy with `git: Suspend`, before any bad release, of a fix in Git that would not be recognized, and of a parent that would undo the suspension. It asks no Git host. */
 
 import type { ConditionResult } from '../../../api/conditions.ts';
 import { actionOf } from '../../../api/healing-policy.ts';
@@ -9,9 +9,18 @@ import { isSuspendable } from '../../../base/domain/workload-kinds.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import { healableIn } from '../../../kubernetes/cache/targets.ts';
 import { at } from '../../../kubernetes/objects/raw-json.ts';
-import { applicationPlaces, nameOf, readApplication } from '../../gitops/application.ts';
+import { readIfPermitted } from '../../gather/reads.ts';
+import {
+  type Application,
+  applicationPlaces,
+  isAmong,
+  nameOf,
+  readApplication,
+} from '../../gitops/application.ts';
 import { readDesiredState } from '../../gitops/desired-state.ts';
-import type { HealingPorts } from '../ports.ts';
+import { parentPlaces, tolerantParent } from '../../gitops/parent.ts';
+import { noteFor } from '../../gitops/suspension.ts';
+import type { HealingOptions, HealingPorts } from '../ports.ts';
 
 export type SourcePorts = Pick<HealingPorts, 'clock' | 'cluster' | 'git'>;
 
@@ -22,9 +31,10 @@ const APPLICATIONS_AT_ONCE = 10;
 interface Checked {
   readonly atMs: MonoMs;
   readonly problems: readonly string[];
+  readonly parents: readonly string[];
 }
 
-const UNCHECKED: Checked = { atMs: -Number.MAX_SAFE_INTEGER, problems: [] };
+const UNCHECKED: Checked = { atMs: -Number.MAX_SAFE_INTEGER, problems: [], parents: [] };
 
 const objectOf = ({ ref, labels, annotations }: WorkloadFacts) => ({
   ...ref,
@@ -48,14 +58,32 @@ export const fixCondition = (
   };
 };
 
+/** Builds the condition `Suspendable`, which is absent unless it is False. */
+export const parentCondition = (parents: readonly string[]): ConditionResult | undefined =>
+  parents.length === 0
+    ? undefined
+    : {
+        type: 'Suspendable',
+        holds: false,
+        reason: 'ParentRestoresSync',
+        message: `a bad deploy will not be undone: ${[...new Set(parents)].sort().join('; ')}`,
+      };
+
+export type ArgoOptions = Pick<HealingOptions, 'argocdNamespace' | 'argocdSuspendable'>;
+
 /** Reads each application of such a policy at most once a minute. */
 export class UnlistedSources {
   readonly #ports: SourcePorts;
   readonly #argocdNamespace: string;
+  readonly #suspendable: readonly string[];
   /** By uid of the policy, and by the applications that a workload names. */
   readonly #checked = new Map<string, ReadonlyMap<string, Checked>>();
 
-  constructor(ports: SourcePorts, argocdNamespace = 'argocd') {
+  constructor(
+    ports: SourcePorts,
+    { argocdNamespace = 'argocd', argocdSuspendable = [] }: ArgoOptions,
+  ) {
+    this.#suspendable = argocdSuspendable;
     this.#ports = ports;
     this.#argocdNamespace = argocdNamespace;
   }
@@ -66,7 +94,10 @@ export class UnlistedSources {
   }
 
   /** To be called for a policy with `git: Suspend`. */
-  async conditionFor({ policy, targets }: WatchedPolicy): Promise<ConditionResult | undefined> {
+  async conditionsFor({
+    policy,
+    targets,
+  }: WatchedPolicy): Promise<Record<'gitFix' | 'gitParent', ConditionResult | undefined>> {
     const keyOf = (workload: WorkloadFacts): string =>
       Object.keys(applicationPlaces(objectOf(workload), this.#argocdNamespace)).join();
     const suspendable = healableIn(targets).filter(({ ref }) => isSuspendable(ref.kind));
@@ -78,23 +109,52 @@ export class UnlistedSources {
     const atMs = this.#ports.clock.monoMs();
     for (const { key, workload, last } of oldestFirst.slice(0, APPLICATIONS_AT_ONCE)) {
       if (atMs - last.atMs >= MAX_AGE_MS)
-        checked.set(key, { atMs, problems: (await this.#problemsOf(workload)) ?? last.problems });
+        checked.set(key, await this.#check(workload, { ...last, atMs }));
     }
     this.#checked.set(policy.metadata.uid, checked);
-    return fixCondition(
+    const gitFix = fixCondition(
       [...checked.values()].flatMap(({ problems }) => problems),
       policy.spec.actions.some((step) => at(actionOf(step).params, 'requireRecognizableFix')),
     );
+    return {
+      gitFix,
+      gitParent: parentCondition([...checked.values()].flatMap(({ parents }) => parents)),
+    };
   }
 
-  /** Returns `null` if the application cannot be read now. */
-  async #problemsOf(workload: WorkloadFacts): Promise<readonly string[] | null> {
+  /** What cannot be read now keeps its last result. */
+  async #check(workload: WorkloadFacts, last: Checked): Promise<Checked> {
+    const found = await readApplication(this.#ports, objectOf(workload), this.#argocdNamespace);
+    if (found.kind === 'unknown') return last;
+    if (typeof found.value === 'string') return { ...UNCHECKED, atMs: last.atMs };
+    return {
+      atMs: last.atMs,
+      problems: (await this.#problemsOf(found.value, workload)) ?? last.problems,
+      parents: (await this.#parentsOf(found.value)) ?? last.parents,
+    };
+  }
+
+  async #parentsOf(application: Application): Promise<readonly string[] | null> {
+    const { kind, raw } = application;
+    const isWanted = kind === 'Application' && isAmong(this.#suspendable, application);
+    if (!isWanted || noteFor(raw, '', []) === null) return [];
+    const read: Record<string, unknown> = {};
+    for (const [name, place] of Object.entries(parentPlaces(raw, this.#argocdNamespace))) {
+      const fact = await readIfPermitted(this.#ports, place);
+      if (fact.kind === 'unknown') return null;
+      read[name] = fact.value;
+    }
+    const parent = tolerantParent(raw, read, this.#argocdNamespace);
+    return typeof parent === 'string' ? [parent] : [];
+  }
+
+  async #problemsOf(
+    application: Application,
+    workload: WorkloadFacts,
+  ): Promise<readonly string[] | null> {
     const ports = this.#ports;
-    const found = await readApplication(ports, objectOf(workload), this.#argocdNamespace);
-    if (found.kind === 'unknown') return null;
-    const application = found.value;
     // Any upgrade ends the suspension of a HelmRelease.
-    if (typeof application === 'string' || application.kind === 'HelmRelease') return [];
+    if (application.kind === 'HelmRelease') return [];
     const state = await readDesiredState(ports, { application }, workload.ref);
     if (state === null) return null;
     if (state.sources.length === 0)

@@ -11,7 +11,10 @@ import type { Condition } from '../../../../src/api/scalars.ts';
 import { COVERAGE_SIGNALS, COVERAGE_STATES } from '../../../../src/base/domain/coverage.ts';
 import { QUORUM_VERDICTS } from '../../../../src/base/domain/reasons/controllers.ts';
 import { conditionsFor } from '../../../../src/control/healing/execute/protocol/conditions.ts';
-import { fixCondition } from '../../../../src/control/healing/suspension/unlisted-sources.ts';
+import {
+  fixCondition,
+  parentCondition,
+} from '../../../../src/control/healing/suspension/unlisted-sources.ts';
 import { quorumCondition } from '../../../../src/control/quorum/condition.ts';
 import { clusterPolicyStatus } from '../../../../src/control/status/cluster-policy-status.ts';
 import { invariantStatus } from '../../../../src/control/status/invariant-status.ts';
@@ -99,6 +102,7 @@ const policyInputs = (): readonly object[] => [
   { rivals: ['other'] },
   { stores: ['StatefulSet db'] },
   ...[false, true].map((isRequired) => ({ gitFix: fixCondition(['not listed'], isRequired) })),
+  { gitParent: parentCondition(['no rule']) },
   { targets: { pods: 0, healthy: 0 } },
   ...[false, true].map((isFirstStart) => ({
     targets: { pods: 10, healthy: 0 },

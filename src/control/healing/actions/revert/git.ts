@@ -6,10 +6,11 @@ import { FIELD_MANAGER } from '../../../../base/domain/cluster.ts';
 import { SUSPENDED_BY } from '../../../../base/domain/marks.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
+import { argoNameOf } from '../../../../kubernetes/objects/origin.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { GIT_MANAGERS, hasApplications } from '../../../../kubernetes/objects/replica-owner.ts';
 import { lists, nameOf } from '../../../gitops/application.ts';
-import { shortCommit } from '../../../gitops/source-text.ts';
+import { shortCommit, trackedText } from '../../../gitops/source-text.ts';
 import { deployHashOf, heldText, stubOf } from '../../../gitops/suspension.ts';
 import type { Action, Intent } from '../../execute/action.ts';
 import {
@@ -17,6 +18,7 @@ import {
   applicationFor,
   baselineMissing,
   fluxLabels,
+  parentToWeigh,
   planSuspension,
   probeSuspend,
   type Suspendable,
@@ -114,7 +116,7 @@ export const ownedByGit = (facts: Facts): string | null => {
   if (facts.params.git !== 'Suspend')
     return sentence(
       first,
-      `comes from ${first.tool}, which would undo a revert: revert the commit in Git or, if Git is right, sync it. To have it reverted meanwhile, set \`revert.git\` to Suspend`,
+      `comes from ${first.tool}, which would undo a revert: revert the commit in Git or, if Git is right, sync it. To have it reverted meanwhile, set \`revert.git\` to Suspend${trackedText(argoNameOf(first.raw), '. ')}`,
     );
   const subject = suspendable(facts);
   const own = edits.find(({ object }) => keyOf(object) === keyOf(facts.workload.ref));
@@ -200,6 +202,7 @@ export const underGit = (plain: Revert & Required<Pick<Revert, 'withValues'>>): 
     ...plain.dependencies?.(facts),
     ...suspensionReads(suspendable(facts)),
   }),
+  approvalReason: (facts) => plain.approvalReason?.(facts) ?? parentToWeigh(suspendable(facts)),
   preconditions: [
     ...plain.preconditions,
     {

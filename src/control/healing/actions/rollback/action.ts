@@ -24,6 +24,7 @@ import {
 } from '../../execute/shared/rollout/hand-back.ts';
 import { stuckPods } from '../../execute/shared/rollout/progress.ts';
 import {
+  parentToWeigh,
   probeSuspend,
   suspendIntent,
   suspendRequest,
@@ -121,6 +122,7 @@ const risksWith = (doubt: string | null, facts: ActionFacts<RollbackParams>): st
     unreadableDependencies(neededByPrevious(facts), facts),
     tooManyInARow(facts),
     mayBeOverwritten(facts),
+    parentToWeigh(suspendable(facts)),
   ]
     .filter((each) => each !== null)
     .join('; ') || null;

@@ -4,9 +4,11 @@ import { z } from 'zod';
 import { durationFrom } from '../../../../api/scalars.ts';
 import { isMarked, NO_ROLLBACK } from '../../../../base/domain/marks.ts';
 import { isSuspendable } from '../../../../base/domain/workload-kinds.ts';
+import { argoNameOf } from '../../../../kubernetes/objects/origin.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { gitToolOf, hasApplications } from '../../../../kubernetes/objects/replica-owner.ts';
+import { trackedText } from '../../../gitops/source-text.ts';
 import { startingWithData } from '../../../safety/pod-data.ts';
 import { afterMigration } from '../../diagnose/changes/owner-command.ts';
 import { servedInstead } from '../../diagnose/release/last-healthy.ts';
@@ -218,7 +220,7 @@ const ownedByGit = ({ holder, from, to, isAbort }: RollbackPlan, facts: Facts): 
       .join(', '),
   );
   const images = now === before ? '' : ` (${now}, previously ${before})`;
-  return `gets its template from ${tool}: revert the Git commit that created revision ${from.number}${images}, or set \`rollback.git\` to ${isSuspendable(facts.workload.ref.kind) && hasApplications(tool) ? 'Suspend or ' : ''}Override`;
+  return `gets its template from ${tool}: revert the Git commit that created revision ${from.number}${images}, or set \`rollback.git\` to ${isSuspendable(facts.workload.ref.kind) && hasApplications(tool) ? 'Suspend or ' : ''}Override${trackedText(argoNameOf(holder), '. ')}`;
 };
 
 const stillStarting = (plan: RollbackPlan, facts: Facts): string | null => {

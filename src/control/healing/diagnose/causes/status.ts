@@ -45,6 +45,7 @@ import {
 import {
   type IncidentReport,
   isGivenUp,
+  isOfSuspension,
   MAX_MESSAGE,
   mergedInto,
   refused,
@@ -277,7 +278,7 @@ const withSymptom = (
       reason,
       message: `no step is left after the ${describeAction(last)}: ${message}`,
       // Another trigger, or a bad release, must still get its fix.
-      ...(last.spec.rule && { keepsTrying: true }),
+      ...((last.spec.rule || reason === 'OwnedByController') && { keepsTrying: true }),
     };
   return phase === 'Simulated' || phase === 'Rejected'
     ? open(reason, `${describeAction(last)}: ${message}`)
@@ -342,7 +343,7 @@ const withMistake = (message: string, rollback: HealingAction | undefined): stri
 /** An escalation lasts until the fault is over. That of an overdue suspension is ended by the suspension controller. */
 const withHistory = (standing: Standing, before: Partial<IncidentStatus>): Standing => {
   const { reason = standing.reason, message = '', occurrences } = before;
-  if (isGivenUp(before) && (standing.state !== 'Resolved' || reason === 'SuspensionOverdue'))
+  if (isGivenUp(before) && (standing.state !== 'Resolved' || isOfSuspension(reason)))
     return { state: 'Escalated', reason, message };
   const hasReturned = (occurrences?.count ?? 1) > 1;
   return standing.state === 'Open' && hasReturned ? { ...standing, state: 'Flapping' } : standing;

@@ -11,7 +11,9 @@ export const suspensionOf = (
   actions: readonly HealingAction[],
   baseline: GitBaseline | undefined,
 ): IncidentStatus['suspension'] => {
-  const record = actions.findLast(isSuspending);
+  const record = actions.findLast(
+    (each) => isSuspending(each) && each.status?.suspension?.reason !== 'RestoredByParent',
+  );
   const since = record?.status?.steps?.[0]?.sentAt;
   return record?.spec.suspension === undefined || since === undefined
     ? undefined

@@ -96,10 +96,17 @@ const withDependencies = async (
   input: Fact<ActionFacts>,
 ): Promise<Fact<ActionFacts>> => {
   if (input.kind === 'unknown' || action.dependencies === undefined) return input;
-  const read = await readEach(action.dependencies(input.value), (place) =>
-    readIfPermitted(ports, place),
+  const { dependencies: before = {} } = input.value;
+  const places = Object.entries(action.dependencies(input.value)).filter(
+    ([name]) => !Object.hasOwn(before, name),
   );
-  return bothFacts(input, read, (facts, dependencies) => ({ ...facts, dependencies }));
+  const read = await readEach(Object.fromEntries(places), (place) => readIfPermitted(ports, place));
+  const next = bothFacts(input, read, (facts, more) => ({
+    ...facts,
+    dependencies: { ...before, ...more },
+  }));
+  // One may name another, as an Application names its parent.
+  return places.length === 0 ? next : withDependencies(ports, action, next);
 };
 
 const withJobs = async (

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Notices that another field manager has restored what an action replaced. Going on would only fight it. */
 import type { HealingAction } from '../../../../api/healing-action.ts';
+import type { Suspension } from '../../../../api/suspension.ts';
 import { type ObservedChange, OVERWRITE_MS } from '../../../../base/domain/change.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { FIELD_MANAGER } from '../../../../base/domain/cluster.ts';
-import { phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
+import { phaseOf, RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
 import { listAt, textAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { type ReadPorts, readObject } from '../../../gather/reads.ts';
+import { restoredByParent } from '../../../gitops/parent.ts';
+import { placeOf } from '../../../gitops/suspension.ts';
 import type { Action, Intent } from '../action.ts';
 import { doneTimes } from './record.ts';
 import type { ProtocolReply, TerminalStatus } from './state.ts';
@@ -70,6 +73,7 @@ export class OverwriteWatch {
   async #ending(record: HealingAction, isRedeployed: boolean): Promise<TerminalStatus | undefined> {
     const { suspension, intents } = record.spec;
     const next = intents[doneTimes(record).length];
+    if (suspension?.parent) return this.#ofParent(record, suspension);
     // A suspension has its own rules for a sync, and fields are handed back in any case.
     if (suspension || next?.verb === 'handBack' || phaseOf(record) === 'Undoing') return undefined;
     const { replaced } = this.#ports.action;
@@ -81,6 +85,25 @@ export class OverwriteWatch {
     const [{ kind, name }, manager] = [found.object, NAMES.get(found.manager) ?? found.manager];
     const message = `${manager} restored its values in ${kind} ${name} within ${OVERWRITE_MS / 1_000} s of this fix, so the fix cannot last and is not offered again: make it in the source that ${manager} applies`;
     return { phase: 'Failed', reason: 'OwnedByController', message };
+  }
+
+  /** Once a parent has undone the suspension, nothing is restored, and a returning symptom says nothing about the fix. */
+  async #ofParent(
+    record: HealingAction,
+    suspension: Suspension,
+  ): Promise<TerminalStatus | undefined> {
+    const isMidway = ![1, record.spec.intents.length].includes(doneTimes(record).length);
+    if (isMidway || phaseOf(record) === 'Undoing') return undefined;
+    const read = await readObject(this.#ports, placeOf(suspension.object));
+    const message = read.kind === 'known' && restoredByParent(suspension, read.value);
+    if (!message) return undefined;
+    // Our own resume hands the field back to the parent, and is recorded first.
+    const { namespace, name } = record.metadata;
+    const live = await readObject(this.#ports, { ...RECORDS, namespace, name });
+    return live.kind === 'known' &&
+      ['', 'RestoredByParent'].includes(textAt(live.value, 'status', 'suspension', 'reason'))
+      ? { phase: 'Failed', reason: 'OwnedByController', message }
+      : undefined;
   }
 
   #isRepeated({ metadata, spec }: HealingAction, { manager }: Overwrite): boolean {

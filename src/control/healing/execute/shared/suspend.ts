@@ -10,17 +10,21 @@ import type { ApiRequest } from '../../../../base/domain/cluster.ts';
 import { durationMs } from '../../../../base/domain/duration.ts';
 import { SUSPENDED_BY } from '../../../../base/domain/marks.ts';
 import { actionIdOf } from '../../../../kubernetes/objects/healing-action.ts';
-import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
-import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
+import { argoNameOf } from '../../../../kubernetes/objects/origin.ts';
+import { at, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { Place } from '../../../gather/reads.ts';
 import {
   type Application,
   applicationOf,
   applicationPlaces,
+  isAmong,
   nameOf,
 } from '../../../gitops/application.ts';
+import { hasParent, parentPlaces, tolerantParent } from '../../../gitops/parent.ts';
 import { type RevertFacts, whyRevertIsMissed } from '../../../gitops/plain-revert.ts';
+import { trackedText } from '../../../gitops/source-text.ts';
 import {
+  AUTOMATED,
   DISABLED,
   FLUX_SWITCHES,
   holdsOn,
@@ -63,9 +67,19 @@ export interface Suspendable {
 
 const argocdNamespace = ({ argocd }: SuspendFacts): string => argocd?.namespace ?? 'argocd';
 
-/** Returns where the application may be. */
-export const suspensionReads = ({ facts, member }: Suspendable): Readonly<Record<string, Place>> =>
-  member === undefined ? {} : applicationPlaces(member, argocdNamespace(facts));
+/** Returns where the application may be and, once that is read, its parent. */
+export const suspensionReads = (subject: Suspendable): Readonly<Record<string, Place>> => {
+  const [application, home] = [applicationFor(subject), argocdNamespace(subject.facts)];
+  if (application === null) return {};
+  const isArgo = typeof application !== 'string' && application.kind === 'Application';
+  return {
+    ...applicationPlaces(subject.member, home),
+    ...(isArgo && parentPlaces(application.raw, home)),
+  };
+};
+
+const parentOf = ({ raw }: Application, facts: SuspendFacts) =>
+  tolerantParent(raw, facts.dependencies ?? {}, argocdNamespace(facts));
 
 /** Returns the application, or why there is none; `null` if no suspension is wanted. */
 export const applicationFor = ({ facts, member }: Suspendable): Application | string | null =>
@@ -81,10 +95,17 @@ export const planSuspension = (subject: Suspendable): Suspension | null => {
   const common = { badTemplate, escalateAfter: facts.params.suspendFor ?? SUSPEND_FOR };
   if (application.kind === 'Application') {
     const { kind, namespace, name, uid, raw } = application;
-    const previous = noteFor(raw, facts.workload.ref.namespace);
+    const others = facts.inGit?.holds?.filter(({ action }) => action.name !== facts.record.name);
+    const previous = noteFor(raw, facts.workload.ref.namespace, others ?? []);
+    const parent = parentOf(application, facts);
     return previous === null
       ? null
-      : { object: { kind, namespace, name, uid }, previous, ...common };
+      : {
+          object: { kind, namespace, name, uid },
+          ...(typeof parent === 'object' && parent && { parent }),
+          previous,
+          ...common,
+        };
   }
   const label = FLUX_SWITCHES[application.kind];
   const [first, ...others] = objects
@@ -98,43 +119,33 @@ export const planSuspension = (subject: Suspendable): Suspension | null => {
   return first ? { ...first, label, ...(others.length > 0 && { others }), ...common } : null;
 };
 
-const PARENT_LABELS = [
-  'argocd.argoproj.io/instance',
-  'kustomize.toolkit.fluxcd.io/name',
-  'helm.toolkit.fluxcd.io/name',
-];
-
-/** A parent that syncs only by hand counts too: its next sync would deploy the bad template unnoticed. */
-const parentOf = (application: unknown): string | null => {
-  const [owner] = listAt(application, 'metadata', 'ownerReferences');
-  if (owner !== undefined) return `its ${textAt(owner, 'kind')}`;
-  const isTracked =
-    at(application, 'metadata', 'annotations', 'argocd.argoproj.io/tracking-id') !== undefined ||
-    PARENT_LABELS.some((label) => at(application, 'metadata', 'labels', label) !== undefined) ||
-    gitToolOf(application, 'syncPolicy') !== null;
-  return isTracked ? 'the application that deploys it from Git' : null;
+/** Earlier releases refused these, so a stored policy has not agreed to them. */
+export const parentToWeigh = (subject: Suspendable): string | null => {
+  const planned = planSuspension(subject);
+  return planned?.parent
+    ? `it suspends ${nameOf(planned.object)}, which ${nameOf(planned.parent)} manages`
+    : null;
 };
 
 const argoRefusal = (application: Application, subject: Suspendable): string | null => {
-  const { namespace, name, raw } = application;
   const own = nameOf(application);
-  if (at(raw, 'operation') !== undefined)
+  if (at(application.raw, 'operation') !== undefined)
     return `is being synced by ${own}, which would deploy the bad release again: wait for the sync, or terminate it`;
   if (planSuspension(subject) === null) return null;
   const advice = 'revert the release in Git';
-  if (!subject.facts.argocd?.suspendable.includes(`${namespace}/${name}`))
+  if (!isAmong(subject.facts.argocd?.suspendable ?? [], application))
     return `is deployed by ${own}, which is not in the chart value \`gitops.argocd.suspendable\`: ${advice}`;
-  const parent = parentOf(raw);
-  return parent === null
-    ? null
-    : `is deployed by ${own}, whose automated sync ${parent} would switch on again: ${advice}`;
+  const parent = parentOf(application, subject.facts);
+  return typeof parent === 'string'
+    ? `is deployed by ${own}, which cannot be suspended, so ${advice}: ${parent}`
+    : null;
 };
 
 /** Says why reconciliation cannot be suspended, as a clause about the object; `null` if it can, or need not be. */
 export const whyNotSuspended = (subject: Suspendable): string | null => {
   const application = applicationFor(subject);
   if (typeof application === 'string')
-    return `comes from Git, and reconciliation cannot be suspended, because ${application}`;
+    return `comes from Git, and reconciliation cannot be suspended, because ${application}${trackedText(argoNameOf(subject.member), '. ')}`;
   return application?.kind === 'Application' ? argoRefusal(application, subject) : null;
 };
 
@@ -213,8 +224,9 @@ export const suspendRequest = (
   };
 };
 
-/** It is done if the Application has the annotation that it adds. */
+/** It is done if the Application has the annotation that it adds, unless a parent may have erased that. */
 export const probeSuspend = ({ body = '{}' }: Intent, application: unknown): ProbeResult => {
+  if (hasParent(application) && at(application, ...AUTOMATED) === undefined) return 'done';
   const [own] = holdsOn('Application', JSON.parse(body));
   const holds = holdsOn('Application', application);
   return holds.some(({ action }) => action.name === own?.action.name) ? 'done' : 'notDone';
