@@ -7,7 +7,13 @@ import type { Incident } from '../../../src/api/incident.ts';
 import { at, textAt } from '../../../src/kubernetes/objects/raw-json.ts';
 import type { AuditEvent } from '../../rig/control-plane/audit.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
-import { type ArgoCd, application, applicationPath } from '../../rig/gitops/argo-cd.ts';
+import {
+  ARGO_NAMESPACE,
+  type ArgoCd,
+  application,
+  applicationPath,
+  applicationSet,
+} from '../../rig/gitops/argo-cd.ts';
 import { applyObjects, namespaceNamed } from '../../rig/gitops/controller.ts';
 import {
   type Flux,
@@ -26,7 +32,7 @@ import { startRegistry } from './artifact-registry.ts';
 export interface Neighbours {
   readonly cluster: ControlPlane;
   readonly gitea: Gitea;
-  readonly flux: Flux;
+  readonly flux?: Flux;
   readonly argo: ArgoCd;
 }
 
@@ -36,6 +42,11 @@ export interface ShopOptions {
   readonly kind: 'Kustomization' | 'HelmRelease' | 'Application';
   /** A pipeline pushes the directory of each commit as an OCI artifact, which is the source. */
   readonly isOci?: boolean;
+  /** What creates the Application. An app of apps is named `NAME-root`, and follows the folder `root`. */
+  readonly parent?: {
+    readonly kind: 'ApplicationSet' | 'Application';
+    readonly spec: ShopOptions['spec'];
+  };
   /** Goes over the spec of the application. */
   readonly spec?: Readonly<Record<string, unknown>>;
 }
@@ -59,11 +70,13 @@ export class DeployedShop {
   readonly #spec: ShopOptions['spec'];
   readonly #neighbours: Neighbours;
   readonly #isOci: boolean;
+  readonly #parent: ShopOptions['parent'];
   #registry: Awaited<ReturnType<typeof startRegistry>> | undefined;
   repository!: Repository;
   goodRevision = '';
 
-  constructor(neighbours: Neighbours, { name, kind, spec, isOci = false }: ShopOptions) {
+  constructor(neighbours: Neighbours, { name, kind, spec, parent, isOci = false }: ShopOptions) {
+    this.#parent = parent;
     this.#isOci = isOci;
     this.#neighbours = neighbours;
     this.name = name;
@@ -79,6 +92,8 @@ export class DeployedShop {
     const chart = { 'app/Chart.yaml': { apiVersion: 'v2', name: 'web', version: '1.0.0' } };
     const files = { ...this.#manifests('good'), ...(kind === 'HelmRelease' && chart) };
     this.repository = await gitea.createRepository(name, files);
+    if (this.#parent?.kind === 'Application')
+      await this.repository.commit('Add the Application', { 'root/app.yaml': this.application() });
     this.goodRevision = await this.repository.head();
     if (this.#isOci) this.#registry = await startRegistry();
     await this.#push();
@@ -102,7 +117,7 @@ export class DeployedShop {
   async fetch(): Promise<void> {
     const { argo, flux } = this.#neighbours;
     if (this.kind === 'Application') await argo.refresh(this.name);
-    else await this.#push().then(() => flux.reconcile(this.#source()));
+    else await this.#push().then(() => flux!.reconcile(this.#source()));
   }
 
   /** Resolves when the tool has compared Git with the cluster once more. */
@@ -110,7 +125,7 @@ export class DeployedShop {
     const { kind, name } = this;
     await this.fetch();
     if (kind !== 'Application')
-      await this.#neighbours.flux.reconcile({ kind, metadata: { namespace: name, name } });
+      await this.#neighbours.flux!.reconcile({ kind, metadata: { namespace: name, name } });
   }
 
   /** Waits until all pods have a tag. */
@@ -174,6 +189,12 @@ export class DeployedShop {
       .map((each) => each.join(' by '));
   }
 
+  /** The Application as Git or its parent has it. */
+  application() {
+    const { name, repository } = this;
+    return application(name, { url: repository.url, path: 'app', namespace: name }, this.#spec);
+  }
+
   async #push(): Promise<void> {
     if (this.#registry === undefined) return;
     const { folder, url } = this.repository;
@@ -202,8 +223,14 @@ export class DeployedShop {
   #applications(): readonly object[] {
     const { name, kind } = this;
     const { url } = this.repository;
-    if (kind === 'Application')
-      return [application(name, { url, path: 'app', namespace: name }, this.#spec)];
+    const parent = this.#parent;
+    if (parent?.kind === 'ApplicationSet')
+      return [applicationSet(this.application(), parent.spec ?? {})];
+    if (parent)
+      return [
+        application(`${name}-root`, { url, path: 'root', namespace: ARGO_NAMESPACE }, parent.spec),
+      ];
+    if (kind === 'Application') return [this.application()];
     const source = this.#source();
     const path = this.#isOci ? './' : 'app';
     const create = kind === 'HelmRelease' ? helmRelease : kustomization;

@@ -183,3 +183,35 @@ export const startArgoCd = async (
       }),
   };
 };
+
+/** Adds the ApplicationSet controller to a running Argo CD, for generators that need no repository. */
+export const startApplicationSets = async (cluster: ControlPlane): Promise<Component> => {
+  const name = 'argocd-applicationset-controller';
+  const programs = await ensureBinaries([name]);
+  return startController(cluster, {
+    name,
+    command: [
+      programs[name],
+      `--namespace=${ARGO_NAMESPACE}`,
+      '--enable-scm-providers=false',
+      ...['metrics', 'probe', 'webhook'].map((each) => `--${each}-addr=127.0.0.1:0`),
+    ],
+    env: { ARGOCD_FAKE_IN_CLUSTER: 'true' },
+    isReady: hasLogged('Starting workers'),
+  });
+};
+
+/** Returns an ApplicationSet that generates one Application. */
+export const applicationSet = (
+  { metadata, spec }: ReturnType<typeof application>,
+  more: object,
+) => ({
+  apiVersion: API_VERSION,
+  kind: 'ApplicationSet',
+  metadata,
+  spec: {
+    generators: [{ list: { elements: [{ name: metadata.name }] } }],
+    template: { metadata: { name: '{{name}}' }, spec },
+    ...more,
+  },
+});

@@ -229,7 +229,15 @@ const recipes = {
     tags: 'kubernetes_protomessage_one_more_release',
     roughSeconds: 360,
   },
-  // The name is that of its image: the API server derives the field manager from it.
+  // The next two are named as in their images: the API server derives the field manager from that.
+  'argocd-applicationset-controller': {
+    ...quick,
+    module: 'argo-cd',
+    package: 'homeostat.dev/test/rig/toolchain/argo-cd/applicationset',
+    version: 'v3.2.11',
+    tags: 'kubernetes_protomessage_one_more_release',
+    roughSeconds: 120,
+  },
   keda: {
     ...quick,
     module: 'argo-cd',

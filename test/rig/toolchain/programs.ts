@@ -21,6 +21,7 @@ export const binaryNames = Object.keys({
 export const gitopsBinaries: readonly BinaryName[] = [
   ...(['source-controller', 'kustomize-controller', 'helm-controller'] as const),
   ...(['argo-cd', 'redis-server', 'valkey-server', 'keda', 'gitea', 'helm3'] as const),
+  'argocd-applicationset-controller',
   ...(['patroni', 'postgres', 'java'] as const),
 ];
 
