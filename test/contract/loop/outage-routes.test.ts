@@ -71,6 +71,12 @@ it('leaves alone backends that work, get no requests, or are meant for another w
 
 it.each([
   ['an edit of the port', () => ingress('public', 'front', { number: 81 }), 1],
+  [
+    "an edit of the Service's port",
+    () =>
+      put(SERVICES, 'front', { selector: { app: 'web' }, ports: [{ port: 81, targetPort: 8080 }] }),
+    1,
+  ],
   ['an edit of the name', () => ingress('public', 'frontend'), 1],
   ['a deleted Service', () => stage.server.remove(SERVICES, { namespace, name: 'front' }), 0],
 ])(

@@ -50,10 +50,11 @@ const wasMisdirected = (
   sinceMs: UnixMs,
 ): boolean =>
   backend.isOnly &&
-  backend.ledTo !== undefined &&
   !namesTargetPort(backend) &&
-  (changesSince?.(sinceMs - AT_ONCE_MS) ?? []).some(
-    ({ object }) => object.kind === backend.kind && object.name === backend.name,
+  (changesSince?.(sinceMs - AT_ONCE_MS) ?? []).some(({ object, operation }) =>
+    object.kind === 'Service'
+      ? operation === 'Updated' && backend.found !== undefined && object.name === backend.service
+      : backend.ledTo !== undefined && object.kind === backend.kind && object.name === backend.name,
   );
 
 export class RouteWatch {

@@ -43,7 +43,10 @@ export const addressedBy = (
   const services = state
     .services()
     .filter((each) => each.namespace === namespace && hosts.has(each.name));
-  const stopped = state.workloads(namespace).filter((each) => each.desiredReplicas === 0);
+  // One that has just been scaled up again has no pod yet.
+  const stopped = state
+    .workloads(namespace)
+    .filter((each) => each.desiredReplicas === 0 || state.podsOf(each.ref.uid).length === 0);
   return (uid) =>
     services.some(
       (service) =>
