@@ -121,6 +121,7 @@ const MAY_IMPORT = {
   ],
   'operator/manager': [
     ...BELOW_CONTROLLERS,
+    'control/gitops/suspension.ts',
     'control/healing',
     'control/scaling',
     'control/quorum',

@@ -112,6 +112,21 @@ const logReader =
   (from: LogPlace) =>
     readLogEnd({ request: async (request) => (await transport.request(request)).body }, from);
 
+const loopOptions = (config: Parts['config']) => ({
+  operatorNamespace: config.namespace,
+  watchNamespaces: config.watchNamespaces,
+  operatorMaxMode: config.maxMode,
+  revertSecret: config.revertSecret,
+  resourceMetricsIntervalMs: config.resourceMetricsInterval,
+  argocdNamespace: config.argocdNamespace,
+  argocdSuspendable: config.argocdSuspendable,
+  platformKinds: config.platformKinds,
+  singleProcessOomKill: config.singleProcessOomKill,
+  storesPlots: true,
+  comparesReleases: true,
+  keepsTrackRecords: true,
+});
+
 /** The executor does not get Argo CD's hub, whose Applications cannot be suspended. */
 const createLoop = (
   { config, log, metrics, tracer, telemetry, verifier, notifications, fenced }: Parts,
@@ -191,20 +206,7 @@ const createLoop = (
       ...(config.quoteCrashLogs && { readLog: logReader(access) }),
       observer: observeLoop(metrics, () => fenced.abort()),
     },
-    {
-      operatorNamespace: config.namespace,
-      watchNamespaces: config.watchNamespaces,
-      operatorMaxMode: config.maxMode,
-      revertSecret: config.revertSecret,
-      resourceMetricsIntervalMs: config.resourceMetricsInterval,
-      argocdNamespace: config.argocdNamespace,
-      argocdSuspendable: config.argocdSuspendable,
-      platformKinds: config.platformKinds,
-      hasCgroupV1: config.singleProcessOomKill,
-      storesPlots: true,
-      comparesReleases: true,
-      keepsTrackRecords: true,
-    },
+    loopOptions(config),
   );
   return loop;
 };

@@ -15,7 +15,6 @@ import {
 import { at } from '../../src/kubernetes/objects/raw-json.ts';
 import { flagOf, readConfig, SETTINGS } from '../../src/operator/config.ts';
 import { chartValues } from '../../tools/generate/chart-readme.ts';
-import { MANIFESTS_FOLDER, renderManifests } from '../../tools/manifests/render.ts';
 import { CHART, helm, mustHelm, releasedChart, template } from './helm.ts';
 
 interface Rendered {
@@ -493,17 +492,5 @@ describe('values', () => {
     const { code, stderr } = await template(['--kube-version', '1.30.9']);
     expect(code).not.toBe(0);
     expect(stderr).toContain('chart requires kubeVersion: >=1.31.0-0');
-  });
-});
-
-describe('manifests/', () => {
-  it('is what the chart renders: else run `make manifests`', async () => {
-    const fresh = await renderManifests();
-    const lying = await Promise.all(
-      (await readdir(MANIFESTS_FOLDER))
-        .filter((name) => name.endsWith('.yaml'))
-        .map(async (name) => [name, await readFile(join(MANIFESTS_FOLDER, name), 'utf8')] as const),
-    );
-    expect(new Map(lying.toSorted())).toEqual(new Map([...fresh].toSorted()));
   });
 });

@@ -63,7 +63,7 @@ export interface Surroundings {
   };
   readonly platformKinds?: readonly string[];
   readonly readLog?: HealingPorts['readLog'];
-  readonly hasCgroupV1?: boolean;
+  readonly singleProcessOomKill?: boolean;
 }
 
 /**
@@ -187,7 +187,7 @@ export class Operator {
         comparesReleases: true,
         keepsTrackRecords: true,
         platformKinds: around.platformKinds ?? [],
-        hasCgroupV1: around.hasCgroupV1 ?? true,
+        singleProcessOomKill: around.singleProcessOomKill ?? true,
         ...(around.git && { argocdNamespace: 'argocd' }),
       },
     );

@@ -61,8 +61,8 @@ export interface HealingOptions extends OperatorSettings, StoreOptions {
   readonly resourceMetricsIntervalMs: number;
   /** The kinds of other operators whose conditions are read, as `RESOURCE.GROUP`. */
   readonly platformKinds?: readonly string[];
-  /** Some node may have it, or kills single processes as it does. No API says so, hence it is a setting. */
-  readonly hasCgroupV1?: boolean;
+  /** Some node may kill single processes, as with cgroup v1. No API says so, hence it is a setting. */
+  readonly singleProcessOomKill?: boolean;
   /** Where Argo CD runs. Absent in a replay, which does not look for the source of a release. */
   readonly argocdNamespace?: string;
   /** The Applications that a rollback or a revert may suspend, as `NAMESPACE/NAME`. */

@@ -130,7 +130,7 @@ export class RootCauseController {
     this.#changes = new IncidentChanges(ports, changes, parts.versions);
     this.#shared = new SharedCauses(ports);
     this.#releases = new VerdictReader(ports);
-    this.#limits = new LimitFinder(ports, options.hasCgroupV1);
+    this.#limits = new LimitFinder(ports, options.singleProcessOomKill);
     this.#crashLogs = new CrashLogs(ports);
     this.#queue = namespaceQueue(ports, 'the root cause analysis failed');
   }

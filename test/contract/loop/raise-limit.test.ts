@@ -159,7 +159,7 @@ it.each([
       { name: 'try', restartWorkload: {} },
     ];
     const prepare = ({ surroundings }: RevertStage) =>
-      Object.assign(surroundings, { hasCgroupV1: cgroup === 1 });
+      Object.assign(surroundings, { singleProcessOomKill: cgroup === 1 });
     const stage = await trialStage({
       adjust,
       replicas: 1,

@@ -63,13 +63,13 @@ const RESTART_DUE_MS = 90_000;
 
 export class LimitFinder {
   readonly #ports: HealingPorts;
-  readonly #hasCgroupV1: boolean;
+  readonly #singleProcessOomKill: boolean;
   /** By the uid of the Incident. `key` stands for the symptoms, and the objects are read again when they change. */
   readonly #known = new Map<string, Limits & { readonly key: string; readonly untilMs: number }>();
 
-  constructor(ports: HealingPorts, hasCgroupV1 = true) {
+  constructor(ports: HealingPorts, singleProcessOomKill = true) {
     this.#ports = ports;
-    this.#hasCgroupV1 = hasCgroupV1;
+    this.#singleProcessOomKill = singleProcessOomKill;
   }
 
   retain(incidents: readonly Incident[]): void {
@@ -149,7 +149,7 @@ export class LimitFinder {
       Math.max(0, ...metrics.series(uid, container, range).map(({ bytes }) => bytes)),
     );
     // With cgroup v2, the kernel kills all processes of a container unless the kubelet sets singleProcessOOMKill.
-    if (found === undefined || this.#hasCgroupV1) return found;
+    if (found === undefined || this.#singleProcessOomKill) return found;
     return this.#ports.clock.wallMs() - onsetMs < RESTART_DUE_MS
       ? undefined
       : { ...found, isUnlikely: true };
