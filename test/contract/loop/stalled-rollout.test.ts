@@ -2,7 +2,7 @@
 // A rollout gets no further, while the previous pods serve.
 import { expect, it } from 'vitest';
 import type { Json } from '../../soak/cluster/objects.ts';
-import { BAD, RevertStage } from './revert-stage.ts';
+import { BAD, RevertStage, WEB } from './revert-stage.ts';
 
 const policy = {
   triggers: [
@@ -11,7 +11,7 @@ const policy = {
     { name: 'release', rolloutRegression: {} },
   ],
   actions: [
-    { name: 'back', rollback: { startupGrace: '100s' } },
+    { name: 'back', rollback: { startupGrace: '3m' } },
     { name: 'undo', revert: { healthyFor: '20s' } },
   ],
 };
@@ -36,6 +36,31 @@ it.each(['exit', 'hang'] as const)('asks to undo a setting with which pods %s', 
     'Succeeded',
     false,
   ]);
+});
+
+it('asks to undo a port that the liveness probe does not follow', async () => {
+  const stage = await stalled('hang', { args: [BAD], livenessProbe: { periodSeconds: 10 } }, 170);
+  expect([stage.action?.phase, stage.changed]).toEqual(['AwaitingApproval', []]);
+});
+
+it('asks to undo the mount of a ConfigMap that does not exist', async () => {
+  const stage = await RevertStage.healthy({ policy });
+  const template = structuredClone(stage.cluster.templateOf('web'));
+  template.spec.volumes = [{ name: 'conf', configMap: { name: BAD } }];
+  stage.cluster.edit('web', { template }, 'helm');
+  const newPod = () => stage.cluster.podsOf('web').find(({ object }) => isBad(object.spec));
+  await stage.run(5, newPod);
+  // That keeps it in ContainerCreating too.
+  newPod()!.lacksNetwork = () => true;
+  stage.server.put({ group: '', resource: 'events' }, {
+    metadata: WEB,
+    involvedObject: { uid: newPod()!.object.metadata.uid },
+    reason: 'FailedMount',
+    message: `MountVolume.SetUp failed for volume "conf" : configmap "${BAD}" not found`,
+    lastTimestamp: new Date(stage.clock.wallMs()).toISOString(),
+  } as Json);
+  await stage.run(100, () => stage.action);
+  expect(stage.action?.phase, stage.incident.message).toBe('AwaitingApproval');
 });
 
 it('still rolls back automatically if nobody responds', async () => {

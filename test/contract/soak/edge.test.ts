@@ -227,6 +227,11 @@ describe('at one request a second', () => {
 
   it.each<[string[], Event, Partial<Service>]>([
     [['Rollout wiki', 'rollback wiki'], event('failing-image', ''), {}],
+    [
+      ['Unavailable wiki', 'revert wiki'],
+      event('bad-upgrade', 'missing-image'),
+      { strategy: 'recreate' },
+    ],
     [['Scaling wiki-db', 'revert wiki-db'], event('database', 'stopped'), {}],
     [['Silent wiki', 'restartWorkload wiki'], event('run-time', 'frozen'), { probes: 'none' }],
     // A full volume looks the same.

@@ -20,7 +20,7 @@ import type { Candidate, ChangeContext, PlanInput, Remedy } from '../../plan/rem
 import { proposalFor } from './proposal.ts';
 import { matters, Scope } from './scope.ts';
 import { takeBackFor } from './take-back.ts';
-import { awaitedBy, isForRollback, isStalledBySettings, rulesOutRollback } from './timing.ts';
+import { awaitedBy, isForRollback, isStalled, rulesOutRollback } from './timing.ts';
 
 /** A workload without pods is represented by a caller's, or else is its own target. */
 const targetFor = (
@@ -98,9 +98,7 @@ const candidatesFor = (
   scope: Scope,
   isRule = false,
 ): readonly Candidate[] => {
-  const { nowMs, mode, releaseVerdict } = problem;
-  const isStalled =
-    mode === 'Auto' && releaseVerdict === 'Pending' && isStalledBySettings(scope, nowMs);
+  const { nowMs } = problem;
   const rows = scope.context.suspectRows.filter(({ type }) => type !== 'Flag');
   const revert = proposalFor(scope, rows, nowMs);
   if (
@@ -109,7 +107,7 @@ const candidatesFor = (
     (!isRule &&
       isForRollback(scope, revert, problem.policy) &&
       !isRecalled(problem, scope) &&
-      !isStalled)
+      !isStalled(scope, problem))
   )
     return [];
   const waitsUntil = awaitedBy(scope, revert, nowMs);
@@ -117,7 +115,7 @@ const candidatesFor = (
     (plan) => ({
       ...plan,
       ranking: {
-        needsNoVerdict: isStalled || rulesOutRollback(scope, revert, nowMs),
+        needsNoVerdict: isStalled(scope, problem) || rulesOutRollback(scope, revert, nowMs),
         coversRelease: revert.objects.some(({ kinds }) => kinds.includes('Template')),
         isImpossible: revert.refusal !== undefined,
       },

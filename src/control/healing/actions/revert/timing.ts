@@ -19,6 +19,7 @@ import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { GIT_MANAGERS } from '../../../../kubernetes/objects/replica-owner.ts';
 import { FAILS_ALL } from '../../../safety/failing-pods.ts';
 import { RECOVERY_LAG_MS } from '../../diagnose/causes/cases.ts';
+import type { PlanInput } from '../../plan/remedy.ts';
 import { MIN_CRASHES } from './approval.ts';
 import { revertStepOf } from './healthy-versions.ts';
 import { hasNewImage, isOf, isOfRequests, matters, type Scope } from './scope.ts';
@@ -204,29 +205,46 @@ const isVerdictOverdue = (scope: Scope, nowMs: UnixMs): boolean =>
   nowMs >=
   Math.max(lastMsOf(scope), Math.min(...scope.context.symptoms.map(beganAtMs))) + VERDICT_MS;
 
-/**
- * An automatic rollback gives new pods minutes, because a new image may be migrating data. With the same images that is
- * unlikely, so an approver may end the wait. Under Git a revert could open a pull request, which needs a confirmed cause.
- */
-export const isStalledBySettings = (scope: Scope, nowMs: UnixMs): boolean => {
-  const { first, changes, suspect, suspected, context } = scope;
-  const isOfSettings =
-    changes.some((each) => each.kind === 'Template' && isOf(each, first) && matters(each)) &&
-    !changes.some((each) => hasNewImage(each) || GIT_MANAGERS.has(each.manager));
+/** A new image may be migrating data, or waiting for that. With the same images that is unlikely. */
+const failsWithSameImages = (scope: Scope, nowMs: UnixMs): boolean => {
+  const { first, changes, suspected } = scope;
   const pods = scope
     .podsOf(first)
     .map(({ facts }) => facts)
     .filter(({ deleting, createdAtMs }) => !deleting && createdAtMs > suspected.fromMs - 1_000);
-  // A scale-up also adds pods of the previous template.
-  const stuck = [...Map.groupBy(pods, ({ templateHash }) => templateHash).values()]
-    .filter((same) => same.every(({ ready }) => !ready))
-    .flat();
-  if (!isOfSettings || stuck.length === 0 || !isVerdictOverdue(scope, nowMs)) return false;
-  return stuck.some(({ phase }) => phase === 'Running')
-    ? servingSinceMs(scope, first, suspected.fromMs, nowMs).includes(-Infinity)
-    : suspect.check === 'LeadsToReason' &&
-        context.symptoms.some(({ outage }) => outage?.reason === 'ConfigMissing');
+  return (
+    !changes.some(hasNewImage) &&
+    isVerdictOverdue(scope, nowMs) &&
+    // A scale-up also adds pods of the previous template.
+    [...Map.groupBy(pods, ({ templateHash }) => templateHash).values()].some(
+      (same) => same.every(({ ready }) => !ready) && same.some(({ phase }) => phase === 'Running'),
+    ) &&
+    servingSinceMs(scope, first, suspected.fromMs, nowMs).includes(-Infinity)
+  );
 };
+
+/** An image may still be pushed, which is worth waiting for while previous pods serve. */
+const cannotStart = ({ first, suspect, context }: Scope): boolean =>
+  suspect.check === 'LeadsToReason' &&
+  context.symptoms.some(
+    (each) =>
+      subjectKey(each) === first.ref.uid &&
+      (each.outage?.reason === 'ConfigMissing' ||
+        (each.outage?.reason === 'ImageUnavailable' && first.readyReplicas === 0)),
+  );
+
+/**
+ * An automatic rollback gives new pods minutes to start, and an approver may end that wait. Under Git a revert could
+ * open a pull request, which needs a confirmed cause.
+ */
+export const isStalled = (scope: Scope, { mode, releaseVerdict, nowMs }: PlanInput): boolean =>
+  mode === 'Auto' &&
+  (releaseVerdict ?? 'Pending') === 'Pending' &&
+  scope.changes.some(
+    (each) => each.kind === 'Template' && isOf(each, scope.first) && matters(each),
+  ) &&
+  !scope.changes.some(({ manager }) => GIT_MANAGERS.has(manager)) &&
+  (cannotStart(scope) || (releaseVerdict === 'Pending' && failsWithSameImages(scope, nowMs)));
 
 /** The verdict on a release is not waited for if none would lead to a rollback, as while its settings would stay. */
 export const rulesOutRollback = (
