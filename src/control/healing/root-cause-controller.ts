@@ -460,6 +460,7 @@ export class RootCauseController {
       nowMs: clock.wallMs(),
       ladder: found?.incident === incident ? ladderOf(offer) : 'none',
       isLive: offer?.plans.some(({ live }) => live),
+      hasLiveRule: offer?.plans.some(({ live, rule }) => live && rule),
     });
     const whole = {
       ...withDependents(withWholeAdvice(report), assessment.weighing?.dependents),

@@ -150,6 +150,20 @@ describe('a rule', () => {
     expect([rules.results, incident.reason]).toEqual([['job Succeeded Effective'], reason]);
   });
 
+  it('calls a person if another workload has used up its budget', async () => {
+    const safety = {
+      cooldown: { perTarget: '0s', perAction: '0s' },
+      budgets: [{ name: 'daily', max: 1, window: '24h', scope: 'Policy' }],
+    };
+    const targets = [{ name: 'all', kind: 'Deployment', selector: {} }];
+    const rules = await RuleStage.of([RUNBOOK], { others: ['api'], policy: { safety, targets } });
+    await ended(rules.fire());
+    const { server } = await rules.fire({}, 'api').run(60);
+    expect(server.peek(ours('incidents')).map(({ status }) => status)).toContainEqual(
+      expect.objectContaining({ state: 'Escalated', reason: 'BudgetExhausted' }),
+    );
+  });
+
   it.each([
     ['a recent release', {}, 'kubectl', 'Verifying'],
     [

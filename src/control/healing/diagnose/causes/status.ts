@@ -87,6 +87,8 @@ export interface FaultCaseInput extends Update {
   readonly ladder: 'step' | 'none' | 'observed';
   /** That step would not be simulated. */
   readonly isLive?: boolean | undefined;
+  /** One such step is a rule. */
+  readonly hasLiveRule?: boolean | undefined;
   readonly refusal: Refusal | null;
   readonly assessment: Assessment;
   readonly nowMs: UnixMs;
@@ -243,11 +245,16 @@ const isStoppedTrial = ({ spec, status }: HealingAction): boolean =>
 /** After a rule has failed, only these refusals of the next step are waited out without calling anybody. */
 const BRIEF = ['Cooldown', 'FactMissing', 'StaleData', 'TargetBusy', 'TargetChanged', 'WarmingUp'];
 
-const withStep = ({ incident, actions, refusal, isLive, nowMs }: FaultCaseInput): Standing => {
+/** These last for hours, and the trigger of a rule may measure no harm that would call somebody. */
+const USED_UP = ['BreakerOpen', 'BudgetExhausted'];
+
+const withStep = (input: FaultCaseInput): Standing => {
+  const { incident, actions, refusal, isLive, hasLiveRule, nowMs } = input;
   if (refusal === null) return open('Detected', 'Homeostat is preparing a fix');
   const { reason } = refusal;
   const last = actions.at(-1);
-  if (last?.spec.rule && UNSUCCESSFUL.has(phaseOf(last)) && !BRIEF.includes(reason))
+  const hasRuleFailed = last?.spec.rule && UNSUCCESSFUL.has(phaseOf(last));
+  if ((hasRuleFailed && !BRIEF.includes(reason)) || (hasLiveRule && USED_UP.includes(reason)))
     return { state: 'Escalated', keepsTrying: true, ...refused(refusal) };
   const isEscalated = reason === 'Recurrence' || (isLive && needsUserNow(incident, reason, nowMs));
   return { state: isEscalated ? 'Escalated' : 'Open', ...refused(refusal) };
