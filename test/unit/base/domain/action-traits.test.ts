@@ -47,6 +47,8 @@ it('is what other code reads, instead of the name of an action', () => {
     .filter((file) => !OTHER_SUBJECTS.test(file))
     .flatMap((file) =>
       textOf(file)
+        // The formatter may wrap a list of fields.
+        .replace(/Pick<[^>]*>/g, '')
         .split('\n')
         .filter(namesAction)
         .map((line) => `${file}: ${line.trim()}`),
