@@ -2,7 +2,7 @@
 
 import type { IncidentChange } from '../../../../api/incident-changes.ts';
 import { isRestartOnly } from '../../../../base/domain/change.ts';
-import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
+import { isRefuted, type WeighedChange } from '../../../../base/domain/changes/verdict.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 
 /** Two replicas see the same change at about the same time. */
@@ -52,7 +52,11 @@ export const verdictsOnLeads = (
     return own.findLast((each) => !isRestartOnly(each.change)) ?? own[0] ?? [];
   });
 
-/** Falls back on the suspects that only an earlier leader has seen. After a restart, an object's last write is an update without fields. */
+/** After a restart, an object's last write is an update without fields. */
+const hasDetails = ({ fields, operation }: IncidentChange | WeighedChange['change']): boolean =>
+  fields.length > 0 || operation !== 'Updated';
+
+/** Falls back on the suspects that only an earlier leader has seen. */
 export const withUnlogged = (
   {
     leads,
@@ -61,11 +65,13 @@ export const withUnlogged = (
   earlier: readonly Lead[],
 ): readonly Lead[] => {
   const isObserved = ({ row }: Lead): boolean =>
-    row.suspect === true &&
-    row.time !== undefined &&
-    (row.fields.length > 0 || row.operation !== 'Updated');
-  const unlogged = earlier.filter(
-    (each) => isObserved(each) && verdictsOnLeads([each], weighed).length === 0,
-  );
-  return unlogged.length === 0 || leads.some(isObserved) ? leads : unlogged;
+    row.suspect === true && row.time !== undefined && hasDetails(row);
+  const isUnlogged = (lead: Lead): boolean =>
+    isObserved(lead) && !verdictsOnLeads([lead], weighed).some(({ change }) => hasDetails(change));
+  // All of them stay: the guard against undoing half of a deploy reads them.
+  const stay =
+    earlier.some(isUnlogged) &&
+    !leads.some(isObserved) &&
+    !verdictsOnLeads(earlier, weighed).some(isRefuted);
+  return stay ? earlier : leads;
 };
