@@ -20,6 +20,7 @@ import { maintenanceWindowSchema } from './maintenance-window.ts';
 import { historySchema, verifySchema } from './policy-settings.ts';
 import { GROUP_ACTIONS, GROUP_TRIGGERS, SYSTEM_ACTIONS } from './quorum.ts';
 import {
+  fitsLeaks,
   invariantTrigger,
   isRule,
   namesItsTriggers,
@@ -314,12 +315,8 @@ export const policySpecSchema = ({ detectors, actions }: PolicyChoices) =>
       triggerSchema([...detectors, ...GROUP_TRIGGERS, invariantTrigger, unavailable]),
       stepsSchema([...actions, autoscale, ...GROUP_ACTIONS]),
     ),
-    namesItsTriggers([
-      ...detectors.flatMap(({ id, releasedParams }) =>
-        releasedParams ? [fieldOf(id), 'detector'] : [],
-      ),
-      ...GROUP_TRIGGERS.map(({ id }) => fieldOf(id)),
-    ]),
+    namesItsTriggers(GROUP_TRIGGERS.map(({ id }) => fieldOf(id))),
+    fitsLeaks,
   );
 
 /**

@@ -10,6 +10,11 @@ type Step = Readonly<Record<string, unknown>> & {
   readonly triggers?: readonly string[] | undefined;
 };
 
+interface Spec {
+  readonly actions: readonly Step[];
+  readonly triggers: readonly { name: string }[];
+}
+
 export const isRule = ({ triggers }: Step): boolean => triggers !== undefined;
 
 export const stepTriggersSchema = setOf(nameSchema, { min: 1, max: 8 })
@@ -53,10 +58,8 @@ export const stepValidations = (fields: readonly string[]): readonly Rule<Step>[
   ];
 };
 
-/** @param excluded the detectors whose findings are not about a whole workload */
-export const namesItsTriggers = (
-  excluded: readonly string[],
-): Rule<{ readonly actions: readonly Step[]; readonly triggers: readonly { name: string }[] }> => ({
+/** @param excluded the triggers of quorum groups */
+export const namesItsTriggers = (excluded: readonly string[]): Rule<Spec> => ({
   cel: `self.actions.all(step, !has(step.triggers) || step.triggers.all(name, self.triggers.exists(t, t.name == name${excluded.map((each) => ` && !has(t.${each})`).join('')})))`,
   holds: ({ actions, triggers }) =>
     actions
@@ -65,8 +68,29 @@ export const namesItsTriggers = (
         triggers.some((each) => each.name === name && !excluded.some((field) => field in each)),
       ),
   message:
-    'must name in `actions[].triggers` only triggers of the policy, by their `name`, and none for a memory leak or a quorum',
+    'must name in `actions[].triggers` only triggers of the policy, by their `name`, and none for a quorum, where a rule could disturb a failover: use a step such as `moveLeader`',
 });
+
+const needsDeploy = ({ revert, rollback }: Step): boolean =>
+  revert !== undefined ||
+  Object(rollback).git === 'Suspend' ||
+  Object(rollback).pullRequest === true;
+
+const NEEDS_DEPLOY =
+  'has(step.revert) || (has(step.rollback) && ((has(step.rollback.git) && step.rollback.git == "Suspend") || (has(step.rollback.pullRequest) && step.rollback.pullRequest)))';
+
+/** `detector` is the older form of `memoryLeak`. */
+export const fitsLeaks: Rule<Spec> = {
+  cel: `self.actions.all(step, !has(step.triggers) || !(${NEEDS_DEPLOY}) || !self.triggers.exists(t, (has(t.memoryLeak) || has(t.detector)) && t.name in step.triggers))`,
+  holds: ({ actions, triggers }) =>
+    !triggers
+      .filter((each) => 'memoryLeak' in each || 'detector' in each)
+      .some(({ name }) =>
+        actions.some((step) => step.triggers?.includes(name) && needsDeploy(step)),
+      ),
+  message:
+    'must not name a `memoryLeak` trigger in a step with `revert`, `rollback.git: Suspend` or `rollback.pullRequest`, because a leak is not traced to a deploy or commit: use a plain `rollback`',
+};
 
 export const invariantTrigger = {
   id: 'InvariantViolated',

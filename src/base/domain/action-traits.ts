@@ -139,6 +139,8 @@ export const isReplacement = (action: string): boolean => traitsOf(action).role 
 
 export const isUndo = (action: string): boolean => traitsOf(action).role === 'Undo';
 
+export const runsJob = (action: string): boolean => traitsOf(action).writes === 'Job';
+
 export const restoresTemplate = (action: string): boolean =>
   isUndo(action) && traitsOf(action).writes === 'Template';
 

@@ -22,6 +22,7 @@ import {
   summarise,
 } from '../../kubernetes/objects/healing-action.ts';
 import { modeOf } from '../change/watched-facts.ts';
+import { yieldsToLeakSteps } from '../safety/counted-records.ts';
 import { unconfirmedLeak } from './actions/restart/single-source.ts';
 import type { HealthyVersions } from './actions/revert/healthy-versions.ts';
 import type { EvidenceStore } from './detect/evidence-store.ts';
@@ -36,8 +37,9 @@ import { mayRiskNode } from './execute/shared/node-at-risk.ts';
 import { stateAtRisk } from './execute/shared/state-at-risk.ts';
 import { Submissions } from './execute/submissions.ts';
 import { fixesInProgress, fixKey } from './plan/decisions.ts';
+import { hasLeakRule, planLeakRules } from './plan/leak-rules.ts';
 import { plansFor } from './plan/planner.ts';
-import { type Refusals, refusalKey, runKey, stopgapKey } from './plan/refusals.ts';
+import { type Refusals, refusalKey, ruleKey, runKey, stopgapKey } from './plan/refusals.ts';
 import type { HealingOptions, HealingPorts } from './ports.ts';
 
 /** Refusals that do not apply to the other pods of the workload. */
@@ -161,7 +163,7 @@ export class HealingController {
   #needsHealing(watched: WatchedPolicy): boolean {
     const { uid, namespace } = watched.policy.metadata;
     if (!this.#parts.evidenceStore.isFiring(uid)) return false;
-    if (hasStopgap(watched.policy)) return true;
+    if (hasStopgap(watched.policy) || hasLeakRule(watched.policy)) return true;
     const { state } = this.#ports;
     const inProgress = fixesInProgress(state.actions(namespace));
     return leakingRuns(this.#parts.evidenceStore, watched).some(
@@ -227,6 +229,7 @@ export class HealingController {
       ({ subject }) => !begun.has(subject.workload?.uid ?? '') && !leaving.has(subject.pod.uid),
     );
     if (hasStopgap(policy)) await this.#gainTime(policy, left, signal);
+    if (hasLeakRule(policy)) await this.#submitRules(watched, left, signal);
     if (signal.aborted) return;
     const [nowMs, mode] = [this.#ports.clock.wallMs(), modeOf(this.#ports, this.#options, policy)];
     await this.#earlyChecks.round({ nowMs, policy, mode, diagnoses: left });
@@ -238,7 +241,8 @@ export class HealingController {
     const records = state
       .actions(policy.metadata.namespace)
       .filter(({ spec }) => affected.has(spec.workload.uid))
-      .map(summarise);
+      .map(summarise)
+      .filter((record) => !yieldsToLeakSteps(record));
     const { refusals } = this.#parts;
     const blockers = new Map(
       diagnoses.map(({ evidence }) => [
@@ -274,6 +278,24 @@ export class HealingController {
     const { evidence } = plan.diagnosis;
     const facts = { target, peers, container, evidence, isQuorumGroup, policyParams };
     return (stateAtRisk(facts) ?? unconfirmedLeak(facts)) !== null;
+  }
+
+  /** Rules come after the steps that are due, because those have the least time to spare. */
+  async #submitRules(watched: WatchedPolicy, all: readonly Diagnosis[], signal: AbortSignal) {
+    const [{ clock, state }, { refusals }, { policy }] = [this.#ports, this.#parts, watched];
+    const mode = modeOf(this.#ports, this.#options, policy);
+    for (const diagnoses of Map.groupBy(all, ({ subject }) => subject.workload?.uid).values()) {
+      if (signal.aborted) return;
+      const problem = { nowMs: clock.wallMs(), policy, mode, diagnoses };
+      const plans = planLeakRules(state, watched, problem);
+      const [plan, ...later] = plans;
+      const isBackingOff = plans.some((each) =>
+        refusals.isBackingOff(refusalKey(each), policy.metadata.generation, clock.monoMs()),
+      );
+      if (plan === undefined)
+        for (const { evidence } of diagnoses) refusals.clear(ruleKey(runKey(evidence)));
+      else if (!isBackingOff) await this.#submissions.submit(policy, plan, signal, later);
+    }
   }
 
   /** Submits stopgaps after the guards have evaluated the fixes. */

@@ -64,7 +64,7 @@ import { VerdictReader } from './diagnose/release/reader.ts';
 import { actionsFor, actionsOn, containersOf, historiesIn } from './diagnose/workload-history.ts';
 import { Submissions } from './execute/submissions.ts';
 import { type Offer, type Policies, Proposals } from './plan/proposals.ts';
-import { runKey } from './plan/refusals.ts';
+import { ruleKey, runKey } from './plan/refusals.ts';
 import type { HealingOptions, HealingPorts } from './ports.ts';
 
 const INTERVAL_MS = 1_000;
@@ -361,7 +361,9 @@ export class RootCauseController {
     const refusalOf = (evidence: Evidence) => refusals.forDisplay(runKey(evidence));
     const expectedRefusalOf = (evidence: Evidence) =>
       refusals.expected(runKey(evidence), clock.monoMs());
-    const report = leakReport({ ...update, leak, ending, refusalOf, expectedRefusalOf });
+    const ruleRefusalOf = (evidence: Evidence) => refusals.of(ruleKey(runKey(evidence)));
+    const lookups = { refusalOf, expectedRefusalOf, ruleRefusalOf };
+    const report = leakReport({ ...update, ...lookups, leak, ending });
     if (report !== null) await this.#write(incident, report);
   }
 

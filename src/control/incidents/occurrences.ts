@@ -18,7 +18,12 @@ import { timeText, type UnixMs } from '../../base/domain/clock.ts';
 import { containerKey } from '../../base/domain/entity.ts';
 import type { PodFacts } from '../../base/domain/healing.ts';
 import { isSameStatus } from '../../kubernetes/client/write-status.ts';
-import { actionIdOf, isOpen, phaseOf } from '../../kubernetes/objects/healing-action.ts';
+import {
+  actionIdOf,
+  isLeakRule,
+  isOpen,
+  phaseOf,
+} from '../../kubernetes/objects/healing-action.ts';
 import { placeOf } from './text/facts.ts';
 
 type Place = NonNullable<IncidentStatus['current']>;
@@ -79,6 +84,10 @@ const replacesPod = (record: HealingAction): boolean =>
   record.spec.mode !== 'DryRun' &&
   record.status?.trial?.stop?.putsBack !== true &&
   ['Replaced', 'Unknown'].includes(traitsOf(actionIdOf(record)).effect);
+
+const isAboutPod = (record: HealingAction, uid: string): boolean =>
+  record.spec.target.uid === uid ||
+  (isLeakRule(record) && isOpen(record) && record.spec.peersBefore.includes(uid));
 
 const keyOf = ({ pod, container }: PodContainer): string => containerKey(pod.uid, container.name);
 
@@ -236,9 +245,7 @@ class Tally {
   countDeparture(key: string, entry: CountedContainer): void {
     const { totals } = this;
     const { actions, nowMs } = this.#input;
-    const onPod = actions.filter(
-      (each) => replacesPod(each) && each.spec.target.uid === entry.podUid,
-    );
+    const onPod = actions.filter((each) => replacesPod(each) && isAboutPod(each, entry.podUid));
     const isOurs = onPod.some(hasActed);
     const isCounted = onPod.some(
       (each) => hasActed(each) && each.spec.target.container === entry.name,

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { isStopgap, isUndo } from '../../base/domain/action-traits.ts';
+import { isStopgap, isUndo, runsJob } from '../../base/domain/action-traits.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
-import type { ActionSummary, Plan } from '../../base/domain/healing.ts';
+import { type ActionSummary, isLeakPlan, type Plan } from '../../base/domain/healing.ts';
 import type { GatheredFacts } from './gathered-facts.ts';
 
 /** A restart of a call cycle counts once for each of its workloads and policies. */
@@ -24,6 +24,12 @@ const yieldsTo = ({ trial, step }: Plan, record: ActionSummary): boolean =>
   trial === undefined &&
   (isUndo(step.action) || !isDisturbing(record));
 
+/** A rule on a leak holds up the steps that prevent the OOM kill only while it replaces pods itself. */
+export const yieldsToLeakSteps = (record: ActionSummary): boolean =>
+  record.rule !== undefined &&
+  record.cause === 'MemoryLeak' &&
+  (runsJob(record.action) || !isDisturbing(record));
+
 /**
  * Selects the records that a plan is checked against: live plans by live records, simulated plans by
  * simulated ones, so that a dry run shows what a live run would have done without using its budget.
@@ -40,6 +46,7 @@ export const countedRecords = (
         record.live === input.plan.live &&
         record.name !== input.recordName &&
         !yieldsTo(input.plan, record) &&
+        !(yieldsToLeakSteps(record) && isLeakPlan(input.plan) && !input.plan.rule) &&
         record.name !== input.plan.takesBack &&
         isStopgap(record.action) === isStopgap(input.plan.step.action),
     )

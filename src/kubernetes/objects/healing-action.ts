@@ -40,6 +40,9 @@ const WITHOUT_COMPARISON: Readonly<Record<string, 'Better' | 'NotBetter'>> = {
 
 export const isTrial = ({ spec }: HealingAction): boolean => spec.trial !== undefined;
 
+export const isLeakRule = ({ spec }: HealingAction): boolean =>
+  spec.rule !== undefined && spec.cause.type === 'MemoryLeak';
+
 /** Returns whether a record may restore any objects of a deploy, and not only a pod template. */
 export const undoesDeploy = (record: HealingAction): boolean => restoresObjects(actionIdOf(record));
 

@@ -15,6 +15,7 @@ import * as past from '../offline/backtest/past.ts';
 import { CannedTransport, say } from './canned-cluster.ts';
 
 const JOB = { runbook: { cronJob: 'fix' } };
+const LEAK = { memoryLeak: {} };
 const FULL = { invariantViolated: { name: 'cache-has-space' } };
 
 const policy = (step: object, trigger: object = { alert: {} }): Json => ({
@@ -45,6 +46,10 @@ it.each([
   ['a sound runbook', [web, policy(JOB), cronJob()], 0],
   ['a sound restart', [web, policy({ restartWorkload: {} })], 0],
   ['a sound rollback', [web, policy({ rollback: {} })], 0],
+  ['a runbook on a leak', [web, policy(JOB, LEAK), cronJob()], 0],
+  ['a rollback on a leak', [web, policy({ rollback: {} }, LEAK)], 0],
+  ['a restart on a leak', [web, policy({ restartWorkload: {} }, LEAK)], 0],
+  ['a leak and no replica to spare', [single, policy({ restartWorkload: {} }, LEAK)], 1],
   ['no CronJob', [web, policy(JOB)], 1],
   ['a CronJob that has not opted in', [web, policy(JOB), cronJob('')], 1],
   ['no InvariantSpec', [web, policy(JOB, FULL), cronJob()], 1],

@@ -1457,8 +1457,10 @@ spec:
                   message: "must not have `autoscale` for a DaemonSet, or for Jobs and Pods: move that target to another policy"
                 - rule: "!has(self.windows) || self.windows.all(w, !has(w.actions) || w.actions.all(name, self.actions.exists(step, step.name == name)))"
                   message: must name in `windows[].actions` only actions of the policy, by their `name`
-                - rule: self.actions.all(step, !has(step.triggers) || step.triggers.all(name, self.triggers.exists(t, t.name == name && !has(t.memoryLeak) && !has(t.detector) && !has(t.quorumLoss) && !has(t.networkPartition) && !has(t.replicationFailure))))
-                  message: must name in `actions[].triggers` only triggers of the policy, by their `name`, and none for a memory leak or a quorum
+                - rule: self.actions.all(step, !has(step.triggers) || step.triggers.all(name, self.triggers.exists(t, t.name == name && !has(t.quorumLoss) && !has(t.networkPartition) && !has(t.replicationFailure))))
+                  message: "must name in `actions[].triggers` only triggers of the policy, by their `name`, and none for a quorum, where a rule could disturb a failover: use a step such as `moveLeader`"
+                - rule: self.actions.all(step, !has(step.triggers) || !(has(step.revert) || (has(step.rollback) && ((has(step.rollback.git) && step.rollback.git == "Suspend") || (has(step.rollback.pullRequest) && step.rollback.pullRequest)))) || !self.triggers.exists(t, (has(t.memoryLeak) || has(t.detector)) && t.name in step.triggers))
+                  message: "must not name a `memoryLeak` trigger in a step with `revert`, `rollback.git: Suspend` or `rollback.pullRequest`, because a leak is not traced to a deploy or commit: use a plain `rollback`"
               description: The desired behavior.
             status:
               type: object

@@ -16,6 +16,7 @@ import { requestOf } from '../../../kubernetes/objects/approval-request.ts';
 import {
   actionIdOf,
   isAwaitingApproval,
+  isLeakRule,
   isTrial,
   otherPartsOf,
   undoesDeploy,
@@ -46,6 +47,7 @@ import { type DriverPorts, driveRecord } from './protocol/driver.ts';
 import { hasMaskedValues, withMaskedValues } from './protocol/masked-values.ts';
 import { planOfRecord, symptomUidOf, triggerOf } from './protocol/plan-of-record.ts';
 import { recoverPod } from './recover.ts';
+import { takenForLeak } from './rule/leak.ts';
 import { takenByRule } from './rule/rule.ts';
 import { ifRecoveryFollowed } from './shared/symptom-check.ts';
 import { isTargetDown, NEXT_POD_GUARDS } from './trial/guards.ts';
@@ -131,7 +133,7 @@ export class Executor {
 
   async #admit(plan: Plan, isOnlyCheck: boolean): Promise<Submission> {
     const ports = this.#ports;
-    const action = this.#action(plan.step.action, plan.rule);
+    const action = this.#action(plan.step.action, plan.rule, isLeakPlan(plan));
     if (action === undefined) {
       const { facts } = await gather({ plan, recordName: null, action }, ports, this.#options);
       const missing = `the action ${plan.step.action}: this version does not have it`;
@@ -153,7 +155,7 @@ export class Executor {
     if (present !== undefined) return present;
     const epoch = this.#ports.leadership.epoch(namespace);
     if (epoch === null) return Promise.resolve({ kind: 'stopped', record });
-    const action = this.#action(actionIdOf(record), record.spec.rule);
+    const action = this.#action(actionIdOf(record), record.spec.rule, isLeakRule(record));
     if (action === undefined) return Promise.resolve({ kind: 'foreign', record });
     const { analysis, clock, leadership, podsChanged, approvalsChanged, observer } = this.#ports;
     const cluster = this.#fenced(epoch, namespace);
@@ -234,8 +236,9 @@ export class Executor {
     return recoverPod(ports, { facts, actions: this.#actions, isLast: false });
   }
 
-  #action(id: string, rule: Plan['rule']): Action | undefined {
+  #action(id: string, rule: Plan['rule'], isForLeak: boolean): Action | undefined {
     const action = this.#actions.find((each) => each.id === id);
+    if (rule && isForLeak) return takenForLeak(action, (of) => this.#ports.evidenceOf?.(of) ?? []);
     return rule ? takenByRule(action) : action;
   }
 
@@ -269,7 +272,7 @@ export class Executor {
 
   async #newestEvidence(record: HealingAction): Promise<Evidence | null> {
     if (needsNoTelemetry(record)) return null;
-    if (record.spec.rule) return this.#triggerEvidence(record);
+    if (record.spec.rule && !isLeakRule(record)) return this.#triggerEvidence(record);
     const { uid, container } = record.spec.target;
     const trigger = triggerOf(record);
     try {

@@ -8,7 +8,7 @@ import { containerKey } from '../../../base/domain/entity.ts';
 import type { Evidence } from '../../../base/domain/evidence.ts';
 import { oncePer } from '../../../base/domain/once-per.ts';
 import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
-import { isOpen, isStopgapRecord } from '../../../kubernetes/objects/healing-action.ts';
+import { isLeakRule, isOpen, isStopgapRecord } from '../../../kubernetes/objects/healing-action.ts';
 import type { EvidenceStore } from '../detect/evidence-store.ts';
 import { openedFor, problemKey } from '../diagnose/causes/problems.ts';
 import { ongoingFor } from '../diagnose/workload-history.ts';
@@ -33,9 +33,10 @@ const keyOf = (record: HealingAction): string => {
     : incidentRef.name;
 };
 
-const isOpenFix = (record: HealingAction): boolean => isOpen(record) && !isStopgapRecord(record);
+const isOpenFix = (record: HealingAction): boolean =>
+  isOpen(record) && !isStopgapRecord(record) && !isLeakRule(record);
 
-/** Indexes the open HealingActions, except stopgaps, by {@link fixKey} for a leak, else by the name of their Incident. */
+/** Indexes the open HealingActions, except stopgaps and rules on leaks, by {@link fixKey} for a leak, else by the name of their Incident. */
 export const fixesInProgress = oncePer(
   (records: readonly HealingAction[]): ReadonlyMap<string, HealingAction> =>
     new Map(records.filter(isOpenFix).map((record) => [keyOf(record), record])),

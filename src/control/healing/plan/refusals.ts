@@ -25,6 +25,7 @@ interface RefusalEntry extends Refusal {
 const BACKOFF = { firstMs: 1_000, maxMs: 15_000 };
 
 const OF_STOPGAP = '/stopgap';
+const OF_RULE = '/#rule';
 const AHEAD = '/ahead';
 
 /** Names the container run that evidence of one policy is about. The pods of a leak share an Incident, but not a refusal. */
@@ -34,12 +35,16 @@ export const runKey = ({ trigger, subject, measures }: Evidence): string =>
 /** Returns the key for the refusal of a stopgap, which is stored separately from that of the fix. */
 export const stopgapKey = (key: string): string => `${key}${OF_STOPGAP}`;
 
+/** Returns the key for the refusal of a rule on a leak, which must neither delay the restart nor page. */
+export const ruleKey = (key: string): string => `${key}${OF_RULE}`;
+
 /** Returns the key for the refusal that a restart would get, which is not due yet. */
 export const aheadKey = (key: string): string => `${key}${AHEAD}`;
 
 /** Returns the key under which the refusal of a plan is stored: its container run for a leak, else its Incident. */
-export const refusalKey = ({ incident, step, diagnosis: { evidence } }: Plan): string => {
+export const refusalKey = ({ incident, step, rule, diagnosis: { evidence } }: Plan): string => {
   const key = evidence.symptom === undefined ? runKey(evidence) : incident;
+  if (rule && evidence.symptom === undefined) return ruleKey(key);
   return isStopgap(step.action) ? stopgapKey(key) : key;
 };
 
@@ -153,7 +158,8 @@ export class Refusals {
   /** Forgets every refusal whose key is not among `keys`. */
   retain(keys: ReadonlySet<string>): void {
     for (const name of this.#byKey.keys())
-      if (!keys.has(name.replace(OF_STOPGAP, '').replace(AHEAD, ''))) this.#byKey.delete(name);
+      if (!keys.has(name.replace(OF_STOPGAP, '').replace(AHEAD, '').replace(OF_RULE, '')))
+        this.#byKey.delete(name);
     for (const name of this.reverts.keys()) if (!keys.has(name)) this.reverts.delete(name);
   }
 }

@@ -82,15 +82,20 @@ const targetOf = ({ subject }: Evidence, { targets }: WatchedPolicy, pods: reado
     .find(({ pod, container }) => watched.has(containerKey(pod.uid, container)));
 };
 
-const ladderFor = (input: RuleInput, evidence: Evidence, incident: string): readonly Plan[] => {
+export const ladderFor = (
+  input: Omit<RuleInput, 'found'>,
+  evidence: Evidence,
+  incident: string,
+): readonly Plan[] => {
   const { policyUid, trigger } = evidence.trigger;
   const watched = input.policies.get(policyUid);
   const steps = watched?.policy.spec.actions.flatMap((step, index) =>
     step.triggers?.includes(trigger) ? { index, name: step.name, action: actionOf(step).type } : [],
   );
   if (!watched || !steps?.length) return [];
-  const workload = healableIn(watched.targets).find(({ ref }) => ref.uid === subjectKey(evidence));
-  const target = targetOf(evidence, watched, input.podsOf(subjectKey(evidence)));
+  const workloadUid = evidence.subject.workload?.uid ?? '';
+  const workload = healableIn(watched.targets).find(({ ref }) => ref.uid === workloadUid);
+  const target = targetOf(evidence, watched, input.podsOf(workloadUid));
   if (!workload || !target) return [];
   const modeOf = (step: PlanStep) => stepMode(input.modeOf(watched.policy), watched.policy, step);
   const live = steps.map(modeOf).some(isActingMode);

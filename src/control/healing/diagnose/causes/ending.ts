@@ -17,6 +17,7 @@ import { isBatch } from '../../../../base/domain/workloads/batch.ts';
 import {
   actedOn,
   actionIdOf,
+  isLeakRule,
   isStopgapRecord,
   phaseOf,
 } from '../../../../kubernetes/objects/healing-action.ts';
@@ -106,6 +107,7 @@ const mayCure = (incident: Incident, history: WorkloadHistory, record: HealingAc
   if (!hasActed(record) || isStopgapRecord(record)) return false;
   if (record.status?.trial?.stop?.putsBack && record.status.trial.verdict !== 'Better')
     return false;
+  if (isLeakRule(record) && record.spec.job) return phaseOf(record) === 'Succeeded';
   if (!isLeak(incident) || hasRolledBack(record) || restoresImage(record, history)) return true;
   const { removedBy, lastKilledAt = '' } = incident.status?.occurrences ?? {};
   return (

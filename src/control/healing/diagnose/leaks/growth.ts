@@ -12,8 +12,10 @@ import { type Evidence, hasCleared } from '../../../../base/domain/evidence.ts';
 import { measuresOf } from '../../../incidents/evidence.ts';
 import { periodMs } from '../../../incidents/recurrence.ts';
 
-/** The last evidence that fired, as the Incident stores it. */
-type RecordedLeak = NonNullable<IncidentStatus['evidence']>[number] | undefined;
+/** The last evidence that fired, as an Incident or a HealingAction stores it. */
+type RecordedLeak =
+  | Pick<NonNullable<IncidentStatus['evidence']>[number], 'measures' | 'observedAt'>
+  | undefined;
 
 /** No two runs last equally long. */
 const MARGIN = 1.25;

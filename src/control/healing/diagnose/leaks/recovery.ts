@@ -8,7 +8,12 @@ import type { Occurrences } from '../../../../api/incident-occurrences.ts';
 import { timeText, type UnixMs } from '../../../../base/domain/clock.ts';
 import { humanDuration } from '../../../../base/domain/duration.ts';
 import type { Evidence } from '../../../../base/domain/evidence.ts';
-import { isOpen, isStopgapRecord, phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
+import {
+  isLeakRule,
+  isOpen,
+  isStopgapRecord,
+  phaseOf,
+} from '../../../../kubernetes/objects/healing-action.ts';
 import { measuresOf } from '../../../incidents/evidence.ts';
 import { countOccurrences, openedAtMs, type PodContainer } from '../../../incidents/occurrences.ts';
 import type { Recovery } from '../causes/problems.ts';
@@ -51,8 +56,9 @@ export interface FiringRun extends Run {
 
 const TRIED: ReadonlySet<string> = new Set(['Succeeded', 'Failed', 'Inconclusive', 'Undone']);
 
+/** A rule is none: it neither holds back a page nor escalates, and the leak's end needs its own proof. */
 export const isLiveFix = (record: HealingAction): boolean =>
-  !isStopgapRecord(record) && record.spec.mode !== 'DryRun';
+  !isStopgapRecord(record) && !isLeakRule(record) && record.spec.mode !== 'DryRun';
 
 const timeLeftMs = ({ evidence }: FiringRun): number =>
   evidence.measures['lower80TimeToOomMs'] ?? Number.MAX_VALUE;

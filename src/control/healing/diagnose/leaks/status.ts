@@ -10,6 +10,7 @@ import { withoutNumbers } from '../../../../kubernetes/client/write-status.ts';
 import {
   actionIdOf,
   isAwaitingApproval,
+  isLeakRule,
   isOpen,
   isStopgapRecord,
   phaseOf,
@@ -39,6 +40,7 @@ export interface LeakInput {
   /** Returns the last refusal to heal a run. */
   readonly refusalOf: (evidence: Evidence) => Refusal | null;
   readonly expectedRefusalOf: ExpectedRefusal;
+  readonly ruleRefusalOf?: (evidence: Evidence) => Refusal | null;
 }
 
 type Standing = Pick<
@@ -62,9 +64,9 @@ const resultOf = (record: HealingAction): Omit<Standing, 'state'> => {
 };
 
 /** Returns the state while a pod is being replaced, or its replacement waits for approval. */
-const inProgress = ({ actions, firing }: Leak): Standing | null => {
+const inProgress = ({ actions, firing }: Leak, counts = isLiveFix): Standing | null => {
   const open = actions.filter(
-    (record) => isLiveFix(record) && isOpen(record) && !isAboutToAsk(record),
+    (record) => counts(record) && isOpen(record) && !isAboutToAsk(record),
   );
   const acting = open.find((record) => !isAwaitingApproval(record));
   if (acting !== undefined) {
@@ -82,6 +84,23 @@ const inProgress = ({ actions, firing }: Leak): Standing | null => {
   };
 };
 
+/** That the restart is refused matters more than a rule that waits for an approver or for its result. */
+const ruleInProgress = ({ leak, refusalOf }: LeakInput): Standing | null =>
+  inProgress(
+    leak,
+    (record) =>
+      isLeakRule(record) &&
+      record.spec.mode !== 'DryRun' &&
+      (phaseOf(record) === 'Settling' || !leak.firing.some(({ evidence }) => refusalOf(evidence))),
+  );
+
+const withRuleRefusal = (standing: Standing, { leak, ruleRefusalOf }: LeakInput): Standing => {
+  const why = leak.firing.map(({ evidence }) => ruleRefusalOf?.(evidence)?.message).find(Boolean);
+  return why && !standing.message.includes(why)
+    ? { ...standing, message: `${standing.message}; no rule runs: ${why}` }
+    : standing;
+};
+
 /** Says why the most urgent run is not being healed. */
 const whileFiring = (
   { pod, container, evidence }: FiringRun,
@@ -94,6 +113,7 @@ const whileFiring = (
   const last = leak.actions.findLast(
     (record) =>
       !isStopgapRecord(record) &&
+      !(isLeakRule(record) && phaseOf(record) !== 'Simulated') &&
       !isOpen(record) &&
       record.spec.target.uid === pod.uid &&
       Date.parse(record.spec.cause.observedAt) >= (container.startedAtMs ?? 0),
@@ -146,12 +166,12 @@ const withStopgap = (standing: Standing, { actions, status, runs }: Leak): Stand
 const standingOf = (input: LeakInput): Standing => {
   const { leak, recovery, ending } = input;
   const [first] = leak.firing;
-  const busy = inProgress(leak);
+  const busy = inProgress(leak) ?? ruleInProgress(input);
   const resolution = busy === null ? resolutionOf(recovery, ending) : undefined;
   if (resolution !== undefined) return withStopgap(resolution, leak);
   const reason = recovery.state === 'Unknown' ? 'NoData' : 'RecoveryUnconfirmed';
   const idle: Standing = first
-    ? whileFiring(first, input)
+    ? withRuleRefusal(whileFiring(first, input), input)
     : { state: 'Open', reason, message: recovery.message };
   return withStopgap(escalation(input) ?? busy ?? idle, leak);
 };

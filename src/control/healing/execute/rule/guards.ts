@@ -4,14 +4,16 @@
 import { limitsFor } from '../../../../api/limits.ts';
 import { blockingWorkloads } from '../../../../base/domain/deadlock.ts';
 import { durationMs } from '../../../../base/domain/duration.ts';
-import { beganAtMs } from '../../../../base/domain/evidence.ts';
+import { beganAtMs, type Evidence } from '../../../../base/domain/evidence.ts';
 import { unknown } from '../../../../base/domain/fact.ts';
 import type { ActionSummary } from '../../../../base/domain/healing.ts';
+import { RESOURCE_METRICS } from '../../../../base/domain/telemetry.ts';
 import { PASS, type Verdict } from '../../../../base/domain/verdict.ts';
 import { mapFact } from '../../../gather/reads.ts';
 import { chargedAtMs, countedRecords } from '../../../safety/counted-records.ts';
 import type { GuardInput } from '../../../safety/guard.ts';
 import { refusalOf } from '../../../safety/guard-table.ts';
+import { corroborated } from '../../../safety/guards/corroborated.ts';
 import { noStorm } from '../../../safety/guards/no-storm.ts';
 import { notInhibited } from '../../../safety/guards/not-inhibited.ts';
 import { notRejected } from '../../../safety/guards/not-rejected.ts';
@@ -104,7 +106,10 @@ export const RULE_GUARDS: Action['guards'] = {
     'A rejection holds for the step and the workload until the trigger ends, and at least for `recurrence.window`.',
     noRejection,
   ),
-  corroborated: { exempt: 'because a rule asks for approval unless its signal is authenticated' },
+  corroborated: {
+    exempt:
+      'because a rule asks for approval unless its signal is authenticated; a memory leak must still be confirmed',
+  },
   notInhibited: own('Also for a workload that only waits in a deadlock.', noVictim),
   confident: own(
     'A rule needs no diagnosis. Only a rollback is refused, while controllers fight over the template.',
@@ -118,4 +123,35 @@ export const RULE_GUARDS: Action['guards'] = {
     'The step has run on the workload fewer than `recurrence.max` times within the window.',
     notRecurring,
   ),
+};
+
+/** Two plans for different pods have different names, and the planner's watch may not show the first yet. */
+const oneForAllPods = (input: GuardInput): Verdict =>
+  withFacts({ records: input.records }, ({ records }) => {
+    const other = earlierRuns(input, records).find(
+      ({ open, phase }) => open || phase === 'AwaitingApproval',
+    );
+    if (other === undefined || input.recordName !== null) return notRecurring(input);
+    const message = `HealingAction ${other.name} already covers all pods of ${workloadText(input.plan.target.workload)}`;
+    return { kind: 'Refuse', reason: 'Cooldown', message };
+  });
+
+const byWorkload = (all: readonly Evidence[]): readonly Evidence[] =>
+  [...Map.groupBy(all, ({ subject }) => subject.workload?.uid).values()].flatMap(
+    (own) => own.find(({ firing }) => firing) ?? own.slice(0, 1),
+  );
+
+/** Those that differ for a leak, whose evidence is about single containers. */
+export const LEAK_RULE_GUARDS = {
+  corroborated: own(
+    'As for a restart: with metrics.k8s.io as the only source, it asks.',
+    (input) =>
+      input.plan.diagnosis.evidence.quantity === RESOURCE_METRICS
+        ? PASS
+        : corroborated.check(input),
+  ),
+  noStorm: own('The pods of a workload count once.', ({ triggerEvidence: all, ...input }) =>
+    notEverywhere({ ...input, ...(all && { triggerEvidence: mapFact(all, byWorkload) }) }),
+  ),
+  recurrence: own('Also, the step is not under way for another pod.', oneForAllPods),
 };

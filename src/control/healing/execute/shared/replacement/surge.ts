@@ -76,8 +76,11 @@ const selectors = ({ workload }: ActionFacts, known: Surroundings): string | nul
 
 export const recentFailure = ({ history, nowMs }: ActionFacts): string | null => {
   const failed = history.find(
-    ({ phase, finishedAtMs, trial }) =>
-      !trial && phase === 'Undone' && nowMs - (finishedAtMs ?? 0) < SURGE_BACKOFF_MS,
+    ({ phase, finishedAtMs, trial, rule, cause }) =>
+      !trial &&
+      !(rule && cause === 'MemoryLeak') &&
+      phase === 'Undone' &&
+      nowMs - (finishedAtMs ?? 0) < SURGE_BACKOFF_MS,
   );
   return failed === undefined
     ? null

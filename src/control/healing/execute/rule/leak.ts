@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What differs when a rule acts on a memory leak. Its trigger stops firing with any new pod, so that proves nothing. */
+
+import { isUndo } from '../../../../base/domain/action-traits.ts';
+import type { Evidence, TriggerRef } from '../../../../base/domain/evidence.ts';
+import { RESOURCE_METRICS } from '../../../../base/domain/telemetry.ts';
+import { fillingMs, isFreeOf } from '../../diagnose/leaks/growth.ts';
+import type { Action, VerifyInput, VerifyResult } from '../action.ts';
+import { triggerOf } from '../protocol/plan-of-record.ts';
+import { LEAK_RULE_GUARDS } from './guards.ts';
+import { takenByRule } from './rule.ts';
+
+/** How long the verification may outlast its window. The detector needs minutes for a first verdict. */
+const OVERTIME = { leastMs: 600_000, mostMs: 24 * 3_600_000 } as const;
+/** A trend goes on firing after the growth has stopped, for a time that depends on its length. */
+const LAG = { leastMs: 120_000, shareOfTrend: 0.5 } as const;
+
+const success = (check: VerifyInput, runs: readonly Evidence[], sinceMs: number): VerifyResult => {
+  const { job, target, cause, workload } = check.record.spec;
+  const isSameRun = runs.some(
+    ({ subject, measures }) =>
+      subject.pod.uid === target.uid &&
+      String(measures['restartCount']) === cause.measures['restartCount'],
+  );
+  const isRedeployed = check
+    .changes?.()
+    .some(
+      ({ kind, object, atMs }) =>
+        kind === 'Template' && object.name === workload.name && atMs > sinceMs,
+    );
+  const message = `the memory of every pod of ${workload.name} shows that the leak is over`;
+  if (!isRedeployed && (!job || isSameRun))
+    return { kind: 'end', phase: 'Succeeded', reason: 'Effective', message };
+  return {
+    kind: 'end',
+    phase: 'Inconclusive',
+    reason: 'SignalCleared',
+    message: `${message}, but a later restart or release may have ended it`,
+  };
+};
+
+const verifyLeak = (check: VerifyInput, ofTrigger: readonly Evidence[]): VerifyResult => {
+  const { record, elapsedMs, watchedMs, windowMs, nowMs } = check;
+  const { cause, workload, target, peersBefore } = record.spec;
+  const sinceMs = Date.parse(record.status?.verification?.startedAt ?? '');
+  const lateMs = Math.min(elapsedMs, watchedMs) - windowMs;
+  const runs = ofTrigger.filter(
+    ({ subject }) =>
+      subject.workload?.uid === workload.uid && subject.container === target.container,
+  );
+  const lagMs = Math.max(LAG.leastMs, LAG.shareOfTrend * Number(cause.measures['trendAgeMs'] ?? 0));
+  const leaking = runs.find(
+    ({ firing, subject, newestSampleMs }) =>
+      firing &&
+      newestSampleMs >
+        sinceMs + (peersBefore.includes(subject.pod.uid) ? Math.max(windowMs, lagMs) : 0),
+  );
+  if (leaking !== undefined) {
+    const message = `the leak goes on in pod ${leaking.subject.pod.name}: ${leaking.summary}`;
+    return { kind: 'end', phase: 'Failed', reason: 'Ineffective', message };
+  }
+  if (lateMs < 0) return { kind: 'continue' };
+  const isFree = (run: Evidence): boolean =>
+    run.newestSampleMs > sinceMs &&
+    isFreeOf(cause, run, { startedMs: nowMs - (run.measures['ageMs'] ?? 0), nowMs });
+  if (runs.length > 0 && runs.every(isFree)) return success(check, runs, sinceMs);
+  const mayYetShow = runs.length > 0 && elapsedMs < Math.min(OVERTIME.mostMs, 2 * fillingMs(cause));
+  if (mayYetShow || lateMs < OVERTIME.leastMs) return { kind: 'continue' };
+  const message = `the memory samples of ${workload.name} do not show whether the leak is over`;
+  return { kind: 'end', phase: 'Inconclusive', reason: 'TooFewSamples', message };
+};
+
+export const takenForLeak = (
+  action: Action | undefined,
+  evidenceOf: (trigger: TriggerRef) => readonly Evidence[],
+): Action | undefined => {
+  const asRule = action?.asRule;
+  if (!action || !asRule) return undefined;
+  const rule = takenByRule({
+    ...action,
+    asRule: {
+      ...asRule,
+      risks: (facts) =>
+        [
+          asRule.risks(facts),
+          facts.evidence?.quantity === RESOURCE_METRICS &&
+            'only metrics-server shows the growth, and it may be page cache, which is harmless',
+          isUndo(action.id) && facts.needsApproval && 'the previous release may have the leak too',
+        ]
+          .filter(Boolean)
+          .join('; ') || null,
+      verify: (check) => verifyLeak(check, evidenceOf(triggerOf(check.record))),
+    },
+  });
+  return rule && { ...rule, guards: { ...rule.guards, ...LEAK_RULE_GUARDS } };
+};

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Plans the rules that name a `memoryLeak` trigger. A leak shows in single pods, but a rule runs once for their workload. */
+
+import { detectorOf, type HealingPolicy } from '../../../api/healing-policy.ts';
+import { policyUidOf } from '../../../api/policy-ref.ts';
+import { isUndo } from '../../../base/domain/action-traits.ts';
+import { beganAtMs } from '../../../base/domain/evidence.ts';
+import type { Diagnosis, Plan } from '../../../base/domain/healing.ts';
+import { oncePer } from '../../../base/domain/once-per.ts';
+import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
+import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
+import { isLeakRule, isOpen } from '../../../kubernetes/objects/healing-action.ts';
+import { openedAtMs } from '../../incidents/occurrences.ts';
+import { actionsFor, actionsOn, ongoingFor } from '../diagnose/workload-history.ts';
+import type { PlanInput } from './remedy.ts';
+import { ladderFor } from './rules.ts';
+
+/** A slow leak is found when others may depend on its release. */
+const RECENT_MS = 3_600_000;
+
+export const hasLeakRule = oncePer(({ spec }: HealingPolicy): boolean =>
+  spec.triggers.some(
+    (trigger) =>
+      spec.actions.some(({ triggers }) => triggers?.includes(trigger.name)) &&
+      detectorOf(trigger).type === 'MemoryLeak',
+  ),
+);
+
+const timeLeftMs = ({ evidence }: Diagnosis): number =>
+  evidence.measures['lower80TimeToOomMs'] ?? Number.MAX_VALUE;
+
+/** Returns the plans to try in order. @param problem has the leaks of one workload */
+export const planLeakRules = (
+  state: ClusterState,
+  watched: WatchedPolicy,
+  problem: PlanInput,
+): readonly Plan[] => {
+  const { namespace, uid: policyUid } = watched.policy.metadata;
+  const leaks = problem.diagnoses.toSorted((a, b) => timeLeftMs(a) - timeLeftMs(b));
+  const isUnderWay = actionsOn(state, namespace, leaks[0]?.subject.workload?.uid ?? '').some(
+    (each) => isLeakRule(each) && isOpen(each) && policyUidOf(each) === policyUid,
+  );
+  if (isUnderWay) return [];
+  const plansOf = ({ evidence, subject }: Diagnosis): readonly Plan[] => {
+    const [incident, pod] = [ongoingFor(state, evidence), state.pod(subject.pod.uid)?.facts];
+    if (!incident || !pod) return [];
+    // Every new pod starts with little memory, so an old leak also seems to begin with the last release.
+    const doubtsRelease =
+      openedAtMs(incident) < pod.createdAtMs || problem.nowMs - beganAtMs(evidence) > RECENT_MS;
+    const input = {
+      actions: actionsFor(state, incident),
+      policies: new Map([[policyUid, watched]]),
+      remedies: [],
+      problemOf: () => problem,
+      modeOf: () => problem.mode,
+      podsOf: () => [pod],
+    };
+    return ladderFor(input, evidence, incident.metadata.name).map((plan) =>
+      doubtsRelease && isUndo(plan.step.action) ? { ...plan, needsApproval: plan.live } : plan,
+    );
+  };
+  const alike = Map.groupBy(leaks, (each) => `${each.incident}/${each.evidence.trigger.trigger}`);
+  return [...alike.values()].flatMap((own) => own.slice(0, 1)).flatMap(plansOf);
+};
