@@ -150,6 +150,17 @@ describe('a rule', () => {
     expect([rules.results, incident.reason]).toEqual([['job Succeeded Effective'], reason]);
   });
 
+  it('calls nobody while it waits for the Job of another workload', async () => {
+    const targets = [{ name: 'all', kind: 'Deployment', selector: {} }];
+    const rules = await RuleStage.of([RUNBOOK], { others: ['api'], policy: { targets } });
+    rules.job = 'Hangs';
+    await until(rules.fire(), 'Settling');
+    const { server } = await rules.fire({}, 'api').run(40);
+    expect(server.peek(ours('incidents')).map(({ status }) => status)).toContainEqual(
+      expect.objectContaining({ state: 'Open', reason: 'BudgetExhausted' }),
+    );
+  });
+
   it('calls a person if another workload has used up its budget', async () => {
     const safety = {
       cooldown: { perTarget: '0s', perAction: '0s' },

@@ -245,8 +245,12 @@ const isStoppedTrial = ({ spec, status }: HealingAction): boolean =>
 /** After a rule has failed, only these refusals of the next step are waited out without calling anybody. */
 const BRIEF = ['Cooldown', 'FactMissing', 'StaleData', 'TargetBusy', 'TargetChanged', 'WarmingUp'];
 
-/** These last for hours, and the trigger of a rule may measure no harm that would call somebody. */
-const USED_UP = ['BreakerOpen', 'BudgetExhausted'];
+/**
+ * These last for hours, and the trigger of a rule may measure no harm that would call somebody. A wait for
+ * `maxConcurrent` has the reason of a budget, but no `until`.
+ */
+const isUsedUp = ({ reason, until }: Refusal): boolean =>
+  reason === 'BreakerOpen' || (reason === 'BudgetExhausted' && until !== undefined);
 
 const withStep = (input: FaultCaseInput): Standing => {
   const { incident, actions, refusal, isLive, hasLiveRule, nowMs } = input;
@@ -254,7 +258,7 @@ const withStep = (input: FaultCaseInput): Standing => {
   const { reason } = refusal;
   const last = actions.at(-1);
   const hasRuleFailed = last?.spec.rule && UNSUCCESSFUL.has(phaseOf(last));
-  if ((hasRuleFailed && !BRIEF.includes(reason)) || (hasLiveRule && USED_UP.includes(reason)))
+  if ((hasRuleFailed && !BRIEF.includes(reason)) || (hasLiveRule && isUsedUp(refusal)))
     return { state: 'Escalated', keepsTrying: true, ...refused(refusal) };
   const isEscalated = reason === 'Recurrence' || (isLive && needsUserNow(incident, reason, nowMs));
   return { state: isEscalated ? 'Escalated' : 'Open', ...refused(refusal) };
