@@ -21,6 +21,8 @@ const IDLE_MS = 900_000;
 /** A new series may have the start time of its process. */
 const LONGEST_SCRAPE_MS = 120_000;
 const RECENT_MS = 30_000;
+/** Good responses arrive for this long after the edit of their route: a proxy applies it late, and exports in batches. */
+const LATE_MS = 30_000;
 /** Of one namespace. */
 const MAX_ROUTES = 2_048;
 
@@ -82,7 +84,10 @@ export class RouteStops {
     if (former && proxy.mayReportOn(namespaceOf(former.route))) {
       if (outcomeOf(status) !== GOOD) former.route.add(counted, true);
       // Another route, or one of a kind that is not watched, has taken over.
-      else if (backend || !this.#isInTable(former.route)) {
+      else if (
+        atMs - former.route.goodMs > LATE_MS &&
+        (backend || !this.#isInTable(former.route))
+      ) {
         this.#noteServed(former.route, atMs);
         this.#forget(former.host, former.path);
       }

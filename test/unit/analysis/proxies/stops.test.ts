@@ -105,9 +105,18 @@ describe.each(['spans', 'metrics'] as const)('from %s', (signal) => {
     expect(stopsIn(edge.run(120))).toEqual([]);
   });
 
-  it('follows a route after it is deleted', () => {
+  if (signal === 'spans')
+    it('forgets a deleted route whose requests something else goes on serving', () => {
+      const edge = new Edge([signal]).run(130);
+      edge.engine.apply([], [{ kind: 'routes', namespace: 'a', rules: [] }]);
+      edge.run(120, (_, index) => index < 3 && { status: 404 });
+      expect(stopsIn(edge)).toEqual([]);
+    });
+
+  it.each([0, 5, 20])('follows a deleted route whose last good responses are %i s late', (late) => {
     const edge = new Edge([signal]).run(130);
     edge.engine.apply([], [{ kind: 'routes', namespace: 'a', rules: [] }]);
+    edge.run(late);
     expect(
       stopsIn(edge.run(120, (namespace) => namespace === 'a' && { status: 404, pod: null })),
     ).toEqual([['a', false]]);
