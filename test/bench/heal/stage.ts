@@ -75,7 +75,7 @@ const install = async (cluster: RealNodeCluster, checkout: string, options: Stag
   await cluster.importImage(archive);
   const [repository, tag] = image.split(/:(?=[^:/]*$)/);
   const chart = join(checkout, 'charts/homeostat');
-  const { rbac, revert, actOnAllRequestSources } = parse(
+  const { rbac, revert, actOnAllRequestSources, quoteCrashLogs } = parse(
     await readFile(join(chart, 'values.yaml'), 'utf8'),
   );
   const version = options.version === 'newest' ? await newestVersion(chart) : options.version;
@@ -88,6 +88,7 @@ const install = async (cluster: RealNodeCluster, checkout: string, options: Stag
       .map((role) => `rbac.${role}=true`),
     ...(revert ? ['revert.enabled=true'] : []),
     ...(actOnAllRequestSources === false ? ['actOnAllRequestSources=true'] : []),
+    ...(quoteCrashLogs === false ? ['quoteCrashLogs=true'] : []),
     ...options.values,
   ];
   await mustHelm(
