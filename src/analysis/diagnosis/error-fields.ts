@@ -32,9 +32,9 @@ const CLASSES: readonly (readonly [ErrorClass, RegExp])[] = [
   ],
 ];
 
-/** The error of a span has its host in brackets. A log line has it after the words of the failed step. */
+/** The error of a span has its host in brackets. A log line has it after the words of the failed step. An IPv6 address is no name. */
 const HOST =
-  /(?:(?:\bE[A-Z_]{7,11}|refused|reset|timed out|host|unreachable|resolved|known|resolution|failure|resolver error) \(|\b(?:lookup|dial tcp|ENOTFOUND|EAI_AGAIN|ECONNREFUSED|connect(?:ing|ion)? to) )([a-z\d](?:[a-z\d.-]*[a-z\d])?)/;
+  /(?:(?:\bE[A-Z_]{7,11}|refused|reset|timed out|host|unreachable|resolved|known|resolution|failure|resolver error) \(|\b(?:lookup|dial tcp|ENOTFOUND|EAI_AGAIN|ECONNREFUSED|connect(?:ing|ion)? to) )(?![a-f\d]{1,4}:[a-f\d]{0,4}:[a-f\d:])([a-z\d](?:[a-z\d.-]*[a-z\d])?)/;
 
 const REFUSED = /\bECONNREFUSED\b|connection refused/i;
 

@@ -24,3 +24,10 @@ export const canonicalHost = (text: string): string => {
     .flatMap((part) => [part >> 8, part & 0xff])
     .join('.');
 };
+
+/** Normalizes an IPv6 address so that a port can follow it. Returns any other text as it is. */
+export const bracketed = (text: string): string => {
+  if (!/^\[?[\da-f]*:[\da-f]*:[\da-f:.]*\]?$/i.test(text)) return text;
+  const host = canonicalHost(text);
+  return host.includes(':') ? `[${host}]` : host;
+};

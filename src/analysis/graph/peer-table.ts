@@ -27,7 +27,8 @@ const SHORT_NAME = /^[^.:]+(?::[0-9]+)?$/;
 /** A short name, or a pod of a headless Service in the caller's namespace: `db-0.db`. */
 const RELATIVE = /^[^.:]+(?:\.[^.:]+)?$/;
 /** An IPv4 or IPv6 address or `localhost`, with or without a port. */
-const ADDRESS = /^(?:(?:localhost|[0-9.]+)(?::[0-9]+)?|\[?[0-9a-fA-F:.]*:[0-9a-fA-F:.]*\]?)$/;
+const ADDRESS =
+  /^(?:(?:localhost|[0-9.]+)(?::[0-9]+)?|\[?[0-9a-fA-F:.]*:[0-9a-fA-F:.]*(?:\](?::[0-9]+)?)?)$/;
 
 /** A public service has any number of clients. All that are no pods share one quota, and crowd out nobody's callees. */
 const OUTSIDE_CLIENTS: Tenant = { name: '*', factor: 1 };

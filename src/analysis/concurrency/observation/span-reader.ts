@@ -15,6 +15,7 @@ import { connectionWaitOf } from '../../core/connection-wait.ts';
 import type { HashValue } from '../../core/hash-value.ts';
 import type { Span } from '../../core/span.ts';
 import { fingerprint } from '../../core/statement-fingerprint.ts';
+import { bracketed } from '../../graph/host-text.ts';
 import { isProbe } from '../../requests/probe.ts';
 import type { Conflict, Message, ObservedRequest, StatementForm, Step } from './observed.ts';
 import { parseRedis } from './redis-command.ts';
@@ -247,7 +248,7 @@ export class SpanReader {
     const product = isDatabase ? span.peerSystem : '';
     const system = product === 'valkey' ? 'redis' : product;
     const statement = this.#statement(span, system === 'redis');
-    const host = isDatabase ? span.peerHost || span.peerAddress : '';
+    const host = isDatabase ? bracketed(span.peerHost || span.peerAddress) : '';
     const port = host === '' ? '' : span.attribute(ATTRIBUTE.port);
     const failed = span.isFailed;
     return {

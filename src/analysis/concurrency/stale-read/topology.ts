@@ -25,14 +25,14 @@ const MAX_SERVERS = 32;
 /** Writes may be rare. After a failover, a server that was written to may become a replica. */
 const USED_MS = { read: 300_000, write: 3_600_000 } as const;
 
-const hostOf = (server: string): string => server.replace(/:\d+$/, '');
+const hostOf = (server: string): string => server.replace(/^\[|\]?(?::\d+)?$/g, '');
 const portOf = (server: string): string => /:(\d+)$/.exec(server)?.[1] ?? '5432';
 const isLoopback = (host: string): boolean => /^(?:localhost|127\.[\d.]+|::1)$/.test(host);
 
 /** In the namespace `shop`, `db`, `db.shop` and `db.shop.svc.cluster.local` are one host. */
 const canonical = (server: string, namespace: string): string => {
   const host = hostOf(server).replace(/\.svc(?:\..*)?$/, '');
-  return `${host.includes('.') ? host : `${host}.${namespace}`}:${portOf(server)}`;
+  return `${/[.:]/.test(host) ? host : `${host}.${namespace}`}:${portOf(server)}`;
 };
 
 /** The receiver reports its own host name in place of a loopback address. */

@@ -17,3 +17,11 @@ it.each([
 ])('classifies "%s"', (message, errors, hosts) => {
   expect(errorFieldsOf(message)).toEqual({ errors, hosts });
 });
+
+it.each([
+  ['connect ECONNREFUSED fd00:10:96::7:80', undefined],
+  ['ECONNREFUSED (fd00::7:80)', undefined],
+  ['dial tcp db:5432: connect: connection refused', ['db']],
+])('takes no part of an IPv6 address for a name: %s', (message, hosts) => {
+  expect(errorFieldsOf(message).hosts).toEqual(hosts);
+});

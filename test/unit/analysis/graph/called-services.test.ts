@@ -158,3 +158,9 @@ describe('a call to a Kubernetes Service', () => {
     expect(reached()).toBe('web -> external:cart virtual 2/0');
   });
 });
+
+it('gives unknown addresses of both families one node', () => {
+  const peers = ['192.0.2.1:80', '[2001:db8::1]:80', '[2001:db8::2]:80'];
+  const calls = peers.map((peer, index) => call({ id: index + 1, peer }));
+  expect(edgesOf(settled([calls], { deltas, services }))).toHaveLength(1);
+});

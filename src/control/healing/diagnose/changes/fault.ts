@@ -40,7 +40,7 @@ export const errorsIn = (found: Disturbance | null) =>
 
 const serviceIn = (namespace: string, host: string): string | [] => {
   const [name = '', place = namespace] = host.replace(/:\d+$/, '').split('.');
-  return place === namespace ? name : [];
+  return place === namespace && !name.includes(':') ? name : [];
 };
 
 /** The names of the Services of a namespace that the failing calls may go to. */

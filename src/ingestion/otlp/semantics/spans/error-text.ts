@@ -71,12 +71,14 @@ const NOT_RESOLVED =
   /(?:name|DNS) resolution failed|(?:unable to|could not|couldn't) resolve host|failed to (?:resolve '|lookup address)|could not translate host name|name does not resolve|nodename nor servname|\.UnknownHostException\b/i;
 
 const NAME = String.raw`[a-z\d][a-z\d.-]{0,62}`;
+/** Node writes no brackets, even before a port. */
+const IPV6 = String.raw`\[?(?:[a-f\d]{0,4}:){2,7}[a-f\d]{1,4}\]?`;
 /** What goes on with `@` or `/` is a part of a URL, and may be a credential. */
 const END = String.raw`(?![\w.@/-]|:\S)`;
 const HOSTS = [
   String.raw`\blookup (${NAME})${END}`,
   String.raw`\bE(?:NOTFOUND|AI_AGAIN) (${NAME})${END}`,
-  String.raw`(?:\bdial tcp|\bE[A-Z]{7,11}|\bconnect(?:ing|ion)? to|\bipv4:|refused:) ?(?:[a-z\d.-]{0,63}/)?(${NAME}:\d{1,5})${END}`,
+  String.raw`(?:\bdial tcp|\bE[A-Z]{7,11}|\bconnect(?:ing|ion)? to|\bipv[46]:|refused:) ?(?:[a-z\d.-]{0,63}/)?((?:${NAME}|${IPV6}):\d{1,5})${END}`,
   `(?:\\bhost=|\\bserver at |\\bhost name )["'](${NAME})["']`,
   String.raw`\b(?:UnknownHostException:|resolve host:?|resolution failed for(?: target)?) (?:dns:/*)?(${NAME})(?::\d{1,5})?(?![\w.@/-]|:\S)`,
   `^(${NAME}): (?:name or service|temporary failure)`,

@@ -108,6 +108,17 @@ describe('staleRead', () => {
       'a primary of the same name in another namespace',
       { lags: [[2, { resource: { 'service.instance.id': 'db.bank.svc:5432' } }]] },
     ],
+    ...['fd00::2', '[fd00::2]', 'fd00:0:0:0:0:0:0:2'].map((readFrom): [string, string, Story] => [
+      'firing',
+      `the one lagging replica at ${readFrom}`,
+      {
+        readFrom,
+        lags: [
+          [2, { replica: 'fd00::2' }],
+          [0, { replica: 'fd00::3' }],
+        ],
+      },
+    ]),
     ['unknown', 'no lag metric', { lags: [] }],
     ['unknown', 'flush lag alone', { lags: [[2, { operation: 'flush' }]] }],
     [

@@ -145,6 +145,12 @@ describe('the text of an error', () => {
     ...[
       ['dial tcp 10.0.0.7:5432: connect: connection refused', 'connection refused (10.0.0.7:5432)'],
       ['dial tcp: lookup db.shop on 10.96.0.10:53: no such host', 'no such host (db.shop)'],
+      ['dial tcp [fd00::7]:80: connect: connection refused', 'connection refused ([fd00::7]:80)'],
+      ['connect ECONNREFUSED fd00:10:96::7:80', 'ECONNREFUSED (fd00:10:96::7:80)'],
+      [
+        'Connection refused: cart/[fd00:0:0:0:0:0:0:7]:80',
+        'connection refused ([fd00:0:0:0:0:0:0:7]:80)',
+      ],
       ['getaddrinfo ENOTFOUND cart', 'ENOTFOUND (cart)'],
       ['Connection refused: cart/10.0.0.7:80', 'connection refused (10.0.0.7:80)'],
       [
