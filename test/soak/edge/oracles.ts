@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The oracles of episodes with a shared ingress. docs/soak.md describes them. */
+/** The oracles of episodes with a shared ingress. */
 import type { Incident } from '../../../src/api/incident.ts';
 import { namespaceOf, namespacesOf, PROXY, START_MS, serviceOf } from '../episode.ts';
 import { type Check, type Oracle, type Run, resultOf, timeOf } from '../oracles/oracle.ts';
