@@ -1,22 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The parts of `status` about open Incidents and their requests. */
 
-import type { HealingAction } from '../api/healing-action.ts';
 import type { ListedIncident } from '../console/model/parts.ts';
 import { pendingRequests, titleOf } from '../console/views/approvals.ts';
 import { faultRows } from '../console/views/incident-list.ts';
 import { actionsByIncident, PARSERS } from '../console/views/objects.ts';
-import { withFields } from '../console/views/request-fields.ts';
 import { factsOf } from '../control/incidents/text/facts.ts';
-import { longFormOf, shortFormOf } from '../control/incidents/text/short-form.ts';
+import { effectOf } from '../control/incidents/text/request.ts';
+import { shortFormOf } from '../control/incidents/text/short-form.ts';
+import { summaryOf } from '../control/incidents/text/summary.ts';
 import { lengthText } from '../control/incidents/text/time.ts';
 import type { KubeObject } from '../kubernetes/client/resource.ts';
 import type { ApprovalRequest } from '../kubernetes/objects/approval-request.ts';
-import { isAwaitingApproval } from '../kubernetes/objects/healing-action.ts';
 import { textAt } from '../kubernetes/objects/raw-json.ts';
 import type { Page } from './page.ts';
 import type { Asked } from './subcommand.ts';
-import { printSummary } from './summary.ts';
+import { printSummary, withLog } from './summary.ts';
 
 const MARGIN = 10;
 /** With more causes, each gets one line. */
@@ -30,10 +29,6 @@ interface Listed {
 
 const reference = ({ name, namespace }: Pick<KubeObject['metadata'], 'name' | 'namespace'>) =>
   `incident/${name} -n ${namespace}`;
-
-/** It is printed with the request. */
-const withoutReason = (action: HealingAction): HealingAction =>
-  isAwaitingApproval(action) ? { ...action, spec: { ...action.spec, approvalReason: '' } } : action;
 
 /** Prints each cause with its other Incidents under it, the worst impact first. */
 export const printOpenIncidents = (
@@ -58,14 +53,11 @@ export const printOpenIncidents = (
     );
     const incident = incidents.get(reference(row));
     if (!hasLines || incident === undefined) return;
-    const facts = factsOf(
-      incident,
-      isWide ? actionsOf(incident) : actionsOf(incident).map(withoutReason),
-    );
+    const facts = factsOf(incident, actionsOf(incident));
     const inner = ' '.repeat(indent.length + 2);
     printSummary(
       page,
-      (isWide ? longFormOf : shortFormOf)(facts, reading, program),
+      withLog((isWide ? summaryOf : shortFormOf)(facts, reading, program), facts, program),
       MARGIN + indent.length,
       inner,
     );
@@ -100,18 +92,14 @@ export const printWarnings = (
       medium: 'screen',
     });
     if (request === undefined || !action.spec.approvalReason) continue;
-    const { fields = [], warnings } = withFields(request, action, {});
     const { name, namespace } = action.metadata;
     page.line();
     page.line(
       { strong: `Before you approve the ${request.what}` },
       { faint: ` (${name} -n ${namespace})` },
     );
-    for (const [object, own] of Map.groupBy(fields, (each) => each.object)) {
-      const paths = own.map(({ path, isMinor }) => (isMinor ? 'checksums or labels' : path));
-      page.beside(4, ['  -'], `It writes ${object}: ${[...new Set(paths)].join(', ')}`);
-    }
-    for (const text of warnings) page.beside(4, ['  -'], text);
+    for (const text of [effectOf(action) ?? [], request.warnings].flat())
+      page.beside(4, ['  -'], text);
     if (action.spec.revert) page.line(`  The values: ${program} diff ${name} -n ${namespace}`);
   }
 };

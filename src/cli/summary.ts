@@ -1,15 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
+import type { IncidentFacts } from '../control/incidents/text/facts.ts';
 import type { ShortForm } from '../control/incidents/text/short-form.ts';
 import { labeledLines } from '../control/incidents/text/summary.ts';
 import type { Page } from './page.ts';
+
+/** Adds what a crashed container logged, or how to read that. Notifications and MCP never have it. */
+export const withLog = (
+  summary: ShortForm,
+  { metadata, status }: IncidentFacts,
+  program: string,
+): ShortForm & { readonly log?: string } => {
+  const { crashLog, state, harm, outage, occurrences } = status;
+  if (crashLog) return { ...summary, log: crashLog.line };
+  const isCrashing =
+    state !== 'Resolved' &&
+    !harm?.recoveredAt &&
+    (outage?.reason === 'Crashing' || !!occurrences?.crashes);
+  return isCrashing && !summary.commands.some((each) => each.startsWith('kubectl logs --previous'))
+    ? { ...summary, log: `To see why it crashes: ${program} scan -n ${metadata.namespace}` }
+    : summary;
+};
 
 /** Prints the four lines of an Incident, with the labels before the column `margin`. */
 export const printSummary = (page: Page, summary: ShortForm, margin: number, indent = ''): void => {
   for (const [label, text] of labeledLines(summary)) {
     page.beside(margin, [indent, { strong: label }], text);
-    if (label !== 'Cause') continue;
-    if (summary.error) page.beside(margin, [indent, { strong: 'Error' }], summary.error);
-    if (summary.log) page.beside(margin, [indent, { strong: 'Log' }], summary.log);
   }
   // A command is not wrapped, so that it can be copied.
   for (const command of summary.commands) page.line(' '.repeat(margin), command);

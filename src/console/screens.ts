@@ -18,7 +18,7 @@ import { withHealth } from './screen-health.ts';
 import { allRequests, incidentRequests } from './screen-requests.ts';
 import { approvalRow, decisionRow } from './views/approvals.ts';
 import { faultsText } from './views/faults.ts';
-import { incidentDetail, shortView } from './views/incident.ts';
+import { extrasOf, incidentDetail } from './views/incident.ts';
 import { listedIncident } from './views/incident-list.ts';
 import { newestFirst } from './views/incident-row.ts';
 import {
@@ -238,7 +238,7 @@ const incident: Screen<'incident'> = async (data, { namespace, name, ...params }
   return {
     ...(await data.base()),
     incident: { value: incidentDetail(facts, settings) },
-    short: shortView(facts),
+    extras: extrasOf(found),
     ...(live && { live }),
   };
 };

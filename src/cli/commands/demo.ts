@@ -18,14 +18,14 @@ export const demo: Subcommand = {
     ['Run all scenarios', 'demo'],
     [`Run one of ${NAMES.join(', ')}`, 'demo cascade'],
     ['Undo a bad deploy in the web console, on a modelled cluster', 'demo --ui'],
-    ['Explore a recording in the web console', 'demo cascade --ui'],
+    ['Explore the recordings in the web console', 'demo all --ui'],
     ['Also list the checks that a replay cannot run', 'demo leak -o wide'],
   ],
   more: LABEL,
   options: RECORDING_OPTIONS,
   run: async (asked) => {
     const [name] = asked.args;
-    const scenes = SCENES.filter((each) => name === undefined || each.name === name);
+    const scenes = SCENES.filter((each) => [undefined, 'all', each.name].includes(name));
     if (scenes.length === 0) {
       throw new Failure(EXIT.usage, `unknown demo ${name}: choose one of ${NAMES.join(', ')}`);
     }

@@ -10,13 +10,12 @@ import { certainOutcome } from '../../control/incidents/outcome.ts';
 import { suspectsOf } from '../../control/incidents/text/diagnosis.ts';
 import type { IncidentFacts } from '../../control/incidents/text/facts.ts';
 import { stateText } from '../../control/incidents/text/response.ts';
-import { longFormOf } from '../../control/incidents/text/short-form.ts';
-import { furtherEvidence } from '../../control/incidents/text/summary.ts';
+import { furtherEvidence, summaryOf } from '../../control/incidents/text/summary.ts';
 import { timelineOf } from '../../control/incidents/text/timeline.ts';
 import { printFindings } from '../findings.ts';
 import { printManualSteps, printMatrix } from '../matrix.ts';
 import type { Page, Span } from '../page.ts';
-import { printSummary } from '../summary.ts';
+import { printSummary, withLog } from '../summary.ts';
 import { dayOf, timeOfDay } from '../when.ts';
 
 const MARGIN = 10;
@@ -82,14 +81,14 @@ export const printIncident = (
     'objectRef' in spec
       ? spec.objectRef
       : { ...spec.subject.workload, namespace: metadata.namespace };
-  const summary = longFormOf(facts, { nowMs: now, medium: 'screen' }, program);
+  const summary = summaryOf(facts, { nowMs: now, medium: 'screen' }, program);
   const isOver = status.state === 'Resolved' && certainOutcome(status) !== 'NoLongerObserved';
   page.line(
     { strong: `${summary.title} (${objectText(object)}): ` },
     isOver ? { good: stateText(status) } : { bad: stateText(status) },
   );
   page.line();
-  printSummary(page, summary, MARGIN);
+  printSummary(page, withLog(summary, facts, program), MARGIN);
   if (quorum !== undefined) printMatrix(page, quorum);
   // The summary has the first step.
   const { manualSteps = [] } = quorum ?? {};

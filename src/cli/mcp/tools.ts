@@ -134,7 +134,7 @@ const getIncident = tool(
   'One Incident in full: root cause and other suspects, what changed before it, affected services, evidence, actions, the guards that blocked one, pending approvals, timeline and advice.',
   { namespace: objectName, name: objectName },
   async (id, call) => {
-    const { incident, short, ...base } = await readView(
+    const { incident, extras, ...base } = await readView(
       'incident',
       id,
       await call.source(id.namespace),

@@ -34,6 +34,8 @@ export interface ChangedField extends FieldDifference {
 
 /** A pending approval request in full. */
 export interface ApprovalDetail extends ApprovalRow {
+  /** What an approval does, in a sentence. */
+  readonly effect?: string | undefined;
   readonly requestedMs: number | null;
   /** What will be sent, in order. */
   readonly steps: readonly {

@@ -139,6 +139,8 @@ export interface IncidentDetail extends IncidentRow {
   readonly timeline: readonly { readonly atMs: number; readonly text: string }[];
   /** The Incident of which this one turned out to be a symptom. */
   readonly foldedInto: ObjectId | null;
+  /** With all doubts and statistics, if that is more than `impact` and `cause` say. */
+  readonly inFull?: Pick<IncidentRow, 'impact' | 'cause'>;
   /** The post-mortem, for download. */
   readonly postMortem: { readonly fileName: string; readonly markdown: string };
 }
@@ -146,12 +148,11 @@ export interface IncidentDetail extends IncidentRow {
 /** The screen of one Incident. */
 export interface IncidentView extends ViewBase {
   readonly incident: Part<IncidentDetail>;
-  /** The top of the screen. Without it, that has the longer texts of `incident`. */
-  readonly short?: Pick<IncidentRow, 'title' | 'cause' | 'impact'> & {
-    readonly error?: string | undefined;
+  /** Only for the screen: MCP gets no log. */
+  readonly extras?: {
     readonly log?: string | undefined;
-    /** The cause in full, if it is a deploy of which the diagnosis names only a part. */
-    readonly wholeDeploy?: string | undefined;
+    /** The cause is a deploy, of which the diagnosis names only a part. */
+    readonly isWholeDeploy: boolean;
     /** Those that a fault of the platform harms. */
     readonly victims: readonly WorkloadId[];
   };

@@ -94,6 +94,8 @@ export interface IncidentRow extends ObjectId {
   /** The root cause, or what was observed. */
   readonly cause: string;
   readonly impact: string;
+  /** What the workload or Kubernetes says, unless the cause has it. */
+  readonly error?: string;
   readonly impactLevel: ImpactLevel;
   /** Machine-readable reason for the state; empty: none. */
   readonly reason: string;

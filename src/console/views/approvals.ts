@@ -5,14 +5,10 @@ import type { HealingApproval } from '../../api/healing-approval.ts';
 import type { QuorumGroup } from '../../api/quorum-group.ts';
 import type { ReplicaHold } from '../../api/replica-hold.ts';
 import { traitsOf } from '../../base/domain/action-traits.ts';
-import {
-  approvalReasonText,
-  dueMs,
-  urgencyText,
-  withNoun,
-} from '../../control/incidents/text/action.ts';
+import { dueMs, urgencyText, withNoun } from '../../control/incidents/text/action.ts';
 import { observedText } from '../../control/incidents/text/exhaustion.ts';
 import { factsOf, isLeak } from '../../control/incidents/text/facts.ts';
+import { effectOf, warningsOf } from '../../control/incidents/text/request.ts';
 import { shortFormOf } from '../../control/incidents/text/short-form.ts';
 import type { Reading } from '../../control/incidents/text/time.ts';
 import { sentence } from '../../control/incidents/text/words.ts';
@@ -32,7 +28,7 @@ export type PendingRequest = Omit<ApprovalDetail, 'permission'>;
 
 type Particulars = Pick<
   PendingRequest,
-  'why' | 'incident' | 'steps' | 'predictions' | 'warnings'
+  'why' | 'effect' | 'incident' | 'steps' | 'predictions' | 'warnings'
 > & { readonly what?: string };
 
 /** The objects that can request an approval. */
@@ -66,12 +62,12 @@ const predictionsOf = ({ spec: { predicted, limits } }: HealingAction): readonly
     counts.length === 1 && `Ready replicas stay at ${counts[0]} of ${desiredReplicas}.`,
     counts.length > 1 &&
       `Ready replicas: ${counts.join(', then ')}, of ${desiredReplicas} desired.`,
-    keepsReady === true && counts.length !== 1 && 'The number of ready replicas never drops.',
+    keepsReady === true && counts.length === 0 && 'The number of ready replicas never drops.',
     ...invariants.map(
       ({ name, states }) =>
         `Invariant ${name}: ${states.map(({ verdict }) => verdict).join(', then ')} (${states.at(-1)?.values}).`,
     ),
-    `The guards run again before anything is sent. The result is verified for ${limits.verify.window}.`,
+    `The result is verified for ${limits.verify.window}.`,
   );
 };
 
@@ -106,7 +102,7 @@ const whyOf = (
   const incident = incidents.find(
     ({ metadata }) => metadata.namespace === namespace && metadata.name === spec.incidentRef.name,
   );
-  if (!incident?.status?.diagnosis?.impact || spec.rule || isLeak(incident))
+  if (!incident?.status?.diagnosis || spec.rule || isLeak(incident))
     return sentence(`when requested: ${observedText(spec.cause, spec.target.container)}`);
   const { impact, cause } = shortFormOf(factsOf(incident, [action]), reading);
   return `${impact} ${cause}`;
@@ -117,6 +113,7 @@ const ofAction = (action: HealingAction, why: string): Particulars => {
   return {
     what: titleOf(action),
     why,
+    effect: effectOf(action),
     incident: { namespace: metadata.namespace, name: spec.incidentRef.name },
     steps: spec.intents.map(({ verb, path, body }) => ({
       summary: stepText(action, verb, path),
@@ -126,9 +123,9 @@ const ofAction = (action: HealingAction, why: string): Particulars => {
     })),
     predictions: predictionsOf(action),
     warnings: sentences(
-      sentence(approvalReasonText(action) ?? ''),
+      ...warningsOf(action),
       spec.fallback && `A less disruptive method is not used: ${spec.fallback}`,
-      spec.undoUnavailableReason && `No way back: ${spec.undoUnavailableReason}`,
+      spec.undoUnavailableReason && `No way back: ${spec.undoUnavailableReason.replace(/\.$/, '')}`,
       status?.approval?.problem,
     ),
   };

@@ -6,7 +6,7 @@ import type { IncidentChange } from '../../api/incident-changes.ts';
 import { CHANGE_KINDS, changeClause } from '../../base/domain/change.ts';
 import { deployName } from '../../base/domain/deploy.ts';
 import { shortCommit } from '../../control/gitops/source-text.ts';
-import { isPartOf } from '../../control/incidents/text/short-form.ts';
+import { isPartOf } from '../../control/incidents/text/suspect.ts';
 import type { IncidentDetail } from '../model/incident.ts';
 import { msOf } from './parts.ts';
 

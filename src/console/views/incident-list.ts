@@ -2,7 +2,6 @@
 /** The lists of Incidents of the page and of `status`. */
 
 import type { HealingAction } from '../../api/healing-action.ts';
-import { shortFormOf } from '../../control/incidents/text/short-form.ts';
 import type { Reading } from '../../control/incidents/text/time.ts';
 import type { ListedIncident } from '../model/parts.ts';
 import { beganMs, endedMs, faultsOf } from './faults.ts';
@@ -20,7 +19,7 @@ export const listedIncident = (
 ): ListedIncident => {
   const actions = actionsOf(incident);
   return {
-    ...incidentRow(incident, actions, reading, shortFormOf),
+    ...incidentRow(incident, actions, reading),
     durationMs: Math.max(0, Math.min(reading.nowMs, endedMs(incident)) - beganMs(incident)),
     related: [],
   };

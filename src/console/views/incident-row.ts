@@ -8,7 +8,7 @@ import { impactLevelOf } from '../../control/incidents/impact-level.ts';
 import { certainOutcome } from '../../control/incidents/outcome.ts';
 import { detectorOf, factsOf } from '../../control/incidents/text/facts.ts';
 import { stateText } from '../../control/incidents/text/response.ts';
-import { summaryOf } from '../../control/incidents/text/summary.ts';
+import { shortFormOf } from '../../control/incidents/text/short-form.ts';
 import type { Reading } from '../../control/incidents/text/time.ts';
 import type { Health, IncidentRow } from '../model/parts.ts';
 import type { AnyIncident } from './objects.ts';
@@ -36,7 +36,6 @@ export const incidentRow = (
   incident: AnyIncident,
   actions: readonly HealingAction[],
   reading: Reading,
-  summarize = summaryOf,
 ): IncidentRow => {
   const facts = factsOf(incident, actions);
   const {
@@ -44,13 +43,14 @@ export const incidentRow = (
     spec,
     status,
   } = facts;
-  const { title, cause, impact, response } = summarize(facts, reading);
+  const { title, cause, impact, error, response } = shortFormOf(facts, reading);
   return {
     namespace,
     name,
     title,
     cause,
     impact,
+    ...(error && { error }),
     impactLevel: impactLevelOf(incident, reading.nowMs),
     workload: { namespace, kind: spec.subject.workload.kind, name: spec.subject.workload.name },
     ...('objectRef' in spec && { object: objectText(spec.objectRef) }),

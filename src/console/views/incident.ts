@@ -19,12 +19,8 @@ import {
 } from '../../control/gitops/source-text.ts';
 import { faultLabel, kindText, shownCause } from '../../control/incidents/text/diagnosis.ts';
 import { factsOf, isOfTrigger, placeOf } from '../../control/incidents/text/facts.ts';
-import {
-  longFormOf,
-  shortFormOf,
-  wholeDeployLines,
-} from '../../control/incidents/text/short-form.ts';
 import { furtherEvidence, summaryOf } from '../../control/incidents/text/summary.ts';
+import { isWholeDeploy } from '../../control/incidents/text/suspect.ts';
 import type { Reading } from '../../control/incidents/text/time.ts';
 import { timelineOf } from '../../control/incidents/text/timeline.ts';
 import { phaseOf } from '../../kubernetes/objects/healing-action.ts';
@@ -190,7 +186,8 @@ export const incidentDetail = (facts: IncidentFacts, settings: ConsoleSettings):
   const { incident, reading } = facts;
   const plotted = isOfTrigger(incident) ? asActedOn(incident, actions) : incident;
   const textFacts = factsOf(incident, actions);
-  const summary = longFormOf(textFacts, reading, settings.program);
+  const summary = summaryOf(textFacts, reading, settings.program);
+  const { cause, impact } = summary;
   const trace = (id: string) => ({ id, url: traceUrlOf(settings.traceUrl, id) });
   const { spec, status } = incident;
   const row = incidentRow(incident, actions, reading);
@@ -199,6 +196,7 @@ export const incidentDetail = (facts: IncidentFacts, settings: ConsoleSettings):
   const findings = status?.concurrency ?? [];
   const detail = {
     ...row,
+    ...((cause !== row.cause || impact !== row.impact) && { inFull: { impact, cause } }),
     ...subjectOf(plotted),
     policy: 'policyRef' in spec ? spec.policyRef.name : null,
     plots: plotsOf({ ...facts, incident: plotted }, settings),
@@ -226,22 +224,15 @@ export const incidentDetail = (facts: IncidentFacts, settings: ConsoleSettings):
       fileName: `${row.name}.md`,
       markdown: postMortem(
         detail,
-        longFormOf(textFacts, { ...reading, medium: 'stored' }, settings.program),
+        summaryOf(textFacts, { ...reading, medium: 'stored' }, settings.program),
         findings,
       ),
     },
   };
 };
 
-export const shortView = ({
-  incident,
-  actions,
-  reading,
-}: IncidentFacts): NonNullable<IncidentView['short']> => {
-  const facts = factsOf(incident, actions.value ?? []);
-  const { title, cause, impact, error } = shortFormOf(facts, reading);
-  const wholeDeploy = wholeDeployLines(facts, summaryOf(facts, reading))?.cause;
-  const victims =
-    incident.status?.platform?.workloads.filter(({ role }) => role !== 'Backend') ?? [];
-  return { title, cause, impact, error, victims, wholeDeploy, log: facts.status.crashLog?.line };
-};
+export const extrasOf = ({ status }: AnyIncident): NonNullable<IncidentView['extras']> => ({
+  log: status?.crashLog?.line,
+  isWholeDeploy: status !== undefined && isWholeDeploy(status),
+  victims: status?.platform?.workloads.filter(({ role }) => role !== 'Backend') ?? [],
+});

@@ -9,7 +9,6 @@ import { humanDuration } from '../../base/domain/duration.ts';
 import { counted } from '../../base/domain/format.ts';
 import { GUARD_REASONS } from '../../base/domain/reasons/actions.ts';
 import { isRefusalReason } from '../../base/domain/verdict.ts';
-import { shortFormOf } from '../../control/incidents/text/short-form.ts';
 import type { Reading } from '../../control/incidents/text/time.ts';
 import { afterDryRun, decisionOf, endingOf } from '../../control/incidents/track-record/results.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
@@ -224,7 +223,7 @@ export const policyRow = (facts: PolicyFacts): PolicyRow => {
   const problem = problemOf(policy);
   const cases = incidents
     .map((each): PolicyCase => {
-      const incident = incidentRow(each, actionsOf(each), facts.reading, shortFormOf);
+      const incident = incidentRow(each, actionsOf(each), facts.reading);
       return {
         incident,
         ...responseOf(each, actionsOf(each)),

@@ -1,27 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What a request would write, field by field, and its warnings as a list. */
+/** What a request would write, field by field. */
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { IncidentStatus } from '../../api/incident.ts';
-import { checksumOf } from '../../base/domain/deploy.ts';
-import { parseJson } from '../../base/domain/json.ts';
+import { isUndo } from '../../base/domain/action-traits.ts';
 import { MASK } from '../../base/domain/redaction/rule.ts';
 import type { FieldDifference, ObjectDifference } from '../../base/domain/revert.ts';
-import { replacedImages } from '../../control/incidents/text/release.ts';
-import { clausesOf, sentence } from '../../control/incidents/text/words.ts';
-import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
+import { isMinorField, replacedImages } from '../../control/incidents/text/release.ts';
+import { rollbackEdits } from '../../control/incidents/text/request.ts';
+import { actionIdOf } from '../../kubernetes/objects/healing-action.ts';
+import { at, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { ChangedField } from '../model/approvals.ts';
 import type { PendingRequest } from './approvals.ts';
 
 type Field = FieldDifference & Pick<ChangedField, 'object'>;
-
-const METADATA = /^(?:spec\.template\.)?metadata\.(?:labels|annotations)\.(.+)$/;
-const OF_EVERY_DEPLOY =
-  /^(?:(?:helm\.sh\/)?chart|app\.kubernetes\.io\/version|kubectl\.kubernetes\.io\/(?:restartedAt|last-applied-configuration))$/;
-
-const isMinor = (path: string): boolean => {
-  const [, key] = METADATA.exec(path) ?? [];
-  return key !== undefined && (OF_EVERY_DEPLOY.test(key) || checksumOf(key) !== undefined);
-};
 
 /** The HealingAction names the fields to everyone. The values come only for the objects that the user may read. */
 const ofRevert = ({ spec }: HealingAction, values: readonly ObjectDifference[]): readonly Field[] =>
@@ -43,29 +34,24 @@ const pathOf = (pointer: string): string =>
 
 /** A patch has only the values that it writes. The Incident has the present image. */
 const ofRollback = (
-  { spec }: HealingAction,
+  action: HealingAction,
   changes: IncidentStatus['changes'] = [],
 ): readonly Field[] => {
-  const { kind, name } = spec.workload;
+  const { kind, name } = action.spec.workload;
   const object = `${kind} ${name}`;
   const images = changes
     .filter((each) => each.type === 'Template' && each.kind === kind && each.name === name)
     .sort((a, b) => (b.time ?? '').localeCompare(a.time ?? ''))
     .slice(0, 1)
     .flatMap(replacedImages);
-  return spec.intents
-    .flatMap(({ verb, body = '' }) => (verb === 'revert' ? listAt(parseJson(body)) : []))
-    .filter((each) => at(each, 'op') !== 'test' && textAt(each, 'path').startsWith('/spec/'))
-    .map((each) => {
-      const [path, value] = [pathOf(textAt(each, 'path')), at(each, 'value')];
-      if (value === undefined) return { object, path, after: null };
-      const after = typeof value === 'string' ? value : JSON.stringify(value);
-      const [image, another] = images.filter(
-        ({ from }) => path.endsWith('.image') && from === after,
-      );
-      if (image && !another) return { object, path: image.path, now: image.to, after };
-      return { object, path, ...(!after.includes(MASK) && { after }) };
-    });
+  return rollbackEdits(action).map((each) => {
+    const [path, value] = [pathOf(textAt(each, 'path')), at(each, 'value')];
+    if (value === undefined) return { object, path, after: null };
+    const after = typeof value === 'string' ? value : JSON.stringify(value);
+    const [image, another] = images.filter(({ from }) => path.endsWith('.image') && from === after);
+    if (image && !another) return { object, path: image.path, now: image.to, after };
+    return { object, path, ...(!after.includes(MASK) && { after }) };
+  });
 };
 
 const ofLimit = ({ spec: { raisedLimit } }: HealingAction): readonly Field[] => {
@@ -77,7 +63,7 @@ const ofLimit = ({ spec: { raisedLimit } }: HealingAction): readonly Field[] => 
 const rankOf = ({ path, isMinor }: ChangedField): number =>
   isMinor ? 2 : Number(!path.endsWith('.image'));
 
-/** Adds the fields to a request, and takes out of its steps and warnings what they show. */
+/** Adds the fields to a request, and takes out of its steps what they show. */
 export const withFields = (
   request: PendingRequest,
   action: HealingAction,
@@ -91,29 +77,20 @@ export const withFields = (
     .map((each) => ({
       ...each,
       path: each.path.replace(/^spec\.template\.spec\./, ''),
-      isMinor: isMinor(each.path),
+      isMinor: isMinorField(each.path),
     }))
     .sort((a, b) => rankOf(a) - rankOf(b));
-  const isListed = reverted.length > 0;
+  const { trial, rule, raisedLimit, intents } = action.spec;
+  // The API requests of these are only their beginning. Of the others, the table and the steps say more than a sentence.
+  const effect = trial || rule || raisedLimit ? request.effect : undefined;
+  const isSaid = (verb = ''): boolean =>
+    verb === 'restore' ? reverted.length > 0 : effect !== undefined && !isUndo(actionIdOf(action));
   return {
     ...request,
+    effect,
     ...(fields.length > 0 && { fields }),
     steps: request.steps.map((step, index) =>
-      isListed && action.spec.intents[index]?.verb === 'restore'
-        ? { ...step, isBookkeeping: true }
-        : step,
+      isSaid(intents[index]?.verb) ? { ...step, isBookkeeping: true } : step,
     ),
-    warnings: request.warnings
-      .flatMap((each, index) =>
-        index === 0 && action.spec.approvalReason ? clausesOf(each) : each,
-      )
-      .filter((each) => !(isListed && /^the revert restores \w+ \S+ \(/i.test(each)))
-      // Any other first word may be the name of a workload.
-      .map((each) =>
-        (/^(?:the|an?|no|its?|if|this|that|run|check|restart) /.test(each)
-          ? sentence(each)
-          : each
-        ).replace(/\.$/, ''),
-      ),
   };
 };

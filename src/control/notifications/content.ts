@@ -7,7 +7,8 @@ import type { IncidentSource } from '../../api/incident-source.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { publicChangeText } from '../gitops/source-text.ts';
 import { factsOf, type IncidentFacts } from '../incidents/text/facts.ts';
-import { furtherEvidence, summaryOf } from '../incidents/text/summary.ts';
+import { shortFormOf } from '../incidents/text/short-form.ts';
+import { furtherEvidence } from '../incidents/text/summary.ts';
 import { type DueMessage, severityIn } from './due.ts';
 import { incidentLink } from './links.ts';
 import type { ApprovalPrompt, Notification, NotifiedSource } from './notification.ts';
@@ -70,7 +71,7 @@ const visibleStatus = (
 const detailsOf = (facts: IncidentFacts, questions: readonly ApprovalPrompt[], nowMs: UnixMs) => {
   const { reason, message, occurrences, diagnosis, concurrency, source } = facts.status;
   const { outcome, outcomeDoubt } = facts.status;
-  const { title, cause, commands, ...lines } = summaryOf(facts, { nowMs, medium: 'message' });
+  const { title, cause, commands, ...lines } = shortFormOf(facts, { nowMs, medium: 'message' });
   return {
     headline: title,
     summary: cause,

@@ -29,6 +29,8 @@ export interface ApprovalPrompt {
   readonly what: string;
   /** What follows an approval, if the four lines do not say it. */
   readonly effect?: string;
+  /** What to check before approving. */
+  readonly warnings?: readonly string[];
   /** The request in the console. */
   readonly link?: string;
   /** When the request expires. */
@@ -85,6 +87,8 @@ export interface Notification {
   readonly impact: string;
   readonly response: string;
   readonly todo: string;
+  /** What the workload or Kubernetes says, unless `summary` has it. */
+  readonly error?: string | undefined;
   /** Commands that belong to `todo`, except those in `questions`. */
   readonly commands: readonly string[];
   /** Evidence that the four lines do not have. */

@@ -15,7 +15,8 @@ import {
   type RequestKind,
   requestOf,
 } from '../../kubernetes/objects/approval-request.ts';
-import { actedOn, isAwaitingApproval, wordsOf } from '../../kubernetes/objects/healing-action.ts';
+import { isAwaitingApproval } from '../../kubernetes/objects/healing-action.ts';
+import { effectOf, warningsOf } from '../incidents/text/request.ts';
 import { incidentLink } from './links.ts';
 import type { ApprovalPrompt } from './notification.ts';
 
@@ -28,6 +29,7 @@ export interface PendingApproval {
   /** Name of its Incident. */
   readonly incident: string;
   readonly effect?: string | undefined;
+  readonly warnings?: readonly string[];
 }
 
 /** Returns the pending requests of an Incident. */
@@ -36,18 +38,15 @@ export type PendingLookup = (incident: Incident | Violation) => readonly Pending
 const byName = <T extends { readonly metadata: ObjectMeta }>(records: readonly T[]) =>
   new Map(records.map((each) => [`${each.metadata.namespace}/${each.metadata.name}`, each]));
 
-const effectOf = (action: HealingAction): string | undefined => {
-  const { kind, name } = actedOn(action);
+const effectWithCost = (action: HealingAction): string | undefined => {
   const { keepsReady, readyReplicas, desiredReplicas } = action.spec.predicted;
-  const change = wordsOf(action).will?.(`${kind} ${name}`);
+  const effect = effectOf(action);
   const least = Math.min(desiredReplicas, ...readyReplicas);
   const cost = keepsReady
     ? 'No Ready replica is lost'
     : `At worst, ${least} of ${desiredReplicas} replicas are Ready`;
-  // The reason for the approval of a trial describes it.
-  if (action.spec.trial && action.spec.approvalReason && readyReplicas.length > 0)
-    return `${cost} meanwhile.`;
-  return change && `Homeostat ${change}.${readyReplicas.length === 0 ? '' : ` ${cost} meanwhile.`}`;
+  // A workload without a Ready replica has none to lose.
+  return effect && readyReplicas[0] ? `${effect} ${cost} meanwhile.` : effect;
 };
 
 const isUndecided = (action: HealingAction): boolean =>
@@ -94,14 +93,15 @@ export const pendingRequests = (state: ClusterState): PendingLookup => {
       sinceMs: Date.parse(each.metadata.creationTimestamp),
       request: requestOf('healingaction', each),
       incident: name,
-      effect: effectOf(each),
+      effect: effectWithCost(each),
+      warnings: warningsOf(each),
     }));
   };
 };
 
 /** Formats an approval request for a notification. */
 export const promptOf = (
-  { request, incident, effect }: PendingApproval,
+  { request, incident, effect, warnings = [] }: PendingApproval,
   consoleUrl: string,
 ): ApprovalPrompt => {
   const { kind, namespace, name, what, deadline, decideBy } = request;
@@ -113,6 +113,7 @@ export const promptOf = (
     action: kind === 'healingaction' ? name : `${kind}/${name}`,
     what,
     ...(effect && { effect }),
+    ...(warnings.length > 0 && { warnings }),
     ...(consoleUrl && { link: incidentLink(consoleUrl, { namespace, name: incident }, request) }),
     until: deadline,
     ...(decideBy !== undefined && { decideBy }),

@@ -13,10 +13,9 @@ import {
 } from '../gitops/source-text.ts';
 import { edgeText, findingHeadline, isCycle, mainPathOf } from '../incidents/concurrency-text.ts';
 import { certainOutcome } from '../incidents/outcome.ts';
-import { suspectsOf } from '../incidents/text/diagnosis.ts';
 import { stateText } from '../incidents/text/response.ts';
 import { labeledLines } from '../incidents/text/summary.ts';
-import { sentences } from '../incidents/text/words.ts';
+import { covers, sentences } from '../incidents/text/words.ts';
 import type { ApprovalPrompt, Notification, NotifiedDecision } from './notification.ts';
 
 const HEADINGS = {
@@ -41,6 +40,8 @@ const MAX_EDGES = 4;
 
 /** Decisions and effects of approvals. More are only counted. */
 const MAX_REQUESTS = 3;
+/** Further ones share a line. */
+const MAX_WARNINGS = 5;
 
 const deciderText = ({ decision, approver }: NotifiedDecision): string =>
   `${decision === 'Approve' ? 'Approved' : 'Rejected'} by ${approver}`;
@@ -85,29 +86,32 @@ export const pageTitleOf = (notification: Notification): string => {
 export const isDescribed = ({ action, effect }: ApprovalPrompt): boolean =>
   effect !== undefined || !action.includes('/');
 
-const decisionLines = ({ decisions = [], news }: Notification): readonly string[] => [
+const decisionLines = ({ decisions = [], news, response }: Notification): readonly string[] => [
   ...decisions.slice(-MAX_REQUESTS).map((each) => {
     const { what, reason, outcome, result } = each;
     const label = news === 'Decided' && decisions.length === 1 ? 'Request' : deciderText(each);
-    // The title has that approver, and the line "Done" says that a change is being verified.
-    return `${label}: ${what}${reason && ` ("${reason}")`}.${result === 'Applied' ? '' : ` ${sentences(outcome)}`}`;
+    // The title has that approver, and the line "Done" says that a change is being verified, or why it failed.
+    const [ending = '', why] = outcome.split(/: (.*)/s);
+    const shown = why && covers(response, why) ? ending : outcome;
+    return `${label}: ${what}${reason && ` ("${reason}")`}.${result === 'Applied' ? '' : ` ${sentences(shown)}`}`;
   }),
   decisions.length > MAX_REQUESTS ? `Earlier decisions: ${decisions.length - MAX_REQUESTS}.` : '',
 ];
 
-const effectLines = ({ questions }: Notification): readonly string[] =>
-  questions
-    .slice(0, MAX_REQUESTS)
-    .flatMap(({ effect }) => (effect ? `If approved: ${effect}` : []));
+/** The warnings of further requests are part of their `what`, which comes with their commands. */
+const requestLines = ({ questions }: Notification): readonly Line[] =>
+  questions.slice(0, MAX_REQUESTS).flatMap(({ effect, warnings = [] }, index) => {
+    const items = [...warnings.slice(0, MAX_WARNINGS), warnings.slice(MAX_WARNINGS).join('; ')];
+    const list =
+      warnings.length > 1
+        ? ['Before you approve:', ...items.map((text) => text && `- ${text}`)]
+        : warnings.map((text) => `Before you approve: ${text}`);
+    return [quoting(effect ? `If approved: ${effect}` : ''), ...(index === 0 ? list.map(own) : [])];
+  });
 
-const evidenceLines = ({ evidence, diagnosis }: Notification): readonly string[] => {
-  // The cause names the first suspect.
-  const others = diagnosis?.doubt === undefined ? [] : suspectsOf(diagnosis).slice(1);
-  return [
-    ...evidence.slice(0, MAX_EVIDENCE).map((text) => `Evidence: ${text}`),
-    ...others.map((text) => `Other suspect: ${text}`),
-  ];
-};
+/** The evidence for a diagnosis is left to `explain`. */
+const evidenceLines = ({ evidence, diagnosis }: Notification): readonly string[] =>
+  diagnosis ? [] : evidence.slice(0, MAX_EVIDENCE).map((text) => `Evidence: ${text}`);
 
 const waitLine = ({ waitFor }: StoredFinding): string => {
   if (!waitFor?.edges.length) return '';
@@ -214,7 +218,7 @@ export const linesOf = (notification: Notification): readonly Line[] => {
     ...labeledLines({ ...notification, cause: summary }).map(([label, text]) =>
       (label === 'Done' ? own : quoting)(`${label}: ${text}`),
     ),
-    ...effectLines(notification).map(quoting),
+    ...requestLines(notification),
     ...linkLines(notification),
     ...commands.map((command) => own(`Run: ${command}`)),
     ...details.flatMap((of) => of(notification)).map(quoting),

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { withLog } from '../../../src/cli/summary.ts';
 import { factsOf } from '../../../src/control/incidents/text/facts.ts';
-import { longFormOf, shortFormOf } from '../../../src/control/incidents/text/short-form.ts';
+import { shortFormOf } from '../../../src/control/incidents/text/short-form.ts';
+import { summaryOf } from '../../../src/control/incidents/text/summary.ts';
 import { readLogEnd } from '../../../src/kubernetes/client/container-log.ts';
 import type { Json } from '../../soak/cluster/objects.ts';
 import { deployment, installed, upgrade } from './chart-stage.ts';
@@ -11,8 +13,8 @@ const LOG = 'starting\nFATAL: ledger refuses password=zorbquux\n    at main (app
 
 const formsOf = ({ server, records, clock }: RevertStage) => {
   const facts = factsOf(server.all(ours('incidents'))[0] as Json, records);
-  return [shortFormOf, longFormOf].map((of) =>
-    of(facts, { nowMs: clock.wallMs(), medium: 'screen' }),
+  return [shortFormOf, summaryOf].map((of) =>
+    withLog(of(facts, { nowMs: clock.wallMs(), medium: 'screen' }), facts, 'homeostat'),
   );
 };
 

@@ -66,7 +66,7 @@ it('pages once for an outage, and ends the alert while the fix is still verified
     { news: 'Recovered', commands: [] },
   ]);
   for (const { text } of chat) {
-    expect(text.match(/changed ConfigMap/g)).toHaveLength(1);
+    expect(text.match(/ConfigMap \S+ changed/g)).toHaveLength(1);
     expect(text).not.toMatch(/template \w+/i);
   }
 });

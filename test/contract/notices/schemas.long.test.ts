@@ -136,6 +136,7 @@ const always = fc.record({
       action: name,
       what: text,
       effect: text,
+      warnings: some(text),
       until: text,
       approve: some(text),
       reject: some(text),
@@ -145,6 +146,7 @@ const always = fc.record({
 const sometimes = fc.record(
   {
     link,
+    error: text,
     isTest: fc.boolean(),
     oomKills: fc.nat(),
     outcome: fc.constantFrom(...INCIDENT_OUTCOMES),

@@ -169,7 +169,7 @@ describe('the lists', () => {
 
 describe('the short form', () => {
   const shortOf = async ({ metadata: { namespace, name } }: AnyIncident) =>
-    (await badDayView('incident', { namespace, name })).short!;
+    (await badDayView('incident', { namespace, name })).incident.value!;
 
   it('has one figure and a short cause for every stored Incident', async () => {
     for (const incident of INCIDENTS) {
@@ -182,7 +182,7 @@ describe('the short form', () => {
   it('names a deploy as one suspect, and keeps the doubt', async () => {
     expect(await shortOf(DEPLOY)).toMatchObject({
       cause: expect.stringMatching(
-        /^Possibly .* shop: web 1.1.0 to 1.2.0, and ConfigMap web-config\.$/,
+        /^Possibly .* shop: web went from 1.1.0 to 1.2.0, and ConfigMap web-config changed\.$/,
       ),
       error: 'GET /items fails with "HTTP 500"',
     });
@@ -193,11 +193,11 @@ describe('the short form', () => {
     expect(both.status?.diagnosis?.cause).toMatchObject({ kind: 'Configuration', percent: 99 });
     expect(await shortOf(both)).toMatchObject({
       title: expect.stringMatching(/^Bad deploy of app-\d$/),
-      wholeDeploy: expect.not.stringContaining('99 %'),
+      inFull: { cause: expect.not.stringContaining('99 %') },
     });
     expect((await shortOf(DEPLOY)).title).toBe('Bad deploy of web (suspected)');
     for (const single of [...inNamespace('second'), ...inNamespace('flux')])
-      expect((await shortOf(single)).wholeDeploy).toBeUndefined();
+      expect((await shortOf(single)).title).not.toContain('deploy');
   });
 
   it('keeps the doubt and the example of a fault of the platform', async () => {

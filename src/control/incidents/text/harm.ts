@@ -185,6 +185,6 @@ export const requestsText = (facts: IncidentFacts, reading: Reading): HarmText |
     };
   return {
     workload,
-    text: `${workload} ${isPast ? 'was' : 'has been'} ${state} ${period}; at worst, ${worst}.`,
+    text: `${workload} ${isPast ? 'was' : 'has been'} ${state} ${period}; at worst, ${isPast ? worst?.replace(/ fail$/, ' failed') : worst}.`,
   };
 };

@@ -74,7 +74,7 @@ const diagnosedCause = (diagnosis: IncidentDiagnosis, facts: IncidentFacts): str
   const { cause, doubt, evidence } = diagnosis;
   if (cause === undefined || (cause.percent === 0 && doubt !== undefined))
     return sentence(`not known: ${doubt}`);
-  const isKilled = (facts.status.occurrences?.oomKills ?? 0) > 0;
+  const isKilled = !!facts.status.occurrences?.oomKills || evidence[0]?.text.includes('OOMKilled');
   const fact = isCountedCrash(facts)
     ? `container ${placeOf(facts)?.container} keeps terminating${isKilled ? ': OOMKilled' : ''}`
     : withoutSubject(cause.name, evidence[0]?.text ?? '');
@@ -217,17 +217,20 @@ const symptomOf = (facts: IncidentFacts, cause: string, reading: Reading): HarmT
 const STATES: Readonly<Record<string, string>> = { errors: 'failing', slow: 'slow' };
 
 /** The worst comes first. A workload that is down needs no share of failed requests. */
-export const harmsOf = (
-  facts: IncidentFacts,
-  cause: string,
-  reading: Reading,
-): readonly HarmText[] => {
+const harmsOf = (facts: IncidentFacts, cause: string, reading: Reading): readonly HarmText[] => {
   const pods = isLeak(facts) ? undefined : availabilityText(facts, reading);
   const requests = requestsText(facts, reading);
   const all = pods?.isTotal
     ? [pods, requests?.workload === pods.workload ? undefined : requests]
     : [requests, pods ?? (requests ? undefined : symptomOf(facts, cause, reading))];
   return all.filter((each) => each !== undefined);
+};
+
+/** The worst harm, and when a volume will be full; empty if neither is known. @param said is not repeated */
+export const mainImpactText = (facts: IncidentFacts, said: string, reading: Reading): string => {
+  const running = exhaustionIn(facts);
+  const forecast = sentences(running !== null && forecastText(facts, running, reading));
+  return [harmsOf(facts, said, reading)[0]?.text, forecast].filter(Boolean).join(' ');
 };
 
 /** What a detector or a class of evidence means for users, if no share of the requests is known. */

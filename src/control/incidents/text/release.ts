@@ -1,9 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Names a release as its authors know it. */
 import type { IncidentStatus } from '../../../api/incident.ts';
+import { checksumOf } from '../../../base/domain/deploy.ts';
 
 /** A row of `status.changes` has an image only in this form. */
 const NEW_IMAGE = /\.image (?:from \S+|set) to (\S+)$/;
+
+const METADATA = /^(?:spec\.template\.)?metadata\.(?:labels|annotations)\.(.+)$/;
+const OF_EVERY_DEPLOY =
+  /^(?:(?:helm\.sh\/)?chart|app\.kubernetes\.io\/version|kubectl\.kubernetes\.io\/(?:restartedAt|last-applied-configuration))$/;
+
+/** Checksums and chart labels change with every deploy, and explain nothing. */
+export const isMinorField = (path: string): boolean => {
+  const [, key] = METADATA.exec(path) ?? [];
+  return key !== undefined && (OF_EVERY_DEPLOY.test(key) || checksumOf(key) !== undefined);
+};
+
+/** `spec.template.spec.containers[web].env[URL].value` becomes `env.URL`. */
+export const shortField = (field: string): string =>
+  field
+    .replace(/^(?:spec\.template\.)?(?:spec\.|metadata\.)?(?:containers\[[^\]]*\]\.)?/, '')
+    .replace(/^env\[([^\]]*)\](?:\.value$)?/, 'env.$1');
 
 /** Leaves out the registry, and the digest of an image that has a tag. */
 export const shortImage = (image: string): string =>
@@ -19,6 +36,21 @@ export const replacedImages = ({ fields }: { readonly fields: readonly string[] 
     return path && from && to ? [{ path, from, to }] : [];
   });
 
+const isRestart = (fields: readonly string[]): boolean =>
+  fields.length > 0 && fields.every((each) => each.includes('kubectl.kubernetes.io/restartedAt'));
+
+/** The diagnosis takes any new revision for a release, also that of `kubectl rollout restart`. */
+export const suspectsRestart = ({ diagnosis, changes = [] }: IncidentStatus): boolean => {
+  const { cause, doubt } = diagnosis ?? {};
+  const own = changes.filter(({ type, name }) => type === 'Template' && name === cause?.name);
+  return (
+    cause?.kind === 'Rollout' &&
+    doubt !== undefined &&
+    own.length > 0 &&
+    own.every(({ fields }) => isRestart(fields))
+  );
+};
+
 /** Such as `image web:2.4.0, commit 5d9c7b1`. Without an image, it says what changed. @param said is not repeated */
 export const releaseName = (
   { changes, deploy, source }: IncidentStatus,
@@ -28,6 +60,7 @@ export const releaseName = (
   const own = changes?.filter((each) => each.type === 'Template' && each.name === workload) ?? [];
   const { fields = [] } = own.find(({ suspect }) => suspect) ?? own[0] ?? {};
   if (fields.some((each) => said.includes(each))) return '';
+  if (isRestart(fields)) return 'only a restart';
   const images = new Set(fields.flatMap((each) => NEW_IMAGE.exec(each)?.[1] ?? []).map(shortImage));
   const revision = source?.badRevision;
   const commit = /^[0-9a-f]{40,}$/.test(revision ?? '') && `commit ${revision?.slice(0, 7)}`;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What people read first about an Incident: a title and four lines. The status, the plugin, the console and the
- * notifications all take them from here. Pure: they are written from the stored facts and the time of reading.
+ * An Incident as a title and four lines, with all doubts and statistics: for its status and `explain`. The short form
+ * is made from it. Pure: they are written from the stored facts and the time of reading.
  *
  * ```
  * Memory leak in web
@@ -18,11 +18,14 @@ import { findingTitle } from '../concurrency-text.ts';
 import { notServingIn } from '../not-serving.ts';
 import { causingOutage, detectorOf, type IncidentFacts, isLeak, withoutOwnName } from './facts.ts';
 import { platformLines, victimTitle } from './platform.ts';
-import { causeText, impactText } from './problem.ts';
+import { causeText, confidenceText, impactText } from './problem.ts';
+import { suspectsRestart } from './release.ts';
 import { replicationTexts } from './replication.ts';
 import { responseText } from './response.ts';
+import { blamedChange, isWholeDeploy } from './suspect.ts';
 import { type Reading, withClockTimes } from './time.ts';
 import { PROGRAM, todoOf } from './todo.ts';
+import { afterTrial } from './trial.ts';
 import { covers, inWords, withoutAdvice, withoutLead } from './words.ts';
 
 /** An Incident in short. Any part of it may quote a workload, so it is text and never markup. */
@@ -107,6 +110,22 @@ const titleOf = (facts: Pick<IncidentFacts, 'spec' | 'status'>): string => {
   return `${REQUESTS.get(detector) ?? replicationTexts(status.quorum)?.title ?? `${symptomName(facts)} in`} ${name}`;
 };
 
+/** Returns the lines that differ where more is known than the diagnosis says. */
+const correctedLines = (facts: IncidentFacts, diagnosed: string): Partial<Summary> | undefined => {
+  const { diagnosis, quorum } = facts.status;
+  if (diagnosis === undefined || quorum || isLeak(facts)) return undefined;
+  const detail = diagnosed.replace(confidenceText(diagnosis), '').trim();
+  const trial = afterTrial(facts);
+  if (trial) return { ...trial, cause: `${trial.cause} The diagnosis before the trial: ${detail}` };
+  if (suspectsRestart(facts.status))
+    return { title: `Problems after a restart of ${diagnosis.cause?.name}` };
+  if (!isWholeDeploy(facts.status)) return undefined;
+  return {
+    title: `Bad deploy of ${diagnosis.cause?.name}${diagnosis.doubt === undefined ? '' : ' (suspected)'}`,
+    cause: `${blamedChange(facts.status)} The image and the settings changed together, so either may be at fault. ${detail}`,
+  };
+};
+
 /** Writes the summary. @param program how the reader calls the plugin */
 export const summaryOf = (facts: IncidentFacts, reading: Reading, program = PROGRAM): Summary => {
   const cause = withClockTimes(causeText(facts, reading), reading);
@@ -118,23 +137,22 @@ export const summaryOf = (facts: IncidentFacts, reading: Reading, program = PROG
     response: withClockTimes(withoutAdvice(responseText(facts, reading), commands), reading),
     todo: withoutLead(todo, cause),
     commands,
+    ...correctedLines(facts, cause),
     ...platformLines(facts, reading),
   };
 };
 
-/** The four lines, each with its label. */
-export const labeledLines = ({
-  cause,
-  impact,
-  response,
-  todo,
-}: Omit<Summary, 'title' | 'commands'>) =>
-  [
-    ['Impact', impact],
-    ['Cause', cause],
-    ['Done', response],
-    ['To do', todo],
-  ] as const;
+/** The lines that are present, each with its label. */
+export const labeledLines = (
+  lines: Omit<Summary, 'title' | 'commands'> & Partial<Record<'error' | 'log', string | undefined>>,
+): readonly (readonly [label: string, text: string])[] => [
+  ['Impact', lines.impact],
+  ['Cause', lines.cause],
+  ...(lines.error ? [['Error', lines.error] as const] : []),
+  ...(lines.log ? [['Log', lines.log] as const] : []),
+  ['Done', lines.response],
+  ['To do', lines.todo],
+];
 
 /** A piece of evidence. One without text has the traces of what the summary says. */
 export interface EvidenceText {

@@ -18,6 +18,7 @@ import { certainOutcome } from '../outcome.ts';
 import { decisionText, dueMs, isApplied, objectText } from './action.ts';
 import { adviceLines } from './diagnosis.ts';
 import { causingObject, type IncidentFacts, isLeak, withoutOwnName } from './facts.ts';
+import { isPartOf } from './suspect.ts';
 import { deadlineText, type Reading } from './time.ts';
 import { covers, sentences } from './words.ts';
 
@@ -134,15 +135,23 @@ const isUndoneInVain = ({ status, actions }: IncidentFacts): boolean =>
 
 const undoStep = (facts: IncidentFacts): Step | null => {
   const { status } = facts;
-  const { kind, name, undoCommand } = status.changes?.find(({ suspect }) => suspect) ?? {};
+  const change = status.changes?.find(({ suspect }) => suspect);
   // The advice undoes the whole deploy with its owner's tool, and a patch would take the field from that.
   const [advised = 'kubectl'] = stepOf(status.diagnosis?.advice ?? '').commands ?? [];
   const isOfOwner = status.outage?.reason === 'ResponsesStopped' && !advised.startsWith('kubectl');
-  return undoCommand === undefined || isOfOwner || isUndoneInVain(facts)
+  if (change?.undoCommand === undefined || isOfOwner || isUndoneInVain(facts)) return null;
+  const { kind, name, undoCommand } = change;
+  const { origin, undo } = status.deploy ?? {};
+  if (origin?.kind !== 'Helm' || !undo || !isPartOf(status.deploy, change))
+    return {
+      text: `undo the change to ${kind} ${name} only if it was a mistake`,
+      commands: [undoCommand],
+    };
+  return advised === undo.command
     ? null
     : {
-        text: `undo the change to ${kind} ${name} only if it was a mistake`,
-        commands: [undoCommand],
+        text: `if the change to ${kind} ${name} was a mistake, ${undo.purpose.replace(/; if the previous revision .*/, '')}`,
+        commands: [undo.command],
       };
 };
 
@@ -229,7 +238,9 @@ const afterCure = (facts: IncidentFacts, cure: HealingAction | undefined, progra
   if (cure === undefined || !isUndo(actionIdOf(cure)) || cure.spec.revert?.takesBack)
     return [concurrency ? causeStep(facts, program) : null, codeStep(facts)];
   const what =
-    cure.spec.revert?.deploy?.origin?.kind === 'Helm' ? 'values or the chart' : 'manifest';
+    (cure.spec.revert ?? facts.status).deploy?.origin?.kind === 'Helm'
+      ? 'values or the chart'
+      : 'manifest';
   const text = `correct the ${what} of ${objectText(cure)}, or the next deploy may repeat the change`;
   return [source ? causeStep(facts, program) : { text }, cure.spec.revert ? null : codeStep(facts)];
 };
@@ -333,6 +344,17 @@ const stepsOf = (facts: IncidentFacts, reading: Reading, program: string) => {
   return [{ text }, decisionStep(facts, reading, program), suspensionStep(facts)];
 };
 
+/** `kubectl rollout` does not know Helm's revisions. This only reads too: a rollback may have been refused for good reason. */
+const ownersCommand = (command: string, { status: { deploy } }: IncidentFacts): string => {
+  const { origin, objects = [] } = deploy ?? {};
+  const isOfDeploy = objects.some(({ kind, name }) =>
+    command.startsWith(`kubectl rollout history ${kind.toLowerCase()}/${name} `),
+  );
+  return isOfDeploy && origin?.kind === 'Helm'
+    ? `helm history ${origin.name} -n ${origin.namespace}`
+    : command;
+};
+
 /** Says what to do, and gives the commands apart, so that they can be copied. */
 export const todoOf = (facts: IncidentFacts, reading: Reading, program: string) => {
   const steps = stepsOf(facts, reading, program).filter((each): each is Step => each !== null);
@@ -342,6 +364,8 @@ export const todoOf = (facts: IncidentFacts, reading: Reading, program: string) 
   const link = runbookUrl && state !== 'Resolved' ? ` The alert's runbook: ${runbookUrl}` : '';
   return {
     todo: (sentences(...steps.map(({ text }) => text)) || otherwise) + link,
-    commands: steps.flatMap(({ commands = [] }) => commands),
+    commands: steps.flatMap(({ commands = [] }) =>
+      commands.map((each) => ownersCommand(each, facts)),
+    ),
   };
 };

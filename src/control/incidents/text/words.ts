@@ -50,3 +50,10 @@ export const withoutAdvice = (text: string, commands: readonly string[]): string
 /** Splits at the semicolons outside of commands, quotations and parentheses. */
 export const clausesOf = (text: string): readonly string[] =>
   (text.match(/(?:`[^`]*`|"[^"]*"|\([^()]*\)|;(?! )|[^;])+/g) ?? []).map((each) => each.trim());
+
+/** Lists at most `max` parts, and counts the others. @param last what precedes the last part */
+export const listText = (parts: readonly string[], max: number, last = ', and '): string => {
+  const shown =
+    parts.length > max ? [...parts.slice(0, max - 1), `${parts.length - max + 1} more`] : parts;
+  return [shown.slice(0, -1).join(', '), shown.at(-1)].filter(Boolean).join(last);
+};

@@ -12,7 +12,7 @@ const ELLIPSIS = '…';
 
 /** A command in a sentence: between backticks, or bare at the end of the text or of a clause. A line `Run:` is all one command. */
 const COMMAND =
-  /`((?:kubectl|etcdctl|helm) [^`]+)`|(?<=: )((?<=^Run: )(?:kubectl|for pod in) [^`]+$|(?:kubectl |git (?:revert|diff-tree) )[^`;]+)(?=$|; )/g;
+  /`((?:kubectl|etcdctl|helm) [^`]+)`|(?<=: )((?<=^Run: )(?:kubectl|helm|for pod in) [^`]+$|(?:kubectl |git (?:revert|diff-tree) )[^`;]+)(?=$|; )/g;
 /** Text that would become a mention or a link outside a code span, and anything that is not plain ASCII. */
 const NOT_INERT = /(?<!\w)@\w|(?<!--peer-urls=\S*):\/\/|\]\(|[^\x20-\x7e]/;
 

@@ -22,16 +22,25 @@ const withoutRegistry = (field: ChangedField): ChangedField => {
     : field;
 };
 
-const COLUMNS: readonly Column<ChangedField>[] = [
-  {
-    title: 'Field',
-    cell: ({ object, path }) => (
-      <>
-        <strong>{object}</strong>
-        <p class="muted small">{path}</p>
-      </>
-    ),
-  },
+type Row = ChangedField & { readonly isFirst: boolean };
+
+const FIELD: Column<Row> = {
+  title: 'Field',
+  cell: ({ object, path, isFirst }) => (
+    <>
+      <strong class={isFirst ? undefined : 'visually-hidden'}>{object}</strong>
+      <p class="muted small">{path}</p>
+    </>
+  ),
+};
+
+const WITHOUT_VALUES: readonly Column<Row>[] = [
+  FIELD,
+  { title: 'After approval', cell: () => 'its earlier value (not shown)' },
+];
+
+const COLUMNS: readonly Column<Row>[] = [
+  FIELD,
   { title: 'Now', cell: ({ now }) => <Value text={now} Mark="del" /> },
   { title: 'After approval', cell: ({ after }) => <Value text={after} Mark="ins" /> },
 ];
@@ -39,8 +48,11 @@ const COLUMNS: readonly Column<ChangedField>[] = [
 const FieldTable = ({ label, rows }: { label: string; rows: readonly ChangedField[] }) => (
   <Table
     label={label}
-    columns={rows.some((each) => 'now' in each || 'after' in each) ? COLUMNS : COLUMNS.slice(0, 1)}
-    rows={rows.map(withoutRegistry)}
+    columns={rows.some((each) => 'now' in each || 'after' in each) ? COLUMNS : WITHOUT_VALUES}
+    rows={rows.map((each, index) => ({
+      ...withoutRegistry(each),
+      isFirst: each.object !== rows[index - 1]?.object,
+    }))}
     isGrid
   />
 );

@@ -31,6 +31,13 @@ const Steps = ({ steps }: Pick<ApprovalDetail, 'steps'>) => (
   </ol>
 );
 
+const Effect = ({ effect, steps }: ApprovalDetail) => (
+  <>
+    {effect && <p>{effect}</p>}
+    <Steps steps={steps} />
+  </>
+);
+
 const Warnings = ({ texts }: { texts: readonly string[] }) => (
   <ul class="warnings">
     {texts.map((text) => (
@@ -47,7 +54,7 @@ const changeOf = (
   decision: 'Approve' | 'Reject',
   onSend: () => void,
 ): Change => {
-  const { request, what, workload, deletesData, steps, predictions, warnings } = detail;
+  const { request, what, workload, deletesData, predictions, warnings } = detail;
   const isApproval = decision === 'Approve';
   return {
     title: `${decision}: ${what}?`,
@@ -60,7 +67,7 @@ const changeOf = (
           }}
         />
         {isApproval && detail.fields && <Fields fields={detail.fields} />}
-        {isApproval && <Steps steps={steps} />}
+        {isApproval && <Effect {...detail} />}
         {isApproval && predictions.length > 0 && <p class="muted">{predictions.join(' ')}</p>}
         {isApproval && warnings.length > 0 && (
           <Callout health="warning" title="Before you approve">
@@ -174,7 +181,7 @@ const Background = ({ why, workload, incident, request }: ApprovalDetail) => (
 /** One pending request: its deadline, what will happen, and the buttons. */
 export const RequestCard = (props: { detail: ApprovalDetail; hasBackground: boolean }) => {
   const { detail } = props;
-  const { what, urgency, steps, predictions, warnings } = detail;
+  const { what, urgency, predictions, warnings } = detail;
   return (
     <article class="card request">
       <p class="deadline" data-health="warning">
@@ -192,7 +199,7 @@ export const RequestCard = (props: { detail: ApprovalDetail; hasBackground: bool
           <h3>What will happen</h3>
           {detail.fields && <Fields fields={detail.fields} />}
           <Clamp lines={warnings.length > 0 ? 4 : 8} of="what will happen">
-            <Steps steps={steps} />
+            <Effect {...detail} />
             {predictions.length > 0 && <p class="muted">{predictions.join(' ')}</p>}
           </Clamp>
         </div>

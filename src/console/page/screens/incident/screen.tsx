@@ -44,9 +44,9 @@ const download = ({ fileName, markdown }: IncidentDetail['postMortem']): void =>
 const factsOf = (incident: WithLog) => ({
   Workload: incident.object ? null : <WorkloadLink workload={incident.workload} />,
   Object: incident.object ?? null,
-  Affected: incident.short?.victims.length ? (
+  Affected: incident.extras?.victims.length ? (
     <span class="tally">
-      {incident.short.victims.map((each, index) => (
+      {incident.extras.victims.map((each, index) => (
         <WorkloadLink key={index} workload={each} />
       ))}
     </span>
@@ -63,7 +63,7 @@ const factsOf = (incident: WithLog) => ({
     incident.closedMs === null ? null : exactDurationText(incident.closedMs - incident.sinceMs),
 });
 
-const Proof = ({ plots, quorum, findings, diagnosis, object }: IncidentDetail) => {
+const Proof = ({ plots, quorum, findings, diagnosis, object, impact }: IncidentDetail) => {
   if (object) return null;
   // The matrix is the evidence of a quorum Incident, which has no plot.
   if (quorum)
@@ -82,6 +82,9 @@ const Proof = ({ plots, quorum, findings, diagnosis, object }: IncidentDetail) =
   return (
     <section class="card padded">
       <PlotFigure plot={main} isMain />
+      {impact.includes('%') && (
+        <p class="muted small">The impact is an average, so single points can be higher.</p>
+      )}
     </section>
   );
 };
@@ -98,14 +101,13 @@ const Line = (props: { label: string; text: string; lines: number; class?: strin
 );
 
 type WithLog = IncidentDetail & {
-  readonly short: IncidentView['short'];
+  readonly extras: IncidentView['extras'];
   readonly logLine: string | undefined;
 };
 
 /** The first two of the four lines. */
-const ProblemSummary = ({ short, logLine, ...full }: WithLog) => {
-  const { cause, impact } = short ?? full;
-  const quoted = Object.entries({ Error: short?.error, Log: logLine }).filter(([, text]) => text);
+const ProblemSummary = ({ cause, impact, error, logLine }: WithLog) => {
+  const quoted = Object.entries({ Error: error, Log: logLine }).filter(([, text]) => text);
   return (
     <>
       <Line label="Impact" text={impact} lines={3} class="harm" />
@@ -124,11 +126,11 @@ const ProblemSummary = ({ short, logLine, ...full }: WithLog) => {
   );
 };
 
-const InFull = ({ short, cause, impact }: WithLog) =>
-  short && (short.cause !== cause || short.impact !== impact) ? (
+const InFull = ({ inFull }: IncidentDetail) =>
+  inFull ? (
     <Disclosure summary="Impact and diagnosis in full">
       {() =>
-        [impact, short.wholeDeploy ?? cause].map((text) => (
+        [inFull.impact, inFull.cause].map((text) => (
           <p key={text}>
             <Prose text={text} />
           </p>
@@ -257,14 +259,14 @@ const Lead = (incident: WithLog) => {
 };
 
 const Incident = ({ incident, view }: { incident: IncidentDetail; view: IncidentView }) => {
-  const { live, short } = view;
+  const { live, extras } = view;
   const { diagnosis, guards } = incident;
-  const isDeploy = short?.wholeDeploy !== undefined;
+  const isDeploy = extras?.isWholeDeploy === true;
   const hasAnalysis = diagnosis !== null || incident.evidence.length > 0;
   const related = incident.plots.value?.slice(1) ?? [];
   return (
     <>
-      <Lead {...incident} short={short} logLine={live?.log?.tellingLine ?? short?.log} />
+      <Lead {...incident} extras={extras} logLine={live?.log?.tellingLine ?? extras?.log} />
       {live?.log && <Log {...live.log} />}
       <div class="columns">
         <div class="stack">
@@ -303,7 +305,7 @@ export const IncidentScreen = (id: ObjectId) => {
   );
   return (
     <Screen
-      title={loaded.view?.short?.title ?? shown?.title ?? 'Incident'}
+      title={shown?.title ?? 'Incident'}
       parent={
         <>
           <Link path={[]}>Overview</Link> / {id.namespace} / {id.name}

@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+import { expect, it } from 'vitest';
+import { TOOLS } from '../../../../src/cli/mcp/tools.ts';
+import { type AnyIncident, PARSERS } from '../../../../src/console/views/objects.ts';
+import { factsOf } from '../../../../src/control/incidents/text/facts.ts';
+import { withText } from '../../../../src/control/incidents/text/stored.ts';
+import { notificationOf } from '../../../../src/control/notifications/content.ts';
+import { formats } from '../../../../src/control/notifications/formats/index.ts';
+import { pendingRequests } from '../../../../src/control/notifications/pending-requests.ts';
+import { BAD_DAY, badDayReader, badDayView } from '../../../fixtures/console/bad-day.ts';
+import { SETTINGS } from '../../../fixtures/console/fixed-reader.ts';
+
+const ofKind = (name: string) => BAD_DAY.filter(({ kind }) => kind === name).map(Object);
+const INCIDENTS = ofKind('Incident').flatMap(PARSERS.incidents);
+const ACTIONS = ofKind('HealingAction').flatMap(PARSERS.actions);
+const { nowMs } = badDayReader();
+const incidentIn = (name: string) => INCIDENTS.find(({ metadata }) => metadata.namespace === name)!;
+const DEPLOY = incidentIn('pending');
+
+const noticeOf = (incident: AnyIncident, actions = ACTIONS) => {
+  const none = () => [];
+  const state = { incidents: none, groups: none, holds: none, actions: () => actions };
+  const message = {
+    news: 'Found',
+    problem: { waiting: pendingRequests(Object(state))(incident) },
+    episode: { incidents: [incident], decided: [], sinceMs: nowMs },
+    audience: { severityAt: () => 'error' },
+  };
+  const route = { covers: (name: string) => name !== 'other', coversWorkload: () => true };
+  return notificationOf(Object(message), { cluster: '', consoleUrl: '', route, actions, nowMs });
+};
+
+const withStatus = (status: object): AnyIncident =>
+  Object({ ...DEPLOY, status: { ...DEPLOY.status, ...status } });
+
+it('has the same title, cause and error in a notification, the console and MCP', async () => {
+  const source = async () => ({
+    reader: badDayReader(),
+    settings: { ...SETTINGS, hidesValues: true },
+  });
+  const tool = TOOLS.find(({ name }) => name === 'get_incident')!;
+  for (const incident of INCIDENTS) {
+    const { headline: title, summary: cause, error } = noticeOf(incident);
+    const id = { namespace: incident.metadata.namespace, name: incident.metadata.name };
+    const same = { title, cause, ...(error && { error }) };
+    expect((await badDayView('incident', id)).incident.value).toMatchObject(same);
+    expect(await tool.run(id as never, Object({ source }))).toMatchObject(same);
+    expect(withText(factsOf(incident, ACTIONS), nowMs).title).toBe(title);
+  }
+});
+
+it.each(Object.entries(formats))(
+  '%s has the versions, the effect and the warnings',
+  (name, format) => {
+    const notice = noticeOf(withStatus({ crashLog: { line: 'a logged line' } }));
+    const { body } = format.post(notice, { url: '' }, '', nowMs);
+    const text = JSON.stringify(name === 'webhook' ? Object(body).text : body);
+    for (const part of ['from 1.1.0 to 1.2.0', 'HTTP 500', 'web (image)', 'helm rollback shop'])
+      expect(text).toContain(part);
+    expect(new Set(text.match(/\d+ %/g)).size).toBe(1);
+    expect(JSON.stringify(body)).not.toContain('a logged line');
+  },
+);
+
+it('names no change to a receiver that does not cover the cause', () => {
+  expect(JSON.stringify(noticeOf(withStatus({ foldedInto: 'other/db' }), []))).not.toMatch(
+    /1\.2\.0|HTTP 500/,
+  );
+});
+
+it.each([
+  ['flux', /back to .* web:1.1.0/],
+  ['ledger', /restart of Deployment cart: .* clearly better/],
+  ['trial', /memory limit .*from 1024Mi to \d+/],
+])('says once what the request in %s does', (namespace, effect) => {
+  const asking = ACTIONS.map((each) => Object({ ...each, status: { phase: 'AwaitingApproval' } }));
+  const { questions, response } = noticeOf(incidentIn(namespace), asking);
+  expect(questions[0]?.effect).toMatch(effect);
+  expect(`${response} ${questions[0]?.warnings}`).not.toMatch(/this raises|only if/);
+});
+
+const { deploy, diagnosis } = DEPLOY.status!;
+const changed = (fields: readonly string[], more = {}) => ({
+  type: 'Template',
+  kind: 'Deployment',
+  name: 'web',
+  suspect: true,
+  manager: 'helm',
+  time: deploy?.time,
+  fields,
+  ...more,
+});
+const image = (from: string, to: string) => `containers[app].image from ${from} to ${to}`;
+
+it.each([
+  [
+    'Scaling',
+    [changed(['spec.replicas from 1 to 0'], { name: 'db' })],
+    /db was scaled from 1 to 0/,
+  ],
+  ['Code', [changed([], { kind: 'Service', operation: 'Deleted' })], /Service web was deleted/],
+  ['Code', [], /^Not known\. [^%]*$/],
+  [
+    'Rollout',
+    [changed(['metadata.annotations.kubectl.kubernetes.io/restartedAt'], { suspect: false })],
+    /^Not known.*restart/,
+  ],
+  [
+    'Rollout',
+    [changed([image('web:1.0', 'web:1.1'), 'containers[app].env.URL'])],
+    /1.1, .*env.URL/,
+  ],
+  ['Rollout', [changed([image('web:1@sha256:a', 'web:1@sha256:b')])], /another digest/],
+  ['Rollout', [changed(['metadata.labels.helm.sh/chart', 'containers[app].args'])], /\(args\)/],
+])('words a cause of the kind %s after %j', (kind, changes, cause) => {
+  const evidence = [
+    { text: 'web: 98 % of requests fail; up to 2 % would be normal', traceIds: [] },
+  ];
+  const { summary, error } = noticeOf(
+    withStatus({
+      changes,
+      diagnosis: { ...diagnosis, evidence, cause: { ...diagnosis?.cause, kind } },
+    }),
+  );
+  expect([summary, error]).toEqual([expect.stringMatching(cause), undefined]);
+});
+
+it.each([
+  ['helm', /^helm rollback/],
+  ['kubectl-edit', /^kubectl patch/],
+])('undoes a route that %s has changed with %s', (manager, command) => {
+  const changes = [changed([], { kind: 'Ingress', manager, undoCommand: 'kubectl patch ingress' })];
+  const status = { changes, reason: 'Detected', diagnosis: { ...diagnosis, advice: 'check it' } };
+  expect(noticeOf(withStatus(status), []).commands).toEqual([expect.stringMatching(command)]);
+});
