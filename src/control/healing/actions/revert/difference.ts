@@ -45,7 +45,7 @@ const linesOf = (edit: Edit): readonly string[] => {
 };
 
 /** What is searched for credentials, and what fits into the cell of a table. */
-const MAX_VALUE = { length: 16_384, shownLength: 400, shownLines: 12 } as const;
+const MAX_VALUE = { length: 16_384, shownLength: 400, shownLines: 12, context: 20 } as const;
 
 const valueText = (value: unknown): string | null => {
   if (value === undefined || value === null) return null;
@@ -68,15 +68,33 @@ const isConfidential = (path: string, text: string): boolean => {
   );
 };
 
+/** Of two long lines, such as minified JSON, keeps what differs, with some context. */
+const changedPart = (now: string, after: string) => {
+  const most = Math.min(now.length, after.length);
+  let [start, end] = [0, 0];
+  while (start < most && now[start] === after[start]) start += 1;
+  while (start + end < most && now.at(-1 - end) === after.at(-1 - end)) end += 1;
+  const [head = 0, tail = 0] = [start, end].map((each) => Math.max(0, each - MAX_VALUE.context));
+  const cut = (text: string): string =>
+    `${head ? '...' : ''}${text.slice(head, text.length - tail).toWellFormed()}${tail ? '...' : ''}`;
+  return { now: cut(now), after: cut(after) };
+};
+
 /** Of two versions of a file, keeps the lines that differ; `undefined`: too many do. */
-const changedLines = (now: string, after: string) => {
-  const parts = diffLines(now, after, { maxEditLength: MAX_VALUE.shownLines });
-  const side = (name: 'removed' | 'added') =>
-    (parts ?? [])
-      .flatMap((each) => (each[name] ? each.value : []))
-      .join('')
-      .trimEnd() || '(no such line)';
-  return parts && { now: side('removed'), after: side('added') };
+const changedLines = (nowFile: string, afterFile: string) => {
+  const parts = diffLines(nowFile, afterFile, { maxEditLength: MAX_VALUE.shownLines });
+  if (parts === undefined) return undefined;
+  const sides = (['removed', 'added'] as const).map((name) =>
+    parts.flatMap((each) => (each[name] ? each.value : [])).join(''),
+  );
+  // Only quotes show a difference in white space.
+  const looksSame = new Set(sides.map((each) => each.replaceAll(/\s+/g, ' ').trim())).size === 1;
+  const [now = '', after = ''] = sides.map(
+    (each) => (looksSame && each ? JSON.stringify(each) : each.trimEnd()) || '(no such line)',
+  );
+  return Math.max(now.length, after.length) > MAX_VALUE.shownLength
+    ? changedPart(now, after)
+    : { now, after };
 };
 
 const fieldsOf = (edit: Edit): readonly FieldDifference[] =>

@@ -77,6 +77,16 @@ it('has both values of each field, and of a file only the lines that differ', as
   ]);
 });
 
+it.each([
+  ['a final newline', 'db\n', 'db'],
+  ['line endings', 'a\r\nb\r\n', 'a\nb\n'],
+  ['an empty line', 'a\n\nb\n', 'a\nb\n'],
+  ['one long line', `${'a, '.repeat(200)}1, b`, `${'a, '.repeat(200)}2, b`],
+])('shows a difference in %s', async (_, changed, healthy) => {
+  const [field] = (await fieldsOf({ path, changed, healthy })) ?? [];
+  expect(field?.now?.split(/\s+/)).not.toEqual(field?.after?.split(/\s+/));
+});
+
 const env = (value: string) => ({ env: [{ name: 'DB_PASSWORD', value }] });
 
 it.each([
