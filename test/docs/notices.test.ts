@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { formats } from '../../src/control/notifications/formats/index.ts';
-import type { Notification } from '../../src/control/notifications/notification.ts';
 import { parseReceivers } from '../../src/control/notifications/receivers.ts';
 import { problemKinds } from '../../src/control/registered.ts';
 import { codeBlocks, textOf } from './markdown.ts';
@@ -12,15 +10,12 @@ const blocks = ['docs/howto/get-notifications.md', 'docs/reference/notifications
 );
 
 describe('the pages about notifications', () => {
-  it('show what a webhook gets, field by field', () => {
-    const shown = JSON.parse(blocks.find(({ language }) => language === 'json')?.body ?? '');
-    const { startedAt, ...notice } = shown;
-    const given = {
-      ...notice,
-      startedAtMs: Date.parse(startedAt),
-      endedAtMs: null,
-    } as Notification;
-    expect(formats.webhook.post(given, { url: '' }, '', 0).body).toEqual(shown);
+  it('name every released field of the webhook', () => {
+    const page = textOf('docs/reference/notifications.md');
+    const released = textOf('test/fixtures/released/interfaces/json.txt');
+    const fields = new Set(released.match(/(?<=^webhook \$\.(?:questions\[\]\.)?)\w+/gm));
+    // Only Alertmanager gets `alerts`.
+    expect([...fields].filter((field) => !page.includes(`\`${field}\``))).toEqual(['alerts']);
   });
 
   it('list every kind of problem', () => {

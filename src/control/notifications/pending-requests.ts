@@ -42,9 +42,10 @@ const effectWithCost = (action: HealingAction): string | undefined => {
   const { keepsReady, readyReplicas, desiredReplicas } = action.spec.predicted;
   const effect = effectOf(action);
   const least = Math.min(desiredReplicas, ...readyReplicas);
-  const cost = keepsReady
-    ? 'No Ready replica is lost'
-    : `At worst, ${least} of ${desiredReplicas} replicas are Ready`;
+  const cost =
+    keepsReady || least === desiredReplicas
+      ? 'No Ready replica is lost'
+      : `At worst, ${least} of ${desiredReplicas} replicas are Ready`;
   // A workload without a Ready replica has none to lose.
   return effect && readyReplicas[0] ? `${effect} ${cost} meanwhile.` : effect;
 };

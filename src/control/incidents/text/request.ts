@@ -25,6 +25,8 @@ export const rollbackEdits = ({ spec }: HealingAction): readonly unknown[] =>
 
 const revertText = (fields: readonly WrittenField[]): string => {
   const objectOf = ({ kind, name }: WrittenField): string => `${kind} ${name}`;
+  if (fields.length > 0 && fields.every(({ path }) => path === 'spec.replicas'))
+    return `scales ${listText(fields.map(objectOf), MAX_LISTED, ' and ')} back to the earlier number of replicas`;
   const created = fields.filter(({ path }) => path === '*');
   const edited = fields.filter((each) => !created.includes(each));
   const isImage = ({ path }: WrittenField): number => Number(path.endsWith('.image'));
@@ -74,7 +76,9 @@ export const warningsOf = (action: HealingAction): readonly string[] =>
     .filter((each) => !PLAN.test(each) && !(action.spec.revert?.fields && RESTORED.test(each)))
     // Any other first word may be the name of a workload.
     .map((each) =>
-      /^(?:the|an?|no|its?|if|this|that|run|check|restart|revision|container|pod) /.test(each)
+      /^(?:the|an?|no|its?|if|this|that|run|check|restart|revision|container|pod|anyone) /.test(
+        each,
+      )
         ? sentence(each).replace(/\.$/, '')
         : each,
     );

@@ -27,6 +27,9 @@ export interface ShortForm extends Summary {
   readonly error?: string | undefined;
 }
 
+/** In characters: about 25 words. */
+const MAX_CAUSE = 170;
+
 /** The evidence has the words of a workload only inside these sentences. */
 const QUOTED_ERRORS = [
   /: (.* fails? with ".*") \d+ % of the time/,
@@ -55,11 +58,8 @@ const errorOf = (
   const [observed] = own
     .map(({ text }) => withoutSubject(diagnosis?.cause?.name ?? '', text).replaceAll(RATE, ''))
     .map((text) => text.replace(COMPARISON, ''))
-    .filter(
-      (text) =>
-        !text.includes(' the fault') &&
-        !(diagnosis?.impact && (text.includes('%') || FIGURE.test(text))),
-    );
+    .filter((text) => !text.includes(' the fault') && !FIGURE.test(text))
+    .filter((text) => !(diagnosis?.impact && text.includes('%')));
   return outage?.message ?? telling ?? observed;
 };
 
@@ -84,7 +84,9 @@ const unknownCause = (status: IncidentStatus): string | undefined => {
   if (suspectsRestart(status))
     return `Not known. It began after a restart of ${cause.name} that changed nothing else in its pod template.`;
   if (!isLeftOver(cause.kind)) return undefined;
-  if (!FIGURE.test(withoutSubject(cause.name, evidence[0]?.text ?? ''))) return undefined;
+  const fact = withoutSubject(cause.name, evidence[0]?.text ?? '');
+  if (fact.startsWith('the alert ')) return `${sentence(fact)} The reason is not known.`;
+  if (!FIGURE.test(fact)) return undefined;
   if (doubt === undefined) return `The fault is in ${cause.name}; the reason is not known.`;
   const next = others.find(({ name, kind }) => name !== cause.name && kind === 'Database');
   return `Not known. The fault may be in ${cause.name}, or in ${next?.name ?? 'something that it depends on'}.`;
@@ -108,6 +110,12 @@ const diagnosedCause = (
       fact.includes(name) ? sentence(fact.trim()) : all,
     )
     .trim();
+};
+
+/** Kubernetes' own message follows its reason in parentheses, and can be of any length. */
+const withQuoteApart = (cause: string): Pick<ShortForm, 'cause' | 'error'> => {
+  const [, fact, error] = /^([^(]* [A-Z]\w+) \((.{30,})\)\.$/s.exec(cause) ?? [];
+  return fact && cause.length > MAX_CAUSE ? { cause: `${fact}.`, error } : { cause };
 };
 
 /** A finding of the platform is a fact, followed by clauses with examples and doubts. */
@@ -142,7 +150,11 @@ export const shortFormOf = (
   if (status.platform) return { ...summary, ...platformCause(summary.cause) };
   if (diagnosis === undefined || status.quorum || isLeak(facts)) return summary;
   const better =
-    afterTrial(facts)?.cause ?? blamedChange(status) ?? limitCause(facts) ?? unknownCause(status);
+    afterTrial(facts)?.cause ??
+    (actions.at(-1)?.spec.raisedLimit && limitCause(facts)) ??
+    blamedChange(status) ??
+    limitCause(facts) ??
+    unknownCause(status);
   const cause = better ?? diagnosedCause(summary.cause, status, reading);
   const error = withClockTimes(errorOf(status, better !== undefined) ?? '', reading);
   const isSaid = covers(cause.replace(' kept ', ' keeps '), error);
@@ -150,6 +162,6 @@ export const shortFormOf = (
     ...summary,
     cause,
     impact: mainImpactText(facts, `${cause} ${error}`, reading) || summary.impact,
-    ...(!isSaid && { error }),
+    ...(isSaid ? withQuoteApart(cause) : { error }),
   };
 };

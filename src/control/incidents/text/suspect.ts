@@ -40,12 +40,20 @@ const versionsOf = (change: IncidentChange): readonly string[] =>
     return `${change.name} went from ${isVersion ? tags.join(' to ') : `image ${images.join(' to ')}`}`;
   });
 
-const editText = (change: IncidentChange, isAlone: boolean): string => {
+const editText = (
+  change: IncidentChange,
+  isAlone: boolean,
+  { diagnosis }: IncidentStatus,
+): string => {
   const { kind, name, operation = 'Updated' } = change;
   if (operation !== 'Updated') return `${kind} ${name} was ${operation.toLowerCase()}`;
   const [field, ...more] = mainFields(change).map(shortField);
+  const client = diagnosis?.impact?.workload ?? name;
+  const role =
+    client !== name && diagnosis?.cause?.name === name ? `, which ${client} depends on,` : '';
   if (field?.startsWith('replicas from '))
-    return `${kind} ${name} was scaled ${field.slice('replicas '.length)} replicas`;
+    return `${kind} ${name}${role} was scaled ${field.slice('replicas '.length)} replicas`;
+  if (!field && change.type === 'Template') return `${kind} ${name} got a new revision`;
   const what = isAlone && field ? ` (${field}${more.length > 0 ? ', and more' : ''})` : '';
   return `${kind} ${name} changed${what}`;
 };
@@ -58,7 +66,7 @@ const partsOf = (status: IncidentStatus): readonly string[] => {
     .sort((a, b) => isAtFault(b) - isAtFault(a));
   const [version, ...versions] = released.flatMap(versionsOf);
   const others = suspectsIn(status).filter((each) => !released.includes(each));
-  const edits = others.map((each) => editText(each, !version && others.length === 1));
+  const edits = others.map((each) => editText(each, !version && others.length === 1, status));
   // An image is not to take the blame for a variable that changed with it.
   const [setting, ...settings] = released
     .slice(0, others.length === 0 ? 1 : 0)
@@ -87,7 +95,8 @@ export const blamedChange = (status: IncidentStatus): string | undefined => {
   const { cause: { kind = 'Code' } = {}, doubt } = status.diagnosis ?? {};
   const isBlamed = isOfChange(kind) || kind === 'Scaling';
   // Kubernetes or the telemetry says what fails, and a change before that is only a suspect.
-  const isOpen = status.outage !== undefined || doubt !== undefined || isLeftOver(kind);
+  const isOpen =
+    status.outage !== undefined || (doubt !== undefined && kind !== 'Volume') || isLeftOver(kind);
   if (!(isBlamed || isOpen) || status.outage?.causedBy || suspectsIn(status).length === 0)
     return undefined;
   const text = `${authorOf(status)}: ${listText(partsOf(status), MAX_PARTS)}.`;

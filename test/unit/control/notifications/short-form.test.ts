@@ -133,3 +133,13 @@ it.each([
   const status = { changes, reason: 'Detected', diagnosis: { ...diagnosis, advice: 'check it' } };
   expect(noticeOf(withStatus(status), []).commands).toEqual([expect.stringMatching(command)]);
 });
+
+it.each([
+  ['Code', 'the alert Stuck is firing', /^The alert Stuck/],
+  ['Crash', 'container app of web-1 terminated (OOMKilled, restarts: 2)', /memory limit of 1Gi/],
+])('words a cause of the kind %s without a change', (kind, text, expected) => {
+  const reachedLimits = [{ type: 'Memory', name: 'web', container: 'app', current: '1Gi' }];
+  const own = { evidence: [{ text, traceIds: [] }], cause: { ...diagnosis?.cause, kind } };
+  const status = { changes: [], reachedLimits, diagnosis: { ...diagnosis, ...own } };
+  expect(noticeOf(withStatus(status)).summary).toMatch(expected);
+});
