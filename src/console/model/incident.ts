@@ -95,6 +95,8 @@ export interface IncidentDetail extends IncidentRow {
     readonly doubt: string | null;
     /** Each link comes after the one that it goes through. */
     readonly chain: readonly ChainLink[];
+    /** A trial has since shown the cause. */
+    readonly isBeforeTrial?: boolean;
     readonly others: readonly Suspect[];
   } | null;
   readonly findings: readonly FindingView[];

@@ -5,7 +5,9 @@ import type { HealingApproval } from '../../api/healing-approval.ts';
 import type { QuorumGroup } from '../../api/quorum-group.ts';
 import type { ReplicaHold } from '../../api/replica-hold.ts';
 import { traitsOf } from '../../base/domain/action-traits.ts';
-import { dueMs, urgencyText, withNoun } from '../../control/incidents/text/action.ts';
+import { worstImpactFirst } from '../../base/domain/impact-level.ts';
+import { impactLevelOf } from '../../control/incidents/impact-level.ts';
+import { dueMs, hasDeadline, urgencyText, withNoun } from '../../control/incidents/text/action.ts';
 import { observedText } from '../../control/incidents/text/exhaustion.ts';
 import { factsOf, isLeak } from '../../control/incidents/text/facts.ts';
 import { effectOf, warningsOf } from '../../control/incidents/text/request.ts';
@@ -105,7 +107,7 @@ const whyOf = (
   if (!incident?.status?.diagnosis || spec.rule || isLeak(incident))
     return sentence(`when requested: ${observedText(spec.cause, spec.target.container)}`);
   const { impact, cause } = shortFormOf(factsOf(incident, [action]), reading);
-  return `${impact} ${cause}`;
+  return `${impact} Cause: ${cause}`;
 };
 
 const ofAction = (action: HealingAction, why: string): Particulars => {
@@ -166,7 +168,7 @@ const ofGroup = ({ status }: QuorumGroup): Particulars => {
   };
 };
 
-/** Lists the pending requests, the most urgent first. */
+/** Lists the pending requests, those with a deadline first, then by the impact of their Incidents. */
 export const pendingRequests = (
   objects: Requesters & { readonly incidents?: readonly AnyIncident[] },
   program: string,
@@ -194,7 +196,13 @@ export const pendingRequests = (
         ...own,
         steps: own.steps.length > 0 ? own.steps : [textStep(what)],
       };
-      return { pending, atMs: dueMs(request) };
+      const incident = objects.incidents?.find(
+        ({ metadata }) => metadata.namespace === namespace && metadata.name === own.incident?.name,
+      );
+      // A QuorumGroup names no Incident, and must not wait behind the others.
+      const isFirst = kind === 'quorumgroup' || hasDeadline(request, reading);
+      const level = incident ? impactLevelOf(incident, reading.nowMs) : 'None';
+      return { pending, atMs: dueMs(request), isFirst, level };
     });
   return [
     ...of('healingaction', objects.actions, (each) =>
@@ -203,7 +211,12 @@ export const pendingRequests = (
     ...of('replicahold', objects.holds, ofHold),
     ...of('quorumgroup', objects.groups, ofGroup),
   ]
-    .sort((a, b) => a.atMs - b.atMs)
+    .sort(
+      (a, b) =>
+        Number(b.isFirst) - Number(a.isFirst) ||
+        (a.isFirst ? 0 : worstImpactFirst(a.level, b.level)) ||
+        a.atMs - b.atMs,
+    )
     .map(({ pending }) => pending);
 };
 

@@ -3,7 +3,8 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { counted } from '../../base/domain/format.ts';
 import { endOfHarm } from '../../control/incidents/harm-end.ts';
-import { isFailure, isOfTrigger } from '../../control/incidents/text/facts.ts';
+import { factsOf, isFailure, isLeak, isOfTrigger } from '../../control/incidents/text/facts.ts';
+import { harmOnsetOf } from '../../control/incidents/text/harm.ts';
 import { lengthText } from '../../control/incidents/text/time.ts';
 import { endingOf } from '../../control/incidents/track-record/results.ts';
 import { onsetOf } from '../../kubernetes/objects/plot-query.ts';
@@ -19,10 +20,12 @@ const resolvedMs = ({ status }: AnyIncident): UnixMs =>
   (status?.state === 'Resolved' && Date.parse(status.closedAt ?? status.openedAt)) || Infinity;
 
 /** When the failure began, which may be long before it was detected. */
-export const beganMs = (incident: AnyIncident): UnixMs =>
-  isOfTrigger(incident)
+export const beganMs = (incident: AnyIncident): UnixMs => {
+  if (incident.status?.diagnosis && !isLeak(incident)) return harmOnsetOf(factsOf(incident, []));
+  return isOfTrigger(incident)
     ? onsetOf(incident)
     : Date.parse(incident.status?.platform?.since ?? '') || openedMs(incident);
+};
 
 /** When the harm ended; Infinity while it lasts. An Incident stays open while its fix is verified. */
 export const endedMs = (incident: AnyIncident): UnixMs =>

@@ -6,6 +6,7 @@ import type { UnixMs } from '../../base/domain/clock.ts';
 import { DETECTOR_LINES, endOf, gridOver, type Series, timesOf } from '../../base/domain/series.ts';
 import { detectorLineOf, isAboutMemory, onsetOf } from '../../kubernetes/objects/plot-query.ts';
 import type { Plot, PlotSeries } from '../model/plot.ts';
+import { beganMs } from './faults.ts';
 import { msOf } from './parts.ts';
 import {
   type Annotations,
@@ -52,7 +53,7 @@ const annotate = (incident: Incident, actions: readonly HealingAction[], nowMs: 
   const { markers, windows } = annotationsOf(actions, nowMs);
   const { openedAt, closedAt, state = '' } = incident.status ?? {};
   const own = [
-    { kind: 'onset', label: 'Onset', atMs: onsetOf(incident) },
+    { kind: 'onset', label: 'Onset', atMs: beganMs(incident) },
     { kind: 'detected', label: 'Detected', atMs: msOf(openedAt) },
     { kind: 'resolved', label: state, atMs: msOf(closedAt) },
   ] as const;

@@ -17,12 +17,14 @@ import {
   pullRequestText,
   shortCommit,
 } from '../../control/gitops/source-text.ts';
+import { endOfHarm } from '../../control/incidents/harm-end.ts';
 import { faultLabel, kindText, shownCause } from '../../control/incidents/text/diagnosis.ts';
 import { factsOf, isOfTrigger, placeOf } from '../../control/incidents/text/facts.ts';
 import { furtherEvidence, summaryOf } from '../../control/incidents/text/summary.ts';
 import { isWholeDeploy } from '../../control/incidents/text/suspect.ts';
 import type { Reading } from '../../control/incidents/text/time.ts';
 import { timelineOf } from '../../control/incidents/text/timeline.ts';
+import { afterTrial } from '../../control/incidents/text/trial.ts';
 import { phaseOf } from '../../kubernetes/objects/healing-action.ts';
 import type { ActionRow, IncidentDetail, IncidentView, SourceView } from '../model/incident.ts';
 import type { Health, Missing, Part } from '../model/parts.ts';
@@ -92,7 +94,7 @@ const rootOf = (cause: ReturnType<typeof shownCause>) =>
 const diagnosisOf = (
   { cause, doubt, chain, others, release }: IncidentDiagnosis,
   workloads: IncidentFacts['workloads'],
-): IncidentDetail['diagnosis'] => ({
+): NonNullable<IncidentDetail['diagnosis']> => ({
   root: rootOf(shownCause({ cause, doubt, release })),
   doubt: doubt ?? null,
   others: others.map((each) => ({ ...each, label: kindText(each) })),
@@ -124,7 +126,10 @@ const plotsOf = (facts: IncidentFacts, settings: ConsoleSettings): IncidentDetai
   const replicas = replicaPlots(incident, actions.value ?? [], reading.nowMs);
   const { outage } = incident.status ?? {};
   const [trial, others] = [trialPlots(actions.value ?? []), plots.value ?? []];
-  if (trial.length > 0) return { value: [...trial, ...others, ...replicas] };
+  // The plot of a trial ends before the recovery.
+  const first = endOfHarm(incident.status ?? {}) ? others.slice(0, 1) : [];
+  if (trial.length > 0)
+    return { value: [...new Set([...first, ...trial, ...others, ...replicas])] };
   // Behind a Service that leads nowhere, the replicas show no failure.
   if (outage !== undefined && replicas.length > 0)
     return {
@@ -200,7 +205,12 @@ export const incidentDetail = (facts: IncidentFacts, settings: ConsoleSettings):
     ...subjectOf(plotted),
     policy: 'policyRef' in spec ? spec.policyRef.name : null,
     plots: plotsOf({ ...facts, incident: plotted }, settings),
-    diagnosis: status?.diagnosis ? diagnosisOf(status.diagnosis, facts.workloads) : null,
+    diagnosis: status?.diagnosis
+      ? {
+          ...diagnosisOf(status.diagnosis, facts.workloads),
+          ...(afterTrial(textFacts) && { isBeforeTrial: true }),
+        }
+      : null,
     findings: findings.map((each) => findingView(each, trace)),
     evidence: furtherEvidence(textFacts, summary, true).map(({ text, traceIds }) => ({
       text,

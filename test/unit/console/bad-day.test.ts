@@ -217,6 +217,27 @@ describe('the short form', () => {
     expect((await shortOf(inNamespace('legacy')[0]!)).cause).not.toContain('trial');
   });
 
+  it('has one start in the impact, the facts and the timeline', async () => {
+    const downSince = '2027-01-01T14:34:10.000Z';
+    const pods = { workload: 'web', ready: 0, desired: 2, downSince };
+    const reader = badDayReader(true, [
+      { ...copyOf(DEPLOY, {}, { harm: { pods } }), kind: 'Incident' },
+    ]);
+    const { namespace, name } = DEPLOY.metadata;
+    expect(
+      (await badDayView('incident', { namespace, name }, reader)).incident.value,
+    ).toMatchObject({
+      sinceMs: Date.parse(downSince),
+      timeline: expect.arrayContaining([{ atMs: Date.parse(downSince), text: expect.any(String) }]),
+    });
+  });
+
+  it('plots the recovery before the trial, and marks the earlier diagnosis', async () => {
+    const { plots, diagnosis } = await shortOf(inNamespace('ledger')[0]!);
+    expect(plots.value?.findIndex(({ title }) => title.startsWith('Trial'))).toBe(1);
+    expect(diagnosis?.isBeforeTrial).toBe(true);
+  });
+
   it('is what `status` prints, with each warning once', async () => {
     const objects = BAD_DAY.map((object) => ({
       in: `${object.kind.toLowerCase()}s`,

@@ -15,20 +15,17 @@ export const ApprovalList = ({ rows }: { rows: readonly ApprovalRow[] }) => (
   <ul class="rows">
     {rows.map(({ request, incident, what, why, workload, urgency, deletesData }) => (
       <li key={requestKey(request)}>
-        <span class="state">
-          <Status
-            health={deletesData ? 'critical' : 'warning'}
-            text={deletesData ? 'Deletes data' : 'Needs approval'}
-          />
-        </span>
-        <div class="grow">
+        <div class="incident">
           <strong>{capitalized(what)}</strong>
-          <p class="clamped">
+          <span class="where">
+            <WorkloadLink workload={workload} />
+          </span>
+          {deletesData && <Status health="critical" text="Deletes data" />}
+          <Status health="warning" text={capitalized(urgency)} isPlain />
+          <p class="muted" title={why}>
             <Prose text={why} />
           </p>
         </div>
-        <WorkloadLink workload={workload} />
-        <strong>{capitalized(urgency)}</strong>
         <Link
           path={incident ? incidentPath(incident) : ['approvals']}
           params={requestParams(request)}

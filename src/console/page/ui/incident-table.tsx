@@ -31,10 +31,13 @@ const relatedText = (related: readonly ListedIncident[]): string => {
   return `${counted(related.length, 'more Incident')} with this cause${escalated > 0 ? `, ${escalated} escalated` : ''}`;
 };
 
-const stateText = ({ state, reason, standing }: IncidentRow): string => {
-  if (state.text === 'Resolved') return standing;
-  return state.text === 'Open' && reason === 'AwaitingApproval' ? 'Needs approval' : state.text;
-};
+/** The same in a list and on the Incident's screen. */
+export const Standing = ({ state, reason, standing }: IncidentRow) =>
+  state.text === 'Open' && reason === 'AwaitingApproval' ? (
+    <Status health="warning" text="Needs approval" />
+  ) : (
+    <Status {...state} text={standing} />
+  );
 
 const Row = ({ row }: { row: ListedIncident }) => (
   <li>
@@ -51,7 +54,7 @@ const Row = ({ row }: { row: ListedIncident }) => (
       </span>
       <span class="standing">
         <Impact level={row.impactLevel} />
-        <Status {...row.state} text={stateText(row)} />
+        <Standing {...row} />
       </span>
       <span class="duration" title={`Opened ${dateTimeText(row.openedMs)}`}>
         for {durationText(row.durationMs)}

@@ -52,12 +52,16 @@ export const dueMs = ({ deadline, decideBy }: Deadlines): number =>
 /** A later expiry is no deadline: the failure goes on, or comes again, long before it. */
 const NEAR_EXPIRY_MS = 3_600_000;
 
+export const hasDeadline = (request: Deadlines, { nowMs }: Reading): boolean =>
+  request.decideBy !== undefined || dueMs(request) - nowMs <= NEAR_EXPIRY_MS;
+
 /** Says how long is left to decide, such as `decide within about 4 minutes (by 02:14)`. */
 export const urgencyText = (request: Deadlines, reading: Reading): string => {
   const atMs = dueMs(request);
   if (atMs <= reading.nowMs) return 'decide now';
-  const isReal = request.decideBy !== undefined || atMs - reading.nowMs <= NEAR_EXPIRY_MS;
-  return isReal ? `decide ${deadlineText(atMs, reading)}` : 'decide as soon as you can';
+  return hasDeadline(request, reading)
+    ? `decide ${deadlineText(atMs, reading)}`
+    : 'decide as soon as you can';
 };
 
 /** Gives the real deadline of a request, and then its expiry. */

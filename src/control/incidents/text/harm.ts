@@ -14,14 +14,15 @@ const SLOW_SEVERITY = 500;
 const OF_FAILURES = ['ErrorRate', 'Unavailable', 'CrashLoop'];
 const OF_REQUESTS = ['ErrorRate', 'Latency', 'SlowQuery'];
 
-/** A later diagnosis may rest on a later symptom. The harm began with the failure that opened the Incident. */
-const onsetOf = ({ spec, status }: IncidentFacts): UnixMs => {
+/** A later diagnosis may rest on a later symptom. The harm began with the failure that opened the Incident, or when the last pod went down. */
+export const harmOnsetOf = ({ spec, status }: IncidentFacts): UnixMs => {
   const isFirst = (status.occurrences?.count ?? 1) === 1;
   const first =
     isFirst && 'since' in spec && OF_FAILURES.includes(spec.detector) ? spec.since : undefined;
   return Math.min(
     Date.parse(status.diagnosis?.since ?? status.openedAt),
     Date.parse(first ?? '') || Infinity,
+    (isFirst && Date.parse(status.harm?.pods?.downSince ?? '')) || Infinity,
   );
 };
 
@@ -39,7 +40,7 @@ const endOf = (problems: readonly IncidentProblem[]): string | undefined =>
 export const periodOf = (
   facts: IncidentFacts,
   reading: Reading,
-  fromMs = onsetOf(facts),
+  fromMs = harmOnsetOf(facts),
   until?: string,
 ) => {
   const { state, closedAt, problems = [] } = facts.status;

@@ -8,6 +8,7 @@ import { ACTION_PHASES } from '../../../base/domain/reasons/status.ts';
 import { phaseOf } from '../../../kubernetes/objects/healing-action.ts';
 import { actionText, appliedText } from './action.ts';
 import type { IncidentFacts } from './facts.ts';
+import { harmOnsetOf } from './harm.ts';
 import { stateText } from './response.ts';
 import { sentence, timesText } from './words.ts';
 
@@ -73,7 +74,9 @@ export const timelineOf = (facts: IncidentFacts): readonly TimelineEntry[] => {
   const { spec, status, actions } = facts;
   const { openedAt, closedAt, diagnosis, timeline = [] } = status;
   const since =
-    (diagnosis ?? status.platform)?.since ?? ('since' in spec ? spec.since : undefined) ?? openedAt;
+    (diagnosis ? new Date(harmOnsetOf(facts)).toISOString() : status.platform?.since) ??
+    ('since' in spec ? spec.since : undefined) ??
+    openedAt;
   const candidates: readonly Candidate[] = [
     [Date.parse(since) < Date.parse(openedAt) ? since : undefined, 'The failure began'],
     [openedAt, 'Homeostat detected the problem'],

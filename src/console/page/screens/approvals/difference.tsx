@@ -36,7 +36,7 @@ const FIELD: Column<Row> = {
 
 const WITHOUT_VALUES: readonly Column<Row>[] = [
   FIELD,
-  { title: 'After approval', cell: () => 'its earlier value (not shown)' },
+  { title: 'After approval', cell: () => 'its earlier value' },
 ];
 
 const COLUMNS: readonly Column<Row>[] = [

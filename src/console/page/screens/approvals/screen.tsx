@@ -5,7 +5,7 @@ import type { Rows } from '../../../model/parts.ts';
 import { capitalized } from '../../format.ts';
 import { useNavigation, useRequestParams } from '../../state/navigation.ts';
 import { useView } from '../../state/use-view.ts';
-import { requestKey } from '../../ui/approval-list.tsx';
+import { ApprovalList, requestKey } from '../../ui/approval-list.tsx';
 import { Card } from '../../ui/card.tsx';
 import { Link } from '../../ui/link.tsx';
 import { EmptyScreen, WithPart } from '../../ui/missing.tsx';
@@ -16,6 +16,9 @@ import { type Column, Omitted, Table } from '../../ui/table.tsx';
 import { Time } from '../../ui/time.tsx';
 import { Outcomes, undecidedOf } from './outcome-card.tsx';
 import { RequestCard } from './request-card.tsx';
+
+/** A card nearly fills a screen, so more requests are a list. */
+const MAX_CARDS = 4;
 
 const DECISIONS: readonly Column<DecisionRow>[] = [
   {
@@ -64,7 +67,12 @@ const Pending = (props: Rows<ApprovalDetail> & Pick<Requests, 'outcomes'>) => {
         </EmptyScreen>
       )}
       {outcomes.length > 0 && shown.length > 0 && <h2>Waiting for a decision</h2>}
-      {shown.length > 0 && (
+      {shown.length > MAX_CARDS && (
+        <Card title="Waiting for approval" count={shown.length + omitted}>
+          <ApprovalList rows={shown} />
+        </Card>
+      )}
+      {shown.length > 0 && shown.length <= MAX_CARDS && (
         <div class="requests">
           {shown.map((each) => (
             <RequestCard key={requestKey(each.request)} detail={each} hasBackground />

@@ -81,11 +81,15 @@ export const Diagnosis = ({
   isDeploy: boolean;
   diagnosis: NonNullable<IncidentDetail['diagnosis']>;
 }) => {
-  const { root, doubt, chain, others } = diagnosis;
-  const health = doubt === null ? 'critical' : 'unknown';
+  const { root, doubt, chain, others, isBeforeTrial } = diagnosis;
+  const isConfirmed = doubt === null && !isBeforeTrial;
+  const health = isConfirmed ? 'critical' : 'unknown';
   return (
-    <Card title="Cause chain" aside={<Link path={['map']}>Service map</Link>}>
-      {doubt !== null && (
+    <Card
+      title={isBeforeTrial ? 'Suspects before the trial' : 'Cause chain'}
+      aside={<Link path={['map']}>Service map</Link>}
+    >
+      {doubt !== null && !isBeforeTrial && (
         <Callout health="unknown" title="Root cause not confirmed">
           <Prose text={capitalized(doubt)} />
         </Callout>
@@ -97,7 +101,7 @@ export const Diagnosis = ({
             <span class="grow">
               {isDeploy ? 'A deploy of an image and settings' : capitalized(root.label)}
             </span>
-            <Status health={health} text={doubt === null ? 'Root cause' : 'Suspect'} isPlain />
+            <Status health={health} text={isConfirmed ? 'Root cause' : 'Suspect'} isPlain />
           </div>
         )}
         <Affected chain={chain} parent={null} from={0} />

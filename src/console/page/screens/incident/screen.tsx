@@ -15,12 +15,11 @@ import { Clamp } from '../../ui/clamp.tsx';
 import { Command } from '../../ui/command.tsx';
 import { Disclosure } from '../../ui/disclosure.tsx';
 import { Icon } from '../../ui/icon.tsx';
-import { Impact } from '../../ui/incident-table.tsx';
+import { Impact, Standing } from '../../ui/incident-table.tsx';
 import { Link, WorkloadLink } from '../../ui/link.tsx';
 import { WithPart } from '../../ui/missing.tsx';
 import { Prose } from '../../ui/prose.tsx';
 import { Screen } from '../../ui/screen.tsx';
-import { Status } from '../../ui/status.tsx';
 import { Time } from '../../ui/time.tsx';
 import { Outcomes, undecidedOf } from '../approvals/outcome-card.tsx';
 import { RequestCard } from '../approvals/request-card.tsx';
@@ -82,7 +81,7 @@ const Proof = ({ plots, quorum, findings, diagnosis, object, impact }: IncidentD
   return (
     <section class="card padded">
       <PlotFigure plot={main} isMain />
-      {impact.includes('%') && (
+      {main.unit === 'ratio' && /\b\d\d? %/.test(impact) && (
         <p class="muted small">The impact is an average, so single points can be higher.</p>
       )}
     </section>
@@ -314,7 +313,7 @@ export const IncidentScreen = (id: ObjectId) => {
       status={
         shown && (
           <>
-            <Status {...shown.state} text={shown.standing} />
+            <Standing {...shown} />
             <Impact level={shown.impactLevel} />
           </>
         )

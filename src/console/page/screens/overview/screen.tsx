@@ -16,7 +16,6 @@ import { PauseCallout, PauseSwitch } from '../../ui/pause-switch.tsx';
 import { Prose } from '../../ui/prose.tsx';
 import { FrameContext, Screen } from '../../ui/screen.tsx';
 import { Search } from '../../ui/search.tsx';
-import { Omitted } from '../../ui/table.tsx';
 import { NoWorkloads, WorkloadTable } from '../workload/workload-table.tsx';
 import { countOf, Summary } from './summary.tsx';
 
@@ -109,14 +108,15 @@ const Overview = ({ view }: { view: OverviewView }) => (
     {view.pause.value && <PauseCallout pause={view.pause.value} />}
     {hasNoWorkloads(view) && <NoWorkloads />}
     {!isEmpty(view.waiting) && (
-      <Card title="Waiting for approval" count={countOf(view.waiting)}>
+      <Card
+        title="Waiting for approval"
+        count={countOf(view.waiting)}
+        aside={
+          (countOf(view.waiting) ?? 0) > WAITING_ROWS && <Link path={['approvals']}>Show all</Link>
+        }
+      >
         <WithPart part={view.waiting}>
-          {({ rows, omitted }) => (
-            <>
-              <ApprovalList rows={rows.slice(0, WAITING_ROWS)} />
-              <Omitted count={omitted + rows.slice(WAITING_ROWS).length} hint="See Approvals." />
-            </>
-          )}
+          {({ rows }) => <ApprovalList rows={rows.slice(0, WAITING_ROWS)} />}
         </WithPart>
       </Card>
     )}
