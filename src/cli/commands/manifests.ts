@@ -33,6 +33,7 @@ export const manifests: Subcommand = {
       '--insecure-kubelet',
       'collector: skip verification of kubelet certificates, as kubeadm and kind require',
     ],
+    ['--ipv6', 'collector: for nodes whose first address is IPv6'],
     ['--operator <namespace>', `namespace of the operator (default: ${DEFAULT_PLACE})`],
     ['--account <name>', `permissions: the operator's ServiceAccount (default: ${DEFAULT_NAME})`],
     [

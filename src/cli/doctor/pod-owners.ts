@@ -1,18 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 import { textAt } from '../../kubernetes/objects/raw-json.ts';
 import { grantsOf } from '../manifests/permissions.ts';
-import type { Check } from './check.ts';
+import type { Check, Patient } from './check.ts';
 import { installationOf } from './installation.ts';
 import { isAllowed } from './permissions.ts';
 
 const OPENSHIFT = 'security.openshift.io';
+const PLUGIN = 'OwnerReferencesPermissionEnforcement';
 
-/** No API lists the admission plugins, but OpenShift always has OwnerReferencesPermissionEnforcement. */
+/** No API lists the admission plugins. OpenShift always has this one; elsewhere it shows in the API server's metrics. */
+const hasPlugin = async ({ cluster }: Patient): Promise<boolean> => {
+  const read = (path: string, isText = false) =>
+    cluster.request({ method: 'GET', path, isText, retries: 0 }).catch(() => null);
+  return (
+    textAt(await read(`/apis/${OPENSHIFT}`), 'name') === OPENSHIFT ||
+    String(await read('/metrics', true)).includes(`name="${PLUGIN}"`)
+  );
+};
+
 export const podOwners: Check = async (patient) => {
-  const group = await patient.cluster
-    .request({ method: 'GET', path: `/apis/${OPENSHIFT}`, retries: 0 })
-    .catch(() => null);
-  if (textAt(group, 'name') !== OPENSHIFT) return [];
+  if (!(await hasPlugin(patient))) return [];
   const installation = await installationOf(patient);
   const [eviction] = grantsOf(installation).flatMap(({ namespace, grants }) =>
     grants.flatMap((grant) =>
@@ -26,7 +33,6 @@ export const podOwners: Check = async (patient) => {
     verb: 'delete',
   };
   if (await isAllowed(patient, installation, deletion)) return [];
-  const says =
-    'OpenShift does not let the operator change the owner of a pod, so no restart can start its replacement first: set the chart value `rbac.podOwners=true`';
+  const says = `no restart can start its replacement first: the admission plugin ${PLUGIN} requires the permission to delete pods for that. Set the chart value \`rbac.podOwners=true\`, which still denies real deletions`;
   return [{ state: 'warning', says }];
 };

@@ -35,9 +35,15 @@ const insecureFlag = async (cluster: Cluster): Promise<string> => {
   return args.includes('--kubelet-insecure-tls') ? ' --insecure-kubelet' : '';
 };
 
+/** A URL needs brackets around an IPv6 address, and Go refuses them around any other. */
+const ipv6Flag = async ({ cluster, operator: namespace }: Patient): Promise<string> => {
+  const { items } = await cluster.list({ type: BUILT_IN.pods, namespace });
+  return items.some((pod) => textAt(pod, 'status', 'hostIP').includes(':')) ? ' --ipv6' : '';
+};
+
 /** The command that makes a Collector send the memory of all containers. */
-const sendMemory = async ({ cluster, program }: Patient): Promise<string> =>
-  `${program} manifests collector${await insecureFlag(cluster)} | kubectl apply -f -`;
+const sendMemory = async (patient: Patient): Promise<string> =>
+  `${patient.program} manifests collector${await insecureFlag(patient.cluster)}${await ipv6Flag(patient)} | kubectl apply -f -`;
 
 const TOO_EARLY: Finding = {
   state: 'unknown',

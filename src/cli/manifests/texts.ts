@@ -19,7 +19,10 @@ const definitions = (): string =>
 
 const collector = (options: Options): string => {
   const operator = String(options['operator'] ?? DEFAULT_PLACE);
-  const sent = COLLECTOR.replace(`homeostat.${DEFAULT_PLACE}:`, `homeostat.${operator}:`);
+  const sent = COLLECTOR.replace(`homeostat.${DEFAULT_PLACE}:`, `homeostat.${operator}:`).replace(
+    /\$\{env:K8S_NODE_IP\}/,
+    (host) => (options['ipv6'] === true ? `[${host}]` : host),
+  );
   return options['insecureKubelet'] === true
     ? sent.replace('insecure_skip_verify: false', 'insecure_skip_verify: true')
     : sent;

@@ -254,3 +254,18 @@ it.each([
     expect(out.match(/rbac\.podOwners/g) ?? []).toHaveLength(count);
   },
 );
+
+it.each([
+  ['OwnerReferencesPermissionEnforcement', true],
+  ['NodeRestriction', false],
+])(
+  'with the admission plugin %s in the metrics, advises `rbac.podOwners`: %s',
+  async (name, isAdvised) => {
+    const canned = new CannedTransport([]);
+    const body = `apiserver_admission_controller_admission_duration_seconds_count{name="${name}"} 7`;
+    const request = async (sent: ApiRequest) =>
+      sent.path === '/metrics' ? { status: 200, headers: {}, body } : canned.request(sent);
+    const { out } = await say({ request, close: () => canned.close() }, ['doctor', '-ojson']);
+    expect(out.includes('rbac.podOwners')).toBe(isAdvised);
+  },
+);
