@@ -42,6 +42,8 @@ export interface CollectorPorts {
 /** How to start a Collector. */
 export interface CollectorOptions {
   readonly name?: string;
+  /** Another build than the usual one. */
+  readonly program?: 'legacy-tracing';
   /** Merged in their order: maps deeply, the later wins; lists are replaced. */
   readonly configs: (ports: CollectorPorts) => readonly CollectorConfig[];
   /** Values for `${env:NAME}`. */
@@ -171,11 +173,12 @@ const launch = async (
  * @throws with the end of its log when it ends before it is ready, as for a configuration that is wrong
  */
 export const startCollector = async (options: CollectorOptions): Promise<Collector> => {
-  const { otelcol } = await ensureBinaries(['otelcol'], {
+  const program = options.program ?? 'otelcol';
+  const paths = await ensureBinaries([program], {
     onProgress: printProgress(process.stderr),
   });
   const watchdog = startWatchdog(mkdtempSync(join(tmpdir(), 'homeostat-collector-')));
-  const { component, chosen } = await launch(otelcol, watchdog, options);
+  const { component, chosen } = await launch(paths[program], watchdog, options);
   const figures = () => readFigures(chosen.telemetryPort);
   return {
     ports: chosen.ports,

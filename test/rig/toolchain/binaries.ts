@@ -172,6 +172,20 @@ const recipes = {
     roughSeconds: 30,
   },
   otelcol: { ...shared, ...collector, roughSeconds: 90 },
+  'legacy-tracing': {
+    ...quick,
+    module: 'legacy-tracing',
+    package: 'homeostat.dev/test/rig/toolchain/legacy-tracing',
+    version: collector.version,
+    roughSeconds: 60,
+  },
+  'legacy-tracing-client': {
+    ...quick,
+    module: 'legacy-tracing',
+    package: 'homeostat.dev/test/rig/toolchain/legacy-tracing/client',
+    version: 'v1',
+    roughSeconds: 5,
+  },
   // What `bench:ingest` compares with: a fair comparison needs every optimization.
   'otelcol-optimized': {
     ...plain,
