@@ -100,7 +100,9 @@ export const startConsoleStage = async (stops: (() => unknown)[]) => {
     );
   await trust([]);
   const extraArgs = { 'kube-apiserver': [`--authentication-config=${authentication}`] };
-  const tutorial = await startTutorialCluster('console', undefined, { extraArgs });
+  const tutorial = await startTutorialCluster('console', undefined, {
+    controlPlane: { extraArgs },
+  });
   const { cluster } = tutorial;
   stops.push(() => cluster.stop());
   const [slack, ingress] = [await tutorial.startSlack(), await startIngress(cluster)];

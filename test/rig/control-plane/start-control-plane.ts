@@ -71,7 +71,7 @@ const componentsOf = (options: ControlPlaneOptions): readonly ComponentName[] =>
 
 const firstServiceAddress = (range: string): string => {
   const [address = ''] = range.split('/');
-  return address.replace(/\d+$/, (last) => String(Number(last) + 1));
+  return address.replace(/\d*$/, (last) => String(Number(last) + 1));
 };
 
 const prepareSite = async (

@@ -7,6 +7,7 @@
 //            pods     10.(244+k).0.0/16    the node has 10.(244+k).0.0/24
 //
 // A slot whose ranges overlap a route that the machine already has is not used.
+import { isIPv6 } from 'node:net';
 
 /** Is the number of slots, and so of clusters that can run at once. */
 export const SLOTS = 11;
@@ -49,6 +50,26 @@ export const planOf = (slot: number): AddressPlan => {
     hostLink: `homeostat${slot}`,
   };
 };
+
+/** The same slot with only IPv6 addresses, below a random prefix of RFC 4193. */
+export const inIpv6 = ({ slot, hostLink }: AddressPlan): AddressPlan => {
+  const [link, services, pods] = [1, 2, 3].map((use) => `fd6b:91c4:e2a7:${100 * use + slot}::`);
+  return {
+    slot,
+    hostIp: `${link}1`,
+    nodeIp: `${link}2`,
+    linkCidr: `${link}/126`,
+    serviceCidr: `${services}/112`,
+    apiServiceIp: `${services}1`,
+    dnsServiceIp: `${services}a`,
+    clusterCidr: `${pods}/64`,
+    podCidr: `${pods}/112`,
+    hostLink,
+  };
+};
+
+export const hostPort = (ip: string, port: number | string): string =>
+  `${isIPv6(ip) ? `[${ip}]` : ip}:${port}`;
 
 interface Range {
   readonly first: number;

@@ -2,7 +2,9 @@
 // Cluster DNS and resource metrics. Their programs run beside the kubelet, in the node's
 // namespaces, instead of in pods: so they need no image. For everyone else they look as usual:
 // Services in kube-system, the address 10.96.0.10 (slot 0), the API group metrics.k8s.io.
+import { isIPv6 } from 'node:net';
 import type { CertificateFiles } from '../control-plane/pki.ts';
+import { hostPort } from './address-plan.ts';
 
 /** Is one object with the collection path that it is created at. */
 export interface ClusterObject {
@@ -75,7 +77,7 @@ const nodeService = (input: {
         name: `${input.name}-${input.nodeName}`,
         labels: { 'kubernetes.io/service-name': input.name },
       },
-      addressType: 'IPv4',
+      addressType: isIPv6(input.nodeIp) ? 'IPv6' : 'IPv4',
       endpoints: [
         { addresses: [input.nodeIp], conditions: { ready: true }, nodeName: input.nodeName },
       ],
@@ -107,7 +109,7 @@ export const corefile = (
 ): string => `${DNS_ZONES} {
     bind ${nodeIp}
     errors
-    ready ${nodeIp}:${DNS_READY_PORT}
+    ready ${hostPort(nodeIp, DNS_READY_PORT)}
     kubernetes ${DNS_ZONES} {
         kubeconfig ${kubeconfig} ${context}
         pods insecure

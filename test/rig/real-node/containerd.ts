@@ -82,7 +82,7 @@ export const podNetwork = (podCidr: string): string =>
         ipam: {
           type: 'host-local',
           ranges: [[{ subnet: podCidr }]],
-          routes: [{ dst: '0.0.0.0/0' }],
+          routes: [{ dst: podCidr.includes(':') ? '::/0' : '0.0.0.0/0' }],
         },
       },
     ],

@@ -5,6 +5,7 @@ import type { ControlPlane } from '../control-plane/control-plane.ts';
 import { issueKubeconfig } from '../control-plane/identity.ts';
 import { requestJson } from '../control-plane/json-client.ts';
 import { type Connection, readConnection, writeKubeconfig } from '../control-plane/kubeconfig.ts';
+import { hostPort } from './address-plan.ts';
 
 /**
  * Returns the control plane as seen over the link to the node: `server`, kubeconfigs and requests
@@ -16,7 +17,7 @@ export const directControlPlane = async (
   nodeIp: string,
 ): Promise<ControlPlane> => {
   const { dir, name, pki, caFile } = controlPlane;
-  const server = `https://${nodeIp}:${new URL(controlPlane.serverInside).port}`;
+  const server = `https://${hostPort(nodeIp, new URL(controlPlane.serverInside).port)}`;
   const credentials = {
     certFile: join(pki.folder, 'admin.crt'),
     keyFile: join(pki.folder, 'admin.key'),

@@ -48,7 +48,15 @@ ip link set lo up
 echo 1 >/proc/sys/net/ipv4/ip_forward
 # Routing comes before the rules that rewrite a Service address: without a route there is nothing to
 # rewrite.
-ip route add "$SERVICE_CIDR" dev lo src "$NODE_IP"
+if [[ $NODE_IP == *:* ]]; then
+  echo 1 >/proc/sys/net/ipv6/conf/all/forwarding
+  # Otherwise the bridge of the pods cannot use its addresses for the first seconds.
+  echo 0 >/proc/sys/net/ipv6/conf/default/accept_dad
+  # IPv6 rejects what is routed to the loopback device.
+  ip route add "$SERVICE_CIDR" dev eth0
+else
+  ip route add "$SERVICE_CIDR" dev lo src "$NODE_IP"
+fi
 
 echo ready
 while read -r _; do :; done

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Configuration of the kubelet and of kube-proxy.
 import type { CertificateFiles } from '../control-plane/pki.ts';
+import { hostPort } from './address-plan.ts';
 import { CONTAINERD_SOCKET } from './containerd.ts';
 
 /** Names what a kubelet needs; all paths absolute. */
@@ -107,5 +108,5 @@ export const kubeProxyArguments = (input: KubeProxyInput): readonly string[] => 
   '--conntrack-tcp-timeout-established=0',
   '--conntrack-tcp-timeout-close-wait=0',
   '--oom-score-adj=0',
-  `--healthz-bind-address=${input.nodeIp}:${KUBE_PROXY_HEALTH_PORT}`,
+  `--healthz-bind-address=${hostPort(input.nodeIp, KUBE_PROXY_HEALTH_PORT)}`,
 ];

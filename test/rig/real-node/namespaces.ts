@@ -3,7 +3,7 @@
 // inside.
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
-import type { Socket } from 'node:net';
+import { isIPv6, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { waitFor } from '../control-plane/wait-for.ts';
 import { runCommand } from '../toolchain/run-command.ts';
@@ -48,10 +48,15 @@ export const ip = async (...args: readonly string[]): Promise<void> => {
  * in it can leave through the machine's own interfaces.
  */
 const createNetwork = async ({ netns, plan }: ClaimedRun): Promise<void> => {
+  // An IPv6 address cannot be used while the kernel looks for duplicates.
+  const onLink = (own: string) => (isIPv6(own) ? [`${own}/126`, 'nodad'] : [`${own}/30`]);
   await ip('link', 'add', plan.hostLink, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', netns);
-  await ip('address', 'add', `${plan.hostIp}/30`, 'dev', plan.hostLink);
+  // Containers often have IPv6 off for new links.
+  if (isIPv6(plan.hostIp))
+    await writeFile(`/proc/sys/net/ipv6/conf/${plan.hostLink}/disable_ipv6`, '0');
+  await ip('address', 'add', ...onLink(plan.hostIp), 'dev', plan.hostLink);
   await ip('link', 'set', plan.hostLink, 'up');
-  await ip('-n', netns, 'address', 'add', `${plan.nodeIp}/30`, 'dev', 'eth0');
+  await ip('-n', netns, 'address', 'add', ...onLink(plan.nodeIp), 'dev', 'eth0');
   await ip('-n', netns, 'link', 'set', 'eth0', 'up');
   for (const range of [plan.serviceCidr, plan.clusterCidr]) {
     await ip('route', 'add', range, 'via', plan.nodeIp, 'dev', plan.hostLink);

@@ -13,7 +13,7 @@ import type { Watchdog } from '../control-plane/watchdog.ts';
 import { PAUSE_IMAGE } from '../images/pause-image.ts';
 import type { BinaryPaths } from '../toolchain/ensure-binaries.ts';
 import type { CommandResult } from '../toolchain/run-command.ts';
-import type { AddressPlan } from './address-plan.ts';
+import { type AddressPlan, hostPort } from './address-plan.ts';
 import {
   corefile,
   DNS_READY_PORT,
@@ -254,7 +254,7 @@ export const startMetricsServer = async (site: JoinedSite): Promise<Component> =
     addresses: [METRICS_HOST, plan.nodeIp],
   });
   const kubeconfig = await kubeconfigInside(site, 'metrics-server', METRICS_USER);
-  const server = `https://${plan.nodeIp}:${METRICS_PORT}`;
+  const server = `https://${hostPort(plan.nodeIp, METRICS_PORT)}`;
   const connection = { ...(await readConnection(kubeconfigPath)), server };
   const input = { kubeconfig, serving, kubeletCaFile: caFile, nodeIp: plan.nodeIp };
   return launch(site, {

@@ -38,6 +38,8 @@ export interface RealNodeOptions {
   readonly weight?: number;
   /** Number of nodes; only 1 so far. */
   readonly nodes?: 1;
+  /** Gives the node, the API server, pods and Services IPv6 addresses instead of IPv4. */
+  readonly ipv6?: boolean;
   /** Whether CoreDNS serves the cluster's names; true by default. */
   readonly dns?: boolean;
   /** Whether kube-proxy serves all Service addresses; true by default, else only the API server's. */

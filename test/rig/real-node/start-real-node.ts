@@ -13,7 +13,7 @@ import { ensureBinaries } from '../toolchain/ensure-binaries.ts';
 import { printProgress } from '../toolchain/progress.ts';
 import { type CommandResult, runCommand } from '../toolchain/run-command.ts';
 import { ToolchainError } from '../toolchain/toolchain-error.ts';
-import type { AddressPlan } from './address-plan.ts';
+import { type AddressPlan, inIpv6 } from './address-plan.ts';
 import { apiServiceRule } from './api-service-rule.ts';
 import { nodeGroup, thisCgroupLayout, weighNodeGroup } from './cgroups.ts';
 import { type ClusterObject, dnsObjects, metricsObjects } from './cluster-services.ts';
@@ -66,10 +66,15 @@ export const placesOf = async (name: string) => {
   return { layout, entry: { name, netns, group: nodeGroup(layout, netns), scratch } };
 };
 
-const prepareNamespaces = async (name: string, nodeName: string, onProgress: Progress) => {
-  for (const dead of await removeDeadRuns()) onProgress(`removed what node ${dead} left behind`);
+const prepareNamespaces = async (
+  name: string,
+  nodeName: string,
+  { ipv6, onProgress }: RealNodeOptions,
+) => {
+  for (const dead of await removeDeadRuns()) onProgress?.(`removed what node ${dead} left behind`);
   const { layout, entry } = await placesOf(name);
-  const run = await claimRun(entry);
+  const claimed = await claimRun(entry);
+  const run = ipv6 ? { ...claimed, plan: inIpv6(claimed.plan) } : claimed;
   return { run, namespaces: await NodeNamespaces.create({ run, layout, nodeName }) };
 };
 
@@ -192,7 +197,7 @@ const startCluster = async (site: NodeSite, options: RealNodeOptions, times: Ste
     netns: namespaces.netns,
     // Outside the weighted group, the API server would get less CPU time the busier its own node is.
     ...(options.weight !== undefined && { enter: namespaces.commandInNetwork([]) }),
-    bindAddress: '0.0.0.0',
+    bindAddress: options.ipv6 ? '::' : '0.0.0.0',
     advertiseAddress: plan.nodeIp,
     serviceClusterIpRange: plan.serviceCidr,
     ...settings,
@@ -279,7 +284,7 @@ export const startRealNode = async (options: RealNodeOptions = {}): Promise<Real
   });
   const nodeName = `node-${name}`;
   const { run, namespaces } = await times.measure('namespaces', () =>
-    prepareNamespaces(name, nodeName, onProgress),
+    prepareNamespaces(name, nodeName, options),
   );
   const { plan, scratch } = run;
   const site: NodeSite = {

@@ -42,13 +42,13 @@ export interface TutorialCluster {
 export const startTutorialCluster = async (
   name: string,
   tag?: string,
-  controlPlane: RealNodeOptions['controlPlane'] = {},
+  options: RealNodeOptions = {},
 ): Promise<TutorialCluster> => {
   const [node, { kubectl, helm }] = await Promise.all([
     nodeAppImage({ name: 'node:24-slim', files: [], entrypoint: [] }),
     ensureBinaries(['kubectl', 'helm']),
   ]);
-  const cluster = await startRealNode({ name, images: [node], controlPlane });
+  const cluster = await startRealNode({ ...options, name, images: [node] });
   const [tree, bin] = [join(cluster.dir, 'image'), join(cluster.dir, 'bin')];
   const image = operatorImage(await readTree(await assembleTree(tree)), tag);
   await cluster.importImage((await packOciArchive(image, `${tree}.oci.tar`)).path);
@@ -59,8 +59,8 @@ export const startTutorialCluster = async (
     HOME: cluster.dir,
   };
   const shell = async (script: string, cwd = ROOT): Promise<string> => {
-    const options = { env, cwd, signal: AbortSignal.timeout(PATIENCE_MS) };
-    const { code, stdout, stderr } = await runCommand('bash', ['-e', '-c', script], options);
+    const settings = { env, cwd, signal: AbortSignal.timeout(PATIENCE_MS) };
+    const { code, stdout, stderr } = await runCommand('bash', ['-e', '-c', script], settings);
     if (code !== 0) throw new Error(`exit code ${code}:\n${script}\n${stdout}\n${stderr}`);
     return stdout;
   };
