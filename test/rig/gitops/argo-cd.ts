@@ -51,7 +51,7 @@ export const applicationPath = (name: string): string =>
 export const application = (
   name: string,
   from: { readonly url: string; readonly path: string; readonly namespace: string },
-  { syncOptions = [], ...spec }: { syncOptions?: readonly string[]; [field: string]: unknown } = {},
+  { syncOptions, ...spec }: { syncOptions?: readonly string[]; [field: string]: unknown } = {},
 ) => ({
   apiVersion: API_VERSION,
   kind: 'Application',

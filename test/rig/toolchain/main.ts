@@ -33,8 +33,6 @@ const ensure = async (names: readonly BinaryName[], options: EnsureOptions): Pro
 const ensureForTests = async (withGitops: boolean, signal: AbortSignal): Promise<void> => {
   const startedMs = performance.now();
   const unused = new Set<BinaryName>([...benchmarkBinaries, ...(withGitops ? [] : gitopsBinaries)]);
-  // Its only test builds it, so that a failure there leaves the others alone.
-  unused.add('argocd-applicationset-controller');
   // Where a real node is required, these packages may be all that the machine lacks for one.
   if (isSkipForbidden() || (await canRunRealNode()).ok) {
     await ensureDebianPackages(undefined, { onProgress: (line) => console.error(line), signal });
