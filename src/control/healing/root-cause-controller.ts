@@ -457,6 +457,7 @@ export class RootCauseController {
       actions,
       containers: containersOf(state, incident),
       ending,
+      changesOf: ({ spec }) => state.changes.of({ ...spec.workload, namespace }, 0),
       workloadActions: actionsOn(state, namespace, incident.spec.subject.workload.uid),
       refusal: offer?.wait ?? this.#parts.refusals.of(name),
       nowMs: clock.wallMs(),

@@ -117,10 +117,16 @@ export const restoredAtMs = (record: HealingAction): number | null =>
 export const isTakenBack = ({ metadata }: HealingAction, all: readonly HealingAction[]): boolean =>
   all.some((each) => each.spec.revert?.takesBack === metadata.name && restoredAtMs(each) !== null);
 
-const overwriteOf = ({ status }: HealingAction) =>
-  status?.phase === 'Failed' && status.reason === 'OwnedByController'
-    ? { overwritten: status.message ?? '' }
-    : {};
+export const isOverwritten = ({ status }: HealingAction): boolean =>
+  status?.phase === 'Failed' && status.reason === 'OwnedByController';
+
+/** What it replaced is back, or returns with the next sync. */
+export const hasNotLasted = (record: HealingAction): boolean =>
+  isOverwritten(record) ||
+  ['Redeployed', 'RestoredByParent'].includes(record.status?.suspension?.reason ?? '');
+
+const overwriteOf = (record: HealingAction) =>
+  isOverwritten(record) ? { overwritten: record.status?.message ?? '' } : {};
 
 /** Reduces a record to what budgets, breaker, recurrence and cooldown count. */
 export const summarise = (record: HealingAction): ActionSummary => {

@@ -4,13 +4,16 @@ import { expect, it } from 'vitest';
 import { workloadAsOwner } from '../../../src/kubernetes/objects/replica-owner.ts';
 import { say } from '../../model/people.ts';
 import { DEPLOYMENTS, type Json } from '../../soak/cluster/objects.ts';
-import { BAD, GOOD, MAPS, RevertStage, WEB } from './revert-stage.ts';
+import { BAD, GOOD, MAPS, ours, RevertStage, WEB } from './revert-stage.ts';
 
 const policy = { safety: { cooldown: { perTarget: '10s', perAction: '1s' } } };
 const results = ({ records }: RevertStage) =>
   records.map(
     ({ spec, status }) => `${spec.step.name} ${status.finishedAt ? status.reason : status.phase}`,
   );
+
+const outcomes = ({ server }: RevertStage) =>
+  server.peek(ours('incidents')).map(({ status }) => status.outcome ?? status.state);
 
 const released = async (manager: string) => {
   const stage = await RevertStage.healthy({ policy });
@@ -61,6 +64,7 @@ it.each([0, 12])(
     await stage.run(120);
     expect(results(stage)).toEqual(['back OwnedByController']);
     expect(stage.incident.message).toContain('syncer restored');
+    expect(outcomes(stage)).toEqual(['Escalated']);
     deploy('web:3');
     expect((await stage.asked()).action.phase, stage.incident.message).toBe('AwaitingApproval');
   },
@@ -78,6 +82,24 @@ it.each([0, 12])('stops a revert whose ConfigMap is overwritten after %i s', asy
   expect((await stage.misconfigure('other', 'syncer')).action.phase, stage.incident.message).toBe(
     'AwaitingApproval',
   );
+});
+
+it('credits the deploy that follows an overwritten rollback', async () => {
+  const { stage, deploy } = await released('syncer');
+  await stage.run(12);
+  deploy('web:2');
+  await stage.run(40);
+  deploy('web:1');
+  expect(outcomes(await stage.run(60))).toEqual(['FixedBySomeone']);
+});
+
+it('credits nobody if the pods have not read an overwritten ConfigMap', async () => {
+  const stage = await (await RevertStage.healthy({ policy })).misconfigure(BAD, 'syncer');
+  say(stage.server, stage.records[0]);
+  await stage.run(30, () => stage.get(MAPS).data.URL === GOOD);
+  (await stage.run(26)).edit({ URL: BAD }, 'syncer');
+  expect(outcomes(await stage.run(120))).toEqual(['Escalated']);
+  expect(outcomes(await stage.run(220))).toEqual(['NoLongerObserved']);
 });
 
 it('takes the first overwrite by Helm for a deploy, and the second for a loop', async () => {

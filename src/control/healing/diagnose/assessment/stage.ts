@@ -9,6 +9,7 @@ import {
   actionIdOf,
   isAwaitingApproval,
   isOpen,
+  isOverwritten,
   isTrial,
   phaseOf,
 } from '../../../../kubernetes/objects/healing-action.ts';
@@ -56,6 +57,7 @@ export const stageOf = (
   // The approver of an unconfirmed fix should see a better diagnosis.
   const isUnconfirmed = doubt !== undefined && release === undefined;
   const hasLedToAction = actions
+    .filter((each) => !isOverwritten(each))
     .filter((each) => !isTrial(each) || isApplied(each))
     .filter((each) => !(isUnconfirmed && isAwaitingApproval(each)))
     .some(

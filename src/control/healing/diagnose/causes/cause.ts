@@ -11,6 +11,7 @@ import { isShared } from '../../../../base/domain/disturbance.ts';
 import { isOfProgram, UNAVAILABLE } from '../../../../base/domain/outage.ts';
 import {
   actionIdOf,
+  hasNotLasted,
   isOpen,
   isSuspending,
   phaseOf,
@@ -45,11 +46,11 @@ export interface Cause extends Tracked {
 
 /** An action that is complete and has not failed, unless what it undid was deployed again. */
 const fixBy = (action: HealingAction): Fix | undefined => {
-  const { verification, suspension, finishedAt = '' } = action.status ?? {};
+  const { verification, finishedAt = '' } = action.status ?? {};
   const isComplete =
     ['Verifying', 'Succeeded'].includes(phaseOf(action)) ||
     (isSuspending(action) && !isOpen(action));
-  return isComplete && suspension?.reason !== 'Redeployed'
+  return isComplete && !hasNotLasted(action)
     ? {
         atMs: Date.parse(verification?.startedAt ?? finishedAt),
         removesCause: isUndo(actionIdOf(action)),

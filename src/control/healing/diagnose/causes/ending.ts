@@ -13,10 +13,12 @@ import {
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { FROM_OUTSIDE, isOfChange } from '../../../../base/domain/disturbance.ts';
 import type { PodFacts } from '../../../../base/domain/healing.ts';
+import { RESTARTED_BY } from '../../../../base/domain/marks.ts';
 import { isBatch } from '../../../../base/domain/workloads/batch.ts';
 import {
   actedOn,
   actionIdOf,
+  hasNotLasted,
   isLeakRule,
   isStopgapRecord,
   phaseOf,
@@ -122,6 +124,7 @@ const mayCure = (incident: Incident, history: WorkloadHistory, record: HealingAc
 /** Says why an action did not end the problem. An Incident can end before the verification, or long after it. */
 const whyNotTheFix = (tracked: Tracked, record: HealingAction): string | undefined => {
   const { incident } = tracked;
+  if (hasNotLasted(record)) return `the ${describeAction(record)} did not last`;
   if (isLeak(incident)) return undefined;
   const isOwn = record.spec.incidentRef.name === incident.metadata.name;
   const why = whyNoCredit(record, {
@@ -172,6 +175,7 @@ const logged = (
   // A rollback may write under the field manager of the release. A quota reaches every workload.
   const isIrrelevant = (each: WorkloadChange): boolean =>
     isOwnChange(each) ||
+    (each.fields.length === 1 && each.fields[0]?.path.endsWith(RESTARTED_BY)) ||
     (isLeak(incident) && !OF_PROGRAM.includes(each.kind)) ||
     (each.kind === 'Quota' && outage === undefined) ||
     (each.kind === 'Template' &&

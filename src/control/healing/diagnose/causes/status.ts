@@ -20,8 +20,10 @@ import type {
 } from '../../../../api/incident.ts';
 import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
 import { verifiedPhase } from '../../../../base/domain/action-result.ts';
+import type { ObservedChange } from '../../../../base/domain/change.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { MAX_TOGETHER } from '../../../../base/domain/deadlock.ts';
+import { isDeployedAfter } from '../../../../base/domain/deploy.ts';
 import { isRootOf, isSure } from '../../../../base/domain/disturbance.ts';
 import { type Evidence, isRefusedToCallers, subjectKey } from '../../../../base/domain/evidence.ts';
 import type { IncidentReason } from '../../../../base/domain/reasons/status.ts';
@@ -30,6 +32,7 @@ import { withoutNumbers } from '../../../../kubernetes/client/write-status.ts';
 import {
   isAwaitingApproval,
   isOpen,
+  isOverwritten,
   isSuspending,
   phaseOf,
 } from '../../../../kubernetes/objects/healing-action.ts';
@@ -79,6 +82,7 @@ export interface FaultCaseInput extends Update {
   readonly ending: () => Ending;
   /** The HealingActions on its workload, for any Incident. */
   readonly workloadActions: readonly HealingAction[];
+  readonly changesOf: (action: HealingAction) => readonly ObservedChange[];
   /** The containers of its workload. */
   readonly containers: readonly PodContainer[];
   /** The HealingActions of its newest occurrence, oldest first. */
@@ -120,6 +124,20 @@ export const inhibitedBy = ({
   message: `affected by ${status?.diagnosis?.cause?.name ?? (status?.concurrency ? spec.subject.workload.name : 'a fault elsewhere')}: kubectl homeostat explain incident/${name} -n ${namespace}`,
 });
 
+/** How long the symptom may take to return after its fix was overwritten. */
+const RELAPSE_MS = 300_000;
+
+/** The bad values are back, so a pause of the symptom is no recovery. */
+const beforeRelapse = ({ actions, changesOf, nowMs }: FaultCaseInput): Standing | undefined => {
+  const last = actions.at(-1);
+  if (last === undefined || !isOverwritten(last) || last.spec.suspension) return undefined;
+  const { finishedAt = '', message = '' } = last.status ?? {};
+  const endMs = Date.parse(finishedAt);
+  return nowMs - endMs < RELAPSE_MS && !isDeployedAfter(changesOf(last), endMs)
+    ? { state: 'Escalated', keepsTrying: true, reason: 'OwnedByController', message }
+    : undefined;
+};
+
 const withoutSymptom = (input: FaultCaseInput): Standing => {
   const { recovery, actions } = input;
   const suspending = actions.find(isSuspending);
@@ -137,6 +155,8 @@ const withoutSymptom = (input: FaultCaseInput): Standing => {
       foldedInto: input.supersededBy,
       message: recovery.message,
     };
+  const waiting = recovery.state === 'Gone' ? undefined : beforeRelapse(input);
+  if (waiting !== undefined) return waiting;
   // How the fault ended is told by the Incident of its root cause.
   const isMerged = input.before.foldedInto !== undefined && !actions.some(hasActed);
   const resolution = resolutionOf(
