@@ -69,7 +69,9 @@ export const gitReleaseSchema = z.object({
     ),
   parent: applicationRefSchema
     .optional()
-    .describe('Set if the release changed a HelmRelease: the application that applies that.'),
+    .describe(
+      'Set if the release changed a HelmRelease or an Application: the application that applies that.',
+    ),
   repository: z.string().max(512).optional().describe('Repository URL, without credentials.'),
   branch: z
     .string()

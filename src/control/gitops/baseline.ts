@@ -14,7 +14,7 @@ import { commitOf, conditionOf, newestSnapshot, snapshotsOf } from './deploys.ts
 import { type DesiredState, isSynced, readDesiredState, sourcesAt } from './desired-state.ts';
 import { GitHostError, type GitHosts } from './git-host.ts';
 import { asSynced } from './hydrator.ts';
-import { readGitRepository, readHelmChart, readNamed } from './read-release.ts';
+import { asSuspended, readGitRepository, readHelmChart, readNamed } from './read-release.ts';
 import { withoutCredentials } from './repository-url.ts';
 import { type Inputs, listedRepository, readInputs, treeOf } from './sources/application-inputs.ts';
 import { resolvePath, UnreadableSources } from './sources/tree.ts';
@@ -198,7 +198,7 @@ export const readBaseline = async (
   workload: WorkloadRef,
   live: unknown,
 ): Promise<GitBaseline> => {
-  const release = asSynced(recorded);
+  const release = asSynced(asSuspended(recorded));
   const templateHash = unlabelledHashOf(live);
   const refused = (refusal: string) => ({ templateHash, refusal: refusal.slice(0, 1024) });
   const { application } = release;

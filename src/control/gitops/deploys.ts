@@ -195,11 +195,7 @@ const commonDirectory = (directories: readonly string[]): string => {
   return first.slice(0, end < 0 ? undefined : end).join('/');
 };
 
-/** Finds a release in the history of an Argo CD Application, with the source whose commit it changed. */
-export const applicationRange = (
-  raw: unknown,
-  times: ReleaseTimes,
-): (DeployRange & { readonly source: unknown; readonly path: string }) | null => {
+const syncRange = (raw: unknown, times: ReleaseTimes) => {
   const syncOf = (entry: unknown, startedMs: UnixMs | null, endedMs: UnixMs | null) => ({
     commit: '',
     startedMs: startedMs ?? endedMs ?? 0,
@@ -220,7 +216,34 @@ export const applicationRange = (
           timeAt(operation, 'finishedAt'),
         ),
       ];
-  const range = rangeOf([...history, ...unfinished], times);
+  return rangeOf([...history, ...unfinished], times);
+};
+
+/**
+ * If a release changed the sources in an Application's own spec, returns the new commits on the branches that it
+ * follows, which may be the cause too; otherwise `null`.
+ */
+export const commitsBesideEdit = (raw: unknown, times: ReleaseTimes): readonly string[] | null => {
+  const range = syncRange(raw, times);
+  if (range === null) return null;
+  const { good, bad } = range;
+  const [before, after] = [good, bad].map(({ sources }) => sources.map(({ source }) => source));
+  if (JSON.stringify(before) === JSON.stringify(after)) return null;
+  return bad.sources
+    .filter(
+      ({ source, revision }, index) =>
+        revision !== good.sources[index]?.revision &&
+        textAt(source, 'targetRevision') === textAt(before?.[index], 'targetRevision'),
+    )
+    .map(({ commit }) => commit);
+};
+
+/** Finds a release in the history of an Argo CD Application, with the source whose commit it changed. */
+export const applicationRange = (
+  raw: unknown,
+  times: ReleaseTimes,
+): (DeployRange & { readonly source: unknown; readonly path: string }) | null => {
+  const range = syncRange(raw, times);
   if (range === null) return null;
   const { good, bad } = range;
   const [before, all = []] = [good, bad].map(({ sources }) => sources.map(({ source }) => source));

@@ -2,6 +2,7 @@
 /** Reads which repository and commits an application deployed a release from. It needs no access to Git. */
 import type { ApplicationRef, GitRelease } from '../../api/incident-source.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
+import { GIT_MANAGERS, managersOf } from '../../kubernetes/objects/replica-owner.ts';
 import { type ReadPorts, readIfPermitted } from '../gather/reads.ts';
 import {
   type Application,
@@ -14,6 +15,7 @@ import {
 import { automationOfApplication } from './automation.ts';
 import {
   applicationRange,
+  commitsBesideEdit,
   type DeployRange,
   helmRange,
   kustomizationRange,
@@ -27,8 +29,8 @@ export type Origin = Omit<GitRelease, 'templateHash' | 'changes' | 'patch'>;
 
 /** How long after an apply the workload's controller may create the ReplicaSet. */
 const CONTROLLER_LAG_MS = 30_000;
-/** How long after a change of a HelmRelease its upgrade may begin. */
-const HELM_LAG_MS = 300_000;
+/** How long after a change of a HelmRelease or an Application its rollout may begin. */
+const CHILD_LAG_MS = 300_000;
 
 /** Reads an object of Flux or Argo CD; `undefined` if it is absent or cannot be read. */
 export const readNamed = async (ports: ReadPorts, name: GitOpsName): Promise<unknown> => {
@@ -216,7 +218,7 @@ const ofHelmRelease = async (
   const parent = fact.kind === 'known' ? fact.value : fact.missing;
   if (typeof parent === 'string' || parent.kind === 'HelmRelease')
     return { missing: `no application is known to apply ${nameOf(application)} from Git` };
-  const lagged = { ...times, lagMs: HELM_LAG_MS };
+  const lagged = { ...times, lagMs: CHILD_LAG_MS };
   return {
     parent: refOf(parent),
     ...sharingOf(parent),
@@ -224,6 +226,39 @@ const ofHelmRelease = async (
       ? ofArgo(parent, lagged)
       : await ofKustomization(ports, parent, lagged)),
   };
+};
+
+/** Under an app of apps, a release may change the Application itself, such as its Helm values or its chart version. */
+const ofAppOfApps = async (
+  ports: ReadPorts,
+  { raw }: Application,
+  times: ReleaseTimes,
+  argocdNamespace: string,
+): Promise<Origin | null> => {
+  const commits = commitsBesideEdit(raw, times);
+  const isFromGit = ['source', 'sources']
+    .flatMap((field) => managersOf(raw, field))
+    .every((each) => GIT_MANAGERS.has(textAt(each, 'manager')));
+  // Its manifest is reverted whole, which must not take back the release of another namespace.
+  if (commits === null || !isFromGit || isShared(deployedBy(raw))) return null;
+  const fact = await readApplication(ports, raw, argocdNamespace);
+  const parent = fact.kind === 'known' ? fact.value : fact.missing;
+  if (typeof parent === 'string' || parent.kind !== 'Application') return null;
+  const origin = ofArgo(parent, { ...times, lagMs: CHILD_LAG_MS });
+  return origin.badRevision && commits.every((each) => each === origin.badRevision)
+    ? { parent: refOf(parent), ...sharingOf(parent), ...origin }
+    : null;
+};
+
+/**
+ * Leaves out the commits of an app of apps. The sources of the suspended Application show a fix in either repository,
+ * and only once a sync would deploy it.
+ */
+export const asSuspended = (release: GitRelease): GitRelease => {
+  const { application, parent, templateHash, changes, deploy } = release;
+  return parent && application?.kind === 'Application'
+    ? { application, templateHash, changes, ...(deploy && { deploy }) }
+    : release;
 };
 
 /** Reads where a release came from. What cannot be found out is left unset, and `missing` says why. */
@@ -235,7 +270,8 @@ export const readOrigin = async (
 ): Promise<Origin> => {
   const times = { ...created, lagMs: CONTROLLER_LAG_MS };
   const readers = {
-    Application: () => ofArgo(application, times),
+    Application: async () =>
+      (await ofAppOfApps(ports, application, times, argocdNamespace)) ?? ofArgo(application, times),
     Kustomization: () => ofKustomization(ports, application, times),
     HelmRelease: () => ofHelmRelease(ports, application, times, argocdNamespace),
   };

@@ -112,8 +112,20 @@ describe.each(['ApplicationSet', 'Application'] as const)('under an %s', (kind) 
       world.sync();
       await reaches(world, 'Resolved');
       expect([automatedOf(world), statesOf(world)]).toEqual([undefined, 'Resumed']);
+      expect(statusOf(world)?.outcome).not.toBe('Healed');
     },
   );
+});
+
+it('resumes once more if a running sync of an app of apps switches it off again', async () => {
+  const { world } = under('Application');
+  await approve(world);
+  await reaches(world, 'Mitigating AwaitingRevert');
+  world.commit({ stock: GOOD });
+  await world.until(() => !world.isSuspended());
+  world.editApplication(({ spec }) => Object.assign(spec, { syncPolicy: {} }));
+  await reaches(world, 'Resolved');
+  expect(automatedOf(world)).toEqual(AUTOMATED);
 });
 
 describe('with erased annotations', () => {

@@ -63,6 +63,8 @@ export const configurationIn = (all: readonly Manifest[], namespace: string): re
 
 const partsOf = (raw: unknown, { kind, name }: Name) => {
   const spec = at(raw, 'spec');
+  if (kind === 'Application')
+    return { own: [at(spec, 'source'), at(spec, 'sources')], references: [] };
   if (kind === 'HelmRelease') {
     const own = [
       ...['chart', 'version', 'valuesFiles'].map((field) => at(spec, 'chart', 'spec', field)),

@@ -27,6 +27,7 @@ import {
 import { parseHealingAction } from '../../../kubernetes/objects/parse-kinds.ts';
 import { readObject } from '../../gather/reads.ts';
 import { type BadTemplateAnswer, holdsBadTemplate } from '../../gitops/bad-template.ts';
+import { asSuspended } from '../../gitops/read-release.ts';
 import { holdOf, partsOf, placeOf, recordedHolds } from '../../gitops/suspension.ts';
 import { isHandedOver, isOfSuspension } from '../../incidents/status.ts';
 import { IncidentWriter } from '../../incidents/writer.ts';
@@ -121,7 +122,12 @@ export class SuspensionController {
     const workload = { ...record.spec.workload, namespace: record.metadata.namespace };
     // Once the sync is on again, being in sync may mean that the bad release is back.
     const goodSinceMs = isLost ? null : restoredAtMs(record);
-    return holdsBadTemplate(this.#ports, { ...release, baseline }, workload, goodSinceMs);
+    return holdsBadTemplate(
+      this.#ports,
+      { ...asSuspended(release), baseline },
+      workload,
+      goodSinceMs,
+    );
   }
 
   async #reconcile(record: HealingAction, suspension: Suspension): Promise<void> {
@@ -190,7 +196,8 @@ export class SuspensionController {
     { record, suspension, objects }: SuspensionFacts,
     { error: _, ...next }: SuspensionStatus,
   ): Promise<void> {
-    const error = record.status?.suspension?.error;
+    const before = record.status?.suspension;
+    const error = before?.error;
     const stored = await this.#store(record, { ...next, ...(error && { error }) });
     const isJoined = stored && (await this.#isJoined(record));
     if (stored === null || isJoined === null) return;
@@ -201,6 +208,8 @@ export class SuspensionController {
         await this.#store(stored, { ...next, error: resumeFailure(hold, reply.message) });
       if (reply.kind !== 'ok') return;
     }
+    // A sync of the parent that began before this write applies the field as it was then, so look once more.
+    if (suspension.parent?.kind === 'Application' && before?.state !== 'Resuming') return;
     await this.#store(stored, { ...next, state: 'Resumed' });
   }
 

@@ -100,7 +100,7 @@ describe('the application of a workload', () => {
 type Objects = Partial<Record<keyof typeof GITOPS_KINDS, object>>;
 
 /** The good template was created at second 100, and the bad one at 1000. */
-const read = async (marks: object, objects: Objects) => {
+const read = async (marks: object, objects: Objects, parent: Objects = {}) => {
   const clock = new VirtualClock();
   const server = new ModelApiServer(clock);
   const url = 'https://user:password@git.example.com/shop.git';
@@ -112,6 +112,7 @@ const read = async (marks: object, objects: Objects) => {
     }
   };
   put({ GitRepository: { spec: { url } }, ...objects });
+  put(parent);
   server.put({ group: 'apps', resource: 'deployments' }, web(marks));
   const ports = { clock, cluster: server.portFor('operator') };
   const application = await readApplication(ports, web(marks), 'argocd');
@@ -413,6 +414,42 @@ describe('an Application', () => {
       branch: 'HEAD',
       path: 'apps',
     });
+  });
+
+  it.each([
+    ['its values', {}, true],
+    ['its values, in the same repository', { revision: D }, true],
+    ['its chart version', { revision: '1.1.0', edit: { targetRevision: '1.1.0' } }, true],
+    ['its values, beside a commit of its own', { revision: B }, false],
+    ['nothing', { edit: {} }, false],
+    ['something else, beside an edit by hand', { manager: 'argocd-server' }, false],
+    ['its values, long before', { second: 500 }, false],
+    ['the values of two namespaces', { namespace: 'bank' }, false],
+  ])('whose parent has changed %s', async (_, change, isOfParent) => {
+    const usual = { revision: A, edit: { helm: {} }, manager: 'argocd-controller', second: 995 };
+    const { revision, edit, manager, second, namespace } = {
+      ...usual,
+      namespace: 'shop',
+      ...change,
+    };
+    const child = { group: 'argoproj.io', kind: 'Application', namespace: 'argocd', name: 'app' };
+    const managedFields = [{ manager, fieldsV1: { 'f:spec': { 'f:source': {} } } }];
+    const history = [sync(A, 99), { ...sync(revision, 999), source: { ...source, ...edit } }];
+    const { Application } = application(history, {
+      resources: [resource, { ...resource, namespace }],
+    });
+    const metadata = { namespace: 'argocd', name: 'app', managedFields, ...tracked('root:') };
+    const { origin, range } = await read(
+      ARGO_LABEL,
+      { Application: { ...Application, metadata } },
+      {
+        Application: {
+          ...application([sync(C, 95), sync(D, second)], { resources: [child] }).Application,
+          metadata: { namespace: 'argocd', name: 'root' },
+        },
+      },
+    );
+    expect([origin.parent?.name, range]).toEqual(isOfParent ? ['root', [C, D]] : [undefined, []]);
   });
 
   it('no longer holds the bad template once it has found the rolled-back workload Synced', async () => {
