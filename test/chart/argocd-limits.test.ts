@@ -109,8 +109,26 @@ it.each([
   });
 });
 
-it('does not let the sync of an Application without a parent or an annotation be switched on', async () => {
-  expect(await patch('shop-manual', ON)).toMatchObject({
+const ownedBy = (kind: string) => ({
+  ownerReferences: [{ apiVersion, kind, name: 'a', uid: 'a' }],
+});
+
+it.each([
+  ['shop-alone', {}, {}],
+  ['shop-of-operator', {}, ownedBy('Tenant')],
+  [
+    'shop-of-helm',
+    {},
+    {
+      labels: { 'app.kubernetes.io/instance': 'a' },
+      annotations: { 'meta.helm.sh/release-name': 'a' },
+    },
+  ],
+  ['shop-disabled', { syncPolicy: { automated: { enabled: false } } }, ownedBy('ApplicationSet')],
+])('does not let the sync of %s be switched on', async (name, spec, metadata) => {
+  await create(name, spec, metadata);
+  const automated = { enabled: true };
+  expect(await patch(name, { spec: { syncPolicy: { automated } } })).toMatchObject({
     status: 403,
     message: expect.stringContaining('spec.syncPolicy.automated'),
   });

@@ -19,7 +19,7 @@ export const healthOf = ({ resources = [] }: ApplicationStatus) =>
   Object.fromEntries(resources.map(({ kind, name, health }) => [`${kind}/${name}`, health]));
 
 /** Starts Gitea and Argo CD, and adds the health checks with the command of the manual. */
-export const addArgoCd = async ({ cluster, kubectl }: Stage) => {
+export const addArgoCd = async ({ cluster, kubectl }: Pick<Stage, 'cluster' | 'kubectl'>) => {
   const settings = { 'resource.exclusions': JSON.stringify(EXCLUSIONS) };
   const [gitea, argo] = await Promise.all([startGitea(cluster), startArgoCd(cluster, settings)]);
   const patch = join(ROOT, 'examples/argocd/health-checks.yaml');

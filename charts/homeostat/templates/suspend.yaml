@@ -88,8 +88,10 @@ spec:
       expression: variables.notesBefore.exists(k, k.startsWith('suspended.homeostat.dev/'))
     - name: hasParent
       expression: >-
-        'ownerReferences' in variables.metaBefore || 'argocd.argoproj.io/tracking-id' in variables.notesBefore
-        || ['argocd.argoproj.io/instance', 'app.kubernetes.io/instance'].exists(k, k in variables.metaBefore.?labels.orValue({}))
+        variables.metaBefore.?ownerReferences.orValue([]).exists(o, o.kind == 'ApplicationSet')
+        || 'argocd.argoproj.io/tracking-id' in variables.notesBefore
+        || !('meta.helm.sh/release-name' in variables.notesBefore)
+        && ['argocd.argoproj.io/instance', 'app.kubernetes.io/instance'].exists(k, k in variables.metaBefore.?labels.orValue({}))
     - name: isSwitched
       expression: >-
         'automated' in variables.sync
