@@ -15,6 +15,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   unit: { files: /^unit\// },
   'control-loop': { files: /^contract\/(loop|protocol|safety)\// },
   contract: { files: /^contract\/(?!golden)/ },
+  'gitops-parents': { files: /^cluster\/gitops\/(parents|hub)\./, tools: 'gitops' },
   gitops: { files: /^cluster\/gitops\//, tools: 'gitops' },
   'kill-sweep': { files: /^cluster\/kill-sweep\//, tools: 'cluster' },
   'cluster-faults': { files: /^cluster\/(bad-input|kube|rbac)\//, tools: 'cluster' },

@@ -34,6 +34,8 @@ export interface Neighbours {
   readonly gitea: Gitea;
   readonly flux?: Flux;
   readonly argo: ArgoCd;
+  /** Where Argo CD runs, if not in `cluster`. */
+  readonly hub?: ControlPlane;
 }
 
 /** How a shop is deployed. */
@@ -42,10 +44,14 @@ export interface ShopOptions {
   readonly kind: 'Kustomization' | 'HelmRelease' | 'Application';
   /** A pipeline pushes the directory of each commit as an OCI artifact, which is the source. */
   readonly isOci?: boolean;
+  /** It gets no policy of its own, and its pods are recreated, so that a bad release does harm. */
+  readonly usesClusterPolicy?: boolean;
   /** What creates the Application. An app of apps is named `NAME-root`, and follows the folder `root`. */
   readonly parent?: {
     readonly kind: 'ApplicationSet' | 'Application';
     readonly spec: ShopOptions['spec'];
+    /** A release changes the Helm values in the child's manifest. */
+    readonly hasValues?: boolean;
   };
   /** Goes over the spec of the application. */
   readonly spec?: Readonly<Record<string, unknown>>;
@@ -70,14 +76,20 @@ export class DeployedShop {
   readonly #spec: ShopOptions['spec'];
   readonly #neighbours: Neighbours;
   readonly #isOci: boolean;
+  readonly #usesClusterPolicy: boolean;
   readonly #parent: ShopOptions['parent'];
+  readonly #isChart: boolean;
+  #helm: object | undefined;
   #registry: Awaited<ReturnType<typeof startRegistry>> | undefined;
   repository!: Repository;
   goodRevision = '';
 
-  constructor(neighbours: Neighbours, { name, kind, spec, parent, isOci = false }: ShopOptions) {
+  constructor(neighbours: Neighbours, options: ShopOptions) {
+    const { name, kind, spec, parent, isOci = false, usesClusterPolicy = false } = options;
+    this.#usesClusterPolicy = usesClusterPolicy;
     this.#parent = parent;
     this.#isOci = isOci;
+    this.#isChart = kind === 'HelmRelease' || parent?.hasValues === true;
     this.#neighbours = neighbours;
     this.name = name;
     this.kind = kind;
@@ -87,10 +99,10 @@ export class DeployedShop {
 
   /** Resolves when the good release runs, and a policy watches it. */
   async deploy(): Promise<void> {
-    const { cluster, gitea } = this.#neighbours;
-    const { name, kind } = this;
+    const { cluster, gitea, hub = cluster } = this.#neighbours;
+    const { name } = this;
     const chart = { 'app/Chart.yaml': { apiVersion: 'v2', name: 'web', version: '1.0.0' } };
-    const files = { ...this.#manifests('good'), ...(kind === 'HelmRelease' && chart) };
+    const files = { ...this.#manifests('good'), ...(this.#isChart && chart) };
     this.repository = await gitea.createRepository(name, files);
     if (this.#parent?.kind === 'Application')
       await this.repository.commit('Add the Application', { 'root/app.yaml': this.application() });
@@ -102,7 +114,8 @@ export class DeployedShop {
       triggers: [{ name: 'release', rolloutRegression: { readyWithin: '5s' } }],
       actions: [{ name: 'back', rollback, timeout: '10m', settle: '8m' }],
     });
-    await applyObjects(cluster, namespaceNamed(name), ...this.#applications(), policy);
+    await applyObjects(cluster, namespaceNamed(name), ...(this.#usesClusterPolicy ? [] : [policy]));
+    await applyObjects(hub, ...this.#applications());
     await this.runs('good');
   }
 
@@ -113,9 +126,21 @@ export class DeployedShop {
     return commit;
   }
 
+  /** Merges the pull request once it is open. */
+  async merge(): Promise<void> {
+    await this.until(
+      'it has a pull request',
+      ({ source }) => source?.pullRequest?.state === 'Open',
+    );
+    const [pullRequest] = await this.repository.pullRequests();
+    await this.repository.merge(pullRequest!.number);
+    await this.fetch();
+  }
+
   /** Does what a webhook of the Git host does. */
   async fetch(): Promise<void> {
     const { argo, flux } = this.#neighbours;
+    if (this.#parent?.hasValues) await argo.refresh(`${this.name}-root`);
     if (this.kind === 'Application') await argo.refresh(this.name);
     else await this.#push().then(() => flux!.reconcile(this.#source()));
   }
@@ -192,7 +217,15 @@ export class DeployedShop {
   /** The Application as Git or its parent has it. */
   application() {
     const { name, repository } = this;
-    return application(name, { url: repository.url, path: 'app', namespace: name }, this.#spec);
+    const child = application(
+      name,
+      { url: repository.url, path: 'app', namespace: name },
+      this.#spec,
+    );
+    return {
+      ...child,
+      spec: { ...child.spec, source: { ...child.spec.source, helm: this.#helm } },
+    };
   }
 
   async #push(): Promise<void> {
@@ -215,9 +248,19 @@ export class DeployedShop {
       ...(tag === 'bad' && { nodeSelector: { disk: 'missing' } }),
       ...(isMended && { nodeSelector: undefined, hostname: 'web' }),
     };
-    const folder = this.kind === 'HelmRelease' ? 'app/templates' : 'app';
-    const template = { ...web.spec.template, spec };
-    return { [`${folder}/web.yaml`]: { ...web, spec: { ...web.spec, template, minReadySeconds } } };
+    const folder = this.#isChart ? 'app/templates' : 'app';
+    const template = { ...web.spec.template, spec: this.#parent?.hasValues ? 'POD' : spec };
+    const strategy = this.#usesClusterPolicy && { strategy: { type: 'Recreate' } };
+    const manifest = { ...web, spec: { ...web.spec, ...strategy, template, minReadySeconds } };
+    if (!this.#parent?.hasValues) return { [`${folder}/web.yaml`]: manifest };
+    this.#helm = { valuesObject: { pod: spec } };
+    return {
+      [`${folder}/web.yaml`]: JSON.stringify(manifest).replace(
+        '"POD"',
+        ' {{ toJson .Values.pod }} ',
+      ),
+      ...(this.repository && { 'root/app.yaml': this.application() }),
+    };
   }
 
   #applications(): readonly object[] {

@@ -5,8 +5,15 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { textAt } from '../../../src/kubernetes/objects/raw-json.ts';
+import { TOLERANT } from '../../contract/gitops/parent-model.ts';
 import { startControlPlane } from '../../rig/control-plane/start-control-plane.ts';
-import { type ArgoCd, application, startArgoCd } from '../../rig/gitops/argo-cd.ts';
+import {
+  type ArgoCd,
+  application,
+  applicationSet,
+  startApplicationSets,
+  startArgoCd,
+} from '../../rig/gitops/argo-cd.ts';
 import { applyObjects } from '../../rig/gitops/controller.ts';
 import { type Flux, gitRepository, kustomization, startFlux } from '../../rig/gitops/flux.ts';
 import { type Gitea, startGitea } from '../../rig/gitops/gitea.ts';
@@ -14,9 +21,9 @@ import type { Files } from '../../rig/gitops/repository.ts';
 import { deploymentOf, LiveShops, settingsOf } from '../revert/live-shops.ts';
 import { isChange, versionOf } from './deployed-shop.ts';
 
-vi.setConfig({ maxConcurrency: 6 });
+vi.setConfig({ maxConcurrency: 9 });
 
-const CASES = (['flux', 'argo'] as const).flatMap((tool) =>
+const CASES = (['flux', 'argo', 'argo-set'] as const).flatMap((tool) =>
   (['configmap', 'service', 'deploy'] as const).map((broken) => ({
     name: `${tool}-${broken}`,
     tool,
@@ -24,7 +31,6 @@ const CASES = (['flux', 'argo'] as const).flatMap((tool) =>
   })),
 );
 type Case = (typeof CASES)[number];
-const USERS = { flux: 'kustomize-controller', argo: 'argocd-application-controller' };
 
 let shops: LiveShops;
 let gitea: Gitea;
@@ -59,6 +65,7 @@ beforeAll(async () => {
     startFlux(cluster),
     startArgoCd(cluster),
   ]);
+  await startApplicationSets(cluster);
   const names = CASES.map(({ name }) => name);
   const repositories = names.map((name) => ({
     url: `${gitea.url}/${gitea.owner}/${name}.git`,
@@ -103,12 +110,9 @@ it.concurrent.each(CASES)(
     const repository = await gitea.createRepository(name, files);
     const source = gitRepository(name, name, repository.url);
     const ofFlux = [source, kustomization(name, name, { source, path: 'app' })];
-    await applyObjects(
-      cluster,
-      ...(tool === 'flux'
-        ? ofFlux
-        : [application(name, { url: repository.url, path: 'app', namespace: name })]),
-    );
+    const child = application(name, { url: repository.url, path: 'app', namespace: name });
+    const ofArgo = tool === 'argo' ? child : applicationSet(child, TOLERANT.ApplicationSet);
+    await applyObjects(cluster, ...(tool === 'flux' ? ofFlux : [ofArgo]));
     const compare = () => (tool === 'flux' ? flux.reconcile(...ofFlux) : argo.refresh(name));
     const deploy = async (message: string, change: Files) => {
       const commit = await repository.commit(message, change);
@@ -167,9 +171,10 @@ it.concurrent.each(CASES)(
     expect(actions).toMatchObject([
       { status: { suspension: { state: 'Resumed', reason: 'FixedInGit' } } },
     ]);
-    if (tool === 'argo') await argo.ready(name);
+    if (tool !== 'flux') await argo.ready(name);
     expect(await shops.healthy(name)).toBe(before);
-    expect(await writersOf(options)).toEqual([USERS[tool], USERS[tool], 'homeostat']);
+    const user = tool === 'flux' ? 'kustomize-controller' : 'argocd-application-controller';
+    expect(await writersOf(options)).toEqual([user, user, 'homeostat']);
 
     await deploy('Change all of it', {
       ...setting('better'),
