@@ -55,6 +55,7 @@ jobs:
           - unit
           - control-loop
           - contract
+          - gitops-parents
           - gitops
           - kill-sweep
           - cluster-faults

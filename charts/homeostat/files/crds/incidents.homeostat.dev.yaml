@@ -1955,7 +1955,7 @@ spec:
                         - namespace
                         - name
                         - uid
-                      description: "Set if the release changed a HelmRelease: the application that applies that."
+                      description: "Set if the release changed a HelmRelease or an Application: the application that applies that."
                     repository:
                       type: string
                       maxLength: 512
