@@ -139,4 +139,18 @@ describe('Flux', () => {
     expect(await kubectl('get', 'events', '-n', NAMESPACE, completed, '-o', 'name')).not.toBe('');
     expect(await kubectl('get', 'hpol/valid', '-n', SHOP, '-o', 'name')).toContain('valid');
   });
+
+  it('installs the example with fixes together with the CRD of its policy', async () => {
+    const { cluster, kubectl } = stage;
+    await kubectl('delete', 'crd/clusterhealingpolicies.homeostat.dev');
+    const [, source] = installation;
+    const [, , release] = await exampleObjects('flux/with-fixes.yaml', source.spec.url);
+    await applyObjects(cluster, release);
+    await cluster.waitFor('the policy exists', () => kubectl('get', 'chpol/homeostat-recommended'));
+    await Promise.all([released('0.2.0'), stage.startOperator()]);
+    await kubectl('wait', 'chpol/homeostat-recommended', '--for=condition=Ready', '--timeout=5m');
+    expect(await kubectl('get', 'chpol/homeostat-recommended', '-o=jsonpath={..git}')).toBe(
+      'Suspend Suspend',
+    );
+  });
 });
