@@ -140,17 +140,19 @@ describe('Flux', () => {
     expect(await kubectl('get', 'hpol/valid', '-n', SHOP, '-o', 'name')).toContain('valid');
   });
 
-  it('installs the example with fixes together with the CRD of its policy', async () => {
+  it.each([
+    ['clusterhealingpolicies', {}, {}],
+    ['healingpolicies', { watchNamespaces: [SHOP] }, { postRenderStrategy: 'nohooks' }],
+  ])('installs the example with fixes together with the CRD of %s', async (kind, values, spec) => {
     const { cluster, kubectl } = stage;
-    await kubectl('delete', 'crd/clusterhealingpolicies.homeostat.dev');
-    const [, source] = installation;
-    const [, , release] = await exampleObjects('flux/with-fixes.yaml', source.spec.url);
-    await applyObjects(cluster, release);
-    await cluster.waitFor('the policy exists', () => kubectl('get', 'chpol/homeostat-recommended'));
-    await Promise.all([released('0.2.0'), stage.startOperator()]);
-    await kubectl('wait', 'chpol/homeostat-recommended', '--for=condition=Ready', '--timeout=5m');
-    expect(await kubectl('get', 'chpol/homeostat-recommended', '-o=jsonpath={..git}')).toBe(
-      'Suspend Suspend',
-    );
+    await kubectl('delete', `crd/${kind}.homeostat.dev`);
+    const [, , release] = await exampleObjects('flux/with-fixes.yaml');
+    Object.assign(release.spec.values, values);
+    await applyObjects(cluster, { ...release, spec: { ...release.spec, ...spec } });
+    await released('0.2.0');
+    const settings = () => kubectl('get', kind, '-A', '-o=jsonpath={..git}');
+    expect(await settings()).toBe('Suspend Suspend');
+    await kubectl('delete', 'helmrelease/homeostat', '-n', NAMESPACE, '--timeout=5m');
+    expect(await settings()).toBe('');
   });
 });

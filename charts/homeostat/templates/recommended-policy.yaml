@@ -65,7 +65,8 @@
 {{- end -}}
 {{- else if $isHook -}}
 {{- $objects = append $objects (merge (dict "annotations" (merge (dict "helm.sh/hook" "post-install,post-upgrade,post-rollback") $owner)) $object) -}}
-{{- $objects = append $objects (merge (dict "annotations" (merge (dict "helm.sh/hook" "post-delete") $removal)) $idle (pick $object "namespace")) -}}
+{{- /* Flux passes hooks through Kustomize, which refuses two with one ID. Helm drops the namespace of a cluster-scoped object. */ -}}
+{{- $objects = append $objects (merge (dict "annotations" (merge (dict "helm.sh/hook" "post-delete") $removal) "namespace" ($namespace | default "none")) $idle) -}}
 {{- else -}}
 {{- $objects = append $objects $object -}}
 {{- end -}}
