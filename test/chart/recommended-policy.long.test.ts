@@ -80,7 +80,8 @@ it('gets all fields of version 3 in the upgrade that also brings their CRDs', as
   const released = releasedChart('81d9290');
   await install('offerFixes=true', released);
   await helm('upgrade', released, '--reuse-values');
-  expect(await crdFindings()).toMatchObject([{ state: 'warning' }]);
+  // That release lacks the kind TrackRecord, and fields of the others.
+  expect(await crdFindings()).toMatchObject([{ state: 'problem' }, { state: 'warning' }]);
   await upgrade('recommendedPolicy.version=3');
   expect(await crdFindings()).toMatchObject([{ state: 'fine' }]);
   const { actions } = parse(readFileSync(NEWEST_POLICY.path, 'utf8')).spec;
