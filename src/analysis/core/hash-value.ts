@@ -36,12 +36,17 @@ export const valueHasher =
   };
 
 /** Continues a 53-bit hash over bytes, four at a time. */
-export const hashBytes = (hash: number, bytes: DataView): number => {
-  const length = bytes.byteLength;
+export const hashBytes = (
+  hash: number,
+  bytes: DataView,
+  offset: number,
+  length: number,
+): number => {
+  const end = offset + length;
   let high = (hash / 2 ** 32) ^ mix(length);
   let low = hash | 0;
-  for (let at = 0; at < length; ) {
-    const isWhole = at + 4 <= length;
+  for (let at = offset; at < end; ) {
+    const isWhole = at + 4 <= end;
     const word = isWhole ? bytes.getInt32(at, true) : bytes.getUint8(at);
     at += isWhole ? 4 : 1;
     const left = Math.imul(high ^ word, 0xcc9e2d51);

@@ -58,13 +58,16 @@ interface Pod {
   readonly namespace: string;
   readonly name: string;
   readonly createdAtMs: number;
-  readonly containers: ReadonlyMap<string, ContainerFacts>;
+  readonly containers: readonly ContainerFacts[];
   /** Empty: not scheduled, or not known. */
   readonly nodeName: string;
   readonly ips: readonly string[];
   /** Key of its workload; empty: none. */
   readonly workload: string;
 }
+
+const containerOf = (pod: Pod | undefined, name: string): ContainerFacts | undefined =>
+  pod?.containers.find(({ ref }) => ref.container === name);
 
 /** Reference counts of the names that pods use. */
 class UseCounts {
@@ -114,15 +117,15 @@ export class PodDirectory {
     this.#count(before, -1);
     this.#count(now, 1);
     if (now === undefined && before !== undefined) this.#remove(before);
-    const ended = [...(before?.containers ?? [])].flatMap(([name, facts]) =>
-      endedRun(facts, now?.containers.get(name)),
+    const ended = (before?.containers ?? []).flatMap((facts) =>
+      endedRun(facts, containerOf(now, facts.ref.container)),
     );
     return { ...delta, isNew: before === undefined, ended };
   }
 
   /** `null`: the API server has no such container. */
   facts(podUid: string, container: string): ContainerFacts | null {
-    return this.#byUid.get(podUid)?.containers.get(container) ?? null;
+    return containerOf(this.#byUid.get(podUid), container) ?? null;
   }
 
   /** Resolves a claim to its pod, ignoring the container; `null`: the claim is refused. */
@@ -148,7 +151,7 @@ export class PodDirectory {
     const pod = [...this.#byUid.values()].find(
       (each) => each.namespace === namespace && each.ips.includes(ip),
     );
-    return pod?.containers.values().next().value?.ref ?? null;
+    return pod?.containers[0]?.ref ?? null;
   }
 
   /** Whether any known pod runs on the node. */
@@ -194,7 +197,7 @@ export class PodDirectory {
 
   /** Empty if the API server does not have the pod. */
   containersOf(podUid: string): readonly ContainerFacts[] {
-    return [...(this.#byUid.get(podUid)?.containers.values() ?? [])];
+    return this.#byUid.get(podUid)?.containers ?? [];
   }
 
   /**
@@ -205,14 +208,14 @@ export class PodDirectory {
     const pod = this.#podOf(claim);
     if (typeof pod === 'string') return refused(pod);
     if (isSet(claim.container)) {
-      const facts = pod.containers.get(claim.container);
+      const facts = containerOf(pod, claim.container);
       if (facts === undefined) return refused('unknown_container');
       return { kind: 'container', key: containerKey(pod.uid, claim.container), facts };
     }
     const [only] = pod.containers;
     if (only === undefined) return refused('unknown_container');
-    if (pod.containers.size > 1) return refused('ambiguous_container');
-    return { kind: 'container', key: containerKey(pod.uid, only[0]), facts: only[1] };
+    if (pod.containers.length > 1) return refused('ambiguous_container');
+    return { kind: 'container', key: containerKey(pod.uid, only.ref.container), facts: only };
   }
 
   #podOf(claim: IdentityClaim): Pod | DropReason {
@@ -256,7 +259,7 @@ export class PodDirectory {
       namespace,
       name,
       createdAtMs: first.podCreatedAtMs,
-      containers: new Map(containers.map((facts) => [facts.ref.container, facts])),
+      containers: containers.slice(),
       nodeName: placement?.nodeName ?? '',
       ips: placement?.ips ?? [],
       workload: first.ref.workload === null ? '' : workloadKey(first.ref.workload),

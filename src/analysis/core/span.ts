@@ -3,11 +3,11 @@
  * The one view of a span: a cursor over the decoder's columns. A single object serves for all spans, so a module may
  * keep the values that it reads, but never the span. Texts are decoded only when they are read.
  */
-import { BoundedCache } from '../../base/domain/bounded-cache.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { ContainerFacts } from '../../base/domain/entity.ts';
 import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
 import {
+  type ByteRange,
   type LogLine,
   PEER_KIND,
   type Relayed,
@@ -15,8 +15,9 @@ import {
   SPAN_TRAIT,
   type SpanRows,
 } from '../../base/domain/telemetry.ts';
-import { fold, type HashValue, hashBytes, hex, valueHasher } from './hash-value.ts';
+import { fold, hex } from './hash-value.ts';
 import type { Tenant } from './quota.ts';
+import { type StatementReader, Statements } from './statements.ts';
 
 /**
  * - `work`: a request or a consumed message.
@@ -57,13 +58,9 @@ export interface SpanIds {
   traceWord(at: number): number;
 }
 
-type StatementReader<Value> = (text: string, spanName: string) => Value;
-
 /** Bits 8 and 9 of OTLP's flags: whether the parent's location is known, and whether the parent is remote. */
 const PARENT = { mask: 0x300, local: 0x100, remote: 0x300 } as const;
-const KEPT_STATEMENTS = 2_048;
-const NO_STATEMENT = new DataView(new ArrayBuffer(0));
-const UTF8 = new TextDecoder('utf-8', { ignoreBOM: true });
+const NO_STATEMENT = { view: new DataView(new ArrayBuffer(0)), offset: 0, length: 0 };
 
 /** The 11 bits that do not fit are mixed in: ids that are not random may differ only there. */
 const idAt = (ids: Uint32Array, row: number): number =>
@@ -90,12 +87,10 @@ export class Span implements SpanIds {
   #row = 0;
   #firstLink = 0;
   #name: string | null = null;
-  readonly #hash: HashValue;
-  /** Keyed by a hash, because the text of a statement contains values. */
-  readonly #statements = new BoundedCache<Map<unknown, unknown>, number>(KEPT_STATEMENTS);
+  readonly #statements: Statements;
 
   constructor(seed: number) {
-    this.#hash = valueHasher(seed);
+    this.#statements = new Statements(seed);
   }
 
   /** Begins a batch, whose rows must be visited in order. */
@@ -126,7 +121,9 @@ export class Span implements SpanIds {
     const rows = this.#rows;
     this.#row = row;
     this.#name = null;
-    this.sender = this.#senders[rows.sender[row]!]!;
+    const sender = this.#senders[rows.sender[row]!]!;
+    // Storing a young object in an old one calls the garbage collector's write barrier.
+    if (sender !== this.sender) this.sender = sender;
     this.kind = rows.kind[row]!;
     this.peerKind = rows.peerKind[row]!;
     this.requestKind = 'none';
@@ -258,16 +255,17 @@ export class Span implements SpanIds {
 
   /** False if it is empty, was not sent, or is not among the wanted attributes. */
   get hasStatement(): boolean {
-    return Boolean(this.#rows.statement?.(this.#row)?.byteLength);
+    return this.#statement.length > 0;
   }
 
-  /** Applies a pure function, such as `fingerprint`, to the statement. Decoding and parsing are slow, so results are cached. */
+  /** Its statement without values. */
+  get fingerprint(): string {
+    return this.#statements.fingerprint(this.#statement, this.name);
+  }
+
+  /** Applies a function to the statement, or returns its cached result. */
   readStatement<Value>(read: StatementReader<Value>): Value {
-    const { name } = this;
-    const bytes = this.#rows.statement?.(this.#row) ?? NO_STATEMENT;
-    const results = this.#statements.get(hashBytes(this.#hash(name), bytes), () => new Map());
-    if (!results.has(read)) results.set(read, read(UTF8.decode(bytes), name));
-    return results.get(read) as Value;
+    return this.#statements.read(this.#statement, this.name, read);
   }
 
   /** The parameters of its statement by position. */
@@ -293,6 +291,10 @@ export class Span implements SpanIds {
   /** The exception and status message, unmasked: match against it, but never store it. */
   exceptionText(): string {
     return this.#rows.exceptionText?.(this.#row) ?? '';
+  }
+
+  get #statement(): ByteRange {
+    return this.#rows.statement?.(this.#row) ?? NO_STATEMENT;
   }
 
   get #startNs(): number {

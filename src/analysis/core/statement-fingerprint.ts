@@ -43,13 +43,15 @@ const shortened = (form: string): string =>
     ? form
     : form.replace(/^(select) .*? (from) /i, '$1 … $2 ').slice(0, MAX_CHARS);
 
+/** Whether a statement's first word and the space after it show that it is not SQL. The rest then does not matter. */
+export const isCommand = (text: string): boolean => /^\w+ /.test(text) && !SQL.test(text);
+
 /**
  * In statements other than SQL (Redis, MongoDB), values cannot be recognized. Their fingerprint is the first two words
  * of the span name, by convention the operation and its target.
  */
 export const fingerprint = (text: string, spanName = ''): string => {
-  // Commands with keys rarely repeat, and their first word shows that the rest need not be read.
-  const bare = /^\w+ /.test(text) && !SQL.test(text) ? '' : withoutTexts(text);
+  const bare = isCommand(text) ? '' : withoutTexts(text);
   const form = SQL.test(bare) ? bare : withoutTexts(spanName).split(' ', 2).join(' ');
   return shortened(
     // Only statements that define a user or a connection take a password without quotes.

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 const SLOTS = 2 ** 14;
-const MASK = SLOTS - 1;
+const CELLS = 4;
+const MASK = (SLOTS - 1) * CELLS;
 /** Beyond this, probe sequences get long, so the cache is cleared. */
 const MAX_ENTRIES = SLOTS / 2;
 
@@ -10,10 +11,8 @@ const MAX_ENTRIES = SLOTS / 2;
  * generation of symbols. It may be cleared at any time.
  */
 export class SymbolCache {
-  readonly #first = new Uint32Array(SLOTS);
-  readonly #second = new Uint32Array(SLOTS);
-  /** The id, plus one; 0: free. */
-  readonly #values = new Uint32Array(SLOTS);
+  /** For each slot, in one line of the CPU cache: the pair, and the id plus one (0: free). */
+  readonly #cells = new Int32Array(SLOTS * CELLS);
   #entries = 0;
   #generation = 0;
 
@@ -25,29 +24,29 @@ export class SymbolCache {
   }
 
   clear(): void {
-    this.#values.fill(0);
+    this.#cells.fill(0);
     this.#entries = 0;
   }
 
   /** @returns -1: not cached */
   get(first: number, second: number): number {
-    let slot = slotOf(first, second);
-    for (;;) {
-      const value = this.#values[slot]!;
-      if (value === 0) return -1;
-      if (this.#first[slot] === first && this.#second[slot] === second) return value - 1;
-      slot = (slot + 1) & MASK;
+    const cells = this.#cells;
+    for (let at = slotOf(first, second); ; at = (at + CELLS) & MASK) {
+      const value = cells[at + 2]!;
+      if (value === 0 || (cells[at] === (first | 0) && cells[at + 1] === (second | 0)))
+        return value - 1;
     }
   }
 
   /** Only for a pair that {@link get} did not find. */
   set(first: number, second: number, value: number): void {
     if (this.#entries === MAX_ENTRIES) this.clear();
-    let slot = slotOf(first, second);
-    while (this.#values[slot] !== 0) slot = (slot + 1) & MASK;
-    this.#first[slot] = first;
-    this.#second[slot] = second;
-    this.#values[slot] = value + 1;
+    const cells = this.#cells;
+    let at = slotOf(first, second);
+    while (cells[at + 2] !== 0) at = (at + CELLS) & MASK;
+    cells[at] = first;
+    cells[at + 1] = second;
+    cells[at + 2] = value + 1;
     this.#entries += 1;
   }
 }

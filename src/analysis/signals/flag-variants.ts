@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the changes of a service's feature flags in their evaluations. A flag may have several variants at a time. */
-import { setNewest } from '../../base/domain/bounded-cache.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 
 const MAX = { flags: 128, variants: 8 } as const;
@@ -22,40 +21,59 @@ export interface Flip {
 
 /** Gaps are counted in reports of the flag, so that a pause of the traffic is none. */
 interface Variant {
-  readonly lastMs: UnixMs;
-  readonly lastReport: number;
-  readonly gaps: number;
-  readonly gapSum: number;
+  readonly name: string;
+  lastMs: UnixMs;
+  lastReport: number;
+  gaps: number;
+  gapSum: number;
+}
+
+interface Flag {
+  readonly name: string;
+  readonly variants: Variant[];
 }
 
 const shown = (variant: string): string | undefined =>
   variant.startsWith('#') ? undefined : variant;
 
+/** Moves an entry to the end of a list, or adds it there. Reordering a Map for each evaluation would allocate. */
+const makeNewest = <Entry>(list: Entry[], entry: Entry, max: number): void => {
+  const from = list.lastIndexOf(entry);
+  if (from >= 0) {
+    for (let at = from + 1; at < list.length; at += 1) list[at - 1] = list[at]!;
+    list[list.length - 1] = entry;
+  } else if (list.push(entry) > max) list.shift();
+};
+
 export class FlagVariants {
-  /** The variants of each flag. In both maps, the one that was reported last comes last. */
-  readonly #flags = new Map<string, Map<string, Variant>>();
+  /** Of flags and of variants, the one that was reported last comes last. */
+  readonly #flags: Flag[] = [];
 
   /** Records an evaluation. @returns `null` if it shows nothing new */
   note(key: string, variant: string, atMs: UnixMs): Flip | null {
-    const variants = this.#flags.get(key) ?? new Map<string, Variant>();
-    setNewest(this.#flags, key, variants, MAX.flags);
-    const all = [...variants];
-    const [[, oldest] = [], [from = '', newest] = []] = [all[0], all.at(-1)];
-    const known = variants.get(variant);
-    const lastReport = (newest?.lastReport ?? 0) + 1;
-    const { gaps = 0, gapSum = 0 } = known ?? {};
-    const gap = lastReport - (known?.lastReport ?? 0);
+    const flag = this.#flags.find(({ name }) => name === key) ?? { name: key, variants: [] };
+    makeNewest(this.#flags, flag, MAX.flags);
+    const { variants } = flag;
+    const newest = variants.at(-1);
+    const known = variants.find(({ name }) => name === variant);
+    const own = known ?? { name: variant, lastMs: atMs, lastReport: 0, gaps: 0, gapSum: 0 };
+    const gap = (newest?.lastReport ?? 0) + 1 - own.lastReport;
     const isFlip =
       known === undefined
-        ? variants.size < MAX.variants || atMs - (oldest?.lastMs ?? 0) > CROWDED_MS
-        : gaps >= RETURN.gaps && gap > (RETURN.times * gapSum) / gaps;
-    const usual = known && !isFlip ? { gaps: gaps + 1, gapSum: gapSum + gap } : { gaps, gapSum };
-    setNewest(variants, variant, { lastMs: atMs, lastReport, ...usual }, MAX.variants);
+        ? variants.length < MAX.variants || atMs - (variants[0]?.lastMs ?? 0) > CROWDED_MS
+        : own.gaps >= RETURN.gaps && gap > (RETURN.times * own.gapSum) / own.gaps;
+    if (known && !isFlip) {
+      own.gaps += 1;
+      own.gapSum += gap;
+    }
+    own.lastMs = atMs;
+    own.lastReport += gap;
+    makeNewest(variants, own, MAX.variants);
     if (!isFlip) return null;
     const to = shown(variant);
     // In a full table, a flag may only have been forgotten.
-    if (newest === undefined) return this.#flags.size < MAX.flags ? { key, to } : null;
+    if (newest === undefined) return this.#flags.length < MAX.flags ? { key, to } : null;
     const earliestMs = Math.min(atMs, Math.max(newest.lastMs, atMs - UNSEEN_MS));
-    return { key, from: shown(from), to, earliestMs };
+    return { key, from: shown(newest.name), to, earliestMs };
   }
 }

@@ -13,7 +13,7 @@ import { type Batch, type LogLine, SPAN_TRAIT } from '../../base/domain/telemetr
 import { type Visit, visitsOf } from '../../theory/flow/path.ts';
 import { SLOT_MS } from '../../theory/inference/shift.ts';
 import { idsOfLine, isRequest, type Sender, type Span } from '../core/span.ts';
-import { fingerprint, withoutTexts } from '../core/statement-fingerprint.ts';
+import { withoutTexts } from '../core/statement-fingerprint.ts';
 import { throttle } from '../core/throttle.ts';
 import { type MeasuredRequests, REQUEST_METRICS } from '../requests/definition.ts';
 import type { RequestLedger } from '../requests/ledger.ts';
@@ -68,7 +68,7 @@ const NO_LINES: VisitContext['lines'] = new Map();
 const detailOf = (span: Span): string | undefined => {
   if (span.isFailed) return span.errorText() || undefined;
   const isSlow = span.isDatabaseCall && span.durationNs >= SLOW_STATEMENT_NS;
-  return isSlow && span.hasStatement ? span.readStatement(fingerprint) : undefined;
+  return isSlow && span.hasStatement ? span.fingerprint : undefined;
 };
 
 type ReleasedOrigin = Origin & { readonly release: Release | undefined };
@@ -100,7 +100,7 @@ export class SignalStore {
   /** For each sender of the current batch. */
   #samplers: readonly Sampler[] = [];
   /** Cached for the current batch. */
-  readonly #origins = new Map<IdentityClaim, ReleasedOrigin | null>();
+  #origins = new Map<IdentityClaim, ReleasedOrigin | null>();
   /** Masked names by span name, of database calls and of other spans. */
   readonly #names = { database: new Map<string, string>(), other: new Map<string, string>() };
   #visits: (VisitContext & { readonly visit: Visit<TraceSpan> })[] = [];
@@ -153,7 +153,8 @@ export class SignalStore {
   ingest(batch: Batch, nowMs: UnixMs): void {
     this.#nowMs = nowMs;
     this.#firstBatchMs ??= nowMs;
-    this.#origins.clear();
+    // Clearing a long-lived map would allocate in the old generation.
+    this.#origins = new Map();
     for (const change of batch.changes ?? []) {
       const { claim, timeMs } = change;
       const service = this.#originOf(claim)?.service;

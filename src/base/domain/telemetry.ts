@@ -186,7 +186,7 @@ export interface SpanRows {
   /** Text of a row's operation, also when its symbol is 0. */
   operationText(row: number): string;
   /** The statement that a row sends to a database, in UTF-8 and with its values; `null`: not sent, or no detector wants it. */
-  statement?(row: number): DataView | null;
+  statement?(row: number): ByteRange | null;
   /** Returns whether a row's request went to this URL path, whatever its query. */
   hasPath?(row: number, path: string): boolean;
   /** Why a row failed, in its own words with values masked: `HTTP 500, KeyError`. Slow: for failed and rejected spans only. */
@@ -209,6 +209,13 @@ export interface Relayed {
 
 /** Attributes of spans that hold a statement, the new name first. */
 export const STATEMENT_ATTRIBUTES: readonly string[] = ['db.query.text', 'db.statement'];
+
+/** A part of an export request. A view of its own would cost more than reading it. */
+export interface ByteRange {
+  readonly view: DataView;
+  readonly offset: number;
+  readonly length: number;
+}
 
 /** Attributes of spans that describe requests and their steps, each with the new name first. */
 export const CONCURRENCY_ATTRIBUTE = {

@@ -6,7 +6,6 @@ import type { MetricPoint } from '../../../base/domain/metrics.ts';
 import { OnDemand } from '../../core/on-demand.ts';
 import type { PodDirectory } from '../../core/pod-directory.ts';
 import type { Sender, Span } from '../../core/span.ts';
-import { fingerprint } from '../../core/statement-fingerprint.ts';
 import { throttle } from '../../core/throttle.ts';
 import type { Workload, WorkloadStore } from '../../workloads/workload-store.ts';
 import type { RolloutRequests } from './rollout-requests.ts';
@@ -69,7 +68,7 @@ export class TrafficStore {
     const target = span.isDatabaseCall && this.#targets[span.sender.index];
     if (!target) return;
     const call = callOf(span, Math.min(this.#nowMs, Math.round(span.endMs)));
-    target.traffic.addStatement(target.pod, span.readStatement(fingerprint), call, this.#nowMs);
+    target.traffic.addStatement(target.pod, span.fingerprint, call, this.#nowMs);
   }
 
   /** Counts the points that report statements. */

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads single attributes of log records, spans and span events by name. */
+import { randomInt } from 'node:crypto';
+import { hashBytes } from '../../../analysis/core/hash-value.ts';
 import { withoutCutWord } from '../../../base/domain/redact.ts';
 import { type AttributeTable, type Columns, VALUE } from '../decode/columns.ts';
 import { compactKey } from './identity-claim.ts';
@@ -62,6 +64,20 @@ export const attributeRow = (
   }
   return -1;
 };
+
+/** Where hashes of texts begin, so that senders cannot craft collisions. */
+export const HASH_SEED = randomInt(2 ** 47);
+
+/** Continues a hash over the value of a string attribute. Any other value, or the row -1, counts as empty. */
+export const hashText = (
+  hash: number,
+  { reader }: Columns,
+  table: AttributeTable,
+  row: number,
+): number =>
+  row < 0 || table.kind[row] !== VALUE.string
+    ? hashBytes(hash, reader.view, 0, 0)
+    : hashBytes(hash, reader.view, table.offset[row]!, table.length[row]!);
 
 /** The value of a string attribute. */
 export const attributeText = (

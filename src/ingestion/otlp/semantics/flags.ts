@@ -5,6 +5,8 @@
  */
 
 import { hash } from 'node:crypto';
+import { HashCache } from '../../../analysis/core/hash-cache.ts';
+import { valueHasher } from '../../../analysis/core/hash-value.ts';
 import { hasCredential, redact } from '../../../base/domain/redact.ts';
 import type { ToldChange } from '../../../base/domain/telemetry.ts';
 import { type AttributeTable, type Columns, VALUE } from '../decode/columns.ts';
@@ -12,10 +14,11 @@ import {
   type AttributeRange,
   attributeRow,
   attributeText,
+  HASH_SEED,
+  hashText,
   MAX_TEXT_BYTES,
 } from './attribute-text.ts';
-import { nanoToMs } from './batch-draft.ts';
-import type { Context } from './normaliser-state.ts';
+import { type BatchDraft, nanoToMs } from './batch-draft.ts';
 import { FLAG_ATTRIBUTE } from './spans/wanted-attributes.ts';
 
 /** The conventions have no event for a change of configuration: these are the names that people give it. */
@@ -24,6 +27,10 @@ const CHANGE_EVENT =
 /** A variant that may be shown. Providers without variants send the value instead, which may be confidential. */
 const PLAIN_VARIANT = /^(?:[a-z][a-z_-]{0,19}\d{0,3}|\d{1,3}(?:%|[a-z]{1,3})?)$/i;
 
+const VARIANT_KEYS = [FLAG_ATTRIBUTE.variant, FLAG_ATTRIBUTE.oldVariant];
+const KEPT_EVALUATIONS = 1_024;
+
+const hashValue = valueHasher(HASH_SEED);
 const hidden = (value: string | Uint8Array): string => `#${hash('sha1', value, 'base64')}`;
 
 const valueAt = (columns: Columns, table: AttributeTable, row: number): string | undefined => {
@@ -59,46 +66,74 @@ export const changeOf = (
   return variant === undefined ? undefined : { flag, variant };
 };
 
-/** Reads the flags on spans and their events. Every request may have some, so repeats are dropped. */
-export const normaliseSpanFlags = ({ draft }: Context): void => {
-  const { columns } = draft;
-  const { events, spans, attributes, detailAttributes, wanted } = columns;
-  const id = wanted?.id(FLAG_ATTRIBUTE.key);
-  // Most requests have no flag at all, which one scan of a column shows.
-  const mayHave = ({ key, rows }: AttributeTable): boolean =>
-    id === undefined || key.subarray(0, rows).includes(id);
-  const seen = new Set<string>();
-  const take = (change: ToldChange, span: number, lo: number, hi: number): void => {
-    if (draft.refusedTime(lo, hi) !== undefined) return;
-    const scope = spans.scope[span]!;
-    const key = `${scope} ${change.flag} ${change.variant}`;
-    if (seen.has(key)) return;
-    seen.add(key);
-    draft.changes.push({ claim: draft.source(scope).claim, timeMs: nanoToMs(lo, hi), ...change });
-  };
-  const changeAt = (
+/** Hashes all that {@link changeOf} reads of a span or its event. */
+const hashFlag = (columns: Columns, table: AttributeTable, range: AttributeRange): number => {
+  const flag = attributeRow(columns, table, range, FLAG_ATTRIBUTE.key);
+  const hash = hashText(HASH_SEED, columns, table, flag);
+  for (const key of VARIANT_KEYS) {
+    const row = attributeRow(columns, table, range, key);
+    const length = row >= 0 && table.kind[row] === VALUE.string ? table.length[row]! : 0;
+    if (length > 0 && length <= MAX_TEXT_BYTES) return hashText(hash, columns, table, row);
+  }
+  const value = attributeRow(columns, table, range, FLAG_ATTRIBUTE.value);
+  return hashText(hashValue(valueAt(columns, table, value) ?? ''), columns, table, flag);
+};
+
+interface Evaluation {
+  readonly change: ToldChange | undefined;
+  /** Equal for equal changes. */
+  readonly key: string;
+}
+
+/** Reads the flags on spans and their events. Every request may have some, so each is masked once, and repeats are dropped. */
+export class SpanFlags {
+  readonly #known = new HashCache<Evaluation>(KEPT_EVALUATIONS);
+
+  normalise(draft: BatchDraft): void {
+    const { columns } = draft;
+    const { events, spans, attributes, detailAttributes } = columns;
+    const scopes = new Map<string, Set<number>>();
+    const take = ({ change, key }: Evaluation, span: number, lo: number, hi: number): void => {
+      const scope = spans.scope[span]!;
+      const seen = scopes.get(key) ?? new Set();
+      if (change === undefined || seen.has(scope) || draft.refusedTime(lo, hi) !== undefined)
+        return;
+      scopes.set(key, seen.add(scope));
+      draft.changes.push({ claim: draft.source(scope).claim, timeMs: nanoToMs(lo, hi), ...change });
+    };
+    this.#scan(columns, detailAttributes, events, (found, row) =>
+      take(found, events.span[row]!, events.timeLo[row]!, events.timeHi[row]!),
+    );
+    this.#scan(columns, attributes, spans, (found, row) =>
+      take(found, row, spans.startLo[row]!, spans.startHi[row]!),
+    );
+  }
+
+  #scan(
+    columns: Columns,
     table: AttributeTable,
-    first: number,
-    count: number,
-  ): ToldChange | undefined => {
-    for (let row = first; row < first + count; row += 1)
-      if (id === undefined || table.key[row] === id)
-        return changeOf(columns, table, { first, count });
-    return undefined;
-  };
-  if (mayHave(detailAttributes)) {
-    for (let row = 0; row < events.rows; row += 1) {
-      const change = changeAt(
-        detailAttributes,
-        events.firstAttribute[row]!,
-        events.attributeCount[row]!,
-      );
-      if (change) take(change, events.span[row]!, events.timeLo[row]!, events.timeHi[row]!);
+    { rows, firstAttribute, attributeCount }: Columns['spans' | 'events'],
+    take: (found: Evaluation, row: number) => void,
+  ): void {
+    // Without a set of wanted keys, all have the id 0.
+    const id = columns.wanted?.id(FLAG_ATTRIBUTE.key) ?? 0;
+    const { key, rows: end } = table;
+    for (let at = 0, row = 0; at < end; at += 1) {
+      if (key[at] !== id) continue;
+      while (row < rows && firstAttribute[row]! + attributeCount[row]! <= at) row += 1;
+      // The attributes of links lie between those of events.
+      if (row === rows || at < firstAttribute[row]!) continue;
+      const range = { first: firstAttribute[row]!, count: attributeCount[row]! };
+      take(this.#read(columns, table, range), row);
+      row += 1;
     }
   }
-  if (!mayHave(attributes)) return;
-  for (let row = 0; row < spans.rows; row += 1) {
-    const change = changeAt(attributes, spans.firstAttribute[row]!, spans.attributeCount[row]!);
-    if (change) take(change, row, spans.startLo[row]!, spans.startHi[row]!);
+
+  #read(columns: Columns, table: AttributeTable, range: AttributeRange): Evaluation {
+    const hash = hashFlag(columns, table, range);
+    const known = this.#known.get(hash);
+    if (known !== undefined) return known;
+    const change = changeOf(columns, table, range);
+    return this.#known.set(hash, { change, key: `${change?.flag} ${change?.variant}` });
   }
-};
+}

@@ -8,11 +8,11 @@
  * full, the old one goes as a whole. So every operation takes constant time also while a flood of new
  * keys evicts all the time, which deleting the first entry of a `Map` each time does not.
  */
-export class JournaledLru<Value> {
+export class JournaledLru<Value, Key = string> {
   readonly #generationSize: number;
-  #young = new Map<string, Value>();
-  #old = new Map<string, Value>();
-  readonly #before = new Map<string, Value | undefined>();
+  #young = new Map<Key, Value>();
+  #old = new Map<Key, Value>();
+  #before = new Map<Key, Value | undefined>();
   /** Entries evicted since the start. */
   evicted = 0;
 
@@ -28,7 +28,7 @@ export class JournaledLru<Value> {
   }
 
   /** Finds an entry and keeps it for longer. */
-  get(key: string): Value | undefined {
+  get(key: Key): Value | undefined {
     const young = this.#young.get(key);
     if (young !== undefined) return young;
     const old = this.#old.get(key);
@@ -37,12 +37,12 @@ export class JournaledLru<Value> {
   }
 
   /** Puts an entry; at the cap those go that were not used for longest. */
-  set(key: string, value: Value): void {
+  set(key: Key, value: Value): void {
     if (!this.#before.has(key)) this.#before.set(key, this.#young.get(key) ?? this.#old.get(key));
     this.#put(key, value);
   }
 
-  #put(key: string, value: Value): void {
+  #put(key: Key, value: Value): void {
     this.#old.delete(key);
     this.#young.set(key, value);
     if (this.#young.size <= this.#generationSize) return;
@@ -54,7 +54,8 @@ export class JournaledLru<Value> {
 
   /** Makes the changes final. */
   commit(): void {
-    this.#before.clear();
+    // Clearing a long-lived map would allocate in the old generation, for every request.
+    if (this.#before.size > 0) this.#before = new Map();
   }
 
   /** Takes back the changes since the last commit. */
@@ -64,6 +65,6 @@ export class JournaledLru<Value> {
       this.#old.delete(key);
       if (value !== undefined) this.#put(key, value);
     }
-    this.#before.clear();
+    this.commit();
   }
 }

@@ -3,6 +3,7 @@
  * Counts log records by severity, events by name and exceptions by type. The counts are increments of
  * canonical series like those of metrics.
  */
+import { hashBytes, valueHasher } from '../../../analysis/core/hash-value.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import {
   LOG_COUNTS,
@@ -15,13 +16,14 @@ import { type Columns, VALUE } from '../decode/columns.ts';
 import {
   attributeText,
   boundedText,
+  HASH_SEED,
   isText,
   leadingText,
   MAX_TEXT_BYTES,
 } from './attribute-text.ts';
 import { type BatchDraft, nanoToMs } from './batch-draft.ts';
 import { changeOf } from './flags.ts';
-import { compactKey, isNameless, type Source } from './identity-claim.ts';
+import { isNameless, type Source } from './identity-claim.ts';
 import type { Context } from './normaliser-state.ts';
 import { resentResources } from './resent-logs.ts';
 import { isZero } from './spans/normalise-traces.ts';
@@ -194,7 +196,8 @@ export const normaliseSpanExceptions = (context: Context): void => {
 };
 
 /** A trace id and a span id. */
-const IDS = Buffer.alloc(24);
+const IDS = new DataView(new ArrayBuffer(24));
+const hashType = valueHasher(HASH_SEED);
 
 /** False when an exception of this type was counted for the same span before. */
 const isFirst = (
@@ -204,9 +207,9 @@ const isFirst = (
   type: string,
 ): boolean => {
   if (!namesSpan(table, row)) return true;
-  for (let at = 0; at < 4; at += 1) IDS.writeUInt32BE(table.traceId[4 * row + at]!, 4 * at);
-  for (let at = 0; at < 2; at += 1) IDS.writeUInt32BE(table.spanId[2 * row + at]!, 16 + 4 * at);
-  const key = compactKey(`${IDS.toString('base64')}${type}`);
+  for (let at = 0; at < 4; at += 1) IDS.setUint32(4 * at, table.traceId[4 * row + at]!);
+  for (let at = 0; at < 2; at += 1) IDS.setUint32(16 + 4 * at, table.spanId[2 * row + at]!);
+  const key = hashBytes(hashType(type), IDS, 0, IDS.byteLength);
   if (state.exceptions.get(key) === true) {
     counters.repeatedExceptions += 1;
     return false;

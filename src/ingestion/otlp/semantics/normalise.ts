@@ -6,7 +6,7 @@ import type { Batch } from '../../../base/domain/telemetry.ts';
 import type { DeclaredOptions } from '../../declared/declaration.ts';
 import type { Columns } from '../decode/columns.ts';
 import { BatchDraft } from './batch-draft.ts';
-import { normaliseSpanFlags } from './flags.ts';
+import { SpanFlags } from './flags.ts';
 import { normaliseMetrics } from './metrics/normalise-metrics.ts';
 import { normaliseLogs, normaliseSpanExceptions } from './normalise-logs.ts';
 import { createNormaliserCounters, type NormaliserCounters } from './normaliser-counters.ts';
@@ -51,6 +51,7 @@ export class Normaliser {
   readonly #state: NormaliserState;
   readonly #told = new Map<string, UnixMs>();
   readonly #spans = new SpanBatch();
+  readonly #flags = new SpanFlags();
   #counters = createNormaliserCounters();
   #countersBefore = createNormaliserCounters();
 
@@ -83,7 +84,7 @@ export class Normaliser {
     else {
       normaliseSpans({ ...context, spans: this.#spans });
       normaliseSpanExceptions(context);
-      normaliseSpanFlags(context);
+      this.#flags.normalise(draft);
     }
     const presence = presenceOf(draft, this.#spans);
     this.#count(draft);

@@ -49,7 +49,7 @@ export class NormaliserState {
   readonly lives: JournaledLru<ContainerLives>;
   /** Receive time of the last sample of a container's own series, by quantity and pod. */
   readonly containerScope: JournaledLru<UnixMs>;
-  readonly exceptions: JournaledLru<true>;
+  readonly exceptions: JournaledLru<true, number>;
   /** Digests of resources with their log records. */
   readonly logBlocks = new JournaledLru<true>(MAX_LOG_BLOCKS);
   readonly isContainer: (claim: IdentityClaim) => boolean;

@@ -4,10 +4,12 @@
  * looks for the words of a failed connection in it.
  */
 
+import { HashCache } from '../../../../analysis/core/hash-cache.ts';
+import { valueHasher } from '../../../../analysis/core/hash-value.ts';
 import { constantWordsOf } from '../../../../analysis/signals/logs/template.ts';
 import { redact } from '../../../../base/domain/redact.ts';
 import { type AttributeTable, type Columns, VALUE } from '../../decode/columns.ts';
-import { leadingText } from '../attribute-text.ts';
+import { HASH_SEED, leadingText } from '../attribute-text.ts';
 
 const MAX_CHARS = 120;
 const MAX_MESSAGE_BYTES = 1_024;
@@ -121,12 +123,13 @@ const summaryOf = (message: string): string => {
   return words.some((word) => /\p{L}/u.test(word)) ? words.join(' ') : '';
 };
 
-/** Masking is slow, and in an outage most spans have the message of the one before. */
-const last = { message: '', masked: '' };
+/** Masking is slow, and most errors repeat. */
+const SUMMARIES = new HashCache<string>(512);
+const hashMessage = valueHasher(HASH_SEED);
 
 const masked = (message: string): string => {
-  if (message !== last.message) Object.assign(last, { message, masked: summaryOf(message) });
-  return last.masked;
+  const hash = hashMessage(message);
+  return SUMMARIES.get(hash) ?? SUMMARIES.set(hash, summaryOf(message));
 };
 
 /** @param code the status code as text, or empty */

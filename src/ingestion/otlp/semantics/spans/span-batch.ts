@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { redact } from '../../../../base/domain/redact.ts';
 import {
+  type ByteRange,
   SPAN_KIND,
   type SpanRows,
   type SpanSender,
@@ -97,6 +98,7 @@ export class SpanBatch implements SpanRows {
   /** Row in {@link senders} of each resource row, plus one. */
   #senderOfResource = new Uint32Array(16);
   #columns: Columns | null = null;
+  #statementKeys: readonly number[] = [];
 
   /** Sampling thresholds that were of no use since the start. */
   get unusableWeights(): number {
@@ -107,6 +109,7 @@ export class SpanBatch implements SpanRows {
   begin(columns: Columns): void {
     const { spans, links, symbols, resources } = columns;
     this.#columns = columns;
+    this.#statementKeys = STATEMENT_ATTRIBUTES.map((name) => columns.wanted?.id(name) || -1);
     this.rows = spans.rows;
     this.#makeRoom(spans.rows);
     this.isUsable.fill(0, 0, spans.rows);
@@ -167,21 +170,16 @@ export class SpanBatch implements SpanRows {
     return redact(columns.text(nameOffset[row]!, Math.min(MAX_NAME_BYTES, nameLength[row]!)));
   }
 
-  statement(row: number): DataView | null {
+  statement(row: number): ByteRange | null {
     const columns = this.#columns;
     if (columns === null) return null;
     const { key, kind, offset, length } = columns.attributes;
     const first = columns.spans.firstAttribute[row]!;
-    for (const name of STATEMENT_ATTRIBUTES) {
-      const id = columns.wanted?.id(name) || -1;
+    for (const id of this.#statementKeys) {
       for (let at = first; at < first + columns.spans.attributeCount[row]!; at += 1) {
         if (key[at] !== id || kind[at] !== VALUE.string) continue;
-        const { buffer, byteOffset } = columns.bytes;
-        return new DataView(
-          buffer,
-          byteOffset + offset[at]!,
-          Math.min(MAX_STATEMENT_BYTES, length[at]!),
-        );
+        const { view } = columns.reader;
+        return { view, offset: offset[at]!, length: Math.min(MAX_STATEMENT_BYTES, length[at]!) };
       }
     }
     return null;
