@@ -31,12 +31,12 @@ import { type MetricLimits, MetricStore } from './metrics/metric-store.ts';
 import type { SourceOptions } from './proxies/module.ts';
 import { QueueStore } from './queues/queue-store.ts';
 import { MODULES } from './registry.ts';
-import { SignalStore } from './signals/signal-store.ts';
+import { type SignalOptions, SignalStore } from './signals/signal-store.ts';
 import type { DetectorFailure } from './triggers/bound-trigger.ts';
 import { Triggers } from './triggers/triggers.ts';
 import { type StoreLimits, WindowStore } from './windows/window-store.ts';
 
-export interface EngineOptions extends SourceOptions {
+export interface EngineOptions extends SourceOptions, SignalOptions {
   /** The detectors that triggers may name. */
   readonly detectors: readonly Detector[];
   readonly limits?: StoreLimits;
@@ -74,10 +74,15 @@ export class AnalysisEngine {
       this.#stores.add(hooks.stores ?? []);
       return hooks;
     });
-    const spanHooks = this.#modules.flatMap(({ span }) => span ?? []);
+    const readers = this.#modules.filter(({ senders, span }) => senders ?? span);
+    let spanHooks: NonNullable<Hooks['span']>[] = [];
     this.#spanHooks = {
       senders: (senders, nowMs) => {
-        for (const each of this.#modules) each.senders?.(senders, nowMs);
+        spanHooks = [];
+        for (const each of readers) {
+          each.senders?.(senders, nowMs);
+          if (each.span && each.wantsSpans?.() !== false) spanHooks.push(each.span);
+        }
       },
       span: (span) => {
         for (const hook of spanHooks) hook(span);

@@ -13,7 +13,7 @@ import {
 } from '../../src/analysis/graph/graph-store.ts';
 import { DEFAULT_METRIC_LIMITS, MetricStore } from '../../src/analysis/metrics/metric-store.ts';
 import type { TraceSpan } from '../../src/analysis/signals/held-spans.ts';
-import { MAX_HELD, OpenTraces } from '../../src/analysis/signals/open-traces.ts';
+import { OpenTraces } from '../../src/analysis/signals/open-traces.ts';
 import { SignalStore } from '../../src/analysis/signals/signal-store.ts';
 import { FairMap } from '../../src/base/domain/bounded-cache.ts';
 import type { Batch } from '../../src/base/domain/telemetry.ts';
@@ -117,7 +117,8 @@ it.each([{}, { polled: 'cAdvisor' }])('stores metrics beside a flood of series: 
 });
 
 it('samples the traces of a busy namespace and of its callers, each whole, and of no other', () => {
-  const open = new OpenTraces(1);
+  const capacity = 32_768;
+  const open = new OpenTraces(1, capacity);
   const add = (trace: number, names: readonly string[], nowMs: number): void => {
     for (const [at, name] of names.entries()) {
       const ids = { id: at + 1, traceWord: (word: number) => (word === 3 ? trace : 0) };
@@ -140,11 +141,11 @@ it('samples the traces of a busy namespace and of its callers, each whole, and o
   };
   add(0, ['gate', 'lab'], 0);
   closed(10_000);
-  for (let trace = 1; trace <= 2 * MAX_HELD; trace += 1)
+  for (let trace = 1; trace <= 2 * capacity; trace += 1)
     add(trace, [['shop'], ['gate', 'lab']][trace % 100] ?? ['lab'], 10_000);
   const found = closed(20_000);
   expect(Object.keys(found).sort()).toEqual(['gate,lab', 'lab', 'shop']);
-  expect(found['shop']).toHaveLength(Math.floor((2 * MAX_HELD) / 100));
+  expect(found['shop']).toHaveLength(Math.floor((2 * capacity) / 100));
   expect(open.samplers.sampled().toSorted()).toEqual(['gate', 'lab']);
   for (const nowMs of [30_000, 50_000, 70_000, 90_000]) closed(nowMs);
   expect(open.samplers.sampled()).toEqual([]);

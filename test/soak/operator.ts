@@ -96,7 +96,8 @@ export class Operator {
       storesPlots,
       onOutput = ignore,
     } = around;
-    const engine = createEngine({ detectors: DETECTORS, ...around.sources });
+    // A fifth of the real buffer, which a neighbor's flood fills in less time.
+    const engine = createEngine({ detectors: DETECTORS, maxHeldSpans: 32_768, ...around.sources });
     this.engine = engine;
     [this.#around, this.#baselines] = [around, baselines];
     this.#port = new FaultPort(around.port);

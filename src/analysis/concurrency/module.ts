@@ -48,6 +48,7 @@ export const concurrency: Module<ConcurrencyOptions> = {
         if (metrics !== undefined) replicas.take(metrics, nowMs);
       },
       senders: (senders, nowMs) => observed.takeSenders(senders, nowMs),
+      wantsSpans: () => observed.isActive,
       span: (span) => observed.takeSpan(span),
       expire: (nowMs) => {
         for (const store of [observed, waits, contested, replicas, recent]) store.expire(nowMs);

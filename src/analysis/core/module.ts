@@ -34,6 +34,8 @@ export interface Hooks {
   batch?(batch: Omit<Batch, 'spans'>, nowMs: UnixMs, dropped: DropCounts): void;
   /** Called before the spans of a batch, so that a module can cache lookups by `span.sender.index`. */
   senders?(senders: readonly Sender[], nowMs: UnixMs): void;
+  /** Called after `senders`. False: `span` would ignore all of this batch, and is not called. */
+  wantsSpans?(): boolean;
   /** Called once for each span, however often the span is sent. Must not throw. */
   span?(span: Span): void;
   /** Called about once a second, also when no telemetry arrives. */

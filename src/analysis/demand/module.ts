@@ -14,6 +14,7 @@ export const demand: Module = {
     return {
       stores: [queues],
       senders: (_, nowMs) => queues.beginSpans(nowMs),
+      wantsSpans: () => queues.isActive,
       span: (span) => queues.takeSpan(span),
       batch: ({ signal, metrics = [] }, nowMs) => {
         if (signal === 'metrics') queues.takePoints(metrics, nowMs);

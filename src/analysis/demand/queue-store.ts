@@ -84,8 +84,11 @@ export class QueueStore {
     this.#nowMs = nowMs;
   }
 
+  get isActive(): boolean {
+    return this.#pods.size > 0;
+  }
+
   takeSpan(span: Span): void {
-    if (this.#pods.size === 0) return;
     if (span.kind === SPAN_KIND.client) this.#takeCall(span);
     // A call without a parent is background work, which no request waits for.
     const isCall = span.kind === SPAN_KIND.client && span.hasParent;

@@ -43,6 +43,7 @@ export const proxies: Module<SourceOptions> = {
     const [ofSpans, ofMetrics] = [new SpanReports(), new MetricReports(use, routes, known)];
     const attribution = new Attribution(use, !actsOnAllSources);
     let batchMs: UnixMs = 0;
+    let hasRelayed = false;
     return {
       objects: (_, deltas) => {
         for (const each of deltas)
@@ -51,6 +52,7 @@ export const proxies: Module<SourceOptions> = {
       admit: (batch, nowMs) => {
         batchMs = nowMs;
         const relayed = spans.find(batch, nowMs);
+        hasRelayed = relayed !== undefined;
         if (relayed) return { ...batch, relayed };
         let { metrics } = batch;
         if (metrics === undefined) return batch;
@@ -68,6 +70,7 @@ export const proxies: Module<SourceOptions> = {
           metrics: actsOnAllSources ? metrics : markAdvisory(metrics, use, nowMs),
         };
       },
+      wantsSpans: () => hasRelayed,
       span: (span) => {
         const { relayed } = span;
         if (isAttributed(relayed) && isRequest(span.requestKind))

@@ -12,6 +12,7 @@ export const quorum: Module = {
   start: (use) => {
     const calls = new PeerCalls();
     return {
+      wantsSpans: () => calls.isActive,
       span: (span) => calls.takeSpan(span),
       expire: (nowMs) => calls.expire(nowMs),
       queries: {

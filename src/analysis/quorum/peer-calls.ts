@@ -64,8 +64,12 @@ export class PeerCalls {
   readonly #members = new OnDemand<string, MemberCalls>(WINDOW_MS);
   readonly #isSweepDue = throttle(SWEEP_MS);
 
+  get isActive(): boolean {
+    return this.#members.size > 0;
+  }
+
   takeSpan(span: Span): void {
-    const member = this.#members.size > 0 && this.#members.peek(span.sender.podUid ?? '');
+    const member = this.#members.peek(span.sender.podUid ?? '');
     if (member) take(member, span);
   }
 

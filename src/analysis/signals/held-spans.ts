@@ -32,12 +32,19 @@ export const NO_ROW = -1;
 const NUMBER = { id: 0, parentId: 1, startMs: 2, durationMs: 3, peer: 4, previous: 5 } as const;
 const NUMBERS = 6;
 const VALUES = 10;
+const KEPT_ROWS = 32_768;
 
 /** Linked lists of spans, each identified by its newest row. */
 export class HeldSpans {
-  #numbers = new Float64Array(64 * NUMBERS);
+  /** A plain array, so that it counts towards the limit of the heap. */
+  readonly #numbers: number[] = [];
   readonly #values: unknown[] = [];
   #free = NO_ROW;
+  #used = 0;
+
+  get isMostlyFree(): boolean {
+    return this.#values.length / VALUES > Math.max(KEPT_ROWS, 4 * this.#used);
+  }
 
   /** Appends a span to a list. @returns the list's new newest row */
   add(previous: number, span: TraceSpan): number {
@@ -99,6 +106,7 @@ export class HeldSpans {
       for (let at = 0; at < VALUES; at += 1) this.#values[row * VALUES + at] = null;
       this.#numbers[row * NUMBERS + NUMBER.previous] = this.#free;
       this.#free = row;
+      this.#used -= 1;
       row = previous;
     }
   }
@@ -108,17 +116,12 @@ export class HeldSpans {
   }
 
   #take(): number {
+    this.#used += 1;
     const free = this.#free;
     if (free !== NO_ROW) {
       this.#free = this.#previous(free);
       return free;
     }
-    const row = this.#values.length / VALUES;
-    if (row * NUMBERS === this.#numbers.length) {
-      const grown = new Float64Array(2 * this.#numbers.length);
-      grown.set(this.#numbers);
-      this.#numbers = grown;
-    }
-    return row;
+    return this.#values.length / VALUES;
   }
 }

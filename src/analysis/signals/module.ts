@@ -7,17 +7,18 @@ import { GraphStore } from '../graph/graph-store.ts';
 import { RequestLedger } from '../requests/ledger.ts';
 import { WorkloadStore } from '../workloads/workload-store.ts';
 import { LogPatterns } from './logs/log-patterns.ts';
-import { SignalStore } from './signal-store.ts';
+import { type SignalOptions, SignalStore } from './signal-store.ts';
 
 /** Learns each service's baselines from whole traces, logs and some metrics, and detects changes. */
-export const signals: Module = {
-  start: (use, { seed = 0 }) => {
+export const signals: Module<SignalOptions> = {
+  start: (use, { seed = 0, maxHeldSpans }) => {
     const [workloads, graph] = [use(WorkloadStore), use(GraphStore)];
     const logs = new LogPatterns();
     const store = new SignalStore({
       pods: use(PodDirectory),
       logs,
       seed,
+      maxHeldSpans,
       requests: use(RequestLedger),
       rolloutOf: (uid) => workloads.rolloutOf(uid),
       workloadOfPeer: (peer) => graph.workloadOfPeer(peer),

@@ -3,6 +3,9 @@
  * Decides which share of its traces each namespace gets into the one buffer. When that is full, the namespaces that hold
  * the most are sampled. All sample by the same hash of the trace id, and a caller is sampled at least as much as its
  * callees, so no collected request lacks the spans below it.
+ *
+ * Following a span costs several times as much as counting it. That is worth it for seeing every trace, but not for a
+ * larger sample, so the sampled namespaces together get only a part of the buffer.
  */
 import type { UnixMs } from '../../base/domain/clock.ts';
 
@@ -11,10 +14,17 @@ const STEADY_MS = 20_000;
 /** How long a namespace, and a call between two, is remembered. */
 const KEPT_MS = 3_600_000;
 
+/** The part of the buffer for the tenants whose own volume is too high. */
+const SAMPLED_PART = 1 / 5;
+/** Sampling ends only if this many times a tenant's traces would fit, so that it does not flap. */
+const HEADROOM = 1.2;
+
 /** The sampling of one tenant. */
 export interface Sampler {
   /** Its spans and lines in the buffer. */
   held: number;
+  /** The most that it would have held without sampling, since its share was last reviewed. */
+  demand: number;
   /** The share of traces that its own volume allows. */
   allowed: number;
   /** The share that is collected: the lowest that it or its callees allow. */
@@ -30,9 +40,22 @@ export interface Sampler {
 export class Samplers {
   readonly #capacity: number;
   readonly #all = new Map<string, Sampler>();
+  #held = 0;
+  #heldBySampled = 0;
 
   constructor(capacity: number) {
     this.#capacity = capacity;
+  }
+
+  get isFull(): boolean {
+    return this.#held >= this.#capacity || this.#heldBySampled >= SAMPLED_PART * this.#capacity;
+  }
+
+  /** Counts spans and lines that enter the buffer, or leave it if negative. */
+  hold(sampler: Sampler, count: number): void {
+    sampler.held += count;
+    this.#held += count;
+    if (sampler.allowed < 1) this.#heldBySampled += count;
   }
 
   /** The lowest of all tenants. */
@@ -50,34 +73,39 @@ export class Samplers {
     let sampler = this.#all.get(name);
     if (sampler === undefined) {
       const whole = { allowed: 1, collected: 1, share: 1 };
-      sampler = { held: 0, ...whole, changedMs: nowMs, seenMs: nowMs, callers: new Map() };
+      sampler = {
+        held: 0,
+        demand: 0,
+        ...whole,
+        changedMs: nowMs,
+        seenMs: nowMs,
+        callers: new Map(),
+      };
       this.#all.set(name, sampler);
     }
     sampler.seenMs = nowMs;
     return sampler;
   }
 
-  /** Halves the share of every tenant that holds at least half as much as the largest. */
+  /** Halves the share of every tenant that holds at least half as much as the largest in the part that is full. */
   halve(nowMs: UnixMs): void {
-    const most = [...this.#all.values()].reduce((largest, { held }) => Math.max(largest, held), 0);
-    for (const each of this.#all.values())
-      if (2 * each.held >= most) each.allowed = each.collected / 2;
+    const rivals = [...this.#all.values()].filter(
+      ({ allowed }) => allowed < 1 || this.#held >= this.#capacity,
+    );
+    const most = rivals.reduce((largest, { held }) => Math.max(largest, held), 0);
+    for (const each of rivals) if (2 * each.held >= most) this.#allow(each, each.collected / 2);
     this.#inherit(nowMs);
   }
 
-  /** Doubles the shares that have been steady, as far as the buffer has room, and forgets idle tenants. */
+  /** Raises the shares that have been steady, as far as the buffer has room, and forgets idle tenants. */
   relax(nowMs: UnixMs): void {
-    const all = [...this.#all.values()];
-    let expected = all.reduce((sum, { held }) => sum + held, 0);
-    const steady = all.filter((each) => each.share < 1 && nowMs - each.changedMs >= STEADY_MS);
-    for (const each of steady.sort((a, b) => a.held - b.held)) {
-      each.changedMs = nowMs;
-      each.share = each.collected;
-      // Twice as much, and as much again for bursts.
-      if (each.allowed === 1 || expected + 3 * each.held >= this.#capacity) continue;
-      each.allowed *= 2;
-      expected += each.held;
-    }
+    const sampled = [...this.#all.values()].filter(({ share }) => share < 1);
+    for (const each of sampled) each.demand = Math.max(each.demand, each.held / each.collected);
+    const steady = sampled.filter((each) => nowMs - each.changedMs >= STEADY_MS);
+    this.#review(
+      steady.sort((a, b) => a.demand - b.demand),
+      nowMs,
+    );
     if (steady.length > 0) this.#inherit(nowMs);
     for (const [name, { held, seenMs, callers }] of this.#all) {
       if (held === 0 && nowMs - seenMs >= KEPT_MS) this.#all.delete(name);
@@ -90,6 +118,33 @@ export class Samplers {
   noteCall(caller: Sampler, callee: Sampler, nowMs: UnixMs): void {
     callee.callers.set(caller, nowMs);
     if (callee.collected < caller.collected) this.#inherit(nowMs);
+  }
+
+  #review(steady: readonly Sampler[], nowMs: UnixMs): void {
+    let free = this.#capacity - this.#held;
+    let freeForSampled = SAMPLED_PART * this.#capacity - this.#heldBySampled;
+    for (const each of steady) {
+      const needed = HEADROOM * each.demand - each.held;
+      const peak = each.demand * each.collected;
+      each.demand = 0;
+      each.changedMs = nowMs;
+      each.share = each.collected;
+      if (each.allowed === 1) continue;
+      if (needed < free) {
+        this.#allow(each, 1);
+        free -= needed;
+      } else if (3 * peak < Math.min(free, freeForSampled)) {
+        // Twice as much fits, and as much again for bursts.
+        this.#allow(each, 2 * each.allowed);
+        free -= peak;
+        freeForSampled -= peak;
+      }
+    }
+  }
+
+  #allow(sampler: Sampler, share: number): void {
+    this.#heldBySampled += sampler.held * (Number(share < 1) - Number(sampler.allowed < 1));
+    sampler.allowed = share;
   }
 
   #inherit(nowMs: UnixMs): void {

@@ -36,7 +36,7 @@ import {
   WATCHED,
 } from './observe-metric.ts';
 import { observeVisit } from './observe-visit.ts';
-import { type OpenTrace, OpenTraces, traceWordsOf } from './open-traces.ts';
+import { OpenTraces, type Trace, traceWordsOf } from './open-traces.ts';
 import { Resumption } from './resumption.ts';
 import { withTrueShares } from './sampled-failures.ts';
 import type { Sampler } from './samplers.ts';
@@ -60,8 +60,11 @@ const SLOW_STATEMENT_NS = 20e6;
 /** How long the pods of a rollout are compared with how they started. */
 const ROLLOUT_MS = 900_000;
 
-/** Visits are observed in batches, grouped by operation, so that an operation's signals stay in the CPU cache. */
-const VISITS_AT_ONCE = 1_024;
+/**
+ * Visits are observed in batches, grouped by operation, so that an operation's signals stay in the CPU cache. Larger
+ * batches would outlive the heap's young generation.
+ */
+const VISITS_AT_ONCE = 256;
 const NO_LINES: VisitContext['lines'] = new Map();
 
 /** A span's error message, or its statement if that was slow. */
@@ -73,7 +76,13 @@ const detailOf = (span: Span): string | undefined => {
 
 type ReleasedOrigin = Origin & { readonly release: Release | undefined };
 
-export interface SignalStoreOptions {
+export interface SignalOptions {
+  readonly seed?: number;
+  /** Spans and log lines that may wait for the rest of their trace. */
+  readonly maxHeldSpans?: number | undefined;
+}
+
+export interface SignalStoreOptions extends SignalOptions {
   readonly pods: Pods;
   readonly logs: LogPatterns;
   readonly requests: Pick<RequestLedger, 'kindOfPoint' | 'counts'>;
@@ -116,7 +125,7 @@ export class SignalStore {
     this.#options = options;
     this.logs = options.logs;
     this.parties = new Services(options.pods);
-    this.#open = new OpenTraces(options.seed);
+    this.#open = new OpenTraces(options.seed, options.maxHeldSpans);
   }
 
   /** The lowest share of traces that is analyzed in a namespace, and how often each limit was reached. */
@@ -316,8 +325,8 @@ export class SignalStore {
     const traceId = ids === null ? null : traceWordsOf(ids);
     const pattern = this.logs.add(service, level, text, { timeMs, podUid, traceId });
     const name = placeOf(text) ?? pattern?.name;
-    if (ids === null || name === undefined) return;
-    trace?.lines.push({
+    if (ids === null || trace === null || name === undefined) return;
+    open.addLine(trace, {
       spanId: ids.id,
       service,
       timeMs,
@@ -345,7 +354,7 @@ export class SignalStore {
     return callee;
   };
 
-  #observe(trace: OpenTrace, spans: readonly TraceSpan[]): void {
+  #observe(trace: Trace, spans: readonly TraceSpan[]): void {
     if (spans.length === 0) this.logOrder.observe(trace, this.#nowMs);
     const lines =
       trace.lines.length === 0 ? NO_LINES : Map.groupBy(trace.lines, ({ spanId }) => spanId);

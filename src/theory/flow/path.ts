@@ -44,20 +44,54 @@ const encloses = (outer: Step, inner: Step): boolean =>
   outer.startMs <= inner.startMs &&
   inner.startMs <= outer.startMs + outer.durationMs;
 
+/** Up to this many spans, a linear search is faster than building an index. */
+const MAX_SCANNED = 24;
+
+/** Looks up the last span with an id, among those that take requests or among the others. */
+const finderOf = <S extends Step>(
+  steps: readonly S[],
+): ((id: number, takes: boolean) => S | undefined) => {
+  if (steps.length <= MAX_SCANNED)
+    return (id, takes) => {
+      for (let at = steps.length - 1; at >= 0; at -= 1) {
+        const step = steps[at] as S;
+        if (step.id === id && (step.role === 'takes') === takes) return step;
+      }
+      return undefined;
+    };
+  const takers = new Map<number, S>();
+  const others = new Map<number, S>();
+  for (const step of steps) (step.role === 'takes' ? takers : others).set(step.id, step);
+  return (id, takes) => (takes ? takers : others).get(id);
+};
+
 /**
  * Finds each span's parent. A server span may share the id of its client span, as those of Zipkin do. Some
  * instrumentations never end a span whose work has failed: its children belong to the request during which they ran.
  */
 const parentsOf = <S extends Step>(steps: readonly S[]): ((step: S) => S | undefined) => {
-  const takers = new Map<number, S>();
-  const others = new Map<number, S>();
-  for (const step of steps) (step.role === 'takes' ? takers : others).set(step.id, step);
-  const entries = steps.filter(mayBegin);
-  return (step) =>
-    (step.role === 'takes' ? others.get(step.id) : undefined) ??
-    takers.get(step.parentId) ??
-    others.get(step.parentId) ??
-    (mayBegin(step) ? undefined : entries.find((entry) => encloses(entry, step)));
+  const find = finderOf(steps);
+  let entries: readonly S[] | undefined;
+  return (step) => {
+    const parent =
+      (step.role === 'takes' ? find(step.id, false) : undefined) ??
+      find(step.parentId, true) ??
+      find(step.parentId, false);
+    if (parent !== undefined || mayBegin(step)) return parent;
+    entries ??= steps.filter(mayBegin);
+    return entries.find((entry) => encloses(entry, step));
+  };
+};
+
+const childrenOf = <S extends Step>(
+  steps: readonly S[],
+): ((parent: S | undefined) => readonly S[]) => {
+  if (steps.length <= MAX_SCANNED) {
+    const parents = steps.map(parentsOf(steps));
+    return (parent) => steps.filter((_, at) => parents[at] === parent);
+  }
+  const children = Map.groupBy(steps, parentsOf(steps));
+  return (parent) => children.get(parent) ?? [];
 };
 
 /** True when a span lacks the request of its own process that it belongs to: that one is still running. */
@@ -91,15 +125,15 @@ const below = <S extends Step>({ visit, call }: Position<S>, step: S): Position<
 
 /** Cuts a trace into visits, callers first. One whose entry is missing is left out, and so are circles. */
 export const visitsOf = <S extends Step>(steps: readonly S[]): readonly Visit<S>[] => {
-  const children = Map.groupBy(steps, parentsOf(steps));
-  const tops = children.get(undefined) ?? [];
-  const torn = new Set(tops.filter((step) => !mayBegin(step)));
-  const positions = tops.map(enter);
+  const children = childrenOf(steps);
+  const positions = children(undefined).map(enter);
+  const tops = positions.length;
   const visits: Visit<S>[] = [];
-  for (const position of positions) {
+  for (let at = 0; at < positions.length; at += 1) {
+    const position = positions[at] as Position<S>;
     const { step, visit } = position;
-    if (step === visit.entry && !torn.has(step)) visits.push(visit);
-    for (const child of children.get(step) ?? []) positions.push(below(position, child));
+    if (step === visit.entry && (at >= tops || mayBegin(step))) visits.push(visit);
+    for (const child of children(step)) positions.push(below(position, child));
   }
   return visits;
 };

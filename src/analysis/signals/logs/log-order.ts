@@ -5,7 +5,7 @@
  */
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { Taken } from '../../../theory/flow/form.ts';
-import type { OpenTrace, TraceLine } from '../open-traces.ts';
+import type { Trace, TraceLine } from '../open-traces.ts';
 import { type ObservationSource, type Operation, type ShiftedSignal, Signals } from '../signals.ts';
 
 const LOGGED: readonly Taken[] = [{ startMs: 0, durationMs: 0 }];
@@ -28,7 +28,7 @@ export class LogOrder {
   readonly #signals = new Signals();
   readonly quota = this.#signals.quota;
 
-  observe({ id, lines, touchedMs }: OpenTrace, nowMs: UnixMs): void {
+  observe({ id, lines, touchedMs }: Trace, nowMs: UnixMs): void {
     const witness = { timeMs: touchedMs, podUid: null, traceId: id };
     // A line's name is shown to the service before it, so none may come from another namespace.
     for (const own of Map.groupBy(lines, ({ namespace }) => namespace).values()) {

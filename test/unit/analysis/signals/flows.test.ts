@@ -4,11 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { PodDirectory } from '../../../../src/analysis/core/pod-directory.ts';
 import { Changes } from '../../../../src/analysis/signals/changes.ts';
 import { LogPatterns } from '../../../../src/analysis/signals/logs/log-patterns.ts';
-import {
-  MAX_HELD,
-  type OpenTrace,
-  OpenTraces,
-} from '../../../../src/analysis/signals/open-traces.ts';
+import { OpenTraces, type Trace } from '../../../../src/analysis/signals/open-traces.ts';
 import { IDLE_MS, type KnownService, Services } from '../../../../src/analysis/signals/services.ts';
 import { Signals } from '../../../../src/analysis/signals/signals.ts';
 import { podDelta } from '../../../fixtures/traces/cluster-objects.ts';
@@ -21,17 +17,20 @@ const anyone = (serviceName = 'web') => new Services(store).ofClaim({ serviceNam
 
 describe('the knowledge of flows', () => {
   it('follows a part of too many traces, each whole, and all again later', () => {
-    const open = new OpenTraces(1);
+    const capacity = 8_192;
+    const open = new OpenTraces(1, capacity);
     for (const spanId of [1, 2, 3]) {
-      for (let id = 0; id < MAX_HELD; id += 1)
-        open
-          .admit({ id: 1, traceWord: (at) => (at === 3 ? id : 0) }, open.samplers.of('', 0), 0)
-          ?.lines.push({ spanId, name: '', service: {} as KnownService, timeMs: 0 });
+      for (let id = 0; id < capacity; id += 1) {
+        const ids = { id: 1, traceWord: (at: number) => (at === 3 ? id : 0) };
+        const trace = open.admit(ids, open.samplers.of('', 0), 0);
+        if (trace)
+          open.addLine(trace, { spanId, name: '', service: {} as KnownService, timeMs: 0 });
+      }
     }
-    const closed: OpenTrace[] = [];
+    const closed: Trace[] = [];
     open.close(10_000, (trace) => closed.push(trace));
-    expect(open.samplers.share).toBe(0.25);
-    expect(closed.length / MAX_HELD).toBeCloseTo(0.25, 1);
+    expect(open.samplers.share).toBe(1 / 16);
+    expect(closed.length / capacity).toBeCloseTo(1 / 16, 2);
     expect(closed.every(({ lines }) => lines.length === 3)).toBe(true);
     for (const nowMs of [20_000, 40_000, 60_000]) open.close(nowMs, () => {});
     expect(open.samplers.share).toBe(1);

@@ -17,10 +17,11 @@ describe('the limits of the span rate', () => {
   it.each([
     [300, 4_096, null],
     [400, 4_096, 'pairing'],
-    [3_000, DEFAULT_TRACE_LIMITS.maxSpans, 'following'],
+    [800, DEFAULT_TRACE_LIMITS.maxSpans, 'following'],
   ])('at %i a second with room for %i: %s, for five minutes', (rate, maxSpans, limit) => {
     const engine = createEngine({
       detectors: [],
+      maxHeldSpans: 8_192,
       traceLimits: { ...DEFAULT_TRACE_LIMITS, maxSpans },
     });
     const { nowMs } = sendSteadily(engine, rate, 18);
