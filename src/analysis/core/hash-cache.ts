@@ -42,7 +42,7 @@ export class HashCache<Value> {
 
   #insert(to: number, overwritten: number, hash: number, value: Value | undefined): void {
     for (let at = overwritten; at > to; at -= 1) {
-      this.#hashes[at] = this.#hashes[at - 1]!;
+      this.#hashes[at] = this.#hashes[at - 1] ?? -1;
       this.#values[at] = this.#values[at - 1];
     }
     this.#hashes[to] = hash;

@@ -7,7 +7,7 @@
  * Every operation is O(1) apart from hash collisions, which senders cannot craft because the hash is seeded.
  *
  * Most lookups find nothing, and reading a row to learn that is a CPU cache miss. So each chain has a 32-bit filter, in
- * which each of its rows sets one bit chosen by its hash. A span costs one row and one index cell.
+ * which each of its rows sets two bits chosen by its hash. A span costs one row and one index cell.
  */
 import type { SpanRows } from '../../base/domain/telemetry.ts';
 import { FLAG } from './span-flags.ts';
@@ -70,7 +70,15 @@ export interface RowFacts {
 const NO_IDS = new Uint32Array(0);
 
 /** Uses the highest bits, because the lowest choose the cell. */
-const filterBit = (hash: number): number => 1 << (hash >>> 27);
+const filterBits = (hash: number): number => (1 << (hash >>> 27)) | (1 << ((hash >>> 22) & 31));
+
+const hashId = (traceHash: number, ids: Uint32Array, id: number): number => {
+  let hash = traceHash ^ ids[id]!;
+  hash = Math.imul(hash ^ (hash >>> 15), 0x85ebca6b) ^ ids[id + 1]!;
+  hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
+  // Signed: V8 allocates a number above 2^31 whenever it is passed on.
+  return hash ^ (hash >>> 16);
+};
 
 export class SpanRing {
   readonly #maxRows: number;
@@ -179,10 +187,9 @@ export class SpanRing {
     let touched = 0;
     for (let index = 0; index < count; index += 1) {
       const row = first + index;
-      const own = this.#hash(this.#traceIds, row * 4, spanId, row * 2);
-      const parent = this.#hash(this.#traceIds, row * 4, parentId, row * 2);
-      this.#ownHashes[index] = own;
-      this.#parentHashes[index] = parent;
+      const trace = this.#hashTrace(this.#traceIds, row * 4);
+      this.#ownHashes[index] = hashId(trace, spanId, row * 2);
+      this.#parentHashes[index] = hashId(trace, parentId, row * 2);
     }
     for (let index = 0; index < count; index += 1) {
       touched ^= cells[this.#cell(this.#ownHashes[index]!)]!;
@@ -393,13 +400,13 @@ export class SpanRing {
     this.#words[this.#at(sequence) + next] = older;
     cells[cell] = sequence;
     // When the newest row of a chain is gone, all of them are.
-    cells[cell + 1] = (this.isHeld(older) ? cells[cell + 1]! : 0) | filterBit(hash);
+    cells[cell + 1] = (this.isHeld(older) ? cells[cell + 1]! : 0) | filterBits(hash);
   }
 
   /** The newest row of a hash's chain, or a sequence number outside the ring if the filter rules the hash out. */
   #head(index: number, hash: number): number {
     const cell = this.#cell(hash) + index;
-    return (this.#cells[cell + 1]! & filterBit(hash)) === 0 ? this.next : this.#cells[cell]!;
+    return (~this.#cells[cell + 1]! & filterBits(hash)) !== 0 ? this.next : this.#cells[cell]!;
   }
 
   #cell(hash: number): number {
@@ -411,14 +418,14 @@ export class SpanRing {
   }
 
   #hash(traceIds: Uint32Array, trace: number, ids: Uint32Array, id: number): number {
+    return hashId(this.#hashTrace(traceIds, trace), ids, id);
+  }
+
+  #hashTrace(traceIds: Uint32Array, trace: number): number {
     let hash = Math.imul(this.#seed ^ traceIds[trace]!, 0x9e3779b1) ^ traceIds[trace + 1]!;
     hash = Math.imul(hash ^ (hash >>> 15), 0x85ebca6b) ^ traceIds[trace + 2]!;
     hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35) ^ traceIds[trace + 3]!;
-    hash = Math.imul(hash ^ (hash >>> 16), 0x9e3779b1) ^ ids[id]!;
-    hash = Math.imul(hash ^ (hash >>> 15), 0x85ebca6b) ^ ids[id + 1]!;
-    hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
-    // Signed: V8 allocates a number above 2^31 whenever it is passed on.
-    return hash ^ (hash >>> 16);
+    return Math.imul(hash ^ (hash >>> 16), 0x9e3779b1);
   }
 
   /** Follows a chain to the first row with an id. */

@@ -239,8 +239,11 @@ export class Tally {
 
   #addToRange(range: number, count: number): void {
     const ranges = this.#ranges;
-    let at = 0;
     let end = ranges.length;
+    // The buckets of many spans have few gaps, so counting from the middle mostly spares the search.
+    let at = end === 0 ? 0 : (end >> 1) + (((range - (ranges[end >> 1] ?? 0)) / (RANGE + 1)) | 0);
+    if (at >= 0 && at < end && ranges[at] === range) end = at;
+    else at = 0;
     while (at < end) {
       const middle = (at + end) >> 1;
       if ((ranges[middle] ?? 0) < range) at = middle + 1;

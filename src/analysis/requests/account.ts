@@ -6,6 +6,7 @@ import { DEMAND_STEP_MS } from '../../base/domain/scaling.ts';
 import { SPAN_KIND } from '../../base/domain/telemetry.ts';
 import { isRequest, type RequestKind, type Span } from '../core/span.ts';
 import { Tally } from '../histograms/tally.ts';
+import { BatchLoad } from './batch-load.ts';
 import { isOnProbePath, kindOfSpan, learnRoute, type ServingPod } from './definition.ts';
 import { type Counts, KEPT_MS } from './request-counts.ts';
 import { Routes } from './routes.ts';
@@ -19,8 +20,6 @@ export const MAX_DELAY_MS = 120_000;
 /** For this long after a demand query, a workload keeps durations in steps of {@link DEMAND_STEP_MS}. */
 const SCALED_MS = 300_000;
 const MINUTE_MS = 60_000;
-/** The leak detector receives load in steps of one second. */
-const LOAD_MS = 1_000;
 const REPORT: Readonly<Counts> = { requests: 0, samples: 0, errors: 0, streams: 0, reports: 1 };
 
 /** A pod can serve requests and consume messages, and have a metric of only one of them. */
@@ -83,7 +82,7 @@ export class Account implements ServingPod {
   /** State of the current batch. */
   #nowMs: UnixMs = 0;
   #traffic: Traffic | null = null;
-  #load: Map<number, number> | null = null;
+  #load: BatchLoad | null = null;
   /** Requests to probe paths beyond what the probes explain, as of `atMs`. */
   #surplus = { requests: 0, atMs: 0 };
 
@@ -126,7 +125,8 @@ export class Account implements ServingPod {
     this.#nowMs = nowMs;
     this.clock.noteBatch(newestMs, nowMs);
     this.#traffic = this.#readers.trafficOf(uid);
-    this.#load = this.#readers.loadOf(uid, nowMs) === null ? null : new Map();
+    const addLoad = this.#readers.loadOf(uid, nowMs);
+    this.#load = addLoad && new BatchLoad(addLoad, nowMs);
   }
 
   /** Updates route statistics with a new server or consumer span, and classifies it. */
@@ -161,18 +161,11 @@ export class Account implements ServingPod {
     if (counts && this.#traffic !== null) {
       this.#traffic.addRequest(this.facts, callOf(span, timeMs), nowMs);
     }
-    if (!isUsableAsLoad(sources)) return;
-    const second = Math.floor(stampMs / LOAD_MS) - Math.floor(nowMs / LOAD_MS);
-    this.#load?.set(second, (this.#load.get(second) ?? 0) + weight);
+    if (isUsableAsLoad(sources)) this.#load?.add(stampMs, weight);
   }
 
   end(): void {
-    if (this.#load === null) return;
-    const addLoad = this.#readers.loadOf(this.facts.ref.pod.uid, this.#nowMs);
-    const first = Math.floor(this.#nowMs / LOAD_MS);
-    for (const [second, requests] of [...this.#load].sort(([a], [b]) => a - b)) {
-      addLoad?.((first + second + 1) * LOAD_MS - 1, requests);
-    }
+    this.#load?.flush();
     this.#load = null;
   }
 
@@ -184,9 +177,7 @@ export class Account implements ServingPod {
     sources.spans.add(timeMs, timeMs, { ...REPORT, reports: 0, ...by });
     if (!sources.passesSpan(timeMs, nowMs)) return;
     this.#readers.trafficOf(this.facts.ref.pod.uid)?.amend(this.facts, timeMs, by, nowMs);
-    if (!isUsableAsLoad(sources)) return;
-    const second = Math.floor(stampMs / LOAD_MS) - Math.floor(nowMs / LOAD_MS);
-    this.#load?.set(second, (this.#load.get(second) ?? 0) + (by.requests ?? 0));
+    if (isUsableAsLoad(sources)) this.#load?.add(stampMs, by.requests ?? 0);
   }
 
   readonly #passOn = (exported: CountedExport, uncounted: number | null, nowMs: UnixMs): void => {

@@ -40,7 +40,7 @@ const shown = (variant: string): string | undefined =>
 const makeNewest = <Entry>(list: Entry[], entry: Entry, max: number): void => {
   const from = list.lastIndexOf(entry);
   if (from >= 0) {
-    for (let at = from + 1; at < list.length; at += 1) list[at - 1] = list[at]!;
+    for (let at = from + 1; at < list.length; at += 1) list[at - 1] = list[at] as Entry;
     list[list.length - 1] = entry;
   } else if (list.push(entry) > max) list.shift();
 };

@@ -13,9 +13,9 @@ export type WindowSpecs = ReadonlyMap<number, number>;
 /** How far back the longest window reaches. */
 export const retentionMs = (specs: WindowSpecs): number => {
   let longest = 0;
-  for (const [resolutionMs, windowBuckets] of specs) {
-    longest = Math.max(longest, resolutionMs * windowBuckets);
-  }
+  // Runs for every sample, and iterating over entries allocates.
+  for (const resolutionMs of specs.keys())
+    longest = Math.max(longest, resolutionMs * (specs.get(resolutionMs) ?? 0));
   return longest;
 };
 

@@ -204,21 +204,22 @@ export class AnalysisLoop {
     });
   }
 
-  /** Works on waiting requests for one slice of time. */
+  /** Works on waiting requests for one slice of time. They are answered together, which wakes the receiver only once. */
   async #drain(): Promise<void> {
     const startMs = this.#clock.monoMs();
+    const before = this.#engine.accepted;
+    const done: [QueuedExport, ReceiverAnswer][] = [];
     let nowMs = startMs;
     while (nowMs - startMs < DRAIN_SLICE_MS) {
       const queued = this.#queue.take();
-      if (queued === undefined) return;
-      const before = this.#engine.accepted;
-      const answer = await queued.ingest.accept(queued.job);
-      Atomics.add(this.#acknowledged, 0, BigInt(this.#engine.accepted - before));
-      queued.answer(answer);
+      if (queued === undefined) break;
+      done.push([queued, await queued.ingest.accept(queued.job)]);
       const endMs = this.#clock.monoMs();
       this.#queue.learn(queued.body.byteLength, endMs - nowMs);
       nowMs = endMs;
     }
+    Atomics.add(this.#acknowledged, 0, BigInt(this.#engine.accepted - before));
+    for (const [queued, answer] of done) queued.answer(answer);
   }
 
   /** Runs detectors that are due for one slice of time, and tells at once what they found. */

@@ -57,13 +57,18 @@ export class Slice {
     this.fromMs = Math.min(this.fromMs, fromMs);
     this.toMs = Math.max(this.toMs, toMs);
     this.lengthMs = Math.max(this.lengthMs, Math.round((toMs - fromMs) / SLICE_MS) * SLICE_MS);
-    const sum = this.pods.get(podUid);
-    if (sum === undefined) this.pods.set(podUid, { ...share });
-    else {
-      sum.calls += share.calls;
-      sum.errors += share.errors;
-      sum.totalMs += share.totalMs;
-    }
+    const sum = this.shareOf(podUid);
+    sum.calls += share.calls;
+    sum.errors += share.errors;
+    sum.totalMs += share.totalMs;
+  }
+
+  shareOf(podUid: string): PodShare {
+    const known = this.pods.get(podUid);
+    if (known !== undefined) return known;
+    const made = { calls: 0, errors: 0, totalMs: 0 };
+    this.pods.set(podUid, made);
+    return made;
   }
 }
 

@@ -10,7 +10,7 @@ import { throttle } from '../../core/throttle.ts';
 import type { Workload, WorkloadStore } from '../../workloads/workload-store.ts';
 import type { RolloutRequests } from './rollout-requests.ts';
 import type { Slice } from './slices.ts';
-import { callOf, Traffic } from './traffic.ts';
+import { Traffic } from './traffic.ts';
 
 const UNREAD_MS = 600_000;
 const SWEEP_MS = 60_000;
@@ -66,9 +66,7 @@ export class TrafficStore {
   /** Counts a span that reports a statement. */
   takeSpan(span: Span): void {
     const target = span.isDatabaseCall && this.#targets[span.sender.index];
-    if (!target) return;
-    const call = callOf(span, Math.min(this.#nowMs, Math.round(span.endMs)));
-    target.traffic.addStatement(target.pod, span.fingerprint, call, this.#nowMs);
+    if (target) target.traffic.addStatement(target.pod, span, this.#nowMs);
   }
 
   /** Counts the points that report statements. */

@@ -4,13 +4,13 @@ import type { ContainerFacts } from '../../../base/domain/entity.ts';
 import { WARM_UP } from '../../../base/domain/warm-up.ts';
 import type { Span } from '../../core/span.ts';
 import { fingerprint } from '../../core/statement-fingerprint.ts';
-import type { Call } from '../../histograms/tally.ts';
+import type { Call, Tally } from '../../histograms/tally.ts';
 import type { Templates } from '../../workloads/templates.ts';
 import { type Measured, outcomeOf } from '../definition.ts';
 import type { Counts } from '../request-counts.ts';
 import type { CountedExport } from '../sources.ts';
 import { RolloutRequests } from './rollout-requests.ts';
-import { type Slice, Slices } from './slices.ts';
+import { type PodShare, type Slice, Slices } from './slices.ts';
 
 /** Data that arrives later, or covers a longer interval, does not describe the present. */
 export const MAX_AGE_MS = 150_000;
@@ -22,28 +22,45 @@ const TRACES = 16;
 /** Stands for all statements beyond the limit. */
 const OTHERS = 'other statements';
 
-export interface PodCall extends Call {
-  readonly endMs: UnixMs;
-  /** Equal for the spans of one trace. */
-  readonly traceHash: number;
+/** A span as a call. Like the span, one object serves for all. */
+class PodCall implements Call {
+  endMs: UnixMs = 0;
+  durationNs = 0;
+  weight = 0;
+  isError = false;
+  isStream = false;
+  traceId = (): string => '';
 }
 
-/** @param endMs the span's end by our clock */
-export const callOf = (span: Span, endMs: UnixMs): PodCall => ({
-  endMs,
-  durationNs: span.relayed?.ownNs ?? span.durationNs,
-  weight: span.weight,
-  isError: span.isFailed && span.relayed?.isAtFault !== false,
-  isStream: span.requestKind === 'stream',
-  traceHash: span.traceWord(0) ^ Math.imul(31, span.traceWord(3)),
-  traceId: span.traceId,
-});
+const CALL = new PodCall();
 
-const noteCall = (slice: Slice, pod: ContainerFacts, call: PodCall): void => {
-  const { endMs, weight, durationNs } = call;
-  const errors = call.isError ? weight : 0;
-  const share = { calls: weight, errors, totalMs: call.isStream ? 0 : (weight * durationNs) / 1e6 };
-  slice.note(pod.ref.pod.uid, endMs, endMs, share);
+/** Valid until the next call. @param endMs the span's end by our clock */
+export const callOf = (span: Span, endMs: UnixMs): Readonly<PodCall> => {
+  const { relayed } = span;
+  CALL.endMs = endMs;
+  CALL.durationNs = relayed === undefined ? span.durationNs : relayed.ownNs;
+  CALL.weight = span.weight;
+  CALL.isError = span.isFailed && relayed?.isAtFault !== false;
+  CALL.isStream = span.requestKind === 'stream';
+  CALL.traceId = span.traceId;
+  return CALL;
+};
+
+/** The sums of one pod in one slice. A pod's spans arrive in a row, so these are looked up once for all of them. */
+interface PodSums {
+  readonly pod: ContainerFacts;
+  readonly slice: Slice;
+  readonly share: PodShare;
+  requests: Tally | undefined;
+}
+
+const noteCall = ({ slice, share }: PodSums, call: PodCall): void => {
+  const { endMs, weight } = call;
+  if (endMs < slice.fromMs) slice.fromMs = endMs;
+  if (endMs > slice.toMs) slice.toMs = endMs;
+  share.calls += weight;
+  if (call.isError) share.errors += weight;
+  if (!call.isStream) share.totalMs += (weight * call.durationNs) / 1e6;
 };
 
 const partNameOf = (slice: Slice, statement: string, durationNs: number): string => {
@@ -103,6 +120,7 @@ export class Traffic {
   readonly #statements: Readonly<Record<'spans' | 'metrics', Slices>>;
   readonly warmUps: WarmUps;
   readonly aroundRollout = new RolloutRequests();
+  #last: PodSums | undefined;
 
   /** @param members the workload's pods, by UID */
   constructor(members: ReadonlyMap<string, ContainerFacts>, templates: Templates, nowMs: UnixMs) {
@@ -116,8 +134,10 @@ export class Traffic {
   addRequest(pod: ContainerFacts, call: PodCall, nowMs: UnixMs): void {
     if (nowMs - call.endMs > MAX_AGE_MS) return;
     const slice = this.#served.open(nowMs);
-    noteCall(slice, pod, call);
-    slice.part(pod.templateHash).add(call);
+    const sums = this.#sumsOf(pod, slice);
+    noteCall(sums, call);
+    sums.requests ??= slice.part(pod.templateHash);
+    sums.requests.add(call);
     if (this.warmUps.note(pod, call.endMs)) slice.part(pod.templateHash, 'warming').add(call);
   }
 
@@ -146,19 +166,21 @@ export class Traffic {
       slice.part(pod.templateHash, 'warming').merge(tally);
   }
 
-  addStatement(pod: ContainerFacts, statement: string, call: PodCall, nowMs: UnixMs): void {
+  addStatement(pod: ContainerFacts, span: Span, nowMs: UnixMs): void {
+    const call = callOf(span, Math.min(nowMs, Math.round(span.endMs)));
     if (nowMs - call.endMs > MAX_AGE_MS) return;
     const slice = this.#statements.spans.open(nowMs);
-    const name = partNameOf(slice, statement, call.durationNs);
-    noteCall(slice, pod, call);
+    const name = partNameOf(slice, span.fingerprint, call.durationNs);
+    noteCall(this.#sumsOf(pod, slice), call);
     slice.part(name).add(call);
     // Pods that serve no requests warm up too. Statements during startup do not begin the warm-up.
     if (pod.podReady) this.warmUps.note(pod, call.endMs);
     if (name === OTHERS) return;
     const runs = slice.runs.get(name) ?? new Map<number, number>();
-    slice.runs.set(name, runs);
-    const before = runs.get(call.traceHash) ?? 0;
-    if (before > 0 || runs.size < TRACES) runs.set(call.traceHash, before + 1);
+    if (runs.size === 0) slice.runs.set(name, runs);
+    const traceHash = span.traceWord(0) ^ Math.imul(31, span.traceWord(3));
+    const before = runs.get(traceHash) ?? 0;
+    if (before > 0 || runs.size < TRACES) runs.set(traceHash, before + 1);
   }
 
   addMeasuredStatements(pod: ContainerFacts, point: Measured, nowMs: UnixMs): void {
@@ -179,6 +201,12 @@ export class Traffic {
     const name = partNameOf(slice, statementOf(attributes), (1e6 * totalMs) / calls);
     slice.part(name).addMeasured(distribution, hasFailed);
     if (pod.podReady) this.warmUps.note(pod, sinceMs);
+  }
+
+  #sumsOf(pod: ContainerFacts, slice: Slice): PodSums {
+    if (this.#last?.pod !== pod || this.#last.slice !== slice)
+      this.#last = { pod, slice, share: slice.shareOf(pod.ref.pod.uid), requests: undefined };
+    return this.#last;
   }
 
   served(nowMs: UnixMs): readonly Slice[] {

@@ -141,7 +141,9 @@ export const readSpanId = (
   reader.pos = stop;
   const first = row * 2;
   if (stop - pos !== 8) {
-    target.fill(0, first, first + 2);
+    // The Collector sends an empty parent id for every root, and `fill` is slow.
+    target[first] = 0;
+    target[first + 1] = 0;
     return Math.min(stop - pos, 255);
   }
   target[first] = reader.view.getUint32(pos);

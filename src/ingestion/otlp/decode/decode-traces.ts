@@ -11,6 +11,9 @@ const PARENT_ID = 0x2208;
 const NAME = 0x2a00;
 const KIND_AND_START = 0x300039;
 const END = 0x41;
+const START = 0x39;
+const KIND_AND_NAME = 0x30002a00;
+const FLAGS = 0x8501;
 
 /** Reads one span that ends at `end`. */
 export const readSpan = (columns: Columns, end: number, scope: number): void => {
@@ -33,32 +36,50 @@ export const readSpan = (columns: Columns, end: number, scope: number): void => 
 };
 
 /** Reads the ids at once if they begin the span, in order and of the right lengths, as nearly always. */
-const readIds = ({ reader, spans }: Columns, end: number, row: number): void => {
+const readIds = (columns: Columns, end: number, row: number): void => {
+  const { reader } = columns;
   const { view } = reader;
   let { pos } = reader;
   if (pos + 28 > end || view.getUint16(pos) !== TRACE_ID || view.getUint16(pos + 18) !== SPAN_ID) {
     return;
   }
-  const { traceId, spanId, parentId } = spans;
-  traceId[row * 4] = view.getUint32(pos + 2);
-  traceId[row * 4 + 1] = view.getUint32(pos + 6);
-  traceId[row * 4 + 2] = view.getUint32(pos + 10);
-  traceId[row * 4 + 3] = view.getUint32(pos + 14);
-  spanId[row * 2] = view.getUint32(pos + 20);
-  spanId[row * 2 + 1] = view.getUint32(pos + 24);
-  spans.traceIdLength[row] = 16;
-  spans.spanIdLength[row] = 8;
+  copyIds(columns, row, pos + 2, pos + 20);
   pos += 28;
-  if (pos + 10 <= end && view.getUint16(pos) === PARENT_ID) {
-    parentId[row * 2] = view.getUint32(pos + 2);
-    parentId[row * 2 + 1] = view.getUint32(pos + 6);
-    spans.parentIdLength[row] = 8;
-    pos += 10;
-  }
-  reader.pos = pos;
+  reader.pos = readParent(columns, row, pos, end);
 };
 
-/** The same for a short name, the kind and both times, which come next. */
+const copyIds = (
+  { reader: { view }, spans }: Columns,
+  row: number,
+  trace: number,
+  span: number,
+): void => {
+  const { traceId, spanId } = spans;
+  traceId[row * 4] = view.getUint32(trace);
+  traceId[row * 4 + 1] = view.getUint32(trace + 4);
+  traceId[row * 4 + 2] = view.getUint32(trace + 8);
+  traceId[row * 4 + 3] = view.getUint32(trace + 12);
+  spanId[row * 2] = view.getUint32(span);
+  spanId[row * 2 + 1] = view.getUint32(span + 4);
+  spans.traceIdLength[row] = 16;
+  spans.spanIdLength[row] = 8;
+};
+
+/** @returns the position after the parent's id, or `pos` if none is there */
+const readParent = (
+  { reader: { view }, spans }: Columns,
+  row: number,
+  pos: number,
+  end: number,
+): number => {
+  if (pos + 10 > end || view.getUint16(pos) !== PARENT_ID) return pos;
+  spans.parentId[row * 2] = view.getUint32(pos + 2);
+  spans.parentId[row * 2 + 1] = view.getUint32(pos + 6);
+  spans.parentIdLength[row] = 8;
+  return pos + 10;
+};
+
+/** Like {@link readIds}, for a short name, the kind and both times, which come next. */
 const readNameAndTimes = ({ reader, spans }: Columns, end: number, row: number): void => {
   const { view, pos } = reader;
   if (pos + 2 > end) return;
@@ -75,6 +96,32 @@ const readNameAndTimes = ({ reader, spans }: Columns, end: number, row: number):
   spans.endLo[row] = view.getInt32(at + 12, true);
   spans.endHi[row] = view.getInt32(at + 16, true);
   reader.pos = at + 20;
+};
+
+/** The Collector writes the fields in reverse. Reads those after the end time at once, as far as they are as usual. */
+const readReversed = (columns: Columns, end: number, row: number): void => {
+  const { reader, spans } = columns;
+  const { view } = reader;
+  let { pos } = reader;
+  if (pos + 13 > end || view.getUint8(pos) !== START) return;
+  const head = view.getInt32(pos + 9);
+  if ((head & 0xff80ff80) !== KIND_AND_NAME || pos + 13 + (head & 0x7f) > end) return;
+  spans.startLo[row] = view.getInt32(pos + 1, true);
+  spans.startHi[row] = view.getInt32(pos + 5, true);
+  spans.kind[row] = (head >> 16) & 0x7f;
+  spans.nameOffset[row] = pos + 13;
+  spans.nameLength[row] = head & 0x7f;
+  pos += 13 + (head & 0x7f);
+  if (pos + 6 <= end && view.getUint16(pos) === FLAGS) {
+    spans.flags[row] = view.getInt32(pos + 2, true);
+    pos += 6;
+  }
+  pos = readParent(columns, row, pos, end);
+  if (pos + 28 <= end && view.getUint16(pos) === SPAN_ID && view.getUint16(pos + 10) === TRACE_ID) {
+    copyIds(columns, row, pos + 12, pos + 2);
+    pos += 28;
+  }
+  reader.pos = pos;
 };
 
 const readSpanField = (columns: Columns, end: number, row: number): void => {
@@ -116,6 +163,7 @@ const readSpanField = (columns: Columns, end: number, row: number): void => {
       reader.fixed64(end);
       spans.endLo[row] = reader.lo;
       spans.endHi[row] = reader.hi;
+      readReversed(columns, end, row);
       break;
     case 74:
       readAttributes(columns, columns.attributes, tag, end);

@@ -94,7 +94,7 @@ export class NormaliserState {
   takeCrowded(): readonly string[] {
     const sets = [this.sources, this.known, this.#declared].map(({ table }) => table.crowded);
     const tenants = sets.flatMap((each) => [...each]);
-    for (const each of sets) each.clear();
+    for (const each of sets) if (each.size > 0) each.clear();
     return tenants;
   }
 

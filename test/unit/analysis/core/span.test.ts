@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Span } from '../../../../src/analysis/core/span.ts';
+import { fingerprint } from '../../../../src/analysis/core/statement-fingerprint.ts';
 import { knowledge } from '../../../fixtures/traces/graph-view.ts';
 import { NOW_MS, spanRows, type TestSpan } from '../../../fixtures/traces/span-rows.ts';
 
@@ -60,6 +61,30 @@ describe('the view of a span', () => {
     const both = (statement: string, name: string) => ({ statement, name });
     const spans = all.map((each, at) => ({ ...each, trace: 1, id: at + 1 }));
     expect(read(spans, (span) => span.readStatement(both))).toEqual(all);
+  });
+
+  it('has the fingerprint of its own statement, whatever came before', () => {
+    const word = fc.constantFrom(
+      'GET',
+      'select',
+      'selected',
+      '(',
+      '/* a */',
+      "'b c'",
+      '',
+      'ü',
+      '7',
+      'x'.repeat(30),
+    );
+    const text = fc.array(word, { maxLength: 4 }).map((words) => words.join(' '));
+    const all = fc.sample(fc.record({ statement: text, name: fc.constantFrom('GET', 'GET a 1') }), {
+      seed: 1,
+      numRuns: 2_000,
+    });
+    const spans = all.map((each, at) => ({ ...each, trace: 1, id: at + 1 }));
+    expect(read(spans, (span) => span.fingerprint)).toEqual(
+      all.map(({ statement, name }) => fingerprint(statement, name)),
+    );
   });
 
   it('parses a statement once for each reader', () => {

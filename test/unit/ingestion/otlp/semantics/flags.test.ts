@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Columns } from '../../../../../src/ingestion/otlp/decode/columns.ts';
 import { decodeRequest } from '../../../../../src/ingestion/otlp/decode/decode.ts';
@@ -55,6 +56,37 @@ describe.each(Object.entries(CARRIERS))('a flag in %s', (_, read) => {
     expect(new Set(variants).size).toBe(5);
     for (const variant of variants) expect(variant).toMatch(/^#[\w+/]{27}=$/);
   });
+});
+
+it('reads the flags of many spans as it reads those of log records, without the repeats', () => {
+  const attribute = fc.record({
+    key: fc
+      .constantFrom('key', 'key', 'variant', 'result.variant', 'result.value')
+      .map((name) => `feature_flag.${name}`),
+    value: fc.constantFrom<Message>(
+      ...['', 'a', 'b', 'ab', 'true', 'x'.repeat(513)].map((stringValue) => ({ stringValue })),
+      { boolValue: true },
+      { intValue: 1 },
+    ),
+  });
+  const all = fc.sample(fc.array(attribute, { maxLength: 5 }), { seed: 1, numRuns: 600 });
+  const said = (changes: ReturnType<typeof changesOf>) =>
+    changes.map(({ flag, variant }) => `${flag} ${variant}`);
+  const logs = logsRequest(all.map((attributes) => ({ timeUnixNano, attributes })));
+  const expected = [...new Set(said(changesOf('logs', logs)))];
+  expect(expected.length).toBeGreaterThan(20);
+  const links = [
+    { attributes: [KEY, { key: 'feature_flag.variant', value: { stringValue: 'link' } }] },
+  ];
+  for (const isInEvent of [false, true]) {
+    const spans = all.map((attributes) =>
+      serverSpan(
+        NOW,
+        isInEvent ? { links, events: [{ timeUnixNano, attributes }] } : { attributes },
+      ),
+    );
+    expect(said(changesOf('traces', tracesRequest(spans)))).toEqual(expected);
+  }
 });
 
 it('reads the value of a flag from the body of its event', () => {
