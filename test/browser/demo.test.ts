@@ -59,6 +59,14 @@ it('shows a bad release from its onset to its root cause, by keyboard and at any
   expect(problems).toEqual([]);
 });
 
+it.runIf(IS_LONG)('serves all recordings at once', async () => {
+  const { url, stop } = await startDemoConsole(['all'], join(folder, 'plugin.cjs'));
+  onTestFinished(stop);
+  const { page } = await openTab(browser, url);
+  for (const name of ['leak', 'rollout', 'cascade'])
+    await page.locator(`option[value=${name}]`).first().waitFor({ state: 'attached' });
+});
+
 it.runIf(IS_LONG)('lets a visitor undo a bad deploy on the modelled cluster', async () => {
   const { url, stop } = await startDemoConsole([], join(folder, 'plugin.cjs'));
   onTestFinished(stop);

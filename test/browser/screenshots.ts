@@ -71,7 +71,7 @@ const saveAll = async (
 const ofDemo = async (...recording: readonly string[]): Promise<void> => {
   const demo = await startDemoConsole(recording);
   try {
-    const { page } = await openTab(browser, demo.url, { viewport: { width: 1280, height: 842 } });
+    const { page } = await openTab(browser, demo.url, { viewport: { width: 1280, height: 820 } });
     await show(page, '#/');
     const routes = {
       overview: '#/',

@@ -12,6 +12,8 @@ import { stepsOf } from './replica-steps.ts';
 
 const RESTARTED = 'kubectl.kubernetes.io/restartedAt';
 const CAUSE = 'kubernetes.io/change-cause';
+/** Under `Recreate`, the earlier ReplicaSet grows only after the old pods' grace period. */
+const REVERT_MS = 45_000;
 
 const notesOf = (object: KubeObject): Readonly<Record<string, string>> =>
   textsAt(object, 'metadata', 'annotations');
@@ -73,6 +75,24 @@ const rolledBackAtMs = ({ number }: Revision, { actions, workload }: WhyFacts): 
   return timeAt(own, 'status', 'actedAt');
 };
 
+/** A revert names no revision, and gives its fields back to their manager. So only the time tells that it made one. */
+const isOfRevert = (
+  { isBack }: Revision,
+  atMs: number,
+  { actions, workload, kind }: WhyFacts,
+): boolean =>
+  isBack &&
+  actions.some(
+    (each) =>
+      Math.abs(atMs - (timeAt(each, 'status', 'actedAt') ?? Infinity)) <= REVERT_MS &&
+      listAt(each, 'spec', 'revert', 'fields').some(
+        (field) =>
+          textAt(field, 'kind') === kind &&
+          textAt(field, 'name') === workload.metadata.name &&
+          textAt(field, 'path').startsWith('spec.template.'),
+      ),
+  );
+
 /** A ReplicaSet that comes back keeps its creation time. It grows then, and the Deployment reports progress. */
 const returnedAtMs = ({ set }: Revision, afterMs: number, isLatest: boolean, facts: WhyFacts) => {
   const grown = stepsOf(facts.events).find(
@@ -112,7 +132,9 @@ export const rollouts = (facts: WhyFacts): readonly Activity[] => {
     if (ownMs !== null) return [];
     const recorded = recordedRollout(facts, atMs);
     // A return may be a rollback by Homeostat whose HealingAction was deleted.
-    const manager = changedBy(facts.workload, { field: 'template', atMs, isLast: false });
+    const manager = isOfRevert(revision, atMs, facts)
+      ? 'homeostat'
+      : changedBy(facts.workload, { field: 'template', atMs, isLast: false });
     return [
       {
         atMs,

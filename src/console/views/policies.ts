@@ -118,7 +118,7 @@ const endOf = (
   if (ending === 'open') return { ending: 'escalated', endingText: after };
   if (ending === 'unknown' && reason === 'SubjectGone')
     return { ending: 'podGone', endingText: after };
-  const text = ENDINGS[ending] === 'other' ? `${standing} ${after}` : after;
+  const text = ENDINGS[ending] === 'other' ? `${standing} ${after}` : `closed ${after}`;
   return { ending: ENDINGS[ending], endingText: comparisonOf(incident, actions) ?? text };
 };
 

@@ -74,12 +74,21 @@ describe('rollouts', () => {
   };
   const listed = (actions: readonly object[]) =>
     rollouts({
+      kind: 'Deployment',
       workload: { metadata: { name: 'web', uid: 'u', managedFields: [manager] } },
       replicaSets: [set('old', 0, [1, 3]), set('new', 100, [2, 4])],
       events: [step(400, 'old', 0, 1), step(900, 'new', 0, 1)],
       actions,
       incidents: [],
     } as unknown as WhyFacts).map(({ atMs, who }) => `${atMs / SECOND} ${who}`);
+
+  it('attributes the return that follows a revert to Homeostat', () => {
+    const fields = [{ kind: 'Deployment', name: 'web', path: 'spec.template.spec.volumes' }];
+    expect(listed([{ ...rollback, spec: { revert: { fields } } }]).slice(2)).toEqual([
+      '400 homeostat',
+      '900 unknown',
+    ]);
+  });
 
   it("attributes Homeostat's rollback to nobody else, even without its HealingAction", () => {
     expect(listed([rollback])).toEqual(['0 helm', '100 somebody', '900 unknown']);

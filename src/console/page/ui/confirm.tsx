@@ -101,7 +101,7 @@ export const ConfirmDialog = ({ change, identity, onResult, onClose }: DialogPro
 };
 
 const OUTCOMES: Readonly<Record<WriteResult['outcome'], Badge>> = {
-  done: { health: 'ok', text: 'Done' },
+  done: { health: 'ok', text: 'Recorded' },
   pending: { health: 'unknown', text: 'Not confirmed yet' },
   stale: { health: 'warning', text: 'The request has changed, so nothing was decided' },
   refused: { health: 'critical', text: 'Refused' },

@@ -143,3 +143,23 @@ it.each([
   const status = { changes: [], reachedLimits, diagnosis: { ...diagnosis, ...own } };
   expect(noticeOf(withStatus(status)).summary).toMatch(expected);
 });
+
+it('keeps the forecast of a volume, although a change is a suspect', () => {
+  const measures = { fullInMs: '600000', usedShare: '0.97' };
+  const evidence = [
+    { key: 'data', summary: '', measures, observedAt: new Date(nowMs).toISOString() },
+  ];
+  const own = { ...diagnosis, cause: { ...diagnosis?.cause, kind: 'Volume' } };
+  expect(noticeOf(withStatus({ evidence, diagnosis: own }))).toMatchObject({
+    summary: expect.stringMatching(/^Volume data .* 97 %/),
+    impact: expect.stringContaining('10 minutes'),
+  });
+});
+
+it("names the tags of an image that Flux's HelmRelease has changed in the same chart", () => {
+  const changes = [changed([image('r.example/ci:lts-1630', 'r.example/ci:lts-1631')])];
+  const own = { ...deploy, origin: { ...deploy?.origin, kind: 'HelmRelease' } };
+  expect(noticeOf(withStatus({ changes, deploy: own })).summary).toMatch(
+    /HelmRelease .*ci:lts-1630 to ci:lts-1631/,
+  );
+});

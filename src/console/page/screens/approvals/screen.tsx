@@ -69,7 +69,8 @@ const Pending = (props: Rows<ApprovalDetail> & Pick<Requests, 'outcomes'>) => {
       {outcomes.length > 0 && shown.length > 0 && <h2>Waiting for a decision</h2>}
       {shown.length > MAX_CARDS && (
         <Card title="Waiting for approval" count={shown.length + omitted}>
-          <ApprovalList rows={shown} />
+          {/* Each opens its card here: an approver may not be allowed to read its Incident. */}
+          <ApprovalList rows={shown.map((each) => ({ ...each, incident: null }))} />
         </Card>
       )}
       {shown.length > 0 && shown.length <= MAX_CARDS && (
