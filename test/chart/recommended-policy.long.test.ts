@@ -21,9 +21,11 @@ beforeEach(async () => {
 
 const helm = (command: string, ...args: readonly string[]) =>
   mustHelm([command, 'homeostat', ...args, '-n', NAMESPACE], cluster.kubeconfigPath);
+// Without --wait, Helm may run the policy's hook before the API server serves its CRD.
 const install = (values: string, chart = CHART) =>
-  helm('install', chart, '--create-namespace', '--set', `replicas=0,${values}`);
-const upgrade = (values: string) => helm('upgrade', CHART, '--reuse-values', '--set', values);
+  helm('install', chart, '--create-namespace', '--wait', '--set', `replicas=0,${values}`);
+const upgrade = (values: string) =>
+  helm('upgrade', CHART, '--reuse-values', '--wait', '--set', values);
 
 const policies = async (): Promise<readonly { metadata: { uid: string }; spec: object }[]> => {
   const args = ['get', 'clusterhealingpolicies,healingpolicies', '-A', '-o', 'json'];
