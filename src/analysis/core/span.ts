@@ -85,6 +85,8 @@ export class Span implements SpanIds {
   #senders: readonly Sender[] = [];
   #relayed: ReadonlyMap<number, Relayed> | undefined;
   #row = 0;
+  #traits = 0;
+  #status = 0;
   #firstLink = 0;
   #name: string | null = null;
   readonly #statements: Statements;
@@ -126,6 +128,8 @@ export class Span implements SpanIds {
     if (sender !== this.sender) this.sender = sender;
     this.kind = rows.kind[row]!;
     this.peerKind = rows.peerKind[row]!;
+    this.#traits = rows.traits[row]!;
+    this.#status = rows.status[row]!;
     this.requestKind = 'none';
     this.durationNs = Math.max(0, rows.durationNs[row]!);
     this.endMs = (this.#startNs + this.durationNs) / 1e6;
@@ -198,7 +202,7 @@ export class Span implements SpanIds {
 
   /** Whether any of the given {@link SPAN_TRAIT} bits is set. */
   has(traits: number): boolean {
-    return (this.#rows.traits[this.#row]! & traits) !== 0;
+    return (this.#traits & traits) !== 0;
   }
 
   /**
@@ -216,7 +220,7 @@ export class Span implements SpanIds {
 
   /** Its status code, or else its own flag, reports an error. Unlike {@link isFailed}, it ignores a caller that gave up. */
   get hasErrorStatus(): boolean {
-    return this.#rows.status[this.#row] === SPAN_STATUS.error;
+    return this.#status === SPAN_STATUS.error;
   }
 
   /** Its error says that the program canceled the call. Slow. */

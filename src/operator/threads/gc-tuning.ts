@@ -5,6 +5,7 @@
  * V8 keeps the pages that garbage has left, in every thread. Told to favour size, it compacts and gives them back: with
  * ten thousand pods about a tenth less memory for a sixth more CPU time. A small process would pay that for nothing.
  */
+import type { EventEmitter } from 'node:events';
 import type { Clock } from '../../base/domain/clock.ts';
 
 const MIB = 2 ** 20;
@@ -44,6 +45,26 @@ export const START_FLAGS = [
 const ROOMY_HEAP = '--heap-growing-percent=60';
 /** Busy intervals in a row before the heap may grow: one large list must not raise the memory of a calm process. */
 const SUSTAINED = 3;
+
+/**
+ * Below this size, the heap of the analysis is not collected in full. With {@link TIGHT_HEAP} that happened every few MiB,
+ * for a tenth of the CPU time of ingestion. The heap of a large cluster is above it anyway.
+ */
+const ANALYSIS_FLOOR_MIB = 80;
+
+/**
+ * Starts the analysis thread with that floor. Node has no such option, and V8 reads the flag whenever it creates a heap,
+ * so other threads should wait for `started`.
+ */
+export const withHeapFloor = <Thread extends Pick<EventEmitter, 'once'>>(
+  spawn: () => Thread,
+  setFlag: TuningPorts['setFlag'],
+) => {
+  setFlag(`--initial-old-space-size=${ANALYSIS_FLOOR_MIB}`);
+  const thread = spawn();
+  const started = new Promise((resolve) => thread.once('online', resolve).once('exit', resolve));
+  return { thread, started: started.then(() => setFlag('--initial-old-space-size=0')) };
+};
 
 const readOrNull = (read: () => number): number | null => {
   try {

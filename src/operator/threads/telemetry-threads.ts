@@ -5,6 +5,7 @@
  * is started again and joined anew; meanwhile senders are told to come back.
  */
 
+import { setFlagsFromString } from 'node:v8';
 import { MessageChannel, Worker } from 'node:worker_threads';
 import type { SourceOptions } from '../../analysis/proxies/module.ts';
 import { DEFAULT_STORE_LIMITS, type StoreLimits } from '../../analysis/windows/window-store.ts';
@@ -30,6 +31,7 @@ import type { Notice } from '../../ingestion/otlp/trust/reloaded-files.ts';
 import { type Config, flagOf } from '../config.ts';
 import { AnalysisHost } from './analysis-host.ts';
 import type { AnalysisWorkerData } from './analysis-messages.ts';
+import { withHeapFloor } from './gc-tuning.ts';
 import { flatCounters } from './telemetry-counters.ts';
 import { ANALYSIS_HEAP_MIB, ANALYSIS_YOUNG_MIB, processMemoryBytes } from './telemetry-memory.ts';
 import { threadEntry } from './thread-entry.ts';
@@ -116,6 +118,7 @@ class Telemetry implements TelemetryThreads {
   readonly #stopping = new AbortController();
   #receiver: ReceiverHandle | null = null;
   #replacing: Promise<void> = Promise.resolve();
+  #analysisStarted: Promise<void> = Promise.resolve();
   #receiverDeaths = 0;
   #ports: TelemetryPorts;
   #peers: PeerView | null = null;
@@ -138,7 +141,7 @@ class Telemetry implements TelemetryThreads {
         sources: options.sources,
         authenticatesSenders: options.security?.sendersFile !== undefined,
       },
-      spawn: spawnAnalysis ?? spawnAnalysisWorker,
+      spawn: spawnAnalysis ?? ((data) => this.#spawnAnalysis(data)),
       onReady: () => this.#join(),
       onReset: (reason, lostAcknowledged) =>
         onIncident({ kind: 'analysis-reset', reason, lostAcknowledged }),
@@ -151,12 +154,19 @@ class Telemetry implements TelemetryThreads {
 
   async start(): Promise<void> {
     this.analysis.start();
+    await this.#analysisStarted;
     try {
       await this.#startReceiver();
     } catch (error) {
       await this.analysis.stop(STOP_GRACE_MS);
       throw error;
     }
+  }
+
+  #spawnAnalysis(data: AnalysisWorkerData): Worker {
+    const { thread, started } = withHeapFloor(() => spawnAnalysisWorker(data), setFlagsFromString);
+    this.#analysisStarted = started;
+    return thread;
   }
 
   setPeers(view: PeerView): void {

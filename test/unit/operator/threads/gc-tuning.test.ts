@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
+import { EventEmitter } from 'node:events';
 import { expect, it } from 'vitest';
 import { VirtualClock } from '../../../../src/offline/simulate/virtual-clock.ts';
-import { tuneGarbageCollection } from '../../../../src/operator/threads/gc-tuning.ts';
+import {
+  tuneGarbageCollection,
+  withHeapFloor,
+} from '../../../../src/operator/threads/gc-tuning.ts';
 
 it('favours size from when the process is large until it is small, also past a look that fails', async () => {
   const clock = new VirtualClock();
@@ -79,3 +83,19 @@ it('lets the heap grow only under sustained load, and until the main thread is c
   await tuning;
   expect(flags).toEqual(['0.7 --heap-growing-percent=60', '0.1 --heap-growing-percent=15']);
 });
+
+it.each(['online', 'exit'])(
+  'keeps the floor of a heap only until the event %s of its thread',
+  async (event) => {
+    const flags: string[] = [];
+    const { thread, started } = withHeapFloor(
+      () => new EventEmitter(),
+      (flag) => flags.push(flag),
+    );
+    await Promise.resolve();
+    expect(flags).toEqual(['--initial-old-space-size=80']);
+    thread.emit(event);
+    await started;
+    expect(flags.at(-1)).toBe('--initial-old-space-size=0');
+  },
+);
