@@ -67,11 +67,14 @@ const ROLLOUT_MS = 900_000;
 const VISITS_AT_ONCE = 256;
 const NO_LINES: VisitContext['lines'] = new Map();
 
+/** V8 keeps a whole string for a slice of it, and thousands of these wait in the buffer. Joining makes a copy. */
+const copyOf = (text: string): string => ` ${text}`.slice(1);
+
 /** A span's error message, or its statement if that was slow. */
 const detailOf = (span: Span): string | undefined => {
-  if (span.isFailed) return span.errorText() || undefined;
+  if (span.isFailed) return copyOf(span.errorText()) || undefined;
   const isSlow = span.isDatabaseCall && span.durationNs >= SLOW_STATEMENT_NS;
-  return isSlow && span.hasStatement ? span.fingerprint : undefined;
+  return isSlow && span.hasStatement ? copyOf(span.fingerprint) : undefined;
 };
 
 type ReleasedOrigin = Origin & { readonly release: Release | undefined };
@@ -204,7 +207,7 @@ export class SignalStore {
       isFailed: span.isFailed,
       isAbandoned: span.has(SPAN_TRAIT.abandoned),
       detail: detailOf(span),
-      rejection: span.has(SPAN_TRAIT.rejected) ? span.errorText() : undefined,
+      rejection: span.has(SPAN_TRAIT.rejected) ? copyOf(span.errorText()) : undefined,
       peer: span.peerId,
     });
   }
@@ -256,7 +259,8 @@ export class SignalStore {
     if (known !== undefined) return known;
     if (names.size >= KEPT_NAMES) names.clear();
     // Some drivers name a span after its whole statement, and names appear in Incidents and notifications.
-    const masked = (isDatabaseCall ? withoutTexts(name) : name).slice(0, MAX_NAME).replace(ID, '*');
+    const bare = isDatabaseCall ? withoutTexts(name) : name;
+    const masked = copyOf(bare.slice(0, MAX_NAME).replace(ID, '*'));
     names.set(name, masked);
     return masked;
   }
@@ -330,7 +334,7 @@ export class SignalStore {
       spanId: ids.id,
       service,
       timeMs,
-      name: `the log line "${name}"`,
+      name: copyOf(`the log line "${name}"`),
       namespace: service.workload?.namespace,
     });
   }
