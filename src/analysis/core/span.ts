@@ -5,6 +5,7 @@
  */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { ContainerFacts } from '../../base/domain/entity.ts';
+import { fold, hex } from '../../base/domain/hash-value.ts';
 import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
 import {
   type ByteRange,
@@ -15,7 +16,6 @@ import {
   SPAN_TRAIT,
   type SpanRows,
 } from '../../base/domain/telemetry.ts';
-import { fold, hex } from './hash-value.ts';
 import type { Tenant } from './quota.ts';
 import { type StatementReader, Statements } from './statements.ts';
 

@@ -6,10 +6,10 @@
  */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { ContainerFacts, WorkloadRef } from '../../base/domain/entity.ts';
+import { fold } from '../../base/domain/hash-value.ts';
 import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
 import type { MetricPoint } from '../../base/domain/metrics.ts';
 import { type Batch, PEER_KIND, SPAN_KIND, SPAN_TRAIT } from '../../base/domain/telemetry.ts';
-import { fold } from '../core/hash-value.ts';
 import { OnDemand } from '../core/on-demand.ts';
 import type { Sender, Span } from '../core/span.ts';
 import { throttle } from '../core/throttle.ts';

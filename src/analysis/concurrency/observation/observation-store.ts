@@ -5,8 +5,8 @@
  */
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { ContainerRef, ObjectDelta, WorkloadRef } from '../../../base/domain/entity.ts';
+import { valueHasher } from '../../../base/domain/hash-value.ts';
 import { SPAN_KIND, SPAN_TRAIT } from '../../../base/domain/telemetry.ts';
-import { valueHasher } from '../../core/hash-value.ts';
 import { OnDemand } from '../../core/on-demand.ts';
 import type { Sender, Span } from '../../core/span.ts';
 import type { RequestLedger } from '../../requests/ledger.ts';

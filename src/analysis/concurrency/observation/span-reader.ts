@@ -3,6 +3,7 @@
 
 import { BoundedCache } from '../../../base/domain/bounded-cache.ts';
 import type { WorkloadRef } from '../../../base/domain/entity.ts';
+import type { HashValue } from '../../../base/domain/hash-value.ts';
 import { redact } from '../../../base/domain/redact.ts';
 import { MASK } from '../../../base/domain/redaction/rule.ts';
 import {
@@ -12,7 +13,6 @@ import {
   SPAN_TRAIT,
 } from '../../../base/domain/telemetry.ts';
 import { connectionWaitOf } from '../../core/connection-wait.ts';
-import type { HashValue } from '../../core/hash-value.ts';
 import type { Span } from '../../core/span.ts';
 import { fingerprint } from '../../core/statement-fingerprint.ts';
 import { bracketed } from '../../graph/host-text.ts';

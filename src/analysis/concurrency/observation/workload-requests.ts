@@ -5,7 +5,7 @@
  */
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { Sent } from '../../../base/domain/concurrency-coverage.ts';
-import { mix } from '../../core/hash-value.ts';
+import { mix } from '../../../base/domain/hash-value.ts';
 import type { Span } from '../../core/span.ts';
 import { throttle } from '../../core/throttle.ts';
 import type { MemoryQuota } from './memory-quota.ts';

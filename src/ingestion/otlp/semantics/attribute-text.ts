@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads single attributes of log records, spans and span events by name. */
 import { randomInt } from 'node:crypto';
-import { hashBytes } from '../../../analysis/core/hash-value.ts';
+import { hashBytes } from '../../../base/domain/hash-value.ts';
 import { withoutCutWord } from '../../../base/domain/redact.ts';
 import { type AttributeTable, type Columns, VALUE } from '../decode/columns.ts';
 import { compactKey } from './identity-claim.ts';

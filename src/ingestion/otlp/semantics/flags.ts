@@ -5,8 +5,8 @@
  */
 
 import { hash } from 'node:crypto';
-import { HashCache } from '../../../analysis/core/hash-cache.ts';
-import { valueHasher } from '../../../analysis/core/hash-value.ts';
+import { HashCache } from '../../../base/domain/hash-cache.ts';
+import { valueHasher } from '../../../base/domain/hash-value.ts';
 import { hasCredential, redact } from '../../../base/domain/redact.ts';
 import type { ToldChange } from '../../../base/domain/telemetry.ts';
 import { type AttributeTable, type Columns, VALUE } from '../decode/columns.ts';

@@ -3,8 +3,9 @@
  * Counts log records by severity, events by name and exceptions by type. The counts are increments of
  * canonical series like those of metrics.
  */
-import { hashBytes, valueHasher } from '../../../analysis/core/hash-value.ts';
+
 import type { UnixMs } from '../../../base/domain/clock.ts';
+import { hashBytes, valueHasher } from '../../../base/domain/hash-value.ts';
 import {
   LOG_COUNTS,
   type LogCount,

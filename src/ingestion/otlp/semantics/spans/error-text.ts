@@ -4,9 +4,9 @@
  * looks for the words of a failed connection in it.
  */
 
-import { HashCache } from '../../../../analysis/core/hash-cache.ts';
-import { valueHasher } from '../../../../analysis/core/hash-value.ts';
 import { constantWordsOf } from '../../../../analysis/signals/logs/template.ts';
+import { HashCache } from '../../../../base/domain/hash-cache.ts';
+import { valueHasher } from '../../../../base/domain/hash-value.ts';
 import { redact } from '../../../../base/domain/redact.ts';
 import { type AttributeTable, type Columns, VALUE } from '../../decode/columns.ts';
 import { HASH_SEED, leadingText } from '../attribute-text.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import { HashCache } from '../../../../src/analysis/core/hash-cache.ts';
-import { valueHasher } from '../../../../src/analysis/core/hash-value.ts';
+import { HashCache } from '../../../../src/base/domain/hash-cache.ts';
+import { valueHasher } from '../../../../src/base/domain/hash-value.ts';
 
 it('keeps what is in use through a flood of texts that never repeat, in bounded room', () => {
   const [cache, hash] = [new HashCache<string>(1_024), valueHasher(1)];

@@ -17,7 +17,7 @@ const ID_BYTES = Buffer.alloc(16);
 
 /** Formats up to four words of an id in hexadecimal. Joining the digits in JavaScript is slower, and keeps the pieces. */
 export const hex = (words: Uint32Array, first: number, count: number): string => {
-  for (let at = 0; at < count; at += 1) ID_BYTES.writeUInt32BE(words[first + at]!, 4 * at);
+  for (let at = 0; at < count; at += 1) ID_BYTES.writeUInt32BE(words[first + at] ?? 0, 4 * at);
   return ID_BYTES.toString('hex', 0, 4 * count);
 };
 
