@@ -47,6 +47,8 @@ const ERROR =
   /error|exception|fail|cannot|can't|could not|unable|denied|refused|invalid|not found|no such|missing|^E\d{4} /i;
 const FRAME =
   /^\s+(?:at |File "|from |raise |throw |\/|\.\.\. \d)|^goroutine \d|^[\w./*()-]+\(.*\)$/;
+/** Node.js prints the properties of an error below its stack. */
+const DETAIL = /^Emitted '\w+' event |^\s+(?!message)\[?[a-z]\w*\]?: ['[{]/;
 
 /** Picks the lines that most likely say why a program has ended, in their order: the last errors, else the end. */
 export const tellingLines = (lines: readonly string[], count: number): readonly string[] => {
@@ -61,6 +63,10 @@ export const tellingLines = (lines: readonly string[], count: number): readonly 
 
 /** Picks the last fatal line, else the last error; `undefined` if no line looks like either. */
 export const errorLine = (lines: readonly string[]): string | undefined =>
-  [FATAL, ERROR]
-    .map((pattern) => lines.findLast((line) => pattern.test(line) && !FRAME.test(line)))
+  [lines.filter((line) => !DETAIL.test(line)), lines]
+    .flatMap((some) =>
+      [FATAL, ERROR].map((pattern) =>
+        some.findLast((line) => pattern.test(line) && !FRAME.test(line)),
+      ),
+    )
     .find(Boolean);

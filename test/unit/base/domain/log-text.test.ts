@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { maskedLines, tellingLines } from '../../../../src/base/domain/log-text.ts';
+import { errorLine, maskedLines, tellingLines } from '../../../../src/base/domain/log-text.ts';
 
 describe('a masked log', () => {
   it.each([
@@ -73,4 +73,13 @@ it('the telling lines are the errors above a long stack, else the end', () => {
     'bye',
   ]);
   expect(tellingLines(['a', 'b', 'c'], 2)).toEqual(['b', 'c']);
+});
+
+it.each([
+  ['Error: listen EACCES: permission denied', "Emitted 'error' event on Server instance at:"],
+  ['error: password authentication failed', "  severity: 'FATAL',"],
+  ['Error: connect ECONNREFUSED', '  [errors]: ['],
+  ['  Error: missing setting', "  routine: 'auth_failed'"],
+])('quotes %j, and not what Node.js prints below it', (error, detail) => {
+  expect(errorLine(['starting', error, '    at main (/app.js:1:1)', detail, '}'])).toBe(error);
 });
