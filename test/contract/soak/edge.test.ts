@@ -13,6 +13,7 @@ import { type Episode, type Event, PROXY, type Service } from '../../soak/episod
 import { scheduleEvents } from '../../soak/events/index.ts';
 import { type Examined, examine } from '../../soak/examine.ts';
 import type { Run } from '../../soak/oracles/oracle.ts';
+import { play } from '../../soak/play.ts';
 import { labelOf, storyOf } from '../../soak/story.ts';
 import { Telemetry } from '../../soak/telemetry/telemetry.ts';
 import { Traffic } from '../../soak/world/traffic.ts';
@@ -418,5 +419,19 @@ describe('the oracles behind a shared ingress', () => {
       const run = paged({ ...sound, episode: control, world, truth, unattended: truth }, 'docs');
       expect(resultsOf('No false page', run).has('failed')).toBe(isWrong);
     },
+  );
+});
+
+it('raises an outgrown limit although someone has restarted the pods', async () => {
+  const events = [
+    event('run-time', 'outgrown-limit', { atS: 200, forS: 240 }),
+    event('meanwhile', 'restart', { atS: 225, forS: 10 }),
+  ];
+  const { recorder } = await play(
+    episodeOf(events, { strategy: 'recreate', telemetry: 'none', rps: 1 }),
+  );
+  const acted = recorder.records.filter(({ object }) => object.status?.actedAt);
+  expect(new Set(acted.flatMap(({ object }) => Object.keys(object.spec.action)))).toEqual(
+    new Set(['raiseLimit']),
   );
 });

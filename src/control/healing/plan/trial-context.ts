@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads from the watches what the remedies that are tried on one pod need to know about a fault. */
 
-import { isEdit } from '../../../base/domain/change.ts';
+import { isEdit, isRestartOnly } from '../../../base/domain/change.ts';
 import type { WeighedChange } from '../../../base/domain/changes/verdict.ts';
-import { type Disturbance, visibleIn } from '../../../base/domain/disturbance.ts';
+import { type Disturbance, type Suspect, visibleIn } from '../../../base/domain/disturbance.ts';
 import { containerKey } from '../../../base/domain/entity.ts';
 import { type Evidence, subjectKey } from '../../../base/domain/evidence.ts';
 import type { ActionSummary, PodFacts, WorkloadFacts } from '../../../base/domain/healing.ts';
@@ -67,6 +67,39 @@ const followsEdit = ({ assessment }: AssessedCase, { symptoms }: TrialSubject): 
   );
 };
 
+/** For this long, a release before a restart may still be the cause. */
+const RELEASE_MS = 1_800_000;
+
+/** A restart looks like a release, but it explains no lack of memory, and leaves nothing to undo. */
+const wasOnlyRestarted = ({ changes }: ClusterState, { workload }: TrialSubject): boolean => {
+  const rollouts = changes.of(workload.ref, 0).filter(({ kind }) => kind === 'Template');
+  const lastMs = Math.max(...rollouts.map(({ atMs }) => atMs));
+  return (
+    rollouts.length > 0 &&
+    rollouts.every((each) => isRestartOnly(each) || each.atMs < lastMs - RELEASE_MS)
+  );
+};
+
+const isOfChange = (
+  state: ClusterState,
+  { assessment: { suspects, releaseVerdict, shortages } }: AssessedCase,
+  subject: TrialSubject,
+  { cause, symptoms }: { cause: Suspect | undefined; symptoms: readonly Evidence[] },
+): boolean => {
+  if (cause?.flag !== undefined) return true;
+  const strong = suspects.filter(isStrong);
+  if (shortages.shortage?.resource === 'memory' && wasOnlyRestarted(state, subject))
+    return strong.some(({ change }) => !isRestartOnly(change));
+  const looksLikeRelease =
+    cause?.kind === 'Rollout' || symptoms.some(({ detector }) => detector === 'RolloutRegression');
+  return (
+    strong.length > 0 ||
+    releaseVerdict === 'Pending' ||
+    releaseVerdict === 'Cause' ||
+    (looksLikeRelease && releaseVerdict !== 'Cleared')
+  );
+};
+
 export const trialContextOf = (
   state: ClusterState,
   { policy: { metadata }, targets }: WatchedPolicy,
@@ -97,14 +130,7 @@ export const trialContextOf = (
       suspected: found.assessment.shortages.suspected,
       awaitsCpu: found.assessment.shortages.awaitsCpu === true,
       affected: [...byWorkload.keys()].flatMap((uid) => subjectOf(uid) ?? []),
-      isOfChange:
-        found.assessment.suspects.some(isStrong) ||
-        (found.assessment.releaseVerdict !== 'Cleared' &&
-          (cause?.kind === 'Rollout' ||
-            all.some(({ detector }) => detector === 'RolloutRegression'))) ||
-        cause?.flag !== undefined ||
-        found.assessment.releaseVerdict === 'Pending' ||
-        found.assessment.releaseVerdict === 'Cause',
+      isOfChange: isOfChange(state, found, subject, { cause, symptoms: all }),
       followsEdit: followsEdit(found, subject),
       isShownAsVictim:
         shown?.cause !== undefined &&
