@@ -91,8 +91,8 @@ const decisionLines = ({ decisions = [], news, response }: Notification): readon
     const { what, reason, outcome, result } = each;
     const label = news === 'Decided' && decisions.length === 1 ? 'Request' : deciderText(each);
     // The title has that approver, and the line "Done" says that a change is being verified, or why it failed.
-    const [ending = '', why] = outcome.split(/: (.*)/s);
-    const shown = why && covers(response, why) ? ending : outcome;
+    const [, why] = outcome.split(/: (.*)/s);
+    const shown = why && covers(response, why) ? 'it did not succeed' : outcome;
     return `${label}: ${what}${reason && ` ("${reason}")`}.${result === 'Applied' ? '' : ` ${sentences(shown)}`}`;
   }),
   decisions.length > MAX_REQUESTS ? `Earlier decisions: ${decisions.length - MAX_REQUESTS}.` : '',
@@ -213,9 +213,11 @@ export const linesOf = (notification: Notification): readonly Line[] => {
     ? []
     : [findingLines, evidenceLines, releaseLines];
   const incident = incidents.at(-1);
+  // These follow a message that had the error.
+  const error = news === 'Recovered' || news === 'Decided' ? undefined : notification.error;
   return [
     ...decisionLines(notification).map(quoting),
-    ...labeledLines({ ...notification, cause: summary }).map(([label, text]) =>
+    ...labeledLines({ ...notification, cause: summary, error }).map(([label, text]) =>
       (label === 'Done' ? own : quoting)(`${label}: ${text}`),
     ),
     ...requestLines(notification),

@@ -21,7 +21,7 @@ export const withNoun = (what: string): string =>
 
 export const objectText = (action: HealingAction): string =>
   action.spec.revert
-    ? revertedText(action.spec.revert)
+    ? revertedText(action.spec.revert).replace(/ \(chart \S+\)$/, '')
     : `${actedOn(action).kind} ${actedOn(action).name}`;
 
 /** Such as `restart of pod web-1`. */

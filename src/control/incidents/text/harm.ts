@@ -160,6 +160,12 @@ export const availabilityText = (facts: IncidentFacts, reading: Reading): HarmTe
     ? ofRuns(facts, reading)
     : (ofService(facts, reading) ?? ofDownTime(facts, reading) ?? ofShortage(facts, reading));
 
+const inPast = (harm = ''): string =>
+  harm
+    .replace(/ fail\b/, ' failed')
+    .replace(' get no ', ' got no ')
+    .replace(' is ', ' was ');
+
 /** Says what has happened to the requests nearest to users. */
 export const requestsText = (facts: IncidentFacts, reading: Reading): HarmText | undefined => {
   const { impact, symptoms = [] } = facts.status.diagnosis ?? {};
@@ -186,6 +192,6 @@ export const requestsText = (facts: IncidentFacts, reading: Reading): HarmText |
     };
   return {
     workload,
-    text: `${workload} ${isPast ? 'was' : 'has been'} ${state} ${period}; at worst, ${isPast ? worst?.replace(/ fail$/, ' failed') : worst}.`,
+    text: `${workload} ${isPast ? 'was' : 'has been'} ${state} ${period}; at worst, ${isPast ? inPast(worst) : worst}.`,
   };
 };

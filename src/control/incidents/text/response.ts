@@ -12,7 +12,7 @@ import {
   phaseOf,
 } from '../../../kubernetes/objects/healing-action.ts';
 import { certainOutcome } from '../outcome.ts';
-import { actionText, appliedText, approvalReasonText, isApplied } from './action.ts';
+import { actionText, appliedText, approvalReasonText, isApplied, withNoun } from './action.ts';
 import { withoutSubject } from './diagnosis.ts';
 import { type IncidentFacts, isLeak } from './facts.ts';
 import { clockText, type Reading } from './time.ts';
@@ -88,6 +88,12 @@ const waitingText = (waiting: readonly HealingAction[]): string => {
 /** These messages say themselves that nothing is done. */
 const SELF_EXPLAINING: readonly string[] = ['Inhibited', 'NotConfident', 'Rejected'];
 
+/** Unless Helm's command comes with a warning, which needs a step of its own. */
+const withHelm = (message: string, { deploy }: IncidentStatus): string =>
+  deploy?.origin?.kind === 'Helm' && deploy.undo?.purpose.startsWith('undo the whole upgrade')
+    ? message.replace(/(?<=To roll back now: `)kubectl rollout undo [^`]+/, deploy.undo.command)
+    : message;
+
 /** The message of the Incident, without what its cause says already. */
 const reasonText = ({ status, actions }: IncidentFacts): string => {
   const { reason, message = '', cause, evidence = [], quorum, foldedInto, diagnosis } = status;
@@ -109,7 +115,7 @@ const reasonText = ({ status, actions }: IncidentFacts): string => {
   if (quorum !== undefined)
     return message.replace(`${withoutSubject(quorum.verdict, cause?.summary ?? '')}; `, '');
   return isRefusalReason(reason) && !SELF_EXPLAINING.includes(reason)
-    ? `the next action is blocked: ${message.replace(`: ${diagnosis?.doubt}.`, '.')}`
+    ? `the next action is blocked: ${withHelm(message, status).replace(`: ${diagnosis?.doubt}.`, '.')}`
     : message;
 };
 
@@ -156,7 +162,10 @@ const blockText = ({ status: { blockedUntil } }: IncidentFacts, reading: Reading
 const endText = ({ status }: IncidentFacts, reading: Reading): string => {
   const { closedAt, foldedInto } = status;
   // That message only repeats the command of the next line.
-  const message = foldedInto === undefined ? status.message : '';
+  const message =
+    foldedInto === undefined
+      ? status.message?.replace(/(?<=the )(?:restartWorkload|raiseLimit)(?= of )/g, withNoun)
+      : '';
   const when = closedAt === undefined ? '' : ` at ${clockText(Date.parse(closedAt), reading)}`;
   return [`${stateText(status)}${when}`, message].filter(Boolean).join(': ');
 };

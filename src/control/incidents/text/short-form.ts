@@ -37,6 +37,9 @@ const QUOTED_ERRORS = [
 ];
 const RATE = / \d+ % of the time instead of \d+ %(?:, though none of its calls does)?/g;
 const COMPARISON = /; up to [\d.]+ % would be normal/;
+/** A refusal ends with why a gentler method was not planned. */
+const OTHER_METHOD =
+  /\.?; the (?:replacement cannot start first|pods are not resized in place): .*?\.(?= [A-Z]|$)/;
 /** A symptom that is only a figure explains nothing, and the impact has one. */
 const FIGURE = /^[\d.]+ % of |^p\d+ is /;
 
@@ -81,12 +84,14 @@ const limitCause = ({ status, actions }: IncidentFacts): string | undefined => {
 const unknownCause = (status: IncidentStatus): string | undefined => {
   const { cause, doubt, evidence = [], others = [] } = status.diagnosis ?? {};
   if (!cause || status.outage?.causedBy) return undefined;
+  const fact = withoutSubject(cause.name, evidence[0]?.text ?? '');
   if (suspectsRestart(status))
     return `Not known. It began after a restart of ${cause.name} that changed nothing else in its pod template.`;
-  if (!isLeftOver(cause.kind)) return undefined;
-  const fact = withoutSubject(cause.name, evidence[0]?.text ?? '');
+  if (!isLeftOver(cause.kind) && cause.kind !== 'Silent') return undefined;
   if (fact.startsWith('the alert ')) return `${sentence(fact)} The reason is not known.`;
   if (!FIGURE.test(fact)) return undefined;
+  if (cause.kind === 'Silent')
+    return `Not known. ${cause.name} does not respond: it may hang, or wait for something that it depends on.`;
   if (doubt === undefined) return `The fault is in ${cause.name}; the reason is not known.`;
   const next = others.find(({ name, kind }) => name !== cause.name && kind === 'Database');
   return `Not known. The fault may be in ${cause.name}, or in ${next?.name ?? 'something that it depends on'}.`;
@@ -115,7 +120,9 @@ const diagnosedCause = (
 /** Kubernetes' own message follows its reason in parentheses, and can be of any length. */
 const withQuoteApart = (cause: string): Pick<ShortForm, 'cause' | 'error'> => {
   const [, fact, error] = /^([^(]* [A-Z]\w+) \((.{30,})\)\.$/s.exec(cause) ?? [];
-  return fact && cause.length > MAX_CAUSE ? { cause: `${fact}.`, error } : { cause };
+  return fact && cause.length > MAX_CAUSE
+    ? { cause: `${fact.replace(/: Unhealthy$/, '')}.`, error }
+    : { cause };
 };
 
 /** A finding of the platform is a fact, followed by clauses with examples and doubts. */
@@ -161,6 +168,7 @@ export const shortFormOf = (
   return {
     ...summary,
     cause,
+    response: summary.response.replace(OTHER_METHOD, '.'),
     impact: mainImpactText(facts, `${cause} ${error}`, reading) || summary.impact,
     ...(isSaid ? withQuoteApart(cause) : { error }),
   };

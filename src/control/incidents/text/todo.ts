@@ -104,6 +104,13 @@ const inGit = ({ diagnosis }: IncidentFacts['status']): string => {
   return diagnosis?.doubt === undefined ? 'revert the release in Git' : review;
 };
 
+/** A change that has been undone, or has a step of its own, needs no review first. */
+const withoutReview = (advice: string, facts: IncidentFacts): string =>
+  advice.replace(/^First review .*?\. Then /, (review) => {
+    if (undoStep(facts)) return 'Otherwise ';
+    return isUndoneInVain(facts) ? '' : review;
+  });
+
 const causeStep = (facts: IncidentFacts, program: string): Step | null => {
   const { metadata, status } = facts;
   const { diagnosis, concurrency, source } = status;
@@ -118,11 +125,10 @@ const causeStep = (facts: IncidentFacts, program: string): Step | null => {
   // Advice about a pod starts with its state, which the cause may have already.
   const strongest = diagnosis.evidence[0]?.text ?? '';
   return stepOf(
-    withoutOwnName(
-      facts,
-      undoStep(facts) ? advice.replace(/^First review .*?\. Then /, 'Otherwise ') : advice,
-    ).replace(/its (pod [^;]+); (its Events say why)?/, (whole, state, events) =>
-      covers(strongest, state) ? (events ?? '') && "read the pod's Events" : whole,
+    withoutOwnName(facts, withoutReview(advice, facts)).replace(
+      /its (pod [^;]+); (its Events say why)?/,
+      (whole, state, events) =>
+        covers(strongest, state) ? (events ?? '') && "read the pod's Events" : whole,
     ),
   );
 };
@@ -241,7 +247,10 @@ const afterCure = (facts: IncidentFacts, cure: HealingAction | undefined, progra
     (cure.spec.revert ?? facts.status).deploy?.origin?.kind === 'Helm'
       ? 'values or the chart'
       : 'manifest';
-  const text = `correct the ${what} of ${objectText(cure)}, or the next deploy may repeat the change`;
+  const isDeletion = !cure.spec.revert?.deploy && cure.spec.revert?.fields?.[0]?.path === '*';
+  const text = isDeletion
+    ? `find out what deleted ${objectText(cure)}, or it may happen again`
+    : `correct the ${what} of ${objectText(cure)}, or the next deploy may repeat the change`;
   return [source ? causeStep(facts, program) : { text }, cure.spec.revert ? null : codeStep(facts)];
 };
 

@@ -26,7 +26,7 @@ const RATE = { gapMs: 600, burst: 20, pauseMs: 30_000 } as const;
 /** A call or a text message has only the summary, so it has the deadline too. */
 const summaryOf = (notification: Notification): string => {
   const { questions, summary, error, todo } = notification;
-  const cause = error ? `${summary} Error: ${error}.` : summary;
+  const cause = `Cause: ${summary}${error ? ` Error: ${error}.` : ''}`;
   const effect = questions[0]?.effect ? ` If approved: ${questions[0].effect}` : '';
   const text = `${pageTitleOf(notification)}. ${questions.length > 0 ? `${todo} ${cause}${effect}` : `${cause} To do: ${todo}`}`;
   return shortened({ text, isQuoting: true }, MAX_SUMMARY_BYTES);

@@ -99,6 +99,7 @@ it.each([
     /db was scaled from 1 to 0/,
   ],
   ['Code', [changed([], { kind: 'Service', operation: 'Deleted' })], /Service web was deleted/],
+  ['Silent', [], /^Not known\. [^%]*$/],
   ['Code', [], /^Not known\. [^%]*$/],
   [
     'Rollout',
@@ -162,4 +163,12 @@ it("names the tags of an image that Flux's HelmRelease has changed in the same c
   expect(noticeOf(withStatus({ changes, deploy: own })).summary).toMatch(
     /HelmRelease .*ci:lts-1630 to ci:lts-1631/,
   );
+});
+
+it.each([
+  ['it serves. To roll back now: `kubectl rollout undo deployment/web`', /`helm rollback shop/],
+  ['a budget refuses.; the replacement cannot start first: `a.b` is Recreate', /refuses\.$/],
+])('words the refusal "%s"', (message, response) => {
+  const status = { reason: 'TargetBusy', message, diagnosis: { ...diagnosis, advice: 'check it' } };
+  expect(noticeOf(withStatus(status), []).response).toMatch(response);
 });
