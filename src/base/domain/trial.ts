@@ -15,6 +15,18 @@ export type TrialVerdict = (typeof TRIAL_VERDICTS)[number];
 
 export const MIN_TRIAL_SECONDS = 30;
 
+/** From this share of failed requests on, a Ready pod is no loss. */
+export const FAILS_ALL = 0.9;
+/** A measure of evidence whose pod fails that share, while the other pods serve. */
+export const FAILS_ALONE = 'failsAlone';
+
+/** Such a trial replaces no further pod. An error that names a login or a connection may reach the others later. */
+export const replacesOnePod = (
+  trial: Pick<TrialSpec, 'suspicion' | 'callerUid'> | undefined,
+  { measures }: { readonly measures: object },
+): boolean =>
+  trial?.suspicion === 'Failing' && trial.callerUid === undefined && FAILS_ALONE in measures;
+
 /** `spec.trial` of a HealingAction, where the fields are described. */
 export interface TrialSpec {
   readonly measure: (typeof TRIAL_MEASURES)[number];

@@ -2,9 +2,7 @@
 import { DEFAULT_MIN_HEALTHY } from '../../api/safety.ts';
 import type { Evidence } from '../../base/domain/evidence.ts';
 import type { PodFacts } from '../../base/domain/healing.ts';
-
-/** From this share of failed requests on, a Ready pod is no loss. */
-export const FAILS_ALL = 0.9;
+import { FAILS_ALL } from '../../base/domain/trial.ts';
 
 /** Returns whether an approver may stop the Ready pods of a workload. Any `minHealthy` but the default is the user's own, and holds. */
 export const servesNothing = (

@@ -435,3 +435,29 @@ it('raises an outgrown limit although someone has restarted the pods', async () 
     new Set(['raiseLimit']),
   );
 });
+
+it.each([
+  ['rotated-login', 'recreate'],
+  ['hanging', 'recreate'],
+  ['rotated-login', 'surge'],
+] as const)(
+  'replaces only the pod that fails beside an added one: %s, %s',
+  async (variant, strategy) => {
+    const events = [
+      event('run-time', variant, { atS: 200, forS: 260 }),
+      event('meanwhile', 'scale', { atS: 215, forS: 600 }),
+    ];
+    const { recorder } = await play(
+      episodeOf(events, { strategy, replicas: 1, telemetry: 'none', rps: 1 }),
+    );
+    const { spec, status } = recorder.records.at(-1)?.object ?? {};
+    expect([spec?.action, status]).toMatchObject([
+      { restartWorkload: {} },
+      {
+        phase: 'Verifying',
+        approval: { approver: 'alice' },
+        trial: { verdict: 'Better', completed: 1 },
+      },
+    ]);
+  },
+);

@@ -5,6 +5,7 @@ import type { UnixMs } from '../../../base/domain/clock.ts';
 import { UNANSWERED } from '../../../base/domain/evidence.ts';
 import { percent } from '../../../base/domain/format.ts';
 import type { RecordedFault } from '../../../base/domain/open-fault.ts';
+import { FAILS_ALONE } from '../../../base/domain/trial.ts';
 import { SeasonalBaseline } from '../../../theory/series/seasonal-baseline.ts';
 import { baselineSchema } from '../../core/saved-schemas.ts';
 import { TrafficStore } from '../../requests/traffic/traffic-store.ts';
@@ -20,6 +21,7 @@ import { Excess, WORSE } from '../excess.ts';
 import { Backfill } from '../history.ts';
 import { shareFalls } from '../rechecks.ts';
 import { NO_REQUESTS, SliceReader } from '../slice-reader.ts';
+import { FailingPod } from './failing-pod.ts';
 import { mayEndByRestart } from './self-healing.ts';
 import { MAX_BASELINE, respondsAgain, UnansweredRequests } from './unanswered.ts';
 
@@ -34,6 +36,8 @@ class ErrorWatch implements Watch {
   /** An alarm that has ended shows that the workload is fine, even without a baseline. */
   #hasFired = false;
   #isReported = false;
+  /** Kept only during an alarm. */
+  #failingPod: FailingPod | undefined;
 
   constructor(increase: number) {
     this.#increase = increase;
@@ -69,6 +73,19 @@ class ErrorWatch implements Watch {
     return isFiring && !this.#isReported ? { ...found, state: 'suspect' } : found;
   }
 
+  #withFailingPod(
+    { containers }: WorkloadView,
+    measures: Record<string, number>,
+  ): Pick<Finding, 'measures' | 'blame'> {
+    const uid = this.#failingPod?.uid;
+    return containers.some(({ ref }) => ref.pod.uid === uid)
+      ? {
+          measures: { ...measures, [FAILS_ALONE]: 1 },
+          blame: ({ ref }) => Number(ref.pod.uid === uid),
+        }
+      : { measures };
+  }
+
   #lookAtPods(view: WorkloadView, nowMs: UnixMs): Finding {
     this.#backfill.offer(view, nowMs, [this.#baseline, 'errorShare']);
     const excess = this.#excess;
@@ -78,6 +95,9 @@ class ErrorWatch implements Watch {
       const { whole } = slice;
       excess.ofErrors(slice, whole, this.#limit);
       this.#hasFired ||= excess.state === 'firing';
+      this.#failingPod =
+        excess.state === 'fine' ? undefined : (this.#failingPod ?? new FailingPod());
+      this.#failingPod?.add(slice);
       const block = this.#blocks.add(whole, slice, excess.state === 'fine');
       if (block !== null) this.#baseline.add(slice.toMs, block.tally.errorShare, block.isOrdinary);
     }
@@ -96,7 +116,7 @@ class ErrorWatch implements Watch {
         classification: 'errors',
         summary: `${percent(excess.share)} of requests fail; up to ${percent(limitShare)} would be normal`,
         seen,
-        measures: { errorShare: excess.share, limitShare },
+        ...this.#withFailingPod(view, { errorShare: excess.share, limitShare }),
       };
     }
     if (this.#baseline.usual === null && !this.#hasFired) {

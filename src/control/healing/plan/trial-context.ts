@@ -7,11 +7,11 @@ import { type Disturbance, type Suspect, visibleIn } from '../../../base/domain/
 import { containerKey } from '../../../base/domain/entity.ts';
 import { type Evidence, subjectKey } from '../../../base/domain/evidence.ts';
 import type { ActionSummary, PodFacts, WorkloadFacts } from '../../../base/domain/healing.ts';
+import { FAILS_ALL } from '../../../base/domain/trial.ts';
 import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
 import { healableIn, type WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import { isTrial, summarise } from '../../../kubernetes/objects/healing-action.ts';
 import { isLiving } from '../../gather/population.ts';
-import { FAILS_ALL } from '../../safety/failing-pods.ts';
 import { type AssessedCase, suspectRows } from '../diagnose/assessment/assessment.ts';
 import { isFinding, workloadUidOf } from '../diagnose/causes/cases.ts';
 import type { Shortages } from '../diagnose/limits/shortage.ts';

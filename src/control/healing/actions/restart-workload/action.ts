@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { z } from 'zod';
+import { DEFAULT_MIN_HEALTHY } from '../../../../api/safety.ts';
+import { FAILS_ALL, replacesOnePod } from '../../../../base/domain/trial.ts';
 import { at, listAt } from '../../../../kubernetes/objects/raw-json.ts';
-import { FAILS_ALL } from '../../../safety/failing-pods.ts';
 import { refusalOf } from '../../../safety/guard-table.ts';
 import { minHealthy } from '../../../safety/guards/min-healthy.ts';
 import type { Action, ActionFacts } from '../../execute/action.ts';
@@ -83,6 +84,19 @@ const approvalReason = (facts: ActionFacts): string | null => {
     .join('; ');
 };
 
+const isNoLoss = ({ plan, policy }: Parameters<typeof minHealthy.check>[0]): boolean => {
+  const { evidence } = plan.diagnosis;
+  // The share of one caller says nothing about the others.
+  if (plan.trial?.callerUid !== undefined) return false;
+  if ((evidence.measures['errorShare'] ?? 0) >= FAILS_ALL) return true;
+  return (
+    replacesOnePod(plan.trial, evidence) &&
+    evidence.subject.pod.uid === plan.target.pod.uid &&
+    policy.kind === 'known' &&
+    policy.value.spec.safety.minHealthy === DEFAULT_MIN_HEALTHY
+  );
+};
+
 /** The longest time that a readiness probe needs to notice a recovery or a failure. */
 const probeSeconds = (rawPod: unknown): number =>
   listAt(rawPod, 'spec', 'containers').reduce<number>((most, container) => {
@@ -106,13 +120,8 @@ export const restartWorkload: Action<'restartWorkload', z.output<typeof params>>
   guards: {
     ...trialGuards,
     minHealthy: {
-      applies: `Unless ${100 * FAILS_ALL} % of the requests fail already.`,
-      // The share of one caller says nothing about the others.
-      check: (input) =>
-        input.plan.trial?.callerUid === undefined &&
-        (input.plan.diagnosis.evidence.measures['errorShare'] ?? 0) >= FAILS_ALL
-          ? null
-          : refusalOf(minHealthy.check(input)),
+      applies: `Unless ${100 * FAILS_ALL} % of the requests fail already: of all pods or, under the default value, of the only pod that is replaced.`,
+      check: (input) => (isNoLoss(input) ? null : refusalOf(minHealthy.check(input))),
     },
   },
   preconditions,

@@ -11,7 +11,7 @@ import {
   outlastedMs,
   subjectKey,
 } from '../../../../base/domain/evidence.ts';
-import { isByRequests } from '../../../../base/domain/trial.ts';
+import { FAILS_ALONE, isByRequests } from '../../../../base/domain/trial.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import { RESOURCES } from '../../diagnose/limits/resources.ts';
 import type { TrialSubject } from '../../plan/trial-context.ts';
@@ -156,6 +156,7 @@ const OF_PLAIN_FAILURE = {
       !isConfirmed(input) &&
       !isSilent(input) &&
       !input.disturbance?.suspects[0].podUid &&
+      !(FAILS_ALONE in lead.proposal.evidence.measures) &&
       input.pods.length > 1 &&
       failsLessThan(MOST_REQUESTS, lead),
   ],

@@ -3,7 +3,7 @@
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import { durationMs } from '../../../../base/domain/duration.ts';
-import { isByRequests } from '../../../../base/domain/trial.ts';
+import { isByRequests, replacesOnePod } from '../../../../base/domain/trial.ts';
 import { hasOrdinals } from '../../../../base/domain/workload-kinds.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { isLiving } from '../../../gather/population.ts';
@@ -32,7 +32,9 @@ const currentPod = (input: TrialInput) =>
 
 const untreated: TrialRemedy['untreated'] = (input) => {
   const { record, workload, pods } = input;
-  const { trial } = record.spec;
+  const { trial, cause, target } = record.spec;
+  if (replacesOnePod(trial, cause))
+    return living(input).filter(({ facts }) => facts.uid === target.uid);
   const blocking =
     workload === null
       ? []

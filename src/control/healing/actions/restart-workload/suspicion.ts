@@ -10,6 +10,7 @@ import {
   subjectKey,
 } from '../../../../base/domain/evidence.ts';
 import { isOnlyUnready } from '../../../../base/domain/healing.ts';
+import { replacesOnePod } from '../../../../base/domain/trial.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import { callersIn } from '../../diagnose/changes/fault.ts';
 import type { TrialContext, TrialSubject } from '../../plan/trial-context.ts';
@@ -71,8 +72,11 @@ const trialOf = (subject: TrialSubject, suspicion: Suspicion): Proposals => {
     errors ??
     symptoms.find(({ detector, measures }) => detector === 'Latency' && 'boundMs' in measures);
   if (evidence === undefined) return [];
+  const isAlone =
+    subjectKey(evidence) === workload.ref.uid && replacesOnePod({ suspicion }, evidence);
   // A process that started after the fault began has been tried already.
   const pod = pods
+    .filter(({ uid }) => !isAlone || uid === evidence.subject.pod.uid)
     .toSorted(inOrder)
     .find(({ containers }) =>
       containers.every(({ startedAtMs }) => (startedAtMs ?? Infinity) < beganAtMs(evidence)),

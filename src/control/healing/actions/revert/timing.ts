@@ -13,11 +13,11 @@ import {
 } from '../../../../base/domain/evidence.ts';
 import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
 import type { RevertProposal } from '../../../../base/domain/revert.ts';
+import { FAILS_ALL } from '../../../../base/domain/trial.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { unavailable } from '../../../../kubernetes/objects/max-unavailable.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { GIT_MANAGERS } from '../../../../kubernetes/objects/replica-owner.ts';
-import { FAILS_ALL } from '../../../safety/failing-pods.ts';
 import { RECOVERY_LAG_MS } from '../../diagnose/causes/cases.ts';
 import type { PlanInput } from '../../plan/remedy.ts';
 import { MIN_CRASHES } from './approval.ts';

@@ -151,7 +151,8 @@ const withRecorded = (steps: ComparedRequests['steps'], { points, actedMs }: Com
     }))
     .filter(({ toMs }) => toMs <= actedMs);
   const before = steps.filter(({ toMs }) => toMs <= actedMs);
-  return allOf(before).total < allOf(recorded).total / 2
+  const [known, all] = [allOf(before), allOf(recorded)];
+  return known.total < all.total / 2 || known.bad < all.bad / 2
     ? [...recorded, ...steps.slice(before.length)]
     : steps;
 };
