@@ -71,7 +71,7 @@ const helmNote = (facts: Facts, isRepeat: boolean): string | undefined => {
     facts.peers.some((pod) => serves(pod) && !hasStartedSince(pod, deploy.fromMs)) &&
     !facts.peers.every(serves);
   if (mayWait)
-    return `the previous pods still serve, and Helm may be waiting: after a revert it records the upgrade as deployed, so it is better to let it fail and, unless it rolls back itself, run ${command}`;
+    return `the previous pods still serve, and Helm may be waiting: after a revert it records the upgrade as deployed, so if you can wait, let it fail instead and, unless it rolls back itself, run ${command}`;
   // Helm 3 merges on the client, and compares a custom resource only with its last manifest.
   const missesFields = editsOf(facts).some(
     ({ owners, fields, object }) =>
