@@ -436,6 +436,15 @@ it('raises an outgrown limit although someone has restarted the pods', async () 
   );
 });
 
+const besideAddedPod = (variant: string, strategy: Service['strategy']): Episode =>
+  episodeOf(
+    [
+      event('run-time', variant, { atS: 200, forS: 260 }),
+      event('meanwhile', 'scale', { atS: 215, forS: 600 }),
+    ],
+    { strategy, replicas: 1, telemetry: 'none', rps: 1 },
+  );
+
 it.each([
   ['rotated-login', 'recreate'],
   ['hanging', 'recreate'],
@@ -443,13 +452,7 @@ it.each([
 ] as const)(
   'replaces only the pod that fails beside an added one: %s, %s',
   async (variant, strategy) => {
-    const events = [
-      event('run-time', variant, { atS: 200, forS: 260 }),
-      event('meanwhile', 'scale', { atS: 215, forS: 600 }),
-    ];
-    const { recorder } = await play(
-      episodeOf(events, { strategy, replicas: 1, telemetry: 'none', rps: 1 }),
-    );
+    const { recorder } = await play(besideAddedPod(variant, strategy));
     const { spec, status } = recorder.records.at(-1)?.object ?? {};
     expect([spec?.action, status]).toMatchObject([
       { restartWorkload: {} },
@@ -461,3 +464,21 @@ it.each([
     ]);
   },
 );
+
+it("keeps the pod that fails alone under a minHealthy of the user's own", async () => {
+  const watch = ({ nowS, cluster: { server } }: World): void => {
+    const policies = { group: 'homeostat.dev', resource: 'healingpolicies' };
+    const policy =
+      nowS === 150 && server.find(policies, { namespace: 'docs', name: 'recommended' });
+    if (policy)
+      server.put(policies, {
+        ...policy,
+        spec: { ...policy.spec, safety: { ...policy.spec.safety, minHealthy: 2 } },
+      });
+  };
+  const { recorder } = await play(besideAddedPod('rotated-login', 'recreate'), { watch });
+  expect([recorder.records, recorder.incidents.at(-1)?.object.status?.reason]).toEqual([
+    [],
+    'MinHealthy',
+  ]);
+});
