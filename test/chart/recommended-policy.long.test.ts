@@ -22,10 +22,11 @@ beforeEach(async () => {
 const helm = (command: string, ...args: readonly string[]) =>
   mustHelm([command, 'homeostat', ...args, '-n', NAMESPACE], cluster.kubeconfigPath);
 // Without --wait, Helm may run the policy's hook before the API server serves its CRD.
+// The legacy strategy does not wait for the policy's status, which no operator writes here.
 const install = (values: string, chart = CHART) =>
-  helm('install', chart, '--create-namespace', '--wait', '--set', `replicas=0,${values}`);
+  helm('install', chart, '--create-namespace', '--wait=legacy', '--set', `replicas=0,${values}`);
 const upgrade = (values: string) =>
-  helm('upgrade', CHART, '--reuse-values', '--wait', '--set', values);
+  helm('upgrade', CHART, '--reuse-values', '--wait=legacy', '--set', values);
 
 const policies = async (): Promise<readonly { metadata: { uid: string }; spec: object }[]> => {
   const args = ['get', 'clusterhealingpolicies,healingpolicies', '-A', '-o', 'json'];
