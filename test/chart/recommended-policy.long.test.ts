@@ -84,7 +84,7 @@ it('gets all fields of version 3 in the upgrade that also brings their CRDs', as
   await install('offerFixes=true', released);
   await helm('upgrade', released, '--reuse-values');
   // That release lacks the kind TrackRecord, and fields of the others.
-  expect(await crdFindings()).toMatchObject([{ state: 'problem' }, { state: 'warning' }]);
+  expect(await crdFindings()).toMatchObject([{ state: 'problem' }, { state: 'problem' }]);
   await upgrade('recommendedPolicy.version=3');
   expect(await crdFindings()).toMatchObject([{ state: 'fine' }]);
   const { actions } = parse(readFileSync(NEWEST_POLICY.path, 'utf8')).spec;
