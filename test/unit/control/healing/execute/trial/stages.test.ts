@@ -45,6 +45,7 @@ const move = ({
     intents: [{ verb: 'release' }],
     peersBefore: [],
     raisedLimit: { type: 'Memory' },
+    cause: { measures: {} },
   };
   const next: Json = nextMove(
     { ...remedy, apply: () => ({ kind: 'applied', pod }), untreated: () => [{ facts: usual }] },
