@@ -85,15 +85,19 @@ export const isOwnChange = ({ manager }: ObservedChange): boolean => manager ===
 export const isEdit = ({ operation, fields }: ObservedChange): boolean =>
   operation !== 'Created' && (operation !== 'Recreated' || fields.length > 0);
 
-/** What `kubectl rollout restart`, charts and Reloader write to have the pods replaced. */
-const RESTART_FIELD =
-  /^spec\.template\.metadata\.annotations\..*(restart|checksum|hash|reload|rollme|redeploy)|\.env\.STAKATER_/i;
+/** What `kubectl rollout restart` and charts write to have the pods replaced. Takes a template's path, or its {@link fieldText}. */
+export const isRestartField = (field: string): boolean =>
+  /^(spec\.template\.)?metadata\.annotations\.\S*(restart|rollme|redeploy)/i.test(field);
+
+/** What charts and Reloader write to have the pods replaced because their settings have changed. */
+const RELOAD_FIELD =
+  /^spec\.template\.metadata\.annotations\..*(checksum|hash|reload)|\.env\.STAKATER_/i;
 
 /** Returns whether a new pod template only replaces the pods, and is no release. */
 export const isRestartOnly = ({ kind, operation, fields }: ObservedChange): boolean =>
   kind === 'Template' &&
   (operation === 'Recreated' || fields.length > 0) &&
-  fields.every(({ path }) => RESTART_FIELD.test(path));
+  fields.every(({ path }) => isRestartField(path) || RELOAD_FIELD.test(path));
 
 /** After it, a workload has no pods, or a name leads to none. */
 export const isRemoval = ({ kind, operation, fields }: ObservedChange): boolean =>

@@ -81,8 +81,6 @@ const stepText = (action: HealingAction, verb: string, path: string): string => 
     const { field, current, proposed } = spec.raisedLimit;
     return `raise ${field} from ${current} to ${proposed} in ${verb === 'resize' ? 'one running pod' : 'the pod template'}`;
   }
-  if (spec.trial && (verb === 'release' || verb === 'evict'))
-    return `${text}; the other pods follow one by one, only if the new one does clearly better`;
   if (spec.revert === undefined || verb === 'handBack') return text;
   const object = path.split('/').slice(-2).join('/');
   if (verb === 'promote') return `promote ${object} fully, without its steps and analyses`;
@@ -110,6 +108,15 @@ const whyOf = (
   return `${impact} Cause: ${cause}`;
 };
 
+/** A trial stores no undo requests, yet takes back what has not helped, unless it begins with an eviction. */
+const undoText = ({ spec }: HealingAction): string | undefined => {
+  const reason = spec.undoUnavailableReason?.replace(/\.$/, '');
+  if (!spec.trial) return reason && `No way back: ${reason}`;
+  return spec.intents[0]?.verb === 'evict'
+    ? `No way back: pod ${spec.target.name} is gone even if the restart does not help`
+    : reason;
+};
+
 const ofAction = (action: HealingAction, why: string): Particulars => {
   const { metadata, spec, status } = action;
   return {
@@ -127,7 +134,7 @@ const ofAction = (action: HealingAction, why: string): Particulars => {
     warnings: sentences(
       ...warningsOf(action),
       spec.fallback && `A less disruptive method is not used: ${spec.fallback}`,
-      spec.undoUnavailableReason && `No way back: ${spec.undoUnavailableReason.replace(/\.$/, '')}`,
+      undoText(action),
       status?.approval?.problem,
     ),
   };

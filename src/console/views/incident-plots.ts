@@ -4,6 +4,7 @@ import type { HealingAction } from '../../api/healing-action.ts';
 import type { Incident } from '../../api/incident.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { DETECTOR_LINES, endOf, gridOver, type Series, timesOf } from '../../base/domain/series.ts';
+import { isUnreachable } from '../../control/incidents/text/harm.ts';
 import { detectorLineOf, isAboutMemory, onsetOf } from '../../kubernetes/objects/plot-query.ts';
 import type { Plot, PlotSeries } from '../model/plot.ts';
 import { beganMs } from './faults.ts';
@@ -38,6 +39,8 @@ const THRESHOLDS = { errors: 'limitShare', latency: 'p95BoundMs', rate: '' } as 
 const MIN_USUAL_VALUES = 3;
 /** At each end. An earlier spike would otherwise make the failure look usual. */
 const OUTLIER_SHARE = 0.15;
+/** A lower share of failed requests looks like none. */
+const VISIBLE_SHARE = 0.01;
 
 /** A leak's evidence is refreshed until the Incident closes; an action keeps the evidence that led to it. */
 export const asActedOn = (incident: Incident, actions: readonly HealingAction[]): Incident => {
@@ -136,7 +139,15 @@ const requestPlots = (incident: Incident, series: Series, annotations: Annotatio
   const timesMs = timesOf(shown);
   // The onset is an estimate, so the step before it may contain the first failures.
   const usualPoints = timesMs.filter((ms) => ms <= onsetOf(incident) - shown.stepMs).length;
-  return [...new Set([first, 'errors', 'latency', 'rate'] as const)].flatMap((quantity) => {
+  // Requests that never arrive are not counted as failed. They are missing from the rate.
+  const errors = knownValues(
+    shown.lines.find(({ quantity }) => quantity === 'errors')?.values ?? [],
+  );
+  const quantities: readonly RequestQuantity[] =
+    isUnreachable(status?.outage) && errors.every((share) => share < VISIBLE_SHARE)
+      ? ['rate', 'latency']
+      : [first, 'errors', 'latency', 'rate'];
+  return [...new Set(quantities)].flatMap((quantity) => {
     const values = shown.lines.find((line) => line.quantity === quantity)?.values;
     if (values === undefined) return [];
     const { title, unit } = REQUEST_PLOTS[quantity];

@@ -2,6 +2,7 @@
 /** The suite with a shared ingress: its faults do harm, its controls do not, and each oracle catches a planted bug. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { ApiRequest } from '../../../src/base/domain/cluster.ts';
+import { pendingRequests } from '../../../src/console/views/approvals.ts';
 import type { Json } from '../../soak/cluster/objects.ts';
 import { fixesOf } from '../../soak/edge/cases.ts';
 import { drawEdge } from '../../soak/edge/draw.ts';
@@ -453,7 +454,7 @@ it.each([
   'replaces only the pod that fails beside an added one: %s, %s',
   async (variant, strategy) => {
     const { recorder } = await play(besideAddedPod(variant, strategy));
-    const { spec, status } = recorder.records.at(-1)?.object ?? {};
+    const { metadata, spec, status } = recorder.records.at(-1)?.object ?? {};
     expect([spec?.action, status]).toMatchObject([
       { restartWorkload: {} },
       {
@@ -462,6 +463,11 @@ it.each([
         trial: { verdict: 'Better', completed: 1 },
       },
     ]);
+    const actions = [Object({ metadata, spec, status: { phase: 'AwaitingApproval' } })];
+    const [request] = pendingRequests({ actions, holds: [], groups: [] }, '', Object({ nowMs: 0 }));
+    expect.soft(request?.effect).toContain(spec?.target.name);
+    expect.soft(JSON.stringify(request)).not.toMatch(/follow|old ones|the others/);
+    expect(`${request?.warnings}`.includes('No way back')).toBe(strategy === 'recreate');
   },
 );
 

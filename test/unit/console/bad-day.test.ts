@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { faultsOf, faultsText } from '../../../src/console/views/faults.ts';
+import { incidentPlots } from '../../../src/console/views/incident-plots.ts';
 import { type AnyIncident, PARSERS } from '../../../src/console/views/objects.ts';
 import { countPods, podTotalsOf } from '../../../src/console/views/pods.ts';
 import { statesFrom } from '../../../src/console/views/workloads.ts';
@@ -32,6 +33,21 @@ describe('a request', () => {
     expect((await requestFor(false)).fields).toEqual(
       (await requestFor(true)).fields?.map(({ now, after, ...field }) => field),
     );
+  });
+
+  it('does not call the trial of a limit irreversible', async () => {
+    const inPlace = { undo: undefined, undoUnavailableReason: 'It is set back.' };
+    const objects = BAD_DAY.map(Object).map((each) =>
+      each.kind === 'HealingAction'
+        ? { ...each, spec: { ...each.spec, ...inPlace }, status: { phase: 'AwaitingApproval' } }
+        : each,
+    );
+    const { pending } = await badDayView(
+      'approvals',
+      { namespace: 'trial' },
+      badDayReader(true, objects),
+    );
+    expect(pending.value?.rows[0]?.warnings).toContain('It is set back');
   });
 
   it('has both images of a rollback whose Incident saw the release', async () => {
@@ -249,4 +265,30 @@ describe('the short form', () => {
     expect(out).toContain((await shortOf(DEPLOY)).cause);
     expect(out.match(/may have been intended/g)).toHaveLength(1);
   });
+});
+
+it.each([
+  [{ service: 'web' }, 0, ['perSecond']],
+  [{ reason: 'ResponsesStopped' }, 0.002, ['perSecond']],
+  [{ service: 'web' }, 0.5, ['ratio', 'perSecond']],
+  [undefined, 0, ['ratio', 'perSecond']],
+])('plots the outage %j, with a share of %d failing, as %j', (outage, share, units) => {
+  const incident = Object(
+    BAD_DAY.find(
+      ({ kind, metadata }) => kind === 'Incident' && Object(metadata).namespace === 'pending',
+    ),
+  );
+  const fromMs = Date.parse(incident.spec.since);
+  const lines = [
+    { quantity: 'errors', values: [0, share, null] },
+    { quantity: 'rate', values: [9, 1, 0] },
+  ] as const;
+  const series = { fromMs, stepMs: 10_000, points: 3, lines };
+  const plots = incidentPlots(
+    { ...incident, status: { ...incident.status, outage } },
+    [],
+    series,
+    fromMs,
+  );
+  expect(plots.map(({ unit }) => unit)).toEqual(units);
 });

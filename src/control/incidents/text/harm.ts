@@ -73,11 +73,14 @@ export interface HarmText {
   readonly isTotal?: boolean;
 }
 
+/** Requests do not get to the pods, which may be healthy. */
+export const isUnreachable = (outage: IncidentFacts['status']['outage']): boolean =>
+  outage?.service !== undefined || outage?.reason === 'ResponsesStopped';
+
 const ofService = (facts: IncidentFacts, reading: Reading): HarmText | undefined => {
   const { outage, diagnosis } = facts.status;
-  if (outage === undefined) return undefined;
+  if (outage === undefined || !isUnreachable(outage)) return undefined;
   const { workload, service, reason } = outage;
-  if (service === undefined && reason !== 'ResponsesStopped') return undefined;
   const { isPast, period } = periodOf(
     facts,
     reading,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Names a release as its authors know it. */
 import type { IncidentStatus } from '../../../api/incident.ts';
+import { isRestartField } from '../../../base/domain/change.ts';
 import { checksumOf } from '../../../base/domain/deploy.ts';
 
 /** A row of `status.changes` has an image only in this form. */
@@ -36,8 +37,9 @@ export const replacedImages = ({ fields }: { readonly fields: readonly string[] 
     return path && from && to ? [{ path, from, to }] : [];
   });
 
+/** A new checksum does not count: it shows that settings have changed. */
 const isRestart = (fields: readonly string[]): boolean =>
-  fields.length > 0 && fields.every((each) => each.includes('kubectl.kubernetes.io/restartedAt'));
+  fields.length > 0 && fields.every(isRestartField);
 
 /** The diagnosis takes any new revision for a release, also that of `kubectl rollout restart`. */
 export const suspectsRestart = ({ diagnosis, changes = [] }: IncidentStatus): boolean => {

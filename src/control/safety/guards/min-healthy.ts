@@ -57,10 +57,18 @@ const limitFor = (
 };
 
 /** Says what ends the refusal: nothing does by itself if every pod is Ready. */
-const remedyFor = ({ pods }: PredictedState): string => {
+const remedyFor = (
+  { pods }: PredictedState,
+  { step }: Plan,
+  workload: GuardInput['workload'],
+): string => {
   const unready = pods.filter(({ ready, deleting }) => !ready && !deleting).map(({ name }) => name);
+  const isRecreate = workload.kind === 'known' && workload.value?.rollout?.strategy === 'Recreate';
+  // Its rollouts stop all pods, however many are Ready, and no replacement can start first.
+  if (isRecreate && (unready.length === 0 || isUndo(step.action)))
+    return 'lower that value, or change the strategy from Recreate to RollingUpdate if old and new pods can run side by side';
   return unready.length === 0
-    ? 'lower that value, or add a replica if the application can run with several'
+    ? 'lower that value, or add replicas if the application can run with several'
     : `these pods are not Ready: ${nameList(unready)}`;
 };
 
@@ -72,7 +80,7 @@ export const minHealthy: Guard<'minHealthy'> = {
   id: 'minHealthy',
   title:
     'Do at least `minHealthy` replicas, or as many as now, stay ready throughout the action, not counting a lock holder, the pods of a call cycle or, for an approved undo under the default value, pods of which nearly all requests fail?',
-  check: ({ plan, policy, predicted, objection, approvalReason }) =>
+  check: ({ plan, policy, predicted, objection, approvalReason, workload }) =>
     withFacts({ policy, predicted }, (known) => {
       const name = workloadText(plan.target.workload);
       const [present, ...later] = known.predicted;
@@ -89,7 +97,7 @@ export const minHealthy: Guard<'minHealthy'> = {
           // During a rollout the surplus pods are taken for the replacement, and the rollout is what to wait for.
           if (objection.kind === 'known' && objection.value?.reason === 'TargetBusy')
             return { kind: 'Refuse', ...objection.value };
-          const message = `${name} would drop to ${ready} of ${desiredReplicas} replicas ready, \`spec.safety.minHealthy\` ${limit} requires ${floor}: ${remedyFor(present)}`;
+          const message = `${name} would drop to ${ready} of ${desiredReplicas} replicas ready, \`spec.safety.minHealthy\` ${limit} requires ${floor}: ${remedyFor(present, plan, workload)}`;
           return { kind: 'Refuse', reason: 'MinHealthy', message };
         }
       }

@@ -108,6 +108,16 @@ it.each([
   ],
   [
     'Rollout',
+    [changed(['metadata.annotations.rollme added'], { suspect: false })],
+    /^Not known.*restart/,
+  ],
+  [
+    'Rollout',
+    [changed(['metadata.annotations.checksum/secret'], { suspect: false })],
+    /^(?!.*restart)/,
+  ],
+  [
+    'Rollout',
     [changed([image('web:1.0', 'web:1.1'), 'containers[app].env.URL'])],
     /1.1, .*env.URL/,
   ],

@@ -63,18 +63,23 @@ const workAtRisk = (facts: ActionFacts): string | null => {
     : null;
 };
 
+const planText = (facts: ActionFacts, isAlone: boolean): string => {
+  const pod = `pod ${facts.target.name}`;
+  if (isReplacementFirst(facts))
+    return `one new pod starts first, and ${isAlone ? `${pod} is` : 'the old ones are'} replaced only if ${isAlone ? 'the new one' : 'it'} does clearly better`;
+  return `${pod} is evicted before its replacement starts, and ${isAlone ? 'the other pods stay' : 'others follow only if that does clearly better'}`;
+};
+
 const approvalReason = (facts: ActionFacts): string | null => {
-  const { trial, target, workload, policyParams } = facts;
+  const { trial, evidence, workload, policyParams } = facts;
   const risk = nodeAtRisk(facts) ?? dataAtRisk(facts) ?? workAtRisk(facts);
   const isAllowed =
     at(policyParams, 'automatic') === 'WhenNotReady' && trial?.suspicion === 'NotReady';
   if (isAllowed && risk === null && isReplacementFirst(facts)) return null;
-  const plan = isReplacementFirst(facts)
-    ? 'one new pod starts first, and the old ones are replaced only if it does clearly better'
-    : `pod ${target.name} is evicted before its replacement starts, and others follow only if that does clearly better`;
+  const isAlone = evidence !== undefined && replacesOnePod(trial, evidence);
   return [
-    `${workload.ref.kind} ${workload.ref.name} ${WHY[trial?.suspicion ?? 'Failing']}`,
-    plan,
+    `${workload.ref.kind} ${workload.ref.name} ${isAlone ? 'has one pod that ' : ''}${WHY[trial?.suspicion ?? 'Failing']}`,
+    planText(facts, isAlone),
     risk,
     unreadyActivity(facts) === 'Idle' &&
       !isServer(facts) &&

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import { minHealthy } from '../../../../../src/control/safety/guards/min-healthy.ts';
-import { having, policy, states } from '../valid-input.ts';
+import { having, policy, states, workload } from '../valid-input.ts';
 import { itJudges } from './expect-verdict.ts';
 
 /** Ready replicas in each state, of the desired ones. */
@@ -29,6 +29,27 @@ it.each([
   };
   expect(minHealthy.check({ ...input, plan }).kind).toBe(kind);
 });
+
+it.each([
+  ['Recreate', 'rollback', [3, 0, 3], /RollingUpdate/],
+  ['Recreate', 'rollback', [2, 0, 3], /RollingUpdate/],
+  ['Recreate', 'restart', [1, 0, 1], /RollingUpdate/],
+  ['RollingUpdate', 'restart', [1, 0, 1], /add replicas/],
+] as const)(
+  'advises what helps under %s with a %s through %j',
+  (strategy, action, ready, advice) => {
+    const rollout = { ...workload.rollout!, strategy };
+    const predicted = states(ready, ready[2]).map((each) => ({
+      ...each,
+      pods: each.pods.slice(0, ready[2]),
+    }));
+    const input = having({ workload: { ...workload, rollout }, predicted });
+    const plan = { ...input.plan, step: { ...input.plan.step, action } };
+    expect(minHealthy.check({ ...input, plan })).toMatchObject({
+      message: expect.stringMatching(advice),
+    });
+  },
+);
 
 describe('minHealthy', () => {
   itJudges(
