@@ -6,6 +6,7 @@ import { IS_BACKGROUND } from './test/runner/background.ts';
 import { CountReporter } from './test/runner/count-reporter.ts';
 import { LongestFirst } from './test/runner/longest-first.ts';
 import { ProgressReporter } from './test/runner/progress-reporter.ts';
+import { FEWER_COMPILATIONS } from './test/runner/v8-flags.ts';
 
 /** Deadlines are generous: the machines that run this are slow and shared. */
 const MINUTE = 60_000;
@@ -53,7 +54,9 @@ const WORKERS = IS_BACKGROUND ? 2 : 3;
 /** In the background a test may get almost no CPU until the tests with real programs have ended. */
 const timeoutMs = (minutes: number): number => (IS_BACKGROUND ? 60 : minutes) * MINUTE;
 
-const LARGE_YOUNG_HEAP = [
+/** Fewer collections and threads. Not for all tests, since some measure or limit memory. */
+const LARGE_HEAP = [
+  '--initial-old-space-size=768',
   '--min-semi-space-size=64',
   '--max-semi-space-size=128',
   '--single-threaded-gc',
@@ -96,8 +99,7 @@ export default defineConfig({
         hookTimeout: timeoutMs(minutes),
         maxWorkers: name in ALONE ? 1 : WORKERS,
         pool: 'forks',
-        // Fewer collections and threads. Not for all tests, since some measure or limit memory.
-        execArgv: IS_BACKGROUND ? LARGE_YOUNG_HEAP : [],
+        execArgv: [...FEWER_COMPILATIONS, ...(IS_BACKGROUND ? LARGE_HEAP : [])],
         isolate,
         server: { deps: { external: mocksModules ? [] : [LOADED_BY_NODE] } },
         // Those that draw values are among these.

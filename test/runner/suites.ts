@@ -66,7 +66,8 @@ export const suiteOf = (file: string): Suite => {
 const ON_VIRTUAL_CLOCK = [
   /^test\/contract\/(change|protocol|replication|scaling)\//,
   /^test\/contract\/(loop\/(?!notices\.)|quorum\/(?!etcd-access\.))/,
-  /^test\/contract\/(golden\.|soak\/(edge|episodes|oracles|rules|slow-leaks)\.)/,
+  /^test\/contract\/(golden\.|symptoms(-recorded)?\.|soak\/(?!gate\.))/,
+  /^test\/contract\/gitops\/(parents|revert|suspend|suspension-end)\./,
   /^test\/unit\/analysis\//,
 ];
 

@@ -4,8 +4,10 @@
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setFlagsFromString } from 'node:v8';
 import { Worker } from 'node:worker_threads';
 import { benchFlags } from '../bench/bench-flags.ts';
+import { FEWER_COMPILATIONS } from '../runner/v8-flags.ts';
 import type { Episode } from './episode.ts';
 import { examine, type Finding, failuresOf, shrink } from './examine.ts';
 import { oraclesFor } from './oracles/index.ts';
@@ -243,6 +245,7 @@ const chosen = (): AnyEpisode | null => {
   return flags.seed === undefined ? null : draw(numberOf('seed', 0));
 };
 
+for (const flag of FEWER_COMPILATIONS) setFlagsFromString(flag);
 const one = chosen();
 if (one === null && (flags.ui || flags.shrink)) {
   console.error('--ui and --shrink need one episode: add --seed or --episode');

@@ -209,9 +209,11 @@ export class RevertStage {
       this.afterWrite(request);
       return reply;
     };
+    const receivers = parseReceivers(
+      'receivers: [{ name: all, webhook: { url: "http://chat.test" } }]',
+    );
     const notifier = {
-      receivers: async () =>
-        parseReceivers('receivers: [{ name: all, webhook: { url: "http://chat.test" } }]'),
+      receivers: async () => receivers,
       post: async (message: unknown) => {
         this.messages.push(message);
         return { kind: 'taken', body: '' } as const;
