@@ -66,6 +66,7 @@ beforeAll(async () => {
     PATH: [bin, ...[kubectl, process.execPath].map(dirname), process.env['PATH']].join(':'),
     KUBECONFIG: cluster.kubeconfigPath,
     HOME: cluster.dir,
+    NODE_COMPILE_CACHE: join(cluster.dir, 'cli-cache'),
   };
   await apply(cluster, [namespaceObject(SHOP), namespaceObject(OPERATOR)]);
   const names = ['ask-first-5f2c9a7d10', 'ask-first-7e0b1c44aa'];

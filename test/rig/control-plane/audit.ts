@@ -3,17 +3,17 @@
 // sent it. It is written in blocking mode: a line is in the file before the client has its answer.
 import { readFile } from 'node:fs/promises';
 
-/** Records bodies of all writes and nothing of reads; JSON, which the API server reads as YAML. */
+const WRITES = ['create', 'update', 'patch', 'delete', 'deletecollection'];
+
+/** Records all writes, with bodies except the large ones of CRDs, and no reads; JSON, which the API server reads as YAML. */
 export const auditPolicy = JSON.stringify(
   {
     apiVersion: 'audit.k8s.io/v1',
     kind: 'Policy',
     omitStages: ['RequestReceived'],
     rules: [
-      {
-        level: 'RequestResponse',
-        verbs: ['create', 'update', 'patch', 'delete', 'deletecollection'],
-      },
+      { level: 'Metadata', verbs: WRITES, resources: [{ group: 'apiextensions.k8s.io' }] },
+      { level: 'RequestResponse', verbs: WRITES },
       { level: 'None' },
     ],
   },

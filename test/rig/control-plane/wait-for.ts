@@ -8,8 +8,8 @@ export type Check<Value> = () => Promise<Value | undefined | false> | Value | un
 /**
  * Polls until `check` returns a value other than undefined and false, and returns it. An error of
  * the check counts as "not yet". Throws after `deadlineMs`, naming the description and the last
- * error. Polls after 20 ms, then less and less often: five times a second, and after ten seconds every
- * 2 % of the time waited, but at least once a second. Polling would else take a tenth of a core for minutes.
+ * error. Polls after 20 ms, then less and less often: five times a second, and after four seconds every
+ * 5 % of the time waited, but at least once a second. Polling would else take a tenth of a core for minutes.
  */
 export const waitFor = async <Value>(
   description: string,
@@ -33,7 +33,7 @@ export const waitFor = async <Value>(
         cause: lastError,
       });
     }
-    await sleep(Math.max(pauseMs, Math.min(1_000, waitedMs / 50)));
+    await sleep(Math.max(pauseMs, Math.min(1_000, waitedMs / 20)));
     pauseMs = Math.min(200, pauseMs * 1.3);
   }
 };

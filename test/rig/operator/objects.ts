@@ -16,7 +16,9 @@ export const apply = async (
   cluster: Pick<ControlPlane, 'kubectl'>,
   objects: readonly unknown[],
 ): Promise<void> => {
-  const { code, stderr } = await cluster.kubectl(['apply', '--server-side', '-f', '-'], {
+  // The server refuses unknown fields anyway. To validate a List, kubectl would fetch the whole OpenAPI document.
+  const args = ['apply', '--server-side', '--validate=false', '-f', '-'];
+  const { code, stderr } = await cluster.kubectl(args, {
     input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }),
   });
   if (code !== 0) throw new Error(stderr);

@@ -5,6 +5,7 @@ import { createWriteStream } from 'node:fs';
 import { join } from 'node:path';
 import { MALLOC_ENV, NODE_FLAGS } from '../../../tools/image/operator-image.ts';
 import type { Watchdog } from '../control-plane/watchdog.ts';
+import { bundleOperator } from './bundle-operator.ts';
 
 const MAIN = join(import.meta.dirname, '../../../src/main.ts');
 
@@ -16,7 +17,7 @@ const PATIENT_LEASE = ['--lease-duration=120s', '--renew-deadline=100s', '--retr
 
 /** Configures one operator. */
 export interface OperatorProcessOptions {
-  /** File of the main thread; that of the source by default. */
+  /** File of the main thread; by default that of the bundle in a test run, else that of the source. */
   readonly main?: string;
   readonly kubeconfig: string;
   /** Namespace of its Lease. */
@@ -82,14 +83,14 @@ class RunningOperator implements OperatorProcess {
   isRunning: boolean = true;
 
   constructor({
-    main = MAIN,
+    main,
     kubeconfig,
     namespace,
     leaseName,
     args,
     logFile,
     watchdog,
-  }: OperatorProcessOptions) {
+  }: OperatorProcessOptions & { readonly main: string }) {
     const flags = [
       `--kubeconfig=${kubeconfig}`,
       `--namespace=${namespace}`,
@@ -175,13 +176,15 @@ class RunningOperator implements OperatorProcess {
 }
 
 /**
- * Starts an operator from source and resolves when it listens; it may not lead yet, and need not reach
+ * Starts an operator and resolves when it listens; it may not lead yet, and need not reach
  * the API server. @throws when it ends before, with the end of its log
  */
 export const startOperatorProcess = async (
   options: OperatorProcessOptions,
 ): Promise<OperatorProcess> => {
-  const operator = new RunningOperator(options);
+  const dir = process.env['HOMEOSTAT_TEST_BUNDLES'];
+  const main = options.main ?? (dir === undefined ? MAIN : await bundleOperator({ dir }));
+  const operator = new RunningOperator({ ...options, main });
   await operator.started;
   return operator;
 };
