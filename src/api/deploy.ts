@@ -40,6 +40,10 @@ export const deploySchema = z
     ).describe('The objects that it was seen to change, the suspects first.'),
     moreObjects: z.int32().min(1).optional().describe('How many more there are.'),
     migration: name.optional().describe('A Job that ran with it, and may have migrated data.'),
+    hasDependents: z
+      .boolean()
+      .optional()
+      .describe('Other workloads need what it has added, and `undo` warns of that.'),
     undo: manualStepSchema.optional().describe('How its own tool undoes it.'),
   })
   .describe('The deploy that made the suspect changes. Under GitOps, `source` has its commit.');

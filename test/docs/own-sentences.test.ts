@@ -36,11 +36,8 @@ const LEFT = {
   'control/incidents/text/action.ts': 2,
   'control/incidents/text/request.ts': 2,
   'control/incidents/text/words.ts': 2,
-  'control/healing/diagnose/changes/owner-command.ts': 2,
   // A clause is appended only once.
-  'control/healing/diagnose/changes/advice.ts': 1,
   'control/healing/diagnose/leaks/status.ts': 2,
-  'control/healing/diagnose/report/status.ts': 1,
   'control/incidents/text/response.ts': 1,
   // Timestamps are shown in the reader's time zone.
   'control/incidents/text/time.ts': 1,

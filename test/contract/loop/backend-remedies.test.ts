@@ -60,6 +60,15 @@ it('skips a client that someone has restarted in vain', async () => {
   expect(requests()).toEqual(['try-restart pooler Succeeded']);
 });
 
+it('restarts a named store although the failures were first counted after a restart of its client', async () => {
+  const { stage, stick, requests } = await recommended();
+  stage.restartPods();
+  await stage.run(10);
+  stick('db', NO_SLOTS);
+  await stage.run(240, () => stage.records.length > 0 && stage.action?.phase);
+  expect(requests()).toEqual(['try-restart db AwaitingApproval']);
+});
+
 it.each([
   [true, 'Succeeded', 'Better'],
   [false, 'Failed', 'NotBetter'],

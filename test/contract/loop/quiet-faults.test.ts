@@ -68,8 +68,8 @@ it('has the sample that shows a frozen database before it reports a client that 
   }
   await stage.run(5);
   const stoppedMs = stage.clock.wallMs();
-  cores['db'] = () => (stage.clock.wallMs() - stoppedMs < 30_000 ? 0.002 : 0);
-  await stage.run(100, () => diagnoses().some(Boolean));
+  cores['db'] = () => (stage.clock.wallMs() - stoppedMs < 50_000 ? 0.002 : 0);
+  await stage.run(130, () => diagnoses().some(Boolean));
   expect(diagnoses()).toMatchObject([{ check: 'Frozen', cause: { name: 'db' } }]);
 });
 

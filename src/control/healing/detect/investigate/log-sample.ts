@@ -6,6 +6,7 @@ import { type LoggedError, readLog } from '../../../../base/domain/logs/records.
 
 /** Of the most frequent errors, and again of the newest. */
 const MAX_ERRORS = 12;
+const RECENT_RECORDS = 20;
 /** The kubelet's default. */
 const ROTATION_BYTES = 10 * 2 ** 20;
 
@@ -34,6 +35,14 @@ export interface LogSample {
 const timeOf = (line = ''): UnixMs | undefined =>
   Date.parse(/^\d{4}-\d\d-\d\dT\S+/.exec(line)?.[0] ?? '') || undefined;
 
+/** Records of one kind may differ in a name, as refused logins do. The oldest may then be a usual one. */
+const typicalOf = (newestFirst: readonly LoggedError[]): LoggedError => {
+  const [commonest = []] = [
+    ...Map.groupBy(newestFirst.slice(0, RECENT_RECORDS), ({ quote }) => quote).values(),
+  ].sort((a, b) => b.length - a.length);
+  return (commonest.length > 1 ? commonest : newestFirst).at(-1) as LoggedError;
+};
+
 export const sampleOf = (log: string, { sinceMs }: LogRequest, nowMs: UnixMs): LogSample => {
   const isCut = Buffer.byteLength(log) >= LOG_PART.bytes;
   // A line that is cut may have lost what a secret is recognized by.
@@ -45,7 +54,7 @@ export const sampleOf = (log: string, { sinceMs }: LogRequest, nowMs: UnixMs): L
   const frequent = newestFirst.toSorted((a, b) => b.length - a.length).slice(0, MAX_ERRORS);
   const kept = newestFirst.filter((same, index) => index < MAX_ERRORS || frequent.includes(same));
   const errors = [...states.map((each) => [each]), ...kept.reverse()].map((same) => ({
-    ...(same.at(-1) as LoggedError),
+    ...typicalOf(same),
     times: same.map(({ atMs = lastMs }) => atMs).sort((a, b) => a - b),
   }));
   const isQuiet = !isCut && lines.length < LOG_PART.lines;

@@ -136,6 +136,13 @@ const doubtOf = (
   return diagnosis.release ? 'Release' : 'Place';
 };
 
+/** A probe that fails because of a backend needs no patch. */
+const isProbeSound = (decision: Decision | undefined, workloadUid: string): boolean =>
+  decision?.leads
+    ? failsSoundProbe(decision.leads)
+    : decision?.check === 'Change' &&
+      (decision.found?.suspects[0].party.workload?.uid ?? workloadUid) !== workloadUid;
+
 export const assess = (
   input: AssessmentInput,
   previous: Findings,
@@ -157,10 +164,9 @@ export const assess = (
         ? (known?.release?.verdict ?? weighing.fault.release)
         : undefined,
     weighing,
-    shortages:
-      findings.decision?.leads && failsSoundProbe(findings.decision.leads)
-        ? { ...shortages, reached: shortages.reached.filter(({ type }) => type !== 'Probe') }
-        : shortages,
+    shortages: isProbeSound(findings.decision, input.update.incident.spec.subject.workload.uid)
+      ? { ...shortages, reached: shortages.reached.filter(({ type }) => type !== 'Probe') }
+      : shortages,
   };
 };
 

@@ -30,8 +30,11 @@ export const LIKELY = 0.7;
 export const ONLY_LOGS = 'only logs show it';
 /** Pods that are this much older than the onset have shown that their probe fits. */
 export const SOUND_MS = 120_000;
-/** After the onset: when two samples of CPU time are expected, and when they are no longer waited for. */
-const CPU_DUE_MS = { from: 50_000, until: 90_000 } as const;
+/**
+ * After the onset: when two samples of CPU time are expected, and when they are no longer waited for. The onset is the
+ * start of a scrape, so the fault may have begun later, and a sample takes up to a minute to arrive.
+ */
+const CPU_DUE_MS = { from: 70_000, until: 120_000 } as const;
 /** Errors a minute. Probes and monitors leave some in every pod, so the sum alone would grow with the replicas. */
 const OFTEN = { inOnePod: 12, inAll: 20 } as const;
 

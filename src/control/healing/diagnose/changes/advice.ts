@@ -18,7 +18,6 @@ import { deployOf } from './deploy.ts';
 import { afterMigration, undoStep } from './owner-command.ts';
 import type { Weighing } from './weighing.ts';
 
-const BREAKS = 'first check that this breaks no other workload: ';
 const MAX_PURPOSE = 1_024;
 
 const withKubectl = (subject: string, text: string, command: string | undefined): Advice => ({
@@ -143,10 +142,10 @@ export const withDependents = (
   const step = forwardStep(dependents);
   if (!diagnosis || !step || state === 'Resolved') return report;
   const warned = (own: ManualStep): ManualStep =>
-    own.command === deploy?.undo?.command && !own.purpose.startsWith(BREAKS)
+    own.command === deploy?.undo?.command
       ? {
           ...own,
-          purpose: `${BREAKS}${dependentsText(dependents)}. Then ${own.purpose}`.slice(
+          purpose: `first check that this breaks no other workload: ${dependentsText(dependents)}. Then ${own.purpose}`.slice(
             0,
             MAX_PURPOSE,
           ),
@@ -159,7 +158,10 @@ export const withDependents = (
       ...adviceFields({ type: 'NotAlone', text: step.purpose, command: step.command }),
     },
     ...(report.manualStep && { manualStep: warned(report.manualStep) }),
-    ...(deploy?.undo && { deploy: { ...deploy, undo: warned(deploy.undo) } }),
+    ...(deploy?.undo &&
+      !deploy.hasDependents && {
+        deploy: { ...deploy, hasDependents: true, undo: warned(deploy.undo) },
+      }),
   };
 };
 

@@ -34,10 +34,7 @@ export const undoStep = (
           'return to the last good revision, which `helm history` lists',
           `helm rollback ${name} REVISION -n ${namespace}`,
         )
-      : step(
-          'undo the whole upgrade with Helm; if the previous revision is bad too, add the number of a good one from `helm history`',
-          `helm rollback ${name} -n ${namespace}`,
-        );
+      : step('undo the whole upgrade with Helm', `helm rollback ${name} -n ${namespace}`);
   return kind === 'Application'
     ? step(
         'revert the whole commit in Git, then have Argo CD apply that',
@@ -56,10 +53,7 @@ export const withRestart = (
 ): ManualStep | undefined => {
   const has = (wanted: ChangeKind): boolean => changes.some(({ kind }) => kind === wanted);
   return own && has('ConfigMap') && !has('Template')
-    ? {
-        ...own,
-        purpose: own.purpose.replace(/;|$/, ', then restart the pods that read its ConfigMaps$&'),
-      }
+    ? { ...own, purpose: `${own.purpose}, then restart the pods that read its ConfigMaps` }
     : own;
 };
 
@@ -79,7 +73,7 @@ export const ownerStep = (
 export const undoWhole = (own: ManualStep | undefined): string =>
   own === undefined
     ? 'deploy the whole previous version'
-    : `${own.purpose.split(';')[0]}: \`${own.command}\``;
+    : `${own.purpose}: \`${own.command}\``;
 
 /** The owner's command, for after a migration. @param what ran it */
 export const afterMigration = (

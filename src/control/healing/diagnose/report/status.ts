@@ -174,13 +174,15 @@ const withoutSymptom = (input: FaultCaseInput): Standing => {
 };
 
 /** The evidence of a fault fades as it ends. An Incident that keeps its diagnosis keeps its reason too. */
+const keepsReason = ({ reason, foldedInto }: Partial<IncidentStatus> = {}): boolean =>
+  reason === 'NoRemedy' || (reason === 'Inhibited' && foldedInto === undefined);
+
 const inDoubt = (
   { incident, disturbance }: FaultCase,
   shown: IncidentDiagnosis | null,
 ): Standing => {
-  const { reason, message = '', foldedInto } = incident?.status ?? {};
-  if (reason === 'NoRemedy' || (reason === 'Inhibited' && foldedInto === undefined))
-    return open(reason, message);
+  const { reason, message = '' } = incident?.status ?? {};
+  if (reason && keepsReason(incident?.status)) return open(reason, message);
   return open(
     'NotConfident',
     shown?.doubt === undefined
@@ -377,7 +379,7 @@ const withMistake = (
       ? 'deploy it again'
       : `run: ${undoCommand}`;
   const admission = `; the rollback did not help, so the release was not the cause. To bring it back, ${advice}`;
-  return message.replace(admission, '').slice(0, MAX_MESSAGE - admission.length) + admission;
+  return message.slice(0, MAX_MESSAGE - admission.length) + admission;
 };
 
 /** An escalation lasts until the fault is over. That of an overdue suspension is ended by the suspension controller. */
@@ -412,7 +414,8 @@ const countsOf = (input: FaultCaseInput, isWrittenAnyway: boolean) => {
 /** A message in which only the numbers change is not worth a write. */
 const messageOf = (standing: Standing, { incident, found, actions }: FaultCaseInput): string => {
   const { state, reason, message: stored = '' } = incident.status ?? {};
-  if (isGivenUp(incident.status) && standing.state === state) return stored;
+  const isKept = keepsReason(incident.status) && standing.message === stored;
+  if (isKept || (isGivenUp(incident.status) && standing.state === state)) return stored;
   const message = withMistake(
     standing.message,
     needlessRollback(actions, found),

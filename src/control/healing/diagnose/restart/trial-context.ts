@@ -13,7 +13,7 @@ import { healableIn, type WatchedPolicy } from '../../../../kubernetes/cache/tar
 import { isTrial, summarise } from '../../../../kubernetes/objects/healing-action.ts';
 import { isLiving } from '../../../gather/population.ts';
 import { type AssessedCase, suspectRows } from '../assessment/assessment.ts';
-import type { Decision } from '../causes/checks.ts';
+import { type Decision, isOfLead } from '../causes/checks.ts';
 import { isFinding, workloadUidOf } from '../faults/cases.ts';
 import type { Shortages } from '../limits/shortage.ts';
 
@@ -96,15 +96,28 @@ const followsOnset = (
     .filter(isRestartOnly)
     .some(({ atMs }) => atMs > Math.min(...symptoms.map(beganAtMs)));
 
+/** A restart loads new credentials, but explains no other error of a backend. */
+const isOfBackend = (decision: Decision | undefined, { workload }: TrialSubject): boolean => {
+  const { party, errorClass } = decision?.found?.suspects[0] ?? {};
+  return (
+    isOfLead(decision?.check) &&
+    party?.workload?.uid !== workload.ref.uid &&
+    errorClass !== 'LoginRefused' &&
+    errorClass !== 'CertificateExpired'
+  );
+};
+
 const isOfChange = (
   state: ClusterState,
-  { assessment: { suspects, releaseVerdict, shortages } }: AssessedCase,
+  { assessment: { suspects, releaseVerdict, shortages, decision } }: AssessedCase,
   subject: TrialSubject,
   { cause, symptoms }: { cause: Suspect | undefined; symptoms: readonly Evidence[] },
 ): boolean => {
   if (cause?.flag !== undefined) return true;
   const strong = suspects.filter(isStrong);
-  if (shortages.shortage?.resource === 'memory' && wasOnlyRestarted(state, subject))
+  const hasOtherReason =
+    shortages.shortage?.resource === 'memory' || isOfBackend(decision, subject);
+  if (hasOtherReason && wasOnlyRestarted(state, subject))
     return strong.some(({ change }) => !isRestartOnly(change));
   if (followsOnset(state, subject, symptoms)) return strong.length > 0;
   const looksLikeRelease =

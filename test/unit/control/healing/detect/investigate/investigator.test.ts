@@ -49,6 +49,12 @@ describe('errors', () => {
     expect(await again.clues('Error')).toHaveLength(1);
   });
 
+  it('are quoted as they read now, and not as their usual form does', async () => {
+    const refused = (user: string) => `ERROR Access denied for user '${user}'@'10.0.0.1'`;
+    const own = shop().log('web-0', [refused('monitor'), -600, 20], [refused('shop'), 0]);
+    expect(await own.clues('Error')).toMatchObject([{ quote: expect.stringContaining("'shop'") }]);
+  });
+
   it('are usual also if the log was rotated minutes ago', async () => {
     expect(await shop().log('web-0', [NOISE, -180, 5]).clues('Error')).toEqual([]);
   });
