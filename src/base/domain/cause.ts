@@ -25,6 +25,7 @@ export const isCauseIn = ({ party }: Cause, workloadUid: string): boolean =>
 
 /** What each check has found if it decides the cause, in the order in which they run. */
 export const CAUSE_CHECKS = {
+  Recreated: 'the telemetry points to a workload that has since been created again',
   ProxyPassesOn: 'a proxy passes on failures that it cannot attribute to a backend',
   VolumeFull: "the kubelet's metrics show a full volume",
   Overload:

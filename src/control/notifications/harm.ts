@@ -18,6 +18,8 @@ const UNDECIDED: readonly (string | undefined)[] = [
   'StaleData',
   'FactMissing',
 ];
+/** An autoscaler may yet respond to an overload, and a backend that has restarted is already back. */
+const MAY_END: readonly (string | undefined)[] = ['Overload', 'BackendRestarted'];
 
 export interface Harm {
   readonly level: ImpactLevel;
@@ -30,14 +32,12 @@ export interface Harm {
 }
 
 const isUnattended = (incident: Incident | Violation, nowMs: UnixMs): boolean => {
-  const { state, reason = 'Detected' } = incident.status ?? {};
+  const { state, reason = 'Detected', diagnosis } = incident.status ?? {};
   const ageMs = nowMs - occurredAtMs(incident);
   if (isEscalated(incident) || 'objectRef' in incident.spec) return true;
   if (state === 'Mitigating' || reason === 'Detected' || reason === 'Overloaded')
     return ageMs >= PATIENCE_MS.acting;
-  // An autoscaler may yet respond to an overload.
-  const isUndecided =
-    UNDECIDED.includes(reason) || incident.status?.diagnosis?.check === 'Overload';
+  const isUndecided = UNDECIDED.includes(reason) || MAY_END.includes(diagnosis?.check);
   return !isUndecided || ageMs >= PATIENCE_MS.undecided;
 };
 

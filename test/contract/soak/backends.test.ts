@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Episodes of `npm run soak -- --backends`, and planted bugs for its oracles.
 import { expect, it } from 'vitest';
-import { backendEpisode } from '../../soak/backends/draw.ts';
+import { backendEpisode, drawBackends } from '../../soak/backends/draw.ts';
 import { badReplica, stuckStore } from '../../soak/backends/events.ts';
 import { BACKEND_ORACLES } from '../../soak/backends/oracles.ts';
 import type { Json } from '../../soak/cluster/objects.ts';
@@ -36,4 +36,20 @@ it('restarts the stuck store of an application that redirects instead of failing
     status: { phase: 'Verifying' },
   });
   expect(recorder.incidents.at(-1)?.object.status?.problems).toMatchObject([{ state: 'Clear' }]);
+});
+
+it("undoes a store's deploy that came late in the scrape which first shows the failures", async () => {
+  const { recorder } = await play({ ...drawBackends(22), seconds: 480 });
+  expect(recorder.records.at(-1)?.object.spec).toMatchObject({
+    workload: { name: 'db' },
+    action: { revert: {} },
+  });
+});
+
+it('pages nobody for the restart of a store that is already back', async () => {
+  const episode = { ...drawBackends(24), seconds: 440 };
+  const run: Json = { episode, unattended: { outages: () => [] }, ...(await play(episode)) };
+  const oracle = BACKEND_ORACLES.find(({ name }) => name === 'No false page')!;
+  expect(run.recorder.incidents.at(-1).object.status.diagnosis.check).toBe('BackendRestarted');
+  expect(oracle.check(run).filter(({ result }) => result === 'failed')).toEqual([]);
 });

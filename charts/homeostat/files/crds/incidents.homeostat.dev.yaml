@@ -1634,6 +1634,9 @@ spec:
                       type: string
                       maxLength: 253
                       description: A Job that ran with it, and may have migrated data.
+                    hasDependents:
+                      type: boolean
+                      description: Other workloads need what it has added, and `undo` warns of that.
                     undo:
                       type: object
                       properties:

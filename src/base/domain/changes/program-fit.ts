@@ -137,10 +137,11 @@ export const mayChangeResponses = (asked: Question): boolean => {
     (each) => isOwnTemplate(each) && each.change.atMs > change.atMs + DEPLOY_MS.usual,
   );
   const isUntraced = isUntracedBackend(asked);
-  // A single pod stops before the next one starts, so its callers fail from then on.
+  // A single pod stops before the next one starts, so its callers fail from then on. In counts of requests, that
+  // shows from the start of the scrape.
   const beganInRollout =
     isUntraced &&
-    change.atMs <= fault.onsetMs + AFTER_MS.steps &&
+    change.atMs <= fault.onsetMs + (fault.isOnsetExact ? AFTER_MS.steps : AFTER_MS.reported) &&
     fault.onsetMs <= servingMs &&
     servingMs < Infinity;
   return (

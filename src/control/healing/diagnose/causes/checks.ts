@@ -45,6 +45,7 @@ import {
   overload,
   podsMissing,
   proxyPassesOn,
+  recreated,
   settingsUnread,
   volumeFull,
 } from './measured.ts';
@@ -84,6 +85,7 @@ type Step<Facts extends unknown[]> = Partial<
 
 const CHECKS = {
   // Up to `backends`, the result groups the symptoms and is what an action needs.
+  identity: { Recreated: recreated },
   measured: {
     ProxyPassesOn: proxyPassesOn,
     VolumeFull: volumeFull,
@@ -128,6 +130,9 @@ const firstOf = <Facts extends unknown[]>(
 
 export const isOfBackend = (check = ''): boolean => check in CHECKS.backends;
 export const isOfLead = (check = ''): boolean => check in CHECKS.leads && check !== 'NotKnown';
+
+export const checkIdentity = (ranked: Disturbance, facts: Measured): Checked =>
+  firstOf(CHECKS.identity, ranked, facts) ?? ranked;
 
 export const checkMeasured = (ranked: Disturbance, facts: Measured): Checked => {
   const found = firstOf(CHECKS.measured, ranked, facts) ?? ranked;

@@ -17,9 +17,9 @@ import type { ChangeTracker } from '../changes/tracker.ts';
 import type { Fault } from '../faults/cases.ts';
 import { isNodeLoss, isOutage } from '../faults/outages.ts';
 import type { LimitFinder } from '../limits/finder.ts';
-import { checkMeasured, checkSlowness } from './checks.ts';
+import { checkIdentity, checkMeasured, checkSlowness } from './checks.ts';
 import type { Measured } from './measured.ts';
-import { causeFor, causeIn, type Ranking, separated, withSuccessor } from './ranking.ts';
+import { causeFor, causeIn, type Ranking, separated } from './ranking.ts';
 import { SharedCauses } from './shared-causes.ts';
 import { declaredBackendsOf, NO_CLUES, type Surroundings } from './surroundings.ts';
 
@@ -122,9 +122,7 @@ export class CauseFinder {
 
   #checked(ranked: readonly Disturbance[]): readonly Disturbance[] {
     return ranked
-      .flatMap((each) =>
-        separated(withSuccessor(each, this.#ports.state), this.#firing, this.around),
-      )
+      .flatMap((each) => separated(checkIdentity(each, this.#measured), this.#firing, this.around))
       .map((each) => checkMeasured(each, this.#measured));
   }
 }

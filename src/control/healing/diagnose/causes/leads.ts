@@ -92,7 +92,11 @@ export const tellingError = (
 ): ErrorClue | undefined => {
   const own = cluesAt(errors, 'Error', workload);
   const most = Math.max(...own.map(({ count }) => count));
-  const frequent = own.filter(({ count, source }) => source !== 'Log' || 5 * count >= most);
+  // A usual error may seem to have risen by chance.
+  const frequent = own.filter(
+    ({ count, source, perMinute }) =>
+      source !== 'Log' || (perMinute.before ? 2 : 5) * count >= most,
+  );
   const first = frequent.find((each) => rankOf(each) < Infinity);
   if (first === undefined || first.source === 'Crash') return first ?? frequent[0];
   return frequent

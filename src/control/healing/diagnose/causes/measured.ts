@@ -14,6 +14,20 @@ export interface Measured {
 
 type Check = (found: Disturbance, facts: Measured) => Disturbance | undefined;
 
+/** The analysis knows a callee by the pods that last answered, which belong to the predecessor of a recreated workload. */
+export const recreated: Check = (found, { state }) => {
+  const [{ party }] = found.suspects;
+  const known = party.workload;
+  const workload =
+    known &&
+    state
+      .workloads(known.namespace)
+      .find(({ ref }) => ref.kind === known.kind && ref.name === known.name)?.ref;
+  return !workload || workload.uid === known?.uid
+    ? undefined
+    : withFirst(found, { party: { ...party, workload } });
+};
+
 /** The fault stays, because nothing else may report it. */
 export const proxyPassesOn: Check = (found) => {
   if (found.passedOn === undefined) return undefined;

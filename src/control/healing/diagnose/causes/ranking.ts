@@ -14,26 +14,9 @@ import {
 import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence.ts';
 import type { Party } from '../../../../base/domain/fault.ts';
 import type { Plan } from '../../../../base/domain/healing.ts';
-import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { unloggedErrorsIn } from '../changes/fault.ts';
 import { isOfFailures } from '../faults/cases.ts';
 import { areLinked, type Surroundings } from './surroundings.ts';
-/** The analysis knows a callee by the pods that last answered, which belong to the predecessor of a recreated workload. */
-export const withSuccessor = (
-  found: Disturbance,
-  state: Pick<ClusterState, 'workloads'>,
-): Disturbance => {
-  const [first, ...others] = found.suspects;
-  const known = first.party.workload;
-  const workload =
-    known &&
-    state
-      .workloads(known.namespace)
-      .find(({ ref }) => ref.kind === known.kind && ref.name === known.name)?.ref;
-  return !workload || workload.uid === known?.uid
-    ? found
-    : { ...found, suspects: [{ ...first, party: { ...first.party, workload } }, ...others] };
-};
 
 const uidOf = ({ party }: { readonly party: Party }): string => party.workload?.uid ?? '';
 

@@ -145,10 +145,11 @@ export const withDependents = (
     own.command === deploy?.undo?.command
       ? {
           ...own,
-          purpose: `first check that this breaks no other workload: ${dependentsText(dependents)}. Then ${own.purpose}`.slice(
-            0,
-            MAX_PURPOSE,
-          ),
+          purpose:
+            `first check that this breaks no other workload: ${dependentsText(dependents)}. Then ${own.purpose}`.slice(
+              0,
+              MAX_PURPOSE,
+            ),
         }
       : own;
   return {

@@ -71,9 +71,7 @@ export const ownerStep = (
 
 /** The end of a refusal, for Events and HealingActions, which have no manual step. */
 export const undoWhole = (own: ManualStep | undefined): string =>
-  own === undefined
-    ? 'deploy the whole previous version'
-    : `${own.purpose}: \`${own.command}\``;
+  own === undefined ? 'deploy the whole previous version' : `${own.purpose}: \`${own.command}\``;
 
 /** The owner's command, for after a migration. @param what ran it */
 export const afterMigration = (
