@@ -55,6 +55,8 @@ export class Overloads {
       : highest('arriving', onsetMs - 4 * MINUTE_MS, onsetMs - MINUTE_MS, MINUTE_MS);
     const now = highest('arriving', Math.max(onsetMs, nowMs - RECENT_MS), nowMs, STEP_MS);
     if (before === 0 || now < Math.max(LEAST_PER_SECOND, RISE.arriving * before)) return {};
+    // The first, partial minute of a new route is no baseline.
+    if (!isKnown && ratesIn(onsetMs - 4 * MINUTE_MS, 2 * MINUTE_MS).arriving === 0) return {};
     // Errors without a wait are not those of a queue.
     if (kind === 'Code' && ratesIn(onsetMs, nowMs - onsetMs).failsAtOnce) return {};
     const completed = highest('completed', onsetMs - STEP_MS, onsetMs + 2 * MINUTE_MS, STEP_MS);

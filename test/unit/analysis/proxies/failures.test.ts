@@ -79,11 +79,12 @@ it('counts the 503 of a pod that has passed its readiness probe, also behind Env
 });
 
 it.each([
-  ['an overload', { requests: 70, seconds: 10 }, 499, 25, { before: 2, now: 14 }],
-  ['a hang whose clients retry', { requests: 70, seconds: 10 }, 499, 5, undefined],
-  ['errors during a peak', { requests: 70 }, 500, 25, undefined],
-])('compares the rates of %s', (_, load, status, completed, overload) => {
-  const { engine, nowMs } = Object.assign(edgeWith(['metrics']).run(180), load).run(
+  ['an overload', 180, { requests: 70, seconds: 10 }, 499, 25, { before: 2, now: 14 }],
+  ['a hang whose clients retry', 180, { requests: 70, seconds: 10 }, 499, 5, undefined],
+  ['errors during a peak', 180, { requests: 70 }, 500, 25, undefined],
+  ['a hang on a new route', 80, { seconds: 10 }, 499, 0, undefined],
+])('compares the rates of %s', (_, ageS, load, status, completed, overload) => {
+  const { engine, nowMs } = Object.assign(new Edge(['metrics']).run(ageS), load).run(
     60,
     (each, index) => each === 'a' && index >= completed && { status },
   );

@@ -221,7 +221,8 @@ const isReasonOpen = (fault: Fault, { weighing, verdict }: Weighed): boolean => 
   const { disturbance } = fault;
   if (fault.symptoms.every(({ outage }) => outage?.isUnexplained)) return true;
   if (hasOwnReason(fault)) return false;
-  if (weighing?.isOnlyRestarted && !weighing.conclusion.cause) return true;
+  const isOnlyRestarted = weighing?.isOnlyRestarted || verdict?.check === 'SameContainers';
+  if (isOnlyRestarted && !weighing?.conclusion.cause) return true;
   if (disturbance === null || isWithoutReason(disturbance.suspects[0].kind)) return true;
   if (disturbance.suspects[0].isSlightDelay && !isOfChange(disturbance.suspects[0].kind))
     return fault.symptoms.some(isOfFailures);

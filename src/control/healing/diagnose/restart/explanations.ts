@@ -149,10 +149,11 @@ const hasFailingCallee: Test = (input) =>
 const lacksLead: Test = (input, lead) => {
   const { disturbance, decision, symptoms, pods } = input;
   const place = decision?.found?.suspects[0].party.workload;
-  if (
-    (isOfLead(decision?.check) && place?.uid === lead.subject.workload.ref.uid) ||
-    decision?.leads?.own?.classes.some((each) => OF_STATE.includes(each))
-  )
+  const isOfProcess =
+    isOfLead(decision?.check) &&
+    decision?.check !== 'NoSpace' &&
+    place?.uid === lead.subject.workload.ref.uid;
+  if (isOfProcess || decision?.leads?.own?.classes.some((each) => OF_STATE.includes(each)))
     return false;
   const { probability = 1, kind, podUid } = disturbance?.suspects[0] ?? {};
   const mayNotBeReached = disturbance === null && symptoms.every(isRefusedToCallers);

@@ -124,7 +124,8 @@ const checked = (input: Input, lead: Omit<Lead, 'proposal'>, proposals: Proposal
   const [errorClass] = error?.classes ?? [];
   // One log does not withhold the restart, but the approver should know of it.
   const isDoubtful =
-    error && originOf(error) === 'Server' && !OF_STATE.some((each) => each === errorClass);
+    input.decision?.check === 'NoSpace' ||
+    (error && originOf(error) === 'Server' && !OF_STATE.some((each) => each === errorClass));
   return proposals.map((proposal) => ({
     ...proposal,
     ...(isDoubtful && { errorClass }),

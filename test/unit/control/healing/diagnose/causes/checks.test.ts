@@ -198,3 +198,25 @@ it('names and documents every check', () => {
     expect.stringContaining(RESTART_CHECKS.NoLead[1]),
   ]);
 });
+
+it.each([
+  ['SameContainers', 'OwnError'],
+  ['NotCompared', 'Release'],
+])('follows a log beside a release with the verdict %s', (check, expected) => {
+  const cause = { kind: 'Rollout', release: { template: 'b' } } as Partial<Suspect>;
+  const decision = decide(
+    'shop',
+    { symptoms: [failing('web')], disturbance: disturbanceAt([partyOf('web')], cause, 500_000) },
+    {
+      around: aroundWith([logs('web', 'write /data/a: no space left on device')]),
+      verdict: { verdict: 'Suspect', check, text: 'it may be the release' } as never,
+    },
+  );
+  expect(decision.check).toBe(expected);
+});
+
+it('prefers a new error to a usual one that has risen less', () => {
+  const usual = { count: 12, perMinute: { before: 1, after: 5 } };
+  const errors = [logs('web', 'it broke'), logs('web', 'no such file or directory', usual)];
+  expect(decided(errors).check).toBe('NotKnown');
+});
