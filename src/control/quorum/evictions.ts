@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { groupCharge, maybeSent, type QuorumGroupStatus } from '../../api/quorum-group.ts';
 import type { MemberChangeRecord } from '../../api/replication.ts';
 import type { Fact } from '../../base/domain/fact.ts';
@@ -12,6 +13,7 @@ import { ChangeReporter } from '../change/reporter.ts';
 import { gatherWatchedInvariantInputs } from '../gather/invariants.ts';
 import type { DryRunResult } from '../safety/change-facts.ts';
 import { readSurvival } from './adapters/etcd/survival.ts';
+import { staleProbe } from './deadline.ts';
 import { proposeEviction } from './decide/eviction.ts';
 import {
   type EvictionFacts,
@@ -26,8 +28,6 @@ import { blocked, type GroupRecord, withEntry } from './record.ts';
 
 /** Nothing is sent on an older probe. */
 const SEND_MS = 3_000;
-
-const STALE: Why = { reason: 'StaleData', message: 'the last probe of the group is too old' };
 
 /** Carries out `steer.evictIsolated`. An eviction is recorded first, names the UID of its pod, and is never sent again. */
 export class MemberEvictions {
@@ -100,7 +100,7 @@ export class MemberEvictions {
     if (admitted.kind === 'refused') return blocked({ ...status, approval }, admitted.refusal);
     if (!admitted.result || !maybeSent(entry)) return null;
     const sent = await send(ports, change, {
-      confirm: () => (ports.clock.monoMs() - view.probedMs <= SEND_MS ? null : STALE),
+      confirm: () => staleProbe(ports.clock, view, SEND_MS),
       send: () => ports.cluster.send(request(false)),
     });
     const refusal =

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { groupCharge, maybeSent, type QuorumGroupStatus } from '../../api/quorum-group.ts';
 import type { MemberChangeRecord } from '../../api/replication.ts';
 import type { PodFacts } from '../../base/domain/healing.ts';
@@ -7,6 +8,7 @@ import { atStakeFor, disputeIn } from '../../theory/replication/at-stake.ts';
 import { requestApproval } from '../change/approval/request.ts';
 import { admit, type Change, send } from '../change/pipeline.ts';
 import { ChangeReporter } from '../change/reporter.ts';
+import { staleProbe } from './deadline.ts';
 import { settledEviction } from './decide/eviction.ts';
 import {
   MEMBER_ACTIONS,
@@ -38,8 +40,6 @@ const RETRY_MS = 5_000;
 
 /** The pause between two disconnections. A proxy that only checks the role sends some clients back each time. */
 const REPEAT_MS = 5_000;
-
-const STALE: Why = { reason: 'StaleData', message: 'the last probe of the group is too old' };
 
 const CALLS = {
   Fence: 'fence',
@@ -170,7 +170,7 @@ export class MemberChanges {
     const { clock } = this.#ports;
     const { action } = change.facts;
     const sent = await send(this.#ports, change, {
-      confirm: () => (clock.monoMs() - view.probedMs <= SEND_MS ? null : STALE),
+      confirm: () => staleProbe(clock, view, SEND_MS),
       send: () => this.#members.changeMember(claim, CALLS[action], member, signal),
     });
     if (action === 'Disconnect') this.#repeatMs = clock.monoMs() + REPEAT_MS;

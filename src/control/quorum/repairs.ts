@@ -17,6 +17,7 @@ import { firstRefusal } from '../safety/guard-table.ts';
 import { readSite } from './adapters/etcd/site.ts';
 import { requestsOf } from './adapters/etcd/site-requests.ts';
 import type { GroupClaim } from './claims.ts';
+import { STALE } from './deadline.ts';
 import { forStep, groupChangeFacts } from './decide/facts.ts';
 import { type RepairFacts, repairActions, repairSettingsOf } from './decide/repair/guards.ts';
 import {
@@ -47,7 +48,6 @@ const GAP_MS = 10_000;
 /** A request outlasts a gap in the evidence for so long. A new one would refuse the command that approvers were sent. */
 const UNCONFIRMED_MS = 2 * 60_000;
 
-const STALE: Why = { reason: 'StaleData', message: 'the last probe of the group is too old' };
 const NOT_READ = unknown('the InvariantSpecs have not been read');
 
 const UNWATCHED: Why = {

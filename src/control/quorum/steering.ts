@@ -18,6 +18,7 @@ import { admit, type Change, send } from '../change/pipeline.ts';
 import { ChangeReporter } from '../change/reporter.ts';
 import { gatherWatchedInvariantInputs } from '../gather/invariants.ts';
 import type { DryRunResult } from '../safety/change-facts.ts';
+import { staleProbe } from './deadline.ts';
 import type { GroupFacts } from './decide/facts.ts';
 import {
   type ClientService,
@@ -42,8 +43,6 @@ import {
 
 /** Nothing is sent on an older probe. */
 const SEND_MS = 5_000;
-
-const STALE: Why = { reason: 'StaleData', message: 'the last probe of the group is too old' };
 
 const ended = (
   entry: Withdrawal,
@@ -277,7 +276,7 @@ export class ClientSteering {
     }
     if (!admitted.result || !maybeSent(entry)) return;
     const sent = await send(ports, change, {
-      confirm: () => (ports.clock.monoMs() - view.probedMs <= SEND_MS ? null : STALE),
+      confirm: () => staleProbe(ports.clock, view, SEND_MS),
       send: () => ports.cluster.send(withdrawing(pod)),
     });
     if (sent.kind === 'refused') await write(ended(entry, 'NotDone', sent.refusal.message, facts));

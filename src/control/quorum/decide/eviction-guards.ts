@@ -10,12 +10,11 @@ import { blockingAnnotation } from '../../safety/guards/others-wishes.ts';
 import {
   dryRunRefusedAs,
   explicitBudgets,
-  invariantRefusals,
   runningHealingAction,
 } from '../../safety/shared-rules.ts';
 import { GROUP_EXEMPTIONS } from './exemptions.ts';
 import type { GroupChangeFacts } from './facts.ts';
-import { widespread } from './group-rules.ts';
+import { brokenInvariant, widespread } from './group-rules.ts';
 
 /** From the end of the last partition, so that a link that flaps restarts no member again and again. */
 const COOLDOWN_MS = 300_000;
@@ -85,17 +84,8 @@ const managed = ({ pod, managedBy }: EvictionFacts): Why | null =>
         message: `${pod.name} is not evicted, because ${managedBy} manages the members`,
       };
 
-const brokenInvariant = (facts: EvictionFacts): Why | null => {
-  const { pods, workload } = facts.group;
-  const during = pods.map((each) =>
-    each.uid === facts.pod.uid ? { ...each, ready: false } : each,
-  );
-  const states = [pods, during].map((each) => ({
-    pods: each,
-    desiredReplicas: workload.desiredReplicas,
-  }));
-  return invariantRefusals(facts, facts.invariantInputs, states)[0] ?? null;
-};
+const brokenWithoutPod = (facts: EvictionFacts): Why | null =>
+  brokenInvariant(facts, (pod) => (pod.uid === facts.pod.uid ? { ...pod, ready: false } : pod));
 
 /** The eviction, as the pipeline knows it. */
 export const evictIsolatedAction: GuardedAction<EvictionFacts, Why> = {
@@ -139,7 +129,7 @@ export const evictIsolatedAction: GuardedAction<EvictionFacts, Why> = {
       check: (facts) => managed(facts) ?? facts.survival,
     },
     conflict: 'applies',
-    invariants: { applies: 'Evaluated with the pod not Ready.', check: brokenInvariant },
+    invariants: { applies: 'Evaluated with the pod not Ready.', check: brokenWithoutPod },
     quorum: {
       exempt:
         'because it is for a group that is not Healthy, and the member has no part in its majority',

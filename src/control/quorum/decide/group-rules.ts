@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Rules that several actions on a group have in common. */
+import type { Fact } from '../../../base/domain/fact.ts';
+import type { PodFacts } from '../../../base/domain/healing.ts';
 import type { Why } from '../../../base/domain/reasons/controllers.ts';
+import type { InvariantInputs } from '../../safety/gathered-facts.ts';
+import { invariantRefusals } from '../../safety/shared-rules.ts';
 import type { GroupChangeFacts } from './facts.ts';
 
 /** Where several groups suffer, the network is at fault and no member. */
@@ -11,6 +15,19 @@ export const widespread = ({ group: { alsoPartitioned } }: GroupChangeFacts): Wh
         reason: 'StormActive',
         message: `other groups are partitioned too: ${alsoPartitioned.join(', ')}`,
       };
+
+/** Evaluates the invariants on the pods as they are, and as a change leaves each of them. */
+export const brokenInvariant = (
+  facts: GroupChangeFacts & { readonly invariantInputs: Fact<InvariantInputs> },
+  changed: (pod: PodFacts) => PodFacts,
+): Why | null => {
+  const { pods, workload } = facts.group;
+  const states = [pods, pods.map(changed)].map((each) => ({
+    pods: each,
+    desiredReplicas: workload.desiredReplicas,
+  }));
+  return invariantRefusals(facts, facts.invariantInputs, states)[0] ?? null;
+};
 
 /** Nothing is done against the database's own failover. */
 export const databaseBusy = ({ view }: GroupChangeFacts): Why | null => {

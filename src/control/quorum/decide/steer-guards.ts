@@ -10,10 +10,10 @@ import type { Why } from '../../../base/domain/reasons/controllers.ts';
 import { quorumOf, votersIn } from '../../../theory/quorum/classify.ts';
 import type { InvariantInputs } from '../../safety/gathered-facts.ts';
 import type { GuardedAction } from '../../safety/guard-table.ts';
-import { dryRunRefusedAs, explicitBudgets, invariantRefusals } from '../../safety/shared-rules.ts';
+import { dryRunRefusedAs, explicitBudgets } from '../../safety/shared-rules.ts';
 import { GROUP_EXEMPTIONS } from './exemptions.ts';
 import type { GroupChangeFacts } from './facts.ts';
-import { databaseBusy } from './group-rules.ts';
+import { brokenInvariant, databaseBusy } from './group-rules.ts';
 import { isRejoining } from './view.ts';
 
 /** How long a pod is not withdrawn again after a withdrawal with this outcome. */
@@ -123,19 +123,10 @@ const unlabelled = ({ pod: { name, labels } }: SteerFacts): Why | null =>
     : null;
 
 /** The pod stays Ready: only its label changes. */
-const brokenInvariant = (facts: SteerFacts): Why | null => {
-  const { pods, workload } = facts.group;
-  const after = pods.map((each) =>
-    each.uid === facts.pod.uid
-      ? { ...each, labels: { ...each.labels, [SERVING]: WITHDRAWN } }
-      : each,
+const brokenByLabel = (facts: SteerFacts): Why | null =>
+  brokenInvariant(facts, (pod) =>
+    pod.uid === facts.pod.uid ? { ...pod, labels: { ...pod.labels, [SERVING]: WITHDRAWN } } : pod,
   );
-  const states = [pods, after].map((each) => ({
-    pods: each,
-    desiredReplicas: workload.desiredReplicas,
-  }));
-  return invariantRefusals(facts, facts.invariantInputs, states)[0] ?? null;
-};
 
 /** `steer`, as the pipeline knows it. */
 export const steerAction: GuardedAction<SteerFacts, Why> = {
@@ -182,7 +173,7 @@ export const steerAction: GuardedAction<SteerFacts, Why> = {
     conflict: 'applies',
     invariants: {
       applies: 'Evaluated on the pods with the label changed.',
-      check: brokenInvariant,
+      check: brokenByLabel,
     },
     quorum: {
       exempt: 'because it is for a group that is not Healthy, and the member keeps its vote',

@@ -15,11 +15,11 @@ import { startingWithData } from '../../../safety/pod-data.ts';
 import {
   dryRunRefusedAs,
   explicitBudgets,
-  invariantRefusals,
   runningHealingAction,
 } from '../../../safety/shared-rules.ts';
 import { GROUP_EXEMPTIONS } from '../exemptions.ts';
 import type { GroupChangeFacts, GroupFacts } from '../facts.ts';
+import { brokenInvariant } from '../group-rules.ts';
 import { isIrreversible } from './request.ts';
 
 /** A container that has run for this long is not in a crash loop. */
@@ -132,17 +132,10 @@ const stillStarting = ({ repair, group: { pods, nowMs } }: RepairFacts): Why | n
 };
 
 /** Evaluated on the state in which every pod that the steps touch is out at once. */
-const brokenInvariant = (facts: RepairFacts): Why | null => {
-  const { pods, workload } = facts.group;
-  const during = pods.map((pod) =>
+const brokenDuringRepair = (facts: RepairFacts): Why | null =>
+  brokenInvariant(facts, (pod) =>
     facts.repair.steps.some(({ member }) => member === pod.name) ? { ...pod, ready: false } : pod,
   );
-  const states = [pods, during].map((each) => ({
-    pods: each,
-    desiredReplicas: workload.desiredReplicas,
-  }));
-  return invariantRefusals(facts, facts.invariantInputs, states)[0] ?? null;
-};
 
 /** To stop halfway would leave the group weaker than it was. */
 const untilApproved =
@@ -196,7 +189,7 @@ const BOTH: Omit<GuardTable<RepairFacts, Why>, 'corroborated' | 'recurrence'> = 
   conflict: 'applies',
   invariants: {
     applies: 'Evaluated with all pods of the repair out at once, until the repair is approved.',
-    check: untilApproved(brokenInvariant),
+    check: untilApproved(brokenDuringRepair),
   },
   quorum: {
     applies:
