@@ -57,6 +57,7 @@ const obstacleOf = (
     return 'its data directory is not known: set `--data-dir` or ETCD_DATA_DIR in the pod template, or the chart value `rbac.configMaps` if a ConfigMap has it';
   if (!storing.every((each) => storesOnClaims(each, set)))
     return 'its data or WAL is not on a volume of the `volumeClaimTemplates`';
+  // The kubelet carries out `sleep` itself and runs nothing in the pod, so the member stops as it would without a hook.
   const hooked = [...containers, ...listAt(pod, 'spec', 'initContainers')].find((each) =>
     Object.keys(at(each, 'lifecycle', 'preStop') ?? {}).some((kind) => kind !== 'sleep'),
   );
