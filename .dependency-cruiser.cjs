@@ -225,8 +225,6 @@ const MAY_IMPORT = {
     'control/incidents/concurrency-drawing.ts',
     'control/scaling/decide',
     'control/quorum/decide',
-    'control/quorum/adapters/patroni/layout.ts',
-    'control/quorum/adapters/sentinel/layout.ts',
     'offline',
     'ingestion/declared',
     'ingestion/prometheus',

@@ -37,6 +37,9 @@ import {
 export const GROUPS = { group: GROUP, version: VERSION, resource: 'quorumgroups' } as const;
 /** A larger group is not looked at. */
 export const MAX_MEMBERS = 9;
+/** The stores that `--watch-stores` watches in one namespace, and in one shard. Each is probed every second. */
+export const MAX_STORES_OF_NAMESPACE = 10;
+export const MAX_STORES = 50;
 /** Moves that a status has room for. */
 export const MAX_MOVES = 100;
 /** A status that says the same is written again after this time, to show that somebody looks. */
@@ -108,6 +111,12 @@ export const quorumGroupStatusSchema = z.object({
     .optional()
     .describe(
       'The StatefulSet is new, and has not had all its pods Ready yet. For up to ten minutes, missing members are no fault.',
+    ),
+  discovered: z
+    .boolean()
+    .optional()
+    .describe(
+      'No policy names the StatefulSet. The operator has recognized it (`--watch-stores`), and only reports.',
     ),
   observedAt: timeSchema
     .optional()

@@ -55,6 +55,12 @@ export const quorumTargetSchema = z.object({
     .describe(
       'For `patroni` and `sentinel`: lets replicas be restarted, added and removed under the verdict CannotFailOver, if all have caught up. The primary is still not stopped. Defaults to false.',
     ),
+  readMetrics: z
+    .boolean()
+    .optional()
+    .describe(
+      "For `etcd`: the operator reads each member's peer metrics from `/metrics` on the client port, so no Collector is needed. Defaults to false.",
+    ),
   serverName: z
     .string()
     .max(253)
@@ -164,6 +170,7 @@ export const SYSTEM_ACTIONS: Readonly<
 
 /** The fields of `quorum` that only some databases have. */
 export const FIELD_SYSTEMS = [
+  { field: 'readMetrics', systems: ['etcd'] },
   { field: 'sentinelPort', systems: ['sentinel'] },
   { field: 'allowWithoutFailover', systems: ['patroni', 'sentinel'] },
   { field: 'clusterName', systems: ['patroni', 'sentinel'] },

@@ -25,6 +25,7 @@ import {
   kubeconfigEndpoint,
 } from '../kubernetes/client/transport/kubeconfig.ts';
 import { GIT_SETTINGS } from './git-settings.ts';
+import { QUORUM_SETTINGS } from './quorum-settings.ts';
 import {
   address,
   baseUrl,
@@ -237,11 +238,7 @@ export const SETTINGS = {
     default: '',
     help: 'URL at which users open the shared console, for links in notifications; empty: no links',
   },
-  quorumAccess: {
-    schema: file,
-    default: '',
-    help: 'directory with certificates and passwords for the databases of quorum targets; empty: no credentials',
-  },
+  ...QUORUM_SETTINGS,
   ...GIT_SETTINGS,
   singleProcessOomKill: {
     schema: z.enum(['true', 'false']).transform((text) => text === 'true'),

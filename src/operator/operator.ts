@@ -137,6 +137,7 @@ const loopOptions = (config: Parts['config']) => ({
   argocdSuspendable: config.argocdSuspendable,
   platformKinds: config.platformKinds,
   singleProcessOomKill: config.singleProcessOomKill,
+  watchStores: config.watchStores,
   storesPlots: true,
   comparesReleases: true,
   keepsTrackRecords: true,

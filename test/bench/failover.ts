@@ -5,10 +5,9 @@
 import { writeFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { setupOf } from '../../src/cli/quorum-setup/objects.ts';
-import { systemOf } from '../../src/cli/quorum-setup/recognize.ts';
 import type { KubeObject } from '../../src/kubernetes/client/resource.ts';
+import { systemOf } from '../../src/kubernetes/objects/stores/recognize.ts';
 import { NAMESPACE } from '../chart/helm.ts';
-import { collectorImage } from '../rig/collector/collector-image.ts';
 import { repeat } from '../rig/lab/databases/clients.ts';
 import { servedEtcd } from '../rig/lab/databases/kept/etcd.ts';
 import {
@@ -17,9 +16,8 @@ import {
   proxiedSentinel,
 } from '../rig/lab/databases/kept/sentinel.ts';
 import { harmOf, type Store, startWriting } from '../rig/lab/databases/kept/store.ts';
-import { deployOperator, importImage, startDatabaseLab } from '../rig/lab/databases/lab.ts';
+import { deployOperator, startDatabaseLab } from '../rig/lab/databases/lab.ts';
 import { saidOf, untilSaid } from '../rig/lab/databases/operator.ts';
-import { collectorObjects } from '../rig/lab/observer.ts';
 import { canRunRealNode } from '../rig/real-node/requirements.ts';
 import { runCommand, runOrThrow } from '../rig/toolchain/run-command.ts';
 import { benchFlags, COMMON_FLAGS } from './bench-flags.ts';
@@ -46,7 +44,7 @@ const startMs = Date.now();
 const log = (who: string, what: string) =>
   console.error(`${((Date.now() - startMs) / 1000).toFixed(1)} ${who}: ${what}`);
 
-const [collector] = await Promise.all([collectorImage(), haproxyProgram()]);
+await haproxyProgram();
 const lab = await startDatabaseLab();
 const argsOf = (words: string) => [
   `--kubeconfig=${lab.address.kubeconfigPath}`,
@@ -65,10 +63,7 @@ const watch = async (store: Store): Promise<void> => {
   const live = { pods: [], services: [], networkPolicies: [], policies: [] };
   const { objects } = setupOf({ ...live, set, system, operator: NAMESPACE, watchedBy: undefined });
   const policy = objects[0] as { readonly spec: object };
-  await apply([
-    { ...policy, spec: { ...policy.spec, mode: 'Auto' } },
-    ...(system === 'etcd' ? await collectorObjects(namespace) : []),
-  ]);
+  await apply([{ ...policy, spec: { ...policy.spec, mode: 'Auto' } }]);
   await untilSaid(store, `${namespace} is Healthy`, ({ verdict }) => verdict === 'Healthy');
 };
 
@@ -131,7 +126,7 @@ const describe = async (error: unknown): Promise<never[]> => {
 
 /** Twins that do not start are left out, which fails the run. The others are still measured. */
 const prepareAll = async () => {
-  const operator = importImage(lab, collector).then(() => deployOperator(lab));
+  const operator = deployOperator(lab);
   const late = operator
     .then(() => sleep(START_MS))
     .then(() => Promise.reject(new Error('a store did not start in time')));

@@ -78,11 +78,11 @@ const firstEvent = (token: string) =>
     return null;
   });
 
-const etcd = (call: Parameters<EtcdGateway['post']>[1]) => {
+const etcd = (call: Parameters<EtcdGateway['send']>[1]) => {
   const gateway = new EtcdGateway(undefined);
   const port = Number(new URL(server.endpoint.server).port);
   const at = { host: '127.0.0.1', port, serverName: '' };
-  return gateway.post(at, call, AbortSignal.timeout(PATIENCE_MS)).finally(() => gateway.close());
+  return gateway.send(at, call, AbortSignal.timeout(PATIENCE_MS)).finally(() => gateway.close());
 };
 
 const git = (token: string) =>

@@ -36,6 +36,8 @@ export class EtcdGroup {
   readonly #cutAtMs = new Map<string, number>();
   /** What each member whose disk hangs believed last. */
   readonly #stalls = new Map<number, Partial<MemberView>>();
+  /** The counters of each address, which advance when they are read. */
+  readonly #received = new Map<string, ReadonlyMap<string, number>>();
   readonly #clock: Clock;
 
   constructor(clock: Clock, size: number) {
@@ -114,6 +116,24 @@ export class EtcdGroup {
           ? { clusterId, by: idOf(member), term: this.term }
           : null,
       ),
+    // As etcd 3.7 under dropped packets, it calls every running peer active.
+    peerMetrics: (at, signal) =>
+      this.#answer(at, signal, (member) => {
+        const peers = this.members.filter((peer) => peer !== member);
+        const received = new Map(this.#received.get(at.host));
+        for (const peer of peers.filter((each) => this.hears(member, each)))
+          received.set(idOf(peer), (received.get(idOf(peer)) ?? 0) + 1);
+        received.set('0', (received.get('0') ?? 0) + 4 * this.beats(member));
+        this.#received.set(at.host, received);
+        return {
+          peers: peers.map((peer) => ({
+            local: idOf(member),
+            remote: idOf(peer),
+            isUp: !this.dead.includes(peer),
+          })),
+          received,
+        };
+      }),
     moveLeader: async (at, to, { leader, term }): Promise<ChangeOutcome> => {
       const successor = this.members.findIndex((each) => idOf(each) === to);
       this.moves.push(successor);

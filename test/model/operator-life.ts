@@ -65,6 +65,7 @@ export interface LifeOptions {
   readonly git?: GitHosts | undefined;
   /** Missing: all. */
   readonly watchNamespaces?: readonly string[];
+  readonly watchStores?: boolean;
 }
 
 /**
@@ -163,6 +164,7 @@ export class OperatorLife {
         ...revertOption(options.server),
         resourceMetricsIntervalMs,
         watchNamespaces,
+        watchStores: options.watchStores,
         ...(argocdSuspendable && { argocdNamespace: 'argocd', argocdSuspendable }),
       },
     );

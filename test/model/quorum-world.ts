@@ -44,6 +44,9 @@ export class QuorumWorld {
   /** Where the next operator sends its notices. */
   notifier: Notifier | undefined;
   metrics: Metrics | undefined;
+  /** Likewise, its `--watch-stores`. */
+  watchStores = false;
+  hasCollector = true;
   skewMs = 0;
   scrapeSeconds = 1;
   /** Memory of the first member, by the seconds that have passed; `null`: nobody tells. */
@@ -161,6 +164,7 @@ export class QuorumWorld {
       this.server.put({ group: 'metrics.k8s.io', resource: 'pods' }, usage);
     }
     if (
+      !this.hasCollector ||
       [...dead, ...hidden].includes(member) ||
       (this.#seconds + 4 * member) % this.scrapeSeconds > 0
     )
@@ -221,6 +225,7 @@ export class QuorumWorld {
       databases: { adapters: { etcd: () => this.etcd.adapter }, access: () => Promise.resolve({}) },
       notifier: this.notifier,
       metrics: this.metrics,
+      watchStores: this.watchStores,
       roundMs: 2_000,
       resourceMetricsIntervalMs: 10_000,
     });

@@ -105,4 +105,4 @@
   labels: { severity: warning }
   annotations:
     summary: "Quorum group {{ $labels.group_namespace }}/{{ $labels.group }} cannot be confirmed as healthy"
-    description: "Homeostat does not restart or scale its pods until it can. Run `kubectl homeostat quorum {{ $labels.group }} -n {{ $labels.group_namespace }}` for details."
+    description: "If a policy names it, Homeostat does not restart or scale its pods until it can. Run `kubectl homeostat quorum {{ $labels.group }} -n {{ $labels.group_namespace }}` for details."

@@ -141,6 +141,7 @@ alertmanager:
 notices:
   existingSecret: ""
 quorum:
+  watchStores: false
   existingSecret: ""
 gitops:
   existingSecret: ""

@@ -129,6 +129,9 @@ spec:
             {{- if .Values.quorum.existingSecret }}
             - --quorum-access=/etc/homeostat/quorum
             {{- end }}
+            {{- if .Values.quorum.watchStores }}
+            - --watch-stores=true
+            {{- end }}
             {{- if .Values.gitops.existingSecret }}
             - --git-repositories=/etc/homeostat/git/repositories.yaml
             {{- end }}

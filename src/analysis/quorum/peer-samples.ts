@@ -36,6 +36,16 @@ const pulseOf = (trail: readonly Increment[], newestMs: UnixMs): number | undefi
   return rates.sort((a, b) => a - b)[rates.length >> 1];
 };
 
+/** @param trail the increments of the keep-alives, newest first */
+export const pulsesOf = (
+  trail: readonly Increment[],
+  newestMs: UnixMs,
+): Pick<PeerSample, 'pulse' | 'pulseBefore'> => {
+  const pulse = pulseOf(trail, newestMs);
+  const earlier = trail.filter(({ toMs }) => newestMs - toMs > BEATS_MS);
+  return pulse === undefined ? {} : { pulse, pulseBefore: pulseOf(earlier, earlier[0]?.toMs ?? 0) };
+};
+
 /** What each member currently reports about its peers, without stale or conflicting values. */
 export const peerSamples = (
   view: MetricView,
@@ -49,11 +59,7 @@ export const peerSamples = (
       const newestMs = present.find((each) => each.quantity === quantity)?.newestMs;
       if (newestMs === undefined || newestMs > nowMs + AHEAD_MS) return [];
       const trail = view.trail({ entity, quantity: RECEIVED, attributes: { From: '0' } });
-      const earlier = trail.filter(({ toMs }) => newestMs - toMs > BEATS_MS);
-      const [pulse, pulseBefore] = [
-        pulseOf(trail, newestMs),
-        pulseOf(earlier, earlier[0]?.toMs ?? 0),
-      ];
+      const pulses = pulsesOf(trail, newestMs);
       return view.levels({ entity, quantity }, Math.max(nowMs, newestMs)).flatMap((level) => {
         const { Local: local, Remote: remote } = Object.fromEntries(level.attributes);
         if (!level.known || local === undefined || remote === undefined) return [];
@@ -65,7 +71,7 @@ export const peerSamples = (
           isUp: level.value > 0,
           timeMs: level.timeMs,
           ...(isCounted && { heard }),
-          ...(pulse !== undefined && { pulse, pulseBefore }),
+          ...pulses,
         };
       });
     }),

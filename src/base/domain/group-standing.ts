@@ -2,6 +2,19 @@
 /** What the rest of the operator knows of a StatefulSet whose pods vote. */
 import type { UnixMs } from './clock.ts';
 
+/** The database that the pod template of a StatefulSet shows. */
+export interface RecognizedStore {
+  /** What a policy would say in `quorum`. */
+  readonly target: {
+    readonly system: 'etcd' | 'patroni' | 'sentinel';
+    readonly port?: number | undefined;
+    readonly serverName?: string | undefined;
+    readonly readMetrics?: boolean | undefined;
+  };
+  /** Patroni's name for the cluster, which several StatefulSets may share. */
+  readonly scope?: string;
+}
+
 /** What one pod's metrics say of its connection to one peer, by the ids of both. */
 export interface PeerSample {
   readonly podUid: string;

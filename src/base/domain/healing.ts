@@ -5,6 +5,7 @@ import type { UnixMs } from './clock.ts';
 import type { Suspect } from './disturbance.ts';
 import type { ContainerFacts, ContainerRef, WorkloadRef } from './entity.ts';
 import type { Evidence } from './evidence.ts';
+import type { RecognizedStore } from './group-standing.ts';
 import type { HeapCeiling } from './heap-ceiling.ts';
 import type { Selector } from './label-selector.ts';
 import type { ServedRequests } from './measured.ts';
@@ -289,6 +290,8 @@ export interface WorkloadFacts {
   /** Only if it is below the default. */
   readonly revisionHistoryLimit?: number;
   readonly cron?: CronFacts;
+  /** Of a watched StatefulSet. */
+  readonly store?: RecognizedStore;
   /** Its object is not read: all of this follows from its pods. */
   readonly isInferred?: true;
 }

@@ -84,6 +84,17 @@ export interface CommitProof {
   readonly term: bigint;
 }
 
+/** What one member's metrics say of its peers. */
+export interface PeerMetrics {
+  readonly peers: readonly {
+    readonly local: MemberId;
+    readonly remote: MemberId;
+    readonly isUp: boolean;
+  }[];
+  /** Bytes since its start, by sender. Keep-alives count as from member 0. */
+  readonly received: ReadonlyMap<MemberId, number>;
+}
+
 /** What must still be so when a change is sent. The adapter reads it just before, and refuses otherwise. */
 export interface Expected {
   readonly clusterId: string;
@@ -112,6 +123,7 @@ export interface QuorumAdapter {
   ): Promise<Answer<Membership>>;
   /** Writes nothing. */
   proveCommit(at: MemberAddress, signal: AbortSignal): Promise<Answer<CommitProof>>;
+  peerMetrics?(at: MemberAddress, signal: AbortSignal): Promise<Answer<PeerMetrics>>;
   moveLeader(
     at: MemberAddress,
     to: MemberId,

@@ -12,7 +12,7 @@ export const installationOf = async ({
   cluster,
   operator,
 }: Pick<Patient, 'cluster' | 'operator'>): Promise<
-  Installation & { readonly revertSecret: string }
+  Installation & { readonly revertSecret: string; readonly watchesStores: boolean }
 > => {
   const { items } = await cluster.list({
     type: BUILT_IN.pods,
@@ -27,16 +27,20 @@ export const installationOf = async ({
     account: textAt(pod, 'spec', 'serviceAccountName') || DEFAULT_NAME,
     leaseName: installationOfPod(pod) || DEFAULT_NAME,
     revertSecret: flag('revert-secret'),
+    watchesStores: flag('watch-stores') === 'true',
     shards: shardNamesOf(items),
     watched: flag('watch-namespaces').split(',').filter(Boolean),
   };
 };
 
+export const operatorFlag = ({ operator }: Pick<Patient, 'operator'>): string =>
+  operator === DEFAULT_PLACE ? '' : ` --operator ${operator}`;
+
 /** The command that applies what `manifests` prints for this installation. */
 export const applying = (program: string, what: string, installation: Installation): string => {
   const { namespace, account, leaseName, watched, shards = [] } = installation;
   const flags = [
-    namespace === DEFAULT_PLACE ? '' : ` --operator ${namespace}`,
+    operatorFlag({ operator: namespace }),
     account === DEFAULT_NAME ? '' : ` --account ${account}`,
     leaseName === DEFAULT_NAME ? '' : ` --lease-name ${leaseName}`,
     watched.length === 0 ? '' : ` --watch ${watched.join(',')}`,

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds databases that no policy watches, and Services that mix the members of one with other pods. */
+/** Finds databases that are not watched, and Services that mix the members of one with other pods. */
+import { MAX_STORES, MAX_STORES_OF_NAMESPACE } from '../../api/quorum-group.ts';
 import { BUILT_IN } from '../../kubernetes/client/resource.ts';
-import { countAt } from '../../kubernetes/objects/raw-json.ts';
-import { DEFAULT_PLACE } from '../operator-pages.ts';
-import { otherPartsOf, systemOf } from '../quorum-setup/recognize.ts';
+import { storesAmong, workloadWithStore } from '../../kubernetes/objects/stores/recognize.ts';
 import { mixedServices } from '../quorum-setup/selection.ts';
 import type { Check, Finding, Patient } from './check.ts';
-import { installationOf } from './installation.ts';
-import { type QuorumSet, quorumSets } from './quorum-targets.ts';
+import { installationOf, operatorFlag } from './installation.ts';
+import { quorumGroups, quorumSets } from './quorum-targets.ts';
 
 const NAMES = { etcd: 'etcd', patroni: 'Patroni', sentinel: 'Sentinel' } as const;
 
@@ -15,37 +14,44 @@ const unread = (why: string): Finding[] => [
   { state: 'unknown', says: `cannot check the setup of databases: ${why}` },
 ];
 
+const WATCHING = {
+  off: 'To be told of its faults, set the chart value `quorum.watchStores`. To have them handled too, generate a policy',
+  on: `\`quorum.watchStores\` leaves out system and protected namespaces, and watches at most ${MAX_STORES_OF_NAMESPACE} stores of a namespace and ${MAX_STORES} in all. Generate a policy`,
+};
+
 const unwatched = async (
   { cluster, program, operator }: Patient,
-  sets: readonly QuorumSet[],
+  known: { readonly uids: ReadonlySet<string>; readonly watchesStores: boolean },
   place: { readonly namespace?: string },
 ): Promise<Finding[]> => {
   const { items, missing } = await cluster.list({ type: BUILT_IN.statefulSets, ...place });
   if (missing !== '') return unread(missing);
-  const flag = operator === DEFAULT_PLACE ? '' : ` --operator ${operator}`;
-  return items.flatMap((set): Finding[] => {
-    const [system, { name, namespace, uid }] = [systemOf(set), set.metadata];
-    if (system === undefined || sets.some(({ ref }) => ref.uid === uid)) return [];
-    if (countAt(set, 1, 'spec', 'replicas') < 2 || otherPartsOf(set, items).length > 0) return [];
-    return [
-      {
-        state: 'warning',
-        says: `StatefulSet ${namespace}/${name} runs ${NAMES[system]}, but is no \`quorum\` target of any policy: Homeostat sees neither its partitions nor which pod leads`,
-        mend: [`${program} manifests quorum ${name} -n ${namespace}${flag}`],
-      },
-    ];
-  });
+  const workloads = items.flatMap((set) => workloadWithStore(set, 'StatefulSet') ?? []);
+  return [...Map.groupBy(workloads, ({ ref }) => ref.namespace).values()]
+    .flatMap(storesAmong)
+    .filter(({ ref }) => !known.uids.has(ref.uid))
+    .map(({ ref: { namespace, name }, store }) => ({
+      state: 'warning',
+      says: `StatefulSet ${namespace}/${name} runs ${NAMES[store.target.system]}, but is not watched: Homeostat sees neither its partitions nor which pod leads. ${WATCHING[known.watchesStores ? 'on' : 'off']}`,
+      mend: [`${program} manifests quorum ${name} -n ${namespace}${operatorFlag({ operator })}`],
+    }));
 };
 
 export const quorumSetup: Check = async (patient) => {
-  const [{ sets, missing }, { watched }] = await Promise.all([
+  const [{ sets, missing }, { watched, watchesStores }, listed] = await Promise.all([
     quorumSets(patient, ({ spec }) => spec.targets.some(({ quorum }) => quorum)),
     installationOf(patient),
+    quorumGroups(patient),
   ]);
   if (missing !== undefined) return unread(missing);
+  if (watchesStores && listed.missing !== '') return unread(listed.missing);
+  const uids = new Set([
+    ...sets.map(({ ref }) => ref.uid),
+    ...listed.groups.flatMap(({ spec, status }) => (status?.discovered ? spec.workload.uid : [])),
+  ]);
   const found: Finding[] = [];
   for (const place of watched.length === 0 ? [{}] : watched.map((namespace) => ({ namespace })))
-    found.push(...(await unwatched(patient, sets, place)));
+    found.push(...(await unwatched(patient, { uids, watchesStores }, place)));
   for (const [namespace, local] of Map.groupBy(sets, ({ ref }) => ref.namespace)) {
     const [pods, services] = await Promise.all([
       patient.cluster.list({ type: BUILT_IN.pods, namespace }),

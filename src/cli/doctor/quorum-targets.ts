@@ -5,7 +5,9 @@ import { SYSTEM_KINDS } from '../../api/quorum.ts';
 import type { WorkloadRef } from '../../base/domain/entity.ts';
 import { typeOf } from '../../base/domain/workload-kinds.ts';
 import { BUILT_IN, type KubeObject } from '../../kubernetes/client/resource.ts';
+import { parseQuorumGroup } from '../../kubernetes/objects/parse-kinds.ts';
 import { workloadFacts } from '../../kubernetes/objects/pod-facts.ts';
+import { KINDS } from '../kinds.ts';
 import type { Patient } from './check.ts';
 import { type IsWanted, policiesWhere } from './policies.ts';
 
@@ -16,6 +18,11 @@ export interface QuorumSet {
   readonly kind: (typeof SYSTEM_KINDS)[keyof typeof SYSTEM_KINDS];
   readonly policies: readonly HealingPolicy[];
 }
+
+export const quorumGroups = async ({ cluster }: Patient) => {
+  const { items, missing } = await cluster.list({ type: KINDS.groups });
+  return { groups: items.flatMap((raw) => parseQuorumGroup(raw) ?? []), missing };
+};
 
 /** Lists the `quorum` targets of the policies that are wanted, in all namespaces or `only` one. `missing` says what could not be read, if anything. */
 export const quorumSets = async (patient: Patient, isWanted: IsWanted, only?: string) => {

@@ -6,8 +6,14 @@ import { SERVING } from '../../base/domain/marks.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { at, listAt } from '../../kubernetes/objects/raw-json.ts';
 import { selectorAt } from '../../kubernetes/objects/selecting-facts.ts';
+import {
+  type Access,
+  accessOf,
+  patroniLayoutOf,
+  podLabelsOf,
+  type System,
+} from '../../kubernetes/objects/stores/recognize.ts';
 import { EXIT, Failure } from '../exit.ts';
-import { type Access, accessOf, patroniLayoutOf, podLabelsOf, type System } from './recognize.ts';
 import { foreignPods, isMember, type Labels, memberSelector, mixedServices } from './selection.ts';
 
 /** What is in the namespace. */
@@ -182,8 +188,6 @@ const prerequisites = ({ set, system, target, operator }: Context): readonly str
       `To see whether clients can write, create the role homeostat in PostgreSQL, with LOGIN and no privileges, and add ${prefix}postgres-password to that Secret`,
     system === 'patroni' &&
       "If Patroni's store is ConfigMaps, set Homeostat's chart value `rbac.configMaps`",
-    system === 'etcd' &&
-      "A Collector must send etcd's peer metrics: see docs/howto/watch-a-quorum.md",
   ].filter((note) => note !== false);
 };
 

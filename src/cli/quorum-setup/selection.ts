@@ -4,7 +4,7 @@ import { selectorMatches } from '../../base/domain/label-selector.ts';
 import { SERVING } from '../../base/domain/marks.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { listAt, textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';
-import { podLabelsOf } from './recognize.ts';
+import { podLabelsOf } from '../../kubernetes/objects/stores/recognize.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 

@@ -2,6 +2,7 @@
 /** `manifests quorum NAME`. It reads no Secret. */
 import { quorumTargetSchema } from '../../api/quorum.ts';
 import { BUILT_IN, type ResourceType } from '../../kubernetes/client/resource.ts';
+import { otherPartsOf, systemOf } from '../../kubernetes/objects/stores/recognize.ts';
 import { quorumSets } from '../doctor/quorum-targets.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { KINDS } from '../kinds.ts';
@@ -9,7 +10,6 @@ import { written } from '../manifests/texts.ts';
 import { DEFAULT_PLACE } from '../operator-pages.ts';
 import type { Asked } from '../subcommand.ts';
 import { setupOf } from './objects.ts';
-import { otherPartsOf, systemOf } from './recognize.ts';
 
 export const quorumText = async (asked: Asked): Promise<string> => {
   const { args, options, program } = asked;

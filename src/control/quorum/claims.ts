@@ -18,6 +18,8 @@ export interface GroupClaim {
   readonly rivals: readonly HealingPolicy[];
   /** An invalid policy that might outrank this one if it could be read. */
   readonly invalid: Why | null;
+  /** No policy names it: see `discoveredClaims`. */
+  readonly isDiscovered?: true;
 }
 
 const RANKS: readonly ((claim: GroupClaim) => number | boolean)[] = [

@@ -8,15 +8,15 @@ import type { GroupLookup } from '../../base/domain/group-standing.ts';
 import type { Why } from '../../base/domain/reasons/controllers.ts';
 import type { Task } from '../../base/domain/tasks.ts';
 import type { WatchedPolicy } from '../../kubernetes/cache/targets.ts';
-import type { OperatorSettings } from '../change/watched-facts.ts';
 import { claimsOf, type GroupClaim } from './claims.ts';
 import { quorumCondition } from './condition.ts';
 import { isOpenFence } from './decide/member-changes.ts';
 import { isUnfinished, RECORD_DELETED } from './decide/repair/unfinished.ts';
 import { currentOf, isPartitioned, NO_VIEW, standingOf } from './decide/view.ts';
+import { discoveredClaims } from './discovery.ts';
 import { GroupWatcher, type NeighborGroups } from './group-watcher.ts';
 import { GroupIncidents } from './incidents.ts';
-import type { QuorumPorts } from './ports.ts';
+import type { QuorumOptions, QuorumPorts } from './ports.ts';
 import { reportUnfinished } from './record.ts';
 import { returning } from './serving-label.ts';
 import { triggerRows } from './triggers.ts';
@@ -41,7 +41,7 @@ interface NamespaceGroups {
  */
 export class QuorumController {
   readonly #ports: QuorumPorts;
-  readonly #options: OperatorSettings;
+  readonly #options: QuorumOptions;
   readonly #incidents: GroupIncidents;
   /** By uid of the workload. */
   readonly #watchers = new Map<
@@ -57,7 +57,7 @@ export class QuorumController {
   #forced = new Set<string>();
   readonly #running = new Set<Promise<void>>();
 
-  constructor(ports: QuorumPorts, options: OperatorSettings) {
+  constructor(ports: QuorumPorts, options: QuorumOptions) {
     this.#ports = ports;
     this.#options = options;
     this.#incidents = new GroupIncidents(ports);
@@ -67,7 +67,7 @@ export class QuorumController {
   round(watched: readonly WatchedPolicy[], signal: AbortSignal): void {
     const { state } = this.#ports;
     const invalidIn = invalidPolicyIn(state);
-    const claims = claimsOf(watched, state, invalidIn);
+    const claims = this.#withDiscovered(claimsOf(watched, state, invalidIn), invalidIn);
     this.#unclaimed = state
       .groups()
       .filter(({ spec }) => !claims.has(spec.workload.uid))
@@ -80,7 +80,9 @@ export class QuorumController {
     this.#suspended = new Map(this.#unclaimed.flatMap(({ uid, why }) => (why ? [[uid, why]] : [])));
     const recorded = new Set(this.#unclaimed.map(({ uid }) => uid));
     for (const [uid, { watcher, end }] of this.#watchers) {
-      if (claims.has(uid) && !end.signal.aborted) continue;
+      // A policy acts only on what was observed with its own settings.
+      const isSame = claims.get(uid)?.isDiscovered === watcher.claim.isDiscovered;
+      if (claims.has(uid) && isSame && !end.signal.aborted) continue;
       end.abort();
       this.#forget(watcher, claims.has(uid) || recorded.has(uid));
     }
@@ -95,15 +97,15 @@ export class QuorumController {
 
   /** Returns the current state of a group. */
   readonly standing: GroupLookup = (workloadUid) => {
-    const kept = this.#watchers.get(workloadUid);
-    if (kept === undefined) {
+    const watcher = this.#ofPolicy(workloadUid);
+    if (watcher === undefined) {
       // A typo in one policy must not let another restart the members.
       const why = this.#suspended.get(workloadUid);
       return why
         ? { text: `not watched (${why.message})`, isCalm: false, voters: [], serving: null }
         : undefined;
     }
-    const { view, record, claim } = kept.watcher;
+    const { view, record, claim } = watcher;
     const standing = standingOf(
       view,
       this.#ports.clock.monoMs(),
@@ -136,9 +138,7 @@ export class QuorumController {
   /** The condition `QuorumHealthy` of a policy, with its triggers on groups; `undefined`: it names no group. */
   conditionOf({ policy, targets }: WatchedPolicy) {
     if (policy.spec.targets.every(({ quorum }) => quorum === undefined)) return undefined;
-    const watchers = targets.workloads.flatMap(
-      ({ ref }) => this.#watchers.get(ref.uid)?.watcher ?? [],
-    );
+    const watchers = targets.workloads.flatMap(({ ref }) => this.#ofPolicy(ref.uid) ?? []);
     return {
       ...quorumCondition(watchers),
       triggers: triggerRows(
@@ -184,6 +184,35 @@ export class QuorumController {
   /** Resolves when all watchers have stopped, which happens at the end of the term. */
   async idle(): Promise<void> {
     await Promise.all(this.#running);
+  }
+
+  /** A discovered group is only reported, so it is no group for guards or for the status of a policy. */
+  #ofPolicy(workloadUid: string): GroupWatcher | undefined {
+    const watcher = this.#watchers.get(workloadUid)?.watcher;
+    return watcher?.claim.isDiscovered ? undefined : watcher;
+  }
+
+  #withDiscovered(
+    claims: ReadonlyMap<string, GroupClaim>,
+    invalidIn: (namespace: string) => Why | null,
+  ): ReadonlyMap<string, GroupClaim> {
+    if (!this.#options.watchStores) return claims;
+    const { state } = this.#ports;
+    const kept = new Set(
+      state
+        .groups()
+        .filter((group) => reasonToKeep(group, invalidIn(group.metadata.namespace)) !== null)
+        .map(({ metadata, spec }) => `${metadata.namespace}/${spec.workload.uid}`),
+    );
+    const discovered = discoveredClaims(
+      state,
+      this.#options.operatorNamespace,
+      ({ ref }) => claims.has(ref.uid) || kept.has(`${ref.namespace}/${ref.uid}`),
+    );
+    return new Map([
+      ...claims,
+      ...discovered.map((each) => [each.workload.ref.uid, each] as const),
+    ]);
   }
 
   /** From the probes and not from the stored status, so that the metrics stay true while the API server is down. */
@@ -249,7 +278,9 @@ export class QuorumController {
     const neighbors: NeighborGroups = {
       cut: () =>
         [...tenant.watchers]
-          .filter((each) => each !== watcher && isPartitioned(each.view))
+          .filter(
+            (each) => each !== watcher && !each.claim.isDiscovered && isPartitioned(each.view),
+          )
           .map((each) => each.claim.workload.ref.name),
       waitMs: () => {
         const nowMs = clock.monoMs();

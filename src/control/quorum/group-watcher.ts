@@ -188,6 +188,7 @@ export class GroupWatcher {
       ...(before?.writable && UNKNOWN_ABILITIES),
       ...observedStatusOf(view, before?.repair?.state === 'Running'),
       forming: this.#isForming || undefined,
+      discovered: this.claim.isDiscovered,
       mode,
       moves,
       steered: before?.steered,

@@ -153,14 +153,14 @@ export class GroupIncidents {
     );
     this.#invalid = new Set(state.invalidPolicies().map(({ metadata }) => metadata.uid));
     const watched = watchers.map((watcher) => {
-      const { workload } = watcher.claim;
+      const { workload, policy, isDiscovered } = watcher.claim;
       const { namespace, uid } = workload.ref;
       const incidents = byGroup.get(keyOf(namespace, uid)) ?? [];
       byGroup.delete(keyOf(namespace, uid));
       const run = () => {
-        const watching = byNamespace
-          .get(namespace)
-          ?.filter((each) => quorumTargetOf(each, workload));
+        const watching = isDiscovered
+          ? [policy]
+          : byNamespace.get(namespace)?.filter((each) => quorumTargetOf(each, workload));
         return this.#reconcile(watcher, triggersOf(watching ?? []), incidents);
       };
       return { namespace, run };

@@ -6,8 +6,10 @@ import {
   type Probe,
   type QuorumObservation,
 } from '../../analysis/quorum/observation.ts';
+import { type PeerReadings, samplesOf, withReading } from '../../analysis/quorum/peer-readings.ts';
 import { CLIENT_PORT, SYSTEM_KINDS } from '../../api/quorum.ts';
 import { type LeaderMove, MAX_MEMBERS } from '../../api/quorum-group.ts';
+import type { PeerSample } from '../../base/domain/group-standing.ts';
 import type {
   ChangeOutcome,
   MemberAddress,
@@ -74,6 +76,8 @@ export class MemberClient {
   readonly #ports: QuorumPorts;
   readonly #hosts: HostReader;
   readonly #replication: ReplicationProber;
+  /** By uid of the pod. */
+  #readings: ReadonlyMap<string, PeerReadings> = new Map();
   #beat: number | undefined;
   #connection: {
     readonly access: string;
@@ -97,17 +101,18 @@ export class MemberClient {
     const adapter = await this.#connect(claim);
     if (typeof adapter === 'string') return emptyObservation(adapter);
     if ('observe' in adapter) return await this.#replication.probe(adapter, claim, pods, signal);
-    const probes = await within(clock, PROBE_MS, signal, (due) =>
-      Promise.all(
-        pods.map(async (pod) => {
-          const found = await probeMember(adapter, pod, claim, due);
-          return found.view.kind === 'ok' ? found : { ...found, host: this.#hosts.of(pod.facts) };
-        }),
+    const [probes] = await Promise.all([
+      within(clock, PROBE_MS, signal, (due) =>
+        Promise.all(
+          pods.map(async (pod) => {
+            const found = await probeMember(adapter, pod, claim, due);
+            return found.view.kind === 'ok' ? found : { ...found, host: this.#hosts.of(pod.facts) };
+          }),
+        ),
       ),
-    );
-    const { samples } = await analysis
-      .query({ kind: 'peers', podUids: probes.map(({ podUid }) => podUid), nowMs: clock.wallMs() })
-      .catch(() => ({ samples: [] }));
+      this.#readMetrics(adapter, claim, pods, signal),
+    ]);
+    const samples = await this.#samples(probes.map(({ podUid }) => podUid));
     const members = pods.map(({ facts: { uid, name }, ips }) => ({ podUid: uid, name, ips }));
     const { calls } = await analysis
       .query({ kind: 'peer-calls', members, nowMs: clock.wallMs() })
@@ -125,6 +130,41 @@ export class MemberClient {
         members: sight.membership.members,
       });
     return { ...sight, mismatch: mismatch ?? undefined };
+  }
+
+  async #readMetrics(
+    adapter: QuorumAdapter,
+    claim: GroupClaim,
+    pods: readonly ObservedPod[],
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { clock } = this.#ports;
+    const read = async (pod: ObservedPod, due: AbortSignal) => {
+      const at = addressOf(pod, claim);
+      const before = this.#readings.get(pod.facts.uid);
+      const answer = at && (await adapter.peerMetrics?.(at, due));
+      const now =
+        answer?.kind === 'ok' ? withReading(before, answer.value, clock.wallMs()) : before;
+      return now ? [[pod.facts.uid, now] as const] : [];
+    };
+    const all = claim.target.readMetrics
+      ? await within(clock, PROBE_MS, signal, (due) =>
+          Promise.all(pods.map((pod) => read(pod, due))),
+        )
+      : [];
+    this.#readings = new Map(all.flat());
+  }
+
+  /** A Collector's metrics count for the members whose own the operator has not read. */
+  async #samples(podUids: readonly string[]): Promise<readonly PeerSample[]> {
+    const { analysis, clock } = this.#ports;
+    const nowMs = clock.wallMs();
+    const own = [...this.#readings].flatMap(([uid, each]) => samplesOf(uid, each, nowMs));
+    const others = podUids.filter((uid) => own.every(({ podUid }) => podUid !== uid));
+    const { samples } = await analysis
+      .query({ kind: 'peers', podUids: others, nowMs })
+      .catch(() => ({ samples: [] }));
+    return [...own, ...samples];
   }
 
   /** Asks the leader to transfer the leadership, if the group is unchanged since the last probe. */

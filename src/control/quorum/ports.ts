@@ -7,6 +7,7 @@ import type { GroupLookup } from '../../base/domain/group-standing.ts';
 import type { ControllerPorts } from '../../kubernetes/cache/ports.ts';
 import type { PipelinePorts } from '../change/pipeline.ts';
 import type { ChangeObserver } from '../change/reporter.ts';
+import type { OperatorSettings } from '../change/watched-facts.ts';
 import type { IncidentObserver } from '../incidents/ports.ts';
 import type { Databases } from './adapters/databases.ts';
 
@@ -30,6 +31,11 @@ export interface QuorumPorts extends ControllerPorts, PipelinePorts {
   /** For the invariants of a group. */
   readonly group: GroupLookup;
   readonly observer?: QuorumObserver;
+}
+
+export interface QuorumOptions extends OperatorSettings {
+  /** Whether recognized stores are watched without a policy. */
+  readonly watchStores?: boolean | undefined;
 }
 
 /** A change is proposed every second and can wait for days. Its live reads and its dry run are repeated only this often. */

@@ -43,7 +43,8 @@ export const invalidPolicyIn = (state: ClusterState): ((namespace: string) => Wh
 
 /** Says why the QuorumGroup of a StatefulSet that is still there must be kept; `null`: it can be deleted. */
 export const reasonToKeep = ({ status }: QuorumGroup, invalid: Why | null): Why | null => {
-  if (invalid !== null) return invalid;
+  // No policy has claimed a discovered group, so none can be back.
+  if (invalid !== null && !status?.discovered) return invalid;
   if (status?.memberChanges?.some(isOpenFence))
     return {
       reason: NOT_ALLOWED,

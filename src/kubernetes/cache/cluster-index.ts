@@ -14,7 +14,7 @@ import type { ServiceFacts, WorkloadRef } from '../../base/domain/entity.ts';
 import type { WorkloadFacts } from '../../base/domain/healing.ts';
 import { oncePer } from '../../base/domain/once-per.ts';
 import type { ReleaseId } from '../../base/domain/release.ts';
-import { hasOrdinals, typeOf, WORKLOAD_KINDS } from '../../base/domain/workload-kinds.ts';
+import { hasOrdinals, WORKLOAD_KINDS } from '../../base/domain/workload-kinds.ts';
 import { CRON_JOBS, JOBS, type Run } from '../../base/domain/workloads/batch.ts';
 import { parseIncident, parseViolation } from '../objects/parse-incident.ts';
 import {
@@ -29,15 +29,11 @@ import {
   parseReleaseVerdict,
   parseReplicaHold,
 } from '../objects/parse-kinds.ts';
-import {
-  controllerOf,
-  type ObservedPod,
-  observedPod,
-  workloadFacts,
-} from '../objects/pod-facts.ts';
+import { controllerOf, type ObservedPod, observedPod } from '../objects/pod-facts.ts';
 import { textAt, textsAt } from '../objects/raw-json.ts';
 import { revisionIn } from '../objects/revision.ts';
 import { serviceFacts } from '../objects/service-facts.ts';
+import { workloadWithStore } from '../objects/stores/recognize.ts';
 import { ChangeLog, type Observation } from './changes/change-log.ts';
 import type {
   ClusterState,
@@ -451,7 +447,7 @@ export class ClusterIndex implements ClusterState {
 
   #applyWorkload(kind: string, place: Place, object: object | null): boolean {
     const store = this.#byKind.get(kind);
-    const workload = object && workloadFacts(object, typeOf(kind));
+    const workload = object && workloadWithStore(object, kind);
     const before = store?.set(place.namespace, place.name, workload);
     if (before !== undefined && before.ref.uid !== workload?.ref.uid) {
       this.#report(before.ref.uid, null);

@@ -34,6 +34,7 @@ import { at, listAt, textAt } from './raw-json.ts';
 import { backendsOf } from './route-backends.ts';
 import { rulesOf } from './route-rules.ts';
 import { cronFacts, finalCondition } from './run-facts.ts';
+import { storeOf } from './stores/recognize.ts';
 import { writtenFieldsOf } from './written-fields.ts';
 
 /** Marks of ours are short; what is longer is somebody's data, such as the last applied configuration. */
@@ -396,6 +397,7 @@ const watchedRoute = (raw: object): Fields => ({
 /** What the cache reads of these collections, where that differs from what decisions read of their lists. */
 const WATCHED_PARTS: Readonly<Record<string, (raw: object) => Fields>> = {
   ...Object.fromEntries(WORKLOAD_KINDS.map(({ resource }) => [resource, watchedWorkload])),
+  statefulsets: (raw) => ({ ...watchedWorkload(raw), ...storeOf(raw) }),
   cronjobs: (raw) => ({
     ...identityOf(raw, 'labels', 'annotations', 'creationTimestamp'),
     cron: cronFacts(raw),

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { HealingOptions, HealingPorts } from '../../control/healing/ports.ts';
 import type { NotificationPorts } from '../../control/notifications/ports.ts';
-import type { QuorumPorts } from '../../control/quorum/ports.ts';
+import type { QuorumOptions, QuorumPorts } from '../../control/quorum/ports.ts';
 import type { ScalingOptions, ScalingPorts } from '../../control/scaling/ports.ts';
 import type { StatusPorts } from '../../control/status/ports.ts';
 
@@ -12,7 +12,7 @@ export type LoopPorts = HealingPorts & ScalingPorts & QuorumPorts & StatusPorts 
 export type LoopObserver = NonNullable<LoopPorts['observer']>;
 
 /** Settings of the control loop. */
-export interface LoopOptions extends HealingOptions, ScalingOptions {
+export interface LoopOptions extends HealingOptions, ScalingOptions, QuorumOptions {
   /** Whether Incidents keep a plot. A replay has no use for one. */
   readonly storesPlots?: boolean;
   /** Whether releases get verdicts. Likewise. */

@@ -38,6 +38,7 @@ alertmanager:
   tenant: platform
   matchLabels: { cluster: prod }
 notices: { existingSecret: who-is-told }
+quorum: { watchStores: true }
 lease: { duration: 1m, renewDeadline: 40s, retryPeriod: 5s }
 resources:
   requests: { cpu: 1, memory: 1Gi }

@@ -27,7 +27,7 @@ export interface ObservedLab extends Lab {
 }
 
 /** A Collector for the pods `app=etcd` of a namespace. Its node needs `collectorImage`. */
-export const collectorObjects = async (namespace: string, nodeName?: string) => {
+const collectorObjects = async (namespace: string, nodeName?: string) => {
   const config = await readFile(EXAMPLE, 'utf8');
   const name = 'collector';
   const metadata = { name, namespace };

@@ -81,7 +81,12 @@ test.for([
   ['b-pg', { system: 'patroni' }, 5432, [[0, 1], [0]]],
   [
     'a-etcd',
-    { system: 'etcd', port: 2479, serverName: '{pod}.peers.shop.svc.cluster.local' },
+    {
+      system: 'etcd',
+      readMetrics: true,
+      port: 2479,
+      serverName: '{pod}.peers.shop.svc.cluster.local',
+    },
     2479,
     [[0, 1]],
   ],

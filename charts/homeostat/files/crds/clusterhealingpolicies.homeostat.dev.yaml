@@ -252,6 +252,9 @@ spec:
                           allowWithoutFailover:
                             type: boolean
                             description: "For `patroni` and `sentinel`: lets replicas be restarted, added and removed under the verdict CannotFailOver, if all have caught up. The primary is still not stopped. Defaults to false."
+                          readMetrics:
+                            type: boolean
+                            description: "For `etcd`: the operator reads each member's peer metrics from `/metrics` on the client port, so no Collector is needed. Defaults to false."
                           serverName:
                             type: string
                             maxLength: 253
@@ -268,6 +271,8 @@ spec:
                         message: "must have exactly one of `resourceName` and `selector`: name one workload, or select several by labels"
                       - rule: "!has(self.quorum) || self.kind == 'StatefulSet' && self.apiVersion == 'apps/v1'"
                         message: "must have `kind: StatefulSet` for `quorum`"
+                      - rule: "!has(self.quorum) || !has(self.quorum.readMetrics) || self.quorum.system in ['etcd']"
+                        message: "must have `quorum.system` etcd for `quorum.readMetrics`: remove the field, which no other database has"
                       - rule: "!has(self.quorum) || !has(self.quorum.sentinelPort) || self.quorum.system in ['sentinel']"
                         message: "must have `quorum.system` sentinel for `quorum.sentinelPort`: remove the field, which no other database has"
                       - rule: "!has(self.quorum) || !has(self.quorum.allowWithoutFailover) || self.quorum.system in ['patroni', 'sentinel']"

@@ -144,6 +144,9 @@ spec:
                 forming:
                   type: boolean
                   description: The StatefulSet is new, and has not had all its pods Ready yet. For up to ten minutes, missing members are no fault.
+                discovered:
+                  type: boolean
+                  description: No policy names the StatefulSet. The operator has recognized it (`--watch-stores`), and only reports.
                 observedAt:
                   type: string
                   maxLength: 40
@@ -464,6 +467,9 @@ spec:
                           allowWithoutFailover:
                             type: boolean
                             description: "For `patroni` and `sentinel`: lets replicas be restarted, added and removed under the verdict CannotFailOver, if all have caught up. The primary is still not stopped. Defaults to false."
+                          readMetrics:
+                            type: boolean
+                            description: "For `etcd`: the operator reads each member's peer metrics from `/metrics` on the client port, so no Collector is needed. Defaults to false."
                           serverName:
                             type: string
                             maxLength: 253

@@ -72,10 +72,23 @@ const emptyImage = () =>
   });
 
 /** Installs the chart, or upgrades it and replaces the operator's pod. */
-export const installOperator = async ({ address }: DatabaseLab): Promise<void> => {
+export const installOperator = async (
+  { address }: DatabaseLab,
+  more: readonly string[] = [],
+): Promise<void> => {
   const values = `replicas=1,quorum.existingSecret=quorum-access,podAnnotations.installed=at-${Date.now()}`;
   await mustHelm(
-    ['upgrade', '--install', 'homeostat', CHART, '-n', NAMESPACE, '--set', values, '--wait'],
+    [
+      'upgrade',
+      '--install',
+      'homeostat',
+      CHART,
+      '-n',
+      NAMESPACE,
+      '--set',
+      [values, ...more].join(),
+      '--wait',
+    ],
     address.kubeconfigPath,
   );
 };
@@ -83,16 +96,16 @@ export const installOperator = async ({ address }: DatabaseLab): Promise<void> =
 export const uninstallOperator = ({ address }: DatabaseLab): Promise<string> =>
   mustHelm(['uninstall', 'homeostat', '-n', NAMESPACE, '--wait'], address.kubeconfigPath);
 
-export const importImage = async (
-  { address, programs }: DatabaseLab,
-  archive: string,
-): Promise<void> => {
+const importImage = async ({ address, programs }: DatabaseLab, archive: string): Promise<void> => {
   const socket = `/proc/${address.namespacePid}/root${CONTAINERD_SOCKET}`;
   await runOrThrow(programs.ctr, ['-a', socket, '-n', 'k8s.io', 'images', 'import', archive]);
 };
 
 /** Builds the operator's image from the sources as they are now, and runs it. */
-export const deployOperator = async (lab: DatabaseLab): Promise<void> => {
+export const deployOperator = async (
+  lab: DatabaseLab,
+  values?: readonly string[],
+): Promise<void> => {
   const folder = await mkdtemp(join(tmpdir(), 'homeostat-lab-image-'));
   try {
     const { path } = await packImageArchive(join(folder, 'image'));
@@ -100,7 +113,7 @@ export const deployOperator = async (lab: DatabaseLab): Promise<void> => {
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
-  await installOperator(lab);
+  await installOperator(lab, values);
 };
 
 /** Starts the node, as yet without the operator. */

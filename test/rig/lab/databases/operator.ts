@@ -69,7 +69,7 @@ export const approve = async (group: Group): Promise<void> => {
   ]);
 };
 
-export const incidentsOf = async (group: Group): Promise<readonly object[]> =>
+export const incidentsOf = async (group: Watched): Promise<readonly object[]> =>
   (await group.pods.lab.must<{ items: object[] }>('GET', `${apiOf(group)}/incidents`)).items;
 
 /** Ends the operator's process as a crash does; the kubelet starts the next. */
@@ -82,7 +82,7 @@ export const killOperator = (lab: DatabaseLab): Promise<unknown> =>
   });
 
 /** Lists, from the audit log, what the operator has tried to write in a group's namespace, other than its reports. */
-export const clusterWrites = async ({ pods }: Group): Promise<readonly string[]> => {
+export const clusterWrites = async ({ pods }: Watched): Promise<readonly string[]> => {
   const user = `"username":"system:serviceaccount:${NAMESPACE}:homeostat"`;
   const writes: string[] = [];
   for await (const line of createInterface(createReadStream(pods.lab.address.auditPath))) {

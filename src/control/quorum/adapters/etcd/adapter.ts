@@ -12,6 +12,7 @@ import type {
   MemberId,
   Membership,
   MemberView,
+  PeerMetrics,
   QuorumAdapter,
 } from '../../../../base/domain/quorum.ts';
 import { withAdvice } from './advice.ts';
@@ -20,6 +21,7 @@ import {
   changeOfMembers,
   LINEARIZABLE_READ,
   MEMBERS,
+  PEER_METRICS,
   STATUS,
   transferLeadership,
 } from './calls.ts';
@@ -114,6 +116,11 @@ class EtcdAdapter implements QuorumAdapter {
     return this.#ask(at, LINEARIZABLE_READ, signal);
   }
 
+  /** Metrics need no login. */
+  peerMetrics(at: MemberAddress, signal: AbortSignal): Promise<Answer<PeerMetrics>> {
+    return this.#gateway.send(at, PEER_METRICS, signal);
+  }
+
   async moveLeader(
     at: MemberAddress,
     to: MemberId,
@@ -190,7 +197,7 @@ class EtcdAdapter implements QuorumAdapter {
     const pending = this.#logins.get(signal) ?? new Map<string, Promise<Answer<string>>>();
     const login =
       pending.get(key) ??
-      this.#gateway.post(at, authenticate(user, password), signal).then((issued) => {
+      this.#gateway.send(at, authenticate(user, password), signal).then((issued) => {
         pending.delete(key);
         if (issued.kind !== 'ok') return issued;
         if (this.#tokens.size >= MAX_TOKENS) this.#tokens.clear();
@@ -211,7 +218,7 @@ class EtcdAdapter implements QuorumAdapter {
   }
 
   async #send<T>(at: MemberAddress, call: EtcdCall<T>, signal: AbortSignal): Promise<Answer<T>> {
-    if (this.#login === undefined) return this.#gateway.post(at, call, signal);
+    if (this.#login === undefined) return this.#gateway.send(at, call, signal);
     const key = keyOf(at);
     let token = this.#tokens.get(key);
     if (token === undefined) {
@@ -220,14 +227,14 @@ class EtcdAdapter implements QuorumAdapter {
         // A learner accepts no logins, but knows the tokens that the voters have issued since it joined.
         if (!issued.reason.endsWith('for learner')) return issued;
         const borrowed = [...this.#tokens.values()].at(-1) ?? '';
-        const learnerAnswer = await this.#gateway.post(at, { ...call, token: borrowed }, signal);
+        const learnerAnswer = await this.#gateway.send(at, { ...call, token: borrowed }, signal);
         if (borrowed !== '' && hasStaleToken(learnerAnswer)) this.#tokens.clear();
         return learnerAnswer;
       }
       token = issued.value;
     }
     this.#renewIfDue(at, this.#login);
-    const answer = await this.#gateway.post(at, { ...call, token }, signal);
+    const answer = await this.#gateway.send(at, { ...call, token }, signal);
     if (hasStaleToken(answer) && this.#tokens.get(key) === token) this.#tokens.delete(key);
     return answer;
   }

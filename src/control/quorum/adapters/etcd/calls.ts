@@ -8,6 +8,7 @@ import type {
   MemberId,
   Membership,
   MemberView,
+  PeerMetrics,
 } from '../../../../base/domain/quorum.ts';
 import type { EtcdCall } from './gateway.ts';
 
@@ -70,6 +71,30 @@ export const LINEARIZABLE_READ: EtcdCall<CommitProof> = {
     clusterId: read.header.cluster_id,
     by: read.header.member_id,
     term: read.header.raft_term,
+  })),
+};
+
+const ACTIVE =
+  /^etcd_network_active_peers\{Local="([0-9a-f]{1,16})",Remote="([0-9a-f]{1,16})"\} ([01])\n/gm;
+const RECEIVED =
+  /^etcd_network_peer_received_bytes_total\{From="([0-9a-f]{1,16})"\} (\d{1,20}(?:\.\d{1,20})?(?:e\+\d\d)?)\n/gm;
+/** A member keeps the series of removed peers until it restarts. */
+const MAX_SERIES = 64;
+
+const seriesIn = (text: string, line: RegExp) => [...text.matchAll(line)].slice(0, MAX_SERIES);
+
+/** Metrics are sorted by name, so these come long before the limit on a response. A line that was cut is left out. */
+export const PEER_METRICS: EtcdCall<PeerMetrics> = {
+  path: '/metrics',
+  answer: z.string().transform((text) => ({
+    peers: seriesIn(text, ACTIVE).map(([, local = '', remote = '', value]) => ({
+      local,
+      remote,
+      isUp: value === '1',
+    })),
+    received: new Map(
+      seriesIn(text, RECEIVED).map(([, from = '', bytes]) => [from, Number(bytes)]),
+    ),
   })),
 };
 

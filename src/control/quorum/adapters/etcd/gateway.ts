@@ -14,7 +14,8 @@ const MAX_REASON_LENGTH = 200;
 /** One request, and the shape of its answer. */
 export interface EtcdCall<T> {
   readonly path: string;
-  readonly body: object;
+  /** Absent: a GET whose response is text, of which only the start is read. */
+  readonly body?: object;
   readonly answer: z.ZodType<T>;
   readonly token?: string;
   /** The password in the body, which no reason may quote. */
@@ -39,8 +40,9 @@ const answerOf = async <T>(response: IncomingMessage, call: EtcdCall<T>): Promis
   let bytes = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {
     bytes += chunk.length;
-    if (bytes > MAX_ANSWER_BYTES) return failed(`the response exceeds ${MAX_ANSWER_BYTES} bytes`);
-    chunks.push(chunk);
+    if (bytes <= MAX_ANSWER_BYTES) chunks.push(chunk);
+    else if (call.body === undefined) break;
+    else return failed(`the response exceeds ${MAX_ANSWER_BYTES} bytes`);
   }
   const text = Buffer.concat(chunks).toString();
   if (response.statusCode !== 200) {
@@ -51,7 +53,7 @@ const answerOf = async <T>(response: IncomingMessage, call: EtcdCall<T>): Promis
     const { token = '', password = '' } = call;
     return failed(words === LOGIN_FAILED ? words : redact(words, [token, password]));
   }
-  const parsed = call.answer.safeParse(parseJson(text));
+  const parsed = call.answer.safeParse(call.body === undefined ? text : parseJson(text));
   return parsed.success
     ? { kind: 'ok', value: parsed.data }
     : failed(`${call.path} did not return an etcd response`);
@@ -73,14 +75,14 @@ export class EtcdGateway {
   }
 
   /** Sends once and never rejects. If etcd returns an error, the reason is its message. */
-  async post<T>(at: MemberAddress, call: EtcdCall<T>, signal: AbortSignal): Promise<Answer<T>> {
+  async send<T>(at: MemberAddress, call: EtcdCall<T>, signal: AbortSignal): Promise<Answer<T>> {
     const options = {
       agent: this.#agent,
       protocol: this.#agent instanceof TlsAgent ? 'https:' : 'http:',
       host: at.host,
       port: at.port,
       servername: at.serverName,
-      method: 'POST',
+      method: call.body === undefined ? 'GET' : 'POST',
       path: call.path,
       headers: {
         'content-type': 'application/json',

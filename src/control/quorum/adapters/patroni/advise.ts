@@ -2,10 +2,10 @@
 /** The commands that users are given. `patronictl` asks before it changes anything. */
 import { MAX_ADVICE, type ManualStep, manualStepsSchema } from '../../../../api/replication.ts';
 import { shellQuoted } from '../../../../base/domain/shell-quote.ts';
+import { layoutOf } from '../../../../kubernetes/objects/stores/patroni-layout.ts';
 import { atStakeFor } from '../../../../theory/replication/at-stake.ts';
 import type { MemberReport, ReplicationProbe } from '../../../../theory/replication/probe.ts';
 import type { Diagnosis, ReplicatedGroup } from '../replication.ts';
-import { layoutOf } from './layout.ts';
 import { REFUSALS } from './write-refusals.ts';
 
 const NOTHING = 'Nothing.';

@@ -6,8 +6,8 @@ import type {
   GroupAccess,
   MemberAddress,
 } from '../../../../base/domain/quorum.ts';
+import { type Layout, layoutOf } from '../../../../kubernetes/objects/stores/patroni-layout.ts';
 import type { MemberPod, ReplicatedGroup } from '../replication.ts';
-import { type Layout, layoutOf } from './layout.ts';
 import { type Lease, LeaseReader } from './lease.ts';
 import { postgresAnswers } from './postgres.ts';
 import { type Reply, RestApi, until } from './rest.ts';

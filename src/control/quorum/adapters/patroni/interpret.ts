@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns what Patroni answered into the claims that the theory judges. Pure. */
+
+import { type Layout, layoutOf } from '../../../../kubernetes/objects/stores/patroni-layout.ts';
 import { someOf } from '../../../../theory/replication/at-stake.ts';
 import type {
   Authority,
@@ -9,7 +11,6 @@ import type {
 import type { ReplicatedGroup } from '../replication.ts';
 import type { PatroniAnswers } from './answers.ts';
 import { holderOf, type Member, termOf } from './authority.ts';
-import { type Layout, layoutOf } from './layout.ts';
 import { atStakeWith, clientsOf } from './replication-clients.ts';
 import { type Settings, settingsOf } from './settings.ts';
 import { mayLead, roleOf, type Status, statusOf } from './status.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the leader's record, which Patroni keeps in the annotations of an Endpoints object or a ConfigMap. */
 import { textsAt } from '../../../../kubernetes/objects/raw-json.ts';
+import type { Store } from '../../../../kubernetes/objects/stores/patroni-layout.ts';
 import type { ReplicatedGroup } from '../replication.ts';
-import type { Store } from './layout.ts';
 
 /** How long to wait before looking again for a record that is missing or forbidden. */
 const SEARCH_MS = 60_000;

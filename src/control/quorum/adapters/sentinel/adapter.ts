@@ -4,6 +4,7 @@
  * coordinated failover. A plain failover, REPLICAOF and SENTINEL RESET can lose data, so they appear only in advice.
  */
 import type { ChangeOutcome, GroupAccess } from '../../../../base/domain/quorum.ts';
+import type { Process } from '../../../../kubernetes/objects/stores/sentinel-layout.ts';
 import { newlyAtStake } from '../../../../theory/replication/at-stake.ts';
 import type { ReplicationProbe } from '../../../../theory/replication/probe.ts';
 import { primaryOf } from '../../../../theory/replication/progress.ts';
@@ -24,7 +25,6 @@ import { type DataHistory, withPrimary } from './data-loss.ts';
 import { DisconnectPermissions, KILL_CLIENTS, missedHellos } from './disconnect.ts';
 import { commandFor, isFence, withFence, withoutFence } from './fence-setting.ts';
 import { interpret } from './interpret.ts';
-import type { Process } from './layout.ts';
 import { membersOf } from './members.ts';
 
 /** For the probe before a change, so that a silent pod leaves time for the change itself. */

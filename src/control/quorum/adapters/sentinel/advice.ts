@@ -2,13 +2,13 @@
 // The commands for remedies that can lose data, and that Homeostat therefore leaves to users. Pure.
 import type { ManualStep } from '../../../../api/replication.ts';
 import { shellQuoted } from '../../../../base/domain/shell-quote.ts';
+import { locate, type Process } from '../../../../kubernetes/objects/stores/sentinel-layout.ts';
 import { atStakeFor } from '../../../../theory/replication/at-stake.ts';
 import { isMissedByAll } from '../../../../theory/replication/plan.ts';
 import type { Diagnosis, ReplicatedGroup } from '../replication.ts';
 import type { Answers } from './answers.ts';
 import { looksOriginal } from './at-stake.ts';
 import { coordinatorOf } from './coordinator.ts';
-import { locate, type Process } from './layout.ts';
 import { instancesOf, type Members, membersOf, type View } from './members.ts';
 import { agreementOf, hasCandidate, isAlive } from './votes.ts';
 import { writeRefusalOf } from './write-refusals.ts';

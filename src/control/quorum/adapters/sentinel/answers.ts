@@ -3,6 +3,11 @@
 import type { z } from 'zod';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import type { GroupAccess } from '../../../../base/domain/quorum.ts';
+import {
+  locate,
+  outlastsPod,
+  type Process,
+} from '../../../../kubernetes/objects/stores/sentinel-layout.ts';
 import type { MemberPod, ReplicatedGroup } from '../replication.ts';
 import {
   type Command,
@@ -18,7 +23,6 @@ import {
   type FailoverCommands,
   unknownCommands,
 } from './failover-commands.ts';
-import { locate, outlastsPod, type Process } from './layout.ts';
 import * as reply from './replies.ts';
 
 type Commands = readonly Command[];

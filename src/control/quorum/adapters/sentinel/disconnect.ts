@@ -4,11 +4,11 @@
 // hello of a Sentinel of the majority. It accepts only a higher epoch, so a late one does no harm and none is undone.
 // It may then demote the replaced primary, as it would at the end of the partition.
 import type { UnixMs } from '../../../../base/domain/clock.ts';
+import type { Process } from '../../../../kubernetes/objects/stores/sentinel-layout.ts';
 import type { DataRisk } from '../../../../theory/replication/probe.ts';
 import type { MemberPod } from '../replication.ts';
 import { begin, type Call, errorCode, talkTo } from './answers.ts';
 import type { Command } from './connection.ts';
-import type { Process } from './layout.ts';
 import type { Members } from './members.ts';
 import { agreementOf, primaryIn } from './votes.ts';
 

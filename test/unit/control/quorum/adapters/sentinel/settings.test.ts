@@ -9,7 +9,7 @@ import {
 import {
   locate,
   outlastsPod,
-} from '../../../../../../src/control/quorum/adapters/sentinel/layout.ts';
+} from '../../../../../../src/kubernetes/objects/stores/sentinel-layout.ts';
 
 test('a fence is in force, can be repeated, and holds the settings that it replaced', () => {
   const limits = fc.record({ replicas: fc.nat(999_999), maxLagSeconds: fc.nat(20) });

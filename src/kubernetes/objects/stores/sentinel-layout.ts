@@ -2,7 +2,7 @@
 // Finds the server and the Sentinel in a pod template. The charts name their ports `redis`, `valkey`, `redis-tls`,
 // `sentinel`, `redis-sentinel` and the like; Bitnami's keep one port for both plaintext and TLS.
 import { z } from 'zod';
-import type { ReplicatedGroup } from '../replication.ts';
+import type { QuorumTarget } from '../../../api/quorum.ts';
 
 const listOf = <T extends z.ZodType>(item: T) => z.array(item).catch([]);
 
@@ -31,7 +31,10 @@ const processOf = (container: string, name: string, port: number): Process | nul
   return /redis|valkey/.test(container + name) ? 'server' : null;
 };
 
-type Described = Pick<ReplicatedGroup, 'template' | 'target'>;
+interface Described {
+  readonly template: unknown;
+  readonly target: QuorumTarget;
+}
 
 const find = ({ template, target }: Described, process: Process) => {
   const { containers = [], volumes = [] } = templateSchema.safeParse(template).data?.spec ?? {};

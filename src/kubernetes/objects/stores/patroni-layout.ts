@@ -3,8 +3,12 @@
  * What a pod template says of Patroni: in Patroni's own variables, or in those from which Spilo, the image of Zalando's
  * operator, writes its configuration. Settings that are only in a file are not seen, so each has a default.
  */
-import { at, countAt, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
-import type { MemberPod, ReplicatedGroup } from '../replication.ts';
+import type { QuorumTarget } from '../../../api/quorum.ts';
+import { at, countAt, listAt, textAt, textsAt } from '../raw-json.ts';
+
+interface Labeled {
+  readonly labels: Readonly<Record<string, string>>;
+}
 
 /** A kind of object in which Patroni can keep its records. */
 export type Store = 'endpoints' | 'configmaps';
@@ -21,7 +25,7 @@ export interface Layout {
   readonly isCitus: boolean;
   readonly isPersistent: boolean | undefined;
   /** The key of the label that marks the pod as primary, if it has one. */
-  primaryLabelOf(pod: Pick<MemberPod, 'labels'>): string | undefined;
+  primaryLabelOf(pod: Labeled): string | undefined;
 }
 
 type Variables = Readonly<Record<string, string | undefined>>;
@@ -71,7 +75,11 @@ export const layoutOf = ({
   template,
   target,
   pods,
-}: Pick<ReplicatedGroup, 'template' | 'target' | 'pods'>): Layout => {
+}: {
+  readonly template: unknown;
+  readonly target: QuorumTarget;
+  readonly pods: readonly Labeled[];
+}): Layout => {
   const containers = listAt(template, 'spec', 'containers');
   const container = containers.find(runsPatroni) ?? containers[0];
   const env = variablesOf(container);
