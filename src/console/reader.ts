@@ -3,7 +3,7 @@
 
 import type { UnixMs } from '../base/domain/clock.ts';
 import type { WatchedCoverage } from '../base/domain/coverage.ts';
-import type { ObjectDifference } from '../base/domain/revert.ts';
+import type { ManualFix, ObjectDifference } from '../base/domain/revert.ts';
 import type { Series, SeriesQuery } from '../base/domain/series.ts';
 import type { ServiceGraph, ServiceWorkload } from '../base/domain/service-graph.ts';
 import type { GuardedAction } from '../control/safety/guard-table.ts';
@@ -60,7 +60,7 @@ export interface ConsoleSettings {
   readonly operatorNamespace: string;
   /** The only namespace that is read; `null`: all. */
   readonly scope: string | null;
-  /** True for a replay or a model, where no command on a cluster would help. */
+  /** True for a replay, a model or `watch`, where there is no installation for `doctor` to check. */
   readonly isRecording?: boolean;
   /** True in the console with a login, whose users may have neither a terminal nor a kubeconfig. */
   readonly isShared?: boolean;
@@ -68,6 +68,8 @@ export interface ConsoleSettings {
   readonly rolePrefix?: string | undefined;
   /** True where the output goes to a language model, which gets no logs on a screen, and no values of ConfigMaps and variables. */
   readonly hidesValues?: boolean;
+  /** Adapts a command about an Incident to this console; `null`: it would not work. */
+  readonly toRun?: (command: string) => string | null;
   /** A URL with `{traceId}`; `null`: traces are not linked. */
   readonly traceUrl: string | null;
   /** The actions with their guard tables. */
@@ -96,6 +98,8 @@ export interface Reader {
   ): Promise<Part<{ readonly facts: WhyFacts; readonly missing: readonly Missing[] }>>;
   /** What a pending revert would write. A recording has no values. */
   difference?(action: ObjectId): Promise<Part<readonly ObjectDifference[]>>;
+  /** How to make a simulated fix by hand. Only `watch` knows. */
+  manualFix?(action: ObjectId): ManualFix | undefined;
   /** A recording has no Events and no logs. */
   pods?(workload: WorkloadId): Promise<PodsView>;
   podTotals?(namespace: string): Promise<Part<TotalsByOwner>>;
@@ -109,3 +113,9 @@ export interface Reader {
 /** The command that finds out why telemetry is missing; `null` for a recording. */
 export const doctorCommand = ({ program, isRecording }: ConsoleSettings): string | null =>
   isRecording ? null : `${program} doctor`;
+
+/** The command as it works from this console, if it does. */
+export const runnable = (command: string, { toRun }: ConsoleSettings): readonly string[] => {
+  const line = toRun ? toRun(command) : command;
+  return line === null ? [] : [line];
+};

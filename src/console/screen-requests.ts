@@ -3,10 +3,13 @@
 
 import type { HealingAction } from '../api/healing-action.ts';
 import type { RequestId, RequestParams, Requests } from './model/approvals.ts';
+import type { FixView } from './model/incident.ts';
+import { runnable } from './reader.ts';
 import type { ScreenData } from './screen-data.ts';
+import { titleOf } from './views/approvals.ts';
 import type { AnyIncident } from './views/objects.ts';
 import { firstRows, mapPart } from './views/parts.ts';
-import { withFields } from './views/request-fields.ts';
+import { changedFields, withFields } from './views/request-fields.ts';
 import { type OutcomeFacts, outcomeOf, type RequestLink } from './views/request-outcome.ts';
 
 const MAX_PENDING = 50;
@@ -56,7 +59,7 @@ const requestsOf = async (
       const incident = incidents.find(
         ({ metadata }) => metadata.namespace === namespace && metadata.name === row.incident?.name,
       );
-      const known = { values: difference?.value, changes: incident?.status?.changes };
+      const known = { values: difference?.value, status: incident?.status };
       return {
         ...withFields(row, action, known),
         permission,
@@ -119,4 +122,28 @@ export const incidentRequests = async (
     : subject && decidedDuring(incident, subject, facts);
   const outcome = newest && outcomeOf(newest, facts);
   return { ...requests, outcomes: outcome ? [outcome] : [] };
+};
+
+/** The newest fix that has changed something or was simulated, unless a newer request has the table of values. */
+export const fixOf = async (
+  { reader, settings }: ScreenData,
+  { status }: AnyIncident,
+  actions: readonly HealingAction[],
+): Promise<FixView | undefined> => {
+  const action = actions.findLast(
+    (each) =>
+      each.status?.actedAt || ['Simulated', 'AwaitingApproval'].includes(each.status?.phase ?? ''),
+  );
+  const { phase, actedAt } = action?.status ?? {};
+  const isApplied = actedAt !== undefined && phase !== 'Undone';
+  const isProposed = phase === 'Simulated' && status?.state !== 'Resolved';
+  if (action === undefined || settings.hidesValues || !(isApplied || isProposed)) return undefined;
+  const difference = action.spec.revert && (await reader.difference?.(action.metadata));
+  const fields = changedFields(action, { values: difference?.value, status });
+  const steps = (reader.manualFix?.(action.metadata) ?? []).flatMap(({ purpose, command }) =>
+    runnable(command, settings).map((line) => ({ purpose, command: line })),
+  );
+  return fields.length + steps.length === 0
+    ? undefined
+    : { what: titleOf(action), isApplied, fields, steps };
 };

@@ -15,7 +15,7 @@ import type { ViewName, Views } from './model/protocol.ts';
 import { type ConsoleSettings, doctorCommand, type Reader } from './reader.ts';
 import { ScreenData } from './screen-data.ts';
 import { withHealth } from './screen-health.ts';
-import { allRequests, incidentRequests } from './screen-requests.ts';
+import { allRequests, fixOf, incidentRequests } from './screen-requests.ts';
 import { approvalRow, decisionRow } from './views/approvals.ts';
 import { faultsText } from './views/faults.ts';
 import { extrasOf, incidentDetail } from './views/incident.ts';
@@ -174,7 +174,9 @@ const overview: Screen<'overview'> = async (data, { search = '', sort, health })
     reading: data.reading,
     search,
     sort,
-    collectorCommand: `${program} manifests collector --operator ${operatorNamespace} | kubectl apply -f -`,
+    collectorCommand: data.settings.toRun
+      ? `${program} setup`
+      : `${program} manifests collector --operator ${operatorNamespace} | kubectl apply -f -`,
   });
   return health ? withHealth(view, data.reader) : view;
 };
@@ -219,11 +221,12 @@ const incident: Screen<'incident'> = async (data, { namespace, name, ...params }
     return { ...(await data.base()), incident: { missing: incidents.missing ?? missing } };
   }
   const actions = mapPart(all, (each) => actionsByIncident(each)(found));
-  const [series, coverage, { pending, outcomes }, live] = await Promise.all([
+  const [series, coverage, { pending, outcomes }, live, fix] = await Promise.all([
     isOfTrigger(found) ? seriesOf(data, found, actions.value ?? []) : null,
     found.status?.diagnosis?.chain.length ? reader.coverage() : null,
     incidentRequests(data, params, found, actions.value ?? []),
     podsOf(data, found),
+    fixOf(data, found, actions.value ?? []),
   ]);
   const facts = {
     incident: found,
@@ -238,7 +241,7 @@ const incident: Screen<'incident'> = async (data, { namespace, name, ...params }
   return {
     ...(await data.base()),
     incident: { value: incidentDetail(facts, settings) },
-    extras: extrasOf(found),
+    extras: { ...extrasOf(found), fix },
     ...(live && { live }),
   };
 };

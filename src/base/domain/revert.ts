@@ -103,3 +103,6 @@ export interface ObjectDifference {
 
 /** Begins the advice on a change that other workloads depend on. */
 export const NOT_ALONE = 'do not undo the change alone';
+
+/** How a user makes a fix by hand. A purpose is a clause that follows "To". */
+export type ManualFix = readonly { readonly purpose: string; readonly command: string }[];

@@ -131,7 +131,7 @@ const listIncidents = tool(
 
 const getIncident = tool(
   'get_incident',
-  'One Incident in full: root cause and other suspects, what changed before it, affected services, evidence, what was checked, actions, the guards that blocked one, pending approvals, timeline and advice.',
+  'One Incident in full: root cause and other suspects, what changed before it, affected services, evidence, the investigation (errors, the path to the backend, what was checked), actions, the guards that blocked one, pending approvals, timeline and advice.',
   { namespace: objectName, name: objectName },
   async (id, call) => {
     const { incident, extras, ...base } = await readView(
@@ -143,7 +143,11 @@ const getIncident = tool(
     return {
       ...base,
       ...detail,
-      checked: extras?.checked?.map(({ text }) => text),
+      // Results go to the provider of a model, which gets no line of a log.
+      investigation: extras?.investigation && {
+        ...extras.investigation,
+        errors: extras.investigation.errors.map(({ text }) => text),
+      },
       actions: plain(actions),
       approvals: approvals.map(({ permission, ...request }) => request),
       plots: plain(mapPart(plots, (all) => all.map(({ title, summary }) => ({ title, summary })))),

@@ -30,6 +30,8 @@ export interface ChangedField extends FieldDifference {
   readonly object: string;
   /** A checksum, or a label that every deploy changes. */
   readonly isMinor: boolean;
+  /** The error points at this field. */
+  readonly explainsError?: boolean;
 }
 
 /** A pending approval request in full. */

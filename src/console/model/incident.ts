@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { ApprovalDetail, RequestOutcome } from './approvals.ts';
+import type { ManualFix } from '../../base/domain/revert.ts';
+import type { ApprovalDetail, ChangedField, RequestOutcome } from './approvals.ts';
 import type { FindingView, TraceLink } from './finding.ts';
 import type { Badge, IncidentRow, ObjectId, Part, ViewBase, WorkloadId } from './parts.ts';
 import type { Plot } from './plot.ts';
@@ -147,10 +148,30 @@ export interface IncidentDetail extends IncidentRow {
   readonly postMortem: { readonly fileName: string; readonly markdown: string };
 }
 
-export type Observations = readonly {
-  readonly text: string;
-  readonly quote?: string | undefined;
-}[];
+/** What was found in the logs, probes and backends. */
+export interface InvestigationView {
+  /** A quote is a line of a log, or the output of a probe. */
+  readonly errors: readonly { readonly text: string; readonly quote?: string | undefined }[];
+  /** From the failing workload to the backend that is the cause; empty if none is. */
+  readonly path: readonly {
+    readonly from: string;
+    readonly to: string;
+    /** Of `to`. */
+    readonly state: Badge;
+    readonly text: string;
+  }[];
+  /** The other backends, and what was read or could not be. */
+  readonly checked: readonly string[];
+}
+
+/** The newest fix that was made or simulated. */
+export interface FixView {
+  /** Such as `restart of pod web-1`. */
+  readonly what: string;
+  readonly isApplied: boolean;
+  readonly fields: readonly ChangedField[];
+  readonly steps: ManualFix;
+}
 
 /** The screen of one Incident. */
 export interface IncidentView extends ViewBase {
@@ -158,7 +179,8 @@ export interface IncidentView extends ViewBase {
   /** Only for the screen: MCP gets no log. */
   readonly extras?: {
     readonly log?: string | undefined;
-    readonly checked?: Observations;
+    readonly investigation?: InvestigationView | undefined;
+    readonly fix?: FixView | undefined;
     /** The cause is a deploy, of which the diagnosis names only a part. */
     readonly isWholeDeploy: boolean;
     /** Those that a fault of the platform harms. */

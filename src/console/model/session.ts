@@ -35,6 +35,8 @@ export interface SessionView extends ViewBase {
         readonly operator: Badge & { readonly detail: string };
         /** Set if the cluster is the model of the demo. */
         readonly demo?: DemoStage;
+        /** Set if the loop runs on this machine: what it reads, and what it cannot see. */
+        readonly watch?: { readonly notes: readonly string[] };
       }
     | {
         readonly kind: 'recording';

@@ -94,8 +94,8 @@ const activityOf = (record: KubeObject, reading: Reading): Activity => {
   const isWaiting = textAt(record, 'status', 'phase') === 'AwaitingApproval';
   return {
     atMs:
-      timeAt(record, 'status', 'finishedAt') ??
       timeAt(record, 'status', 'actedAt') ??
+      timeAt(record, 'status', 'finishedAt') ??
       timeAt(record, 'metadata', 'creationTimestamp') ??
       0,
     who: WHO,

@@ -21,7 +21,7 @@ import { endOfHarm } from '../../control/incidents/harm-end.ts';
 import { faultLabel, kindText, shownCause } from '../../control/incidents/text/diagnosis.ts';
 import { factsOf, isOfTrigger, placeOf } from '../../control/incidents/text/facts.ts';
 import { furtherEvidence } from '../../control/incidents/text/further-evidence.ts';
-import { mainLogLine, observationsOf } from '../../control/incidents/text/investigation.ts';
+import { mainLogLine } from '../../control/incidents/text/investigation.ts';
 import { logLineOf } from '../../control/incidents/text/log-line.ts';
 import { summaryOf } from '../../control/incidents/text/summary.ts';
 import { isWholeDeploy } from '../../control/incidents/text/suspect.ts';
@@ -31,7 +31,7 @@ import { afterTrial } from '../../control/incidents/text/trial.ts';
 import { phaseOf } from '../../kubernetes/objects/healing-action.ts';
 import type { ActionRow, IncidentDetail, IncidentView, SourceView } from '../model/incident.ts';
 import type { Health, Missing, Part } from '../model/parts.ts';
-import { type ConsoleSettings, doctorCommand } from '../reader.ts';
+import { type ConsoleSettings, doctorCommand, runnable } from '../reader.ts';
 import { titleOf } from './approvals.ts';
 import { branchesOf } from './chain.ts';
 import { changesView } from './changes.ts';
@@ -40,6 +40,7 @@ import { findingView } from './finding.ts';
 import { type GuardFacts, guardVerdicts } from './guards.ts';
 import { asActedOn, incidentPlots, replicaPlots } from './incident-plots.ts';
 import { incidentRow } from './incident-row.ts';
+import { investigationView } from './investigation.ts';
 import type { AnyIncident } from './objects.ts';
 import { mapPart, msOf } from './parts.ts';
 import { postMortem } from './post-mortem.ts';
@@ -226,7 +227,10 @@ export const incidentDetail = (facts: IncidentFacts, settings: ConsoleSettings):
     outcomes: facts.outcomes,
     quorum: status?.quorum ? quorumMatrix(status.quorum, status.state !== 'Resolved') : null,
     source: status?.source ? sourceView(status.source) : null,
-    advice: { text: summary.todo, commands: summary.commands },
+    advice: {
+      text: summary.todo,
+      commands: summary.commands.flatMap((each) => runnable(each, settings)),
+    },
     changes: changesView(status),
     timeline: timelineOf(textFacts),
     foldedInto: name === undefined ? null : { namespace, name },
@@ -246,7 +250,7 @@ export const incidentDetail = (facts: IncidentFacts, settings: ConsoleSettings):
 
 export const extrasOf = ({ spec, status }: AnyIncident): NonNullable<IncidentView['extras']> => ({
   log: logLineOf(status) ?? mainLogLine(status?.investigation, spec.subject.workload),
-  checked: observationsOf(status?.investigation),
+  investigation: investigationView(status),
   isWholeDeploy: status !== undefined && isWholeDeploy(status),
   victims: status?.platform?.workloads.filter(({ role }) => role !== 'Backend') ?? [],
 });

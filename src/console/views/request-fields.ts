@@ -3,9 +3,11 @@
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { IncidentStatus } from '../../api/incident.ts';
 import { isUndo } from '../../base/domain/action-traits.ts';
+import { isFieldOfReason } from '../../base/domain/changes/outage-fit.ts';
 import { MASK } from '../../base/domain/redaction/rule.ts';
 import type { FieldDifference, ObjectDifference } from '../../base/domain/revert.ts';
-import { isMinorField, replacedImages } from '../../control/incidents/text/release.ts';
+import { logLineOf } from '../../control/incidents/text/log-line.ts';
+import { isMinorField, replacedImages, shortField } from '../../control/incidents/text/release.ts';
 import { rollbackEdits } from '../../control/incidents/text/request.ts';
 import { actionIdOf } from '../../kubernetes/objects/healing-action.ts';
 import { at, textAt } from '../../kubernetes/objects/raw-json.ts';
@@ -60,26 +62,53 @@ const ofLimit = ({ spec: { raisedLimit } }: HealingAction): readonly Field[] => 
   return [{ object: `${kind} ${name}`, path: field, now: current, after: proposed }];
 };
 
-const rankOf = ({ path, isMinor }: ChangedField): number =>
-  isMinor ? 2 : Number(!path.endsWith('.image'));
+interface Known {
+  readonly values?: readonly ObjectDifference[] | undefined;
+  readonly status?: IncidentStatus | undefined;
+}
+
+/** Kubernetes' reason points at the field, or an error names its variable or key. This only orders the rows. */
+const explains = (path: string, status: IncidentStatus | undefined): boolean => {
+  const key = /^(?:env|data)\.(.{3,})$/.exec(shortField(path))?.[1];
+  const lines = [
+    logLineOf(status),
+    ...(status?.investigation?.errors ?? []).map(({ line }) => line),
+  ];
+  return (
+    isFieldOfReason(path, status?.outage?.reason) ||
+    (key !== undefined && lines.some((line) => line?.split(/[^\w.-]+/).includes(key)))
+  );
+};
+
+const rankOf = (field: Field, status: IncidentStatus | undefined): number => {
+  if (isMinorField(field.path)) return 4;
+  if (explains(field.path, status)) return 0;
+  if (field.path.endsWith('.image')) return 1;
+  return 'now' in field || 'after' in field ? 2 : 3;
+};
+
+/** What an action writes: first what explains the error, and last what has no value to show. */
+export const changedFields = (
+  action: HealingAction,
+  { values = [], status }: Known,
+): readonly ChangedField[] =>
+  [...ofRevert(action, values), ...ofRollback(action, status?.changes), ...ofLimit(action)]
+    .map((field) => ({ field, rank: rankOf(field, status) }))
+    .sort((a, b) => a.rank - b.rank)
+    .map(({ field, rank }) => ({
+      ...field,
+      path: field.path.replace(/^spec\.template\.spec\./, ''),
+      isMinor: isMinorField(field.path),
+      ...(rank === 0 && { explainsError: true }),
+    }));
 
 /** Adds the fields to a request, and takes out of its steps what they show. */
 export const withFields = (
   request: PendingRequest,
   action: HealingAction,
-  known: {
-    readonly values?: readonly ObjectDifference[] | undefined;
-    readonly changes?: IncidentStatus['changes'];
-  },
+  known: Known,
 ): PendingRequest => {
-  const reverted = ofRevert(action, known.values ?? []);
-  const fields = [...reverted, ...ofRollback(action, known.changes), ...ofLimit(action)]
-    .map((each) => ({
-      ...each,
-      path: each.path.replace(/^spec\.template\.spec\./, ''),
-      isMinor: isMinorField(each.path),
-    }))
-    .sort((a, b) => rankOf(a) - rankOf(b));
+  const [fields, reverted] = [changedFields(action, known), action.spec.revert?.fields ?? []];
   const { trial, rule, raisedLimit, intents } = action.spec;
   // The API requests of these are only their beginning. Of the others, the table and the steps say more than a sentence.
   const effect = trial || rule || raisedLimit ? request.effect : undefined;

@@ -10,12 +10,15 @@ export const touches = ({ fields }: WorkloadChange, paths: RegExp): boolean =>
 export const addedReplicas = ({ fields: [field] }: Pick<WorkloadChange, 'fields'>): number =>
   Number(field?.to) - Number(field?.from);
 
-type Explains = (change: WorkloadChange, fault: FaultFacts) => boolean;
+type Explains = ((change: WorkloadChange, fault: FaultFacts) => boolean) & {
+  /** The fields of a pod template that it is about. */
+  readonly paths?: RegExp;
+};
 
-const template =
-  (paths: RegExp): Explains =>
-  (change) =>
-    change.kind === 'Template' && touches(change, paths);
+const template = (paths: RegExp): Explains =>
+  Object.assign((change: WorkloadChange) => change.kind === 'Template' && touches(change, paths), {
+    paths,
+  });
 const node =
   (paths: RegExp): Explains =>
   ({ kind, fields }) =>
@@ -79,3 +82,13 @@ export const hasExactReason = ({ outage }: FaultFacts): boolean =>
 export const leadsToReason = ({ change, role, fault }: Question): boolean =>
   role === 'cause' &&
   (OF_OUTAGES[fault.outage?.reason ?? ''] ?? []).some((each) => each(change, fault));
+
+/** Any field could lead to these, so none stands out. */
+const UNSPECIFIC: readonly string[] = ['PodsNotCreated', 'ContainerNotCreated', 'JobFailed'];
+
+/** Returns whether a field of a pod template is among the few that can lead to a reason. */
+export const isFieldOfReason = (path: string, reason = ''): boolean =>
+  path.startsWith('spec.template.') &&
+  Object.hasOwn(OF_OUTAGES, reason) &&
+  !UNSPECIFIC.includes(reason) &&
+  (OF_OUTAGES[reason] ?? []).some(({ paths }) => paths?.test(path));

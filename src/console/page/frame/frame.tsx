@@ -16,6 +16,7 @@ import { PhoneBar } from './phone-bar.tsx';
 import { Sidebar } from './sidebar.tsx';
 import { TimeSlider } from './time-slider.tsx';
 import { TopBar } from './top-bar.tsx';
+import { WatchBar } from './watch-bar.tsx';
 
 const identityOf = (source: SessionView['source'] | undefined): string =>
   source?.kind === 'cluster'
@@ -77,6 +78,7 @@ export const Frame = ({ isConnected, onChanged, onToggleTheme }: FrameProps) => 
             <TimeSlider recording={frame.recording} recordings={source.recordings} />
           )}
           {source?.kind === 'cluster' && source.demo && <DemoBar stage={source.demo} />}
+          {source?.kind === 'cluster' && source.watch && <WatchBar {...source.watch} />}
         </header>
         <FrameContext.Provider value={frame}>
           <ConfirmContext.Provider value={setChange}>

@@ -4,6 +4,7 @@
 import type { IncidentStatus } from '../../../api/incident.ts';
 import type { IncidentChange } from '../../../api/incident-changes.ts';
 import { type ChangedField, fieldText, parseField } from '../../../base/domain/change.ts';
+import { isFieldOfReason } from '../../../base/domain/changes/outage-fit.ts';
 import { deployName } from '../../../base/domain/deploy.ts';
 import { isOfChange } from '../../../base/domain/fault.ts';
 import { originKindOf } from '../../../kubernetes/objects/origin.ts';
@@ -76,11 +77,13 @@ const partsOf = (status: IncidentStatus): readonly string[] => {
   const [version, ...versions] = released.flatMap(versionsOf);
   const others = suspectsIn(status).filter((each) => !released.includes(each));
   const edits = others.map((each) => editText(each, !version && others.length === 1, status));
+  const fits = ({ path }: ChangedField) => Number(isFieldOfReason(path, status.outage?.reason));
   // An image is not to take the blame for a variable that changed with it.
   const [setting, ...settings] = released
     .slice(0, others.length === 0 ? 1 : 0)
     .flatMap(mainFields)
     .filter(({ path, from }) => !(path.endsWith('.image') && from))
+    .sort((a, b) => fits(b) - fits(a))
     .map(({ path }) => shortField(path));
   const beside = setting && `its ${setting}${settings.length > 0 ? ' and more' : ''} changed`;
   return [...new Set([version, beside, ...edits, ...versions].flatMap((each) => each || []))];

@@ -24,31 +24,44 @@ const withoutRegistry = (field: ChangedField): ChangedField => {
 
 type Row = ChangedField & { readonly isFirst: boolean };
 
+/** Of the columns with the values that are replaced, and those that are written. */
+type Titles = readonly [string, string];
+
 const FIELD: Column<Row> = {
   title: 'Field',
-  cell: ({ object, path, isFirst }) => (
+  cell: ({ object, path, isFirst, explainsError }) => (
     <>
       <strong class={isFirst ? undefined : 'visually-hidden'}>{object}</strong>
       <p class="muted small">{path}</p>
+      {explainsError && <p class="small strong">The error points here</p>}
     </>
   ),
 };
 
-const WITHOUT_VALUES: readonly Column<Row>[] = [
-  FIELD,
-  { title: 'After approval', cell: () => 'its earlier value' },
-];
+const hasValue = (field: ChangedField): boolean => 'now' in field || 'after' in field;
 
-const COLUMNS: readonly Column<Row>[] = [
-  FIELD,
-  { title: 'Now', cell: ({ now }) => <Value text={now} Mark="del" /> },
-  { title: 'After approval', cell: ({ after }) => <Value text={after} Mark="ins" /> },
-];
+const columnsOf = (
+  rows: readonly ChangedField[],
+  [before, after]: Titles,
+): readonly Column<Row>[] =>
+  rows.some(hasValue)
+    ? [
+        FIELD,
+        { title: before, cell: (row) => <Value text={row.now} Mark="del" /> },
+        { title: after, cell: (row) => <Value text={row.after} Mark="ins" /> },
+      ]
+    : [FIELD, { title: after, cell: () => 'its earlier value' }];
 
-const FieldTable = ({ label, rows }: { label: string; rows: readonly ChangedField[] }) => (
+interface TableProps {
+  label: string;
+  rows: readonly ChangedField[];
+  titles: Titles;
+}
+
+const FieldTable = ({ label, rows, titles }: TableProps) => (
   <Table
     label={label}
-    columns={rows.some((each) => 'now' in each || 'after' in each) ? COLUMNS : WITHOUT_VALUES}
+    columns={columnsOf(rows, titles)}
     rows={rows.map((each, index) => ({
       ...withoutRegistry(each),
       isFirst: each.object !== rows[index - 1]?.object,
@@ -58,20 +71,25 @@ const FieldTable = ({ label, rows }: { label: string; rows: readonly ChangedFiel
 );
 
 /** Before and after. What is folded still names its objects, because they are written too. */
-export const Fields = ({ fields }: { fields: readonly ChangedField[] }) => {
-  const count = Math.min(OPEN_ROWS, fields.filter(({ isMinor }) => !isMinor).length || OPEN_ROWS);
-  const rest = fields.slice(count);
+export const Fields = (props: { fields: readonly ChangedField[]; titles?: Titles }) => {
+  const { fields, titles = ['Now', 'After approval'] } = props;
+  const main = fields.filter(({ isMinor }) => !isMinor);
+  const telling = main.some(hasValue)
+    ? main.filter((each) => each.explainsError || hasValue(each))
+    : main;
+  const open = (telling.length > 0 ? telling : fields).slice(0, OPEN_ROWS);
+  const rest = fields.filter((each) => !open.includes(each));
   const what = rest.every(({ isMinor }) => isMinor)
     ? counted(rest.length, 'checksum or label', 'checksums and labels')
     : counted(rest.length, 'more field');
   return (
     <div class="fields">
-      <FieldTable label="Changed fields" rows={fields.slice(0, count)} />
+      <FieldTable label="Changed fields" rows={open} titles={titles} />
       {rest.length > 0 && (
         <Disclosure
           summary={`${what} in ${[...new Set(rest.map(({ object }) => object))].join(', ')}`}
         >
-          {() => <FieldTable label="Other changed fields" rows={rest} />}
+          {() => <FieldTable label="Other changed fields" rows={rest} titles={titles} />}
         </Disclosure>
       )}
     </div>

@@ -1,16 +1,50 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Observations } from '../../../model/incident.ts';
+import type { InvestigationView } from '../../../model/incident.ts';
 import { Card } from '../../ui/card.tsx';
+import { Status } from '../../ui/status.tsx';
 
 /** What the logs, probes and backends showed, and what could not be read. */
-export const Investigation = ({ rows = [] }: { rows: Observations | undefined }) =>
-  rows.length === 0 ? null : (
-    <Card title="What was checked">
-      {rows.map(({ text, quote }, index) => (
-        <div key={index} class="log-line">
-          <p>{text}</p>
-          {quote && <samp>{quote}</samp>}
+export const Investigation = ({ errors, path, checked }: InvestigationView) =>
+  errors.length + path.length + checked.length === 0 ? null : (
+    <Card title="Investigation">
+      {errors.length > 0 && (
+        <div class="stack tight" data-part="errors">
+          <h3>Errors</h3>
+          {errors.map(({ text, quote }, index) => (
+            <div key={index} class="log-line">
+              <p>{text}</p>
+              {quote && <samp>{quote}</samp>}
+            </div>
+          ))}
         </div>
-      ))}
+      )}
+      {path.length > 0 && (
+        <div class="stack tight" data-part="path">
+          <h3>Path to the backend</h3>
+          <ol class="steps">
+            {path.map(({ from, to, state, text }) => (
+              <li key={to}>
+                <div class="line">
+                  <strong class="grow">
+                    {from} → {to}
+                  </strong>
+                  <Status {...state} />
+                </div>
+                <p class="muted">{text}</p>
+              </li>
+            ))}
+          </ol>
+        </div>
+      )}
+      {checked.length > 0 && (
+        <div class="stack tight" data-part="checked">
+          <h3>What was checked</h3>
+          {checked.map((text) => (
+            <p key={text} class="muted">
+              {text}
+            </p>
+          ))}
+        </div>
+      )}
     </Card>
   );

@@ -28,6 +28,7 @@ import { Changes } from './changes.tsx';
 import { Diagnosis } from './diagnosis.tsx';
 import { Evidence } from './evidence.tsx';
 import { Findings } from './findings.tsx';
+import { Fix } from './fix.tsx';
 import { Guards } from './guards.tsx';
 import { Investigation } from './investigation.tsx';
 import { Events, Log, Pods } from './pods.tsx';
@@ -252,6 +253,7 @@ const Lead = (incident: WithLog) => {
           <Handling {...incident} message={isSaid ? '' : message} />
         </dl>
       )}
+      {incident.extras?.fix && <Fix {...incident.extras.fix} />}
       <Context {...incident} />
       {undecided.length === 0 && <Proof {...incident} />}
     </>
@@ -270,8 +272,8 @@ const Incident = ({ incident, view }: { incident: IncidentDetail; view: Incident
       {live?.log && <Log {...live.log} />}
       <div class="columns">
         <div class="stack">
+          {extras?.investigation && <Investigation {...extras.investigation} />}
           {incident.changes && <Changes {...incident.changes} isWhole={isDeploy} />}
-          <Investigation rows={extras?.checked} />
           {live && <Pods {...live} />}
           {diagnosis && <Diagnosis diagnosis={diagnosis} isDeploy={isDeploy} />}
           {incident.evidence.length > 0 && <Evidence evidence={incident.evidence} />}

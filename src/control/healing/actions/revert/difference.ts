@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a revert would write, for its approver. The values may be passwords, so only a reader of the object gets them. */
 
+import { isDeepStrictEqual } from 'node:util';
 import { diffLines, structuredPatch } from 'diff';
 import { stringify } from 'yaml';
-import { hasCredential } from '../../../../base/domain/redact.ts';
+import { hasCredential, redact } from '../../../../base/domain/redact.ts';
 import type { FieldDifference, ObjectDifference } from '../../../../base/domain/revert.ts';
 import { shellQuoted } from '../../../../base/domain/shell-quote.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
@@ -97,11 +98,31 @@ const changedLines = (nowFile: string, afterFile: string) => {
     : { now, after };
 };
 
+/** A line that has no key of its own may continue a password. */
+const isPlainSetting = (line: string): boolean =>
+  /^\s*"?[\w.-]+"?\s*[:=]\s*"?[\w.-]{1,12}"?,?\s*$/.test(line);
+
+/** One password in a file need not hide its other lines. Those that changed are shown if masking leaves them alone. */
+const harmlessLines = (path: string, now: string, after: string) => {
+  const files = [now, after];
+  const isFile = (text: string) => text.includes('\n') && text.length <= MAX_VALUE.length;
+  if (!path.startsWith('data.') || !files.every(isFile) || isConfidential(path, 'a value'))
+    return {};
+  const [shown, masked] = [changedLines(now, after), changedLines(redact(now), redact(after))];
+  const isShown = (text: string) =>
+    text.length <= MAX_VALUE.shownLength &&
+    !isConfidential(path, text) &&
+    text.split('\n').every(isPlainSetting);
+  return shown && isDeepStrictEqual(shown, masked) && Object.values(shown).every(isShown)
+    ? shown
+    : {};
+};
+
 const fieldsOf = (edit: Edit): readonly FieldDifference[] =>
   entriesOf(edit).map(([path, changed, healthy]) => {
     const [now, after] = [valueText(changed), valueText(healthy)];
     if (isDeleted(edit) || [now, after].some((each) => each && isConfidential(path, each)))
-      return { path };
+      return { path, ...(!isDeleted(edit) && now && after && harmlessLines(path, now, after)) };
     const shown = now && after ? changedLines(now, after) : { now, after };
     const isLong = Object.values(shown ?? {}).some(
       (each) => each && each.length > MAX_VALUE.shownLength,

@@ -104,3 +104,21 @@ it.each([
 ])('keeps a password out of the fields: %j', async (field) => {
   expect(JSON.stringify(await fieldsOf(field))).not.toContain('swordfish');
 });
+
+it.each([
+  [
+    'pool: 5\npassword: swordfish\n',
+    'pool: 9\npassword: swordfish\n',
+    { now: 'pool: 5', after: 'pool: 9' },
+  ],
+  ['pool: 5\npassword: swordfish\n', 'pool: 9\npassword: other\n', {}],
+  ['token: abc123\npassword:\n  swordfish\n', 'token: abc123\npassword:\n  other\n', {}],
+  ['- name: DB_PASSWORD\n  value: swordfish\n', '- name: DB_PASSWORD\n  value: other\n', {}],
+])(
+  'shows of a file with a password only changed lines that have none: %j',
+  async (changed, healthy, shown) => {
+    expect(await fieldsOf({ path, changed, healthy })).toEqual([
+      { path: 'data.app.conf', ...shown },
+    ]);
+  },
+);
