@@ -186,6 +186,17 @@ const MAY_IMPORT = {
     'offline/backtest',
     'offline/simulate',
   ],
+  'offline/watch': [
+    ...BELOW_CONTROLLERS,
+    'ingestion',
+    'analysis',
+    'control/healing',
+    'control/quorum/adapters/databases.ts',
+    'operator/manager',
+    'operator/serve',
+    'offline/backtest',
+    'offline/simulate',
+  ],
   'console/model': ['base/domain'],
   'console/page': ['console/model'],
   console: [

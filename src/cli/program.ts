@@ -27,6 +27,7 @@ export interface Surroundings {
   readonly columns: number | null;
   readonly isColoured: boolean;
   readonly now: () => number;
+  readonly confirm?: Asked['confirm'];
   /** What this program does besides, told below its subcommands. */
   readonly also?: string;
   /** For tests: instead of the cluster that the flags name. */
@@ -94,6 +95,11 @@ const written = (answer: Answer, output: Flags['output'], surroundings: Surround
   return page.toString();
 };
 
+const printUpdates = async (answer: Answer, output: Flags['output'], to: Surroundings) => {
+  for await (const each of answer.updates ?? [])
+    to.out(`${output === 'yaml' ? '---\n' : ''}${written(each, output, to)}`);
+};
+
 /** Says in a sentence what an error of the API server means for whoever typed the command. */
 const failureOf = (error: unknown, server: string): Failure => {
   if (error instanceof Failure) return error;
@@ -155,6 +161,7 @@ const prepare = (surroundings: Surroundings, isSilent = false): Prepared => {
         program: called,
         now: surroundings.now(),
         progress: progressOn(surroundings),
+        confirm: surroundings.confirm,
         cluster: (background) => {
           const context = background?.context ?? flags.context;
           const place = { ...flags, context, isSilent, hasNoInput: background !== undefined };
@@ -200,7 +207,7 @@ export const runCommandLine = async (surroundings: Surroundings): Promise<ExitCo
         throw new Failure(EXIT.usage, `${subcommand.name} has only one output format: omit -o`);
       const answer = await subcommand.run(askedWith(command, command.args));
       out(written(answer, output, surroundings));
-      await answer.running;
+      await Promise.all([answer.running, printUpdates(answer, output, surroundings)]);
       code = answer.code ?? EXIT.fine;
     });
   }

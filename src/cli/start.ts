@@ -1,6 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 import { basename } from 'node:path';
+import { createInterface } from 'node:readline/promises';
+import { isatty } from 'node:tty';
+import { visible } from './page.ts';
 import { completeCommandLine, runCommandLine, type Surroundings } from './program.ts';
+
+/** Asks on standard error, so that `-o json` stays JSON. Ctrl+C and Ctrl+D end the program. */
+const confirm = async (question: string): Promise<boolean> => {
+  const terminal = createInterface({ input: process.stdin, output: process.stderr });
+  const reply = await terminal
+    .question(`${visible(question)} [y/N] `)
+    .catch(() => process.exit(130))
+    .finally(() => terminal.close());
+  return /^y(es)?$/i.test(reply.trim());
+};
 
 /** Runs the command line of this process, or completes one: kubectl asks for that by another name of this program. */
 export const start = async (
@@ -15,6 +28,7 @@ export const start = async (
     columns: stdout.isTTY ? stdout.columns : null,
     isColoured: stdout.isTTY && !env['NO_COLOR'],
     now: Date.now,
+    confirm: stderr.isTTY && isatty(0) ? confirm : undefined,
   };
   // Whoever reads may have heard enough, such as `head`.
   stdout.on('error', () => process.exit());

@@ -32,6 +32,8 @@ export interface Answer {
   readonly brief?: string;
   /** What goes on after the answer is printed, such as a server; the program ends with it. */
   readonly running?: Promise<unknown>;
+  /** Further answers, each printed when it comes. They end with `running`. */
+  readonly updates?: AsyncIterable<Answer>;
   /** `fine` by default. */
   readonly code?: ExitCode;
 }
@@ -52,6 +54,8 @@ export interface Asked {
   readonly now: UnixMs;
   /** Says how far a long piece of work is; may be called for every step. Only news is never left out. */
   readonly progress: (text: string, isNews?: boolean) => void;
+  /** Asks the user for a yes or no; missing where there is no terminal. */
+  readonly confirm?: ((question: string) => Promise<boolean>) | undefined;
   /**
    * Connects at the first call.
    * @param background for a server: a credential plugin never gets standard input, and a request waits for it only until

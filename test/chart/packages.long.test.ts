@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { VERSION } from '../../src/base/version.ts';
-import { filesOf, SCENES } from '../../src/cli/demo/scenes.ts';
+import { BUNDLED } from '../../tools/package/embed-demo.ts';
 import { buildPlugin } from '../../tools/package/plugin.ts';
 import { projectFiles, ROOT } from '../docs/markdown.ts';
 import { IS_LONG } from '../length.ts';
@@ -30,7 +30,7 @@ const run = async (file: string, args: readonly string[], cwd = scratch): Promis
 beforeAll(async () => {
   scratch = await mkdtemp(join(tmpdir(), 'homeostat-packages-'));
   checkout = join(scratch, 'checkout');
-  for (const path of [...projectFiles(/^(src|tools|bin|[^/]+$)/), ...SCENES.flatMap(filesOf)]) {
+  for (const path of [...projectFiles(/^(src|tools|bin|charts|[^/]+$)/), ...BUNDLED]) {
     await mkdir(dirname(join(checkout, path)), { recursive: true });
     await cp(join(ROOT, path), join(checkout, path));
   }

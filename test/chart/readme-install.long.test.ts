@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { HealingAction } from '../../src/api/healing-action.ts';
 import type { Condition } from '../../src/api/scalars.ts';
 import type { Finding } from '../../src/cli/doctor/check.ts';
-import { textOf } from '../docs/markdown.ts';
+import { ROOT, textOf } from '../docs/markdown.ts';
 import { reasonToSkipRealNode } from '../rig/real-node/requirements.ts';
 import { startTutorialCluster, type TutorialCluster } from '../rig/tutorial/cluster.ts';
 
@@ -45,10 +45,17 @@ describe.skipIf(skip !== undefined)('the install of README.md', () => {
   beforeAll(async () => {
     tutorial = await startTutorialCluster('readme');
     // The node has imported the image that the README pushes.
-    await tutorial.shell(`IMAGE=homeostat
-      helm install ${SHOP} --create-namespace
-      ${commandOf('helm install')}
-      ${commandOf('helm test')}
+    await tutorial.shell(`helm install ${SHOP} --create-namespace`);
+    // Not in the checkout itself, which would keep the values file.
+    const printed = await tutorial.shell(
+      `IMAGE=homeostat
+      ln -s ${ROOT}/charts charts
+      ${commandOf('kubectl homeostat setup')}
+      ${commandOf('helm install')}`,
+      tutorial.cluster.dir,
+    );
+    expect(printed).toContain(commandOf('helm install'));
+    await tutorial.shell(`${commandOf('helm test')}
       kubectl create namespace tutorial
       kubectl create deployment web -n tutorial --replicas=2 --image=node:24-slim -- \\
         /usr/local/bin/node -e 'process.env.BROKEN ? process.exit(1) : setInterval(() => 0, 1e6)'

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { cp, readFile, rename, writeFile } from 'node:fs/promises';
+import { cp, mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buildNpmPackage } from '../package/npm-package.ts';
 import { stampVersion } from './release-bundle.ts';
@@ -20,6 +20,9 @@ export const releaseNpm = async ({
   for (const name of ['bin', 'LICENSE', 'README.md']) {
     await cp(join(root, name), join(folder, name), { recursive: true });
   }
+  // The chart of the release, which has its version and image.
+  await mkdir(join(folder, 'charts'));
+  await run('tar', ['-xzf', join(out, `homeostat-${version}.tgz`), '-C', join(folder, 'charts')]);
   const manifest = {
     ...JSON.parse(await readFile(join(root, 'package.json'), 'utf8')),
     version,

@@ -23,7 +23,7 @@ import { LOGIN, NAMESPACE, setBackendStage } from './stage.ts';
 
 const POLICY = 'forge';
 /** A process that started just before a fault is a suspect itself, and has no log to compare with. */
-const CALM_MS = 80_000;
+export const CALM_MS = 80_000;
 const OTHERS = `SELECT pg_terminate_backend(pid) FROM pg_stat_activity
   WHERE usename = current_user AND application_name <> 'report'`;
 
@@ -34,7 +34,7 @@ const policy = examplePolicy(
 );
 
 /** Only a restart of the database, or of this process, frees them. */
-const takeAllConnections = async (stage: Stage, sessions: pg.Client[]): Promise<void> => {
+export const takeAllConnections = async (stage: Stage, sessions: pg.Client[]): Promise<void> => {
   const connection = {
     host: await serviceAddress(stage, NAMESPACE, 'postgres'),
     user: LOGIN.DB_USER,

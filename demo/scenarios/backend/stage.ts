@@ -2,6 +2,7 @@
 // A real node with Gitea and its PostgreSQL. They send no telemetry, and the database's address is in a Secret.
 import { programImages } from '../../../test/bench/heal/backends/images.ts';
 import { apply, namespaceObject } from '../../../test/rig/operator/objects.ts';
+import type { RealNodeCluster } from '../../../test/rig/real-node/real-node-cluster.ts';
 import { chooseNode } from '../../node-choice.ts';
 import { type StageOptions, setRealStage } from '../../stage.ts';
 
@@ -80,6 +81,15 @@ const OBJECTS = [
   }),
 ];
 
+export const installForge = async (cluster: RealNodeCluster): Promise<void> => {
+  await cluster.exec(['mkdir', '-p', '-m', '777', VOLUME]);
+  await cluster.request('POST', '/api/v1/persistentvolumes', {
+    metadata: { name: NAMESPACE },
+    spec: { accessModes, capacity: SIZE, hostPath: { path: VOLUME } },
+  });
+  await apply(cluster, [namespaceObject(NAMESPACE), ...OBJECTS]);
+};
+
 export const setBackendStage = async (options: StageOptions) => {
   await chooseNode('real', options.onProgress);
   options.onProgress("this scenario also needs Debian 12's PostgreSQL, and Gitea from conda-forge");
@@ -87,12 +97,7 @@ export const setBackendStage = async (options: StageOptions) => {
     ...options,
     images: await programImages('postgres', 'gitea'),
     beforeInstall: async (cluster) => {
-      await cluster.exec(['mkdir', '-p', '-m', '777', VOLUME]);
-      await cluster.request('POST', '/api/v1/persistentvolumes', {
-        metadata: { name: NAMESPACE },
-        spec: { accessModes, capacity: SIZE, hostPath: { path: VOLUME } },
-      });
-      await apply(cluster, [namespaceObject(NAMESPACE), ...OBJECTS]);
+      await installForge(cluster);
       return ['readPodLogs=true'];
     },
   });

@@ -86,7 +86,7 @@ const namespaceOf = (raw: unknown, namespaces: readonly string[], asked: Asked):
 };
 
 /** A policy that only observes is asked what it would do, too. */
-const manifestsOf = async (path: string, namespaces: readonly string[], asked: Asked) => {
+export const manifestsOf = async (path: string, namespaces: readonly string[], asked: Asked) => {
   const { objects, faults } = await readManifests([path]);
   const [fault] = [...faults, ...verifyObjects(objects)];
   if (fault !== undefined) throw wrong(`${fault.file}:${fault.line}: ${fault.message}`);

@@ -20,16 +20,19 @@ import { reject } from './reject.ts';
 import { report } from './report.ts';
 import { resume } from './resume.ts';
 import { scan } from './scan.ts';
+import { setup } from './setup.ts';
 import { simulate } from './simulate.ts';
 import { status } from './status.ts';
 import { ui } from './ui.ts';
 import { verify } from './verify.ts';
 import { version } from './version.ts';
+import { watch } from './watch.ts';
 import { why } from './why.ts';
 
 /** Every subcommand, in the order of the help. */
 export const commands: readonly Subcommand[] = [
   scan,
+  watch,
   why,
   explain,
   fix,
@@ -44,6 +47,7 @@ export const commands: readonly Subcommand[] = [
   reject,
   pause,
   resume,
+  setup,
   doctor,
   notify,
   verify,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Reads the files of the demo from the checkout. The npm package and the plugin have no checkout: their build replaces
+ * Reads the files of `demo` and `watch` from the checkout. The npm package and the plugin have no checkout: their build replaces
  * this module with one that contains the files (tools/package/embed-demo.ts).
  */
 import { readFile } from 'node:fs/promises';

@@ -3,20 +3,11 @@
 import { TRUSTED_NAMESPACES } from '../../ingestion/prometheus/settings.ts';
 import { BUILT_IN } from '../../kubernetes/client/resource.ts';
 import { listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
+import { NAME_LABEL, PROXY_PROGRAMS } from '../discovery/programs.ts';
 import { OWN_PODS } from '../operator-pages.ts';
 import { newestOf, settingOf } from '../operator-pod.ts';
 import type { Check, Finding } from './check.ts';
 
-const NAME = 'app.kubernetes.io/name';
-/** As their charts label the pods. */
-const PROGRAMS = [
-  'traefik',
-  'rke2-traefik',
-  'envoy',
-  'contour',
-  'haproxy-ingress',
-  'kubernetes-ingress',
-];
 const FLAG = 'prometheus-trusted-namespaces';
 
 const trustedBy = (pod: unknown): readonly string[] => {
@@ -33,14 +24,20 @@ export const ingress: Check = async ({ cluster, operator }) => {
     (await cluster.list({ type, namespace: operator, labelSelector: OWN_PODS })).items,
   );
   if (own === undefined) return [];
-  const { items } = await cluster.list({ type, labelSelector: `${NAME} in (${PROGRAMS})` });
+  const { items } = await cluster.list({
+    type,
+    labelSelector: `${NAME_LABEL} in (${PROXY_PROGRAMS})`,
+  });
   const found = new Map(
     items
       .map(
         (pod) =>
-          [textAt(pod, 'metadata', 'namespace'), textAt(pod, 'metadata', 'labels', NAME)] as const,
+          [
+            textAt(pod, 'metadata', 'namespace'),
+            textAt(pod, 'metadata', 'labels', NAME_LABEL),
+          ] as const,
       )
-      .filter(([, program]) => PROGRAMS.includes(program)),
+      .filter(([, program]) => PROXY_PROGRAMS.includes(program)),
   );
   const trusted = trustedBy(own);
   // Any tenant can label a pod, so there is no command to paste.

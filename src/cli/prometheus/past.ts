@@ -75,20 +75,28 @@ export const trustedIn = (options: Asked['options']): readonly string[] =>
     options['prometheusTrustedNamespaces'] ?? TRUSTED_NAMESPACES.join(),
   );
 
-/** Runs some work against the API that the flags name. */
-const withApi = async <T>(
-  { options }: Asked,
-  work: (api: HttpApi, filter: SeriesFilter) => Promise<T>,
-): Promise<T> => {
+export const matchLabelsOf = ({ options }: Asked) =>
+  parsed('prometheus-match-labels', labelValues, options['prometheusMatchLabels']);
+
+/** The API that the flags name. It gets no credential but those of `--prometheus-access`. @throws Failure */
+export const apiOfFlags = async ({ options }: Asked, timeoutMs: number) => {
   const url = parsed('prometheus', apiUrl, options['prometheus']);
   const tenant = parsed('prometheus-tenant', headerValue, options['prometheusTenant']);
   const [, header = 'X-Scope-OrgID', name = ''] = /^(?:([\w-]+)=)?(.*)$/.exec(tenant) ?? [];
-  const labels = parsed('prometheus-match-labels', labelValues, options['prometheusMatchLabels']);
-  const trustedNamespaces = trustedIn(options);
   const access = String(options['prometheusAccess'] ?? '');
   if (access !== '' && !(await stat(access).catch(() => null))?.isDirectory())
     throw wrong(`--prometheus-access must be a directory, and ${access} is none`);
-  const api = new HttpApi({ url, access, headers: name ? { [header]: name } : {} }, TIMEOUT_MS);
+  const headers = name ? { [header]: name } : {};
+  return { url, api: new HttpApi({ url, access, headers }, timeoutMs) };
+};
+
+/** Runs some work against the API that the flags name. */
+const withApi = async <T>(
+  asked: Asked,
+  work: (api: HttpApi, filter: SeriesFilter) => Promise<T>,
+): Promise<T> => {
+  const [labels, trustedNamespaces] = [matchLabelsOf(asked), trustedIn(asked.options)];
+  const { url, api } = await apiOfFlags(asked, TIMEOUT_MS);
   try {
     return await work(api, { matchLabels: labels, trustedNamespaces });
   } catch (error) {

@@ -9,6 +9,7 @@ import { ApiError } from '../../kubernetes/client/api-error.ts';
 import type { ScanReport } from '../../offline/scan/report.ts';
 import { scan } from '../../offline/scan/scan.ts';
 import type { Source } from '../../offline/scan/source.ts';
+import { withClusterFlags } from '../cluster-flags.ts';
 import { EXIT, Failure } from '../exit.ts';
 import type { Answer, Asked } from '../subcommand.ts';
 import { clusterSource, scopeOf } from './cluster-source.ts';
@@ -130,22 +131,13 @@ const scanFiles = async (asked: Asked, paths: readonly string[]): Promise<ScanRe
   };
 };
 
-/** Helm has another name for the context, and argocd talks to its own server. */
-const flagsFor = (line: string, flags: readonly string[]): readonly string[] => {
-  if (line.startsWith('argocd ')) return [];
-  return line.startsWith('helm ')
-    ? flags.map((each) => each.replace(/^--context/, '--kube-context'))
-    : flags;
-};
-
-/** Pasted without these flags, a command would change another cluster than the one that was scanned. */
 const withFlags = (report: ScanReport, flags: readonly string[] = []): ScanReport => ({
   ...report,
   problems: report.problems.map((each) => ({
     ...each,
     fix: {
       ...each.fix,
-      commands: each.fix.commands.map((line) => [line, ...flagsFor(line, flags)].join(' ')),
+      commands: each.fix.commands.map((line) => withClusterFlags(line, flags)),
     },
     inspect: { command: [each.inspect.command, ...flags].join(' ') },
   })),

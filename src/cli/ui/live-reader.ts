@@ -49,6 +49,7 @@ export interface LiveParts {
   readonly settings: ConsoleSettings;
   readonly operator: OperatorLink;
   readonly lists: Pick<WatchedLists, 'watched' | 'list'>;
+  readonly identify?: (() => Promise<string>) | undefined;
   readonly recent: ReadCache;
 }
 
@@ -225,9 +226,10 @@ export class LiveReader implements Reader {
 
   /** Also the probe of the connection: watches do not say when the server is unreachable or a token has expired. */
   #user(): Promise<Part<string>> {
-    const { cluster, recent } = this.#parts;
+    const { cluster, recent, identify } = this.#parts;
+    const limits = { deadlineMs: PROBE_MS, retries: 0, waitsForLogin: false };
     return recent.throttle('user', KEEP_MS.data, () =>
-      whoAmI(cluster, { deadlineMs: PROBE_MS, retries: 0, waitsForLogin: false }).then(
+      (identify?.() ?? whoAmI(cluster, limits)).then(
         (value): Part<string> => ({ value }),
         (error: unknown) => ({ missing: explainFailure(error, 'current data', this.#caller) }),
       ),

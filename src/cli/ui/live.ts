@@ -22,17 +22,20 @@ export const liveBackend = (
     readonly operatorUrl: string | null;
     /** Instead of the way through the API server. */
     readonly operator?: OperatorLink;
+    /** Instead of asking the API server who the user is. It is also the probe of the connection. */
+    readonly identify?: () => Promise<string>;
     /** False for a backend that serves one request. */
     readonly isWatching?: boolean;
   },
 ): Backend & { close(): Promise<void> } => {
-  const { operatorUrl, operator, isWatching, ...chosen } = options;
+  const { operatorUrl, operator, identify, isWatching, ...chosen } = options;
   const settings = { ...chosen, version: VERSION, actions: guardedActions };
   const lists = new WatchedLists(cluster.transport, settings.scope, isWatching);
   const parts = {
     cluster,
     settings,
     operator: operator ?? forwardedLink(cluster, settings, operatorUrl),
+    identify,
     lists,
     recent: new ReadCache(systemClock, MAX_READS),
   };

@@ -7,7 +7,8 @@ import type { Answer } from '../subcommand.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 
-const interrupted = (): Promise<void> =>
+/** Resolves at Ctrl+C, or when the process is asked to end. */
+export const interrupted = (): Promise<void> =>
   new Promise((resolve) => {
     const stop = (): void => {
       for (const signal of SIGNALS) process.off(signal, stop);

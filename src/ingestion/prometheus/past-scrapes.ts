@@ -39,13 +39,13 @@ const queryAll = async (api: JsonApi, queries: readonly string[], range: Range) 
   return all.flat();
 };
 
-/** Yields the OTLP requests of one source in JSON, oldest first. @throws ApiFailure */
-export async function* pastRequests(
+/** Yields the OTLP requests of one source in JSON, step by step, oldest first. @throws ApiFailure */
+export async function* pastSteps(
   api: JsonApi,
   source: Source,
   { namespaces, omissions, ...filter }: Reading,
   { fromMs: startMs, toMs: endMs, stepMs }: Range,
-): AsyncGenerator<string> {
+): AsyncGenerator<{ readonly atMs: number; readonly requests: Iterable<string> }, void> {
   let read = source;
   const scrapes = new Scrapes(source, filter.trustedNamespaces);
   const groups = new QueryPlan(source, filter).groups(namespacesFor(source, namespaces, filter));
@@ -68,11 +68,16 @@ export async function* pastRequests(
     );
     for (const [atMs, own] of [...Map.groupBy(rows, (row) => row.atMs)].sort(([a], [b]) => a - b)) {
       if (atMs < startMs) scrapes.recall(own, atMs);
-      else yield* otlpRequests(source, scrapes.next(joined(source, own), atMs));
+      else yield { atMs, requests: otlpRequests(source, scrapes.next(joined(source, own), atMs)) };
       scrapes.expire(atMs);
     }
     fromMs = toMs + stepMs;
   }
   if (read !== source) omissions.bucketless.add(source.id);
   for (const name of scrapes.untrusted) omissions.untrusted.add(name);
+}
+
+/** The same without the steps. */
+export async function* pastRequests(...read: Parameters<typeof pastSteps>): AsyncGenerator<string> {
+  for await (const { requests } of pastSteps(...read)) yield* requests;
 }

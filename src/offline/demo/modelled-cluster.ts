@@ -15,6 +15,7 @@ import { Normaliser } from '../../ingestion/otlp/semantics/normalise.ts';
 import { Loop } from '../../operator/manager/loop.ts';
 import { Random } from '../../theory/series/random.ts';
 import { MAX_REQUEST_BYTES } from '../backtest/exporter-file.ts';
+import { loopLookups } from '../backtest/loop-lookups.ts';
 import { watchedState } from '../backtest/watched-state.ts';
 import { ModelApiServer, PODS } from '../simulate/api-server.ts';
 import { inProcessAnalysis } from '../simulate/in-process-analysis.ts';
@@ -97,12 +98,7 @@ export class ModelledCluster {
         ...parts,
         approvalsChanged: (_, signal) => clock.sleep(MAX_STEP_MS, signal),
         changes: state.changes,
-        group: (uid) => this.#loop.group(uid),
-        platformCause: (uid) => this.#loop.platformCause(uid),
-        isDeadlockVictim: (uid) => this.#loop.isDeadlockVictim(uid),
-        evidenceOf: (trigger) => this.#loop.evidenceOf(trigger),
-        causeOf: (ranking, plan) => this.#loop.causeOf(ranking, plan),
-        findingsOf: (namespace, incident) => this.#loop.findingsOf(namespace, incident),
+        ...loopLookups(() => this.#loop),
       },
       OPTIONS,
     );

@@ -194,6 +194,8 @@ const create = async (context: AdmissionContext, gathered: Variant): Promise<Sub
     const unstored = await storeValues({ ...ports, cluster }, context.options, actFacts.value);
     if (unstored !== null) return refused(gathered, unstored);
   }
+  if (ports.readOnly && actFacts.kind === 'known')
+    await ports.readOnly.onSimulated(creation.body as HealingAction, actFacts.value);
   return sendCreation(context, gathered, creation);
 };
 
@@ -338,7 +340,12 @@ const attempt = async (
       reason: 'TargetBusy',
       message: `the ${action.id} would need approval, which is asked for the whole deploy instead`,
     });
-  return admitVariant(context, { ...gathered, facts });
+  const { missingPermission } = ports.readOnly ?? {};
+  return admitVariant(context, {
+    ...gathered,
+    facts,
+    ...(missingPermission && { missingPermission }),
+  });
 };
 
 /** Gathers, evaluates and records a plan. If another was recorded meanwhile, it starts over once: that may be its own. */

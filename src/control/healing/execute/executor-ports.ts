@@ -47,6 +47,12 @@ export interface ExecutionPorts {
   /** Replaces the evaluation of the guards; see `Change.evaluate`. */
   readonly evaluate?: (action: Action, facts: GuardInput) => Refusal | null;
   readonly observer?: ExecutionObserver;
+  /** Set if nothing may be sent, not even a dry run. */
+  readonly readOnly?: {
+    readonly missingPermission: string;
+    /** Gets the facts of a new HealingAction, whose values are stored nowhere. */
+    readonly onSimulated: (record: HealingAction, facts: ActionFacts) => Promise<void>;
+  };
   /** Resolves at the next change of a pod of the workload, or when the signal aborts; never rejects. */
   readonly podsChanged?: (workloadUid: string, signal: AbortSignal) => Promise<void>;
   /** The same for the approvals of a namespace. */

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Finds what a cluster already runs, for `watch` and `setup`. It only reads, and decides nothing about trust. */
+import { namespaceNames, TRUSTED_NAMESPACES } from '../../ingestion/prometheus/settings.ts';
+import { BUILT_IN, type KubeObject } from '../../kubernetes/client/resource.ts';
+import type { ListQuery } from '../../kubernetes/client/watch/list.ts';
+import { listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
+import type { Cluster } from '../cluster.ts';
+import { EXIT, Failure } from '../exit.ts';
+import type { Asked } from '../subcommand.ts';
+import { NAME_LABEL, PROXY_PROGRAMS } from './programs.ts';
+import { type ApiService, apiServicesIn } from './services.ts';
+
+const PROXIES = [...PROXY_PROGRAMS, 'ingress-nginx'];
+const ARGO_CD = 'argocd-application-controller';
+
+/** Pods that are labeled as a program. */
+export interface Installed {
+  readonly program: string;
+  readonly namespace: string;
+}
+
+export interface Discovery {
+  /** The best first. */
+  readonly stores: readonly ApiService[];
+  readonly alertmanagers: readonly ApiService[];
+  readonly proxies: readonly Installed[];
+  readonly argoCd: readonly Installed[];
+  readonly hasFlux: boolean;
+  readonly isOpenShift: boolean;
+  readonly hasMetricsServer: boolean;
+  /** The user may not list all namespaces, so only some were searched. */
+  readonly isPartial: boolean;
+}
+
+/** The chart's default, and what `--trust` adds. @throws Failure */
+export const trustedBy = ({ options }: Asked): readonly string[] => {
+  const { data, error } = namespaceNames.safeParse(String(options['trust'] ?? ''));
+  if (error) throw new Failure(EXIT.usage, `--trust ${error.issues[0]?.message}`);
+  return [...new Set([...TRUSTED_NAMESPACES, ...data])];
+};
+
+const search = async (cluster: Cluster, query: ListQuery, otherwise: readonly string[]) => {
+  const all = await cluster.list(query);
+  if (all.missing === '') return { items: all.items, isPartial: false };
+  const some = await Promise.all(
+    otherwise.map((namespace) => cluster.list({ ...query, namespace })),
+  );
+  return { items: some.flatMap(({ items }) => items), isPartial: true };
+};
+
+const installedIn = (pods: readonly KubeObject[], programs: readonly string[]) => {
+  const all = pods
+    .map(({ metadata: { namespace = '', labels } }) => ({
+      namespace,
+      program: labels?.[NAME_LABEL] ?? '',
+    }))
+    .filter(({ program }) => programs.includes(program));
+  return [...new Map(all.map((each) => [`${each.namespace}/${each.program}`, each])).values()];
+};
+
+/** @param trusted searched one by one, with the user's own, if the user may not list all @throws ApiError */
+export const discover = async (
+  cluster: Cluster,
+  trusted: readonly string[],
+): Promise<Discovery> => {
+  const namespaces = [...new Set([...trusted, cluster.namespace])];
+  const labelSelector = `${NAME_LABEL} in (${[...PROXIES, ARGO_CD]})`;
+  const [services, pods, apis] = await Promise.all([
+    search(cluster, { type: BUILT_IN.services }, namespaces),
+    search(cluster, { type: BUILT_IN.pods, labelSelector }, namespaces),
+    cluster.request({ method: 'GET', path: '/apis' }),
+  ]);
+  const groups = listAt(apis, 'groups').map((each) => textAt(each, 'name'));
+  const found = apiServicesIn(services.items);
+  return {
+    stores: found.filter(({ api }) => api === 'Prometheus'),
+    alertmanagers: found.filter(({ api }) => api === 'Alertmanager'),
+    proxies: installedIn(pods.items, PROXIES),
+    argoCd: installedIn(pods.items, [ARGO_CD]),
+    hasFlux: groups.some((each) => each.endsWith('.toolkit.fluxcd.io')),
+    isOpenShift: groups.includes('security.openshift.io'),
+    hasMetricsServer: groups.includes('metrics.k8s.io'),
+    isPartial: services.isPartial || pods.isPartial,
+  };
+};

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Turns what was found into what is installed. Nothing is trusted or granted without a flag or a yes. */
+import type { Cluster } from '../cluster.ts';
+import type { Discovery } from '../discovery/discover.ts';
+import { chooseStore } from '../discovery/proxied-api.ts';
+import { type ApiService, serviceText, urlOf } from '../discovery/services.ts';
+
+/** What the flags have answered. */
+export interface Wishes {
+  readonly trusted: readonly string[];
+  /** A URL; false: none; `undefined`: the one that is found. */
+  readonly prometheus: string | false | undefined;
+  readonly readsLogs: boolean | undefined;
+  readonly ownsPods: boolean | undefined;
+}
+
+export interface Choices {
+  readonly prometheus?: { readonly url: string; readonly product: string } | undefined;
+  readonly alertmanagerUrl?: string | undefined;
+  readonly trusted: readonly string[];
+  readonly argoCdNamespace?: string | undefined;
+  readonly hasFlux: boolean;
+  readonly readsLogs: boolean;
+  readonly ownsPods: boolean;
+  /** What was chosen, and what was left out, with the flag that adds it. */
+  readonly notes: readonly string[];
+}
+
+/** The chart's default. */
+const ARGO_CD_NAMESPACE = 'argocd';
+/** Tenants can create any number of Services, and each would be a question. */
+const MAX_CANDIDATES = 5;
+
+class Interview {
+  readonly notes: string[] = [];
+  readonly trusted: Set<string>;
+  readonly #refused = new Set<string>();
+  readonly #confirm: (question: string) => Promise<boolean>;
+
+  constructor(trusted: readonly string[], confirm: (question: string) => Promise<boolean>) {
+    this.trusted = new Set(trusted);
+    this.#confirm = confirm;
+  }
+
+  async trusts(namespace: string, what: string): Promise<boolean> {
+    if (!this.trusted.has(namespace) && !this.#refused.has(namespace)) {
+      const question = `Found ${what}. Trust namespace ${namespace} to report on all others? Say yes only if nobody but administrators can deploy there.`;
+      ((await this.#confirm(question)) ? this.trusted : this.#refused).add(namespace);
+    }
+    if (this.trusted.has(namespace)) return true;
+    this.notes.push(
+      `Not used: ${what}, since any tenant could have created it. If only administrators can deploy there, add --trust ${namespace}.`,
+    );
+    return false;
+  }
+
+  /** Those in trusted namespaces. It asks about others only while there is none. */
+  async usable(all: readonly ApiService[]): Promise<readonly ApiService[]> {
+    const trusted = () => all.filter(({ namespace }) => this.trusted.has(namespace));
+    for (const [namespace, [first]] of [...Map.groupBy(all, (each) => each.namespace)].slice(
+      0,
+      MAX_CANDIDATES,
+    ))
+      if (first && trusted().length === 0) await this.trusts(namespace, serviceText(first));
+    return trusted().slice(0, MAX_CANDIDATES);
+  }
+
+  async grants(wish: boolean | undefined, question: string, otherwise: string): Promise<boolean> {
+    const isGranted = wish ?? (await this.#confirm(question));
+    if (!isGranted && wish === undefined) this.notes.push(otherwise);
+    return isGranted;
+  }
+}
+
+const storeOf = async (cluster: Cluster, { stores }: Discovery, interview: Interview) => {
+  const chosen = await chooseStore(cluster, await interview.usable(stores));
+  if (chosen === undefined) {
+    interview.notes.push(
+      'No Prometheus is used, so errors and latency of Ready pods are not seen unless you send traces. To name one, add --prometheus URL.',
+    );
+    return undefined;
+  }
+  const { service, problem } = chosen;
+  const doubt = `, which did not answer through the API server (${problem}). Run \`doctor\` after the installation`;
+  interview.notes.push(`Metrics: ${serviceText(service)}${problem === null ? '' : doubt}.`);
+  return { url: urlOf(service), product: service.product };
+};
+
+const argoCdOf = async ({ argoCd }: Discovery, interview: Interview) => {
+  if (argoCd.some(({ namespace }) => namespace === ARGO_CD_NAMESPACE)) return ARGO_CD_NAMESPACE;
+  for (const { namespace } of argoCd.slice(0, MAX_CANDIDATES))
+    if (await interview.trusts(namespace, `Argo CD in namespace ${namespace}`)) return namespace;
+  return undefined;
+};
+
+/** @param confirm asks a question; false where nobody can answer */
+export const choose = async (
+  cluster: Cluster,
+  found: Discovery,
+  wishes: Wishes,
+  confirm: (question: string) => Promise<boolean>,
+): Promise<Choices> => {
+  const interview = new Interview(wishes.trusted, confirm);
+  const { notes } = interview;
+  const given = wishes.prometheus ? { url: wishes.prometheus, product: 'Prometheus' } : undefined;
+  const prometheus =
+    wishes.prometheus === undefined ? await storeOf(cluster, found, interview) : given;
+  const [alertmanager] =
+    wishes.prometheus === false ? [] : await interview.usable(found.alertmanagers);
+  if (alertmanager) notes.push(`Alerts: ${serviceText(alertmanager)}.`);
+  for (const { program, namespace } of found.proxies) {
+    const what = `the proxy ${program} in namespace ${namespace}`;
+    if (await interview.trusts(namespace, what)) notes.push(`Requests: ${what}.`);
+  }
+  const trusted = [...interview.trusted];
+  const argoCdNamespace = await argoCdOf(found, interview);
+  const readsLogs = await interview.grants(
+    wishes.readsLogs,
+    'May the operator read the logs of all watched pods, to find causes? Whoever may read an Incident then sees a few masked errors of its namespace.',
+    'Logs are not read, so fewer causes are named. To allow it, add --read-logs.',
+  );
+  const ownsPods =
+    wishes.ownsPods ??
+    (found.isOpenShift &&
+      (await interview.grants(
+        undefined,
+        'On OpenShift, starting a replacement first needs `delete` on pods. Grant it? An admission policy denies real deletions.',
+        'On OpenShift a restart evicts the pod before its replacement starts. To change that, add --pod-owners.',
+      )));
+  if (!found.hasMetricsServer)
+    notes.push('metrics-server is missing. Install it, or a leak counts only after an OOM kill.');
+  if (found.isPartial) notes.push('You may not list all namespaces, so only some were searched.');
+  return {
+    prometheus,
+    alertmanagerUrl: alertmanager && urlOf(alertmanager),
+    trusted,
+    argoCdNamespace,
+    hasFlux: found.hasFlux,
+    readsLogs,
+    ownsPods,
+    notes,
+  };
+};

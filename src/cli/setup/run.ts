@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+import { existsSync } from 'node:fs';
+import { realpath, writeFile } from 'node:fs/promises';
+import { join, relative } from 'node:path';
+import { shellQuoted } from '../../base/domain/shell-quote.ts';
+import { VERSION } from '../../base/version.ts';
+import { apiUrl } from '../../ingestion/prometheus/settings.ts';
+import { expectNamespace } from '../cluster.ts';
+import { withClusterFlags } from '../cluster-flags.ts';
+import { discover, trustedBy } from '../discovery/discover.ts';
+import { EXIT, Failure } from '../exit.ts';
+import { DEFAULT_PLACE } from '../operator-pages.ts';
+import type { Answer, Asked } from '../subcommand.ts';
+import { choose, type Wishes } from './choices.ts';
+import { valuesText } from './values.ts';
+
+interface Options {
+  readonly image?: string;
+  readonly mode?: string;
+  readonly prometheus?: string | false;
+  readonly readLogs?: boolean;
+  readonly podOwners?: true;
+  readonly input?: boolean;
+  readonly operator?: string;
+  readonly file?: string;
+}
+
+const IMAGE =
+  /^(?<repository>(?:[\w.-]+(?::\d+)?\/)?[a-z0-9][a-z0-9._/-]*)(?::(?<tag>\w[\w.-]*))?(?:@(?<digest>sha256:[0-9a-f]{64}))?$/;
+
+const wrong = (message: string): Failure => new Failure(EXIT.usage, message);
+
+const imageOf = (text: string): Readonly<Record<string, string>> => {
+  const parts = IMAGE.exec(text.trim())?.groups;
+  // Not quoted: it may have a password in it.
+  if (!parts) throw wrong('--image must be such as registry.example/team/homeostat, or with :TAG');
+  return Object.fromEntries(Object.entries(parts).filter(([, value]) => value !== undefined));
+};
+
+const wishesOf = (asked: Asked): Wishes => {
+  const { prometheus, readLogs, podOwners }: Options = asked.options;
+  const url = typeof prometheus === 'string' ? apiUrl.safeParse(prometheus) : undefined;
+  if (url?.error) throw wrong(`--prometheus ${url.error.issues[0]?.message}`);
+  return {
+    trusted: trustedBy(asked),
+    prometheus: url ? url.data || false : prometheus,
+    readsLogs: readLogs,
+    ownsPods: podOwners,
+  };
+};
+
+/** The checkout and the npm package have the chart. The plugin is one file, and goes with the chart of its release. */
+const chartPath = async (): Promise<string> => {
+  const script = await realpath(process.argv[1] ?? '').catch(() => '');
+  const found = ['../..', '../../..', '../../../..']
+    .map((up) => join(script, up, 'charts/homeostat'))
+    .concat(join(process.cwd(), 'charts/homeostat'))
+    .find((each) => existsSync(join(each, 'Chart.yaml')));
+  if (found === undefined) return `homeostat-${VERSION}.tgz`;
+  const short = relative(process.cwd(), found);
+  return short.startsWith('..') ? found : short;
+};
+
+const pathText = (path: string): string => (/^[\w./-]+$/.test(path) ? path : shellQuoted(path));
+
+const existsFailure = (file: string): Failure =>
+  wrong(`${file} exists, and is not overwritten: remove it, or choose another with --file`);
+
+export const runSetup = async (asked: Asked): Promise<Answer> => {
+  const options: Options = asked.options;
+  const { file = 'homeostat-values.yaml', operator = DEFAULT_PLACE, mode = 'DryRun' } = options;
+  if (!/^(DryRun|Approve)$/i.test(mode))
+    throw wrong(`--mode must be DryRun or Approve, not ${mode}. For Auto, see \`report\` later`);
+  if (!/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(operator))
+    throw wrong(`--operator must be the name of a namespace, not ${operator}`);
+  const image = options.image === undefined ? undefined : imageOf(options.image);
+  const wishes = wishesOf(asked);
+  // Before the questions, whose answers would be lost.
+  if (existsSync(file)) throw existsFailure(file);
+  const cluster = await asked.cluster();
+  const namespace = (!asked.allNamespaces && asked.namespace) || undefined;
+  if (namespace) await expectNamespace(cluster);
+  const confirm = (options.input !== false && asked.confirm) || (async () => false);
+  const choices = await choose(cluster, await discover(cluster, wishes.trusted), wishes, confirm);
+  const offersFixes = /^Approve$/i.test(mode);
+  const text = valuesText({ ...choices, image, namespace, offersFixes });
+  await writeFile(file, text, { flag: 'wx' }).catch(({ code, message }: NodeJS.ErrnoException) => {
+    throw code === 'EEXIST' ? existsFailure(file) : wrong(`cannot write ${file}: ${message}`);
+  });
+  const notes = choices.notes.concat(
+    image ? [] : 'Without --image, the image `homeostat` must be on the nodes.',
+  );
+  const command = withClusterFlags(
+    `helm install homeostat ${pathText(await chartPath())} -n ${operator} --create-namespace --wait -f ${pathText(file)}`,
+    asked.clusterFlags,
+  );
+  return {
+    data: { file, command, notes },
+    print: (page) => {
+      for (const note of notes) page.beside(2, ['-'], note);
+      page.line();
+      const effect = offersFixes ? 'offers fixes for your approval' : 'changes no workload';
+      page.beside(0, [], `Wrote ${file}. With it, Homeostat ${effect}. To install:`);
+      page.line();
+      page.command(2, [], command);
+    },
+  };
+};

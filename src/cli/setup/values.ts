@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Writes the values file. The chart's defaults stay as released, so today's recommendation is here. */
+import { Document, isMap, isScalar, visit } from 'yaml';
+import { TRUSTED_NAMESPACES } from '../../ingestion/prometheus/settings.ts';
+import { RECOMMENDED_VERSION } from '../doctor/recommended-changes.ts';
+import type { Choices } from './choices.ts';
+
+export interface Installation extends Choices {
+  readonly image: Readonly<Record<string, string>> | undefined;
+  readonly offersFixes: boolean;
+  /** `undefined`: all. */
+  readonly namespace: string | undefined;
+}
+
+/** A value is left out if it is `undefined`. */
+type Row = readonly [path: string, value: unknown, comment?: string];
+
+const ofMonitoring = ({ prometheus, alertmanagerUrl, trusted }: Choices): readonly Row[] => [
+  [
+    'prometheus.url',
+    prometheus?.url,
+    `${prometheus?.product}. If it has several clusters, add matchLabels; for a login, existingSecret.`,
+  ],
+  [
+    'prometheus.trustedNamespaces',
+    trusted.length > TRUSTED_NAMESPACES.length ? trusted : undefined,
+    'Exporters and proxies here may report on other namespaces.',
+  ],
+  ['alertmanager.url', alertmanagerUrl, 'For rules with an `alert` trigger.'],
+];
+
+const rowsOf = (chosen: Installation): readonly Row[] => {
+  const { image, namespace, offersFixes, readsLogs, ownsPods, argoCdNamespace, hasFlux } = chosen;
+  const tools = [hasFlux && 'Flux', argoCdNamespace && 'Argo CD'].filter(Boolean).join(' or ');
+  return [
+    ['image', image],
+    ['watchNamespaces', namespace && [namespace]],
+    ['recommendedPolicy.enabled', true, 'Watches every workload for the usual faults.'],
+    ['recommendedPolicy.version', RECOMMENDED_VERSION],
+    ['recommendedPolicy.mode', offersFixes ? 'Approve' : 'DryRun'],
+    [
+      'recommendedPolicy.git',
+      tools ? 'Advise' : undefined,
+      `Under ${tools}, name the commit to revert. See docs/howto/gitops.md for more.`,
+    ],
+    [
+      'offerFixes',
+      offersFixes,
+      'If true, it may change workloads, ConfigMaps and Services, each after your approval.',
+    ],
+    ['readPodLogs', readsLogs, 'Whether it may read the logs of pods, and quote masked errors.'],
+    ['quoteCrashLogs', readsLogs],
+    ['actOnAllRequestSources', true, 'Also act on what proxies and client libraries count.'],
+    ['queries.restricted', true, "Keeps other pods from reading the operator's data."],
+    ...ofMonitoring(chosen),
+    ['gitops.argocd.namespace', argoCdNamespace],
+    ['rbac.podOwners', ownsPods || undefined, 'Lets a replacement start first on OpenShift.'],
+  ];
+};
+
+export const valuesText = (chosen: Installation): string => {
+  // Helm reads YAML 1.1, in which a namespace named `no` needs quotes.
+  const document = new Document({}, { compat: 'yaml-1.1' });
+  document.commentBefore =
+    " Helm values for Homeostat, from `homeostat setup`. The chart's README lists all others.";
+  for (const [path, value, comment] of rowsOf(chosen).filter((row) => row[1] !== undefined)) {
+    const keys = path.split('.');
+    document.setIn(keys, document.createNode(value));
+    const parent = document.getIn(keys.slice(0, -1));
+    const pair = isMap(parent) ? parent.items.at(-1) : undefined;
+    if (pair && comment)
+      pair.key = Object.assign(
+        document.createNode(isScalar(pair.key) ? pair.key.value : pair.key),
+        {
+          commentBefore: ` ${comment}`,
+        },
+      );
+  }
+  visit(document, {
+    Seq: (_, list) => {
+      list.flow = true;
+    },
+  });
+  return document.toString({ lineWidth: 0, flowCollectionPadding: false });
+};

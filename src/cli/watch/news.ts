@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Prints what the console shows of an Incident, each time that it says something new. */
+import { systemClock } from '../../base/instrumentation/system-clock.ts';
+import type { FixView, IncidentDetail, IncidentView } from '../../console/model/incident.ts';
+import { ScreenData } from '../../console/screen-data.ts';
+import { readView } from '../../console/screens.ts';
+import type { Backend } from '../../console/server.ts';
+import type { AnyIncident } from '../../console/views/objects.ts';
+import { isFailure } from '../../control/incidents/text/facts.ts';
+import type { Page } from '../page.ts';
+import type { Answer } from '../subcommand.ts';
+
+type Say = (text: string) => void;
+
+const MARGIN = 8;
+const MAX_FIELDS = 8;
+
+const valueText = (value: string | null | undefined): string =>
+  value === undefined ? '(not shown)' : (value ?? '(not set)');
+
+const printFix = (page: Page, { what, fields, steps }: FixView): void => {
+  page.beside(MARGIN, [{ strong: 'Fix' }], what);
+  const main = fields.filter(({ isMinor }) => !isMinor);
+  for (const { object, path, now, after } of main.slice(0, MAX_FIELDS))
+    page.beside(MARGIN, [], `${object}, ${path}: ${valueText(now)} -> ${valueText(after)}`);
+  if (main.length > MAX_FIELDS) page.beside(MARGIN, [], `and ${main.length - MAX_FIELDS} more`);
+  for (const { purpose, command } of steps) {
+    page.beside(MARGIN, [], { faint: `To ${purpose}:` });
+    page.command(MARGIN, [], command);
+  }
+};
+
+const printIncident = (page: Page, incident: IncidentDetail, extras: IncidentView['extras']) => {
+  const { title, namespace, state, impact, cause, error, advice, source, closedMs } = incident;
+  const isOver = state.text === 'Resolved' && closedMs !== null;
+  const head = `${new Date().toTimeString().slice(0, 8)} ${title} (namespace ${namespace}): `;
+  page.line();
+  page.line({ strong: head }, isOver ? { good: state.text } : { bad: state.text });
+  if (isOver) return;
+  const lines = Object.entries({ Impact: impact, Cause: cause, Error: error, Log: extras?.log });
+  for (const [strong, text] of lines) if (text) page.beside(MARGIN, [{ strong }], text);
+  for (const [index, { text }] of (extras?.investigation?.path ?? []).entries())
+    page.beside(MARGIN, index === 0 ? [{ strong: 'Path' }] : [], text);
+  if (extras?.fix) printFix(page, extras.fix);
+  if (extras?.fix?.steps.length) return;
+  page.beside(MARGIN, [{ strong: 'To do' }], advice.text);
+  for (const command of [...advice.commands, source?.command ?? []].flat())
+    page.command(MARGIN, [], command);
+};
+
+/** Durations and counts change all the time, and are no news. */
+const gistOf = ({ status }: AnyIncident): string => {
+  const { cause } = status?.diagnosis ?? {};
+  const { state, actions, outage } = status ?? {};
+  return JSON.stringify([
+    state,
+    actions,
+    outage?.reason,
+    cause?.name,
+    cause?.kind,
+    cause?.errorClass,
+  ]);
+};
+
+type Source = Parameters<typeof readView>[2];
+
+const answerOn = async ({ metadata: { namespace, name } }: AnyIncident, source: Source) => {
+  const utcOffset = String(-new Date().getTimezoneOffset());
+  const { incident, extras } = await readView('incident', { namespace, name, utcOffset }, source);
+  if (incident.value === undefined) return [];
+  const { plots, postMortem, approvals, outcomes, ...detail } = incident.value;
+  const print = (page: Page) => printIncident(page, incident.value, extras);
+  return [{ data: { ...detail, ...extras }, print }];
+};
+
+/** Says what has begun or ceased to be unreadable. Returns what is now. */
+const sayProblems = async ({ reader }: Source, before: ReadonlySet<string>, say: Say) => {
+  const now = new Map((await reader.problems()).map(({ what, message }) => [what, message]));
+  for (const [what, message] of now) if (!before.has(what)) say(message);
+  for (const what of before) if (!now.has(what)) say(`Reading ${what} again.`);
+  return new Set(now.keys());
+};
+
+/** Yields until the signal aborts. */
+export async function* newsOf(
+  backend: Backend,
+  say: Say,
+  signal: AbortSignal,
+): AsyncGenerator<Answer> {
+  let [gists, problems] = [new Map<string, string>(), new Set<string>()];
+  for (; !signal.aborted; await systemClock.sleep(1_000, signal)) {
+    const source = { reader: backend.reader({}), settings: backend.settings };
+    problems = await sayProblems(source, problems, say);
+    const { value } = await new ScreenData(source.reader, source.settings, undefined).incidents();
+    if (value === undefined) continue;
+    const incidents = value.filter((each) => each.status !== undefined && isFailure(each));
+    const changed = incidents.filter((each) => gists.get(each.metadata.uid) !== gistOf(each));
+    gists = new Map(incidents.map((each) => [each.metadata.uid, gistOf(each)]));
+    for (const each of changed) yield* await answerOn(each, source);
+  }
+}

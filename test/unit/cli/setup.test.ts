@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+import { existsSync } from 'node:fs';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Ajv } from 'ajv';
+import { afterAll, expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { apiServicesIn, urlOf } from '../../../src/cli/discovery/services.ts';
+import { TRUSTED_NAMESPACES } from '../../../src/ingestion/prometheus/settings.ts';
+import type { KubeObject } from '../../../src/kubernetes/client/resource.ts';
+import { textOf } from '../../docs/markdown.ts';
+import { CHARTS, service } from '../../fixtures/monitoring/services.ts';
+import { type Canned, CannedTransport, type Refusal, say } from './canned-cluster.ts';
+
+const urlsIn = (services: readonly KubeObject[], api: string) =>
+  apiServicesIn(services).flatMap((each) => (each.api === api ? urlOf(each).slice(7) : []));
+
+it.each([
+  ['prometheus', ['m-prometheus-server.monitoring:80'], 'm-alertmanager.monitoring:9093'],
+  [
+    'prometheus with its earlier labels',
+    ['m-prometheus-server.monitoring:80'],
+    'm-prometheus-alertmanager.monitoring:80',
+  ],
+  [
+    'kube-prometheus-stack',
+    ['m-kube-prometheus-stack-prometheus.monitoring:9090', 'prometheus-operated.monitoring:9090'],
+    'm-kube-prometheus-stack-alertmanager.monitoring:9093',
+  ],
+  ['kube-prometheus-stack in agent mode', [], undefined],
+  [
+    "Bitnami's thanos",
+    ['m-thanos-query.monitoring:9090', 'm-thanos-query-frontend.monitoring:9090'],
+    undefined,
+  ],
+  ['kube-thanos', ['thanos-query.monitoring:9090'], undefined],
+  ['victoria-metrics-single', ['m-victoria-metrics-single-server.monitoring:8428'], undefined],
+  [
+    'victoria-metrics-cluster',
+    ['m-victoria-metrics-cluster-vmselect.monitoring:8481/select/0/prometheus'],
+    undefined,
+  ],
+  [
+    'victoria-metrics-k8s-stack',
+    ['vmsingle-m.monitoring:8428'],
+    'vmalertmanager-m.monitoring:9093',
+  ],
+] as const)('finds the APIs of %s', (chart, stores, alertmanager) => {
+  expect(urlsIn(CHARTS[chart], 'Prometheus')).toEqual(stores);
+  expect(urlsIn(CHARTS[chart], 'Alertmanager')[0]).toBe(alertmanager);
+});
+
+const folder = await mkdtemp(join(tmpdir(), 'homeostat-setup-'));
+afterAll(() => rm(folder, { recursive: true }));
+let files = 0;
+
+const isValid = new Ajv({ strict: false, allErrors: true }).compile(
+  JSON.parse(textOf('charts/homeostat/values.schema.json')),
+);
+const services = (...all: readonly KubeObject[]): Canned[] =>
+  all.map((object) => ({ in: 'services', object }));
+const pod = (namespace: string, program: string): Canned => ({
+  in: 'pods',
+  object: { metadata: { namespace, name: program, labels: { 'app.kubernetes.io/name': program } } },
+});
+const TENANT = service('prometheus', {}, [['web', 9090]], { namespace: 'team' });
+const ANSWER = { status: 'success', data: { result: [] } };
+
+interface World {
+  readonly groups?: readonly string[];
+  readonly refusals?: readonly Refusal[];
+  readonly pages?: Readonly<Record<string, unknown>>;
+  /** The answer to every question; `undefined`: there is no terminal. */
+  readonly answer?: boolean;
+}
+
+const setup = async (objects: readonly Canned[], flags: readonly string[], world: World = {}) => {
+  const { groups = [], refusals, pages, answer } = world;
+  const apis = { groups: groups.map((name) => ({ name })) };
+  const transport = new CannedTransport(objects, refusals, { '/apis': apis, ...pages });
+  const [file, questions] = [join(folder, `${files++}.yaml`), [] as string[]];
+  const confirm = async (question: string) => questions.push(question) > 0 && answer === true;
+  const said = await say(transport, ['setup', '--file', file, '-o', 'json', ...flags], {
+    confirm: answer === undefined ? undefined : confirm,
+  });
+  expect(transport.written).toEqual([]);
+  const values = existsSync(file) ? parse(await readFile(file, 'utf8'), { version: '1.1' }) : null;
+  isValid(values ?? {});
+  expect((isValid.errors ?? []).filter(({ keyword }) => keyword !== 'required')).toEqual([]);
+  return { ...said, values, questions, file };
+};
+
+it('writes a dry run with the recommended settings, and grants nothing unasked', async () => {
+  const flags = ['--image', 'registry.example:5000/team/homeostat:1.10', '--context', 'prod'];
+  const { values, out, file } = await setup(services(...CHARTS.prometheus), flags, {
+    groups: ['security.openshift.io'],
+  });
+  expect(values).toEqual({
+    image: { repository: 'registry.example:5000/team/homeostat', tag: '1.10' },
+    recommendedPolicy: { enabled: true, version: 3, mode: 'DryRun' },
+    offerFixes: false,
+    readPodLogs: false,
+    quoteCrashLogs: false,
+    actOnAllRequestSources: true,
+    queries: { restricted: true },
+    prometheus: { url: 'http://m-prometheus-server.monitoring:80' },
+    alertmanager: { url: 'http://m-alertmanager.monitoring:9093' },
+  });
+  expect(JSON.parse(out).command).toBe(
+    `helm install homeostat charts/homeostat -n homeostat-system --create-namespace --wait -f ${file} --kube-context=prod`,
+  );
+});
+
+const UNTRUSTED = [
+  ...services(TENANT),
+  pod('no', 'traefik'),
+  pod('cd', 'argocd-application-controller'),
+];
+
+it.each([undefined, false])('trusts no tenant if the answer is %s', async (answer) => {
+  const { values, out } = await setup(UNTRUSTED, [], answer === undefined ? {} : { answer });
+  expect([values.prometheus, values.gitops]).toEqual([undefined, undefined]);
+  expect(out.match(/--trust \w+/g)).toEqual(['--trust team', '--trust no', '--trust cd']);
+});
+
+it('takes flags in place of questions', async () => {
+  const world = { answer: true, groups: ['security.openshift.io', 'source.toolkit.fluxcd.io'] };
+  const asked = await setup(UNTRUSTED, ['--mode', 'Approve'], world);
+  expect(asked.questions).toHaveLength(5);
+  expect(asked.values).toMatchObject({
+    prometheus: {
+      url: 'http://prometheus.team:9090',
+      trustedNamespaces: [...TRUSTED_NAMESPACES, 'team', 'no'],
+    },
+    gitops: { argocd: { namespace: 'cd' } },
+    recommendedPolicy: { mode: 'Approve', git: 'Advise' },
+    offerFixes: true,
+    readPodLogs: true,
+    rbac: { podOwners: true },
+  });
+  const flags = ['--mode', 'Approve', '--trust', 'team,no,cd', '--read-logs', '--pod-owners'];
+  const flagged = await setup(UNTRUSTED, flags, world);
+  asked.values.prometheus.trustedNamespaces.push('cd');
+  expect([flagged.questions, flagged.values]).toEqual([[], asked.values]);
+  expect((await setup(UNTRUSTED, ['--no-input'], world)).questions).toEqual([]);
+});
+
+it("chooses the first trusted store that answers, and does not ask about a tenant's", async () => {
+  const path = '/api/v1/namespaces/monitoring/services/thanos-query%3A9090/proxy/api/v1/query';
+  const all = services(TENANT, ...CHARTS.prometheus, ...CHARTS['kube-thanos']);
+  const { values, questions } = await setup(all, ['--no-read-logs'], {
+    pages: { [path]: ANSWER },
+    answer: true,
+  });
+  expect([values.prometheus.url, questions]).toEqual(['http://thanos-query.monitoring:9090', []]);
+});
+
+it('searches the usual namespaces for a user who may not list all', async () => {
+  const refusals = [{ path: /^\/api\/v1\/(services|pods)$/, code: 403, message: 'forbidden' }];
+  const shop = { in: 'namespaces', object: { metadata: { name: 'shop' } } };
+  const all = [shop, ...services(...CHARTS.prometheus)];
+  const { values } = await setup(all, ['-n', 'shop'], { refusals });
+  expect(values).toMatchObject({
+    watchNamespaces: ['shop'],
+    prometheus: { url: expect.any(String) },
+  });
+});
+
+it.each([
+  ['--prometheus', 'http://admin:swordfish@prometheus:9090'],
+  ['--image', 'admin:swordfish@registry.example/homeostat'],
+  ['--mode', 'Auto'],
+  ['--trust', 'a b'],
+  ['--operator', 'a;b'],
+])('refuses %s %s, and writes nothing', async (...flags) => {
+  const { code, complaint, values } = await setup([], flags);
+  expect([code, values]).toEqual([2, null]);
+  expect(complaint).toContain(flags[0]);
+  expect(complaint).not.toContain('swordfish');
+});
+
+it('overwrites no file', async () => {
+  const own = join(folder, 'own.yaml');
+  await writeFile(own, 'mine');
+  expect((await setup([], ['--file', own])).code).toBe(2);
+  expect(await readFile(own, 'utf8')).toBe('mine');
+});
