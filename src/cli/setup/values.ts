@@ -52,6 +52,11 @@ const rowsOf = (chosen: Installation): readonly Row[] => {
     ['quoteCrashLogs', readsLogs],
     ['actOnAllRequestSources', true, 'Also act on what proxies and client libraries count.'],
     ['queries.restricted', true, "Keeps other pods from reading the operator's data."],
+    [
+      'quorum.watchStores',
+      true,
+      'Reports on etcd, Patroni and Sentinel, and changes none of them.',
+    ],
     ...ofMonitoring(chosen),
     ['gitops.argocd.namespace', argoCdNamespace],
     ['rbac.podOwners', ownsPods || undefined, 'Lets a replacement start first on OpenShift.'],

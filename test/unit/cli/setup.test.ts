@@ -104,6 +104,7 @@ it('writes a dry run with the recommended settings, and grants nothing unasked',
     quoteCrashLogs: false,
     actOnAllRequestSources: true,
     queries: { restricted: true },
+    quorum: { watchStores: true },
     prometheus: { url: 'http://m-prometheus-server.monitoring:80' },
     alertmanager: { url: 'http://m-alertmanager.monitoring:9093' },
   });
