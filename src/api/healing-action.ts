@@ -9,6 +9,7 @@ import { MAX_TOGETHER } from '../base/domain/deadlock.ts';
 import { RESTART_EXCEPTIONS } from '../base/domain/healing.ts';
 import { namesOf, RESULT_REASONS } from '../base/domain/reasons/actions.ts';
 import { BLOCK_REASONS } from '../base/domain/verdict.ts';
+import { approvalCaseSchema } from './approval-case.ts';
 import { type Choosable, choiceFields, exactlyOne } from './choice.ts';
 import { imagesSchema, newImageSchema } from './new-image.ts';
 import { policyRefSchema } from './policy-ref.ts';
@@ -184,6 +185,7 @@ const specFields = {
     .describe(
       'What the operator could not check and an approver should. If set, approval is required even in Auto mode.',
     ),
+  approvalCase: approvalCaseSchema.optional(),
   cause: z
     .object({
       type: z.string().max(63).describe('The suspected cause.'),

@@ -24,6 +24,7 @@ const OF_OTHERS = {
   'control/healing/diagnose/limits/probe.ts': 3,
   'control/healing/diagnose/release/not-ready.ts': 2,
   'control/incidents/concurrency-drawing.ts': 1,
+  'control/incidents/text/words.ts': 1,
   'control/notifications/formats/slack-text.ts': 1,
   'control/notifications/formats/teams.ts': 1,
   'control/notifications/mail-room.ts': 1,
@@ -32,13 +33,8 @@ const OF_OTHERS = {
 
 /** These have no fields yet. Add none. */
 const LEFT = {
-  // The reason for an approval is one string.
-  'control/incidents/text/action.ts': 2,
-  'control/incidents/text/request.ts': 2,
-  'control/incidents/text/words.ts': 2,
   // A clause is appended only once.
   'control/healing/diagnose/leaks/status.ts': 2,
-  'control/incidents/text/response.ts': 1,
   // Timestamps are shown in the reader's time zone.
   'control/incidents/text/time.ts': 1,
 };

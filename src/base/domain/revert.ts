@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the action `revert` works with. All of it may hold passwords, so it is never logged or put into a custom resource. */
 
+import type { Clause } from './approval-case.ts';
 import type { ChangeKind, ObjectName, Origin } from './change.ts';
 import type { UnixMs } from './clock.ts';
 import type { DeploySpan, ServingHistory } from './deploy.ts';
@@ -60,8 +61,8 @@ export interface RevertProposal {
   readonly objects: readonly ChangedObject[];
   /** What was changed, as a clause without confidential values. */
   readonly summary: string;
-  /** What an approver has to weigh. With any, the revert is never automatic. */
-  readonly doubts: readonly string[];
+  /** What an approver has to weigh. With any, the revert is never automatic. Earlier releases stored only the texts. */
+  readonly doubts: readonly (Clause | string)[];
   /** What an approver should know besides. */
   readonly notes?: readonly string[];
   /** Missing for an edit by hand. `count`: how many deploys in a row are undone. */

@@ -7,7 +7,7 @@ import type { ReplicaHold } from '../../api/replica-hold.ts';
 import { traitsOf } from '../../base/domain/action-traits.ts';
 import { worstImpactFirst } from '../../base/domain/impact-level.ts';
 import { impactLevelOf } from '../../control/incidents/impact-level.ts';
-import { dueMs, hasDeadline, urgencyText, withNoun } from '../../control/incidents/text/action.ts';
+import { dueMs, hasDeadline, urgencyText } from '../../control/incidents/text/action.ts';
 import { observedText } from '../../control/incidents/text/exhaustion.ts';
 import { factsOf, isLeak } from '../../control/incidents/text/facts.ts';
 import { effectOf, warningsOf } from '../../control/incidents/text/request.ts';
@@ -16,7 +16,9 @@ import type { Reading } from '../../control/incidents/text/time.ts';
 import { sentence } from '../../control/incidents/text/words.ts';
 import {
   decisionArguments,
+  describeAction,
   isPendingRequest,
+  ordinaryNoun,
   type RequestKind,
   requestOf,
 } from '../../kubernetes/objects/approval-request.ts';
@@ -42,9 +44,7 @@ export interface Requesters {
 
 /** Names what an action does, without what to check first: that can be long, and is among the warnings. */
 export const titleOf = (action: HealingAction): string =>
-  withNoun(
-    requestOf('healingaction', { ...action, spec: { ...action.spec, approvalReason: '' } }).what,
-  );
+  describeAction({ ...action, spec: { ...action.spec, approvalReason: '' } }, ordinaryNoun);
 
 const sentences = (...all: readonly (string | false | undefined)[]): readonly string[] =>
   all.filter((each) => typeof each === 'string').filter(Boolean);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns series into plots. */
+
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { significant, wholeMib } from '../../base/domain/format.ts';
@@ -12,7 +13,7 @@ import {
   timesOf,
   type Values,
 } from '../../base/domain/series.ts';
-import { withNoun } from '../../control/incidents/text/action.ts';
+import { ordinaryNoun } from '../../kubernetes/objects/approval-request.ts';
 import { actionIdOf } from '../../kubernetes/objects/healing-action.ts';
 import type { Plot, PlotUnit } from '../model/plot.ts';
 import { msOf } from './parts.ts';
@@ -90,7 +91,7 @@ export const timesIn = ({ markers, windows }: Annotations): readonly UnixMs[] =>
 
 const markerOf = (action: HealingAction): Annotations['markers'] => {
   const { metadata, status } = action;
-  const what = withNoun(actionIdOf(action));
+  const what = ordinaryNoun(actionIdOf(action));
   if (status?.phase === 'Simulated') {
     const atMs = Date.parse(status.finishedAt ?? metadata.creationTimestamp);
     return [{ kind: 'action', label: `Dry run: ${what}`, atMs }];

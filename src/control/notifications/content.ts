@@ -5,10 +5,9 @@ import type { HealingAction } from '../../api/healing-action.ts';
 import type { IncidentStatus } from '../../api/incident.ts';
 import type { IncidentSource } from '../../api/incident-source.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
-import { remedyOf } from '../../kubernetes/objects/approval-request.ts';
+import { ordinaryNoun, remedyOf } from '../../kubernetes/objects/approval-request.ts';
 import { isAwaitingApproval } from '../../kubernetes/objects/healing-action.ts';
 import { publicChangeText } from '../gitops/source-text.ts';
-import { withNoun } from '../incidents/text/action.ts';
 import { factsOf, type IncidentFacts } from '../incidents/text/facts.ts';
 import { furtherEvidence } from '../incidents/text/further-evidence.ts';
 import { shortFormOf } from '../incidents/text/short-form.ts';
@@ -82,7 +81,7 @@ const detailsOf = (facts: IncidentFacts, questions: readonly ApprovalPrompt[], n
   const { title, cause, commands, ...lines } = shortFormOf(facts, reading);
   const rule = facts.actions.findLast((each) => each.spec.rule && isAwaitingApproval(each));
   return {
-    headline: rule && questions.length === 1 ? `${title}: ${withNoun(remedyOf(rule))}` : title,
+    headline: rule && questions.length === 1 ? `${title}: ${remedyOf(rule, ordinaryNoun)}` : title,
     summary: cause,
     ...lines,
     commands: commands.filter((each) => !questions.some(({ approve }) => approve.includes(each))),

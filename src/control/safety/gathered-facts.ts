@@ -6,6 +6,7 @@
 
 import type { BoundObjects, BoundTelemetry } from '../../api/binding.ts';
 import type { InvariantSpec } from '../../api/invariant-spec.ts';
+import type { ApprovalCase } from '../../base/domain/approval-case.ts';
 import type { Cause } from '../../base/domain/cause.ts';
 import type { Evidence } from '../../base/domain/evidence.ts';
 import type { Fact } from '../../base/domain/fact.ts';
@@ -85,6 +86,8 @@ export interface GatheredFacts extends Omit<ChangeFacts, 'dryRun'> {
   readonly predicted: Fact<readonly PredictedState[]>;
   /** The action's own refusal of the plan; a known `null`: none. */
   readonly objection: Fact<Objection | null>;
+  /** What `approvalReason` is worded from; missing while that is unknown. */
+  readonly approvalCase?: ApprovalCase | undefined;
   /** The facts about each plan of `plan.together`. */
   readonly together?: readonly GatheredFacts[];
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Whether a rule may act on its trigger without approval depends on where the signal comes from. Pure. */
+
 import { ALERT } from '../../base/domain/alert.ts';
+import { because, type Clause, present } from '../../base/domain/approval-case.ts';
 import { ADVISORY_TEXT, type Evidence, LOG_TEXT } from '../../base/domain/evidence.ts';
 import { RESPONSES_STOPPED, UNAVAILABLE } from '../../base/domain/outage.ts';
 
@@ -20,29 +22,38 @@ type Signal = Partial<Pick<Evidence, 'detector' | 'outage' | 'measures' | 'sympt
 const whyUntrusted = (
   { detector = '', outage, measures }: Signal,
   trust: SignalTrust,
-): string | false => {
+): Clause | null => {
   if (detector === ALERT)
-    return (
+    return because(
+      'UntrustedSignal',
       !trust.areAlertsTrusted &&
-      'anyone who can send an alert can give it these labels, and the chart value `alertmanager.trusted` is not set'
+        'anyone who can send an alert can give it these labels, and the chart value `alertmanager.trusted` is not set',
     );
   if (detector === LOG_TEXT || detector === 'NewLogPattern')
-    return 'a client can cause any text in a log, so no setting lets this run without approval';
+    return because(
+      'LogEvidence',
+      'a client can cause any text in a log, so no setting lets this run without approval',
+    );
   // These two outages rest on what a proxy reports.
-  if (outage?.reason === RESPONSES_STOPPED) return 'the responses may have been stopped on purpose';
+  if (outage?.reason === RESPONSES_STOPPED)
+    return because('MayBeIntended', 'the responses may have been stopped on purpose');
   if (
     trust.isTelemetryAuthenticated ||
     (OF_KUBERNETES.includes(detector) && outage?.reason !== 'RouteBackend')
   )
-    return false;
-  return measures?.['polled'] === 1
-    ? !trust.isPrometheusTrusted &&
-        'its values come from Prometheus, and the chart value `prometheus.trusted` is not set'
-    : 'the senders of telemetry are not authenticated, which takes the chart value `otlp.auth`';
+    return null;
+  return because(
+    'UntrustedSignal',
+    measures?.['polled'] === 1
+      ? !trust.isPrometheusTrusted &&
+          'its values come from Prometheus, and the chart value `prometheus.trusted` is not set'
+      : 'the senders of telemetry are not authenticated, which takes the chart value `otlp.auth`',
+  );
 };
 
 /** Returns a clause for each reason to ask. */
-export const signalDoubts = (signal: Signal, trust: SignalTrust): readonly string[] =>
-  [whyUntrusted(signal, trust), signal.symptom?.isAdvisory && ADVISORY_TEXT].flatMap(
-    (each) => each || [],
-  );
+export const signalDoubts = (signal: Signal, trust: SignalTrust): readonly Clause[] =>
+  present([
+    whyUntrusted(signal, trust),
+    because('UntrustedSignal', signal.symptom?.isAdvisory && ADVISORY_TEXT),
+  ]);

@@ -44,16 +44,19 @@ export interface ApprovalRequest {
 /** 60 bits: an ID only has to differ from the other requests of the same object. */
 const ID_LENGTH = 12;
 
+/** Names an action as people do, and not as the API does. */
+export const ordinaryNoun = (action: string): string => traitsOf(action).words.noun;
+
 /** Such as `restart of pod web-1`. */
-export const remedyOf = (record: unknown): string => {
+export const remedyOf = (record: unknown, nameOf = (action: string) => action): string => {
   const [action = 'action'] = Object.keys(Object(at(record, 'spec', 'action')));
   const workload = at(record, 'spec', 'revert') ?? at(record, 'spec', 'workload');
   const revert = revertSchema.safeParse(workload).data;
   const pods = [at(record, 'spec', 'target'), ...listAt(record, 'spec', 'together')];
   const rule = at(record, 'spec', 'rule');
   if (!changesWorkload(action) && !at(record, 'spec', 'trial') && (!rule || isReplacement(action)))
-    return `${action} of ${pods.length > 1 ? 'pods' : 'pod'} ${pods.map((pod) => textAt(pod, 'name')).join(', ')}`;
-  const noun = (rule ? traitsOf(action).ruleWords?.noun : undefined) ?? action;
+    return `${nameOf(action)} of ${pods.length > 1 ? 'pods' : 'pod'} ${pods.map((pod) => textAt(pod, 'name')).join(', ')}`;
+  const noun = (rule ? traitsOf(action).ruleWords?.noun : undefined) ?? nameOf(action);
   const cronJob = textAt(record, 'spec', 'action', action, 'cronJob');
   const object = revert
     ? revertedText(revert)
@@ -61,9 +64,9 @@ export const remedyOf = (record: unknown): string => {
   return cronJob ? `${noun} ${cronJob} for ${object}` : `${noun} of ${object}`;
 };
 
-const describeAction = (record: unknown): string => {
+export const describeAction = (record: unknown, nameOf?: (action: string) => string): string => {
   const alert = textAt(record, 'spec', 'rule', 'alert', 'name');
-  const what = `${remedyOf(record)}${alert && `, on the alert ${alert}`}`;
+  const what = `${remedyOf(record, nameOf)}${alert && `, on the alert ${alert}`}`;
   const reason = textAt(record, 'spec', 'approvalReason');
   const suspended = (field: string): string =>
     textAt(record, 'spec', 'suspension', 'object', field);

@@ -26,6 +26,7 @@ import {
   objectionTo,
   released,
 } from '../../unit/control/healing/actions/rollback/released.ts';
+import { askedText } from '../../unit/control/healing/actions/why-ask.ts';
 import {
   actFacts,
   afterStorm,
@@ -240,7 +241,7 @@ const ROWS: readonly Row[] = [
     restart.resolve?.({ ...actFacts, params: actionOf(each.spec.actions[0]!).params ?? {} }, null),
   ),
   action('restart.stateful', {}, { restart: { stateful: 'RequireApproval' } }, (each) =>
-    restart.approvalReason?.({
+    askedText(restart, {
       ...actFacts,
       params: {},
       target: { ...actFacts.target, writableVolume: 'data' },
@@ -295,12 +296,12 @@ const ROWS: readonly Row[] = [
     }),
   ),
   ...[restart, rollback].map(
-    ({ id, approvalReason }): Row => ({
-      field: `actions[].${id}.argoRollouts`,
-      one: { actions: [{ name: 'step', [id]: {} }] },
-      other: { actions: [{ name: 'step', [id]: { argoRollouts: 'Allow' } }] },
+    (taken): Row => ({
+      field: `actions[].${taken.id}.argoRollouts`,
+      one: { actions: [{ name: 'step', [taken.id]: {} }] },
+      other: { actions: [{ name: 'step', [taken.id]: { argoRollouts: 'Allow' } }] },
       ends: (each) =>
-        approvalReason?.({ ...asRollout(), policyParams: actionOf(each.spec.actions[0]!).params }),
+        askedText(taken, { ...asRollout(), policyParams: actionOf(each.spec.actions[0]!).params }),
     }),
   ),
   ...(
@@ -310,12 +311,12 @@ const ROWS: readonly Row[] = [
       [rollback, 'unreadConfigMaps'],
     ] as const
   ).map(
-    ([{ id, approvalReason }, name]): Row => ({
-      field: `actions[].${id}.${name}`,
-      one: { actions: [{ name: 'step', [id]: {} }] },
-      other: { actions: [{ name: 'step', [id]: { [name]: 'RequireApproval' } }] },
+    ([taken, name]): Row => ({
+      field: `actions[].${taken.id}.${name}`,
+      one: { actions: [{ name: 'step', [taken.id]: {} }] },
+      other: { actions: [{ name: 'step', [taken.id]: { [name]: 'RequireApproval' } }] },
       ends: (each) =>
-        approvalReason?.({
+        askedText(taken, {
           ...actFacts,
           params: {},
           workload: { ...workload, ref: { ...workload.ref, kind: 'DaemonSet' } },
@@ -330,7 +331,7 @@ const ROWS: readonly Row[] = [
     one: { actions: [{ name: 'try', restartWorkload: {} }] },
     other: { actions: [{ name: 'try', restartWorkload: { automatic: 'WhenNotReady' } }] },
     ends: (each) =>
-      restartWorkload.approvalReason?.({
+      askedText(restartWorkload, {
         ...actFacts,
         params: {},
         trial: { measure: 'Readiness', minSeconds: 30, suspicion: 'NotReady' },

@@ -362,6 +362,42 @@ spec:
                   type: string
                   maxLength: 1024
                   description: What the operator could not check and an approver should. If set, approval is required even in Auto mode.
+                approvalCase:
+                  type: object
+                  properties:
+                    reasons:
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 63
+                      maxItems: 64
+                      x-kubernetes-list-type: atomic
+                      description: Why mode Auto asks too, by the names in docs/reference/approval-reasons.md.
+                    effect:
+                      type: string
+                      maxLength: 1024
+                      description: What a trial or a rule will do.
+                    clauses:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          text:
+                            type: string
+                            maxLength: 1024
+                            description: One thing for the approver to weigh.
+                          isPlan:
+                            type: boolean
+                            description: It says what will be done.
+                        required:
+                          - text
+                      maxItems: 32
+                      x-kubernetes-list-type: atomic
+                      description: The parts of the text.
+                  required:
+                    - reasons
+                    - clauses
+                  description: "`approvalReason` as fields. Missing in the HealingActions of earlier releases."
                 cause:
                   type: object
                   properties:

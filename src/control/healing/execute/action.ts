@@ -25,6 +25,7 @@ import type { IncidentStatus } from '../../../api/incident.ts';
 import type { ManualStep } from '../../../api/replication.ts';
 import type { Suspension } from '../../../api/suspension.ts';
 import type { AnalysisAnswer, AnalysisQuery } from '../../../base/domain/analysis.ts';
+import type { Clauses } from '../../../base/domain/approval-case.ts';
 import type { ObjectName, ObservedChange, WorkloadChange } from '../../../base/domain/change.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { ApiRequest } from '../../../base/domain/cluster.ts';
@@ -341,14 +342,14 @@ export interface Action<Id extends string = string, Params = unknown>
   jobs?(facts: ActionFacts<Params>): ((job: JobFacts) => boolean) | null;
   /** The volume claims on which it would start pods, once {@link Action.reads} is answered. */
   claims?(facts: ActionFacts<Params>): readonly ClaimUse[];
-  /** Says what a user has to check first; `null`: nothing. With a reason, mode Auto asks for approval too. */
-  approvalReason?(facts: ActionFacts<Params>): string | null;
+  /** Says what a user has to check first. If a clause has a reason, mode Auto asks for approval too. */
+  whyAsk?(facts: ActionFacts<Params>): Clauses;
   /** Present if a step that names its triggers can take the action. */
   readonly asRule?: {
     /** What the rule does, for an approver, as in "restarts Deployment web". */
     effect(facts: ActionFacts<Params>): string;
-    /** Takes the place of `approvalReason`, without doubts about the cause. */
-    risks(facts: ActionFacts<Params>): string | null;
+    /** Takes the place of `whyAsk`, without doubts about the cause. */
+    risks(facts: ActionFacts<Params>): Clauses;
     /** If more than the end of the trigger has to be checked. */
     verify?(check: VerifyInput): VerifyResult;
   };

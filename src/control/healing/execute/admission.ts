@@ -4,6 +4,7 @@
 import type { HealingAction } from '../../../api/healing-action.ts';
 import { isActingMode, MODES, type Mode } from '../../../api/healing-policy.ts';
 import { stepMode } from '../../../api/step-mode.ts';
+import { reasonText } from '../../../base/domain/approval-case.ts';
 import type { ApiRequest, ClusterPort } from '../../../base/domain/cluster.ts';
 import { type Fact, unknown } from '../../../base/domain/fact.ts';
 import { asClause } from '../../../base/domain/format.ts';
@@ -29,8 +30,8 @@ import type { Action, ActionFacts, Intent } from './action.ts';
 import type { ExecutionOptions, ExecutionPorts, Submission } from './executor-ports.ts';
 import { type GatheredPlan, gather } from './gather/gather.ts';
 import { type ActionPreview, resolveAndPreview } from './gather/preview.ts';
-import { approvalReasonFor } from './images/known.ts';
 import { attemptFor, recordCreation, recordKeyOf } from './protocol/record.ts';
+import { approvalCaseFor } from './why-ask.ts';
 
 /** What admitting one plan needs. */
 export interface AdmissionContext {
@@ -139,11 +140,13 @@ const withFallback = (
   if (!(facts.plan.trial ?? facts.plan.rule) || !facts.plan.live)
     return { ...gathered, preview, facts };
   // Only the preferred variant of a trial or a rule may be automatic.
-  const approvalReason = mapFact(preview.actFacts, (each) =>
-    approvalReasonFor(action, each.rule ? { ...each, needsApproval: true } : each),
+  const found = mapFact(preview.actFacts, (each) =>
+    approvalCaseFor(action, each.rule ? { ...each, needsApproval: true } : each),
   );
+  const approvalReason = mapFact(found, reasonText);
+  const approvalCase = found.kind === 'known' ? found.value : undefined;
   const plan = { ...facts.plan, needsApproval: true };
-  return { ...gathered, preview, facts: { ...facts, plan, approvalReason } };
+  return { ...gathered, preview, facts: { ...facts, plan, approvalReason, approvalCase } };
 };
 
 /** Builds the request that creates the HealingAction, or names what is missing for it. */

@@ -16,10 +16,6 @@ import {
 import { clockText, deadlineText, type Reading } from './time.ts';
 import { sentences } from './words.ts';
 
-/** Puts an ordinary noun in place of the API name with which a text begins, as in `raiseLimit of Deployment web`. */
-export const withNoun = (what: string): string =>
-  what.replace(/^\w+/, (id) => traitsOf(id).words.noun);
-
 export const objectText = (action: HealingAction): string => {
   const { revert } = action.spec;
   if (!revert) return `${actedOn(action).kind} ${actedOn(action).name}`;
@@ -39,7 +35,7 @@ export const appliedText = (action: HealingAction): string =>
 
 /** Says why an action asks, without the change that it undoes: the cause and the restored fields both name that. */
 export const approvalReasonText = ({ spec }: HealingAction): string | undefined =>
-  spec.approvalReason?.replace(/^[^;]* before the failure, but that (?=may )/, 'the change ');
+  spec.approvalCase?.clauses.map(({ text }) => text).join('; ') ?? spec.approvalReason;
 
 /** Returns whether an action has changed something that was not undone. */
 export const isApplied = (action: HealingAction): boolean =>

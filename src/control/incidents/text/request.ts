@@ -5,17 +5,11 @@ import type { WrittenField } from '../../../api/revert.ts';
 import { parseJson } from '../../../base/domain/json.ts';
 import { actedOn, wordsOf } from '../../../kubernetes/objects/healing-action.ts';
 import { at, listAt, textAt } from '../../../kubernetes/objects/raw-json.ts';
-import { approvalReasonText, objectText } from './action.ts';
+import { objectText } from './action.ts';
 import { isMinorField, shortField, shortImage } from './release.ts';
-import { clausesOf, listText, sentence } from './words.ts';
+import { listText, sentence } from './words.ts';
 
 const MAX_LISTED = 4;
-
-/** The clause in which the reason of a trial or a rule says what will be done. */
-const PLAN = /^(?:this (?=raises )|a rule of the policy |one new pod |pod \S+ is evicted before )/;
-const RESTORED = /^the revert restores \w+ \S+ \(/;
-
-const clausesIn = (action: HealingAction) => clausesOf(approvalReasonText(action) ?? '');
 
 /** The operations of a rollback's JSON Patch that change the workload. */
 export const rollbackEdits = ({ spec }: HealingAction): readonly unknown[] =>
@@ -49,7 +43,7 @@ const revertText = (fields: readonly WrittenField[]): string => {
 };
 
 const changeOf = (action: HealingAction): string | undefined => {
-  const { revert, rule, raisedLimit } = action.spec;
+  const { revert, approvalCase } = action.spec;
   if (revert)
     return revertText(revert.fields ?? []) || `undoes the change to ${objectText(action)}`;
   const object = `${actedOn(action).kind} ${actedOn(action).name}`;
@@ -58,10 +52,7 @@ const changeOf = (action: HealingAction): string | undefined => {
     .map((each) => shortImage(textAt(each, 'value')));
   if (images.length > 0)
     return `rolls ${object} back to the revision with image ${listText([...new Set(images)], MAX_LISTED, ' and ')}`;
-  const plan = clausesIn(action).find((each) => PLAN.test(each));
-  if (plan === undefined) return wordsOf(action).will?.(object);
-  if (raisedLimit && !rule) return plan.replace('this raises its ', 'raises the ');
-  return rule ? plan.replace(PLAN, '') : `tries a restart of ${object}: ${plan}`;
+  return approvalCase?.effect ?? wordsOf(action).will?.(object);
 };
 
 /** Such as `Homeostat replaces pod web-1.` */
@@ -70,10 +61,10 @@ export const effectOf = (action: HealingAction): string | undefined => {
   return change && `${action.spec.rule ? 'By a rule of the policy, ' : ''}Homeostat ${change}.`;
 };
 
-/** The reasons for asking, without what {@link effectOf} says. */
-export const warningsOf = (action: HealingAction): readonly string[] =>
-  clausesIn(action)
-    .filter((each) => !PLAN.test(each) && !(action.spec.revert?.fields && RESTORED.test(each)))
+/** The reasons for asking, without what {@link effectOf} says. Earlier releases stored only the whole text. */
+export const warningsOf = ({ spec }: HealingAction): readonly string[] =>
+  (spec.approvalCase?.clauses ?? [{ text: spec.approvalReason ?? '' }])
+    .flatMap(({ text, isPlan }) => (isPlan || text === '' ? [] : text))
     // Any other first word may be the name of a workload.
     .map((each) =>
       /^(?:the|an?|no|its?|if|this|that|run|check|restart|revision|container|pod|anyone) /.test(

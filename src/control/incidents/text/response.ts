@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The third line about an Incident: what was done, and why nothing more is. */
+
 import { type HealingAction, OPEN_PHASES } from '../../../api/healing-action.ts';
 import type { IncidentOutcome, IncidentStatus } from '../../../api/incident.ts';
+import type { NewImage } from '../../../api/new-image.ts';
 import { isReplacement, traitsOf } from '../../../base/domain/action-traits.ts';
 import { endText as deadlineText } from '../../../base/domain/clock.ts';
 import { counted } from '../../../base/domain/format.ts';
@@ -198,11 +200,16 @@ const actionsText = (facts: IncidentFacts, reading: Reading): string => {
   return sentences(changes, lead + present, blockText(facts, reading)) || 'Nothing yet.';
 };
 
+/** A request to go on with a new image says what is known of it, and so does the refusal after it has failed. */
+const mentionsImage = ({ status, actions }: IncidentFacts, { verdict }: NewImage): boolean =>
+  (status.reason === 'TargetBusy' && verdict === 'Failed') ||
+  actions.some(
+    (each) => isAwaitingApproval(each) && each.spec.approvalCase?.reasons.includes('NewImage'),
+  );
+
 /** Says what Homeostat has changed, and what it does now or how the problem ended. */
 export const responseText = (facts: IncidentFacts, reading: Reading): string => {
   const text = actionsText(facts, reading);
   const image = facts.actions.flatMap(({ status }) => status?.newImage ?? []).at(-1);
-  return image && !image.digests.some((each) => text.includes(each))
-    ? sentences(text, image.message)
-    : text;
+  return image && !mentionsImage(facts, image) ? sentences(text, image.message) : text;
 };

@@ -121,7 +121,7 @@ const withOutage = (line: CauseLine, facts: IncidentFacts): Pick<ShortForm, 'cau
 /** The reason for an approval is shown with its request. */
 const withoutReason = (action: HealingAction): HealingAction => ({
   ...action,
-  spec: { ...action.spec, approvalReason: '' },
+  spec: { ...action.spec, approvalReason: '', approvalCase: undefined },
 });
 
 /** @param program how the reader calls the plugin */

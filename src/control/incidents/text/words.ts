@@ -22,10 +22,6 @@ export const sentence = (clause: string): string => {
 export const sentences = (...clauses: readonly (string | false | undefined)[]): string =>
   clauses.flatMap((each) => (each ? sentence(each) : [])).join(' ');
 
-/** Splits at the semicolons outside of commands, quotations and parentheses. */
-export const clausesOf = (text: string): readonly string[] =>
-  (text.match(/(?:`[^`]*`|"[^"]*"|\([^()]*\)|;(?! )|[^;])+/g) ?? []).map((each) => each.trim());
-
 /** Lists at most `max` parts, and counts the others. @param last what precedes the last part */
 export const listText = (parts: readonly string[], max: number, last = ', and '): string => {
   const shown =

@@ -52,7 +52,7 @@ export const triggerState = (
       const { name, doubt } = each.symptom?.alerts?.[0] ?? {};
       const doubts = [
         ...(doubt ? [`the alert ${name} ${doubt}`] : []),
-        ...signalDoubts(each, trust),
+        ...signalDoubts(each, trust).map(({ text }) => text),
       ];
       return { cause: name ? `alert ${name}` : `trigger ${each.trigger.trigger}`, doubts };
     })

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import {
   collectionOf,
   isUndoneByAbort,
@@ -6,61 +7,21 @@ import {
 } from '../../../../base/domain/workload-kinds.ts';
 import { claimsOfWorkload } from '../../../../kubernetes/objects/claims.ts';
 import { eviction } from '../../../change/eviction.ts';
-import { whyStateful } from '../../../safety/pod-data.ts';
-import { nodeUsage } from '../../diagnose/limits/bounds.ts';
 import { templateOf } from '../../diagnose/limits/edit.ts';
-import { heapDoubt } from '../../diagnose/limits/objections.ts';
-import { RESOURCES } from '../../diagnose/limits/resources.ts';
-import {
-  CORE,
-  dependencies,
-  isOfTemplate,
-  raisesRequest,
-  reads,
-  resourceOf,
-} from '../../diagnose/limits/target.ts';
+import { CORE, dependencies, isOfTemplate, reads } from '../../diagnose/limits/target.ts';
 import type { Action } from '../../execute/action.ts';
 import { handBackRequest, probeHandBack } from '../../execute/shared/rollout/hand-back.ts';
 import { evictedBy, guardedPatch, probeEviction } from '../../execute/shared/writes.ts';
+import { whyAsk } from './approval.ts';
 import { firstResize } from './in-place.ts';
 import { resolve } from './method.ts';
 import { settle, trial, verify } from './outcome.ts';
-import { type Facts, type Params, raiseLimitParams } from './params.ts';
+import { type Params, raiseLimitParams } from './params.ts';
 import { preconditions } from './preconditions.ts';
 import { proposal } from './propose.ts';
 import { asRule } from './rule.ts';
 import { raisedLimit } from './size.ts';
 import { asStored, predictRollout, probePatch, templateIntents, templateUndo } from './template.ts';
-
-const WHY: Readonly<Record<string, string>> = {
-  Cpu: 'is at its CPU limit',
-  CpuBursts: 'is slow and uses half of its CPU limit or more, so it may be throttled',
-  Killed: 'keeps ending with exit code 137 although no probe kills it, which may be an OOM kill',
-  Memory: 'keeps being OOM-killed',
-  Outgrown: 'keeps being OOM-killed, although it served well at first with its new settings',
-  WorkersKilled: 'keeps running but drops connections, as when its worker processes are OOM-killed',
-};
-
-const approvalReason = (facts: Facts): string => {
-  const { container, target } = facts;
-  const [resource, { current, proposed }] = [resourceOf(facts), raisedLimit(facts)];
-  const what = `${RESOURCES[resource].noun} limit${raisesRequest(facts) ? ' and request' : ''}`;
-  return [
-    `container ${container} ${WHY[facts.trial?.suspicion ?? RESOURCES[resource].type]}`,
-    `this raises its ${what} from ${current} to ${proposed} ${
-      isOfTemplate(facts)
-        ? 'in the pod template, which replaces every pod, and sets it back in the same way if that does not help'
-        : `in pod ${target.name}, then in any other pods if that helps, and otherwise sets it back`
-    }`,
-    isOfTemplate(facts) && whyStateful(target) && 'the pods may hold data',
-    heapDoubt(facts, proposed)?.text,
-    resource === 'memory' &&
-      nodeUsage(facts) === null &&
-      "the node's free memory is not known, which needs metrics-server and the chart value `rbac.nodeMetrics`",
-  ]
-    .filter(Boolean)
-    .join('; ');
-};
 
 /** Gives a container more memory or CPU. Unlike `resize`, which gains time against a leak, this is meant as the cure. */
 export const raiseLimit: Action<'raiseLimit', Params> = {
@@ -92,7 +53,7 @@ export const raiseLimit: Action<'raiseLimit', Params> = {
       : [];
   },
   replaces: (facts) => (isOfTemplate(facts) ? 'ByRollout' : null),
-  approvalReason,
+  whyAsk,
   asRule,
   guards: {
     ...trial.guards,

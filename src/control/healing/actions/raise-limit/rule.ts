@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A higher limit because a rule's trigger fires: every pod gets it, without a comparison. */
+
+import { because, type Clauses } from '../../../../base/domain/approval-case.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
-import { nodeUsage } from '../../diagnose/limits/bounds.ts';
-import { heapDoubt } from '../../diagnose/limits/objections.ts';
 import { RESOURCES } from '../../diagnose/limits/resources.ts';
 import { isOfTemplate, raisesRequest, resourceOf } from '../../diagnose/limits/target.ts';
 import type { Action } from '../../execute/action.ts';
 import { verifyTrigger } from '../../execute/rule/rule.ts';
+import { memoryRisks } from './approval.ts';
 import { resolve } from './method.ts';
 import { CEILINGS, type Facts, type Params } from './params.ts';
 import { raisedLimit } from './size.ts';
@@ -23,26 +24,31 @@ const effect = (facts: Facts): string => {
   return `raises the ${what} of container ${facts.container} from ${current} to ${proposed} in ${isOfTemplate(facts) ? 'the pod template' : 'every running pod'}`;
 };
 
-const risks = (facts: Facts): readonly (string | false | undefined)[] => {
-  const resource = resourceOf(facts);
-  const { field } = CEILINGS[resource];
+const risks = (facts: Facts): Clauses => {
+  const { field } = CEILINGS[resourceOf(facts)];
   return [
-    isOfTemplate(facts) &&
-      'a new template replaces every pod, so only a resize in place runs without approval',
-    facts.rule?.container === undefined &&
-      `the trigger does not single out container ${facts.container}: give the alert the labels \`pod\` and \`container\`, or name one in \`targets[].containers\``,
-    at(facts.policyParams, field) === undefined &&
-      `the step sets no ceiling in \`raiseLimit.${field}\``,
-    heapDoubt(facts, raisedLimit(facts).proposed)?.text,
-    resource === 'memory' &&
-      nodeUsage(facts) === null &&
-      "the node's free memory is not known, which needs metrics-server and the chart value `rbac.nodeMetrics`",
+    because(
+      'NoContrast',
+      isOfTemplate(facts) &&
+        'a new template replaces every pod, so only a resize in place runs without approval',
+    ),
+    because(
+      'UnclearTarget',
+      facts.rule?.container === undefined &&
+        `the trigger does not single out container ${facts.container}: give the alert the labels \`pod\` and \`container\`, or name one in \`targets[].containers\``,
+    ),
+    because(
+      'UnboundedLimit',
+      at(facts.policyParams, field) === undefined &&
+        `the step sets no ceiling in \`raiseLimit.${field}\``,
+    ),
+    ...memoryRisks(facts),
   ];
 };
 
 export const asRule: NonNullable<Action<'raiseLimit', Params>['asRule']> = {
   effect: (facts) => effect(withMethod(facts)),
-  risks: (facts) => risks(withMethod(facts)).filter(Boolean).join('; ') || null,
+  risks: (facts) => risks(withMethod(facts)),
   verify: (check) => {
     const result = verifyTrigger(check);
     const isInVain = result.kind === 'end' && result.reason === 'Ineffective';

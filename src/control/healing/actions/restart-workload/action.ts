@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { DEFAULT_MIN_HEALTHY } from '../../../../api/safety.ts';
+import { because, type Clauses } from '../../../../base/domain/approval-case.ts';
 import type { ErrorClass } from '../../../../base/domain/fault.ts';
 import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
 import {
@@ -78,29 +79,39 @@ const planText = (facts: ActionFacts, isAlone: boolean): string => {
   return `${pod} is evicted before its replacement starts, and ${isAlone ? 'the other pods stay' : 'others follow only if that does clearly better'}`;
 };
 
-const approvalReason = (facts: ActionFacts): string | null => {
+const whyAsk = (facts: ActionFacts): Clauses => {
   const { trial, evidence, workload, policyParams } = facts;
-  const risk = nodeAtRisk(facts) ?? costOfRestart(facts) ?? dataAtRisk(facts) ?? workAtRisk(facts);
+  const risk =
+    because('NodeAgent', nodeAtRisk(facts)) ??
+    because('DataAtRisk', costOfRestart(facts) ?? dataAtRisk(facts) ?? workAtRisk(facts));
   const logged = MEANINGS[trial?.errorClass as ErrorClass]?.[1];
   const isAllowed =
     at(policyParams, 'automatic') === 'WhenNotReady' && trial?.suspicion === 'NotReady';
-  if (isAllowed && risk === null && isReplacementFirst(facts)) return null;
+  if (isAllowed && risk === null && isReplacementFirst(facts)) return [];
   const isAlone = evidence !== undefined && replacesOnePod(trial, evidence);
   const client = trial?.client
     ? `, on which the failing ${trial.client.name} seems to depend,`
     : '';
+  const [name, plan] = [`${workload.ref.kind} ${workload.ref.name}`, planText(facts, isAlone)];
   return [
-    `${workload.ref.kind} ${workload.ref.name}${client} ${isAlone ? 'has one pod that ' : ''}${WHY[trial?.suspicion ?? 'Failing']}`,
-    logged &&
-      `but it logs ${logged}, which a restart seldom ends, although nothing else confirms that`,
-    planText(facts, isAlone),
+    because(
+      'TrialRestart',
+      `${name}${client} ${isAlone ? 'has one pod that ' : ''}${WHY[trial?.suspicion ?? 'Failing']}`,
+    ),
+    because(
+      'LogEvidence',
+      logged &&
+        `but it logs ${logged}, which a restart seldom ends, although nothing else confirms that`,
+    ),
+    { text: plan, isPlan: true, effect: `tries a restart of ${name}: ${plan}` },
     risk,
-    unreadyActivity(facts) === 'Idle' &&
-      !isServer(facts) &&
-      'the old pod uses little CPU, but a job that only waits for I/O would be cut off',
-  ]
-    .filter(Boolean)
-    .join('; ');
+    because(
+      'DataAtRisk',
+      unreadyActivity(facts) === 'Idle' &&
+        !isServer(facts) &&
+        'the old pod uses little CPU, but a job that only waits for I/O would be cut off',
+    ),
+  ];
 };
 
 /** Each of these trials asks. Any `minHealthy` but the default is the user's own, and holds while a pod serves anybody. */
@@ -147,12 +158,14 @@ export const restartWorkload: Action<'restartWorkload', z.output<typeof params>>
   reads: () => ({}),
   dependencies: storeReads,
   preconditions,
-  approvalReason,
+  whyAsk,
   asRule: {
     effect: (facts) =>
       `replaces all pods of ${facts.workload.ref.name} one by one, each ${isReplacementFirst(facts) ? 'after its replacement is Ready' : 'before its replacement starts'}`,
-    risks: (facts) =>
-      nodeAtRisk(facts) ?? dataAtRisk(facts) ?? emptiedStore(facts) ?? workAtRisk(facts),
+    risks: (facts) => [
+      because('NodeAgent', nodeAtRisk(facts)) ??
+        because('DataAtRisk', dataAtRisk(facts) ?? emptiedStore(facts) ?? workAtRisk(facts)),
+    ],
   },
   resolve: (facts, denied) => {
     // A failed read must not decide that a pod is evicted first.

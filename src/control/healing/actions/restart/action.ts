@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { because } from '../../../../base/domain/approval-case.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { DEADLOCK } from '../../../../base/domain/deadlock.ts';
 import type { PodFacts } from '../../../../base/domain/healing.ts';
@@ -74,21 +75,17 @@ export const restart: Action<'restart', RestartParams> = {
   ...replacesPods,
   guards: ALL_GUARDS,
   preconditions,
-  approvalReason: (facts) =>
-    [
-      unconfirmedDeadlock,
-      unconfirmedSymptom,
-      unconfirmedLeak,
-      unreadyOnPurpose,
-      plannedGap,
-      exceptionReason,
-      stateAtRisk,
-      nodeAtRisk,
-      argoNotAllowed,
-    ]
-      .map((check) => check(facts))
-      .filter(Boolean)
-      .join('; ') || null,
+  whyAsk: (facts) => [
+    because('SingleSource', unconfirmedDeadlock(facts)),
+    because('SingleSource', unconfirmedSymptom(facts)),
+    because('SingleSource', unconfirmedLeak(facts)),
+    because('MayBeIntended', unreadyOnPurpose(facts)),
+    because('ServiceGap', plannedGap(facts)),
+    because('ServiceGap', exceptionReason(facts)),
+    because('DataAtRisk', stateAtRisk(facts)),
+    because('NodeAgent', nodeAtRisk(facts)),
+    because('ArgoRollout', argoNotAllowed(facts)),
+  ],
   asRule,
   resolve: resolveOrder,
   predict: (facts) =>

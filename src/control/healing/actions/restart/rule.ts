@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The restart of the one pod that a rule's trigger names. */
+import { because } from '../../../../base/domain/approval-case.ts';
 import { LOG_TEXT } from '../../../../base/domain/evidence.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import { isLiving } from '../../../gather/population.ts';
@@ -36,8 +37,11 @@ export const asRule: NonNullable<Action<'restart', RestartParams>['asRule']> = {
     const stopsFirst = at(resolveOrder(facts, null), 'params', 'order') === 'EvictFirst';
     return `replaces pod ${facts.target.name} ${stopsFirst ? 'before its replacement starts' : 'after its replacement is Ready'}`;
   },
-  risks: (facts) =>
-    [guessedPod, stateAtRisk, nodeAtRisk, workAtRisk, argoNotAllowed]
-      .flatMap((check) => check(facts) ?? [])
-      .join('; ') || null,
+  risks: (facts) => [
+    because('UnclearTarget', guessedPod(facts)),
+    because('DataAtRisk', stateAtRisk(facts)),
+    because('NodeAgent', nodeAtRisk(facts)),
+    because('DataAtRisk', workAtRisk(facts)),
+    because('ArgoRollout', argoNotAllowed(facts)),
+  ],
 };

@@ -7,7 +7,7 @@ import type { Action } from '../../execute/action.ts';
 import { verifyTrigger } from '../../execute/rule/rule.ts';
 import { dependencies } from '../../execute/shared/deploy/dependencies.ts';
 import { placeOf } from './adapters.ts';
-import { approvalReason } from './approval.ts';
+import { whyAsk } from './approval.ts';
 import { writtenFields } from './fields.ts';
 import { underGit } from './git.ts';
 import { guards } from './guards.ts';
@@ -60,10 +60,10 @@ export const revert: Action<'revert', RevertParams> = underGit({
   dependencies: (facts) => dependencies(neededByPrevious(facts), facts),
   claims,
   replaces: (facts) => (pullsSameTags(facts) ? 'ByRollout' : null),
-  approvalReason,
+  whyAsk,
   asRule: {
     effect: () => 'undoes a deploy',
-    risks: approvalReason,
+    risks: whyAsk,
     verify: (check) => verify(check, verifyTrigger),
   },
   guards,

@@ -1,6 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A quarantine or a kill switch looks exactly like a fault, so a revert asks, except in one case. Pure. */
 
+import {
+  because,
+  type Clause,
+  type Clauses,
+  clausesText,
+  note,
+  present,
+} from '../../../../base/domain/approval-case.ts';
 import { readyReplicasIn, serves } from '../../../../base/domain/healing.ts';
 import { AUTO_REVERT, RESTARTED_BY } from '../../../../base/domain/marks.ts';
 import { isUndoneByAbort } from '../../../../base/domain/workload-kinds.ts';
@@ -114,40 +122,65 @@ const consequencesOf = (facts: Facts) => [
   ),
 ];
 
-export const approvalReason = (facts: Facts): string | null => {
+const doubtsOf = (facts: Facts, earlier: string | undefined): readonly Clause[] => {
+  const all = present([
+    because(
+      'ChangeRepeated',
+      earlier && `the change came back after HealingAction ${earlier} had reverted it`,
+    ),
+    because(
+      'DataAtRisk',
+      about(
+        facts,
+        (each) => replacesPods(each) && each.peers.some(whyStateful),
+        (names) => `the pods of ${names} may hold data`,
+      ),
+    ),
+    ...workloadsOf(facts).flatMap((each) => [
+      because('NodeAgent', replacesPods(each) && nodeAtRisk(each)),
+      because('PreviousUnproven', unreadableDependencies(neededByPrevious(each), each)),
+    ]),
+    ...(facts.revert?.doubts ?? []).map((each) =>
+      typeof each === 'string' ? because('PartialUndo', each) : each,
+    ),
+  ]);
+  return [...new Map(all.map((each) => [each.text, each])).values()];
+};
+
+const leadOf = ({ revert }: Facts): Clause =>
+  revert?.takesBack
+    ? { reason: 'EarlierFix', text: `${revert.summary}, so this takes it back` }
+    : {
+        reason: 'UndoesDeploy',
+        text: `${revert?.summary} before the failure, but that may have been intended`,
+        brief: 'the change may have been intended',
+      };
+
+export const whyAsk = (facts: Facts): Clauses => {
   const { revert } = facts;
   const earlier = earlierReverts(facts).findLast(
     ({ actedAtMs, phase }) => actedAtMs !== null && phase !== 'Blocked',
   );
-  const doubts = [
-    earlier && `the change came back after HealingAction ${earlier.name} had reverted it`,
-    about(
-      facts,
-      (each) => replacesPods(each) && each.peers.some(whyStateful),
-      (names) => `the pods of ${names} may hold data`,
-    ),
-    ...workloadsOf(facts).flatMap((each) => [
-      replacesPods(each) && nodeAtRisk(each),
-      unreadableDependencies(neededByPrevious(each), each),
-    ]),
-    ...(revert?.doubts ?? []),
-  ].filter(Boolean);
-  if (doubts.length === 0 && isAutomatic(facts)) return null;
-  const why = revert?.takesBack
-    ? `${revert.summary}, so this takes it back`
-    : `${revert?.summary} before the failure, but that may have been intended`;
+  const doubts = doubtsOf(facts, earlier?.name);
+  if (doubts.length === 0 && isAutomatic(facts)) return [];
   // The end of a long text is cut, so the risks come first.
   const rest = [
-    about(facts, isInterrupted, (names) => `no pod of ${names} is Ready meanwhile`),
-    gitNote(facts),
-    ...new Set(doubts),
-    ...(revert?.notes ?? []),
-    ...consequencesOf(facts),
-    helmNote(facts, earlier !== undefined),
-  ].filter(Boolean);
-  const room = Math.max(MAX_LENGTH.fields, MAX_LENGTH.reason - rest.join('; ').length);
+    because(
+      'ServiceGap',
+      about(facts, isInterrupted, (names) => `no pod of ${names} is Ready meanwhile`),
+    ),
+    because('GitConsent', gitNote(facts)),
+    ...doubts,
+    ...[
+      ...(revert?.notes ?? []),
+      ...consequencesOf(facts),
+      helmNote(facts, earlier !== undefined),
+    ].map(note),
+  ];
+  const room = Math.max(MAX_LENGTH.fields, MAX_LENGTH.reason - clausesText(rest).length);
   const what = `the revert restores ${fieldsText(writtenFields(editsOf(facts), revert?.key ?? ''), room)}`;
-  const text = [why, what, ...rest].join('; ');
+  const [lead, others] = [leadOf(facts), [{ text: what, isPlan: true } as const, ...rest]];
   // The Incident lists the changes too.
-  return text.length <= MAX_LENGTH.reason ? text : [what, ...rest].join('; ');
+  const fits = clausesText([lead, ...others]).length <= MAX_LENGTH.reason;
+  return [fits ? lead : { ...lead, text: '' }, ...others];
 };

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Decides, for each object in the scope of a revert, what is restored and what stays. No I/O. */
 
+import { because, type Clauses } from '../../../../base/domain/approval-case.ts';
 import { isOwnChange, isRestartOnly, type ObservedChange } from '../../../../base/domain/change.ts';
 import { addedReplicas } from '../../../../base/domain/changes/outage-fit.ts';
 import { DEPLOY_MS, isOfSamePart } from '../../../../base/domain/deploy.ts';
@@ -25,7 +26,7 @@ type Changes = readonly ObservedChange[];
 /** Without any field, the object is left as it is. */
 export interface Decision {
   readonly changed?: ChangedObject;
-  readonly doubts?: readonly (string | false)[];
+  readonly doubts?: Clauses;
   /** Why there is no way back. */
   readonly refusal?: string;
   /** Someone has changed a suspect again, which may be the fix. */
@@ -147,12 +148,21 @@ const ofConfigMap = (scope: Scope, own: Changes): Decision => {
       readers: readers.map(({ ref }) => keyOf(ref)),
     },
     doubts: [
-      credentials.length > 0 &&
-        `${nameList(credentials)} may be a rotated credential: check that the previous value is still valid`,
-      undone.length > 0 && `an earlier edit of ${nameList(undone)} is undone too`,
-      kept.length > 0 && `an earlier edit of ${nameList(kept)} stays`,
-      !changed.healthy.isLoaded &&
-        `no container has started with the previous version of ${object.name}`,
+      because(
+        'SecurityControl',
+        credentials.length > 0 &&
+          `${nameList(credentials)} may be a rotated credential: check that the previous value is still valid`,
+      ),
+      because(
+        'PartialUndo',
+        undone.length > 0 && `an earlier edit of ${nameList(undone)} is undone too`,
+      ),
+      because('PartialUndo', kept.length > 0 && `an earlier edit of ${nameList(kept)} stays`),
+      because(
+        'PreviousUnproven',
+        !changed.healthy.isLoaded &&
+          `no container has started with the previous version of ${object.name}`,
+      ),
     ],
   };
 };
@@ -219,12 +229,24 @@ const ofWorkload = (scope: Scope, workload: WorkloadFacts, own: Changes): Decisi
   if (earlier && earlier.atMs < scope.suspected.fromMs - IN_A_ROW_MS)
     return { refusal: `${name} was never seen healthy with its previous template` };
   const doubts = [
-    unknown.length > 0 &&
-      `the checksum of a Secret or an unreadable ConfigMap of ${name} changed too: that is not restored, and may be the cause`,
-    pathsOf(templates).some((path) => SECURITY.test(path)) &&
-      `the security settings of ${name} go back too, which may loosen them`,
-    scalings.length > 0 && !isScaled && `the changed replicas of ${name} stay`,
-    earlier !== undefined && `an earlier change to the template of ${name} is undone too`,
+    because(
+      'PartialUndo',
+      unknown.length > 0 &&
+        `the checksum of a Secret or an unreadable ConfigMap of ${name} changed too: that is not restored, and may be the cause`,
+    ),
+    because(
+      'SecurityControl',
+      pathsOf(templates).some((path) => SECURITY.test(path)) &&
+        `the security settings of ${name} go back too, which may loosen them`,
+    ),
+    because(
+      'PartialUndo',
+      scalings.length > 0 && !isScaled && `the changed replicas of ${name} stay`,
+    ),
+    because(
+      'PartialUndo',
+      earlier !== undefined && `an earlier change to the template of ${name} is undone too`,
+    ),
   ];
   if (changed === undefined) return { ...rest, doubts };
   return {

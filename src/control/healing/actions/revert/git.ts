@@ -2,6 +2,7 @@
 /** A revert of what Flux or Argo CD has deployed: when it is refused, and what it suspends. Pure. */
 
 import type { GitBaseline } from '../../../../api/suspension.ts';
+import { because, hasReason } from '../../../../base/domain/approval-case.ts';
 import { FIELD_MANAGER } from '../../../../base/domain/cluster.ts';
 import { SUSPENDED_BY } from '../../../../base/domain/marks.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
@@ -202,7 +203,10 @@ export const underGit = (plain: Revert & Required<Pick<Revert, 'withValues'>>): 
     ...plain.dependencies?.(facts),
     ...suspensionReads(suspendable(facts)),
   }),
-  approvalReason: (facts) => plain.approvalReason?.(facts) ?? parentToWeigh(suspendable(facts)),
+  whyAsk: (facts) => {
+    const own = plain.whyAsk?.(facts) ?? [];
+    return hasReason(own) ? own : [because('GitConsent', parentToWeigh(suspendable(facts)))];
+  },
   preconditions: [
     ...plain.preconditions,
     {

@@ -2,6 +2,7 @@
 /** Turns the scope of a revert into its proposal, or into the reason why there is no way back. No I/O. */
 
 import type { IncidentChange } from '../../../../api/incident-changes.ts';
+import { because, present } from '../../../../base/domain/approval-case.ts';
 import {
   changeClause,
   changeText,
@@ -263,16 +264,21 @@ export const proposalFor = (
     workloads: workloads.map(({ ref }) => keyOf(ref)),
     failing: failingIn(scope),
     suspects: rows.map(keyOf),
-    doubts: [
-      withdrawnPages(scope),
-      left.length > 0 && `it leaves ${nameList(left.map(nameOf))}, which the same deploy changed`,
+    doubts: present([
+      because('MayBeIntended', withdrawnPages(scope)),
+      because(
+        'PartialUndo',
+        left.length > 0 && `it leaves ${nameList(left.map(nameOf))}, which the same deploy changed`,
+      ),
       ...decisions.flatMap(({ doubts = [] }) => doubts),
       ...rows
         .filter((each) => !keys.has(keyOf(each)))
         .filter(({ type, operation }) => type !== 'ConfigMap' || operation !== 'Created')
-        .map((each) => `it may also be because ${changeClause({ ...each, fields: [] })}`),
-      ...objects.map((each) => otherReaders(scope, each, workloads)),
-    ].filter((each) => each !== false),
+        .map((each) =>
+          because('OtherCause', `it may also be because ${changeClause({ ...each, fields: [] })}`),
+        ),
+      ...objects.map((each) => because('PartialUndo', otherReaders(scope, each, workloads))),
+    ]),
     notes:
       texts.deploy && secrets.length > 0
         ? [`Secret ${nameList(secrets)} may have changed too, and is neither read nor restored`]

@@ -232,7 +232,12 @@ export const takeBackFor = ({
     takesBack: { name, actedMs: actedMsOf(record) },
     workloads: workloadsIn(record).map(keyOf),
     summary: `${afterPercent} % of the requests fail since HealingAction ${name} undid a change, and ${beforePercent} % did before`,
-    doubts: ['the first fault comes back with these values, and still needs a fix'],
+    doubts: [
+      {
+        reason: 'EarlierFix',
+        text: 'the first fault comes back with these values, and still needs a fix',
+      },
+    ],
   };
 };
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { because, type Clause, type Clauses } from '../../../../base/domain/approval-case.ts';
 import type { WorkloadRef } from '../../../../base/domain/entity.ts';
 import {
   collectionOf,
@@ -15,7 +16,7 @@ import { hasChange, type PatchOperation } from '../../diagnose/release/differenc
 import { planRollback, reads, undoCommand } from '../../diagnose/release/revisions.ts';
 import { jobsOfRelease } from '../../diagnose/release/slow-start.ts';
 import { surroundingReads } from '../../diagnose/release/surroundings.ts';
-import { verdictOn } from '../../diagnose/release/verdict.ts';
+import { isCompeting, verdictOn } from '../../diagnose/release/verdict.ts';
 import { stuckPods } from '../../diagnose/restart/pods.ts';
 import type { Action, ActionFacts, Intent, IntentTarget } from '../../execute/action.ts';
 import { dependencies, unreadableDependencies } from '../../execute/shared/deploy/dependencies.ts';
@@ -91,12 +92,16 @@ const intents = (facts: ActionFacts<RollbackParams>): readonly Intent[] => {
 };
 
 /** Says what an approver has to weigh. In Auto, a request is withdrawn when more evidence becomes due. */
-const doubtAboutRelease = (facts: ActionFacts<RollbackParams>): string | null => {
+const doubtAboutRelease = (facts: ActionFacts<RollbackParams>): Clause | null => {
   const { verdict, check, text } = verdictOn(facts);
-  if (check === 'SlowStart') return facts.needsApproval === true ? text : null;
+  const reason = isCompeting(check) ? 'OtherCause' : 'NoContrast';
+  if (check === 'SlowStart') return because(reason, facts.needsApproval === true && text);
   if (facts.isUnconfirmed && facts.needsApproval && facts.evidence?.deadlock === undefined)
-    return `the failure began after the release, but its root cause is not confirmed: ${text}`;
-  return verdict === 'Cause' || verdict === 'Pending' ? null : text;
+    return because(
+      reason,
+      `the failure began after the release, but its root cause is not confirmed: ${text}`,
+    );
+  return verdict === 'Cause' || verdict === 'Pending' ? null : { reason, text };
 };
 
 /** The check of the timing leaves some slack, within which only a diagnosis tells the cause of a fault from its fix. */
@@ -110,27 +115,24 @@ const mayBeResponse = (facts: ActionFacts<RollbackParams>): string | null => {
 };
 
 /** A rule needs no cause, but the pods that it starts need the registry. */
-const doubtAboutRule = (facts: ActionFacts<RollbackParams>): string | null => {
+const doubtAboutRule = (facts: ActionFacts<RollbackParams>): Clause | null => {
   const { check, text } = verdictOn(facts);
-  return check === 'CannotPull' ? text : mayBeResponse(facts);
+  return because('NoContrast', check === 'CannotPull' ? text : mayBeResponse(facts));
 };
 
-const risksWith = (doubt: string | null, facts: ActionFacts<RollbackParams>): string | null =>
-  [
-    mayBeIntended(facts),
-    interruption(facts),
-    doubt,
-    argoDoubt(facts),
-    leftBehind(facts),
-    nodeAtRisk(facts),
-    unreadConfigMaps(facts),
-    unreadableDependencies(neededByPrevious(facts), facts),
-    tooManyInARow(facts),
-    mayBeOverwritten(facts),
-    parentToWeigh(suspendable(facts)),
-  ]
-    .filter((each) => each !== null)
-    .join('; ') || null;
+const risksWith = (doubt: Clause | null, facts: ActionFacts<RollbackParams>): Clauses => [
+  because('MayBeIntended', mayBeIntended(facts)),
+  because('ServiceGap', interruption(facts)),
+  doubt,
+  argoDoubt(facts),
+  ...leftBehind(facts),
+  because('NodeAgent', nodeAtRisk(facts)),
+  because('UnreadConfigMap', unreadConfigMaps(facts)),
+  because('PreviousUnproven', unreadableDependencies(neededByPrevious(facts), facts)),
+  because('ChangeRepeated', tooManyInARow(facts)),
+  because('ChangeRepeated', mayBeOverwritten(facts)),
+  because('GitConsent', parentToWeigh(suspendable(facts))),
+];
 
 /**
  * Rolls back like `kubectl rollout undo`: the workload's controller replaces the pods with its own strategy.
@@ -166,7 +168,7 @@ export const rollback: Action<'rollback', RollbackParams> = {
   }),
   jobs: jobsOfRelease,
   claims,
-  approvalReason: (facts) => risksWith(doubtAboutRelease(facts), facts),
+  whyAsk: (facts) => risksWith(doubtAboutRelease(facts), facts),
   asRule: {
     effect: ({ workload }) => `rolls back the last release of ${workload.ref.name}`,
     risks: (facts) => risksWith(doubtAboutRule(facts), facts),

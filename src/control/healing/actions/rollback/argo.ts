@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the rollback of an Argo Rollout needs beyond that of a Deployment. */
+import { because, type Clause } from '../../../../base/domain/approval-case.ts';
 import type { ApiRequest } from '../../../../base/domain/cluster.ts';
 import { parseJson } from '../../../../base/domain/json.ts';
 import { protectingMark } from '../../../../base/domain/marks.ts';
@@ -17,19 +18,26 @@ import type {
 } from '../../execute/action.ts';
 
 /** Says why it needs approval. Earlier versions only aborted, so `Auto` alone is no consent to more. */
-export const argoDoubt = (facts: ActionFacts): string | null => {
+export const argoDoubt = (facts: ActionFacts): Clause | null => {
   const { argo, ref } = facts.workload;
   const plan = argo && planRollback(facts);
   if (typeof plan !== 'object') return null;
   const consent = at(facts.policyParams, 'argoRollouts');
   // Such a policy was written for versions that aborted at once.
   if (plan.isAbort && facts.isNamedTarget && consent === undefined) return null;
-  if (argo?.analysis) return `${argo.analysis} is deciding on this update of ${ref.name}`;
+  if (argo?.analysis)
+    return because('ArgoAnalysis', `${argo.analysis} is deciding on this update of ${ref.name}`);
   if (plan.isGuess)
-    return `revision ${plan.to.number} of ${ref.name} is not known to have been the stable one`;
+    return because(
+      'PreviousUnproven',
+      `revision ${plan.to.number} of ${ref.name} is not known to have been the stable one`,
+    );
   return plan.isAbort || consent === 'Allow'
     ? null
-    : `the update of ${ref.name} is promoted, and the step does not set \`rollback.argoRollouts: Allow\``;
+    : because(
+        'ArgoRollout',
+        `the update of ${ref.name} is promoted, and the step does not set \`rollback.argoRollouts: Allow\``,
+      );
 };
 
 /** Says why the Deployment of a `workloadRef` must not be written. The guards have only seen the Rollout. */

@@ -2,6 +2,13 @@
 
 import { z } from 'zod';
 import { durationFrom } from '../../../../api/scalars.ts';
+import {
+  because,
+  type Clause,
+  named,
+  note,
+  present,
+} from '../../../../base/domain/approval-case.ts';
 import { humanDuration } from '../../../../base/domain/duration.ts';
 import { isMarked, NO_ROLLBACK } from '../../../../base/domain/marks.ts';
 import { isSuspendable } from '../../../../base/domain/workload-kinds.ts';
@@ -179,7 +186,7 @@ const optedOut = ({ raw, holder, from, to, revisions }: RollbackPlan): string | 
 };
 
 /** A rollback restores only the template, not the data or anything else that was released with it. */
-const notRestored = (plan: RollbackPlan, facts: Facts): string | null => {
+const notRestored = (plan: RollbackPlan, facts: Facts): Clause | null => {
   const { from, to, isAbort } = plan;
   if (isAbort) return null;
   const hasRunOnClaim = facts.peers.some(
@@ -191,30 +198,40 @@ const notRestored = (plan: RollbackPlan, facts: Facts): string | null => {
     ? `: its pods took ${humanDuration(slowerMs)} longer to start than before, as a conversion would, so check that the previous image can still read it`
     : '';
   if (hasRunOnClaim)
-    return `has persistent data that revision ${from.number} may have changed${sign}`;
+    return because(
+      'Migration',
+      `has persistent data that revision ${from.number} may have changed${sign}`,
+    );
   const migration = possibleMigration(plan, facts);
   if (migration)
-    return `was released with ${migration}, which may have migrated its data: check that the previous image still works with it`;
+    return because(
+      'Migration',
+      `was released with ${migration}, which may have migrated its data: check that the previous image still works with it`,
+    );
   if (leftOfDeploy(plan, facts) !== undefined) return null;
   const sum = Object.entries(annotationsOf(from.template)).find(
     ([name, value]) => /checksum/i.test(name) && annotationsOf(to.template)[name] !== value,
   );
-  return sum === undefined
-    ? null
-    : `also has a changed configuration (\`${sum[0]}\`), which would not be reverted`;
+  return because(
+    'PartialUndo',
+    sum && `also has a changed configuration (\`${sum[0]}\`), which would not be reverted`,
+  );
 };
 
-/** Says what an approver has to weigh about what a rollback undoes and leaves; `null`: nothing. */
-export const leftBehind = (facts: Facts): string | null => {
+/** Says in one sentence what an approver has to weigh about what a rollback undoes and leaves. */
+export const leftBehind = (facts: Facts): readonly Clause[] => {
   const plan = planRollback(facts);
-  if (typeof plan === 'string') return null;
-  const clauses = [
-    cameBack(plan, facts),
-    skipWarning(plan, facts),
+  if (typeof plan === 'string') return [];
+  const clauses = present([
+    because('ChangeRepeated', cameBack(plan, facts)),
+    because('PartialUndo', skipWarning(plan, facts)),
     notRestored(plan, facts),
-    halfWarning(plan, facts),
-  ].filter(Boolean);
-  return sentence(facts, clauses.join(', and ') || null);
+    because('PartialUndo', halfWarning(plan, facts)),
+  ]);
+  return present([
+    note(sentence(facts, clauses.map(({ text }) => text).join(', and ') || null)),
+    ...clauses.map(({ reason }) => reason && named(reason)),
+  ]);
 };
 
 const ownedByGit = ({ holder, from, to, isAbort }: RollbackPlan, facts: Facts): string | null => {
@@ -238,8 +255,8 @@ const stillStarting = (plan: RollbackPlan, facts: Facts): string | null => {
     missingDependencies(neededByPrevious(facts), facts) ??
     optedOut(plan) ??
     otherHalf(plan, facts) ??
-    notRestored(plan, facts);
-  const next = obstacle === null ? manualRollback(plan, facts.workload.ref) : `It ${obstacle}`;
+    notRestored(plan, facts)?.text;
+  const next = obstacle === undefined ? manualRollback(plan, facts.workload.ref) : `It ${obstacle}`;
   return `still serves, and is not rolled back yet: ${why}. ${next}`;
 };
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { z } from 'zod';
 import { objectNameSchema } from '../../../../api/scalars.ts';
+import { because, type Clauses } from '../../../../base/domain/approval-case.ts';
 import { RUNBOOK, STARTED_BY } from '../../../../base/domain/marks.ts';
 import { isOnlyWatched } from '../../../../base/domain/workload-kinds.ts';
 import { CRON_JOBS, JOBS } from '../../../../base/domain/workloads/batch.ts';
@@ -44,26 +46,31 @@ const about = (facts: ActionFacts<Params>, clause: string | null | false): strin
 
 const jobOf = ({ path }: Intent): string => path.split('/').at(-1) ?? '';
 
-const risks = (facts: ActionFacts<Params>): string | null => {
+const risks = (facts: ActionFacts<Params>): Clauses => {
   const { rule, target, workload, policyParams } = facts;
   const { kind, name } = rule?.alert?.object ?? {};
-  return (
-    [
+  return [
+    because(
+      'RunbookConsent',
       about(
         facts,
         allowedMode(cronJobOf(facts)) !== 'Auto' &&
           `allows no run without approval, which takes the annotation \`${RUNBOOK}: Auto\``,
       ),
+    ),
+    because(
+      'OtherOwner',
       isOnlyWatched(workload.ref) &&
         at(policyParams, 'anyOwner') !== true &&
         `${workload.ref.kind} ${workload.ref.name} manages these pods, and \`runbook.anyOwner\` is not set`,
+    ),
+    because(
+      'UnclearTarget',
       kind === 'Pod' &&
         name !== target.name &&
         `pod ${name} has ended or is being deleted, so the Job gets the name of pod ${target.name}`,
-    ]
-      .filter(Boolean)
-      .join('; ') || null
-  );
+    ),
+  ];
 };
 
 const preconditions: readonly Precondition<Params>[] = [

@@ -181,6 +181,9 @@ const decisionOn = ({ kind, text, followsGap }: Input['release']): Decision =>
 export const hasNotRun = ({ check }: CauseVerdict<Check>): boolean =>
   check === 'CannotStart' || check === 'CannotPull';
 
+export const isCompeting = (check: Check): boolean =>
+  check === 'OtherFault' || check === 'OtherChange';
+
 export const verdictOn = (facts: VerdictFacts): CauseVerdict<Check> => {
   const planned = planRollback(facts);
   const plan = typeof planned === 'string' ? null : planned;

@@ -140,25 +140,6 @@ const releaseOf = ({ target }: Plan, found: GatheredFacts['cause']): ActionFacts
   return cause?.party.workload?.uid === target.workload.uid ? cause.release : undefined;
 };
 
-/** The next remedy is offered early, but may be automatic only once the verification of the first has ended. */
-export const whyAskedEarly = (
-  { plan, recordName: own }: GatherRequest,
-  records: Fact<readonly HealingAction[]>,
-): string | null => {
-  if (!plan.needsApproval || !plan.diagnosis.evidence.symptom || records.kind === 'unknown')
-    return null;
-  const first = records.value.find(
-    ({ metadata, spec, status }) =>
-      metadata.name !== own &&
-      spec.incidentRef.name === plan.incident &&
-      !spec.trial &&
-      status?.phase === 'Verifying',
-  );
-  return first
-    ? `HealingAction ${first.metadata.name} has not ended the problem, and is still being verified`
-    : null;
-};
-
 const diagnosedIn = ({ target }: Plan, found: GatheredFacts['cause']): ActionFacts['diagnosed'] => {
   if (found.kind === 'unknown' || found.value === null) return undefined;
   const { kind, party, errors } = found.value;

@@ -11,7 +11,6 @@ import { isUndo, restoresObjects, runsJob } from '../../../../base/domain/action
 import type { Cause } from '../../../../base/domain/cause.ts';
 import { blockingWorkloads, isLasting } from '../../../../base/domain/deadlock.ts';
 import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import { ADVISORY_TEXT } from '../../../../base/domain/evidence.ts';
 import { type Fact, known, unknown } from '../../../../base/domain/fact.ts';
 import type { Plan, RivalPolicy, WorkloadFacts } from '../../../../base/domain/healing.ts';
 import type { Livelock } from '../../../../base/domain/livelock.ts';
@@ -47,13 +46,8 @@ import { causeFor } from '../../diagnose/causes/ranking.ts';
 import { changesAround } from '../../diagnose/release/changes.ts';
 import type { ActionFacts } from '../action.ts';
 import type { ExecutionOptions, ExecutionPorts } from '../executor-ports.ts';
-import { approvalReasonFor } from '../images/known.ts';
-import {
-  type GatherRequest,
-  gatherActionFacts,
-  whyAskedEarly,
-  withOwnReads,
-} from './action-facts.ts';
+import { type GatherRequest, gatherActionFacts, withOwnReads } from './action-facts.ts';
+import { gatherApproval } from './approval.ts';
 import { withClaimUsers } from './claim-users.ts';
 import { gatherCorroboration } from './corroboration.ts';
 import { deployFacts } from './deploy.ts';
@@ -404,9 +398,6 @@ const gatherOne = async (
   // An existing record fixes the variant, so it is not chosen again.
   const choose = request.params === undefined ? resolveAndPreview : previewAction;
   const preview = choose(action, input);
-  const advisory = plan.diagnosis.evidence.symptom?.isAdvisory
-    ? ADVISORY_TEXT
-    : whyAskedEarly(request, records);
   const facts: GatheredFacts = {
     nowMs,
     plan,
@@ -429,12 +420,7 @@ const gatherOne = async (
     platformCause: ports.platformCause?.(plan.target.workload.uid),
     predicted: preview.predicted,
     objection: preview.objection,
-    ...((action?.approvalReason ?? advisory) !== null && {
-      approvalReason: mapFact(
-        input,
-        (value) => (action && approvalReasonFor(action, value)) ?? advisory,
-      ),
-    }),
+    ...gatherApproval(request, records, input),
     ...(plan.together !== undefined && { together: together.map((each) => each.facts) }),
   };
   return { facts, records, input, preview, together };

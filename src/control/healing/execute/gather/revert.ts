@@ -70,7 +70,10 @@ const reversalOf = async (
       ...texts.doubts,
       ...objects
         .filter((each) => isAutoscaled(each, all))
-        .map(({ object }) => `the replicas of ${object.name} are left to its autoscaler`),
+        .map(({ object }) => ({
+          reason: 'PartialUndo' as const,
+          text: `the replicas of ${object.name} are left to its autoscaler`,
+        })),
     ],
     edits: objects.flatMap((each, at) => editsFor(each, live[at], all)),
   }));

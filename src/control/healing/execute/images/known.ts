@@ -67,17 +67,13 @@ const floatingImage = ({ rawTarget }: ActionFacts): string | undefined =>
     .map((each) => textAt(each, 'image').split('/').at(-1) ?? '')
     .find((image) => !/:.*\d/.test(image));
 
-const imageDoubt = ({ replaces }: Action, facts: ActionFacts): string | undefined => {
+export const imageDoubt = ({ replaces }: Action, facts: ActionFacts): string | undefined => {
   const how = replaces?.(facts);
   const last = how && openFinding(facts);
   if (last) return `${last.message}; a further pod may get that image too, so check that it works`;
   const image = how === 'ByRollout' ? floatingImage(facts) : undefined;
   return image && `all new pods pull ${image} again, which may be another build by now`;
 };
-
-/** Why an action asks for approval, including what its new pods may pull. */
-export const approvalReasonFor = (action: Action, facts: ActionFacts): string | null =>
-  [action.approvalReason?.(facts), imageDoubt(action, facts)].filter(Boolean).join('; ') || null;
 
 const pulledAtMs = ({ containers, createdAtMs }: PodFacts): number =>
   Math.max(createdAtMs, ...containers.map(({ startedAtMs }) => startedAtMs ?? 0));

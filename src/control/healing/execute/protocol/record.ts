@@ -29,9 +29,9 @@ import {
 import { isOnEachNode } from '../../../../base/domain/workload-kinds.ts';
 import { isOpen, phaseOf, RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
 import type { GatheredFacts } from '../../../safety/gathered-facts.ts';
-import { helpedText } from '../../plan/trial-history.ts';
 import type { Action, ActionFacts, Intent } from '../action.ts';
-import { approvalReasonFor, knownImages } from '../images/known.ts';
+import { knownImages } from '../images/known.ts';
+import { recordedCase } from './recorded-case.ts';
 
 /** Length limits of texts that come from evidence. */
 const MAX_SUMMARY = 1024;
@@ -205,23 +205,6 @@ const invariantsOf = ({
           .map(({ name, states }) => ({ name, states: states.slice(0, 1 + MAX_PREDICTED) })),
       };
 
-const approvalReasonOf = ({
-  facts: { approvalReason: reason, plan },
-  action,
-  actFacts,
-}: RecordParts): Pick<HealingActionSpec, 'approvalReason'> => {
-  const helped = plan.needsApproval && plan.trial?.helped;
-  const why = reason?.kind === 'known' && reason.value;
-  // The reason of a trial says what will be done, and the variant has been chosen since.
-  const text = [
-    (why && plan.trial && approvalReasonFor(action, actFacts)) || why,
-    helped && helpedText(helped),
-  ]
-    .filter(Boolean)
-    .join('; ');
-  return text === '' ? {} : { approvalReason: text.slice(0, MAX_SUMMARY) };
-};
-
 /** The guards have passed for each of them, so their policies are known. */
 const togetherOf = ({ together }: GatheredFacts): Pick<HealingActionSpec, 'together'> => {
   const rows = together?.flatMap(({ plan: { target, diagnosis, step }, policy }) => {
@@ -282,7 +265,7 @@ const specOf = (parts: RecordParts): HealingActionSpec | null => {
     step: { index: plan.step.index, name: plan.step.name, attempt: parts.attempt },
     action: { [action.id]: params },
     mode: modeOfPlan(plan),
-    ...approvalReasonOf(parts),
+    ...recordedCase(facts, action, actFacts),
     cause: {
       type: plan.diagnosis.cause,
       trigger: evidence.trigger.trigger,

@@ -2,6 +2,7 @@
 /** What differs when a rule acts on a memory leak. Its trigger stops firing with any new pod, so that proves nothing. */
 
 import { isUndo } from '../../../../base/domain/action-traits.ts';
+import { because } from '../../../../base/domain/approval-case.ts';
 import type { Evidence, TriggerRef } from '../../../../base/domain/evidence.ts';
 import { RESOURCE_METRICS } from '../../../../base/domain/telemetry.ts';
 import { fillingMs, isFreeOf } from '../../diagnose/leaks/growth.ts';
@@ -80,15 +81,18 @@ export const takenForLeak = (
     ...action,
     asRule: {
       ...asRule,
-      risks: (facts) =>
-        [
-          asRule.risks(facts),
+      risks: (facts) => [
+        ...asRule.risks(facts),
+        because(
+          'SingleSource',
           facts.evidence?.quantity === RESOURCE_METRICS &&
             'only metrics-server shows the growth, and it may be page cache, which is harmless',
+        ),
+        because(
+          'PreviousUnproven',
           isUndo(action.id) && facts.needsApproval && 'the previous release may have the leak too',
-        ]
-          .filter(Boolean)
-          .join('; ') || null,
+        ),
+      ],
       verify: (check) => verifyLeak(check, evidenceOf(triggerOf(check.record))),
     },
   });

@@ -3,6 +3,7 @@
 
 import { ASKS_BY_DEFAULT } from '../../../../api/step-mode.ts';
 import { ALERT } from '../../../../base/domain/alert.ts';
+import { because, hasReason, named } from '../../../../base/domain/approval-case.ts';
 import { type Evidence, LOG_TEXT } from '../../../../base/domain/evidence.ts';
 import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
 import { BACK_OFF_MS, keepsPods } from '../../../incidents/credit.ts';
@@ -71,17 +72,24 @@ export const takenByRule = (action: Action | undefined): Action | undefined => {
     guards: { ...RULE_GUARDS, othersWishes: action.guards.othersWishes },
     reads: action.reads ?? (() => ({})),
     dependencies: (facts) => ({ ...action.dependencies?.(facts), ...subjectReads(facts) }),
-    approvalReason: (facts) => {
+    whyAsk: (facts) => {
       const doubts = [
-        ...alertDoubts(facts),
-        facts.rule?.diagnosedCause &&
-          `the cause ${facts.rule.diagnosedCause} is a diagnosis, which may rest on a log, so no setting lets this run without approval`,
-        risks(facts),
+        ...alertDoubts(facts).map((text) => because('UnclearTarget', text)),
+        because(
+          'LogEvidence',
+          facts.rule?.diagnosedCause &&
+            `the cause ${facts.rule.diagnosedCause} is a diagnosis, which may rest on a log, so no setting lets this run without approval`,
+        ),
+        ...risks(facts),
         ...signalDoubts(facts.evidence ?? {}, facts),
-      ].filter(Boolean);
-      if (doubts.length === 0 && !facts.needsApproval) return null;
-      if (doubts.length === 0 && facts.asksByDefault) doubts.push(ASKS_BY_DEFAULT);
-      return [`a rule of the policy ${effect(facts)}`, ...doubts].join('; ');
+      ];
+      if (!hasReason(doubts) && !facts.needsApproval) return [];
+      const what = effect(facts);
+      const byMode = facts.asksByDefault ? because('RuleMode', ASKS_BY_DEFAULT) : named('RuleMode');
+      return [
+        { text: `a rule of the policy ${what}`, isPlan: true, effect: what },
+        ...(hasReason(doubts) ? doubts : [byMode]),
+      ];
     },
     // No diagnosis has shown it to be harmless.
     predict: (facts) =>

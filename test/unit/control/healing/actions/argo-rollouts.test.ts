@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { describe, expect, it } from 'vitest';
 import { known } from '../../../../../src/base/domain/fact.ts';
 import { resize } from '../../../../../src/control/healing/actions/resize/action.ts';
@@ -9,13 +10,14 @@ import { healingPolicySpecSchema } from '../../../../../src/control/registered.t
 import { claimsOf } from '../../../../../src/control/scaling/claims.ts';
 import { selectingBudget } from '../../../../../src/kubernetes/objects/selecting-facts.ts';
 import { asRollout, released } from './rollback/released.ts';
+import { askedText } from './why-ask.ts';
 
 type Facts = ReturnType<typeof asRollout>;
 
 const UPDATING = { stableRS: 'one' };
 const verbsOf = (facts: Facts) => rollback.intents(facts).map(({ verb }) => verb);
 const asks = (facts: Facts) =>
-  rollback.approvalReason?.({ ...facts, policyParams: { argoRollouts: 'Allow' } }) !== null;
+  askedText(rollback, { ...facts, policyParams: { argoRollouts: 'Allow' } }) !== null;
 const refusal = (action: typeof rollback | typeof restart, facts: Facts) =>
   action.preconditions.find(({ objection }) => objection(facts) !== null)?.reason;
 
@@ -44,8 +46,8 @@ describe('rollback', () => {
     const canary = { currentStepAnalysisRunStatus: { name: 'web-1', status: 'Running' } };
     const selected = { ...asRollout({ ...UPDATING, canary }), policyParams: {} };
     const named = { ...selected, isNamedTarget: true };
-    expect(rollback.approvalReason?.(named)).toBeNull();
-    expect(rollback.approvalReason?.(selected)).toContain('web-1');
+    expect(askedText(rollback, named)).toBeNull();
+    expect(askedText(rollback, selected)).toContain('web-1');
     expect(asks(named)).toBe(true);
   });
 

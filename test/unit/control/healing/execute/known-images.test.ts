@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { expect, it } from 'vitest';
 import {
-  approvalReasonFor,
   knownImages,
   noFailedImage,
 } from '../../../../../src/control/healing/execute/images/known.ts';
+import { approvalCaseFor } from '../../../../../src/control/healing/execute/why-ask.ts';
 import { imagesOf, runningImages } from '../../../../../src/kubernetes/objects/pod-images.ts';
 import { bulkOf, trimmed } from '../../../../../src/kubernetes/objects/trimmed.ts';
 import type { Json } from '../../../../soak/cluster/objects.ts';
@@ -64,6 +65,6 @@ it.each([
   [{ verdict: 'Failed', peers: [pod('aa', 61)] }, 'acts'],
   [{ verdict: 'Failed', revision: 'zero' }, 'acts'],
 ])('after %j the next restart %s', (found, expected) => {
-  const unblocked = approvalReasonFor(ACTION, facts(found)) ? 'asks' : 'acts';
+  const unblocked = approvalCaseFor(ACTION, facts(found)).reasons.length > 0 ? 'asks' : 'acts';
   expect(noFailedImage.objection(facts(found)) ? 'waits' : unblocked).toBe(expected);
 });

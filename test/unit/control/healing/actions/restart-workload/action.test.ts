@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { restartWorkload } from '../../../../../../src/control/healing/actions/restart-workload/action.ts';
 import { firstRefusal } from '../../../../../../src/control/safety/guard-table.ts';
 import { actFacts, having } from '../../../safety/valid-input.ts';
+import { askedText } from '../why-ask.ts';
 
 const trial = { measure: 'Readiness', minSeconds: 30, suspicion: 'NotReady' } as const;
 const client = { kind: 'Deployment', name: 'api' };
@@ -15,7 +16,7 @@ it.each([
   ['the pod can write to a claim', { target: { ...facts.target, writableVolume: 'data' } }, true],
   ['it has a host port', { target: { ...facts.target, exclusive: ['host port 80'] } }, true],
 ])('knows whether to ask if %s', (_, change, asks) => {
-  expect(restartWorkload.approvalReason?.({ ...facts, ...change }) !== null).toBe(asks);
+  expect(askedText(restartWorkload, { ...facts, ...change }) !== null).toBe(asks);
 });
 
 it.each([

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ApiRequest } from '../../../../../../src/base/domain/cluster.ts';
@@ -9,6 +10,7 @@ import {
   hasChange,
 } from '../../../../../../src/control/healing/diagnose/release/difference.ts';
 import { appliedPatch } from '../../../../../../src/offline/simulate/patches.ts';
+import { askedText } from '../why-ask.ts';
 import { failing, objectionTo, released } from './released.ts';
 
 const usual = released();
@@ -184,7 +186,7 @@ describe('rollback', () => {
     ],
   ])('asks for approval: %s', (text, facts) => {
     expect(objectionTo(facts)).toBe('');
-    expect(rollback.approvalReason?.(facts)).toContain(text);
+    expect(askedText(rollback, facts)).toContain(text);
   });
 
   it.each([

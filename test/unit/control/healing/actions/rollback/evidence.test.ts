@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { describe, expect, it } from 'vitest';
+import { hasReason } from '../../../../../../src/base/domain/approval-case.ts';
 import type { ReleaseEvidence } from '../../../../../../src/base/domain/fault.ts';
 import { rollback } from '../../../../../../src/control/healing/actions/rollback/action.ts';
 import { verdictOn } from '../../../../../../src/control/healing/diagnose/release/verdict.ts';
 import { listAt } from '../../../../../../src/kubernetes/objects/raw-json.ts';
+import { askedText } from '../why-ask.ts';
 import { objectionTo, released } from './released.ts';
 
 type Facts = ReturnType<typeof released>;
@@ -12,7 +15,7 @@ type Json = any;
 
 const outcome = (facts: Facts): 'waits' | 'asks' | 'acts' => {
   if (objectionTo(facts) !== '') return 'waits';
-  return rollback.approvalReason?.(facts) ? 'asks' : 'acts';
+  return askedText(rollback, facts) ? 'asks' : 'acts';
 };
 
 const withEvidence = (change: Partial<ReleaseEvidence>, facts = released()): Facts => ({
@@ -37,7 +40,7 @@ describe('the evidence against a release', () => {
 
   it('is shown with what competes with it', () => {
     const facts = withEvidence({ text: 'for', alternatives: ['against'] });
-    expect(rollback.approvalReason?.(facts)).toMatch(/\bfor\b.*\bagainst\b/);
+    expect(askedText(rollback, facts)).toMatch(/\bfor\b.*\bagainst\b/);
   });
 
   it('outweighs an onset that is one export of metrics before the rollout', () => {
@@ -243,7 +246,7 @@ describe('a proven release', () => {
     for (const [index, each] of listAt(facts.read, 'revisions').entries())
       Object.assign((each as Json).spec.template.spec.containers[0], [before, now][index]);
     expect(outcome(facts)).toBe(expected);
-    expect(rollback.asRule?.risks?.(facts) ? 'asks' : 'acts').toBe(expected);
+    expect(hasReason(rollback.asRule?.risks(facts) ?? []) ? 'asks' : 'acts').toBe(expected);
   });
 
   it.each<[string, (template: Json, value: string) => unknown]>([

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Whether a rollback can help: what the previous template needs, what differs, and how a StatefulSet gets there.
+
 import { describe, expect, it } from 'vitest';
 import { readyReplicasIn } from '../../../../../../src/base/domain/healing.ts';
 import { rollback } from '../../../../../../src/control/healing/actions/rollback/action.ts';
 import type { RollbackParams } from '../../../../../../src/control/healing/actions/rollback/preconditions.ts';
 import type { ActionFacts } from '../../../../../../src/control/healing/execute/action.ts';
 import { listAt } from '../../../../../../src/kubernetes/objects/raw-json.ts';
+import { askedText } from '../why-ask.ts';
 import { released } from './released.ts';
 
 type Facts = ActionFacts<RollbackParams>;
@@ -30,7 +32,7 @@ const reasonOf = (facts: Facts) =>
 const outcome = (facts: Facts, object: unknown): string => {
   const names = Object.keys(rollback.dependencies?.(facts) ?? {});
   const read = { ...facts, dependencies: Object.fromEntries(names.map((each) => [each, object])) };
-  return reasonOf(read) ?? (rollback.approvalReason?.(read) ? 'approval' : 'go');
+  return reasonOf(read) ?? (askedText(rollback, read) ? 'approval' : 'go');
 };
 
 const WITH_KEY = { data: { k: '' } };

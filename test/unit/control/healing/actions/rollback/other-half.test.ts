@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { expect, it } from 'vitest';
+import { caseOf, clausesText } from '../../../../../../src/base/domain/approval-case.ts';
 import {
   leftBehind,
   preconditions,
@@ -82,7 +84,7 @@ it.each([
       deploy: { changes: [], suspects: [], knowsConfigMaps: true, jobs },
     };
     expect(preconditions.find(({ objection }) => objection(facts) !== null)?.reason).toBe(reason);
-    const isAutomatic = reason === undefined && leftBehind(facts) === null;
+    const isAutomatic = reason === undefined && leftBehind(facts).length === 0;
     expect(isAutomatic).toBe(afterMigration === 'Allow' || templateHash === 'one');
   },
 );
@@ -115,7 +117,8 @@ it.each([
       policyParams: { afterMigration },
     };
     expect(preconditions.find(({ objection }) => objection(facts) !== null)?.reason).toBe(reason);
-    if (afterMigration === undefined) expect(leftBehind(facts)).not.toBeNull();
+    if (afterMigration === undefined)
+      expect(caseOf(leftBehind(facts)).reasons).toContain('Migration');
   },
 );
 
@@ -123,7 +126,9 @@ it('warns an approver of a start on data that was slower than before', () => {
   const { release, target, ...rest } = released();
   const peers = [{ ...target, templateHash: 'two', claims: ['data'] }];
   expect(
-    leftBehind({ ...rest, target, peers, release: { ...release!, slowerStartMs: 180_000 } }),
+    clausesText(
+      leftBehind({ ...rest, target, peers, release: { ...release!, slowerStartMs: 180_000 } }),
+    ),
   ).toContain('3m');
 });
 

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { rollback } from '../../../../../../src/control/healing/actions/rollback/action.ts';
 import { migrationBefore } from '../../../../../../src/control/healing/actions/rollback/other-half.ts';
+import { askedText } from '../why-ask.ts';
 import { asRollout, failing, objectionTo, released } from './released.ts';
 
 type Releases = NonNullable<NonNullable<Parameters<typeof released>[0]>['releases']>;
@@ -24,7 +26,7 @@ it('asks to return to the release before the fault, whatever has followed', () =
         .map((at): Releases[number] => [at % 2 ? 'bad' : `bad-${at}`, at, { restartedAt: at }]);
       const facts = since(29.8, ['old', 900], ['good', goodMinutes], ['bad', 30], ...rest);
       expect([objectionTo(facts), restored(facts)]).toEqual(['', 'good']);
-      expect(rollback.approvalReason?.(facts)).not.toBeNull();
+      expect(askedText(rollback, facts)).not.toBeNull();
     }),
     { seed: 3 },
   );
@@ -48,7 +50,7 @@ it('asks to return a Rollout to what was stable before two promoted releases', (
   );
   const facts = asRollout({}, {}, { ...releases, policyParams: { argoRollouts: 'Allow' } });
   expect([objectionTo(facts), restored(facts)]).toEqual(['', 'good']);
-  expect(rollback.approvalReason?.(facts)).not.toBeNull();
+  expect(askedText(rollback, facts)).not.toBeNull();
 });
 
 it.each([
@@ -98,5 +100,5 @@ it('asks after a user has undone their own rollback', () => {
   const { annotations } = Object(facts.read).revisions[2].metadata;
   annotations['deployment.kubernetes.io/revision-history'] = '1';
   expect([objectionTo(facts), restored(facts)]).toEqual(['', 'good']);
-  expect(rollback.approvalReason?.(facts)).not.toBeNull();
+  expect(askedText(rollback, facts)).not.toBeNull();
 });

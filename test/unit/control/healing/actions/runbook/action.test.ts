@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { runbook } from '../../../../../../src/control/healing/actions/runbook/action.ts';
@@ -10,6 +11,7 @@ import { hasWorkEnded } from '../../../../../../src/control/healing/actions/runb
 import { takenByRule } from '../../../../../../src/control/healing/execute/rule/rule.ts';
 import { cronJob } from '../../../../../fixtures/runbook.ts';
 import type { Json } from '../../../../../soak/cluster/objects.ts';
+import { askedText } from '../why-ask.ts';
 
 const jobFor = (summary: string) => {
   const named = { name: 'a', namespace: 'a', kind: 'a' };
@@ -71,7 +73,7 @@ it.each([
     dependencies: { cronJobs: { items: [cronJob()] } },
     evidence: { detector: 'Unavailable', outage: { reason } },
   };
-  expect(typeof takenByRule(runbook)?.approvalReason?.(facts) === 'string').toBe(asks);
+  expect(typeof askedText(takenByRule(runbook), facts) === 'string').toBe(asks);
 });
 
 it('gives the Job an owner, since Argo CD prunes what has only the labels of its application', () => {

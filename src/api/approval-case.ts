@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The fields of a HealingAction that say why it asks for approval. */
+import { z } from 'zod';
+import { atomicList } from './rule.ts';
+
+export const MAX_CLAUSES = 32;
+
+/** No enum, so that a release can read the reasons that a later one adds. */
+const reasonsSchema = atomicList(z.string().max(63), { max: 64 });
+
+export const approvalCaseSchema = z
+  .object({
+    reasons: reasonsSchema.describe(
+      'Why mode Auto asks too, by the names in docs/reference/approval-reasons.md.',
+    ),
+    effect: z.string().max(1024).optional().describe('What a trial or a rule will do.'),
+    clauses: atomicList(
+      z.object({
+        text: z.string().max(1024).describe('One thing for the approver to weigh.'),
+        isPlan: z.boolean().optional().describe('It says what will be done.'),
+      }),
+      { max: MAX_CLAUSES },
+    ).describe('The parts of the text.'),
+  })
+  .describe('`approvalReason` as fields. Missing in the HealingActions of earlier releases.');

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What an approver is told about an action, and the named reasons among it. Without a reason, mode Auto does not ask. */
+import type { ApprovalReason } from './reasons/approval.ts';
+
+export interface Clause {
+  /** Empty if another clause has the words for its reason. */
+  readonly text: string;
+  readonly reason?: ApprovalReason;
+  /** It says what will be done. */
+  readonly isPlan?: true;
+  /** The same as the end of a sentence that begins with "Homeostat". */
+  readonly effect?: string;
+  /** Takes the place of the text where the cause is shown too. */
+  readonly brief?: string;
+}
+
+type Text = string | false | null | undefined;
+
+export type Clauses = readonly (Clause | false | null | undefined)[];
+
+export const because = (reason: ApprovalReason, text: Text): Clause | null =>
+  text ? { reason, text } : null;
+
+/** A reason for which another clause has the words. */
+export const named = (reason: ApprovalReason): Clause => ({ reason, text: '' });
+
+/** What an approver should know, but is no reason to ask. */
+export const note = (text: Text): Clause | null => (text ? { text } : null);
+
+export const present = (clauses: Clauses): readonly Clause[] =>
+  clauses.flatMap((each) => each || []);
+
+export const hasReason = (clauses: Clauses): boolean =>
+  present(clauses).some(({ reason }) => reason);
+
+export const clausesText = (clauses: Clauses): string =>
+  present(clauses)
+    .flatMap(({ text }) => text || [])
+    .join('; ');
+
+export interface ApprovalCase {
+  readonly reasons: readonly ApprovalReason[];
+  readonly clauses: readonly Clause[];
+}
+
+export const caseOf = (all: Clauses): ApprovalCase => {
+  const clauses = present(all);
+  const reasons = [...new Set(clauses.flatMap(({ reason }) => reason ?? []))];
+  return { reasons, clauses: reasons.length === 0 ? [] : clauses.filter(({ text }) => text) };
+};
+
+/** `null`: there is no reason to ask. */
+export const reasonText = ({ reasons, clauses }: ApprovalCase): string | null =>
+  reasons.length === 0 ? null : clausesText(clauses);

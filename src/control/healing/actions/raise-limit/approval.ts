@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Why a higher limit asks for approval. Pure. */
+import { because, type Clauses } from '../../../../base/domain/approval-case.ts';
+import { whyStateful } from '../../../safety/pod-data.ts';
+import { nodeUsage } from '../../diagnose/limits/bounds.ts';
+import { heapDoubt } from '../../diagnose/limits/objections.ts';
+import { RESOURCES } from '../../diagnose/limits/resources.ts';
+import { isOfTemplate, raisesRequest, resourceOf } from '../../diagnose/limits/target.ts';
+import type { Facts } from './params.ts';
+import { raisedLimit } from './size.ts';
+
+const WHY: Readonly<Record<string, string>> = {
+  Cpu: 'is at its CPU limit',
+  CpuBursts: 'is slow and uses half of its CPU limit or more, so it may be throttled',
+  Killed: 'keeps ending with exit code 137 although no probe kills it, which may be an OOM kill',
+  Memory: 'keeps being OOM-killed',
+  Outgrown: 'keeps being OOM-killed, although it served well at first with its new settings',
+  WorkersKilled: 'keeps running but drops connections, as when its worker processes are OOM-killed',
+};
+
+/** What the new limit may do to the process and its node. */
+export const memoryRisks = (facts: Facts): Clauses => [
+  because('UnboundedLimit', heapDoubt(facts, raisedLimit(facts).proposed)?.text),
+  because(
+    'NodeMemoryUnknown',
+    resourceOf(facts) === 'memory' &&
+      nodeUsage(facts) === null &&
+      "the node's free memory is not known, which needs metrics-server and the chart value `rbac.nodeMetrics`",
+  ),
+];
+
+export const whyAsk = (facts: Facts): Clauses => {
+  const { container, target } = facts;
+  const [resource, { current, proposed }] = [resourceOf(facts), raisedLimit(facts)];
+  const what = `${RESOURCES[resource].noun} limit${raisesRequest(facts) ? ' and request' : ''}`;
+  const change = `${what} from ${current} to ${proposed} ${
+    isOfTemplate(facts)
+      ? 'in the pod template, which replaces every pod, and sets it back in the same way if that does not help'
+      : `in pod ${target.name}, then in any other pods if that helps, and otherwise sets it back`
+  }`;
+  return [
+    because(
+      resource === 'memory' ? 'RaisesMemory' : 'RaisesCpu',
+      `container ${container} ${WHY[facts.trial?.suspicion ?? RESOURCES[resource].type]}`,
+    ),
+    { text: `this raises its ${change}`, isPlan: true, effect: `raises the ${change}` },
+    because('DataAtRisk', isOfTemplate(facts) && whyStateful(target) && 'the pods may hold data'),
+    ...memoryRisks(facts),
+  ];
+};
