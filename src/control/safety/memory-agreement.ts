@@ -89,6 +89,28 @@ const levelsDiffer = ({ measured, reported }: Compared, { quantity }: Evidence):
   return `telemetry reports ${Math.round(claimed)} bytes where metrics.k8s.io reports ${Math.round(lowest)} to ${Math.round(highest)}, more than ${LEVEL.tolerance * 100} % apart`;
 };
 
+type Points = CorroborationSeries['points'];
+
+/**
+ * After an outage of the telemetry, most samples have no counterpart. They are then compared with the line that the
+ * evidence claims, so none is left out, and a sender gains nothing by its gaps.
+ */
+const withGapsFilled = (all: Points, { measures, window }: Evidence): Points => {
+  const { floorBytes, slopeBytesPerSecond, fullHeapBytes } = measures;
+  const { length } = all.filter(({ telemetryBytes }) => telemetryBytes !== null);
+  const hasGap = length >= MIN_POINTS && length < all.length / 2;
+  // The line of a heap is not that of its container.
+  if (!hasGap || !floorBytes || !slopeBytesPerSecond || fullHeapBytes !== undefined) return all;
+  const last = all.findLastIndex(({ telemetryBytes }) => telemetryBytes !== null);
+  const claimedAt = (timeMs: UnixMs): number =>
+    floorBytes - (slopeBytesPerSecond * (window.toMs - timeMs)) / 1_000;
+  return all.map((point, index) =>
+    index > last
+      ? point
+      : { ...point, telemetryBytes: point.telemetryBytes ?? claimedAt(point.timeMs) },
+  );
+};
+
 /** Says why metrics.k8s.io does not confirm the evidence; `null` if it does. */
 export const memoryDisagreement = (
   { quantity, points, oomKilledAtMs }: CorroborationSeries,
@@ -103,7 +125,9 @@ export const memoryDisagreement = (
   const all = [...new Map(points.map((point) => [point.timeMs, point])).values()]
     .filter(({ timeMs }) => isInWindow(timeMs))
     .toSorted((a, b) => a.timeMs - b.timeMs);
-  const both = all.filter(({ telemetryBytes }) => telemetryBytes !== null);
+  const both = withGapsFilled(all, evidence).filter(
+    ({ telemetryBytes }) => telemetryBytes !== null,
+  );
   const compared = {
     timesMs: Float64Array.from(both, ({ timeMs }) => timeMs),
     measured: Float64Array.from(both, ({ independentBytes }) => independentBytes),

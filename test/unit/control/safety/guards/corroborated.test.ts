@@ -53,6 +53,27 @@ it.each([
   expect(corroborated.check({ ...input, plan }).kind).toBe(kind);
 });
 
+it.each([
+  ['grows as claimed', (share: number) => 100 + 100 * share, 'Pass'],
+  ['was as high during it', (share: number) => (share < 0.7 ? 200 : 100 + 100 * share), 'Refuse'],
+])('after an outage of the telemetry, memory that %s', (_, mibAt, kind) => {
+  const input = series({
+    points: Array.from({ length: 21 }, (_, i) => ({
+      timeMs: NOW - (20 - i) * 15 * SECOND,
+      independentBytes: mibAt(i / 20) * MIB,
+      telemetryBytes: i < 14 ? null : mibAt(i / 20) * MIB,
+    })),
+  });
+  const { diagnosis } = input.plan;
+  const evidence = {
+    ...diagnosis.evidence,
+    window: { fromMs: NOW - 5 * MINUTE, toMs: NOW },
+    measures: { floorBytes: 200 * MIB, slopeBytesPerSecond: MIB / 3 },
+  };
+  const plan = { ...input.plan, diagnosis: { ...diagnosis, evidence } };
+  expect(corroborated.check({ ...input, plan }).kind).toBe(kind);
+});
+
 describe('corroborated', () => {
   itJudges(
     corroborated,
