@@ -59,7 +59,7 @@ interface Run {
   readonly template: Template;
   readonly restartCount: number;
   newest: Evidence;
-  /** The first evidence with its restart due, or only postponed. */
+  /** The first evidence with its restart due, only postponed, or begun early by an approval. */
   near?: Evidence;
   isSteady: boolean;
   high: { readonly bytes: number; readonly atMs: UnixMs };
@@ -94,7 +94,11 @@ interface Queue {
 }
 
 /** A cache fills ever more slowly, so by its fastest rise it would be evicted before it is full. `null`: not steady. */
-const leftMsOf = ({ isSteady, near }: Run, container: ContainerView, nowMs: UnixMs) => {
+const leftMsOf = (
+  { isSteady, near }: Pick<Run, 'isSteady' | 'near'>,
+  container: ContainerView,
+  nowMs: UnixMs,
+) => {
   const fastestMs = isSteady && near ? steadyLeftMs(container, near, nowMs) : null;
   return fastestMs === null
     ? null
@@ -155,10 +159,12 @@ const timeBesideSpare = (
   { waiting, turnMs }: Queue,
   nowMs: UnixMs,
 ) => {
-  const left = leftMsOf(run, container, nowMs);
+  // An approval can begin the restart at any time.
+  const course = run.near ? run : { near: run.newest, isSteady: !hasPeaks(run.newest) };
+  const left = leftMsOf(course, container, nowMs);
   if (left === null || left.fastestMs > MAX_TEST_MS) return null;
   const leftMs = left.presentMs;
-  run.untilMs = nowMs + leftMs - MARGIN_MS;
+  if (run.near) run.untilMs = nowMs + leftMs - MARGIN_MS;
   const ownKey = keyOf(container.facts.ref);
   const spareMs = waiting
     .filter(({ key }) => key !== ownKey)
@@ -246,12 +252,13 @@ export class Plateaus implements BoundDetector {
   }
 
   #sweep(containers: ReadonlyMap<string, ContainerView>, nowMs: UnixMs): void {
-    for (const [key, { template, restartCount, near, untilMs }] of this.#runs) {
+    for (const [key, { template, restartCount, newest, near, untilMs }] of this.#runs) {
       const facts = containers.get(key)?.facts;
       if (facts !== undefined) refute(template, facts, 0);
       if (facts?.restartCount === restartCount && !facts.podLeaving) continue;
       this.#runs.delete(key);
-      template.wasRestarted ||= near !== undefined;
+      // An approved restart can be over before it is due, and between two evaluations.
+      template.wasRestarted ||= near !== undefined || newest.firing;
       // The next pod of the same wave may yet level off.
       const isLast = [...this.#runs.values()].every((other) => other.near === undefined);
       if (untilMs <= nowMs && isLast) template.testedAtMs = nowMs;
@@ -289,7 +296,7 @@ export class Plateaus implements BoundDetector {
     if (run === undefined) return;
     const gauge = chooseMemorySource(container, nowMs)?.gauge;
     run.newest = evidence ?? run.newest;
-    if (run.near === undefined && isNear(run.newest)) {
+    if (run.near === undefined && (isNear(run.newest) || isDetached(facts))) {
       run.near = run.newest;
       run.isSteady = !hasPeaks(run.near) && steadyLeftMs(container, run.near, nowMs) !== null;
     }

@@ -19,12 +19,16 @@ const emptied = (ageS: number) => 0.2 + (0.7 * (ageS % 420)) / 420;
 it.each([
   ['a pod that fills ever more slowly', { replicas: 1, shareAt: slowing(0.96) }],
   ['a pod that empties it when full', { replicas: 1, shareAt: emptied }],
+  [
+    'a pod that needs approval',
+    { replicas: 1, top: 0.93, fullS: 800, policy: { mode: 'Approve' } },
+  ],
   ['the only pod', { replicas: 1, top: 0.9 }],
   ['three pods', { replicas: 3, top: 0.92 }],
   ['pods that may be resized', { replicas: 2, top: 0.98, ...RESIZE }],
 ])('restarts a cache in %s at most once for each', async (_, options) => {
   const { stage, until } = await leakStage(options);
-  const { evictions, kills } = await until(960);
+  const { evictions, kills } = await until(2 * ('fullS' in options ? options.fullS : 480));
   expect(evictions).toBeLessThanOrEqual(options.replicas);
   expect(kills).toBe(0);
   expect(stage.incident).toMatchObject({ state: 'Resolved', reason: 'SignalCleared' });
