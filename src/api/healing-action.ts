@@ -228,7 +228,7 @@ const specFields = {
   exceptions: atomicList(z.enum(RESTART_EXCEPTIONS), { max: RESTART_EXCEPTIONS.length })
     .optional()
     .describe(
-      'For a leak: what its approval allows for every present pod of the workload. Cooldown: a restart despite the default cooldowns and budget. Rollout: a restart during a stuck rollout.',
+      'For a leak: what its approval allows for every present pod of the workload. Cooldown: a restart despite the default cooldowns and budget. Rollout: a restart during a stuck or slow rollout.',
     ),
   images: imagesSchema.optional(),
   rule: ruleSchema.optional(),

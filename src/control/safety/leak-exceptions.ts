@@ -38,7 +38,11 @@ export const isExcepted = (
       nowMs - actedAtMs < VALID_MS &&
       createdAtMs < askedMs &&
       !history.some(
-        ({ phase, finishedAtMs }) => ENDS_IT.includes(phase) && (finishedAtMs ?? 0) >= actedAtMs,
+        ({ phase, reason, finishedAtMs }) =>
+          ENDS_IT.includes(phase) &&
+          // A rollout that goes on deletes the replacements of old pods.
+          !(exception === 'Rollout' && reason === 'ReplacementLost') &&
+          (finishedAtMs ?? 0) >= actedAtMs,
       ),
   );
 

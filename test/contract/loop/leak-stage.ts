@@ -39,6 +39,7 @@ export const leakStage = async (options: Json) => {
     sampleS = 10,
     startS = 3,
     approves = true,
+    answersAfterS = 0,
     steps = [],
     policy,
   } = options;
@@ -61,14 +62,19 @@ export const leakStage = async (options: Json) => {
         } as Json);
       return nowMs % (1_000 * sampleS) === 0 ? sampleOf(pod, bytes, nowMs) : [];
     });
+  const answer = ({ records, clock, server }: RevertStage): void => {
+    for (const record of records.filter(({ metadata }) => !asked.has(metadata.name))) {
+      if (record.status?.phase !== 'AwaitingApproval') continue;
+      const ageMs = clock.wallMs() - Date.parse(record.metadata.creationTimestamp);
+      if (answersAfterS > 0 && ageMs < 1_000 * answersAfterS) continue;
+      asked.add(record.metadata.name);
+      if (approves) say(server, record);
+    }
+  };
   const prepare = (own: RevertStage): void => {
     own.startS = () => startS;
     own.telemetry = () => {
-      for (const record of own.records.filter(({ metadata }) => !asked.has(metadata.name))) {
-        if (record.status?.phase !== 'AwaitingApproval') continue;
-        asked.add(record.metadata.name);
-        if (approves) say(own.server, record);
-      }
+      answer(own);
       const resourceMetrics = samplesOf(own);
       const body = new TextEncoder().encode(JSON.stringify({ resourceMetrics })).buffer;
       return resourceMetrics.length > 0

@@ -22,6 +22,12 @@ it.each([
   expect(await until(490)).toMatchObject(expected);
 });
 
+it('skips the cooldown between two pods whose leak is due when it is found', async () => {
+  const options = { replicas: 2, strategy: rolling(0), sampleS: 60, answersAfterS: 20 };
+  const { until } = await leakStage({ ...options, fullS: 500 });
+  expect(await until(510)).toEqual({ requests: 2, evictions: 2, kills: 0 });
+});
+
 it('starts early enough for the last of many slow replicas', async () => {
   const { until } = await leakStage({ replicas: 8, startS: 28, fullS: 1_100 });
   expect(await until(1_110)).toEqual({ requests: 0, evictions: 8, kills: 0 });
@@ -34,6 +40,17 @@ it('asks once during a stuck rollout', async () => {
   stage.crashes = ({ containers }: Json) => containers[0].image === 'web:2';
   stage.cluster.edit('web', { template }, 'kubectl-set');
   expect(await until(490)).toEqual({ requests: 1, evictions: 3, kills: 0 });
+});
+
+it('asks once during a rollout that would reach the last pod after its kill', async () => {
+  const strategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } };
+  const { stage, until } = await leakStage({ replicas: 4, strategy });
+  await until(60);
+  const template = structuredClone(stage.cluster.templateOf('web'));
+  template.spec.containers[0].image = 'web:2';
+  stage.startS = ({ containers }: Json) => (containers[0].image === 'web:2' ? 130 : 3);
+  stage.cluster.edit('web', { template }, 'kubectl-set');
+  expect(await until(490)).toMatchObject({ requests: 1, kills: 0 });
 });
 
 it('asks to stop the only pod if its replacement does not become Ready beside it', async () => {

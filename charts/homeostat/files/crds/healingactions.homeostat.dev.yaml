@@ -920,7 +920,7 @@ spec:
                       - Rollout
                   maxItems: 2
                   x-kubernetes-list-type: atomic
-                  description: "For a leak: what its approval allows for every present pod of the workload. Cooldown: a restart despite the default cooldowns and budget. Rollout: a restart during a stuck rollout."
+                  description: "For a leak: what its approval allows for every present pod of the workload. Cooldown: a restart despite the default cooldowns and budget. Rollout: a restart during a stuck or slow rollout."
                 images:
                   type: object
                   properties:

@@ -57,7 +57,10 @@ export const paceOf = (
           : (each.finishedAtMs ?? each.actedAtMs) === null),
     ),
   };
-  if (!mayEvictFirst || isExcepted('Cooldown', own, { createdAtMs }, nowMs)) return pace;
+  // A leak that is due when it is found has had no early check, but the request for its first pod shows the order.
+  const evictsFirst =
+    mayEvictFirst || own.some(({ phase, disrupts }) => phase === 'AwaitingApproval' && disrupts);
+  if (!evictsFirst || isExcepted('Cooldown', own, { createdAtMs }, nowMs)) return pace;
   const limits = limitsFor(safety, true);
   const pauseMs = Math.max(
     ...(['perTarget', 'perAction'] as const).map((field) =>
@@ -80,7 +83,7 @@ export interface Schedule {
   readonly late?: Leak | undefined;
 }
 
-/** @param queue the leaking pods of one workload that are not being replaced, the most urgent first */
+/** @param queue the leaking pods of one workload that are not being replaced, in the order of their turns */
 export const scheduleOf = (
   queue: readonly Leak[],
   { policy, nowMs, paceOf: readPace }: PlanInput,

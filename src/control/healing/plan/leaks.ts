@@ -123,6 +123,16 @@ const isWaiting = ({ plan: { target, step } }: Leak, { records = [] }: PlanInput
     ({ open, action, targetUid }) => open && action === step.action && targetUid === target.pod.uid,
   );
 
+const isRequested = ({ plan: { target, step } }: Leak, { records = [] }: PlanInput): boolean =>
+  records.some(
+    ({ phase, action, targetUid }) =>
+      phase === 'AwaitingApproval' && action === step.action && targetUid === target.pod.uid,
+  );
+
+/** A request cannot get an exception afterwards, so its pod goes first, and one of the others asks for that. */
+const inTurn = (queue: readonly Leak[], input: PlanInput): readonly Leak[] =>
+  queue.toSorted((a, b) => Number(isRequested(b, input)) - Number(isRequested(a, input)));
+
 /** A resize outlasts a cooldown without waking anybody. Copies of data go in quick succession only as a last resort. */
 const asksForException = ({ plan, timeToOomMs, horizonMs }: Leak, input: PlanInput): boolean =>
   timeToOomMs < (input.risksData?.(plan) ? 2 * horizonMs : Infinity) &&
@@ -142,7 +152,9 @@ export const planForLeaks = (input: PlanInput, step: PlanStep): readonly Plan[] 
     leaks.filter((leak) => isWaiting(leak, input)),
     ({ plan }) => plan.target.workload.uid,
   );
-  const schedules = new Map([...queues].map(([uid, queue]) => [uid, scheduleOf(queue, input)]));
+  const schedules = new Map(
+    [...queues].map(([uid, queue]) => [uid, scheduleOf(inTurn(queue, input), input)]),
+  );
   return leaks
     .filter((leak) => !waitsForPeer(leak, leaks, input))
     .flatMap((leak): readonly Plan[] => {

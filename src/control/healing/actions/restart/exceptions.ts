@@ -11,9 +11,33 @@ type Facts = ActionFacts<RestartParams>;
 
 const STUCK_MS = 180_000;
 
+const isStuck = ({ target, peers, nowMs }: Facts): boolean =>
+  peers.some(
+    (pod) =>
+      isLiving(pod) &&
+      !pod.ready &&
+      pod.templateHash !== target.templateHash &&
+      nowMs >= Math.max(pod.createdAtMs + STUCK_MS, pod.startsUntilMs ?? 0),
+  );
+
+/** A rollout does not know which pod leaks, so it may take that one last. */
+const outlastsKill = ({ evidence, workload, target, peers, nowMs }: Facts): boolean => {
+  const living = peers.filter((pod) => isLiving(pod) && pod.templateHash);
+  const old = living.filter(({ templateHash }) => templateHash === target.templateHash);
+  const updated = living.filter(({ templateHash }) => templateHash !== target.templateHash);
+  const beganMs = Math.min(...updated.map(({ createdAtMs }) => createdAtMs));
+  // Age alone does not tell the templates apart, because restarts make old pods young.
+  const isOld =
+    updated.length === workload.updatedReplicas &&
+    old.some(({ createdAtMs }) => createdAtMs < beganMs);
+  if (!isOld || nowMs - beganMs < STUCK_MS) return false;
+  const podMs = (nowMs - beganMs) / Math.max(1, updated.filter(({ ready }) => ready).length);
+  return old.length * podMs > (evidence?.measures['lower80TimeToOomMs'] ?? Infinity);
+};
+
 /** Only the old ReplicaSet of a Deployment is sure to replace a pod from that pod's own template. */
 export const leaksInStuckRollout = (facts: Facts): boolean => {
-  const { evidence, rule, workload, target, peers, nowMs } = facts;
+  const { evidence, rule, workload } = facts;
   return (
     evidence?.detector === 'MemoryLeak' &&
     evidence.symptom === undefined &&
@@ -22,13 +46,7 @@ export const leaksInStuckRollout = (facts: Facts): boolean => {
     workload.argo === undefined &&
     workload.observedGeneration >= workload.generation &&
     blockingRollout(facts) !== null &&
-    peers.some(
-      (pod) =>
-        isLiving(pod) &&
-        !pod.ready &&
-        pod.templateHash !== target.templateHash &&
-        nowMs >= Math.max(pod.createdAtMs + STUCK_MS, pod.startsUntilMs ?? 0),
-    )
+    (isStuck(facts) || outlastsKill(facts))
   );
 };
 
@@ -40,7 +58,7 @@ export const rolloutObjection = (facts: Facts): string | null => {
       live && exceptions?.includes('Rollout') && (actedAtMs ?? finishedAtMs) === null,
   );
   return request && facts.record.spec === undefined
-    ? `the rollout of ${facts.workload.ref.name} is stuck, and HealingAction ${request.name} asks to replace its leaking pods anyway`
+    ? `the rollout of ${facts.workload.ref.name} is stuck or slow, and HealingAction ${request.name} asks to replace its leaking pods anyway`
     : null;
 };
 
@@ -59,7 +77,7 @@ export const exceptionsOf = (facts: Facts): RestartException[] => [
 const WHY: Readonly<Record<RestartException, string>> = {
   Cooldown:
     'its pods have to stop before they are replaced, and the default cooldown or budget would last beyond the OOM kill',
-  Rollout: 'its rollout is stuck, so the replacement gets the previous template',
+  Rollout: 'its rollout is stuck or too slow, so the replacement gets the previous template',
 };
 
 export const exceptionReason = (facts: Facts): string | null => {

@@ -37,7 +37,7 @@ export const preconditions: readonly Precondition<RestartParams>[] = [
   {
     // An eviction now would interfere with a change in progress.
     title:
-      'Is the workload free of a rollout in progress, unless that is stuck and an old pod leaks?',
+      'Is the workload free of a rollout in progress, unless an old pod leaks and the rollout is stuck or would end after the OOM kill?',
     reason: 'TargetBusy',
     objection: rolloutObjection,
   },

@@ -67,6 +67,20 @@ describe('the restart of a leaking pod', () => {
     expect(propose([leak(60)])).toEqual([]);
   });
 
+  it('asks for the exception from a cooldown with a pod that has no request yet', () => {
+    const plans = plansFor([restart], {
+      nowMs: NOW,
+      policy: policy(),
+      mode: 'Approve',
+      diagnoses: [leak(2, { pod: 'new' }), leak(3, { pod: 'asked' })],
+      records: [recordAged(0, { phase: 'AwaitingApproval', open: false, targetUid: 'asked' })],
+      paceOf: () => ({ turnMs: 0, isAsked: false, limited: { waitMs: 0, pauseMs: 10 * MINUTE } }),
+    });
+    expect(plans.filter((each) => each.skipsCooldown).map(({ target }) => target.pod.uid)).toEqual([
+      'new',
+    ]);
+  });
+
   it('names the step as the policy does', () => {
     const patch = { actions: [{ name: 'evict-it', restart: {} }] };
     expect(propose([leak(10)], { patch })[0]?.step.name).toBe('evict-it');
