@@ -34,7 +34,6 @@ const OF_OTHERS = {
 /** These have no fields yet. Add none. */
 const LEFT = {
   // A clause is appended only once.
-  'control/healing/diagnose/leaks/status.ts': 2,
   // Timestamps are shown in the reader's time zone.
   'control/incidents/text/time.ts': 1,
 };

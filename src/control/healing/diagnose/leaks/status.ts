@@ -46,7 +46,11 @@ export interface LeakInput {
 type Standing = Pick<
   IncidentReport,
   'state' | 'reason' | 'outcome' | 'leaderToMove' | 'manualStep' | 'blockedUntil'
-> & { readonly message: string };
+> & {
+  readonly message: string;
+  /** The message is that of an earlier report, with all that was appended to it. */
+  readonly isStored?: true;
+};
 
 /** How stale the details may be when the wording has changed, and when only the numbers in it have. */
 const MAX_AGE_MS = { wording: 30_000, numbers: 300_000 } as const;
@@ -95,9 +99,10 @@ const ruleInProgress = ({ leak, refusalOf }: LeakInput): Standing | null =>
   );
 
 const withRuleRefusal = (standing: Standing, { leak, ruleRefusalOf }: LeakInput): Standing => {
-  const why = leak.firing.map(({ evidence }) => ruleRefusalOf?.(evidence)?.message).find(Boolean);
-  return why && !standing.message.includes(why)
-    ? { ...standing, message: `${standing.message}; no rule runs: ${why}` }
+  const refusal = leak.firing.map(({ evidence }) => ruleRefusalOf?.(evidence)).find(Boolean);
+  // A guard that refuses both, such as a pause, is named once.
+  return refusal && refusal.reason !== standing.reason
+    ? { ...standing, message: `${standing.message}; no rule runs: ${refusal.message}` }
     : standing;
 };
 
@@ -136,7 +141,7 @@ const escalation = ({ leak, refusalOf }: LeakInput): Standing | null => {
   const hasSucceeded = last !== undefined && phaseOf(last) === 'Succeeded';
   const { state, reason, message = '', closedAt = '', blockedUntil } = status;
   if (isGivenUp(status) && !(hasSucceeded && (last.status?.finishedAt ?? '') > closedAt))
-    return { state, reason, message, blockedUntil };
+    return { state, reason, message, blockedUntil, isStored: true };
   // A failed restart whose pod is still there is tried again.
   return last === undefined ||
     hasSucceeded ||
@@ -146,14 +151,16 @@ const escalation = ({ leak, refusalOf }: LeakInput): Standing | null => {
 };
 
 /** Appends the result of the stopgap, which on its own neither mitigates nor resolves the Incident. */
-const withStopgap = (standing: Standing, { actions, status, runs }: Leak): Standing => {
+const withStopgap = (
+  { isStored, ...standing }: Standing,
+  { actions, status, runs }: Leak,
+): Standing => {
   const stopgap = actions.findLast(
     (record) => isStopgapRecord(record) && record.spec.target.uid === status.current?.pod.uid,
   );
-  if (stopgap === undefined || standing.reason === 'AwaitingApproval') return standing;
+  if (stopgap === undefined || isStored || standing.reason === 'AwaitingApproval') return standing;
   const phase = phaseOf(stopgap);
   const name = `${actionIdOf(stopgap)} ${phase}`;
-  if (standing.message.includes(name)) return standing;
   const text = [name, stopgap.status?.message].filter(Boolean).join(': ');
   const run = runs.find(({ pod }) => pod.uid === stopgap.spec.target.uid);
   const isSameRun =
