@@ -245,7 +245,11 @@ const soak = async (): Promise<boolean> => {
     recordRates(suite, {
       from: summaries[0]!.seed,
       episodes: summaries.length,
-      oracles: Object.fromEntries(tally.oracles.map(({ name, samples }) => [name, samples])),
+      oracles: Object.fromEntries(
+        tally.oracles
+          .filter(({ needsGoal }) => !needsGoal)
+          .map(({ name, samples }) => [name, samples]),
+      ),
     });
   for (const { name, failedSeeds } of tally.oracles.filter(({ isMet }) => !isMet)) {
     for (const seed of failedSeeds.slice(0, stories)) {

@@ -110,7 +110,7 @@ const withoutMisses = (all: Sample): Sample =>
   );
 
 const oracleTallyOf = (
-  { name, share, isStrict }: Omit<Oracle, 'check'>,
+  { name, share, isStrict, needsGoal }: Omit<Oracle, 'check'>,
   summaries: readonly Summary[],
   record: Rates['oracles'][string] | undefined,
 ) => {
@@ -130,17 +130,21 @@ const oracleTallyOf = (
       )
       .map(({ seed }) => seed);
     const allowsNone = recorded === undefined || (isStrict && rate === CLEAR);
+    const results = resultsOf(own.filter((each) => isIn(rate, each)));
+    const meetsGoal = rate !== CLEAR || results.passed >= share * results.cases;
+    const holds = (): boolean => (allowsNone ? seeds.length === 0 : !isWorse(sample, recorded));
     return {
       rate,
-      ...resultsOf(own.filter((each) => isIn(rate, each))),
+      ...results,
       seeds,
       recorded: recorded && totalOf(recorded),
-      isMet: allowsNone ? seeds.length === 0 : !isWorse(sample, recorded),
+      isMet: needsGoal ? meetsGoal : holds(),
     };
   });
   return {
     name,
     share,
+    needsGoal,
     rates,
     samples,
     isMet: rates.every(({ isMet }) => isMet),

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Dice } from '../../soak/dice.ts';
+import { replacedFirst } from '../../soak/oracles/memory.ts';
 import type { Check } from '../../soak/oracles/oracle.ts';
 import { isWorse, type Sample } from '../../soak/rates.ts';
 import { addedFailures, knownFailures, savedFiles, surprisesOf } from '../../soak/saved.ts';
@@ -62,7 +63,8 @@ describe('fresh seeds', () => {
         findings: [{ oracle, about: '', message: '', ...result }],
       }),
     );
-    return tallyOf(summaries, 1, record ? { [oracle]: record } : {}).oracles;
+    const applied = oracle === replacedFirst.name ? [replacedFirst] : undefined;
+    return tallyOf(summaries, 1, record ? { [oracle]: record } : {}, applied).oracles;
   };
   const unmet = (oracle: string, failing: number, recorded?: Sample): string[] =>
     tally(
@@ -97,6 +99,11 @@ describe('fresh seeds', () => {
 
   it.each(['Needed', 'Isolated'])('fail for one failure of %s, whatever was recorded', (name) => {
     expect(unmet(name, 1, { '1/1': 100 })).toEqual([name]);
+  });
+
+  it('fail below the goal of an oracle that needs it, whatever was recorded', () => {
+    const { name } = replacedFirst;
+    expect([unmet(name, 1), unmet(name, 2, { '1/1': 100 })]).toEqual([[], [name]]);
   });
 
   it('fail for another oracle only if its rate is worse, or was never recorded', () => {

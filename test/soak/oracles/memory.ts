@@ -8,6 +8,7 @@ import { type Oracle, resultOf, timeOf } from './oracle.ts';
 export const replacedFirst: Oracle = {
   name: 'Leaks replaced first',
   share: 0.95,
+  needsGoal: true,
   check: ({ episode, schedule, world }) =>
     schedule.filter(isLeak).flatMap(({ index, kind, variant, killS, spec }) => {
       const kill = world.kills.find(({ events }) => events.includes(index));
@@ -30,6 +31,7 @@ export const replacedFirst: Oracle = {
 export const sparedCaches: Oracle = {
   name: 'Spared caches',
   share: 1,
+  needsGoal: true,
   check: ({ episode, world, recorder }) => {
     const service = episode.services[0]!;
     const restarts = recorder.podsGone;

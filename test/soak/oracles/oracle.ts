@@ -36,6 +36,8 @@ export interface Oracle {
   readonly share: number;
   /** One failure in a clear case fails a run. All else is compared with its recorded rate. */
   readonly isStrict?: boolean;
+  /** A run fails while its clear cases are below the goal, and no rate is recorded for it. */
+  readonly needsGoal?: boolean;
   check(run: Run): readonly Check[];
 }
 
