@@ -33,7 +33,6 @@ const OF_OTHERS = {
 
 /** These have no fields yet. Add none. */
 const LEFT = {
-  // A clause is appended only once.
   // Timestamps are shown in the reader's time zone.
   'control/incidents/text/time.ts': 1,
 };
