@@ -53,3 +53,8 @@ it('pages nobody for the restart of a store that is already back', async () => {
   expect(run.recorder.incidents.at(-1).object.status.diagnosis.check).toBe('BackendRestarted');
   expect(oracle.check(run).filter(({ result }) => result === 'failed')).toEqual([]);
 });
+
+it('restarts a store whose error is no longer logged, because its clients are not Ready', async () => {
+  const { recorder } = await play({ ...drawBackends(260_003), seconds: 480 });
+  expect(recorder.records[0]?.object.spec.workload.name).toBe('db');
+});

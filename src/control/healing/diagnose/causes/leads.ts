@@ -4,6 +4,8 @@
  * Clients can write into logs, so they run last: they confirm nothing, and neither grouping nor an undo waits for them. Pure.
  */
 
+import { AFTER_MS } from '../../../../base/domain/changes/timing.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
 import type { Clue, ErrorClue } from '../../../../base/domain/clue.ts';
 import { type Disturbance, isSure, type Suspect } from '../../../../base/domain/disturbance.ts';
 import type { WorkloadRef } from '../../../../base/domain/entity.ts';
@@ -105,6 +107,18 @@ export const tellingError = (
     .reduce((best, each) => (rankOf(each) < rankOf(best) ? each : best), first);
 };
 
+/**
+ * Pods that are not Ready get no requests, so the silence of their logs does not show that an error has ended.
+ * @returns the time until which it must have lasted
+ */
+const lastRequestsMs = (around: Surroundings, { uid }: WorkloadRef): UnixMs => {
+  const pods = livingPods(around, uid).map(({ facts }) => facts);
+  const hasRestarted = backendsOf(around, uid).some(({ restartedMs }) => restartedMs !== undefined);
+  return pods.length === 0 || hasRestarted || pods.some(({ ready }) => ready)
+    ? Infinity
+    : Math.max(...pods.map(({ notReadySinceMs }) => notReadySinceMs ?? Infinity)) - AFTER_MS.steps;
+};
+
 export const leadsOf = (
   fault: Fault,
   client: WorkloadRef,
@@ -112,7 +126,8 @@ export const leadsOf = (
   wasTried: boolean,
 ): Leads => {
   const { clues } = around.investigationOf(client.uid);
-  const [fromMs, onsetMs] = [failsBeyondMs(client, fault, around), onsetOf(fault)];
+  const onsetMs = onsetOf(fault);
+  const fromMs = Math.min(failsBeyondMs(client, fault, around), lastRequestsMs(around, client));
   const errors = clues
     .filter((each) => each.type === 'Error')
     .filter((each) => (each.continues || each.lastMs >= fromMs) && standsOut(each));
