@@ -38,8 +38,11 @@ it('restarts the stuck store of an application that redirects instead of failing
   expect(recorder.incidents.at(-1)?.object.status?.problems).toMatchObject([{ state: 'Clear' }]);
 });
 
-it("undoes a store's deploy that came late in the scrape which first shows the failures", async () => {
-  const { recorder } = await play({ ...drawBackends(22), seconds: 480 });
+it.each([
+  ['came late in the scrape which first shows the failures', 22],
+  ['has made all pods of its client unhealthy', 260_022],
+])("undoes a store's deploy that %s", async (_, seed) => {
+  const { recorder } = await play({ ...drawBackends(seed), seconds: 480 });
   expect(recorder.records.at(-1)?.object.spec).toMatchObject({
     workload: { name: 'db' },
     action: { revert: {} },

@@ -145,7 +145,7 @@ const gatherSelected = async (
 
 /** A bad release or a deadlock takes down its own pods and those of its callers. That is no storm to wait out. */
 const isFixedByPlan = (
-  { step, target, diagnosis, trial, rule, together = [] }: Plan,
+  { step, target, diagnosis, trial, rule, revert, together = [] }: Plan,
   cause: GatheredFacts['cause'],
   { ref }: WorkloadFacts,
 ): boolean => {
@@ -155,6 +155,8 @@ const isFixedByPlan = (
   if (trial !== undefined || (rule && !isUndo(step.action))) return ref.uid === target.workload.uid;
   if (!isUndo(step.action) || cause.kind === 'unknown') return false;
   const victims = cause.value?.victimUids ?? [];
+  // Without traces, the client of a changed backend is no known victim.
+  if (revert && diagnosis.evidence.subject.workload?.uid === ref.uid) return true;
   return (
     [{ target }, ...together].some((each) => each.target.workload.uid === ref.uid) ||
     victims.includes(ref.uid)
