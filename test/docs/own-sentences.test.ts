@@ -14,7 +14,7 @@ const SEARCH = new RegExp(
   'g',
 );
 
-/** These read the words of Kubernetes, a workload, a receiver or a user, or only escape and punctuate. */
+/** These read the words of Kubernetes, a workload, a receiver or a user, or only escape, punctuate and format times. */
 const OF_OTHERS = {
   'analysis/diagnosis/error-fields.ts': 2,
   'console/views/incident-list.ts': 1,
@@ -24,6 +24,7 @@ const OF_OTHERS = {
   'control/healing/diagnose/limits/probe.ts': 3,
   'control/healing/diagnose/release/not-ready.ts': 2,
   'control/incidents/concurrency-drawing.ts': 1,
+  'control/incidents/text/time.ts': 1,
   'control/incidents/text/words.ts': 1,
   'control/notifications/formats/slack-text.ts': 1,
   'control/notifications/formats/teams.ts': 1,
@@ -31,17 +32,11 @@ const OF_OTHERS = {
   'control/notifications/receivers.ts': 1,
 };
 
-/** These have no fields yet. Add none. */
-const LEFT = {
-  // Timestamps are shown in the reader's time zone.
-  'control/incidents/text/time.ts': 1,
-};
-
-it('no further code searches a sentence', () => {
+it('no code searches a sentence', () => {
   const counts = globSync(FOLDERS, { cwd: ROOT }).flatMap((file) => {
     const found = readFileSync(join(ROOT, file), 'utf8').match(SEARCH);
     return found ? [[file.slice('src/'.length), found.length] as const] : [];
   });
-  const allowed: Readonly<Record<string, number>> = { ...OF_OTHERS, ...LEFT };
+  const allowed: Readonly<Record<string, number>> = OF_OTHERS;
   expect(counts.filter(([file, count]) => count > (allowed[file] ?? 0)).map(String)).toEqual([]);
 });

@@ -67,9 +67,9 @@ export const periodText = (fromMs: UnixMs, toMs: UnixMs | undefined, reading: Re
     : `for ${lengthText(reading.nowMs - fromMs)} (since ${from})`;
 };
 
-/** Guards and diagnoses do not know their reader, and write whole timestamps. */
+/** Guards and diagnoses do not know their reader, and write whole timestamps. The words around them do not matter. */
 export const withClockTimes = (text: string, reading: Reading): string =>
-  text.replaceAll(/(?<=\b(?:until|at|since|by) )\d{4}-\d\d-\d\dT[\d:]{8}\.\d{3}Z/g, (time) =>
+  text.replaceAll(/(?<= )\d{4}-\d\d-\d\dT[\d:]{8}\.\d{3}Z/g, (time) =>
     clockText(Date.parse(time), reading),
   );
 
