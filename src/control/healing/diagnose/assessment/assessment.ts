@@ -11,6 +11,7 @@ import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
 import type { Cause, RestartVerdict } from '../../../../base/domain/cause.ts';
 import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { subjectKey } from '../../../../base/domain/evidence.ts';
 import type { CauseVerdict } from '../../../../base/domain/release.ts';
 import { checkObjects, type Decision, decide } from '../causes/checks.ts';
 import { failsSoundProbe } from '../causes/leads.ts';
@@ -137,11 +138,11 @@ const doubtOf = (
 };
 
 /** A probe that fails because of a backend needs no patch. */
-const isProbeSound = (decision: Decision | undefined, workloadUid: string): boolean =>
-  decision?.leads
-    ? failsSoundProbe(decision.leads)
-    : decision?.check === 'Change' &&
-      (decision.found?.suspects[0].party.workload?.uid ?? workloadUid) !== workloadUid;
+const isProbeSound = (decision: Decision | undefined, fault: FaultCase | null): boolean => {
+  if (decision?.leads) return failsSoundProbe(decision.leads);
+  const changed = decision?.check === 'Change' && decision.found?.suspects[0].party.workload;
+  return Boolean(changed && fault?.symptoms.every((each) => subjectKey(each) !== changed.uid));
+};
 
 export const assess = (
   input: AssessmentInput,
@@ -164,7 +165,7 @@ export const assess = (
         ? (known?.release?.verdict ?? weighing.fault.release)
         : undefined,
     weighing,
-    shortages: isProbeSound(findings.decision, input.update.incident.spec.subject.workload.uid)
+    shortages: isProbeSound(findings.decision, input.update.found)
       ? { ...shortages, reached: shortages.reached.filter(({ type }) => type !== 'Probe') }
       : shortages,
   };
