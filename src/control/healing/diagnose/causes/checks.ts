@@ -69,12 +69,15 @@ const change = (found: Disturbance | null, { weighing }: Weighed): Disturbance |
   (weighing?.conclusion.cause && concluded(found, weighing)) ?? undefined;
 
 /** A release is the confirmed cause if, and only if, its verdict says so. */
-const release = (found: Disturbance | null, { verdict }: Weighed): Disturbance | undefined => {
+const release = (found: Disturbance | null, facts: Weighed): Disturbance | undefined => {
+  const { verdict, weighing } = facts;
   if (!found?.suspects[0].release || verdict === undefined) return undefined;
   const [{ kind, ownKind }] = found.suspects;
   if (verdict.verdict === 'Cause') return withFirst(found, { kind: 'Rollout' });
   if (kind !== 'Rollout') return undefined;
-  return verdict.verdict === 'Cleared' && ownKind
+  // A restart explains no lack of memory.
+  const isOfMemory = verdict.check === 'SameContainers' && weighing?.fault.isOutOfMemory;
+  return (verdict.verdict === 'Cleared' || isOfMemory) && ownKind
     ? withFirst(found, { kind: ownKind })
     : { ...found, doubt: verdict.text };
 };

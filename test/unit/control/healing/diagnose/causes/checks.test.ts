@@ -215,6 +215,22 @@ it.each([
   expect(decision.check).toBe(expected);
 });
 
+it.each([
+  [true, 'Crash'],
+  [false, 'Rollout'],
+])('blames a restart for a crash unless memory ran out (%s)', (isOutOfMemory, kind) => {
+  const cause = { kind: 'Rollout', ownKind: 'Crash', release: {} } as Partial<Suspect>;
+  const { found } = decide(
+    'shop',
+    { symptoms: [failing('web')], disturbance: disturbanceAt([partyOf('web')], cause, 500_000) },
+    {
+      verdict: { verdict: 'Suspect', check: 'SameContainers', text: 'it restarted' } as never,
+      weighing: { conclusion: {}, suspects: [], fault: { isOutOfMemory } } as never,
+    },
+  );
+  expect(found?.suspects[0].kind).toBe(kind);
+});
+
 it('prefers a new error to a usual one that has risen less', () => {
   const usual = { count: 12, perMinute: { before: 1, after: 5 } };
   const errors = [logs('web', 'it broke'), logs('web', 'no such file or directory', usual)];
