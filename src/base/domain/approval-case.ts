@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What an approver is told about an action, and the named reasons among it. Without a reason, mode Auto does not ask. */
+/** What a request says about an action, and the named reasons among it. Without a reason, mode Auto does not ask. */
 import type { ApprovalReason } from './reasons/approval.ts';
 
 export interface Clause {
