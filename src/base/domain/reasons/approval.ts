@@ -59,3 +59,12 @@ export const APPROVAL_REASONS = {
 } as const satisfies Readonly<Record<string, Row>>;
 
 export type ApprovalReason = keyof typeof APPROVAL_REASONS;
+
+/** The only reasons that a step can waive. */
+export const WAIVABLE_REASONS = [
+  'UndoesDeploy',
+  'TrialRestart',
+  'RaisesMemory',
+] as const satisfies readonly ApprovalReason[];
+
+export type WaivableReason = (typeof WAIVABLE_REASONS)[number];
