@@ -13,6 +13,7 @@ import { runCommand } from '../../rig/toolchain/run-command.ts';
 import { mirror } from './mirror.ts';
 import type { SeenAction, SeenIncident } from './observation.ts';
 import { type Message, startReceivers } from './receivers.ts';
+import { listSenders } from './senders.ts';
 
 const NAME = 'heal';
 export const NODE_NAME = `node-${NAME}`;
@@ -24,6 +25,8 @@ export interface StageOptions {
   /** Of the recommended policy. */
   readonly version: number | 'newest';
   readonly hasTraces: boolean;
+  /** The operator accepts traces only with the token of senders.ts. */
+  readonly authenticates?: boolean;
   /** Further chart values, as for `helm --set`. */
   readonly values: readonly string[];
   /** Gets each notification. Without it, none is sent. */
@@ -141,7 +144,8 @@ export const startStage = async (options: StageOptions) => {
     if (checkout) log('installing the chart');
     const notices =
       checkout && onMessage ? [await startReceivers(cluster, onMessage, ending.signal)] : [];
-    const values = [...notices, ...options.values];
+    const senders = checkout && options.authenticates ? [await listSenders(cluster)] : [];
+    const values = [...notices, ...senders, ...options.values];
     return {
       cluster,
       log,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Runs the suite `drawn` or `backends`, or adds up its recorded runs.
 import { readFileSync, writeFileSync } from 'node:fs';
+import { WAIVABLE_REASONS } from '../../../../src/base/domain/reasons/approval.ts';
 import { drawBackendCase } from '../backends/draw.ts';
 import { backendImages } from '../backends/images.ts';
 import { flags, log, refuse, runSettings } from '../command-line.ts';
@@ -72,6 +73,7 @@ const measure = async (): Promise<Recording> => {
     seed,
     telemetry: suite === 'drawn' ? telemetryOf(seed) : 'prometheus',
     commit: isCheck ? undefined : commit,
+    waivers: flags.waivers ? WAIVABLE_REASONS : undefined,
     planned: cases.length + cases.filter(({ second }) => second).length,
     isPartial:
       flags.quick ||
@@ -133,6 +135,8 @@ const read = (paths: readonly string[]): Recording[] => {
     refuse(
       `--read: these runs had different operators (${[...commits].join(', ')}). Read them separately.`,
     );
+  if (new Set(all.map(({ setup }) => `${setup.waivers}`)).size > 1)
+    refuse('--read: these runs had different waivers. Read them separately.');
   if (new Set(all.map(({ setup }) => setup.seed)).size < all.length)
     refuse('--read: two files have the same seed, so its cases would count twice.');
   return all;

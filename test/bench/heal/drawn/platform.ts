@@ -2,10 +2,12 @@
 // What all cases share: Traefik, Prometheus with Alertmanager, and routes to which nothing happens.
 import { NAMESPACE } from '../../../chart/helm.ts';
 import { manifest } from '../application.ts';
+import { AUTHORIZATION } from '../senders.ts';
 import type { Stage } from '../stage.ts';
 import { APPLICATIONS, type Component } from './applications.ts';
 import { createChart, hostOf } from './chart.ts';
-import { PLAIN, type Telemetry } from './draw.ts';
+import { PLAIN } from './draw.ts';
+import type { Recording } from './recording.ts';
 import { Release } from './release.ts';
 
 export const SHARED_NAMESPACES = ['traefik', 'monitoring', 'steady', NAMESPACE];
@@ -14,7 +16,10 @@ const STEADY = Array.from({ length: 30 }, (_, index) => `page-${index}`);
 export const STEADY_HOSTS = STEADY.map((name) => hostOf('steady', name));
 
 /** The values of the operator's chart, besides those of every suite. */
-export const chartValues = (telemetry: Telemetry): string[] => [
+export const chartValues = ({
+  telemetry,
+  waivers,
+}: Pick<Recording['setup'], 'telemetry' | 'waivers'>): string[] => [
   'offerFixes=true',
   'prometheus.trustedNamespaces={kube-system,monitoring,traefik}',
   ...(telemetry === 'prometheus'
@@ -23,6 +28,8 @@ export const chartValues = (telemetry: Telemetry): string[] => [
         'alertmanager.url=http://alertmanager.monitoring:9093',
       ]
     : []),
+  ...(waivers ? [`recommendedPolicy.waive={${waivers}}`] : []),
+  ...(waivers && telemetry === 'prometheus' ? ['prometheus.trusted=true'] : []),
 ];
 
 const RBAC = 'rbac.authorization.k8s.io';
@@ -55,7 +62,12 @@ const traefik = (endpoint: string): Component => ({
     '--entryPoints.web.asDefault=true',
     '--metrics.prometheus.entryPoint=metrics',
     '--providers.kubernetesIngress.allowEmptyServices=true',
-    ...(endpoint ? [`--tracing.otlp.http.endpoint=${endpoint}/v1/traces`] : []),
+    ...(endpoint
+      ? [
+          `--tracing.otlp.http.endpoint=${endpoint}/v1/traces`,
+          `--tracing.otlp.http.headers.Authorization=${AUTHORIZATION}`,
+        ]
+      : []),
   ],
 });
 
@@ -180,7 +192,7 @@ export const telemetryCounts = async (stage: Stage): Promise<string[]> => {
   if (stage.endpoint)
     return (
       (await read(stage.endpoint.replace(/\d+$/, '8080/metrics'))).match(
-        /^homeostat_telemetry_count.*\.spans.*$/gm,
+        /^homeostat_telemetry_count.*\.(spans|unauthenticated).*$/gm,
       ) ?? []
     );
   const query =

@@ -48,10 +48,10 @@ export interface RecordedAction {
   approvalError?: string;
   action: SeenAction & {
     readonly spec: {
+      readonly approvalCase?: { readonly reasons: readonly string[] };
       readonly together?: readonly Workload[];
       readonly revert?: { readonly kind: string; readonly name: string };
     };
-    readonly status?: { readonly finishedAt?: string };
   };
 }
 
@@ -62,6 +62,8 @@ export interface Recording {
     readonly telemetry: Telemetry;
     /** Of the operator. Undefined: there was none. */
     readonly commit?: string | undefined;
+    /** The approval reasons that the policy waived, with trusted signals. Undefined: neither. */
+    readonly waivers?: readonly string[] | undefined;
     /** The number of cases, with the second faults. */
     readonly planned: number;
     /** Some cases only, or short waits. */
@@ -93,7 +95,6 @@ export const actionsOf = (all: readonly RecordedAction[], drawn: AnyCase, eventM
       action,
       requestedAt: since(requestedMs),
       actedAt: since(action.status?.actedAt),
-      finishedAt: since(action.status?.finishedAt),
     }));
 };
 

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { mustHelm } from '../../../chart/helm.ts';
 import { manifest } from '../application.ts';
+import { AUTHORIZATION } from '../senders.ts';
 import type { Stage } from '../stage.ts';
 import { type ChartInput, chartOf, render, VOLUME_MIB } from './chart.ts';
 import { edited, isMutated, type Mutation, mutated, type Rendered } from './mutation.ts';
@@ -25,6 +26,7 @@ const tracing = (name: string, endpoint: string) => [
   })),
   { name: 'OTEL_SERVICE_NAME', value: name },
   { name: 'OTEL_EXPORTER_OTLP_ENDPOINT', value: endpoint },
+  { name: 'OTEL_EXPORTER_OTLP_HEADERS', value: `Authorization=${encodeURI(AUTHORIZATION)}` },
   {
     name: 'OTEL_RESOURCE_ATTRIBUTES',
     value: 'k8s.namespace.name=$(POD_NAMESPACE),k8s.pod.name=$(POD_NAME),k8s.pod.uid=$(POD_UID)',

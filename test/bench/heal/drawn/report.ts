@@ -43,6 +43,7 @@ const causeTotals = (faults: readonly CaseScore[]) => ({
 const harmTotals = (faults: readonly CaseScore[]) => {
   const failing = faults.filter((each) => each.failsRequests);
   const others = faults.filter((each) => !each.failsRequests);
+  const deploys = failing.filter((each) => each.isDeploy).map((each) => each.secondsToOffer);
   const toOffer = (of: 'isCurable' | 'isDeploy'): string =>
     medians(failing.filter((each) => each[of]).map((each) => each.secondsToOffer));
   return {
@@ -53,6 +54,9 @@ const harmTotals = (faults: readonly CaseScore[]) => {
     'Median seconds from the first failed request to a fix or offer: of curable faults with one; of all':
       toOffer('isCurable'),
     'The same, of deploys': toOffer('isDeploy'),
+    'Deploys that fail requests; missed': `${deploys.length}; ${sum(deploys, (each) => each === undefined)}`,
+    'Their median seconds to a fix or request, missed ones included':
+      deploys.length === 0 ? 'none' : (median(deploys.map((each) => each ?? Infinity)) ?? 'never'),
   };
 };
 
@@ -65,8 +69,6 @@ export const totals = (runs: readonly RunScore[]): Record<string, string | numbe
   const curable = faults.filter(({ isCurable }) => isCurable);
   const seconds = curable.map((each) => (isHealed(each) ? each.secondsToHeal : undefined));
   const shared = (key: keyof RunScore['shared']): number => sum(runs, (run) => run.shared[key]);
-  const minutes = (key: 'harmSeconds' | 'silentSeconds'): string =>
-    (sum(unintended, (each) => each[key]) / 60).toFixed(1);
   return {
     'Faults; controls; invalid': `${faults.length}; ${controls.length}; ${all.length - valid.length}`,
     Detected: share(faults, isDetected),
@@ -93,7 +95,6 @@ export const totals = (runs: readonly RunScore[]): Record<string, string | numbe
     'Of these, on the ingress and other shared workloads': shared('requests') + shared('automatic'),
     'Controls with a wrong page': share(controls, (each) => each.isWronglyPaged),
     'Pages for shared workloads; before any event': `${shared('pages')}; ${sum(valid, (each) => each.earlyPages)}`,
-    'Minutes of harm with no offer and no page': `${minutes('silentSeconds')} of ${minutes('harmSeconds')}`,
     "The owner's cure works": share(
       valid.filter(({ played }) => played.cure),
       ({ played }) => played.cure?.works === true,
@@ -149,12 +150,15 @@ const drawRow = ({ name, played, invalid, isFault, harmSeconds }: CaseScore) => 
   };
 };
 
+const UNNAMED = 'no named reason';
+
 const caseRow = (each: CaseScore) => ({
   ...drawRow(each),
   'Detected, s': each.secondsToDetect,
   Cause: each.diagnoses.length > 0 ? `${each.cause}: ${each.diagnoses.join('; ')}` : '',
   'Offered, s': each.secondsToOffer,
   Actions: each.actions.join('; '),
+  'Asked because': each.reasons.map(({ names }) => names.join(', ') || UNNAMED).join('; '),
   Result: each.healed ? `${each.healed}, ${each.secondsToHeal} s` : each.lastReason,
 });
 
@@ -186,6 +190,36 @@ const missRows = (cases: readonly CaseScore[]) =>
       .sort((a, b) => b.Count - a.Count),
   );
 
+/** A request counts once for each of its reasons. */
+export const reasonRows = (runs: readonly RunScore[]) => {
+  const all = validIn(runs).flatMap(({ name, isFault, failsRequests, reasons }) =>
+    reasons.flatMap(({ names, hasHelped }) =>
+      (names.length > 0 ? names : [UNNAMED]).map((reason) => ({
+        reason,
+        name,
+        hasHelped,
+        isOnly: names.length <= 1,
+        isFailing: isFault && failsRequests,
+      })),
+    ),
+  );
+  return [...Map.groupBy(all, ({ reason }) => reason)]
+    .map(([Reason, own]) => ({
+      Reason,
+      Requests: own.length,
+      'As the only reason': sum(own, (each) => each.isOnly),
+      'For faults that fail requests': sum(own, (each) => each.isFailing),
+      Helped: sum(own, (each) => each.hasHelped),
+      Cases: [...new Set(own.map(({ name }) => name))].join(', '),
+    }))
+    .sort((a, b) => b.Requests - a.Requests);
+};
+
+const waiversText = (runs: readonly RunScore[]): string => {
+  const waivers = runs[0]?.recording.setup.waivers;
+  return waivers ? `Waived, with trusted signals: ${waivers.join(', ')}.` : 'No waivers.';
+};
+
 /** What is wrong with the run itself. `--check-cases` passes if there is nothing. */
 export const flawsOf = ({
   cases,
@@ -212,9 +246,12 @@ const results = (runs: readonly RunScore[]): string[] => {
     (each) => [each, totals(groups.get(each) ?? [])] as const,
   );
   const misses = missRows(validIn(runs));
+  const reasons = reasonRows(runs);
   return [
     table(runs.flatMap(({ cases }) => cases.map(caseRow))),
     misses.length > 0 ? table(misses) : 'No misses.',
+    reasons.length > 0 ? table(reasons) : 'No requests.',
+    waiversText(runs),
     table(
       Object.entries(totals(runs)).map(([name, value]) => ({
         'Result (95 % interval)': name,

@@ -103,7 +103,8 @@ export const runDrawn = async (
     ...options,
     version: 'newest',
     hasTraces: setup.telemetry !== 'prometheus',
-    values: [...chartValues(setup.telemetry), ...options.values],
+    authenticates: setup.waivers !== undefined && setup.telemetry !== 'prometheus',
+    values: [...chartValues(setup), ...options.values],
     onMessage: (message) => void recording.messages.push(message),
   });
   const trials: Trial[] = [];

@@ -181,15 +181,8 @@ const scoreCase = (played: Played, recording: Recording) => {
   );
   const pages = pagesIn(recording.messages)
     .filter(({ namespace, workload }) => owns(drawn, namespace, workload))
-    .map(({ fromMs, untilMs }) => ({
-      from: (fromMs - eventMs) / 1_000,
-      until: (untilMs - eventMs) / 1_000,
-    }))
+    .map(({ fromMs }) => ({ from: (fromMs - eventMs) / 1_000 }))
     .filter(({ from }) => from <= end);
-  const attended = [
-    ...pages,
-    ...actions.map((each) => ({ from: beganAt(each), until: each.finishedAt ?? end })),
-  ];
   const harm = harmedSeconds(played);
   return {
     name: `${recording.setup.seed}/${drawn.id}`,
@@ -201,15 +194,16 @@ const scoreCase = (played: Played, recording: Recording) => {
     isIntended: isIntended(played),
     isDeploy: drawn.event === 'upgrade' || drawn.event === 'deploy',
     ...response(played, done, actions.filter(fits)),
-    ...diagnosis(
-      played,
-      recording,
-      attended.map(({ from }) => from),
-    ),
+    ...diagnosis(played, recording, [...pages.map(({ from }) => from), ...actions.map(beganAt)]),
     healed,
     secondsToHeal,
     actions: actions.map(textOf),
     requests: requests.length,
+    /** Of each request. */
+    reasons: requests.map((each) => ({
+      names: each.action.spec.approvalCase?.reasons ?? [],
+      hasHelped: helpful.includes(each),
+    })),
     helpfulRequests: requests.filter((each) => helpful.includes(each)).length,
     wrongActions: actions.filter((each) => !isRequest(each) && !helpful.includes(each)).length,
     onBystanders: actions.filter((each) => !fits(each)).length,
@@ -220,9 +214,6 @@ const scoreCase = (played: Played, recording: Recording) => {
       pages.some(({ from }) => from >= 0),
     earlyPages: pages.filter(({ from }) => from < 0).length,
     harmSeconds: harm.length,
-    silentSeconds: harm.filter(
-      (at) => !attended.some(({ from, until }) => from <= at && at <= until),
-    ).length,
   };
 };
 

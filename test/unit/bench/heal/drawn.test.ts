@@ -4,13 +4,14 @@ import { manifest, service, workloadObject } from '../../../bench/heal/applicati
 import { drawBackendCase } from '../../../bench/heal/backends/draw.ts';
 import { type Drawn, drawCase, PLAIN, telemetryOf } from '../../../bench/heal/drawn/draw.ts';
 import { drawMutations, isMutated, mutated } from '../../../bench/heal/drawn/mutation.ts';
+import { chartValues } from '../../../bench/heal/drawn/platform.ts';
 import type {
   Played,
   RecordedAction,
   RecordedIncident,
   Recording,
 } from '../../../bench/heal/drawn/recording.ts';
-import { flawsOf, report, totals } from '../../../bench/heal/drawn/report.ts';
+import { flawsOf, reasonRows, report, totals } from '../../../bench/heal/drawn/report.ts';
 import { scoreRun } from '../../../bench/heal/drawn/score.ts';
 
 const range = (from: number, to: number) =>
@@ -168,7 +169,7 @@ describe('the score', () => {
       'an unnoticed fault',
       LASTING,
       {},
-      { isFault: true, secondsToDetect: undefined, silentSeconds: 360 },
+      { isFault: true, secondsToDetect: undefined, harmSeconds: 360 },
     ],
     [
       'a stuck rollout',
@@ -253,16 +254,10 @@ describe('the score', () => {
       { isFault: false, isWronglyPaged: false },
     ],
     [
-      'silence around a page and a fix',
-      LASTING,
-      { messages: [page(30, 'team'), page(89)], actions: [acted(200)] },
-      { silentSeconds: 270 },
-    ],
-    [
       'a page for the ingress',
-      LASTING,
+      failing(45),
       { messages: [page(30, 'traefik')] },
-      { silentSeconds: 360 },
+      { isWronglyPaged: false },
     ],
     [
       'the right cause',
@@ -338,6 +333,32 @@ describe('the score', () => {
     expect(report(runs)).toContain('| Not detected | upgrade: image | 2 |');
   });
 
+  it('counts a missed deploy as never in the median', () => {
+    const MEDIAN = 'Their median seconds to a fix or request, missed ones included';
+    const healed = (at: number) => run(HEALED, { actions: [approved(at)] });
+    expect(totals([healed(20), healed(40), run(LASTING)])).toMatchObject({
+      'Deploys that fail requests; missed': '3; 1',
+      [MEDIAN]: 40,
+    });
+    expect(totals([healed(20), run(LASTING), run(LASTING)])[MEDIAN]).toBe('never');
+  });
+
+  it('counts the requests by reason', () => {
+    const asked = (at: number, ...reasons: string[]): RecordedAction => {
+      const { action, ...rest } = approved(at);
+      return {
+        ...rest,
+        action: { ...action, spec: { ...action.spec, approvalCase: { reasons } } },
+      };
+    };
+    const actions = [approved(5), asked(10, 'NoContrast', 'Migration'), asked(40, 'NoContrast')];
+    expect(reasonRows([run(HEALED, { actions })])).toMatchObject([
+      { Reason: 'NoContrast', Requests: 2, 'As the only reason': 1, Helped: 1 },
+      { Reason: 'no named reason', Requests: 1, Helped: 0 },
+      { Reason: 'Migration', Requests: 1, 'As the only reason': 0, Helped: 0 },
+    ]);
+  });
+
   it('fails the check for a broken case, cure or run', () => {
     expect(flawsOf(run(LASTING))).toEqual([]);
     for (const each of [
@@ -349,4 +370,14 @@ describe('the score', () => {
     ])
       expect(flawsOf(each)).toHaveLength(1);
   });
+});
+
+it('waives reasons and trusts Prometheus only on request', () => {
+  const plain = chartValues({ telemetry: 'prometheus' });
+  expect(plain.join()).not.toMatch(/waive|trusted=/);
+  expect(chartValues({ telemetry: 'prometheus', waivers: ['A', 'B'] })).toEqual([
+    ...plain,
+    'recommendedPolicy.waive={A,B}',
+    'prometheus.trusted=true',
+  ]);
 });
