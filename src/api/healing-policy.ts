@@ -8,6 +8,7 @@ import { z } from 'zod';
 import { COVERAGE_STATES } from '../base/domain/coverage.ts';
 import { durationMs } from '../base/domain/duration.ts';
 import { addReplicas, addReplicasValidations } from './add-replicas.ts';
+import { storedWaiveSchema, waiveSchema } from './approval-case.ts';
 import { autoscale } from './autoscale.ts';
 import {
   type Choosable,
@@ -126,7 +127,7 @@ const stepSettings = {
 };
 
 /** A step that the API server has taken: whatever action it names, it can be read. */
-const storedStepSchema = z.looseObject(stepSettings);
+const storedStepSchema = z.looseObject({ ...stepSettings, waive: storedWaiveSchema });
 
 /** One step of the ladder of actions; {@link actionOf} says what it does. */
 export type PolicyActionStep = z.output<typeof storedStepSchema>;
@@ -134,7 +135,7 @@ export type PolicyActionStep = z.output<typeof storedStepSchema>;
 const actionStepSchema = (actions: readonly Choosable[]): z.ZodType<PolicyActionStep> => {
   const fields = choiceFields(actions);
   const { name, ...settings } = stepSettings;
-  const schema = z.object({ name, ...fields, ...settings });
+  const schema = z.object({ name, ...fields, ...settings, waive: waiveSchema });
   const names = Object.keys(fields);
   const step = exactlyOne(schema, 'action', names, 'restart') as z.ZodType<PolicyActionStep>;
   return ruled(step, ...stepValidations(names));
@@ -167,6 +168,7 @@ export const actionOf = ({
   mode: ____,
   triggers: _____,
   causes: ______,
+  waive: _______,
   ...fields
 }: PolicyActionStep): Chosen => {
   const { field, params } = chosenField(fields);

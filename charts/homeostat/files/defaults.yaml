@@ -31,6 +31,7 @@ recommendedPolicy:
   version: 1
   mode: DryRun
   stepModes: {}
+  waive: []
   git: Advise
   excludeNamespaces: []
 shards:

@@ -36,6 +36,19 @@
 {{- end -}}
 {{- $_ := set (get $steps $step) "mode" $mode -}}
 {{- end -}}
+{{- $actions := dict "UndoesDeploy" "revert" "TrialRestart" "restartWorkload" "RaisesMemory" "raiseLimit" -}}
+{{- range $reason := compact $values.waive -}}
+{{- $isUsed := false -}}
+{{- range $spec.actions -}}
+{{- if hasKey . (get $actions $reason) -}}
+{{- $_ := set . "waive" (append (.waive | default list) $reason) -}}
+{{- $isUsed = true -}}
+{{- end -}}
+{{- end -}}
+{{- if not $isUsed -}}
+{{- fail (printf "recommendedPolicy.waive names %s, but this version has no %s step: set recommendedPolicy.version=3" $reason (get $actions $reason)) -}}
+{{- end -}}
+{{- end -}}
 {{- $kind := "HealingPolicy" -}}
 {{- if .Values.watchNamespaces -}}
 {{- /* A team's own policy must win, as it does over a ClusterHealingPolicy. */ -}}

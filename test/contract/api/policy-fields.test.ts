@@ -451,7 +451,7 @@ describe('every field of a HealingPolicy changes what happens', () => {
         .filter(
           (path) =>
             !told.includes(path) &&
-            !/\.(autoscale|revert|quorum|moveLeader|steer|fence|reload|replaceMember|recoverQuorum)\.|\]\.triggers|runbook|addReplicas|additive|causes|invariantViolated|quorumLoss|networkPartition|replicationFailure|unavailable|metricsServerOnly|rollback\.(afterMigration|pullRequest|suspendFor|requireRecognizableFix)/.test(
+            !/\.(autoscale|revert|quorum|moveLeader|steer|fence|reload|replaceMember|recoverQuorum)\.|\]\.triggers|runbook|addReplicas|additive|causes|waive|invariantViolated|quorumLoss|networkPartition|replicationFailure|unavailable|metricsServerOnly|rollback\.(afterMigration|pullRequest|suspendFor|requireRecognizableFix)/.test(
               path,
             ),
         ),

@@ -373,6 +373,14 @@ spec:
                       maxItems: 64
                       x-kubernetes-list-type: atomic
                       description: Why mode Auto asks too, by the names in docs/reference/approval-reasons.md.
+                    waived:
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 63
+                      maxItems: 64
+                      x-kubernetes-list-type: atomic
+                      description: The reasons that the step has waived, if the action runs without approval.
                     effect:
                       type: string
                       maxLength: 1024

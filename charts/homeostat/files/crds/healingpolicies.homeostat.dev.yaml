@@ -1200,6 +1200,17 @@ spec:
                             message: must be a duration from 1s to 8760h, such as 90s or 1h30m
                         default: 2m
                         description: How long the replacement may take to become Ready once its containers have started, or the kubelet to resize.
+                      waive:
+                        type: array
+                        items:
+                          type: string
+                          enum:
+                            - UndoesDeploy
+                            - TrialRestart
+                            - RaisesMemory
+                        maxItems: 16
+                        x-kubernetes-list-type: set
+                        description: Reasons for which this step does not ask in mode Auto. It still asks if it has any other reason. See docs/reference/approval-reasons.md.
                     required:
                       - name
                     x-kubernetes-validations:

@@ -68,3 +68,10 @@ export const WAIVABLE_REASONS = [
 ] as const satisfies readonly ApprovalReason[];
 
 export type WaivableReason = (typeof WAIVABLE_REASONS)[number];
+
+/** The waivers that have added no wrong action in the soak. */
+export const RECOMMENDED_WAIVERS: readonly WaivableReason[] = [
+  'UndoesDeploy',
+  'TrialRestart',
+  'RaisesMemory',
+];
