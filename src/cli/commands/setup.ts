@@ -9,14 +9,16 @@ export const setup: Subcommand = {
     ['In a script', 'setup --image "$IMAGE" --read-logs --trust traefik --no-input'],
     ['Watch one namespace, and offer fixes for approval', 'setup -n shop --mode Approve'],
   ],
-  more: `It only reads the cluster, writes no credential, and overwrites no file. It asks before it trusts a namespace or grants a
-permission. Without a terminal the answer is no, unless a flag says yes.`,
+  more: `It only reads the cluster, writes no credential, and overwrites no file. It asks before it trusts a namespace or Prometheus,
+or grants a permission. Without a terminal the answer is no, unless a flag says yes.`,
   options: [
     ['--image <repository>', "the operator's image, with or without a tag or digest"],
     ['--mode <mode>', 'DryRun (the default), or Approve, which grants the permissions for fixes'],
     ['--trust <namespaces>', 'namespaces in which only administrators deploy, separated by commas'],
     ['--prometheus <url>', 'URL of Prometheus for pods, instead of the one that is found'],
     ['--no-prometheus', 'use neither Prometheus nor Alertmanager'],
+    ['--trust-prometheus', 'in mode Auto, let its metrics start fixes without approval'],
+    ['--no-trust-prometheus', 'do not declare that, and do not ask'],
     ['--read-logs', 'let the operator read the logs of pods, to find causes'],
     ['--no-read-logs', 'do not grant that, and do not ask'],
     ['--pod-owners', 'on OpenShift, grant what starting a replacement first needs'],

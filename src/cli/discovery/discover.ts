@@ -8,10 +8,13 @@ import type { Cluster } from '../cluster.ts';
 import { EXIT, Failure } from '../exit.ts';
 import type { Asked } from '../subcommand.ts';
 import { NAME_LABEL, PROXY_PROGRAMS } from './programs.ts';
+import { withRoutePrefix } from './route-prefix.ts';
 import { type ApiService, apiServicesIn } from './services.ts';
 
 const PROXIES = [...PROXY_PROGRAMS, 'ingress-nginx'];
 const ARGO_CD = 'argocd-application-controller';
+/** Tenants can create any number of Services, and each would be a request. */
+const MAX_INSPECTED = 20;
 
 /** Pods that are labeled as a program. */
 export interface Installed {
@@ -71,7 +74,14 @@ export const discover = async (
     cluster.request({ method: 'GET', path: '/apis' }),
   ]);
   const groups = listAt(apis, 'groups').map((each) => textAt(each, 'name'));
-  const found = apiServicesIn(services.items);
+  const recognized = apiServicesIn(services.items);
+  const isForeign = ({ namespace }: ApiService) => Number(!trusted.includes(namespace));
+  const inspected = recognized
+    .toSorted((a, b) => isForeign(a) - isForeign(b))
+    .slice(0, MAX_INSPECTED);
+  const found = await Promise.all(
+    recognized.map((each) => (inspected.includes(each) ? withRoutePrefix(cluster, each) : each)),
+  );
   return {
     stores: found.filter(({ api }) => api === 'Prometheus'),
     alertmanagers: found.filter(({ api }) => api === 'Alertmanager'),

@@ -13,6 +13,8 @@ export interface ApiService {
   readonly port: number;
   /** The path before `/api`. */
   readonly prefix: string;
+  /** Of its pods; empty: it selects none. */
+  readonly labelSelector: string;
 }
 
 interface Product extends Pick<ApiService, 'api' | 'product'> {
@@ -48,12 +50,18 @@ const WEB_PORTS = ['http', 'web', 'http-web'];
 /** A Thanos sidecar runs in the pods of Prometheus, and has no query API on its HTTP port. */
 const SIDECAR_PORT = 10902;
 
-/** The selector comes first: kube-prometheus-stack names the program only there. */
-const labelsOf = (service: KubeObject): string => {
+/**
+ * The selector comes first: kube-prometheus-stack names the program only there. With `nameOverride`, only the name of
+ * the chart is left.
+ */
+const labelsOf = (service: KubeObject): readonly string[] => {
   const all = { ...service.metadata.labels, ...textsAt(service, 'spec', 'selector') };
   const name = all['app.kubernetes.io/name'] ?? all['app'] ?? service.metadata.name;
   const ofChart = all['app'] === name ? undefined : all['app'];
-  return `${name}/${all['app.kubernetes.io/component'] ?? all['component'] ?? ofChart?.match(/^vm\w+$/)?.[0] ?? ''}`;
+  const component =
+    all['app.kubernetes.io/component'] ?? all['component'] ?? ofChart?.match(/^vm\w+$/)?.[0];
+  const chart = all['helm.sh/chart']?.match(/^(.+?)-v?\d+\.\d+\./)?.[1];
+  return [name, chart].flatMap((each) => (each ? `${each}/${component ?? ''}` : []));
 };
 
 const portOf = (service: KubeObject, { ports }: Product): number | undefined => {
@@ -74,9 +82,14 @@ export const apiServicesIn = (services: readonly KubeObject[]): readonly ApiServ
     .sort((a, b) => isHeadless(a) - isHeadless(b));
   return PRODUCTS.flatMap((known) =>
     sorted.flatMap((service) => {
-      const port = known.labels.test(labelsOf(service)) ? portOf(service, known) : undefined;
+      const isKnown = labelsOf(service).some((each) => known.labels.test(each));
+      const port = isKnown ? portOf(service, known) : undefined;
+      if (port === undefined) return [];
       const [{ namespace = '', name }, { api, product, prefix = '' }] = [service.metadata, known];
-      return port === undefined ? [] : { api, product, namespace, name, port, prefix };
+      const labelSelector = Object.entries(textsAt(service, 'spec', 'selector'))
+        .map((pair) => pair.join('='))
+        .join(',');
+      return { api, product, namespace, name, port, prefix, labelSelector };
     }),
   );
 };

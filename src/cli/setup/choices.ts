@@ -10,12 +10,14 @@ export interface Wishes {
   readonly trusted: readonly string[];
   /** A URL; false: none; `undefined`: the one that is found. */
   readonly prometheus: string | false | undefined;
+  readonly trustsPrometheus: boolean | undefined;
   readonly readsLogs: boolean | undefined;
   readonly ownsPods: boolean | undefined;
 }
 
 export interface Choices {
   readonly prometheus?: { readonly url: string; readonly product: string } | undefined;
+  readonly trustsPrometheus: boolean;
   readonly alertmanagerUrl?: string | undefined;
   readonly trusted: readonly string[];
   readonly argoCdNamespace?: string | undefined;
@@ -86,6 +88,18 @@ const storeOf = async (cluster: Cluster, { stores }: Discovery, interview: Inter
   return { url: urlOf(service), product: service.product };
 };
 
+/** A trusted namespace does not imply it: tenants may be able to write series there. */
+const trustIn = (url: string | undefined, wish: boolean | undefined, interview: Interview) => {
+  if (url !== undefined)
+    return interview.grants(
+      wish,
+      `In mode Auto, may the metrics in ${url} start fixes without approval? Say yes only if no tenant can write series about the workloads of others there.`,
+      'Prometheus is not declared trusted, so a rule on its metrics asks for approval in mode Auto too. To change that, add --trust-prometheus.',
+    );
+  if (wish) interview.notes.push('--trust-prometheus has no effect without a Prometheus.');
+  return false;
+};
+
 const argoCdOf = async ({ argoCd }: Discovery, interview: Interview) => {
   if (argoCd.some(({ namespace }) => namespace === ARGO_CD_NAMESPACE)) return ARGO_CD_NAMESPACE;
   for (const { namespace } of argoCd.slice(0, MAX_CANDIDATES))
@@ -105,6 +119,7 @@ export const choose = async (
   const given = wishes.prometheus ? { url: wishes.prometheus, product: 'Prometheus' } : undefined;
   const prometheus =
     wishes.prometheus === undefined ? await storeOf(cluster, found, interview) : given;
+  const trustsPrometheus = await trustIn(prometheus?.url, wishes.trustsPrometheus, interview);
   const [alertmanager] =
     wishes.prometheus === false ? [] : await interview.usable(found.alertmanagers);
   if (alertmanager) notes.push(`Alerts: ${serviceText(alertmanager)}.`);
@@ -129,9 +144,13 @@ export const choose = async (
       )));
   if (!found.hasMetricsServer)
     notes.push('metrics-server is missing. Install it, or a leak counts only after an OOM kill.');
-  if (found.isPartial) notes.push('You may not list all namespaces, so only some were searched.');
+  if (found.isPartial)
+    notes.unshift(
+      'You may not list the Services and pods of all namespaces, so Prometheus, a proxy or Argo CD may have been missed.',
+    );
   return {
     prometheus,
+    trustsPrometheus,
     alertmanagerUrl: alertmanager && urlOf(alertmanager),
     trusted,
     argoCdNamespace,

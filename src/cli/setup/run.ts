@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { existsSync } from 'node:fs';
-import { realpath, writeFile } from 'node:fs/promises';
-import { join, relative } from 'node:path';
+import { access, constants, realpath, writeFile } from 'node:fs/promises';
+import { dirname, join, relative } from 'node:path';
 import { shellQuoted } from '../../base/domain/shell-quote.ts';
 import { VERSION } from '../../base/version.ts';
 import { apiUrl } from '../../ingestion/prometheus/settings.ts';
@@ -18,6 +18,7 @@ interface Options {
   readonly image?: string;
   readonly mode?: string;
   readonly prometheus?: string | false;
+  readonly trustPrometheus?: boolean;
   readonly readLogs?: boolean;
   readonly podOwners?: true;
   readonly input?: boolean;
@@ -38,12 +39,13 @@ const imageOf = (text: string): Readonly<Record<string, string>> => {
 };
 
 const wishesOf = (asked: Asked): Wishes => {
-  const { prometheus, readLogs, podOwners }: Options = asked.options;
+  const { prometheus, trustPrometheus, readLogs, podOwners }: Options = asked.options;
   const url = typeof prometheus === 'string' ? apiUrl.safeParse(prometheus) : undefined;
   if (url?.error) throw wrong(`--prometheus ${url.error.issues[0]?.message}`);
   return {
     trusted: trustedBy(asked),
     prometheus: url ? url.data || false : prometheus,
+    trustsPrometheus: trustPrometheus,
     readsLogs: readLogs,
     ownsPods: podOwners,
   };
@@ -66,6 +68,21 @@ const pathText = (path: string): string => (/^[\w./-]+$/.test(path) ? path : she
 const existsFailure = (file: string): Failure =>
   wrong(`${file} exists, and is not overwritten: remove it, or choose another with --file`);
 
+const writeFailure = (file: string, { code, message }: NodeJS.ErrnoException): Failure => {
+  if (code === 'EEXIST') return existsFailure(file);
+  const why = code === 'ENOENT' ? `the folder ${dirname(file)} does not exist` : message;
+  return wrong(`cannot write ${file}: ${why}. Choose another with --file`);
+};
+
+/** Before the questions, whose answers would be lost. @throws Failure */
+const expectNewFile = async (file: string): Promise<void> => {
+  if (file === '' || file === '-') throw wrong('--file must be the path of a new file');
+  if (existsSync(file)) throw existsFailure(file);
+  await access(dirname(file), constants.W_OK).catch((error) => {
+    throw writeFailure(file, error);
+  });
+};
+
 export const runSetup = async (asked: Asked): Promise<Answer> => {
   const options: Options = asked.options;
   const { file = 'homeostat-values.yaml', operator = DEFAULT_PLACE, mode = 'DryRun' } = options;
@@ -75,20 +92,25 @@ export const runSetup = async (asked: Asked): Promise<Answer> => {
     throw wrong(`--operator must be the name of a namespace, not ${operator}`);
   const image = options.image === undefined ? undefined : imageOf(options.image);
   const wishes = wishesOf(asked);
-  // Before the questions, whose answers would be lost.
-  if (existsSync(file)) throw existsFailure(file);
+  await expectNewFile(file);
   const cluster = await asked.cluster();
   const namespace = (!asked.allNamespaces && asked.namespace) || undefined;
   if (namespace) await expectNamespace(cluster);
-  const confirm = (options.input !== false && asked.confirm) || (async () => false);
+  let isUnasked = false;
+  const refuse = async () => {
+    isUnasked = options.input !== false;
+    return false;
+  };
+  const confirm = (options.input !== false && asked.confirm) || refuse;
   const choices = await choose(cluster, await discover(cluster, wishes.trusted), wishes, confirm);
   const offersFixes = /^Approve$/i.test(mode);
   const text = valuesText({ ...choices, image, namespace, offersFixes });
-  await writeFile(file, text, { flag: 'wx' }).catch(({ code, message }: NodeJS.ErrnoException) => {
-    throw code === 'EEXIST' ? existsFailure(file) : wrong(`cannot write ${file}: ${message}`);
+  await writeFile(file, text, { flag: 'wx' }).catch((error) => {
+    throw writeFailure(file, error);
   });
   const notes = choices.notes.concat(
     image ? [] : 'Without --image, the image `homeostat` must be on the nodes.',
+    isUnasked ? 'There is no terminal, so the answer to each question was no.' : [],
   );
   const command = withClusterFlags(
     `helm install homeostat ${pathText(await chartPath())} -n ${operator} --create-namespace --wait -f ${pathText(file)}`,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Writes the values file. The chart's defaults stay as released, so today's recommendation is here. */
 import { Document, isMap, isScalar, visit } from 'yaml';
+import { RECOMMENDED_WAIVERS } from '../../base/domain/reasons/approval.ts';
 import { TRUSTED_NAMESPACES } from '../../ingestion/prometheus/settings.ts';
 import { RECOMMENDED_VERSION } from '../doctor/recommended-changes.ts';
 import type { Choices } from './choices.ts';
@@ -15,11 +16,21 @@ export interface Installation extends Choices {
 /** A value is left out if it is `undefined`. */
 type Row = readonly [path: string, value: unknown, comment?: string];
 
-const ofMonitoring = ({ prometheus, alertmanagerUrl, trusted }: Choices): readonly Row[] => [
+const ofMonitoring = ({
+  prometheus,
+  trustsPrometheus,
+  alertmanagerUrl,
+  trusted,
+}: Choices): readonly Row[] => [
   [
     'prometheus.url',
     prometheus?.url,
     `${prometheus?.product}. If it has several clusters, add matchLabels; for a login, existingSecret.`,
+  ],
+  [
+    'prometheus.trusted',
+    trustsPrometheus || undefined,
+    'In mode Auto, its metrics may start fixes without approval.',
   ],
   [
     'prometheus.trustedNamespaces',
@@ -38,6 +49,11 @@ const rowsOf = (chosen: Installation): readonly Row[] => {
     ['recommendedPolicy.enabled', true, 'Watches every workload for the usual faults.'],
     ['recommendedPolicy.version', RECOMMENDED_VERSION],
     ['recommendedPolicy.mode', offersFixes ? 'Approve' : 'DryRun'],
+    [
+      'recommendedPolicy.waive',
+      RECOMMENDED_WAIVERS,
+      'Only in mode Auto: these reasons alone do not make a fix wait for approval.',
+    ],
     [
       'recommendedPolicy.git',
       tools ? 'Advise' : undefined,

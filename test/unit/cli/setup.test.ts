@@ -6,11 +6,12 @@ import { join } from 'node:path';
 import { Ajv } from 'ajv';
 import { afterAll, expect, it } from 'vitest';
 import { parse } from 'yaml';
+import { RECOMMENDED_WAIVERS } from '../../../src/base/domain/reasons/approval.ts';
 import { apiServicesIn, urlOf } from '../../../src/cli/discovery/services.ts';
 import { TRUSTED_NAMESPACES } from '../../../src/ingestion/prometheus/settings.ts';
 import type { KubeObject } from '../../../src/kubernetes/client/resource.ts';
 import { textOf } from '../../docs/markdown.ts';
-import { CHARTS, service } from '../../fixtures/monitoring/services.ts';
+import { CHARTS, FLAGS, renamed, service } from '../../fixtures/monitoring/services.ts';
 import { type Canned, CannedTransport, type Refusal, say } from './canned-cluster.ts';
 
 const urlsIn = (services: readonly KubeObject[], api: string) =>
@@ -34,7 +35,11 @@ it.each([
     ['m-thanos-query.monitoring:9090', 'm-thanos-query-frontend.monitoring:9090'],
     undefined,
   ],
-  ['kube-thanos', ['thanos-query.monitoring:9090'], undefined],
+  [
+    'kube-thanos',
+    ['thanos-query.monitoring:9090', 'thanos-query-frontend.monitoring:9090'],
+    undefined,
+  ],
   ['victoria-metrics-single', ['m-victoria-metrics-single-server.monitoring:8428'], undefined],
   [
     'victoria-metrics-cluster',
@@ -43,12 +48,45 @@ it.each([
   ],
   [
     'victoria-metrics-k8s-stack',
-    ['vmsingle-m.monitoring:8428'],
-    'vmalertmanager-m.monitoring:9093',
+    ['vmsingle-m-victoria-metrics-k8s-stack.monitoring:8428'],
+    'vmalertmanager-m-victoria-metrics-k8s-stack.monitoring:9093',
   ],
+  [
+    'victoria-metrics-k8s-stack with a cluster',
+    ['vmselect-m-victoria-metrics-k8s-stack.monitoring:8481/select/0/prometheus'],
+    undefined,
+  ],
+  [
+    "Bitnami's prometheus",
+    ['m-prometheus-server.monitoring:80'],
+    'm-prometheus-alertmanager.monitoring:80',
+  ],
+  [
+    "Bitnami's kube-prometheus",
+    ['m-kube-prometheus-prometheus.monitoring:9090'],
+    'm-kube-prometheus-alertmanager.monitoring:9093',
+  ],
+  [
+    "Bitnami's victoriametrics",
+    ['m-victoriametrics-vmselect.monitoring:8481/select/0/prometheus'],
+    undefined,
+  ],
+  ['victoria-logs-single', [], undefined],
 ] as const)('finds the APIs of %s', (chart, stores, alertmanager) => {
   expect(urlsIn(CHARTS[chart], 'Prometheus')).toEqual(stores);
   expect(urlsIn(CHARTS[chart], 'Alertmanager')[0]).toBe(alertmanager);
+});
+
+it.each([
+  'prometheus',
+  "Bitnami's prometheus",
+  "Bitnami's thanos",
+  'victoria-metrics-single',
+  'victoria-metrics-cluster',
+] as const)('finds the same in %s with nameOverride', (chart) => {
+  expect(urlsIn(CHARTS[chart].map(renamed), 'Prometheus')).toEqual(
+    urlsIn(CHARTS[chart], 'Prometheus'),
+  );
 });
 
 const folder = await mkdtemp(join(tmpdir(), 'homeostat-setup-'));
@@ -98,7 +136,7 @@ it('writes a dry run with the recommended settings, and grants nothing unasked',
   });
   expect(values).toEqual({
     image: { repository: 'registry.example:5000/team/homeostat', tag: '1.10' },
-    recommendedPolicy: { enabled: true, version: 3, mode: 'DryRun' },
+    recommendedPolicy: { enabled: true, version: 3, mode: 'DryRun', waive: RECOMMENDED_WAIVERS },
     offerFixes: false,
     readPodLogs: false,
     quoteCrashLogs: false,
@@ -128,10 +166,11 @@ it.each([undefined, false])('trusts no tenant if the answer is %s', async (answe
 it('takes flags in place of questions', async () => {
   const world = { answer: true, groups: ['security.openshift.io', 'source.toolkit.fluxcd.io'] };
   const asked = await setup(UNTRUSTED, ['--mode', 'Approve'], world);
-  expect(asked.questions).toHaveLength(5);
+  expect(asked.questions).toHaveLength(6);
   expect(asked.values).toMatchObject({
     prometheus: {
       url: 'http://prometheus.team:9090',
+      trusted: true,
       trustedNamespaces: [...TRUSTED_NAMESPACES, 'team', 'no'],
     },
     gitops: { argocd: { namespace: 'cd' } },
@@ -140,7 +179,15 @@ it('takes flags in place of questions', async () => {
     readPodLogs: true,
     rbac: { podOwners: true },
   });
-  const flags = ['--mode', 'Approve', '--trust', 'team,no,cd', '--read-logs', '--pod-owners'];
+  const flags = [
+    '--mode',
+    'Approve',
+    '--trust',
+    'team,no,cd',
+    '--read-logs',
+    '--pod-owners',
+    '--trust-prometheus',
+  ];
   const flagged = await setup(UNTRUSTED, flags, world);
   asked.values.prometheus.trustedNamespaces.push('cd');
   expect([flagged.questions, flagged.values]).toEqual([[], asked.values]);
@@ -150,12 +197,45 @@ it('takes flags in place of questions', async () => {
 it("chooses the first trusted store that answers, and does not ask about a tenant's", async () => {
   const path = '/api/v1/namespaces/monitoring/services/thanos-query%3A9090/proxy/api/v1/query';
   const all = services(TENANT, ...CHARTS.prometheus, ...CHARTS['kube-thanos']);
-  const { values, questions } = await setup(all, ['--no-read-logs'], {
+  const { values, questions } = await setup(all, ['--no-read-logs', '--no-trust-prometheus'], {
     pages: { [path]: ANSWER },
     answer: true,
   });
   expect([values.prometheus.url, questions]).toEqual(['http://thanos-query.monitoring:9090', []]);
 });
+
+it.each([
+  ['prometheus', FLAGS.prometheus, ':80/prom'],
+  ['kube-prometheus-stack', FLAGS.operator, ':9090'],
+  ['victoria-metrics-cluster', FLAGS.victoriaMetrics, ':8481/vm/select/0/prometheus'],
+  ['prometheus', ['--web.external-url', 'https://ops.example/prom/'], ':80/prom'],
+  ['prometheus', ['--web.route-prefix=/../../../secrets'], ':80'],
+  ['prometheus', ['--web.route-prefix=$(PREFIX)'], ':80'],
+] as const)('takes the path prefix of %s from %j', async (chart, args, end) => {
+  const object = {
+    metadata: { namespace: 'monitoring', name: 'p' },
+    spec: { containers: [{ args }] },
+  };
+  const { values } = await setup([...services(...CHARTS[chart]), { in: 'pods', object }], []);
+  expect(values.prometheus.url.split('.monitoring')[1]).toBe(end);
+});
+
+it.each([
+  [[], undefined],
+  [['--trust', 'team'], { url: 'http://prometheus.team:9090' }],
+  [['--trust-prometheus'], undefined],
+  [['--prometheus', 'http://p:9090'], { url: 'http://p:9090' }],
+  [
+    ['--prometheus', 'http://p:9090', '--trust-prometheus'],
+    { url: 'http://p:9090', trusted: true },
+  ],
+])(
+  'declares only the chosen Prometheus trusted, and only if asked to: %j',
+  async (flags, expected) => {
+    const { prometheus } = (await setup(services(TENANT), flags)).values;
+    expect(prometheus && { ...prometheus, trustedNamespaces: undefined }).toEqual(expected);
+  },
+);
 
 it('searches the usual namespaces for a user who may not list all', async () => {
   const refusals = [{ path: /^\/api\/v1\/(services|pods)$/, code: 403, message: 'forbidden' }];
@@ -180,6 +260,14 @@ it.each([
   expect(complaint).toContain(flags[0]);
   expect(complaint).not.toContain('swordfish');
 });
+
+it.each(['', '-', join(folder, 'missing/values.yaml')])(
+  'refuses the file %# before it asks anything',
+  async (file) => {
+    const { code, questions } = await setup([], ['--file', file], { answer: true });
+    expect([code, questions]).toEqual([2, []]);
+  },
+);
 
 it('overwrites no file', async () => {
   const own = join(folder, 'own.yaml');
