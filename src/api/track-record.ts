@@ -12,6 +12,7 @@ export const TRACK_RECORD_NAME = 'homeostat';
 export const ROW_LIMITS = { recent: 200, named: 200, days: 1_200 } as const;
 
 export const MAX_SUBJECT = 320;
+export const MAX_REASONS = 64;
 
 const totalsSchema = <K extends string>(counters: Readonly<Record<K, string>>, subject: string) => {
   const fields = Object.entries<string>(counters).map(([name, text]) => [
@@ -25,6 +26,11 @@ const totalsSchema = <K extends string>(counters: Readonly<Record<K, string>>, s
       .max(MAX_SUBJECT)
       .describe(`Kind and name of the ${subject}. Empty if dropped for lack of space.`),
     action: z.string().max(63).optional().describe('The remedy, in `remedies`.'),
+    reasons: atomicList(z.string().max(63), { max: MAX_REASONS })
+      .optional()
+      .describe(
+        'In `remedies`, the named reasons to ask, also those that were waived. Missing if there were none, they were not recorded, or `subject` is empty.',
+      ),
     counts: z
       .object(Object.fromEntries(fields))
       .describe('The counters that are not zero.') as z.ZodType as z.ZodType<Counts<K>>,

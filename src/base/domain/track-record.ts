@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the track record counts. The descriptions are published with the kind TrackRecord. */
+import { WAIVABLE_REASONS } from './reasons/approval.ts';
 
 export const RECORD_DAYS = 90;
 
@@ -15,14 +16,20 @@ export const REMEDY_COUNTERS = {
   inconclusive: 'Carried out, with an unknown effect.',
   harmSeconds: 'Time spent waiting for a decision while the impact was Degraded or worse.',
   unknownHarmSeconds: 'Time spent waiting for a decision while the impact was unknown.',
-  forAuto: 'Approved and helped, with no `approvalReason`: only the mode made it ask.',
-  againstAuto: 'Rejected, or carried out without being seen to help, with no `approvalReason`.',
+  forAuto: 'Approved and helped, with no reason to ask, waived or not: only the mode made it ask.',
+  againstAuto: 'Rejected, or carried out without being seen to help, with no reason to ask.',
+  forWaiver: 'Approved and helped, with only reasons to ask that a step can waive.',
+  againstWaiver: 'Rejected, or carried out without being seen to help, with only such reasons.',
+  helpedAlone: 'Started without approval because its reasons were waived, and helped.',
   dryRuns: 'Incidents for which the remedy was only simulated.',
   sameFix: 'Dry runs after which someone did the same.',
   otherFix: 'Dry runs after which someone did something else.',
   noFix: 'Dry runs after which the problem went away by itself.',
   unknownFix: 'Dry runs whose Incident is open, or ended in an unknown way.',
 } as const;
+
+export const isWaivable = (reason: string): boolean =>
+  WAIVABLE_REASONS.some((each) => each === reason);
 
 export const INCIDENT_COUNTERS = {
   healed: 'Healed by Homeostat, with or without approval.',

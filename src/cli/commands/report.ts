@@ -5,7 +5,7 @@ import type { Subcommand } from '../subcommand.ts';
 
 export const report: Subcommand = {
   name: 'report',
-  summary: 'Show the track record of the last 90 days, and which steps could run alone',
+  summary: 'Show the track record of the last 90 days, and which modes and waivers it supports',
   examples: [
     ['Which fixes can we leave to Homeostat?', 'report -n shop'],
     ['All namespaces, for a review or a pull request', 'report -A -o markdown'],

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The report for a terminal and as Markdown, from the same sections. */
-import { harmText, type ModeAdvice } from '../../console/model/track-record.ts';
+import { harmText, type ModeAdvice, WAIVER_STATES } from '../../console/model/track-record.ts';
 import { type Page, visible } from '../page.ts';
 import type { Report } from './read.ts';
 
@@ -24,6 +24,10 @@ const tablesOf = (report: Report): readonly Table[] => {
     };
   };
   const remedies = report.remedies.map((each) => ({ ...each, harm: harmText(each) }));
+  const reasons = report.reasons.map((each) => ({
+    ...each,
+    waivable: each.isWaivable ? 'yes' : 'no',
+  }));
   const live = remedies.filter(({ proposed, dryRuns }) => proposed > dryRuns);
   return [
     table('Incidents', report.namespaces, {
@@ -51,6 +55,17 @@ const tablesOf = (report: Report): readonly Table[] => {
       Unknown: 'inconclusive',
       'Harm while waiting for approval': 'harm',
     }),
+    table('Reasons to ask', reasons, {
+      Reason: 'reason',
+      Waivable: 'waivable',
+      Actions: 'proposed',
+      Waived: 'automatic',
+      Approved: 'approved',
+      Rejected: 'rejected',
+      Helped: 'helped',
+      'Did not help': 'notHelped',
+      Unknown: 'inconclusive',
+    }),
     table(
       'After a dry run',
       remedies.filter(({ dryRuns }) => dryRuns > 0),
@@ -76,8 +91,15 @@ const titleOf = ({ namespace, since, days }: Report): string =>
 const adviceTitle = ({ policy, namespace }: ModeAdvice): string =>
   `Steps of ${policy}${namespace === null ? '' : ` in ${namespace}`}`;
 
-const stepText = ({ name, isReady, why }: ModeAdvice['steps'][number]): string =>
-  `${name} is ${isReady ? 'ready' : 'not ready'} for Auto: ${why}.`;
+const verdictsOf = ({ steps, waivers }: ModeAdvice): readonly string[] => [
+  ...steps.map(
+    ({ name, isReady, why }) => `${name} is ${isReady ? 'ready' : 'not ready'} for Auto: ${why}.`,
+  ),
+  ...waivers.map(
+    ({ reason, steps: names, state, why }) =>
+      `The waiver of ${reason} for ${names.join(' and ')} is ${WAIVER_STATES[state]}: ${why}.`,
+  ),
+];
 
 export const printReport = (page: Page, report: Report): void => {
   page.line({ strong: titleOf(report) });
@@ -95,11 +117,12 @@ export const printReport = (page: Page, report: Report): void => {
   for (const advice of report.advice) {
     page.line();
     page.line({ strong: adviceTitle(advice) });
-    for (const step of advice.steps) page.beside(2, ['-'], stepText(step));
-    if (advice.edit === null) continue;
-    page.beside(0, [], advice.edit.how);
+    for (const each of verdictsOf(advice)) page.beside(2, ['-'], each);
+    const edit = advice.waiverEdit ?? advice.edit;
+    if (edit === null) continue;
+    page.beside(0, [], edit.how);
     page.line();
-    for (const line of advice.edit.yaml.split('\n')) page.line({ good: line });
+    for (const line of edit.yaml.split('\n')) page.line({ good: line });
   }
 };
 
@@ -116,9 +139,14 @@ export const markdownOf = (report: Report): string =>
       `## ${title}`,
       [names, names.map(() => '---'), ...rows].map(tableRow).join('\n'),
     ]),
-    ...report.advice.flatMap((advice) => [
-      `## ${escaped(adviceTitle(advice))}`,
-      advice.steps.map((step) => `- ${escaped(stepText(step))}`).join('\n'),
-      ...(advice.edit ? [escaped(advice.edit.how), `\`\`\`yaml\n${advice.edit.yaml}\n\`\`\``] : []),
-    ]),
+    ...report.advice.flatMap((advice) => {
+      const edit = advice.waiverEdit ?? advice.edit;
+      return [
+        `## ${escaped(adviceTitle(advice))}`,
+        verdictsOf(advice)
+          .map((each) => `- ${escaped(each)}`)
+          .join('\n'),
+        ...(edit ? [escaped(edit.how), `\`\`\`yaml\n${edit.yaml}\n\`\`\``] : []),
+      ];
+    }),
   ].join('\n\n');

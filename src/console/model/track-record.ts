@@ -7,6 +7,13 @@ export interface RemedyTotals extends Readonly<Record<RemedyCounter, number>> {
   readonly action: string;
 }
 
+/** The actions that had one reason to ask, waived or not. An action with several counts for each. */
+export interface ReasonTotals extends Readonly<Record<RemedyCounter, number>> {
+  readonly namespace: string;
+  readonly reason: string;
+  readonly isWaivable: boolean;
+}
+
 export interface IncidentTotals {
   readonly total: number;
   readonly healed: number;
@@ -25,6 +32,28 @@ export interface RecurringWorkload {
   readonly occurrences: number;
 }
 
+export interface WaiverAdvice {
+  readonly reason: string;
+  /** The steps whose actions had it. */
+  readonly steps: readonly string[];
+  /** In the last two it is set already. */
+  readonly state: keyof typeof WAIVER_STATES;
+  readonly why: string;
+}
+
+export const WAIVER_STATES = {
+  Earned: 'earned',
+  NotEarned: 'not earned',
+  Waived: 'set',
+  DoesBadly: 'set, and does badly',
+} as const;
+
+/** A merge patch of the policy, or values of the chart. */
+export interface PolicyEdit {
+  readonly how: string;
+  readonly yaml: string;
+}
+
 /** Which steps of one policy could run without approval. */
 export interface ModeAdvice {
   /** `null`: it applies to several namespaces. */
@@ -36,8 +65,11 @@ export interface ModeAdvice {
     readonly isReady: boolean;
     readonly why: string;
   }[];
-  /** A merge patch of the policy, or values of the chart; `null`: the record supports no edit. */
-  readonly edit: { readonly how: string; readonly yaml: string } | null;
+  /** It changes only modes; `null`: the record supports no such edit. */
+  readonly edit: PolicyEdit | null;
+  readonly waivers: readonly WaiverAdvice[];
+  /** It adds the earned waivers, and includes `edit`; `null`: none is earned. */
+  readonly waiverEdit: PolicyEdit | null;
 }
 
 export interface TrackRecordReport {
@@ -48,6 +80,7 @@ export interface TrackRecordReport {
   readonly incidents: IncidentTotals;
   readonly namespaces: readonly (IncidentTotals & { readonly namespace: string })[];
   readonly remedies: readonly RemedyTotals[];
+  readonly reasons: readonly ReasonTotals[];
   /** The most frequent first. */
   readonly recurring: readonly RecurringWorkload[];
   readonly advice: readonly ModeAdvice[];

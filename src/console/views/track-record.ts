@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Adds up the stored totals and the present objects, for `report` and the Policies screen. */
-import { TRACK_RECORD_NAME, type TrackRecord } from '../../api/track-record.ts';
+import { type Row, TRACK_RECORD_NAME, type TrackRecord } from '../../api/track-record.ts';
 import { timeText, type UnixMs } from '../../base/domain/clock.ts';
 import { counted } from '../../base/domain/format.ts';
 import {
   type Counts,
   type IncidentCounter,
+  isWaivable,
   RECORD_DAYS,
   REMEDY_COUNTERS,
   type RemedyCounter,
@@ -20,7 +21,12 @@ import {
 import { returnsOf } from '../../control/incidents/track-record/results.ts';
 import { periodStartMs } from '../../control/incidents/track-record/totals.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
-import type { IncidentTotals, RemedyTotals, TrackRecordReport } from '../model/track-record.ts';
+import type {
+  IncidentTotals,
+  ReasonTotals,
+  RemedyTotals,
+  TrackRecordReport,
+} from '../model/track-record.ts';
 import { type AdviceFacts, modeAdvice } from './mode-advice.ts';
 import { isUnresolved } from './objects.ts';
 
@@ -109,6 +115,18 @@ const remedyOf = ({
 
 const ZEROS = Object.fromEntries(Object.keys(REMEDY_COUNTERS).map((name) => [name, 0]));
 
+const reasonTotals = (namespace: string, rows: readonly Row<RemedyCounter>[]): ReasonTotals[] =>
+  [...new Set(rows.flatMap(({ reasons = [] }) => reasons))].sort().map((reason) => {
+    const counts = sumOf<RemedyCounter>(rows.filter(({ reasons }) => reasons?.includes(reason)));
+    return {
+      namespace,
+      reason,
+      isWaivable: isWaivable(reason),
+      ...ZEROS,
+      ...counts,
+    } as ReasonTotals;
+  });
+
 export const trackRecordReport = (facts: ReportFacts): TrackRecordReport => {
   const all = rowsByNamespace(facts);
   const totals = incidentTotals(all.flatMap(({ incidents }) => incidents));
@@ -144,6 +162,7 @@ export const trackRecordReport = (facts: ReportFacts): TrackRecordReport => {
         )
         .sort((a, b) => a.action.localeCompare(b.action)),
     ),
+    reasons: all.flatMap(({ namespace, remedies }) => reasonTotals(namespace, remedies)),
     recurring: workloads
       .filter(({ workload, occurrences }) => workload !== '' && occurrences >= RECURRING.least)
       .sort((a, b) => b.occurrences - a.occurrences)

@@ -35,10 +35,14 @@ it('reports deleted actions, with an edit that the API server accepts', async ()
   await apply(cluster, [
     { ...ASKING, apiVersion, metadata: { name: spec.policyRef.name, namespace: SHOP } },
   ]);
-  for (const name of 'abcde') {
-    await apply(cluster, [
-      { ...healingAction, metadata: { name, namespace: SHOP }, spec: { ...spec, mode: 'Approve' } },
-    ]);
+  const revert = {
+    action: { revert: {} },
+    approvalReason: 'it undoes a deploy',
+    approvalCase: { reasons: ['UndoesDeploy'], clauses: [] },
+  };
+  for (const name of 'abcdefghij') {
+    const own = { ...spec, mode: 'Approve', ...(name > 'e' && revert) };
+    await apply(cluster, [{ ...healingAction, metadata: { name, namespace: SHOP }, spec: own }]);
     const time = new Date().toISOString();
     const status = { phase: 'Succeeded', admittedAt: time, finishedAt: time };
     await cluster.request('PATCH', `${OURS}/healingactions/${name}/status`, { status });
@@ -63,10 +67,12 @@ it('reports deleted actions, with an edit that the API server accepts', async ()
   await cluster.request('DELETE', `${OURS}/healingactions`);
 
   const { remedies, advice } = JSON.parse((await report('json')).stdout);
-  expect(remedies).toMatchObject([{ action: 'restart', approved: 5, helped: 5 }]);
+  expect(remedies).toMatchObject(
+    ['restart', 'revert'].map((action) => ({ action, approved: 5, helped: 5 })),
+  );
   expect(await report('markdown')).toMatchObject({
     code: 0,
-    stdout: expect.stringContaining(advice[0].edit.yaml),
+    stdout: expect.stringContaining(advice[0].waiverEdit.yaml),
   });
   await cluster.kubectl([
     'patch',
@@ -76,14 +82,19 @@ it('reports deleted actions, with an edit that the API server accepts', async ()
     SHOP,
     '--type=merge',
     '-p',
-    advice[0].edit.yaml,
+    advice[0].waiverEdit.yaml,
   ]);
   expect(
     (await cluster.request('GET', `${OURS}/healingpolicies/${spec.policyRef.name}`)).body,
   ).toMatchObject({
     spec: {
       mode: 'Auto',
-      actions: ['Approve', 'Auto', 'Approve', 'DryRun'].map((mode) => ({ mode })),
+      actions: [
+        { mode: 'Approve' },
+        { mode: 'Auto' },
+        { mode: 'Auto', waive: ['UndoesDeploy'] },
+        { mode: 'DryRun' },
+      ],
     },
   });
 });

@@ -71,6 +71,14 @@ spec:
                             type: string
                             maxLength: 63
                             description: The remedy, in `remedies`.
+                          reasons:
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 63
+                            maxItems: 64
+                            x-kubernetes-list-type: atomic
+                            description: In `remedies`, the named reasons to ask, also those that were waived. Missing if there were none, they were not recorded, or `subject` is empty.
                           counts:
                             type: object
                             properties:
@@ -133,12 +141,27 @@ spec:
                                 type: integer
                                 format: int64
                                 minimum: 0
-                                description: "Approved and helped, with no `approvalReason`: only the mode made it ask."
+                                description: "Approved and helped, with no reason to ask, waived or not: only the mode made it ask."
                               againstAuto:
                                 type: integer
                                 format: int64
                                 minimum: 0
-                                description: Rejected, or carried out without being seen to help, with no `approvalReason`.
+                                description: Rejected, or carried out without being seen to help, with no reason to ask.
+                              forWaiver:
+                                type: integer
+                                format: int64
+                                minimum: 0
+                                description: Approved and helped, with only reasons to ask that a step can waive.
+                              againstWaiver:
+                                type: integer
+                                format: int64
+                                minimum: 0
+                                description: Rejected, or carried out without being seen to help, with only such reasons.
+                              helpedAlone:
+                                type: integer
+                                format: int64
+                                minimum: 0
+                                description: Started without approval because its reasons were waived, and helped.
                               dryRuns:
                                 type: integer
                                 format: int64
@@ -196,6 +219,14 @@ spec:
                             type: string
                             maxLength: 63
                             description: The remedy, in `remedies`.
+                          reasons:
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 63
+                            maxItems: 64
+                            x-kubernetes-list-type: atomic
+                            description: In `remedies`, the named reasons to ask, also those that were waived. Missing if there were none, they were not recorded, or `subject` is empty.
                           counts:
                             type: object
                             properties:
@@ -258,12 +289,27 @@ spec:
                                 type: integer
                                 format: int64
                                 minimum: 0
-                                description: "Approved and helped, with no `approvalReason`: only the mode made it ask."
+                                description: "Approved and helped, with no reason to ask, waived or not: only the mode made it ask."
                               againstAuto:
                                 type: integer
                                 format: int64
                                 minimum: 0
-                                description: Rejected, or carried out without being seen to help, with no `approvalReason`.
+                                description: Rejected, or carried out without being seen to help, with no reason to ask.
+                              forWaiver:
+                                type: integer
+                                format: int64
+                                minimum: 0
+                                description: Approved and helped, with only reasons to ask that a step can waive.
+                              againstWaiver:
+                                type: integer
+                                format: int64
+                                minimum: 0
+                                description: Rejected, or carried out without being seen to help, with only such reasons.
+                              helpedAlone:
+                                type: integer
+                                format: int64
+                                minimum: 0
+                                description: Started without approval because its reasons were waived, and helped.
                               dryRuns:
                                 type: integer
                                 format: int64
@@ -329,6 +375,14 @@ spec:
                             type: string
                             maxLength: 63
                             description: The remedy, in `remedies`.
+                          reasons:
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 63
+                            maxItems: 64
+                            x-kubernetes-list-type: atomic
+                            description: In `remedies`, the named reasons to ask, also those that were waived. Missing if there were none, they were not recorded, or `subject` is empty.
                           counts:
                             type: object
                             properties:
@@ -389,6 +443,14 @@ spec:
                             type: string
                             maxLength: 63
                             description: The remedy, in `remedies`.
+                          reasons:
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 63
+                            maxItems: 64
+                            x-kubernetes-list-type: atomic
+                            description: In `remedies`, the named reasons to ask, also those that were waived. Missing if there were none, they were not recorded, or `subject` is empty.
                           counts:
                             type: object
                             properties:

@@ -10,7 +10,7 @@ import { oncePer } from '../../../base/domain/once-per.ts';
 import type { IncidentCounter, RemedyCounter } from '../../../base/domain/track-record.ts';
 import { actionIdOf, isOpen, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
 import { isFailure } from '../text/facts.ts';
-import { afterDryRun, countsOf, endingOf, harmBetween, returnsOf } from './results.ts';
+import { afterDryRun, countsOf, endingOf, harmBetween, reasonsOf, returnsOf } from './results.ts';
 import { withEntries } from './totals.ts';
 
 type AnyIncident = Incident | Violation;
@@ -110,7 +110,8 @@ const liveEntries = (
         ...countsOf(action),
         ...harmBetween(fromMs, countedMs, incident?.status),
       };
-      return { ...headOf(action), counts };
+      const reasons = reasonsOf(action);
+      return { ...headOf(action), ...(reasons.length > 0 && { reasons }), counts };
     });
 };
 

@@ -3,10 +3,11 @@
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { IncidentStatus } from '../../../api/incident.ts';
 import type { ManualFix } from '../../../api/incident-course.ts';
+import { MAX_REASONS } from '../../../api/track-record.ts';
 import { traitsOf } from '../../../base/domain/action-traits.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import { isAtLeast } from '../../../base/domain/impact-level.ts';
-import type { Counts, RemedyCounter } from '../../../base/domain/track-record.ts';
+import { type Counts, isWaivable, type RemedyCounter } from '../../../base/domain/track-record.ts';
 import { actionIdOf, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
 import { endOfHarm } from '../harm-end.ts';
 import { certainOutcome, outcomeOf } from '../outcome.ts';
@@ -87,17 +88,31 @@ const effectOf = (action: HealingAction): RemedyCounter | undefined => {
     : effect;
 };
 
+/** Its named reasons to ask, whether or not they were waived. */
+export const reasonsOf = ({ spec }: HealingAction): string[] =>
+  [...new Set([...(spec.approvalCase?.reasons ?? []), ...(spec.approvalCase?.waived ?? [])])]
+    .sort()
+    .slice(0, MAX_REASONS);
+
 /** Counts a finished action that was no dry run. */
 export const countsOf = (action: HealingAction): Counts<RemedyCounter> => {
   const [decision, effect] = [decisionOf(action), effectOf(action)];
-  const mayRunAlone = action.spec.approvalReason === undefined;
+  const reasons = reasonsOf(action);
+  const mayRunAlone = action.spec.approvalReason === undefined && reasons.length === 0;
+  const mayBeWaived = reasons.length > 0 && reasons.every(isWaivable);
+  const isProof = decision === 'approved' && effect === 'helped';
   const isSetback = decision === 'rejected' || (effect !== undefined && effect !== 'helped');
   return {
     proposed: 1,
     [decision]: 1,
     ...(effect && { [effect]: 1 }),
-    ...(mayRunAlone && decision === 'approved' && effect === 'helped' && { forAuto: 1 }),
-    ...(mayRunAlone && isSetback && { againstAuto: 1 }),
+    ...(isProof && mayRunAlone && { forAuto: 1 }),
+    ...(isSetback && mayRunAlone && { againstAuto: 1 }),
+    ...(mayBeWaived && {
+      ...(isProof && { forWaiver: 1 }),
+      ...(isSetback && { againstWaiver: 1 }),
+      ...(decision === 'automatic' && effect === 'helped' && { helpedAlone: 1 }),
+    }),
   };
 };
 

@@ -17,22 +17,28 @@ export const periodStartMs = (nowMs: UnixMs): UnixMs => dayOf(nowMs) - (RECORD_D
 const msOf = ({ time }: { readonly time: string }): UnixMs => Date.parse(time);
 
 const byDay = <K extends string>(rows: readonly Row<K>[]): Row<K>[] =>
-  [...Map.groupBy(rows, (row) => `${dayOf(msOf(row))} ${row.subject} ${row.action}`).values()].map(
-    (same) => {
-      const { subject, action, ...first } = same[0] as Row<K>;
-      return {
-        time: timeText(dayOf(msOf(first))),
-        subject,
-        ...(action && { action }),
-        counts: sumOf<K>(same),
-      };
-    },
-  );
+  [
+    ...Map.groupBy(
+      rows,
+      (row) => `${dayOf(msOf(row))} ${row.subject} ${row.action} ${row.reasons}`,
+    ).values(),
+  ].map((same) => {
+    const { subject, action, reasons, ...first } = same[0] as Row<K>;
+    return {
+      time: timeText(dayOf(msOf(first))),
+      subject,
+      ...(action && { action }),
+      ...(reasons && { reasons }),
+      counts: sumOf<K>(same),
+    };
+  });
 
-/** The oldest rows lose their subject, and stay in the totals. */
+/** The oldest rows lose their subject and their reasons, and stay in the totals. */
 const withinLimit = <K extends string>(days: readonly Row<K>[]): Row<K>[] => {
   const named = new Set(days.filter(({ subject }) => subject !== '').slice(-ROW_LIMITS.named));
-  return byDay<K>(days.map((row) => (named.has(row) ? row : { ...row, subject: '' })));
+  return byDay<K>(
+    days.map((row) => (named.has(row) ? row : { ...row, subject: '', reasons: undefined })),
+  );
 };
 
 /**

@@ -253,3 +253,49 @@ it.each([
     againstAuto: 1,
   });
 });
+
+const asking = (reasons: string[], waived?: string[]) => ({
+  ...(waived ? { mode: 'Auto' } : { approvalReason: 'why' }),
+  approvalCase: { reasons, clauses: [], waived },
+});
+const HELPED = { phase: 'Succeeded', admittedAt: at(1) };
+
+it.each([
+  [asking(['UndoesDeploy']), HELPED, ['UndoesDeploy'], { forWaiver: 1 }],
+  [asking(['UndoesDeploy']), { phase: 'Rejected' }, ['UndoesDeploy'], { againstWaiver: 1 }],
+  [asking(['UndoesDeploy']), { phase: 'Expired' }, ['UndoesDeploy'], {}],
+  [asking(['UndoesDeploy', 'Migration']), HELPED, ['Migration', 'UndoesDeploy'], {}],
+  [asking([], ['UndoesDeploy']), HELPED, ['UndoesDeploy'], { helpedAlone: 1 }],
+  [
+    asking([], ['UndoesDeploy']),
+    { ...HELPED, phase: 'Undone' },
+    ['UndoesDeploy'],
+    { againstWaiver: 1 },
+  ],
+  [{ approvalReason: 'of an earlier release' }, HELPED, undefined, {}],
+  [asking([]), HELPED, undefined, {}],
+])('counts %j that ends as %j by its reasons', (spec, status, reasons, expected) => {
+  const [entry] = totalsAfter({ actions: [action('a', status, spec)] }).remedies.recent;
+  expect(entry?.reasons).toEqual(reasons);
+  const credit = Object.entries(entry!.counts).filter(([name]) => /Auto$|Waiver|Alone/.test(name));
+  expect(Object.fromEntries(credit)).toEqual(expected);
+});
+
+it('keeps the reasons apart in the daily totals, and drops them only with the subject', () => {
+  const daysAfter = (policyOf: (index: number) => string) => {
+    const actions = Array.from({ length: 3 * ROW_LIMITS.recent }, (_, index) => {
+      const spec = asking([index % 2 ? 'UndoesDeploy' : 'Migration']);
+      const policyRef = { name: policyOf(index) };
+      return action(`a-${index}`, { phase: 'Rejected' }, { ...spec, policyRef }, index);
+    });
+    return trackRecordStatusSchema.parse(totalsAfter({ actions })).remedies!.days;
+  };
+  expect(daysAfter(() => 'p')).toMatchObject([
+    { reasons: ['Migration'], counts: { rejected: 200 } },
+    { reasons: ['UndoesDeploy'], counts: { rejected: 200, againstWaiver: 200 } },
+  ]);
+  const unnamed = daysAfter((index) => `p-${index}`).filter(({ subject }) => subject === '');
+  expect(unnamed.map(({ reasons, counts }) => [reasons, counts['againstWaiver']])).toEqual([
+    [undefined, 100],
+  ]);
+});

@@ -4,9 +4,11 @@ import type { Health } from '../../../model/parts.ts';
 import {
   harmText,
   type ModeAdvice,
+  type ReasonTotals,
   type RecurringWorkload,
   type RemedyTotals,
   type TrackRecordReport,
+  WAIVER_STATES,
 } from '../../../model/track-record.ts';
 import { capitalized } from '../../format.ts';
 import { Breakdown } from '../../ui/bars.tsx';
@@ -17,7 +19,7 @@ import { Prose } from '../../ui/prose.tsx';
 import { Status } from '../../ui/status.tsx';
 import { type Column, Omitted, Table } from '../../ui/table.tsx';
 
-const MAX = { remedies: 12, advice: 5 } as const;
+const MAX = { remedies: 12, reasons: 12, advice: 5 } as const;
 const HINT = 'Select a namespace to see fewer.';
 
 /** Counters with their labels. */
@@ -87,33 +89,82 @@ const Remedy = ({ totals }: { totals: RemedyTotals }) => (
   </div>
 );
 
-const Advice = ({ namespace, policy, steps, edit }: ModeAdvice) => (
-  <div class="stack tight">
-    <h3>{namespace === null ? policy : `${policy} in ${namespace}`}</h3>
-    {steps.map(({ name, isReady, why }) => (
-      <div key={name}>
-        <Status
-          health={isReady ? 'ok' : 'neutral'}
-          text={`${name}: ${isReady ? 'ready' : 'not ready'}`}
-          isPlain
-        />
-        <p class="muted">
-          <Prose text={`${capitalized(why)}.`} />
-        </p>
-      </div>
-    ))}
-    {edit && (
-      <Disclosure summary="Show the edit">
-        {() => (
-          <div class="stack tight">
-            <p>{edit.how}</p>
-            <Command text={edit.yaml} isYaml />
-          </div>
-        )}
-      </Disclosure>
-    )}
+const WAIVER_HEALTH = {
+  Earned: 'ok',
+  NotEarned: 'neutral',
+  Waived: 'ok',
+  DoesBadly: 'warning',
+} as const;
+
+const Verdict = ({ health, text, why }: { health: Health; text: string; why: string }) => (
+  <div>
+    <Status health={health} text={text} isPlain />
+    <p class="muted">
+      <Prose text={`${capitalized(why)}.`} />
+    </p>
   </div>
 );
+
+const Advice = ({ namespace, policy, steps, waivers, ...edits }: ModeAdvice) => {
+  const edit = edits.waiverEdit ?? edits.edit;
+  return (
+    <div class="stack tight">
+      <h3>{namespace === null ? policy : `${policy} in ${namespace}`}</h3>
+      {steps.map(({ name, isReady, why }) => (
+        <Verdict
+          key={name}
+          health={isReady ? 'ok' : 'neutral'}
+          text={`${name}: ${isReady ? 'ready' : 'not ready'}`}
+          why={why}
+        />
+      ))}
+      {waivers.map(({ reason, steps: names, state, why }) => (
+        <Verdict
+          key={`${reason} ${names}`}
+          health={WAIVER_HEALTH[state]}
+          text={`Waiver of ${reason}: ${WAIVER_STATES[state]}`}
+          why={`For ${names.join(' and ')}, ${why}`}
+        />
+      ))}
+      {edit && (
+        <Disclosure summary="Show the edit">
+          {() => (
+            <div class="stack tight">
+              <p>{edit.how}</p>
+              <Command text={edit.yaml} isYaml />
+            </div>
+          )}
+        </Disclosure>
+      )}
+    </div>
+  );
+};
+
+/** Those that have an edit or a waiver that does badly come first. */
+const rankOf = ({ edit, waiverEdit, waivers }: ModeAdvice): number =>
+  Number(!edit && !waiverEdit && waivers.every(({ state }) => state !== 'DoesBadly'));
+
+const REASONS: readonly Column<ReasonTotals>[] = [
+  {
+    title: 'Reason',
+    onPhone: 'bare',
+    cell: ({ namespace, reason }) => `${reason} in ${namespace}`,
+  },
+  { title: 'Waivable', cell: ({ isWaivable }) => (isWaivable ? 'yes' : 'no') },
+  ...(
+    [
+      ['Actions', 'proposed'],
+      ['Waived', 'automatic'],
+      ['Approved', 'approved'],
+      ['Rejected', 'rejected'],
+      ['Helped', 'helped'],
+      ['Did not help', 'notHelped'],
+      ['Unknown', 'inconclusive'],
+    ] as const
+  ).map(
+    ([title, key]): Column<ReasonTotals> => ({ title, kind: 'number', cell: (row) => row[key] }),
+  ),
+];
 
 const RECURRING: readonly Column<RecurringWorkload>[] = [
   {
@@ -132,6 +183,7 @@ export const TrackRecord = ({
   summary,
   incidents,
   remedies,
+  reasons,
   recurring,
   advice,
   faults,
@@ -157,10 +209,21 @@ export const TrackRecord = ({
           ))}
         <Omitted count={remedies.length - MAX.remedies} hint={HINT} />
       </Card>
+      {reasons.length > 0 && (
+        <Card title="Reasons to ask">
+          <Table
+            label="Reasons to ask"
+            columns={REASONS}
+            rows={reasons.toSorted((a, b) => b.proposed - a.proposed).slice(0, MAX.reasons)}
+            omitted={reasons.length - MAX.reasons}
+            hint={HINT}
+          />
+        </Card>
+      )}
       <div class="columns">
         <Card title="Steps that could run alone">
           {advice
-            .toSorted((a, b) => Number(a.edit === null) - Number(b.edit === null))
+            .toSorted((a, b) => rankOf(a) - rankOf(b))
             .slice(0, MAX.advice)
             .map((each) => (
               <Advice key={`${each.namespace}/${each.policy}`} {...each} />
