@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Runs the suite `drawn` or `backends`, or adds up its recorded runs.
 import { readFileSync, writeFileSync } from 'node:fs';
-import { WAIVABLE_REASONS } from '../../../../src/base/domain/reasons/approval.ts';
+import { RECOMMENDED_WAIVERS } from '../../../../src/base/domain/reasons/approval.ts';
 import { drawBackendCase } from '../backends/draw.ts';
 import { backendImages } from '../backends/images.ts';
 import { flags, log, refuse, runSettings } from '../command-line.ts';
@@ -73,7 +73,7 @@ const measure = async (): Promise<Recording> => {
     seed,
     telemetry: suite === 'drawn' ? telemetryOf(seed) : 'prometheus',
     commit: isCheck ? undefined : commit,
-    waivers: flags.waivers ? WAIVABLE_REASONS : undefined,
+    waivers: flags.waivers ? RECOMMENDED_WAIVERS : undefined,
     planned: cases.length + cases.filter(({ second }) => second).length,
     isPartial:
       flags.quick ||

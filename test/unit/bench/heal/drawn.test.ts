@@ -120,7 +120,7 @@ describe('the score', () => {
     action: {
       metadata: { name },
       spec: { action: { revert: {} }, workload: { name } },
-      status: { phase: 'Succeeded', actedAt: time(at), finishedAt: time(at + 29) },
+      status: { phase: 'Succeeded', actedAt: time(at) },
     },
   });
   const approved = (...args: Parameters<typeof acted>) => ({
