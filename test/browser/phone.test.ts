@@ -56,13 +56,17 @@ const expectWithinTwoScreens = async (...more: readonly string[]): Promise<void>
   expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(390);
 };
 
-it('has the harm, the cause and the buttons on the first screen, and the effect and the plot on the second', async () => {
+it('has the harm and the cause on the first screen, and the effect and the warnings before the buttons', async () => {
   const { route, views } = await linked(leak());
   for (const each of [views, withLongTexts(views)]) {
     await open({ route, views: each });
     await expectWithinTwoScreens('figure.main canvas');
-    expect(await screensOf(['.harm', '.cause', '.decision button'])).toEqual([1, 1, 1]);
+    expect(await screensOf(['.harm', '.cause', '.deadline'])).toEqual([1, 1, 1]);
   }
+  const tops: number[] = [];
+  for (const each of ['.effect', '.warnings', '.decision'])
+    tops.push((await page.locator(`.request ${each}`).boundingBox())?.y ?? Number.NaN);
+  expect(tops).toEqual(tops.toSorted((a, b) => a - b));
   expect(await accessibilityViolations(page)).toEqual([]);
   // What the card cuts off can be opened, and the dialog has every warning in full.
   await button('More of the warnings').tap();

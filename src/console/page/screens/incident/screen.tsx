@@ -219,7 +219,7 @@ const Context = (incident: WithLog) => {
   );
 };
 
-/** While a decision is needed, only what it takes comes before the buttons: a phone has them on its first screen. */
+/** While a decision is needed, only what it takes comes before the buttons, so that a phone has them near the top. */
 const Lead = (incident: WithLog) => {
   const { approvals, outcomes, message } = incident;
   const undecided = undecidedOf(approvals, outcomes);
