@@ -62,6 +62,8 @@ export interface ConsoleSettings {
   readonly scope: string | null;
   /** True for a replay, a model or `watch`, where there is no installation for `doctor` to check. */
   readonly isRecording?: boolean;
+  /** True for `watch`, which cannot act in any mode. */
+  readonly isWatchOnly?: boolean;
   /** True in the console with a login, whose users may have neither a terminal nor a kubeconfig. */
   readonly isShared?: boolean;
   /** Start of the names of the chart's ClusterRoles for people, if it has created them. */
@@ -102,6 +104,8 @@ export interface Reader {
   manualFix?(action: ObjectId): ManualFix | undefined;
   /** A recording has no Events and no logs. */
   pods?(workload: WorkloadId): Promise<PodsView>;
+  /** The pods alone. */
+  podRows?(workload: WorkloadId): Promise<PodsView['pods']>;
   podTotals?(namespace: string): Promise<Part<TotalsByOwner>>;
   may(access: Access): Promise<Permission>;
   /** Only in the shared console, where each request has the scope that it asks for. */

@@ -30,7 +30,8 @@ export class ScreenData {
     this.reader = reader;
     this.settings = settings;
     this.namespace = namespace ?? settings.scope;
-    this.reading = { nowMs: reader.nowMs, medium: 'screen', utcOffset };
+    const { isWatchOnly } = settings;
+    this.reading = { nowMs: reader.nowMs, medium: 'screen', utcOffset, isWatchOnly };
   }
 
   /** Adds gaps that leave the view incomplete. */

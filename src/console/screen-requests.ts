@@ -138,7 +138,8 @@ export const fixOf = async (
   const isApplied = actedAt !== undefined && phase !== 'Undone';
   const isProposed = phase === 'Simulated' && status?.state !== 'Resolved';
   if (action === undefined || settings.hidesValues || !(isApplied || isProposed)) return undefined;
-  const difference = action.spec.revert && (await reader.difference?.(action.metadata));
+  const hasValues = action.spec.revert !== undefined || settings.isWatchOnly;
+  const difference = hasValues ? await reader.difference?.(action.metadata) : undefined;
   const fields = changedFields(action, { values: difference?.value, status });
   const steps = (reader.manualFix?.(action.metadata) ?? []).flatMap(({ purpose, command }) =>
     runnable(command, settings).map((line) => ({ purpose, command: line })),

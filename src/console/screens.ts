@@ -174,7 +174,7 @@ const overview: Screen<'overview'> = async (data, { search = '', sort, health })
     reading: data.reading,
     search,
     sort,
-    collectorCommand: data.settings.toRun
+    collectorCommand: data.settings.isWatchOnly
       ? `${program} setup`
       : `${program} manifests collector --operator ${operatorNamespace} | kubectl apply -f -`,
   });
@@ -271,7 +271,7 @@ const map: Screen<'map'> = async (data, { focus = null }) => {
   const empty = absent(
     'the service map',
     'NoTelemetry',
-    'No spans have arrived in the last minute. The map is built from the traces that workloads send to the operator.',
+    `${data.settings.isWatchOnly ? '`watch` receives no spans' : 'No spans have arrived in the last minute'}. The map is built from the traces that workloads send to the operator.`,
     doctorCommand(data.settings),
   );
   return { ...(await data.base()), map: built.value?.totalNodes === 0 ? empty : built };
@@ -295,13 +295,14 @@ const periodsOf = async ({ reader }: ScreenData, workload: WorkloadId) => {
 
 const workload: Screen<'workload'> = async (data, id) => {
   const { reader, settings } = data;
-  const [why, incidents, actions, holds, coverage, plotted] = await Promise.all([
+  const [why, incidents, actions, holds, coverage, plotted, pods] = await Promise.all([
     reader.why(id),
     data.incidents(),
     data.actions(),
     data.holds(),
     data.coverage(),
     periodsOf(data, id),
+    reader.podRows?.(id),
   ]);
   data.note(...missingIn(incidents, actions), ...(why.value?.missing ?? []));
   const isThis = ({ kind, name }: Omit<WorkloadId, 'namespace'>): boolean =>
@@ -324,6 +325,7 @@ const workload: Screen<'workload'> = async (data, id) => {
   return {
     ...(await data.base()),
     workload: id,
+    ...(pods && { pods }),
     row: covered
       ? { value: workloadRow(covered, infer) }
       : { missing: coverage.missing ?? coverage.value?.gap ?? noPods.missing },

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Writes the pictures in docs/images. With a folder as its argument, it writes there instead every screen of the demo
-// and of the fixtures, at both widths and in both themes; a second argument is a pattern that selects them by name.
+// Writes the pictures in docs/images. With a folder as its argument, it writes there instead every screen of the demo,
+// of `watch` and of the fixtures, at both widths and in both themes; a second argument is a pattern that selects them by name.
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
+import { systemClock } from '../../src/base/instrumentation/system-clock.ts';
 import { StoredRequest } from '../fixtures/console/stored-request.ts';
 import { openTab, startBrowser } from '../rig/browser.ts';
+import { waitFor } from '../rig/control-plane/wait-for.ts';
+import { watchInProcess } from '../rig/watch/in-process.ts';
+import { ShopCluster } from '../rig/watch/shop.ts';
 import { startDemoConsole } from './demo-console.ts';
 import { show } from './drive.ts';
 import { CROWDED_MAP } from './fixtures/maps.ts';
@@ -23,7 +27,7 @@ import { EMPTY, FULL, SCREENS, UNREADABLE, WITH_FINDINGS } from './fixtures/view
 
 const [folder, pattern = ''] = process.argv.slice(2);
 const DOCS = join(import.meta.dirname, '../../docs/images');
-const DEVICES = { 1440: {}, 390: PHONE } as const;
+const DEVICES = { 1280: { viewport: { width: 1280, height: 820 } }, 390: PHONE } as const;
 
 /** What to show, and what to press then. */
 interface Scene {
@@ -67,28 +71,54 @@ const saveAll = async (
   }
 };
 
+const routesOf = async (page: Page) => {
+  await show(page, '#/');
+  return {
+    overview: '#/',
+    incident: await firstLink(page, 'incidents'),
+    workload: await firstLink(page, 'workloads'),
+    approvals: '#/approvals',
+    map: '#/map',
+    policies: '#/policies',
+  };
+};
+
+const scenesOf = (prefix: string, routes: Readonly<Record<string, string>>) =>
+  Object.fromEntries(
+    Object.entries(routes).map(([name, route]) => [`${prefix}-${name}`, { route }]),
+  );
+
 /** @param recording none for the modelled cluster */
 const ofDemo = async (...recording: readonly string[]): Promise<void> => {
   const demo = await startDemoConsole(recording);
   try {
-    const { page } = await openTab(browser, demo.url, { viewport: { width: 1280, height: 820 } });
-    await show(page, '#/');
-    const routes = {
-      overview: '#/',
-      incident: await firstLink(page, 'incidents'),
-      workload: await firstLink(page, 'workloads'),
-      map: '#/map',
-      policies: '#/policies',
-    };
-    const scenes = Object.entries(routes).map(([screen, route]) => [
-      ['demo', ...recording, screen].join('-'),
-      { route },
-    ]);
-    if (folder !== undefined) return await saveAll(demo.url, Object.fromEntries(scenes));
+    const { page } = await openTab(browser, demo.url, DEVICES[1280]);
+    const routes = await routesOf(page);
     await show(page, routes.incident);
-    await save(page, join(DOCS, 'console-incident.png'), false);
+    if (folder === undefined) return await save(page, join(DOCS, 'console-incident.png'), false);
+    await saveAll(demo.url, scenesOf(['demo', ...recording].join('-'), routes));
+    if (recording.length > 0) return;
+    await page.getByRole('button', { name: /^Approve/ }).click();
+    await page.getByRole('button', { name: 'Confirm approval' }).click();
+    await page.getByRole('link', { name: 'See the track record' }).waitFor();
+    await saveAll(demo.url, scenesOf('demo-healed', routes));
   } finally {
     await demo.stop();
+  }
+};
+
+const ofWatch = async (): Promise<void> => {
+  let agoMs = 3_600_000;
+  const shop = new ShopCluster({ ...systemClock, wallMs: () => Date.now() - agoMs });
+  agoMs = 120_000;
+  shop.stallRollout();
+  const watch = await watchInProcess(shop);
+  try {
+    const { page } = await openTab(browser, watch.url, DEVICES[1280]);
+    await waitFor('watch shows a fix', () => watch.printed.some((each) => each['fix']));
+    await saveAll(watch.url, scenesOf('watch', await routesOf(page)));
+  } finally {
+    await watch.stop();
   }
 };
 
@@ -157,9 +187,11 @@ const ofFixtures = async (): Promise<void> => {
 
 const browser = await startBrowser();
 try {
-  if (pattern === '' || pattern.includes('demo')) {
-    await ofDemo();
-    if (folder !== undefined) for (const name of ['leak', 'rollout', 'cascade']) await ofDemo(name);
+  const isWanted = (name: string) => pattern === '' || pattern.includes(name);
+  if (isWanted('demo')) await ofDemo();
+  if (folder !== undefined) {
+    for (const name of ['leak', 'rollout', 'cascade'].filter(isWanted)) await ofDemo(name);
+    if (isWanted('watch')) await ofWatch();
   }
   await ofFixtures();
 } finally {

@@ -19,6 +19,9 @@ import { reasonToSkipRealNode } from '../rig/real-node/requirements.ts';
 import { startRealNode } from '../rig/real-node/start-real-node.ts';
 import { installPackage, startWatch } from '../rig/watch/packed.ts';
 
+const SOURCES = ['file', 'git'] as const;
+const OWNER = 'system:serviceaccount:default:owner';
+
 const skip = await reasonToSkipRealNode();
 if (skip !== undefined) console.warn(skip);
 
@@ -36,6 +39,7 @@ describe.skipIf(skip !== undefined)('watch on a real node', () => {
   let cluster: RealNodeCluster;
   let folder: string;
   let calmAtMs: number;
+  let owner: string;
 
   const kubectl = async (line: string, ...more: string[]): Promise<string> => {
     const { code, stdout, stderr } = await cluster.kubectl([...line.split(' '), ...more]);
@@ -58,13 +62,17 @@ describe.skipIf(skip !== undefined)('watch on a real node', () => {
     });
 
   const lookAt = async ({ incident }: IncidentView): Promise<void> => {
-    const { namespace, name } = incident.value ?? {};
+    const { namespace, name, workload } = incident.value ?? {};
     const [browser, to] = [await startBrowser(), process.env['HOMEOSTAT_SCREENSHOTS'] ?? folder];
     try {
       for (const width of [1280, 390]) {
         const viewport = { width, height: 800 };
         const { page, problems } = await openTab(browser, watches['file']?.url ?? '', { viewport });
-        const routes = { overview: '#/', incident: `#/incidents/${namespace}/${name}` };
+        const routes = {
+          overview: '#/',
+          workload: `#/workloads/${namespace}/${workload?.kind}/${workload?.name}`,
+          incident: `#/incidents/${namespace}/${name}`,
+        };
         for (const [screen, route] of Object.entries(routes)) {
           await show(page, route);
           await page.screenshot({
@@ -81,7 +89,7 @@ describe.skipIf(skip !== undefined)('watch on a real node', () => {
 
   beforeAll(async () => {
     folder = await mkdtemp(join(tmpdir(), 'homeostat-watch-'));
-    const packed = installPackage(folder, 'file');
+    const commands = await Promise.all(SOURCES.map((from) => installPackage(folder, from)));
     const node = await nodeAppImage({ name: 'node:24-slim', files: [], entrypoint: [] });
     const images = [node, ...(await programImages('postgres', 'gitea'))];
     cluster = await startRealNode({ name: 'watch', images, weight: 20, onProgress: console.log });
@@ -100,10 +108,11 @@ describe.skipIf(skip !== undefined)('watch on a real node', () => {
     await kubectl(
       'create clusterrolebinding owner --clusterrole=cluster-admin --serviceaccount=default:owner',
     );
-    const owner = await cluster.kubeconfigFor({
+    owner = await cluster.kubeconfigFor({
       serviceAccount: { namespace: 'default', name: 'owner' },
     });
-    watches['file'] = await startWatch(await packed, owner);
+    for (const [index, from] of SOURCES.entries())
+      watches[from] = await startWatch(commands[index] ?? '', owner);
   }, 25 * 60_000);
 
   afterAll(async () => {
@@ -114,31 +123,71 @@ describe.skipIf(skip !== undefined)('watch on a real node', () => {
   });
 
   const hasFix = ({ extras }: IncidentView) => extras?.fix;
-  const BAD_DEPLOY = {
-    fix: { steps: [{ command: 'kubectl rollout undo deployment/web -n shop --to-revision=1' }] },
-    log: expect.stringContaining('POOL_SIZE'),
-  };
 
-  it('names a bad deploy from before its start', async () => {
-    const view = await incidentIn('file', 'shop', hasFix);
-    await lookAt(view);
-    expect(view.extras).toMatchObject(BAD_DEPLOY);
-  });
+  /** The terminal has what the console has. */
+  const isPrinted = (from: string, { extras }: IncidentView) =>
+    cluster.waitFor('the fix is printed', () =>
+      [
+        ...(extras?.fix?.steps ?? []).map(({ command }) => command),
+        ...(extras?.fix?.fields ?? []).map(({ path }) => path),
+      ].every((text) => watches[from]?.output().includes(text)),
+    );
+
+  it.each(SOURCES)(
+    'names a bad deploy from before its start, and its fix: from %s',
+    async (from) => {
+      const view = await incidentIn(from, 'shop', hasFix);
+      if (from === 'file') await lookAt(view);
+      await isPrinted(from, view);
+      expect(view.extras).toMatchObject({
+        fix: {
+          fields: [
+            {
+              path: 'containers[node].env[POOL_SIZE]',
+              now: 'ten',
+              after: null,
+              explainsError: true,
+            },
+          ],
+          steps: [{ command: 'kubectl rollout undo deployment/web -n shop --to-revision=1' }],
+        },
+        log: expect.stringContaining('POOL_SIZE'),
+      });
+    },
+  );
 
   it("reaches Prometheus through the API server, without the user's token", async () => {
     const log = await kubectl('logs deployment/prometheus -n monitoring');
     expect(new Set(log.trim().split('\n'))).toEqual(new Set(['query without credentials']));
   });
 
-  it('names a broken backend', async () => {
-    await cluster.waitFor('Gitea has run for a while', () => Date.now() > calmAtMs);
-    await takeAllConnections(realStage(cluster), sessions);
-    const view = await incidentIn('file', 'forge', ({ extras }) => extras?.investigation?.path[0]);
-    await lookAt(view);
-    expect(view.incident.value?.diagnosis?.root).toMatchObject({
-      name: 'postgres',
-      errorClass: 'TooManyConnections',
+  describe('once PostgreSQL has no free connection', () => {
+    beforeAll(async () => {
+      await cluster.waitFor('Gitea has run for a while', () => Date.now() > calmAtMs);
+      await takeAllConnections(realStage(cluster), sessions);
     });
-    expect(view.extras?.investigation?.path).toMatchObject([{ from: 'gitea', to: 'postgres' }]);
+
+    it.each(SOURCES)('names the backend, and its fix: from %s', async (from) => {
+      const view = await incidentIn(from, 'forge', hasFix);
+      if (from === 'file') await lookAt(view);
+      await isPrinted(from, view);
+      expect(view.incident.value?.diagnosis?.root).toMatchObject({
+        name: 'postgres',
+        errorClass: 'TooManyConnections',
+      });
+      expect(view.extras).toMatchObject({
+        investigation: { path: [{ from: 'gitea', to: 'postgres' }] },
+        fix: { steps: [{ command: 'kubectl delete pod postgres-0 -n forge' }] },
+      });
+    });
+  });
+
+  it('needs no CRD, and has changed no object', async () => {
+    for (const each of Object.values(watches)) expect(await each.stop()).toBe(0);
+    expect(await kubectl('get crds -o name')).not.toContain('homeostat');
+    // This write shows that the log has those of this user.
+    await cluster.kubectl(['create', 'configmap', 'last', '-n', 'shop'], { kubeconfig: owner });
+    const writes = (await cluster.audit.read()).filter(({ user }) => user.username === OWNER);
+    expect(writes.map(({ objectRef }) => objectRef?.name)).toEqual(['last']);
   });
 });

@@ -29,7 +29,7 @@ import { LISTED, workloadNotFound, workloadTypeOf } from './kinds.ts';
 import type { OperatorLink, Presence } from './operator-link.ts';
 import { bindCommand, type Caller, explainFailure, grantCommand } from './remedies.ts';
 import type { WatchedLists } from './watched-lists.ts';
-import { POD_LOGS, readPods, readPodTotals } from './workload-pods.ts';
+import { POD_LOGS, readPodRows, readPods, readPodTotals } from './workload-pods.ts';
 
 /** How long a result is reused. Pages fetch again every five seconds, and should get a new one then. */
 const KEEP_MS = {
@@ -145,7 +145,14 @@ export class LiveReader implements Reader {
   }
 
   pods(workload: WorkloadId): Promise<PodsView> {
-    const { namespace, kind, name } = workload;
+    return readPods(this.#podSource(workload), workload);
+  }
+
+  podRows(workload: WorkloadId): Promise<PodsView['pods']> {
+    return readPodRows(this.#podSource(workload), workload);
+  }
+
+  #podSource({ namespace, kind, name }: WorkloadId) {
     const read = <T>(what: string, type: ResourceType, get: () => Promise<T>) =>
       this.#read(`${what} of ${namespace}/${kind}/${name}`, what, get, {
         keepMs: KEEP_MS.pods,
@@ -154,7 +161,7 @@ export class LiveReader implements Reader {
             ? grantCommand({ verbs: 'get', type, namespace }, user)
             : this.#grant({ verbs: 'get,list', type, namespace }, user),
       });
-    return readPods({ cluster: this.#parts.cluster, nowMs: this.nowMs, read }, workload);
+    return { cluster: this.#parts.cluster, nowMs: this.nowMs, read };
   }
 
   podTotals(namespace: string) {

@@ -7,7 +7,8 @@ import type { RecordingInfo } from '../../console/model/session.ts';
 import { MAP_WINDOW_MS, type Reader } from '../../console/reader.ts';
 import { Refused } from '../../console/request-checks.ts';
 import type { Backend } from '../../console/server.ts';
-import { countPods } from '../../console/views/pods.ts';
+import { firstRows } from '../../console/views/parts.ts';
+import { countPods, MAX_LISTED, ownPods, troubledFirst } from '../../console/views/pods.ts';
 import { guardedActions } from '../../control/registered.ts';
 import { backtest, type Question, type Report } from '../../offline/backtest/backtest.ts';
 import { placeOf } from '../../offline/backtest/past-cluster.ts';
@@ -91,6 +92,8 @@ export const offlineReader = (
   nowMs: UnixMs,
 ): Omit<Reader, 'source' | 'may'> => {
   const frame = tape.frameAt(nowMs);
+  const podsIn = (namespace: string) =>
+    tape.objectsAt('pods', nowMs).filter(({ metadata }) => metadata.namespace === namespace);
   return {
     nowMs,
     problems: async () => [],
@@ -115,11 +118,12 @@ export const offlineReader = (
       };
     },
     series: async (query) => ({ value: tape.seriesAt(query, nowMs) }),
-    podTotals: async (namespace) => ({
-      value: countPods(
-        tape.objectsAt('pods', nowMs).filter(({ metadata }) => metadata.namespace === namespace),
-      ),
-    }),
+    podTotals: async (namespace) => ({ value: countPods(podsIn(namespace)) }),
+    podRows: async (workload) => {
+      const pods = ownPods(workload, podsIn(workload.namespace), nowMs).sort(troubledFirst);
+      const rows = pods.map(({ row }) => row);
+      return { value: firstRows(rows, MAX_LISTED) };
+    },
     why: async (workload) => {
       const { namespace, name } = workload;
       const type = workloadTypeOf(workload);

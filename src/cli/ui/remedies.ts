@@ -72,7 +72,7 @@ export const explainFailure = (
     return { what, reason: 'Unauthenticated', message, command: 'kubectl auth whoami' };
   }
   if (error.reason === 'LoginFailed') {
-    const message = `There are ${sentence(error.message)} The terminal that runs \`${program} ui\` shows any login prompt.`;
+    const message = `There are ${sentence(error.message)} The terminal that runs \`${program}\` shows any login prompt.`;
     return { what, reason: 'Unauthenticated', message, command: 'kubectl auth whoami' };
   }
   if (error.code === 403) {

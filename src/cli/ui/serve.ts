@@ -18,8 +18,7 @@ export const interrupted = (): Promise<void> =>
   });
 
 /**
- * Starts the console, which runs until the process is interrupted. No browser is started: its command line would show
- * the key to other users of the machine.
+ * Starts the console, which runs until the process is interrupted.
  * @param subject what it shows, for the first line
  * @throws Failure if the port cannot be used
  */

@@ -10,10 +10,10 @@ import { mapPart } from '../../console/views/parts.ts';
 import {
   countPods,
   type DescribedPod,
-  describePod,
   eventOf,
+  MAX_LISTED,
   mergedEvents,
-  refersTo,
+  ownPods,
   type TotalsByOwner,
   troubledFirst,
 } from '../../console/views/pods.ts';
@@ -26,7 +26,7 @@ import type { Cluster } from '../cluster.ts';
 import { KINDS } from '../kinds.ts';
 import { workloadTypeOf } from './kinds.ts';
 
-const SHOWN = { rows: 6, lines: 15, earlierLines: 4 } as const;
+const SHOWN = { lines: 15, earlierLines: 4 } as const;
 /** The buttons of a request are on the same screen. */
 const DEADLINE_MS = 4_000;
 export const POD_LOGS: ResourceType = { ...BUILT_IN.pods, resource: 'pods/log' };
@@ -52,7 +52,7 @@ const firstOf = async <Row>(
     },
     onPage: (page) => {
       const all = merge(kept.rows, page);
-      const rows = all.slice(0, SHOWN.rows);
+      const rows = all.slice(0, MAX_LISTED);
       kept = { rows, omitted: kept.omitted + all.length - rows.length };
     },
   });
@@ -86,8 +86,7 @@ const logOf = async ({ cluster, read }: Source, namespace: string, from: LogSour
   };
 };
 
-export const readPods = async (source: Source, workload: WorkloadId): Promise<PodsView> => {
-  const { cluster, read, nowMs } = source;
+const firstPods = async ({ cluster, read, nowMs }: Source, workload: WorkloadId) => {
   const { namespace, kind, name } = workload;
   const type = workloadTypeOf(workload);
   // Without a selector, as for a CronJob, all pods of the namespace are searched for their owner.
@@ -96,18 +95,24 @@ export const readPods = async (source: Source, workload: WorkloadId): Promise<Po
     (await read(`${kind} ${name}`, type, async () =>
       selectorText(selectorAt(await cluster.get(type, { namespace, name }), 'selector')),
     ));
-  const isOwn = ({ metadata }: KubeObject) =>
-    [{ ...metadata, kind: 'Pod' }, ...(metadata.ownerReferences ?? [])].some((each) =>
-      refersTo(workload, each),
-    );
-  const pods = await read('the pods', BUILT_IN.pods, () =>
+  return read('the pods', BUILT_IN.pods, () =>
     firstOf<DescribedPod>(
       cluster,
       { type: BUILT_IN.pods, namespace, labelSelector: selector?.value },
-      (rows, page) =>
-        [...rows, ...page.filter(isOwn).map((pod) => describePod(pod, nowMs))].sort(troubledFirst),
+      (rows, page) => [...rows, ...ownPods(workload, page, nowMs)].sort(troubledFirst),
     ),
   );
+};
+
+const rowsOf = (pods: Part<Rows<DescribedPod>>): PodsView['pods'] =>
+  mapPart(pods, ({ rows, omitted }) => ({ rows: rows.map(({ row }) => row), omitted }));
+
+export const readPodRows = (source: Source, workload: WorkloadId): Promise<PodsView['pods']> =>
+  firstPods(source, workload).then(rowsOf);
+
+export const readPods = async (source: Source, workload: WorkloadId): Promise<PodsView> => {
+  const [{ cluster, read }, { namespace }] = [source, workload];
+  const pods = await firstPods(source, workload);
   const shown = pods.value?.rows ?? [];
   const from = shown.find(({ log }) => log)?.log;
   const [events, log] = await Promise.all([
@@ -118,11 +123,7 @@ export const readPods = async (source: Source, workload: WorkloadId): Promise<Po
     ),
     from ? logOf(source, namespace, from) : null,
   ]);
-  return {
-    pods: mapPart(pods, ({ rows, omitted }) => ({ rows: rows.map(({ row }) => row), omitted })),
-    events,
-    log,
-  };
+  return { pods: rowsOf(pods), events, log };
 };
 
 /** Keeps no pod, only sums. @throws ApiError */

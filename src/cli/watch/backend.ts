@@ -52,6 +52,7 @@ export const watchBackend = (
     // Asking the API server who the user is would be a POST.
     identify: async () => (watcher.failure ? Promise.reject(watcher.failure) : 'You, read-only'),
     isRecording: true,
+    isWatchOnly: true,
     // Other subcommands would look for these Incidents in the cluster.
     toRun: (line) => {
       if (line.startsWith(`${program} `)) return null;

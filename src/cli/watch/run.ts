@@ -15,6 +15,7 @@ import type { Answer, Asked } from '../subcommand.ts';
 import { consoleOptionsOf } from '../ui/options.ts';
 import { interrupted, serveConsole } from '../ui/serve.ts';
 import { watchBackend } from './backend.ts';
+import { openBrowser } from './browser.ts';
 import { newsOf } from './news.ts';
 import { policiesOf } from './policies.ts';
 import { chooseSources } from './sources.ts';
@@ -105,6 +106,9 @@ export const runWatch = async (asked: Asked): Promise<Answer> => {
       throw error;
     });
   const ended = (served?.running ?? interrupted()).then(stop);
+  const running = Promise.race([ended, watching]);
+  // A script has no terminal, and wants no window.
+  const opens = served && asked.confirm && asked.options['open'] !== false;
   return {
     data: { ...Object(served?.data), namespace: namespace ?? null, notes },
     print: (page, isWide) => {
@@ -115,6 +119,6 @@ export const runWatch = async (asked: Asked): Promise<Answer> => {
       else page.line('Press Ctrl+C to stop.');
     },
     updates: newsOf(backend, say, stopped.signal),
-    running: Promise.race([ended, watching]),
+    running: Promise.all([running, opens && openBrowser(Object(served.data).url, running)]),
   };
 };

@@ -10,6 +10,7 @@ import type {
   WorkloadId,
 } from './parts.ts';
 import type { Plot } from './plot.ts';
+import type { PodsView } from './pods.ts';
 
 /** The lanes of a timeline, by who acted. */
 export type Lane = 'rollouts' | 'autoscalers' | 'users' | 'kubelet' | 'homeostat';
@@ -36,6 +37,7 @@ export interface WorkloadView extends ViewBase {
   readonly workload: WorkloadId;
   /** Its health and telemetry. */
   readonly row: Part<WorkloadRow>;
+  readonly pods?: PodsView['pods'];
   readonly timeline: Part<
     Rows<TimelineEntry> & {
       /** Its current state, in sentences. Rows are newest first. */

@@ -15,6 +15,8 @@ import { worstFirst } from './parts.ts';
 /** A run that ended longer ago says nothing about the present one. */
 const RECENT_MS = 10 * 60_000;
 const MAX_MESSAGE = 1_024;
+/** Of pods, and of Events. */
+export const MAX_LISTED = 6;
 
 /** A pod, and where more can be read about it. */
 export interface DescribedPod {
@@ -25,7 +27,7 @@ export interface DescribedPod {
 }
 
 /** Returns whether a reference is to a workload, or to a ReplicaSet or Job that is named after it. */
-export const refersTo = ({ kind, name }: WorkloadId, reference: unknown): boolean => {
+const refersTo = ({ kind, name }: WorkloadId, reference: unknown): boolean => {
   const [its, named] = [textAt(reference, 'kind'), textAt(reference, 'name')];
   return its === kind
     ? named === name
@@ -118,6 +120,15 @@ export const describePod = (pod: KubeObject, nowMs: UnixMs): DescribedPod => {
     log: hasRun ? { pod: name, container: textAt(container, 'name'), previous } : null,
   };
 };
+
+export const ownPods = (workload: WorkloadId, pods: readonly KubeObject[], nowMs: UnixMs) =>
+  pods
+    .filter(({ metadata }) =>
+      [{ ...metadata, kind: 'Pod' }, ...(metadata.ownerReferences ?? [])].some((each) =>
+        refersTo(workload, each),
+      ),
+    )
+    .map((pod) => describePod(pod, nowMs));
 
 /** The order is stable while restarts go on, so that the log stays that of one pod. */
 export const troubledFirst = ({ row: a }: DescribedPod, { row: b }: DescribedPod): number =>

@@ -34,13 +34,15 @@ const pathOf = (pointer: string): string =>
     .replaceAll('~1', '/')
     .replaceAll('~0', '~');
 
-/** A patch has only the values that it writes. The Incident has the present image. */
+/** A patch has only the values that it writes. The Incident has the present image, and `watch` has all values. */
 const ofRollback = (
   action: HealingAction,
+  [read]: readonly ObjectDifference[],
   changes: IncidentStatus['changes'] = [],
 ): readonly Field[] => {
   const { kind, name } = action.spec.workload;
   const object = `${kind} ${name}`;
+  if (read?.fields && !action.spec.revert) return read.fields.map((each) => ({ object, ...each }));
   const images = changes
     .filter((each) => each.type === 'Template' && each.kind === kind && each.name === name)
     .sort((a, b) => (b.time ?? '').localeCompare(a.time ?? ''))
@@ -92,7 +94,7 @@ export const changedFields = (
   action: HealingAction,
   { values = [], status }: Known,
 ): readonly ChangedField[] =>
-  [...ofRevert(action, values), ...ofRollback(action, status?.changes), ...ofLimit(action)]
+  [...ofRevert(action, values), ...ofRollback(action, values, status?.changes), ...ofLimit(action)]
     .map((field) => ({ field, rank: rankOf(field, status) }))
     .sort((a, b) => a.rank - b.rank)
     .map(({ field, rank }) => ({

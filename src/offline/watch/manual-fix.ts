@@ -112,9 +112,19 @@ const stepsOf = (action: HealingAction, facts: ActionFacts): ManualFix => {
   return [{ purpose: 'start the Job, which then lacks the variables about the Incident', command }];
 };
 
+/** The action has only its patch, which lacks the present values. */
+const templateEdits = (facts: ActionFacts): readonly Edit[] => {
+  const [plan, { ref }] = [planRollback(facts), facts.workload];
+  if (typeof plan === 'string') return [];
+  const { from, to } = plan;
+  const fields = [{ path: ['spec', 'template'], changed: from.template, healthy: to.template }];
+  const change = { kinds: ['Template'], manager: '', atMs: from.createdAtMs } as const;
+  return [{ ...change, object: ref, uid: ref.uid, fields, owners: [] }];
+};
+
 export interface SimulatedFix {
   readonly steps: ManualFix;
-  /** Of a revert. The user has read these objects. */
+  /** Of a revert or a rollback. The user has read these objects. */
   readonly values: readonly ObjectDifference[];
 }
 
@@ -122,7 +132,12 @@ export const simulatedFix = async (
   action: HealingAction,
   facts: ActionFacts,
 ): Promise<SimulatedFix> => {
-  if (!restoresObjects(actionIdOf(action))) return { steps: stepsOf(action, facts), values: [] };
-  const values = await differencesOf(editsOf(facts), async () => true);
+  const id = actionIdOf(action);
+  const valuesOf = (edits: readonly Edit[]) => differencesOf(edits, async () => true);
+  if (!restoresObjects(id)) {
+    const values = restoresTemplate(id) ? await valuesOf(templateEdits(facts)) : [];
+    return { steps: stepsOf(action, facts), values };
+  }
+  const values = await valuesOf(editsOf(facts));
   return { steps: ofRevert(facts as Facts, values), values };
 };

@@ -21,6 +21,7 @@ import { bulkOf, trimmed } from '../../kubernetes/objects/trimmed.ts';
 import { backOffForbidden } from '../../operator/manager/forbidden-backoff.ts';
 import { Loop } from '../../operator/manager/loop.ts';
 import { loopLookups } from '../backtest/loop-lookups.ts';
+import { earlierRollouts } from './earlier-rollouts.ts';
 import type { ReadOnlyCluster } from './read-only-cluster.ts';
 import { type Sources, Telemetry } from './telemetry.ts';
 
@@ -104,6 +105,8 @@ export class Session {
     // It sends the pods and the triggers to the analysis before it waits for anything.
     void loop.round();
     onListed();
+    const rollouts = await earlierRollouts({ ...this.#parts, signal }, this.#parts.clock.wallMs());
+    for (const each of rollouts) state.changes.recall(each);
     await telemetry.catchUp(namespaces(), signal);
     loop.lead(signal);
     const rounds = async (): Promise<void> => {

@@ -162,7 +162,9 @@ export class Watcher {
 
   async #realNamespaces(signal: AbortSignal | undefined): Promise<readonly KubeObject[]> {
     const { transport, namespace: name } = this.#parts;
-    const [type, limits] = [BUILT_IN.namespaces, { signal, deadlineMs: PROBE.deadlineMs }];
+    const type = BUILT_IN.namespaces;
+    // While a credential plugin waits for the user, what is known gets old.
+    const limits = { signal, deadlineMs: PROBE.deadlineMs, waitsForLogin: false };
     if (name === undefined) {
       const items: KubeObject[] = [];
       const onPage = (page: readonly KubeObject[]) => items.push(...page);

@@ -24,12 +24,12 @@ export const installPackage = async (folder: string, from: 'file' | 'git'): Prom
 
 /** Resolves when it has printed the address of its console. */
 export const startWatch = async (command: string, kubeconfig: string, ...flags: string[]) => {
-  const child = spawn(command, ['watch', ...flags], {
+  const child = spawn(process.execPath, [command, 'watch', ...flags], {
     cwd: dirname(command),
     env: { PATH, KUBECONFIG: kubeconfig },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
-  const exited = once(child, 'exit');
+  const exited = once(child, 'close');
   let output = '';
   for (const stream of [child.stdout, child.stderr])
     stream.setEncoding('utf8').on('data', (chunk: string) => {
@@ -43,9 +43,16 @@ export const startWatch = async (command: string, kubeconfig: string, ...flags: 
   return {
     url,
     output: () => output,
-    peakMiB: async () =>
-      Number(/VmHWM:\s*(\d+)/.exec(await readFile(`/proc/${child.pid}/status`, 'utf8'))?.[1]) /
-      1024,
+    usage: async () => {
+      const read = (file: string) => readFile(`/proc/${child.pid}/${file}`, 'utf8');
+      const [user, system] = (await read('stat'))
+        .replace(/^.*\) /, '')
+        .split(' ')
+        .slice(11);
+      const peakKiB = Number(/VmHWM:\s*(\d+)/.exec(await read('status'))?.[1]);
+      return { peakMiB: Math.round(peakKiB / 1024), cpuS: (Number(user) + Number(system)) / 100 };
+    },
+    signal: (signal: NodeJS.Signals) => void child.kill(signal),
     /** Returns its exit code. */
     stop: async (): Promise<unknown> => {
       child.kill('SIGINT');

@@ -5,15 +5,26 @@ import { ApiError } from '../../../src/kubernetes/client/api-error.ts';
 import { BUILT_IN } from '../../../src/kubernetes/client/resource.ts';
 import type { Transport } from '../../../src/kubernetes/client/transport/transport.ts';
 import { syncDeployments } from '../../../src/offline/demo/rollouts.ts';
+import { DEPLOYMENTS, installShop, SHOP, upgradeShop } from '../../../src/offline/demo/shop.ts';
 import {
-  DEPLOYMENTS,
-  hasBug,
-  installShop,
-  SHOP,
-  upgradeShop,
-} from '../../../src/offline/demo/shop.ts';
-import { ModelApiServer, PODS } from '../../../src/offline/simulate/api-server.ts';
+  ModelApiServer,
+  type ModelObject,
+  PODS,
+} from '../../../src/offline/simulate/api-server.ts';
 import { ModelTransport } from '../../../src/offline/watch/model-transport.ts';
+
+const isOfWeb = ({ metadata }: ModelObject): boolean => metadata.labels?.['app'] === 'web';
+
+export const setVariables = (server: ModelApiServer): void => {
+  const env = Object.entries({ POOL_SIZE: 'ten', DB_PASSWORD: 'swordfish' });
+  server.update(DEPLOYMENTS, { namespace: SHOP, name: 'web' }, ({ metadata, spec }) => {
+    const time = new Date(server.nowMs()).toISOString();
+    const fieldsV1 = { 'f:spec': { 'f:template': {} } };
+    const managedFields = [{ manager: 'kubectl-set', operation: 'Update', time, fieldsV1 }];
+    Object.assign(metadata, { generation: 2, managedFields });
+    spec.template.spec.containers[0].env = env.map(([name, value]) => ({ name, value }));
+  });
+};
 
 export class ShopCluster implements Transport {
   readonly server: ModelApiServer;
@@ -33,13 +44,13 @@ export class ShopCluster implements Transport {
     syncDeployments(this.server);
   }
 
-  /** A Helm upgrade of image and ConfigMap, after which no pod of `web` starts. */
-  deployBadly(): void {
+  /** A deploy, by default a Helm upgrade of image and ConfigMap, after which no pod of `web` starts. */
+  deployBadly(deploy = upgradeShop): void {
     const { server } = this;
-    upgradeShop(server);
+    deploy(server);
     syncDeployments(server);
     const time = new Date(server.nowMs()).toISOString();
-    for (const { metadata } of server.peek(PODS).filter(hasBug))
+    for (const { metadata } of server.peek(PODS).filter(isOfWeb))
       server.update(PODS, metadata, ({ status }) => {
         for (const each of status.conditions) if (/Ready/.test(each.type)) each.status = 'False';
         Object.assign(status.containerStatuses[0], {
@@ -54,6 +65,13 @@ export class ShopCluster implements Transport {
     server.update(DEPLOYMENTS, { namespace: SHOP, name: 'web' }, ({ status }) => {
       Object.assign(status, { readyReplicas: 0, availableReplicas: 0 });
     });
+  }
+
+  /** New variables, with which no pod of `web` starts. One previous pod still runs. */
+  stallRollout(): void {
+    const previous = this.server.peek(PODS).find(isOfWeb);
+    this.deployBadly(setVariables);
+    this.server.put(PODS, Object(previous));
   }
 
   readonly request: Transport['request'] = async (request) => {

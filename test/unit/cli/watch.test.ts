@@ -14,7 +14,7 @@ import { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
 import { ReadOnlyCluster } from '../../../src/offline/watch/read-only-cluster.ts';
 import { Watcher } from '../../../src/offline/watch/watcher.ts';
 import { CHARTS, service } from '../../fixtures/monitoring/services.ts';
-import { ShopCluster } from '../../rig/watch/shop.ts';
+import { ShopCluster, setVariables } from '../../rig/watch/shop.ts';
 import { say } from './canned-cluster.ts';
 
 const PLACE = { namespace: 'shop', server: 'https://cluster' };
@@ -40,7 +40,7 @@ it.each(['POST', 'PUT', 'PATCH', 'DELETE'] as const)('sends no %s', async (metho
 });
 
 const start = async (namespace: string | undefined, before?: (shop: ShopCluster) => void) => {
-  const virtual = new VirtualClock(Date.now() - 900_000);
+  const virtual = new VirtualClock(Date.now() - 4_200_000);
   let sleptMs = 0;
   const clock = {
     wallMs: () => virtual.wallMs() + sleptMs,
@@ -48,7 +48,7 @@ const start = async (namespace: string | undefined, before?: (shop: ShopCluster)
     sleep: (ms: number, signal?: AbortSignal) => virtual.sleep(ms, signal),
   };
   const shop = new ShopCluster(clock);
-  await virtual.advance(300_000);
+  await virtual.advance(3_600_000);
   before?.(shop);
   await virtual.advance(120_000);
   const errors: unknown[] = [];
@@ -99,6 +99,9 @@ it('shows the values of a bad deploy, and the command that undoes it', async () 
     ]),
     steps: [{ command: 'helm rollback shop -n shop --kube-context=prod' }],
   });
+  const { advice, message } = (await incident()).incident.value ?? {};
+  expect(advice?.text).toContain('homeostat setup');
+  expect(`${advice?.text} ${message}`).not.toContain('mode');
   const { value } = await newsOf(backend, () => undefined, new AbortController().signal).next();
   const page = new Page({ width: 200, isColoured: false });
   value.print(page, false);
@@ -109,7 +112,7 @@ it('shows the values of a bad deploy, and the command that undoes it', async () 
 });
 
 it('shows a fault that is already there within a minute, to a user of one namespace', async () => {
-  const { incident, pass } = await start('shop', (shop) => {
+  const { backend, incident, pass } = await start('shop', (shop) => {
     shop.deployBadly();
     shop.refuses = (path) =>
       path.includes('/namespaces/shop/') || /^\/apis(\/[^/]+){0,2}$|^\/api\/v1$/.test(path)
@@ -120,6 +123,43 @@ it('shows a fault that is already there within a minute, to a user of one namesp
   const view = await incident();
   expect(view.incident.value?.workload.name).toBe('web');
   expect(view.incident.value?.closedMs).toBeNull();
+  const { pods } = await readView(
+    'workload',
+    { namespace: 'shop', kind: 'Deployment', name: 'web' },
+    { reader: backend.reader({}), settings: backend.settings },
+  );
+  expect(pods?.value?.rows.map(({ state }) => state.text)).toEqual(
+    Array(3).fill('CrashLoopBackOff'),
+  );
+});
+
+it('names a rollout from before its start, of which no previous pod is left', async () => {
+  let rolledOutMs = 0;
+  const { incident, pass } = await start('shop', (shop) => {
+    rolledOutMs = shop.server.nowMs();
+    shop.deployBadly(setVariables);
+  });
+  await pass(55_000);
+  const view = await incident();
+  expect(view.incident.value?.changes?.rows).toMatchObject([
+    {
+      isSuspect: true,
+      atMs: expect.closeTo(rolledOutMs, -4),
+      text: expect.stringMatching(/kubectl-set.*POOL_SIZE/),
+    },
+  ]);
+  expect(JSON.stringify(view)).not.toContain('swordfish');
+});
+
+it('shows the values of a rollback to a version that it has not seen', async () => {
+  const { incident, pass } = await start('shop', (shop) => shop.stallRollout());
+  await pass(90_000);
+  const view = await incident();
+  expect(view.extras?.fix?.fields).toMatchObject([
+    { path: 'containers[app].env[POOL_SIZE]', now: 'ten', after: null },
+    { path: 'containers[app].env[DB_PASSWORD]' },
+  ]);
+  expect(JSON.stringify(view)).not.toContain('swordfish');
 });
 
 it('does not date a crash back to the start of the history', async () => {

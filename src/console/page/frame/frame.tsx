@@ -51,6 +51,7 @@ export const Frame = ({ isConnected, onChanged, onToggleTheme }: FrameProps) => 
           source.recordings[0] ??
           null)
         : null,
+    isWatchOnly: source?.kind === 'cluster' && source.watch !== undefined,
     missing: session?.missing ?? [],
     banner: result && <Outcome result={result} onDismiss={() => setResult(null)} />,
   };

@@ -42,6 +42,8 @@ const Source = ({ source }: Pick<SessionView, 'source'>) =>
 export const Sidebar = ({ session }: { session: SessionView | null }) => {
   const [first = 'overview'] = useNavigation().route.path;
   const current = first === 'incidents' ? 'overview' : first;
+  const isWatchOnly = session?.source.kind === 'cluster' && session.source.watch !== undefined;
+  const sections = SECTIONS.filter(([name]) => !isWatchOnly || name !== 'approvals');
   return (
     <nav class="sidebar" aria-label="Screens">
       <p class="brand">
@@ -49,7 +51,7 @@ export const Sidebar = ({ session }: { session: SessionView | null }) => {
         Homeostat
       </p>
       <ul>
-        {SECTIONS.map(([name, title]) => (
+        {sections.map(([name, title]) => (
           <li key={name}>
             <Link path={name === 'overview' ? [] : [name]} isCurrent={name === current}>
               <Icon name={name} />

@@ -20,6 +20,8 @@ export const FrameContext = createContext({
   isConnected: true,
   /** `null` on a cluster. */
   recording: null as RecordingInfo | null,
+  /** In `watch`, which has no action to pause. */
+  isWatchOnly: false,
   /** Gaps of the session. */
   missing: [] as readonly Missing[],
   /** Messages to show above the screen's content. */

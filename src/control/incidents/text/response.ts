@@ -138,7 +138,7 @@ const progressText = (action: HealingAction, { harm, outage }: IncidentStatus): 
   return `the ${actionText(action)} is ${phase === 'Undoing' ? 'being undone' : 'in progress'}`;
 };
 
-const presentText = (facts: IncidentFacts): string => {
+const presentText = (facts: IncidentFacts, { isWatchOnly }: Reading): string => {
   const { spec, status, actions } = facts;
   if ('invariantRef' in spec) return 'Nothing: Homeostat reports a violation, and does not fix it';
   if (status.quorum?.question) return `waiting for approval of ${status.quorum.question.what}`;
@@ -159,7 +159,7 @@ const presentText = (facts: IncidentFacts): string => {
   if (status.reason === 'AwaitingApproval') return 'waiting for approval';
   const simulated = actions.findLast((each) => phaseOf(each) === 'Simulated');
   if (status.reason === 'DryRunPassed' && simulated !== undefined)
-    return `nothing, because the mode is DryRun. Homeostat would have ${appliedText(simulated)}`;
+    return `nothing, because ${isWatchOnly ? '`watch` only reads' : 'the mode is DryRun'}. Homeostat would have ${appliedText(simulated)}`;
   return reasonText(facts);
 };
 
@@ -192,7 +192,7 @@ const actionsText = (facts: IncidentFacts, reading: Reading): string => {
       supersededBy && `what has failed since is Incident ${supersededBy}`,
     );
   if (state === 'Resolved') return sentences(changes, endText(facts, reading));
-  const present = presentText(facts);
+  const present = presentText(facts, reading);
   const lead =
     changes === '' && facts.status.reason === 'NoRemedy' && present === facts.status.message
       ? 'Nothing: '

@@ -14,6 +14,8 @@ export interface Reading {
   readonly medium: 'screen' | 'message' | 'stored';
   /** Minutes by which a screen is ahead of UTC, if it may be in another time zone than this process. */
   readonly utcOffset?: number | undefined;
+  /** In `watch`, where no mode would make Homeostat act. */
+  readonly isWatchOnly?: boolean | undefined;
 }
 
 const MINUTE_MS = 60_000;

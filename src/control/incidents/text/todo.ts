@@ -296,6 +296,10 @@ const afterUndo = (facts: IncidentFacts): Step | null => {
     : null;
 };
 
+const toLetItAct = ({ isWatchOnly }: Reading, program: string): Step => ({
+  text: `to let Homeostat act, ${isWatchOnly ? `install it with \`${program} setup\`` : 'set the mode to Approve or Auto'}`,
+});
+
 const openSteps = (facts: IncidentFacts, reading: Reading, program: string) => {
   const decision = decisionStep(facts, reading, program);
   const code = codeStep(facts);
@@ -322,7 +326,7 @@ const openSteps = (facts: IncidentFacts, reading: Reading, program: string) => {
       : { text: `the first command shows ${counted(further.length, 'further step')}` },
     suspensionStep(facts),
     code,
-    isSimulated ? { text: 'to let Homeostat act, set the mode to Approve or Auto' } : null,
+    isSimulated ? toLetItAct(reading, program) : null,
   ];
 };
 

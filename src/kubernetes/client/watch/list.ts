@@ -24,7 +24,8 @@ export interface ListQuery {
 }
 
 /** How to list. */
-export interface ListOptions extends Pick<ApiRequest, 'deadlineMs' | 'priority' | 'signal'> {
+export interface ListOptions
+  extends Pick<ApiRequest, 'deadlineMs' | 'priority' | 'signal' | 'waitsForLogin'> {
   /** Runs on each page before the next is asked for; items of the answer are dropped when it returns. */
   readonly onPage: (items: readonly KubeObject[]) => void;
   /** Tells the caller to forget what it got: the list begins anew. */

@@ -56,7 +56,7 @@ export const Log = ({ pod, container, previous, lines, command }: NonNullable<Po
   </Card>
 );
 
-export const Pods = ({ pods }: PodsView) => (
+export const Pods = ({ pods }: Pick<PodsView, 'pods'>) => (
   <Card title="Pods" count={pods.value && pods.value.rows.length + pods.value.omitted}>
     <WithPart part={pods}>
       {({ rows, omitted }) =>

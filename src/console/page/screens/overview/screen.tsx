@@ -161,14 +161,14 @@ const Overview = ({ view }: { view: OverviewView }) => (
 export const OverviewScreen = () => {
   const { search, sort } = useNavigation().route.params;
   const loaded = useView('overview', { search, sort });
-  const { recording } = useContext(FrameContext);
+  const { recording, isWatchOnly } = useContext(FrameContext);
   const pause = loaded.view?.pause.value;
   return (
     <Screen
       title="Overview"
       status={recording && <p class="muted">{recording.description}</p>}
       loaded={loaded}
-      actions={pause && !recording && <PauseSwitch pause={pause} />}
+      actions={pause && !recording && !isWatchOnly && <PauseSwitch pause={pause} />}
       parts={(view) => [view.waiting, view.broken, view.healed, view.unobserved, view.pause]}
     >
       {(view) => <Overview view={view} />}

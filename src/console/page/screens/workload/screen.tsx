@@ -11,6 +11,7 @@ import { Link } from '../../ui/link.tsx';
 import { WithPart } from '../../ui/missing.tsx';
 import { Screen } from '../../ui/screen.tsx';
 import { Status } from '../../ui/status.tsx';
+import { Pods } from '../incident/pods.tsx';
 import { Timeline } from './timeline.tsx';
 import { SIGNALS, Signal, StateReason } from './workload-table.tsx';
 
@@ -42,6 +43,7 @@ const Workload = ({ view }: { view: WorkloadView }) => (
         <IncidentTable rows={view.incidents} omitted={0} label="Incidents" empty="" />
       </Card>
     )}
+    {view.pods && <Pods pods={view.pods} />}
     <Timeline part={view.timeline} />
     <Plots title="Memory" part={view.memory} />
     {view.scaling && <Plots title="Autoscaling" part={view.scaling} />}
@@ -63,8 +65,9 @@ export const WorkloadScreen = (id: WorkloadId) => {
       }
       status={state && <Status {...WORKLOAD_STATES[state]} />}
       loaded={loaded}
-      parts={({ row, timeline, memory, requests, scaling }) => [
+      parts={({ row, pods, timeline, memory, requests, scaling }) => [
         row,
+        pods ?? null,
         timeline,
         memory,
         requests,
