@@ -435,7 +435,7 @@ export const startOperator = async (
       checkpointer.start(stopping.signal);
       await round;
       scaling.sample(watches.state.holds(), clock.wallMs());
-      polling.round(() => namespacesToPoll(watches.state));
+      polling.round(() => namespacesToPoll(watches.state), watches.state.changes);
       await alarm.sleep(ROUND_MS, stopping.signal);
     }
   };

@@ -127,6 +127,7 @@ export class Operator {
         ingest,
         engine,
         namespaces,
+        changes: state.changes,
       });
     const parts = {
       clock,

@@ -2,7 +2,7 @@
 /** Tests for too many failed or slow calls. Several detectors use them, each with its own limits. */
 
 import { percent } from '../../base/domain/format.ts';
-import { ShareAlarm } from '../../theory/series/alarm.ts';
+import { type BatchTime, ShareAlarm } from '../../theory/series/alarm.ts';
 import type { Tally } from '../histograms/tally.ts';
 import type { PodShare, Slice } from '../requests/traffic/slices.ts';
 import type { Finding } from '../triggers/symptom.ts';
@@ -45,7 +45,9 @@ export class Excess extends ShareAlarm {
   /** Tests whether the share of failed calls exceeds `limit`. */
   ofErrors(slice: Slice, calls: Tally, limit: number): void {
     if (!calls.tellsErrors) return;
-    this.#test(slice, calls.errorShare, calls.samples, limit);
+    // Only for errors: new pods are often slow while they warm up.
+    const { fromMs, toMs, lengthMs, ofNewRelease: expected } = slice;
+    this.#test({ fromMs, toMs, lengthMs, expected }, calls.errorShare, calls.samples, limit);
     if (calls.errorShare > limit) this.#note(slice, calls.failedTrace, 'errors');
   }
 
@@ -70,7 +72,7 @@ export class Excess extends ShareAlarm {
     if (share > limit) this.#note(slice, calls.slowestTrace, 'totalMs');
   }
 
-  #test(slice: Slice, share: number, samples: number, limit: number): void {
+  #test(slice: BatchTime & Pick<Slice, 'toMs'>, share: number, samples: number, limit: number): void {
     if (this.isCalm) {
       this.#traceIds = [];
       this.#blame = null;

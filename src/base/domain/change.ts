@@ -81,6 +81,10 @@ export interface WorkloadChange extends ObservedChange {
 
 export const isOwnChange = ({ manager }: ObservedChange): boolean => manager === FIELD_MANAGER;
 
+/** Somebody else has changed what runs, or how it is reached. */
+export const isDeploy = (change: ObservedChange): boolean =>
+  !isOwnChange(change) && isEdit(change) && change.kind !== 'Node' && change.kind !== 'Replicas';
+
 /** It has changed something, or may have. */
 export const isEdit = ({ operation, fields }: ObservedChange): boolean =>
   operation !== 'Created' && (operation !== 'Recreated' || fields.length > 0);

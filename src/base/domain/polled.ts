@@ -128,3 +128,10 @@ export interface HistoryRequest {
   /** When it began to wait for its turn. Baselines are read up to then; missing: up to now. */
   readonly queuedMs?: UnixMs;
 }
+
+/** Between the polls of requests after a deploy. */
+export const AFTER_DEPLOY_MS = 5_000;
+
+/** A longer interval than the default is set to save queries. */
+export const pollsAfterDeploys = (intervalMs: number): boolean =>
+  intervalMs > AFTER_DEPLOY_MS && intervalMs <= 15_000;

@@ -26,6 +26,7 @@ export class PrometheusPoller {
   readonly #readers: readonly SourceReader[];
   readonly #readings = new Map<string, SourceReading>();
   readonly #running = new Set<SourceReader | 'survey'>();
+  readonly #between = new Map<SourceReader, Promise<void>>();
   #found: ReadonlySet<string | undefined> | null = null;
   #surveyedMs: UnixMs = Number.NEGATIVE_INFINITY;
   #problem: string | null = null;
@@ -52,10 +53,28 @@ export class PrometheusPoller {
       .filter(({ source }) => this.#mayHave(source.id))
       .map((reader) =>
         this.#once(reader, async () => {
+          // Skipping instead would let the deploy of one namespace delay all others.
+          if (this.#between.has(reader)) await this.#between.get(reader);
           this.#readings.set(reader.source.id, await reader.read(namespaces, atMs, this.#deliver));
         }),
       );
     await Promise.all([survey, ...reads]);
+  }
+
+  /** Reads only requests, between two polls. @param deployed the namespaces that have just had a deploy */
+  async pollRequests(deployed: readonly string[], nowMs: UnixMs): Promise<void> {
+    if (deployed.length === 0) return;
+    const reads = this.#readers
+      .filter(({ source }) => source.kind === 'requests' && this.#readings.get(source.id)?.series)
+      .filter((reader) => !this.#running.has(reader) && !this.#between.has(reader))
+      .map((reader) => {
+        const read = reader
+          .readBetween(deployed, nowMs - SETTLE_MS, this.#deliver)
+          .finally(() => this.#between.delete(reader));
+        this.#between.set(reader, read);
+        return read;
+      });
+    await Promise.all(reads);
   }
 
   /** What was found, and what went wrong. */

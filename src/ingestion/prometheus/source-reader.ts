@@ -13,6 +13,7 @@ import { queryAt } from './query-api.ts';
 import { QueryPlan } from './query-plan.ts';
 import { RECALLED_MS, Scrapes } from './scrapes.ts';
 import {
+  isOfProxy,
   namedBy,
   namespacesFor,
   type SeriesFilter,
@@ -39,6 +40,8 @@ interface Round {
   series: number;
   unclear: number;
   problem: string | null;
+  /** The pods that count for others. */
+  readonly proxies: Set<string>;
 }
 
 export class SourceReader {
@@ -57,6 +60,8 @@ export class SourceReader {
   readonly #oversized = new Map<string, UnixMs>();
   /** Until when a namespace is read without buckets. */
   readonly #bucketless = new Map<string, UnixMs>();
+  /** In the last whole reading. */
+  #proxies = 0;
 
   constructor(source: Source, api: JsonApi, filter: SeriesFilter) {
     this.source = source;
@@ -80,14 +85,8 @@ export class SourceReader {
     const queue = this.#plan.groups(
       [...namespaces].filter((name) => !this.#oversized.has(name) && !idle.has(name)),
     );
-    const round: Round = { atMs, deliver, series, unclear: 0, problem: null };
-    try {
-      for (let group = queue.shift(); group !== undefined; group = queue.shift())
-        queue.unshift(...(await this.#attempt(group, round)));
-    } catch (error) {
-      if (!(error instanceof ApiFailure)) throw error;
-      round.problem = error.message;
-    }
+    const round = await this.#readAll(queue, { atMs, deliver, series });
+    this.#proxies = round.proxies.size;
     const limited = { prometheus: this.#oversized.keys(), buckets: this.#bucketless.keys() };
     await deliver(limitRequests(this.source, limited, atMs));
     return {
@@ -97,6 +96,30 @@ export class SourceReader {
       withoutBuckets: [...this.#bucketless.keys()].slice(0, MAX_NAMED),
       untrusted: [...this.#scrapes.untrusted].slice(0, MAX_NAMED),
     };
+  }
+
+  /**
+   * Reads some namespaces between two whole readings. The replicas of a proxy are scraped at different moments, and would
+   * then report one burst in several batches, so only a single one is read.
+   */
+  async readBetween(some: readonly string[], atMs: UnixMs, deliver: Deliver): Promise<void> {
+    if (this.#proxies > 1) return;
+    const names = (isOfProxy(this.source) ? [...this.#known] : some).filter(
+      (name) => this.#known.has(name) && !this.#oversized.has(name) && !this.#failing.has(name),
+    );
+    await this.#readAll(this.#plan.groups(names), { atMs, deliver, series: 0 });
+  }
+
+  async #readAll(queue: string[][], start: Pick<Round, 'atMs' | 'deliver' | 'series'>) {
+    const round: Round = { ...start, unclear: 0, problem: null, proxies: new Set() };
+    try {
+      for (let group = queue.shift(); group !== undefined; group = queue.shift())
+        queue.unshift(...(await this.#attempt(group, round)));
+    } catch (error) {
+      if (!(error instanceof ApiFailure)) throw error;
+      round.problem = error.message;
+    }
+    return round;
   }
 
   #expire(namespaces: ReadonlySet<string>, atMs: UnixMs): void {
@@ -186,7 +209,7 @@ export class SourceReader {
     source: Source,
     query: string,
     namespaces: readonly string[],
-    { atMs, deliver }: Round,
+    { atMs, deliver, proxies }: Round,
   ): Promise<number> {
     const all = joined(source, await queryAt(this.#api, query, atMs));
     const byNamespace = Map.groupBy(
@@ -200,6 +223,11 @@ export class SourceReader {
       if (source === this.source && !this.#slices.has(name)) this.#plan.noteRows(name, count);
     }
     const rows = namespaces.flatMap((name) => byNamespace.get(name) ?? []);
+    if (source.reporter || isOfProxy(source))
+      for (const { labels } of rows)
+        proxies.add(
+          `${namedBy(source.reporter ?? source.subject, labels)?.name} ${labels['instance']}`,
+        );
     const foreign = all.filter(({ labels }) => labels[PART] === FOREIGN);
     const unknown = namespaces.filter(
       (name) => !this.#known.has(name) && byNamespace.has(name) && !this.#slices.has(name),

@@ -5,8 +5,14 @@
  */
 import { MessageChannel, Worker } from 'node:worker_threads';
 import type { Clock } from '../../base/domain/clock.ts';
-import { type PollingStatus, problemOf } from '../../base/domain/polled.ts';
+import {
+  AFTER_DEPLOY_MS,
+  type PollingStatus,
+  pollsAfterDeploys,
+  problemOf,
+} from '../../base/domain/polled.ts';
 import type { Log } from '../../base/instrumentation/log.ts';
+import { type Changes, justDeployed } from '../../kubernetes/cache/changes/just-deployed.ts';
 import type { Config } from '../config.ts';
 import type { AnalysisHost } from './analysis-host.ts';
 import type { PollingCommand, PollingReport, PollingWorkerData } from './polling-messages.ts';
@@ -61,10 +67,14 @@ export class PollingHost {
   #sent: { namespaces?: string; resets?: number } = {};
   /** One history is read at a time, so that a start does not flood Prometheus. */
   #isReadingHistory = false;
+  /** When requests are next read for deploys. */
+  #deploysDueMs: number;
 
   constructor(config: Config, parts: PollingParts) {
     const workerData = dataOf(config);
     this.#parts = parts;
+    this.#deploysDueMs =
+      workerData.prometheus && pollsAfterDeploys(workerData.intervalMs) ? -Infinity : Infinity;
     this.#unknown = {
       prometheus: workerData.prometheus && { isSurveyed: false, problem: null, sources: [] },
       alertmanager: workerData.alertmanager && { isRead: false, problem: null },
@@ -81,8 +91,8 @@ export class PollingHost {
   }
 
   /** Keeps the worker informed; to be called about once a second. @param read gives the namespaces to read */
-  round(read: () => readonly string[]): void {
-    const { analysis } = this.#parts;
+  round(read: () => readonly string[], changes: Changes): void {
+    const { analysis, clock } = this.#parts;
     const { phase, stateResets } = analysis.status();
     if (this.#thread === null || phase !== 'ready') return;
     if (this.#sent.resets !== stateResets) {
@@ -94,6 +104,11 @@ export class PollingHost {
     if (this.#sent.namespaces !== namespaces.join())
       this.#thread.post({ kind: 'namespaces', namespaces });
     this.#sent = { namespaces: namespaces.join(), resets: stateResets };
+    if (clock.monoMs() >= this.#deploysDueMs) {
+      this.#deploysDueMs = clock.monoMs() + AFTER_DEPLOY_MS;
+      const deployed = justDeployed(changes, namespaces, clock.wallMs());
+      if (deployed.length > 0) this.#thread.post({ kind: 'deployed', namespaces: deployed });
+    }
     if (this.#status.prometheus !== null && !this.#isReadingHistory) void this.#requestHistory();
   }
 

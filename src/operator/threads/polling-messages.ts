@@ -21,6 +21,8 @@ export interface PollingWorkerData {
 export type PollingCommand =
   /** Replaces the namespaces that are read. */
   | { readonly kind: 'namespaces'; readonly namespaces: readonly string[] }
+  /** Reads the requests of namespaces that have just had a deploy, once. */
+  | { readonly kind: 'deployed'; readonly namespaces: readonly string[] }
   /** Answered with `history` or `no-history`. */
   | { readonly kind: 'history'; readonly request: HistoryRequest }
   /** Replaces the port to the analysis worker; the port must be in the transfer list. */

@@ -111,6 +111,8 @@ const sendHistory = async (api: HttpApi, request: HistoryRequest): Promise<void>
 port.on('message', (command: PollingCommand) => {
   if (command.kind === 'analysis') link.attach(command.port);
   else if (command.kind === 'namespaces') namespaces = command.namespaces;
+  else if (command.kind === 'deployed')
+    void poller?.pollRequests(command.namespaces, systemClock.wallMs());
   else if (archive !== null) void sendHistory(archive, command.request);
 });
 if (poller !== null) {

@@ -19,6 +19,8 @@ const BURST_MS = 10_000;
 const BURST_SAMPLES = 30;
 /** Consecutive batches with fewer must be bad for two bursts, and have this many together. */
 const STREAK_SAMPLES = 20;
+/** Where a fault is expected, an outage that has outlasted a burst needs only this many. */
+const EXPECTED_SAMPLES = 8;
 /** The share of bad observations in an outage. */
 const OUTAGE = 0.9;
 /** Observations over which the share of a fault is averaged besides the newest batch; at least two batches. */
@@ -28,6 +30,13 @@ const SHARE_MEMORY = 20;
 export interface BatchTime {
   readonly fromMs: number;
   readonly lengthMs: number;
+  readonly expected?: Expected | undefined;
+}
+
+/** The part of a batch in which a fault is far likelier than usual, such as the first requests of a release. */
+export interface Expected {
+  readonly fromMs: number;
+  readonly toMs: number;
 }
 
 /** What else a batch shows. */
@@ -121,6 +130,8 @@ export class ShareAlarm extends Alarm {
   #since = { samples: 0, bad: 0 };
   /** The batches in a row that were above the limit, and for how long their excess stands. */
   #streak: { readonly samples: number; readonly badMs: number } | null = null;
+  /** The expected batches in a row that were an outage. */
+  #outage: { readonly samples: number; readonly fromMs: number } | null = null;
 
   /** The recent share, up to the last batch that was above the limit. */
   get share(): number {
@@ -147,14 +158,17 @@ export class ShareAlarm extends Alarm {
 
   /** @param limit in (0, 1) */
   observe(share: number, samples: number, limit: number, time: BatchTime): void {
+    const { expected } = time;
     const slight = withOdds(limit, 2);
     const ratioFor = (bad: number): number =>
       samples * shareRatio(share, withOdds(limit, 1 / 2), Math.max(slight, bad));
     this.#follow(share, samples, limit);
     const hasLasted = this.#extendStreak(share - limit, samples, time);
+    const isOutage = this.#extendOutage(share, samples, expected);
     if (this.state !== 'firing') {
+      const enough = expected ? STREAK_SAMPLES : BURST_SAMPLES;
       const isLasting =
-        hasLasted || (samples >= BURST_SAMPLES && share >= limit + BURST_MS / time.lengthMs);
+        hasLasted || isOutage || (samples >= enough && share >= limit + BURST_MS / time.lengthMs);
       this.add(ratioFor(slight), time, { outageRatio: ratioFor(OUTAGE), isLasting });
     } else if (share > slight) {
       this.add(Math.max(ratioFor(slight), ratioFor(this.#share / 2)), time);
@@ -179,6 +193,16 @@ export class ShareAlarm extends Alarm {
       badMs: (before?.badMs ?? 0) + excess * lengthMs,
     };
     return this.#streak.samples >= STREAK_SAMPLES && this.#streak.badMs >= 2 * BURST_MS;
+  }
+
+  /** Returns whether an outage has outlasted one burst, by the clock: the batches of two senders may cover the same time. */
+  #extendOutage(share: number, samples: number, expected: Expected | undefined): boolean {
+    const before = this.#outage;
+    this.#outage = null;
+    if (expected === undefined || share < OUTAGE) return false;
+    const fromMs = before?.fromMs ?? expected.fromMs;
+    this.#outage = { samples: (before?.samples ?? 0) + samples, fromMs };
+    return this.#outage.samples >= EXPECTED_SAMPLES && expected.toMs - fromMs > BURST_MS;
   }
 
   #follow(share: number, samples: number, limit: number): void {

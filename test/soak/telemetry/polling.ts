@@ -2,7 +2,11 @@
 /** What the polling worker and its host do in the operator, in process and on any clock. */
 import type { AnalysisEngine } from '../../../src/analysis/engine.ts';
 import type { Clock } from '../../../src/base/domain/clock.ts';
-import type { PrometheusStatus } from '../../../src/base/domain/polled.ts';
+import {
+  AFTER_DEPLOY_MS,
+  type PrometheusStatus,
+  pollsAfterDeploys,
+} from '../../../src/base/domain/polled.ts';
 import type { Ingest } from '../../../src/ingestion/otlp/ingest.ts';
 import { readHistory } from '../../../src/ingestion/prometheus/history.ts';
 import { ApiFailure, type JsonApi } from '../../../src/ingestion/prometheus/http-api.ts';
@@ -10,6 +14,7 @@ import { exportJobOf } from '../../../src/ingestion/prometheus/otlp-form.ts';
 import { PrometheusPoller } from '../../../src/ingestion/prometheus/poller.ts';
 import { TRUSTED_NAMESPACES } from '../../../src/ingestion/prometheus/settings.ts';
 import type { SeriesFilter } from '../../../src/ingestion/prometheus/source.ts';
+import { type Changes, justDeployed } from '../../../src/kubernetes/cache/changes/just-deployed.ts';
 
 /** The parts of one run of the operator. What is optional has the default of its flag. */
 export interface PollingParts extends Partial<SeriesFilter> {
@@ -20,6 +25,8 @@ export interface PollingParts extends Partial<SeriesFilter> {
   /** In the operator: `namespacesToPoll` of its cluster state. */
   readonly namespaces: () => readonly string[];
   readonly intervalMs?: number;
+  /** Missing: nothing is ever deployed. */
+  readonly changes?: Changes;
 }
 
 /** The real poller. A restarted operator needs a new one. */
@@ -38,16 +45,20 @@ export const connectPolling = (parts: PollingParts): Polling => {
   const filter = { matchLabels, trustedNamespaces };
   const read: string[] = [];
   const poller = new PrometheusPoller(prometheus, filter, async (request) => read.push(request));
-  let dueMs = clock.wallMs();
+  let [dueMs, deploysDueMs] = [clock.wallMs(), 0];
   const round = async (): Promise<void> => {
     const nowMs = clock.wallMs();
+    const namespaces = () => [...new Set(parts.namespaces())].sort();
     if (nowMs >= dueMs) {
-      dueMs = nowMs + intervalMs;
-      await poller.poll([...new Set(parts.namespaces())].sort(), nowMs);
-      // Which source answers first is chance. Here it would depend on the series of a neighbor, so the order is fixed.
-      for (const request of read.splice(0).sort((a, b) => sourceOf(a).localeCompare(sourceOf(b))))
-        await ingest.accept(exportJobOf(request, clock.wallMs()));
+      [dueMs, deploysDueMs] = [nowMs + intervalMs, nowMs + AFTER_DEPLOY_MS];
+      await poller.poll(namespaces(), nowMs);
+    } else if (parts.changes && pollsAfterDeploys(intervalMs) && nowMs >= deploysDueMs) {
+      deploysDueMs = nowMs + AFTER_DEPLOY_MS;
+      await poller.pollRequests(justDeployed(parts.changes, namespaces(), nowMs), nowMs);
     }
+    // Which source answers first is chance. Here it would depend on the series of a neighbor, so the order is fixed.
+    for (const request of read.splice(0).sort((a, b) => sourceOf(a).localeCompare(sourceOf(b))))
+      await ingest.accept(exportJobOf(request, clock.wallMs()));
     const { request } = engine.query({ kind: 'wanted-history', nowMs });
     if (request === null) return;
     try {

@@ -4,6 +4,7 @@
  * one once and does not wait for late data.
  */
 import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { Expected } from '../../../theory/series/alarm.ts';
 import { Tally } from '../../histograms/tally.ts';
 
 /** Length of a slice of spans: the export interval of the SDKs. */
@@ -33,9 +34,14 @@ export class Slice {
   toMs: UnixMs = 0;
   /** The longest interval that one export in the slice covers. */
   lengthMs = SLICE_MS;
+  /** The part of its time that belongs to the first requests of a release. Set when it closes. */
+  ofNewRelease: Expected | undefined;
 
-  constructor(nowMs: UnixMs) {
-    this.openedMs = Math.floor(nowMs / SLICE_MS) * SLICE_MS;
+  /** @param previous it may have closed early, and readers tell slices apart by `openedMs` */
+  constructor(nowMs: UnixMs, previous?: Slice) {
+    const stepMs = Math.floor(nowMs / SLICE_MS) * SLICE_MS;
+    const { openedMs = -Infinity } = previous ?? {};
+    this.openedMs = openedMs >= stepMs && openedMs <= nowMs ? openedMs + 1 : stepMs;
   }
 
   /** All parts together. */
@@ -88,22 +94,25 @@ export class Slices {
   /** The slice for calls that are reported now. */
   open(nowMs: UnixMs): Slice {
     this.#close(nowMs);
-    this.#open ??= new Slice(nowMs);
+    this.#open ??= new Slice(nowMs, this.#closed.at(-1));
     return this.#open;
   }
 
-  /** Oldest first. A period without reports has no slice. */
-  closed(nowMs: UnixMs): readonly Slice[] {
-    this.#close(nowMs);
+  /**
+   * Oldest first. A period without reports has no slice.
+   * @param isComplete returns whether the open slice need not wait for more
+   */
+  closed(nowMs: UnixMs, isComplete?: (open: Slice) => boolean): readonly Slice[] {
+    this.#close(nowMs, isComplete);
     return this.#closed;
   }
 
   /** Waits for every pod to report, or one bad replica would look like an intermittent fault. */
-  #close(nowMs: UnixMs): void {
+  #close(nowMs: UnixMs, isComplete?: (open: Slice) => boolean): void {
     const open = this.#open;
     if (open === null) return;
     const lengthMs = open.pods.size >= this.#members.size ? SLICE_MS : open.lengthMs;
-    if (Math.abs(nowMs - open.openedMs) < lengthMs) return;
+    if (Math.abs(nowMs - open.openedMs) < lengthMs && !isComplete?.(open)) return;
     this.#closed = [...this.#closed.slice(1 - KEPT), open];
     this.#open = null;
     this.#onClose?.(open);

@@ -87,7 +87,7 @@ export class TrafficStore {
 
   #read({ uid }: WorkloadRef, nowMs: UnixMs): Traffic {
     const workload = this.#workloads.open(uid);
-    const create = () => new Traffic(workload.pods, workload.templates, nowMs);
+    const create = () => new Traffic(workload, nowMs);
     return this.#followed.read(workload, nowMs, create);
   }
 

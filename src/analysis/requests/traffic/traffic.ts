@@ -5,10 +5,11 @@ import { WARM_UP } from '../../../base/domain/warm-up.ts';
 import type { Span } from '../../core/span.ts';
 import { fingerprint } from '../../core/statement-fingerprint.ts';
 import type { Call, Tally } from '../../histograms/tally.ts';
-import type { Templates } from '../../workloads/templates.ts';
+import type { Workload } from '../../workloads/workload-store.ts';
 import { type Measured, outcomeOf } from '../definition.ts';
 import type { Counts } from '../request-counts.ts';
 import type { CountedExport } from '../sources.ts';
+import { ofNewRelease } from './new-release.ts';
 import { RolloutRequests } from './rollout-requests.ts';
 import { type PodShare, type Slice, Slices } from './slices.ts';
 
@@ -120,14 +121,19 @@ export class Traffic {
   readonly #statements: Readonly<Record<'spans' | 'metrics', Slices>>;
   readonly warmUps: WarmUps;
   readonly aroundRollout = new RolloutRequests();
+  readonly #workload: Workload;
   #last: PodSums | undefined;
+  /** The newest slice that has an export. */
+  #exported: Slice | undefined;
 
-  /** @param members the workload's pods, by UID */
-  constructor(members: ReadonlyMap<string, ContainerFacts>, templates: Templates, nowMs: UnixMs) {
+  constructor(workload: Workload, nowMs: UnixMs) {
+    const { pods: members, templates } = workload;
+    this.#workload = workload;
     this.warmUps = new WarmUps(members, nowMs);
-    this.#served = new Slices(members, (slice) =>
-      this.aroundRollout.add(slice, templates.rollout, members),
-    );
+    this.#served = new Slices(members, (slice) => {
+      slice.ofNewRelease = ofNewRelease(workload, slice);
+      this.aroundRollout.add(slice, templates.rollout, members);
+    });
     this.#statements = { spans: new Slices(members), metrics: new Slices(members) };
   }
 
@@ -158,6 +164,7 @@ export class Traffic {
   addExport(pod: ContainerFacts, { fromMs, toMs, tally }: CountedExport, nowMs: UnixMs): void {
     if (nowMs - fromMs > MAX_AGE_MS) return;
     const slice = this.#served.open(nowMs);
+    this.#exported = slice;
     const { calls, errors, sumMs: totalMs } = tally;
     slice.note(pod.ref.pod.uid, fromMs, toMs, { calls, errors, totalMs });
     if (calls === 0) return;
@@ -210,8 +217,16 @@ export class Traffic {
   }
 
   served(nowMs: UnixMs): readonly Slice[] {
-    return this.#served.closed(nowMs);
+    return this.#served.closed(nowMs, this.#isComplete);
   }
+
+  /** A rollout has pods that start or terminate, whose exports would be awaited for a whole interval. */
+  readonly #isComplete = (open: Slice): boolean =>
+    open === this.#exported &&
+    ofNewRelease(this.#workload, open) !== undefined &&
+    [...this.#workload.pods].every(
+      ([uid, { podReady, podLeaving }]) => open.pods.has(uid) || !podReady || podLeaving === true,
+    );
 
   /** Prefers spans, which have the statement itself; a metric has at best a summary. */
   statements(nowMs: UnixMs): readonly Slice[] {

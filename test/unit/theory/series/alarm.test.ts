@@ -15,3 +15,23 @@ it.each([
     expect(alarm.state === 'firing', `from ${atS} s`).toBe(fires);
   }
 });
+
+it.each<[string, boolean, ...[fromS: number, lengthS: number, share: number, samples: number][]]>([
+  ['one scrape of an outage', true, [0, 15, 1, 15]],
+  ['a burst with many requests in one scrape', false, [0, 15, 0.8, 15]],
+  ['a few requests', false, [0, 15, 1, 7]],
+  ['half of the requests of a long scrape', true, [0, 30, 0.5, 25]],
+  ['three slices', true, [0, 5, 1, 5], [5, 5, 1, 5], [10, 5, 1, 5]],
+  ['two slices', false, [0, 5, 1, 50], [5, 5, 1, 50]],
+  ['the same slices from two senders', false, [0, 5, 1, 5], [0, 5, 1, 5], [5, 5, 1, 5]],
+  ['slices with a pause', false, [0, 5, 1, 5], [5, 5, 0, 5], [10, 5, 1, 5]],
+])('raises an expected alarm on %s: %s', (_, fires, ...batches) => {
+  const [usual, expecting] = [new ShareAlarm(), new ShareAlarm()];
+  for (const [fromS, lengthS, share, samples] of batches) {
+    const [fromMs, lengthMs] = [1_000 * fromS, 1_000 * lengthS];
+    usual.observe(share, samples, 0.02, { fromMs, lengthMs });
+    const expected = { fromMs, toMs: fromMs + lengthMs };
+    expecting.observe(share, samples, 0.02, { fromMs, lengthMs, expected });
+  }
+  expect([usual.state === 'firing', expecting.state === 'firing']).toEqual([false, fires]);
+});

@@ -7,6 +7,7 @@
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
 import type { CauseCheck } from '../../../../base/domain/cause.ts';
+import { isDeploy, isPlainRestart, type ObservedChange } from '../../../../base/domain/change.ts';
 import { BEFORE_MS, beganWithPods, cameWith } from '../../../../base/domain/changes/timing.ts';
 import {
   type Disturbance,
@@ -241,17 +242,25 @@ const isReasonOpen = (fault: Fault, { weighing, verdict }: Weighed): boolean => 
   );
 };
 
+/** After the onset. A page waits with its Incident, whereas a trial can wait for longer. */
+const MAX_CPU_WAIT_MS = 90_000;
+
+/** People restart and scale what already hangs. */
+const mayExplain = (change: ObservedChange): boolean => isDeploy(change) && !isPlainRestart(change);
+
 /** Returns whether requests hang, and only the next sample of CPU time can tell the workload from its backends. */
 export const awaitsCpu = (fault: Fault, around: Surroundings): boolean => {
   const client = clientOf(fault);
   if (client === undefined || !isReasonOpen(fault, {})) return false;
   const leads = leadsOf(fault, client, around, false);
+  const sinceMs = onsetOf(fault) - BEFORE_MS.exact;
   return (
     leads.awaitsCpu &&
+    around.nowMs < onsetOf(fault) + MAX_CPU_WAIT_MS &&
+    !around.state.changes.of(client, sinceMs).some(mayExplain) &&
     leads.backends.length > 0 &&
     leads.backends.every(
-      ({ state, changes }) =>
-        state === 'Ready' && changes.every(({ atMs }) => atMs < onsetOf(fault) - BEFORE_MS.exact),
+      ({ state, changes }) => state === 'Ready' && changes.every(({ atMs }) => atMs < sinceMs),
     ) &&
     !isOfLead(firstOf(CHECKS.leads, leads)?.check)
   );

@@ -12,6 +12,7 @@ import {
 } from '../../../../../../src/base/domain/disturbance.ts';
 import { classifyError } from '../../../../../../src/base/domain/logs/error-classes.ts';
 import {
+  awaitsCpu,
   checkBackends,
   decide,
 } from '../../../../../../src/control/healing/diagnose/causes/checks.ts';
@@ -182,6 +183,25 @@ it.each([
   const disturbance = disturbanceAt([partyOf('web')], { kind: 'Code', probability: 0.5 }, 500_000);
   const { check, found } = decide('shop', { symptoms: [failing('web')], disturbance }, { around });
   expect(`${check} ${found?.suspects[0].party.name}`).toBe(expected);
+});
+
+it.each([
+  ['nothing', 560_000, undefined, true],
+  ['a restart', 560_000, 'spec.template.metadata.annotations.restartedAt', true],
+  ['a deploy', 560_000, 'spec.template.spec.containers[app].image', false],
+  ['90 s', 590_000, undefined, false],
+])('decides whether a hang waits for CPU time after %s', (_, nowMs, path, waits) => {
+  const changes = path ? [{ kind: 'Template', operation: 'Updated', fields: [{ path }] }] : [];
+  const cpu: Clue = { type: 'Cpu', workload: refOf('db'), stopped: [], isBusy: false, seenMs: 0 };
+  const usual = aroundWith([]);
+  const around: Surroundings = {
+    ...usual,
+    state: { ...usual.state, changes: { of: () => changes } } as never,
+    investigationOf: () => ({ ...NO_CLUES, clues: [link('web', 'db', 1), cpu] }),
+    nowMs,
+  };
+  const disturbance = disturbanceAt([partyOf('web')], { kind: 'Silent' }, 500_000);
+  expect(awaitsCpu({ symptoms: [failing('web')], disturbance }, around)).toBe(waits);
 });
 
 it('names and documents every check', () => {

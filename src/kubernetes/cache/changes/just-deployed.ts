@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+import { isDeploy } from '../../../base/domain/change.ts';
+import { BEFORE_MS } from '../../../base/domain/changes/timing.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { ChangeLog } from './change-log.ts';
+
+export type Changes = Pick<ChangeLog, 'in'>;
+
+/** Returns the namespaces with a deploy that would be a suspect for a fault that begins now. */
+export const justDeployed = (
+  changes: Changes,
+  namespaces: readonly string[],
+  nowMs: UnixMs,
+): readonly string[] =>
+  namespaces.filter((each) => changes.in(each, nowMs - BEFORE_MS.usual).some(isDeploy));
