@@ -61,3 +61,14 @@ it('restarts a store whose error is no longer logged, because its clients are no
   const { recorder } = await play({ ...drawBackends(260_003), seconds: 480 });
   expect(recorder.records[0]?.object.spec.workload.name).toBe('db');
 });
+
+it("asks to undo a pooler's deploy within two scrapes and 15 s", async () => {
+  const episode = { ...drawBackends(46), seconds: 420 };
+  const { recorder, truth } = await play({
+    ...episode,
+    services: episode.services.map((each) => ({ ...each, rps: Math.sign(each.rps) })),
+  });
+  const { atS, object } = recorder.records[0]!;
+  expect(object.spec).toMatchObject({ workload: { name: 'pooler' }, action: { revert: {} } });
+  expect(atS - truth!.outages('shop')[0]!.fromS).toBeLessThanOrEqual(75);
+});

@@ -7,7 +7,6 @@
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
 import type { CauseCheck } from '../../../../base/domain/cause.ts';
-import { isDeploy, isPlainRestart, type ObservedChange } from '../../../../base/domain/change.ts';
 import { BEFORE_MS, beganWithPods, cameWith } from '../../../../base/domain/changes/timing.ts';
 import {
   type Disturbance,
@@ -28,6 +27,7 @@ import {
   namespaceOf,
 } from '../faults/cases.ts';
 import { hasOwnReason, outageCause, outagesIn } from '../faults/outages.ts';
+import { deploysBefore } from './after-deploy.ts';
 import { backendDown, backendRestarted } from './backends.ts';
 import { backendBusy, frozen, newProcessHangs, probeTimesOut, statementsWait } from './hangs.ts';
 import { type Leads, leadsOf, notKnown } from './leads.ts';
@@ -245,9 +245,6 @@ const isReasonOpen = (fault: Fault, { weighing, verdict }: Weighed): boolean => 
 /** After the onset. A page waits with its Incident, whereas a trial can wait for longer. */
 const MAX_CPU_WAIT_MS = 90_000;
 
-/** People restart and scale what already hangs. */
-const mayExplain = (change: ObservedChange): boolean => isDeploy(change) && !isPlainRestart(change);
-
 /** Returns whether requests hang, and only the next sample of CPU time can tell the workload from its backends. */
 export const awaitsCpu = (fault: Fault, around: Surroundings): boolean => {
   const client = clientOf(fault);
@@ -257,7 +254,7 @@ export const awaitsCpu = (fault: Fault, around: Surroundings): boolean => {
   return (
     leads.awaitsCpu &&
     around.nowMs < onsetOf(fault) + MAX_CPU_WAIT_MS &&
-    !around.state.changes.of(client, sinceMs).some(mayExplain) &&
+    deploysBefore(fault, client, around).length === 0 &&
     leads.backends.length > 0 &&
     leads.backends.every(
       ({ state, changes }) => state === 'Ready' && changes.every(({ atMs }) => atMs < sinceMs),

@@ -12,6 +12,7 @@ import {
 import { SURE } from '../../../../base/domain/fault.ts';
 import { isTotal } from '../../../../base/domain/outage.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
+import { outlastsDeploy } from '../causes/after-deploy.ts';
 import { awaitsCpu, checkBackends, isOfBackend } from '../causes/checks.ts';
 import {
   closedAtMs,
@@ -157,7 +158,8 @@ const waitForCauseMs = (found: Fault, isVague: boolean, seen: Observations): num
   // A bad release gets an Incident of its own, so its victim's would be a second page.
   if (isOverdue(found, seen) && awaited.every(({ detector }) => detector !== 'RolloutRegression'))
     return awaited.length > 0 || cause !== uid ? GRACE_MS : 0;
-  return awaited.length > 0 ? CONFIRMATION_MS : GRACE_MS;
+  if (awaited.length > 0) return CONFIRMATION_MS;
+  return outlastsDeploy(found, seen.around) ? 0 : GRACE_MS;
 };
 
 /** Says where the Incident of a fault is opened, and how long to wait for a better place. */

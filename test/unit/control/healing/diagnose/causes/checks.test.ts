@@ -11,6 +11,7 @@ import {
   type Suspect,
 } from '../../../../../../src/base/domain/disturbance.ts';
 import { classifyError } from '../../../../../../src/base/domain/logs/error-classes.ts';
+import { outlastsDeploy } from '../../../../../../src/control/healing/diagnose/causes/after-deploy.ts';
 import {
   awaitsCpu,
   checkBackends,
@@ -202,6 +203,25 @@ it.each([
   };
   const disturbance = disturbanceAt([partyOf('web')], { kind: 'Silent' }, 500_000);
   expect(awaitsCpu({ symptoms: [failing('web')], disturbance }, around)).toBe(waits);
+});
+
+it.each([
+  ['db', 'Template', 510_000, true],
+  ['db', 'Template', 535_000, false],
+  ['db', 'Template', null, false],
+  ['db', 'Replicas', 510_000, false],
+  ['docs', 'Template', 510_000, false],
+  ['web', 'Service', 1, true],
+  ['web', 'Template', 510_000, false],
+])('decides whether failures outlast a change of %s (%s), Ready at %s', (name, kind, ready, is) => {
+  const change = { kind, operation: 'Updated', fields: [{ path: 'spec' }], atMs: 495_000 };
+  const state = {
+    podsOf: () => [{ facts: {}, readySinceMs: ready }],
+    changes: { of: ({ uid }: { uid: string }) => (uid === name ? [change] : []) },
+  } as never;
+  const symptom = { sinceMs: 500_000, traceIds: [], failingMs: 540_000 };
+  const fault = { symptoms: [{ ...failing('web'), symptom }], disturbance: null } as const;
+  expect(outlastsDeploy(fault, { ...aroundWith([]), state })).toBe(is);
 });
 
 it('names and documents every check', () => {

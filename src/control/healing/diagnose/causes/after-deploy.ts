@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+/** A deploy just before a fault is the likeliest cause, so its Incident need not wait for another to show. Pure. */
+import { isDeploy, isPlainRestart, type ObservedChange } from '../../../../base/domain/change.ts';
+import { AT_ONCE_MS, BEFORE_MS } from '../../../../base/domain/changes/timing.ts';
+import type { WorkloadRef } from '../../../../base/domain/entity.ts';
+import type { Fault } from '../faults/cases.ts';
+import { backendsOf, clientOf, livingPods, onsetOf, type Surroundings } from './surroundings.ts';
+
+/** Without plain restarts: people restart what already fails. */
+export const deploysBefore = (
+  fault: Fault,
+  workload: WorkloadRef,
+  { state }: Surroundings,
+): readonly ObservedChange[] =>
+  state.changes
+    .of(workload, onsetOf(fault) - BEFORE_MS.exact)
+    .filter((each) => isDeploy(each) && !isPlainRestart(each));
+
+/**
+ * Returns whether requests still fail after a deploy of the workload or a backend has ended. The workload's own release
+ * does not count: while its verdict is open, a request could get ahead of an automatic rollback.
+ */
+export const outlastsDeploy = (fault: Fault, around: Surroundings): boolean => {
+  const client = clientOf(fault);
+  const failingMs = Math.max(...fault.symptoms.flatMap(({ symptom }) => symptom?.failingMs ?? []));
+  if (client === undefined || failingMs === -Infinity) return false;
+  if (deploysBefore(fault, client, around).some(({ kind }) => kind === 'Template')) return false;
+  return [client, ...backendsOf(around, client.uid).map(({ server }) => server)].some((each) => {
+    const deploys = deploysBefore(fault, each, around);
+    if (deploys.length === 0) return false;
+    const readyMs = livingPods(around, each.uid).map((pod) => pod.readySinceMs ?? Infinity);
+    const endedMs = Math.max(...deploys.map(({ atMs }) => atMs), ...readyMs);
+    return readyMs.length > 0 && failingMs > endedMs + AT_ONCE_MS;
+  });
+};
