@@ -72,7 +72,12 @@ export class Excess extends ShareAlarm {
     if (share > limit) this.#note(slice, calls.slowestTrace, 'totalMs');
   }
 
-  #test(slice: BatchTime & Pick<Slice, 'toMs'>, share: number, samples: number, limit: number): void {
+  #test(
+    slice: BatchTime & Pick<Slice, 'toMs'>,
+    share: number,
+    samples: number,
+    limit: number,
+  ): void {
     if (this.isCalm) {
       this.#traceIds = [];
       this.#blame = null;
