@@ -6,12 +6,17 @@ import { visible } from './page.ts';
 import { completeCommandLine, runCommandLine, type Surroundings } from './program.ts';
 
 /** Asks on standard error, so that `-o json` stays JSON. Ctrl+C and Ctrl+D end the program. */
+/** The LF of a CRLF can arrive after its CR has ended the previous answer, but nobody answers this fast. */
+const STRAY_NEWLINE_MS = 200;
+
 const confirm = async (question: string): Promise<boolean> => {
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
-  const reply = await terminal
-    .question(`${visible(question)} [y/N] `)
-    .catch(() => process.exit(130))
-    .finally(() => terminal.close());
+  const ask = () => terminal.question(`${visible(question)} [y/N] `).catch(() => process.exit(130));
+  const askedMs = performance.now();
+  const first = await ask();
+  const isStray = first === '' && performance.now() - askedMs < STRAY_NEWLINE_MS;
+  const reply = isStray ? await ask() : first;
+  terminal.close();
   return /^y(es)?$/i.test(reply.trim());
 };
 

@@ -94,7 +94,7 @@ const trustIn = (url: string | undefined, wish: boolean | undefined, interview: 
     return interview.grants(
       wish,
       `In mode Auto, may the metrics in ${url} start fixes without approval? Say yes only if no tenant can write series about the workloads of others there.`,
-      'Prometheus is not declared trusted, so a rule on its metrics asks for approval in mode Auto too. To change that, add --trust-prometheus.',
+      'Prometheus is not declared trusted, so a rule or a waived fix that rests on its metrics asks for approval in mode Auto too. To change that, add --trust-prometheus.',
     );
   if (wish) interview.notes.push('--trust-prometheus has no effect without a Prometheus.');
   return false;
