@@ -149,7 +149,10 @@ export const rolloutRestart: EventKind = {
   draw: () => ({ forS: 180 }),
   happen: ({ cluster, clock }, { service }) => {
     const { metadata, spec } = cluster.workload(service).spec.template;
-    const annotations = { 'kubectl.kubernetes.io/restartedAt': timestamp(clock.wallMs()) };
+    const annotations = {
+      ...metadata.annotations,
+      'kubectl.kubernetes.io/restartedAt': timestamp(clock.wallMs()),
+    };
     cluster.edit(
       service,
       { template: { metadata: { ...metadata, annotations }, spec } },
