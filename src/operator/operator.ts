@@ -37,6 +37,7 @@ import { backOffForbidden } from './manager/forbidden-backoff.ts';
 import { IssuerKeyFeed } from './manager/issuer-key-feed.ts';
 import { noLeaderMessage } from './manager/leader-events.ts';
 import { Loop } from './manager/loop.ts';
+import { loopLookups } from './manager/loop-lookups.ts';
 import { PeerDirectory } from './manager/peer-directory.ts';
 import { shardEvents } from './manager/shards/fence.ts';
 import { runTerm } from './manager/term.ts';
@@ -176,14 +177,9 @@ const createLoop = (
       neighbours: (namespace) => watches.neighbours(namespace),
       longLists,
       hasInvariants: () => watches.hasInvariants(),
-      group: (uid) => loop.group(uid),
+      ...loopLookups(() => loop),
       changes: watches.state.changes,
-      platformCause: (uid) => loop.platformCause(uid),
-      isDeadlockVictim: (uid) => loop.isDeadlockVictim(uid),
-      evidenceOf: (trigger) => loop.evidenceOf(trigger),
-      causeOf: (ranking, plan) => loop.causeOf(ranking, plan),
       inGit: (namespace, incident) => loop.inGit(namespace, incident),
-      findingsOf: (namespace, incident) => loop.findingsOf(namespace, incident),
     },
     {
       ...sharedOptions(config),

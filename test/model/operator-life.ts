@@ -26,6 +26,7 @@ import type { ModelApiServer } from '../../src/offline/simulate/api-server.ts';
 import { inProcessAnalysis } from '../../src/offline/simulate/in-process-analysis.ts';
 import type { VirtualClock } from '../../src/offline/simulate/virtual-clock.ts';
 import { Loop } from '../../src/operator/manager/loop.ts';
+import { loopLookups } from '../../src/operator/manager/loop-lookups.ts';
 import { observeLoop, tracePhases } from '../../src/operator/observers.ts';
 import { silentLog } from '../rig/silent-log.ts';
 import { type FaultPlan, FaultPort } from './fault-port.ts';
@@ -116,14 +117,9 @@ export class OperatorLife {
         ...parts,
         observer: tracePhases(tracer),
         approvalsChanged: options.approvalsChanged,
-        group: (uid) => this.loop.group(uid),
+        ...loopLookups(() => this.loop),
         changes: state.changes,
-        platformCause: (uid) => this.loop.platformCause(uid),
-        isDeadlockVictim: (uid) => this.loop.isDeadlockVictim(uid),
-        evidenceOf: (trigger) => this.loop.evidenceOf(trigger),
-        causeOf: (ranking, plan) => this.loop.causeOf(ranking, plan),
         inGit: (namespace, incident) => this.loop.inGit(namespace, incident),
-        findingsOf: (namespace, incident) => this.loop.findingsOf(namespace, incident),
       },
       {
         operatorNamespace: 'homeostat-system',

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** One process of the real operator, without its threads and sockets: decoder, poller, engine, loop and executor. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { type AnalysisEngine, createEngine, engineSink } from '../../src/analysis/engine.ts';
 import type { SourceOptions } from '../../src/analysis/proxies/module.ts';
@@ -24,6 +25,7 @@ import {
   inProcessAnalysis,
 } from '../../src/offline/simulate/in-process-analysis.ts';
 import { Loop } from '../../src/operator/manager/loop.ts';
+import { loopLookups } from '../../src/operator/manager/loop-lookups.ts';
 import { FaultPort } from '../model/fault-port.ts';
 import { ModelLeadership } from '../model/lease.ts';
 import { APPROVALS, revertOption } from '../model/people.ts';
@@ -150,14 +152,9 @@ export class Operator {
             namespaces().find((each) => state.workloads(each).some(({ ref }) => ref.uid === uid)),
             signal,
           ),
-        group: (uid) => this.#loop.group(uid),
+        ...loopLookups(() => this.#loop),
         changes: state.changes,
-        platformCause: (uid) => this.#loop.platformCause(uid),
-        isDeadlockVictim: (uid) => this.#loop.isDeadlockVictim(uid),
-        evidenceOf: (trigger) => this.#loop.evidenceOf(trigger),
-        causeOf: (ranking, plan) => this.#loop.causeOf(ranking, plan),
         inGit: (namespace, incident) => this.#loop.inGit(namespace, incident),
-        findingsOf: (namespace, incident) => this.#loop.findingsOf(namespace, incident),
       },
       {
         ...OPTIONS,

@@ -20,7 +20,7 @@ import { withoutTerm } from '../../kubernetes/client/write-guard.ts';
 import { bulkOf, trimmed } from '../../kubernetes/objects/trimmed.ts';
 import { backOffForbidden } from '../../operator/manager/forbidden-backoff.ts';
 import { Loop } from '../../operator/manager/loop.ts';
-import { loopLookups } from '../backtest/loop-lookups.ts';
+import { loopLookups } from '../../operator/manager/loop-lookups.ts';
 import { earlierRollouts } from './earlier-rollouts.ts';
 import type { ReadOnlyCluster } from './read-only-cluster.ts';
 import { type Sources, Telemetry } from './telemetry.ts';

@@ -161,6 +161,13 @@ export class Loop {
   readonly findingsOf = (namespace: string, name: string) =>
     this.#causes.findingsOf(namespace, name);
 
+  readonly failingIn = (namespace: string, name: string): readonly string[] =>
+    this.#ports.state
+      .incidents(namespace)
+      .filter(({ metadata }) => metadata.name === name)
+      .flatMap(({ status }) => status?.problems ?? [])
+      .map(({ workloadUid }) => workloadUid);
+
   /** Returns the fault of the platform that explains the symptoms of a workload. */
   readonly platformCause = (uid: string): string | undefined => this.#platform.causeOf(uid);
 

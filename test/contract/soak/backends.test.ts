@@ -49,6 +49,11 @@ it.each([
   });
 });
 
+it('scales a stopped store back once that is approved, although most pods are unhealthy', async () => {
+  const { recorder } = await play({ ...drawBackends(270_033), seconds: 460 });
+  expect(recorder.actions).toMatchObject([{ type: 'revert', service: 'db' }]);
+});
+
 it('pages nobody for the restart of a store that is already back', async () => {
   const episode = { ...drawBackends(24), seconds: 440 };
   const run: Json = { episode, unattended: { outages: () => [] }, ...(await play(episode)) };

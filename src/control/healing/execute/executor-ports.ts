@@ -75,6 +75,8 @@ export interface ExecutionPorts {
   /** What an Incident has recorded about its release in Git. Without it, reconciliation is never suspended. */
   readonly inGit?: (namespace: string, incident: string) => ActionFacts['inGit'];
   readonly findingsOf?: (namespace: string, incident: string) => Findings | undefined;
+  /** The uids of the workloads whose problems an Incident lists. */
+  readonly failingIn?: (namespace: string, incident: string) => readonly string[];
   /** The fault of the platform that explains the symptoms of a workload. */
   readonly platformCause?: (workloadUid: string) => string | undefined;
   /** Decides the cause of a plan's problem. Without it, the ranking alone does. */

@@ -145,7 +145,8 @@ const gatherSelected = async (
 
 /** A bad release or a deadlock takes down its own pods and those of its callers. That is no storm to wait out. */
 const isFixedByPlan = (
-  { step, target, diagnosis, trial, rule, revert, together = [] }: Plan,
+  { failingIn }: ExecutionPorts,
+  { step, target, diagnosis, trial, rule, incident, together = [] }: Plan,
   cause: GatheredFacts['cause'],
   { ref }: WorkloadFacts,
 ): boolean => {
@@ -156,7 +157,11 @@ const isFixedByPlan = (
   if (!isUndo(step.action) || cause.kind === 'unknown') return false;
   const victims = cause.value?.victimUids ?? [];
   // Without traces, the client of a changed backend is no known victim.
-  if (revert && diagnosis.evidence.subject.workload?.uid === ref.uid) return true;
+  const clients = [
+    diagnosis.evidence.subject.workload?.uid,
+    ...(failingIn?.(ref.namespace, incident) ?? []),
+  ];
+  if (step.action === 'revert' && clients.includes(ref.uid)) return true;
   return (
     [{ target }, ...together].some((each) => each.target.workload.uid === ref.uid) ||
     victims.includes(ref.uid)
@@ -181,7 +186,7 @@ const gatherPopulation = async (
   const disturbed = bothFacts(selected, records, (all, known) => ({ all, known }));
   return bothFacts(pods, disturbed, (each, { all, known: recorded }) =>
     population(
-      all.filter((one) => !isFixedByPlan(plan, reads.cause, one)),
+      all.filter((one) => !isFixedByPlan(ports, plan, reads.cause, one)),
       each,
       recorded,
       ports.clock.wallMs(),

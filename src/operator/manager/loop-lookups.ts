@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { ExecutionPorts } from '../../control/healing/execute/executor-ports.ts';
-import type { Loop } from '../../operator/manager/loop.ts';
+import type { Loop } from './loop.ts';
 
 /** What an executor asks its loop, which is built after it. */
 export const loopLookups = (loop: () => Loop) =>
@@ -11,4 +11,5 @@ export const loopLookups = (loop: () => Loop) =>
     evidenceOf: (trigger) => loop().evidenceOf(trigger),
     causeOf: (ranking, plan) => loop().causeOf(ranking, plan),
     findingsOf: (namespace, incident) => loop().findingsOf(namespace, incident),
+    failingIn: (namespace, incident) => loop().failingIn(namespace, incident),
   }) satisfies Partial<ExecutionPorts>;
