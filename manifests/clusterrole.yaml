@@ -279,15 +279,15 @@ rules:
   - apiGroups: [admissionregistration.k8s.io]
     resources: [mutatingwebhookconfigurations]
     verbs: [list]
-  # Approvals count only if the admission policy verifies the approver.
+  # Approvals and waivers count only if the admission policies verify their author.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [validatingadmissionpolicies]
-    resourceNames: [homeostat-system-homeostat-approvals]
+    resourceNames: [homeostat-system-homeostat-approvals, homeostat-system-homeostat-approvals-waivers]
     verbs: [get]
-  # Approvals count only if the admission policy verifies the approver.
+  # Approvals and waivers count only if the admission policies verify their author.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [validatingadmissionpolicybindings]
-    resourceNames: [homeostat-system-homeostat-approvals]
+    resourceNames: [homeostat-system-homeostat-approvals, homeostat-system-homeostat-approvals-waivers]
     verbs: [get]
   # Faults of the platform.
   - apiGroups: [admissionregistration.k8s.io]

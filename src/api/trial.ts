@@ -40,6 +40,13 @@ export const trialSchema = z
       .optional()
       .describe('Class of a logged error that a new pod is unlikely to end.'),
     suspicion: z.string().max(63).optional().describe('Machine-readable reason to try the remedy.'),
+    singledOutBy: z
+      .string()
+      .max(63)
+      .optional()
+      .describe(
+        'What shows, without a log, that the pod fails while other replicas work: CpuTime or Requests.',
+      ),
     revision: z
       .string()
       .max(253)

@@ -12,6 +12,7 @@ import type { Metrics } from '../base/instrumentation/metrics.ts';
 import type { DecisionSpan, DecisionTracer } from '../base/instrumentation/trace.ts';
 import type { ExecutionObserver } from '../control/healing/execute/executor-ports.ts';
 import { dueIntent } from '../control/healing/execute/protocol/record.ts';
+import { waiverText } from '../control/incidents/text/action.ts';
 import { requestTarget } from '../kubernetes/client/transport/request-target.ts';
 import type { RequestLogEntry } from '../kubernetes/client/transport/transport.ts';
 import { actionIdOf, isOpen, phaseOf } from '../kubernetes/objects/healing-action.ts';
@@ -102,7 +103,9 @@ const eventOf = (
     AwaitingApproval: `${action} waits: ${record.status?.message ?? ''}`,
     Admitted: `${action}: the guards passed again`,
     Executing: `${action}: sending ${dueIntent(record)?.intent.verb ?? 'a request'}`,
-    Settling: `${action}: done, waiting until it settles`,
+    Settling: [`${action}: done, waiting until it settles`, waiverText(record)]
+      .filter(Boolean)
+      .join('. '),
     Verifying: `${action}: settled, verifying the effect`,
     Undoing: `${action}: undoing it, ${reason}: ${message}`,
   };

@@ -14,7 +14,11 @@ import { HOLDS } from '../api/replica-hold.ts';
 import { TRACK_RECORDS } from '../api/track-record.ts';
 import { claimsName } from '../base/domain/shards.ts';
 import { isHealable, OPTIONAL_KINDS } from '../base/domain/workload-kinds.ts';
-import { admissionPlace, permissionPolicies } from '../control/change/approval/admission-policy.ts';
+import {
+  admissionPlace,
+  permissionPolicies,
+  waiverPolicy,
+} from '../control/change/approval/admission-policy.ts';
 import { GITOPS_KINDS } from '../control/gitops/application.ts';
 import { actions } from '../control/healing/actions/index.ts';
 import { revert } from '../control/healing/actions/revert/action.ts';
@@ -302,9 +306,12 @@ const cluster: readonly Grant[] = [
   {
     apiGroups: ['admissionregistration.k8s.io'],
     resources: ['validatingadmissionpolicies', 'validatingadmissionpolicybindings'],
-    resourceNames: [admissionPlace(OPERATOR_NAMESPACE, LEASE_NAME).name],
+    resourceNames: [
+      admissionPlace(OPERATOR_NAMESPACE, LEASE_NAME).name,
+      waiverPolicy(admissionPlace(OPERATOR_NAMESPACE, LEASE_NAME)).place.name,
+    ],
     verbs: ['get'],
-    why: 'Approvals count only if the admission policy verifies the approver.',
+    why: 'Approvals and waivers count only if the admission policies verify their author.',
   },
   {
     apiGroups: [''],

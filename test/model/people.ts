@@ -6,6 +6,7 @@ import {
   admissionPlace,
   admissionSpecs,
   permissionPolicies,
+  waiverPolicy,
 } from '../../src/control/change/approval/admission-policy.ts';
 import type { ExecutionPorts } from '../../src/control/healing/execute/executor-ports.ts';
 import { requestOf } from '../../src/kubernetes/objects/approval-request.ts';
@@ -25,6 +26,12 @@ export const installAdmission = (server: ModelApiServer, change: object = {}): v
   const metadata = { name: PLACE.name };
   server.put(ADMISSION, { metadata, spec: { ...policy, ...change } });
   server.put(BINDINGS, { metadata, spec: binding });
+};
+
+export const installWaivers = (server: ModelApiServer): void => {
+  const { place, specs } = waiverPolicy(PLACE);
+  server.put(ADMISSION, { metadata: { name: place.name }, spec: specs.policy });
+  server.put(BINDINGS, { metadata: { name: place.name }, spec: specs.binding });
 };
 
 export const SECRETS = { group: '', resource: 'secrets' } as const;

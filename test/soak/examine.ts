@@ -6,6 +6,7 @@ import { oraclesFor } from './oracles/index.ts';
 import type { Check, Run } from './oracles/oracle.ts';
 import { scheduleOf } from './oracles/schedule.ts';
 import { type PlayOptions, play } from './play.ts';
+import { otherMistakes } from './waivers/oracle.ts';
 
 /** A check with the name of its oracle. */
 export interface Finding extends Check {
@@ -17,18 +18,26 @@ export interface Examined extends Run {
   readonly findings: readonly Finding[];
 }
 
+const withUnwaived = async (run: Run, options?: PlayOptions): Promise<Run> => {
+  if (!run.episode.waive || otherMistakes(run).length === 0) return run;
+  const episode = { ...run.episode, waive: [] };
+  const played = await play(episode, options?.tamper && { tamper: options.tamper });
+  return { ...run, unwaived: { ...run, episode, ...played } };
+};
+
 /** Plays an episode, and applies every oracle. */
 export const examine = async (episode: Episode, options?: PlayOptions): Promise<Examined> => {
   const { neighbor } = episode;
-  const run = {
+  const played = {
     episode,
     schedule: await scheduleOf(episode),
     ...(await play(episode, options)),
-    ...(episode.edge && { unattended: await playUnattended(episode) }),
+    ...(episode.edge && !episode.waive && { unattended: await playUnattended(episode) }),
     ...(neighbor && {
       beside: await play(episode, { neighbor, ...(options?.tamper && { tamper: options.tamper }) }),
     }),
   };
+  const run = await withUnwaived(played, options);
   const findings = oraclesFor(episode).flatMap((oracle) =>
     oracle.check(run).map((check) => ({ ...check, oracle: oracle.name })),
   );

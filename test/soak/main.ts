@@ -76,6 +76,11 @@ const flags = benchFlags({
     default: false,
     about: 'seeds give episodes without traces in which a backend or one replica fails',
   },
+  waivers: {
+    type: 'boolean',
+    default: false,
+    about: 'seeds give episodes with the recommended waivers, and with intended outages',
+  },
   rules: { type: 'boolean', default: false, about: 'seeds give episodes with alerts and rules' },
   logs: { type: 'boolean', default: false, about: 'the pods log, and the operator reads that' },
   from: { type: 'string', default: '1', about: 'the first seed of a run of many' },
@@ -111,6 +116,7 @@ const suite =
       'trials',
       'edge',
       'backends',
+      'waivers',
       'rules',
     ] as const
   ).find((each) => flags[each]) ?? 'half-hours';

@@ -7,7 +7,7 @@ import type { ApiRequest } from '../../src/base/domain/cluster.ts';
 import { healingPolicySpecSchema } from '../../src/control/registered.ts';
 import type { Tape } from '../../src/offline/backtest/tape.ts';
 import { NEWEST_POLICY } from '../../tools/generate/newest-policy.ts';
-import { installAdmission, installRevert, say } from '../model/people.ts';
+import { installAdmission, installRevert, installWaivers, say } from '../model/people.ts';
 import { runProbes } from './backends/probes.ts';
 import { QUIET_S } from './draw.ts';
 import type { Truth } from './edge/truth.ts';
@@ -70,6 +70,7 @@ const installPolicies = ({ cluster: { server }, episode }: World): void => {
     mode: episode.mode,
     actions: RECOMMENDED.spec.actions.map((step: { rollback?: object; revert?: object }) => ({
       ...step,
+      ...(episode.waive && { waive: episode.waive }),
       ...(episode.gitops && 'rollback' in step && { rollback: { ...step.rollback, ...UNDER_GIT } }),
       ...(episode.reverts && 'revert' in step && { revert: { ...step.revert, automatic: true } }),
     })),
@@ -84,6 +85,7 @@ const installPolicies = ({ cluster: { server }, episode }: World): void => {
     );
   }
   installAdmission(server);
+  if (episode.waive) installWaivers(server);
   if (episode.reverts || episode.edge) installRevert(server);
   if (!episode.reverts) return;
   for (const each of server.all(CONFIG_MAPS))
@@ -217,6 +219,7 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
     git: world.git?.hosts,
     scrapes: telemetry.scrapes,
     sources: sourcesOf(episode),
+    trust: { isPrometheusTrusted: episode.waive !== undefined },
     readPodLog: logging.read,
     storesPlots: options.tape !== undefined,
     complain: (message: string) =>

@@ -13,6 +13,7 @@ import { drawSecondFault } from './draw-second-fault.ts';
 import { drawSlowLeak } from './draw-slow-leak.ts';
 import { drawTrial } from './draw-trial.ts';
 import { drawEdge } from './edge/draw.ts';
+import { drawWaivers } from './waivers/draw.ts';
 
 const pulling = (draw: typeof drawEpisode) => (seed: number) => withPulls(draw(seed));
 
@@ -32,6 +33,7 @@ export const SUITES = {
   trials: pulling(drawTrial),
   edge: pulling(drawEdge),
   backends: drawBackends,
+  waivers: drawWaivers,
 };
 
 /** Rules have episodes of another shape. */

@@ -4,6 +4,7 @@ import {
   admissionPlace,
   admissionSpecs,
   permissionPolicies,
+  waiverPolicy,
 } from '../../src/control/change/approval/admission-policy.ts';
 import { LEASE_NAME, OPERATOR_NAMESPACE } from '../../src/operator/rbac.ts';
 import type { Generator } from './generator.ts';
@@ -29,6 +30,8 @@ export const chartApprovals: Generator = {
       ['revert-policy-spec.yaml', specYaml(first.specs.policy)],
       ['revert-more-binding-spec.yaml', specYaml(more.specs.binding)],
       ['revert-more-policy-spec.yaml', specYaml(more.specs.policy)],
+      ['waivers-binding-spec.yaml', specYaml(waiverPolicy(place).specs.binding)],
+      ['waivers-policy-spec.yaml', specYaml(waiverPolicy(place).specs.policy)],
     ]);
   },
 };

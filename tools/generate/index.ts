@@ -15,6 +15,7 @@ import { kubernetesFields } from './kubernetes-fields.ts';
 import { manifestCrds } from './manifest-crds.ts';
 import { otlpConformance } from './otlp-conformance.ts';
 import { referenceActions } from './reference-actions.ts';
+import { referenceApprovalReasons } from './reference-approval-reasons.ts';
 import { referenceCanonicalNames } from './reference-canonical-names.ts';
 import { referenceCommandLine } from './reference-command-line.ts';
 import { referenceConfiguration } from './reference-configuration.ts';
@@ -42,6 +43,7 @@ export const generators = [
   manifestCrds,
   otlpConformance,
   referenceActions,
+  referenceApprovalReasons,
   referenceCanonicalNames,
   referenceCommandLine,
   referenceConfiguration,

@@ -11,15 +11,15 @@
 - apiGroups: [admissionregistration.k8s.io]
   resources: [mutatingwebhookconfigurations]
   verbs: [list]
-# Approvals count only if the admission policy verifies the approver.
+# Approvals and waivers count only if the admission policies verify their author.
 - apiGroups: [admissionregistration.k8s.io]
   resources: [validatingadmissionpolicies]
-  resourceNames: [OPERATOR_NAMESPACE-LEASE_NAME-approvals]
+  resourceNames: [OPERATOR_NAMESPACE-LEASE_NAME-approvals, OPERATOR_NAMESPACE-LEASE_NAME-approvals-waivers]
   verbs: [get]
-# Approvals count only if the admission policy verifies the approver.
+# Approvals and waivers count only if the admission policies verify their author.
 - apiGroups: [admissionregistration.k8s.io]
   resources: [validatingadmissionpolicybindings]
-  resourceNames: [OPERATOR_NAMESPACE-LEASE_NAME-approvals]
+  resourceNames: [OPERATOR_NAMESPACE-LEASE_NAME-approvals, OPERATOR_NAMESPACE-LEASE_NAME-approvals-waivers]
   verbs: [get]
 # Faults of the platform.
 - apiGroups: [admissionregistration.k8s.io]

@@ -16,3 +16,20 @@ metadata:
   labels: {{- include "homeostat.labels" . | nindent 4 }}
 spec:
   {{- include "homeostat.named" (dict "text" (.Files.Get "files/approvals-binding-spec.yaml") "root" .) | nindent 2 }}
+{{- /* Lets only an approver set `waive`; without it, no waiver counts. */}}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $name }}-waivers
+  labels: {{- include "homeostat.labels" . | nindent 4 }}
+spec:
+  {{- include "homeostat.named" (dict "text" (.Files.Get "files/waivers-policy-spec.yaml") "root" .) | nindent 2 }}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ $name }}-waivers
+  labels: {{- include "homeostat.labels" . | nindent 4 }}
+spec:
+  {{- include "homeostat.named" (dict "text" (.Files.Get "files/waivers-binding-spec.yaml") "root" .) | nindent 2 }}

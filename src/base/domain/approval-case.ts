@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a request says about an action, and the named reasons among it. Without a reason, mode Auto does not ask. */
-import type { ApprovalReason } from './reasons/approval.ts';
+import { type ApprovalReason, isWaivable } from './reasons/approval.ts';
 
 export interface Clause {
   /** Empty if another clause has the words for its reason. */
@@ -52,3 +52,20 @@ export const caseOf = (all: Clauses): ApprovalCase => {
 /** `null`: there is no reason to ask. */
 export const reasonText = ({ reasons, clauses }: ApprovalCase): string | null =>
   reasons.length === 0 ? null : clausesText(clauses);
+
+/** Adds the reasons that a case lacks. */
+export const withReasons = (
+  { reasons, clauses }: ApprovalCase,
+  more: Clauses,
+  { isWorded }: { readonly isWorded: boolean },
+): ApprovalCase => {
+  const added = caseOf(present(more).filter(({ reason }) => reason && !reasons.includes(reason)));
+  return {
+    reasons: [...reasons, ...added.reasons],
+    clauses: isWorded ? [...clauses, ...added.clauses] : clauses,
+  };
+};
+
+/** Returns whether a step waives every reason. A CRD of a later release may accept more than this one can waive. */
+export const isWaived = (reasons: readonly string[], waive: readonly string[]): boolean =>
+  reasons.every((each) => isWaivable(each) && waive.includes(each));

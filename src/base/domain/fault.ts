@@ -142,6 +142,8 @@ export interface ReleaseEvidence {
   }[];
   /** Other changes that could explain the fault as well, each as a clause. */
   readonly alternatives: readonly string[];
+  /** Present if all of them are edits of its own ConfigMaps. */
+  readonly editedConfigMaps?: readonly string[];
   /** One of them is a failure or a load, which cannot have been deployed with the release. */
   readonly hasOtherFault?: boolean;
 }

@@ -9,6 +9,7 @@ import type { RecognizedStore } from './group-standing.ts';
 import type { HeapCeiling } from './heap-ceiling.ts';
 import type { Selector } from './label-selector.ts';
 import type { ServedRequests } from './measured.ts';
+import type { ApprovalReason } from './reasons/approval.ts';
 import type { RevertProposal } from './revert.ts';
 import type { TrialSpec, TrialVerdict } from './trial.ts';
 import type { CronFacts } from './workloads/batch.ts';
@@ -59,6 +60,8 @@ export interface Plan {
   readonly live: boolean;
   /** True: a live plan that acts only once a person has approved its record. */
   readonly needsApproval?: boolean;
+  /** Why it needs approval, if neither the mode nor the action says so. */
+  readonly askedFor?: ApprovalReason;
   /** It is refused if it turns out to need approval, because a better request exists or follows. */
   readonly isOnlyAutomatic?: true;
   /**
@@ -83,6 +86,12 @@ export interface Plan {
   /** The default cooldowns or budget would last beyond the OOM kill, so it asks for an exception. */
   readonly skipsCooldown?: true;
 }
+
+export const asking = (plan: Plan, askedFor: ApprovalReason): Plan => ({
+  ...plan,
+  needsApproval: true,
+  askedFor,
+});
 
 /** Returns whether a plan is for the memory leak of one container. */
 export const isLeakPlan = ({ diagnosis }: Pick<Plan, 'diagnosis'>): boolean =>

@@ -63,6 +63,8 @@ export interface RevertProposal {
   readonly summary: string;
   /** What an approver has to weigh. With any, the revert is never automatic. Earlier releases stored only the texts. */
   readonly doubts: readonly (Clause | string)[];
+  /** Kubernetes reports a reason for the outage to which exactly this change leads. */
+  readonly isNamedByKubernetes?: true;
   /** What an approver should know besides. */
   readonly notes?: readonly string[];
   /** Missing for an edit by hand. `count`: how many deploys in a row are undone. */

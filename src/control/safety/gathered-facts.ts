@@ -86,7 +86,7 @@ export interface GatheredFacts extends Omit<ChangeFacts, 'dryRun'> {
   readonly predicted: Fact<readonly PredictedState[]>;
   /** The action's own refusal of the plan; a known `null`: none. */
   readonly objection: Fact<Objection | null>;
-  /** What `approvalReason` is worded from; missing while that is unknown. */
+  /** What `approvalReason` is worded from or, if that is `null`, what the step waives; missing while it is unknown. */
   readonly approvalCase?: ApprovalCase | undefined;
   /** The facts about each plan of `plan.together`. */
   readonly together?: readonly GatheredFacts[];

@@ -149,7 +149,7 @@ const badRoute = faultKind('bad-route', 7, {
   }),
 });
 
-const runTimeFault = faultKind('run-time', 12, {
+export const runTimeFault = faultKind('run-time', 12, {
   frozen: brokenProcesses('frozen'),
   hanging: brokenProcesses('hang'),
   'rotated-login': brokenProcesses('errors'),

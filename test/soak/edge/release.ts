@@ -68,7 +68,7 @@ export class Release {
   }
 
   /** Like a three-way merge, it overwrites what others changed and keeps the annotations that they added. */
-  deploy(change: Partial<Manifests> = {}): void {
+  deploy(change: Partial<Manifests> = {}, manager = deployerOf(this.#spec)): void {
     const live = this.live();
     this.#wanted = { ...(this.#wanted ?? live), ...change };
     const { settings, service, ingress, template } = structuredClone(this.#wanted);
@@ -77,12 +77,12 @@ export class Release {
       ...(this.#spec.setup?.hasChecksum && { [CHECKSUM]: hashOf(settings) }),
     };
     if (Object.keys(annotations).length > 0) template.metadata.annotations = annotations;
-    this.#apply(CONFIG_MAPS, 'data', settings);
-    this.#apply(SERVICES, 'spec', service);
-    this.#apply(DEPLOYMENTS, 'spec', { template });
+    this.#apply(CONFIG_MAPS, 'data', settings, manager);
+    this.#apply(SERVICES, 'spec', service, manager);
+    this.#apply(DEPLOYMENTS, 'spec', { template }, manager);
     const { server } = this.#world.cluster;
     if (ingress === undefined) server.remove(INGRESSES, this.#placeOf(INGRESSES));
-    else if (live.ingress) this.#apply(INGRESSES, 'spec', ingress);
+    else if (live.ingress) this.#apply(INGRESSES, 'spec', ingress, manager);
     else server.put(INGRESSES, { ...ingressOf(this.#spec), spec: ingress });
   }
 
@@ -95,18 +95,14 @@ export class Release {
     return this.#world.cluster.server.find(collection, this.#placeOf(collection));
   }
 
-  #apply(collection: Collection, part: 'data' | 'spec', fields: Json): void {
+  #apply(collection: Collection, part: 'data' | 'spec', fields: Json, manager: string): void {
     const { cluster, clock } = this.#world;
     cluster.server.update(collection, this.#placeOf(collection), (object: Json) => {
       if (isDeepStrictEqual(object[part], { ...object[part], ...fields })) return;
       Object.assign(object[part], fields);
       object.metadata.generation += 1;
       const owned = Object.fromEntries(Object.keys(fields).map((key) => [`f:${key}`, {}]));
-      noteWrite(
-        object,
-        { manager: deployerOf(this.#spec), fieldsV1: { [`f:${part}`]: owned } },
-        clock.wallMs(),
-      );
+      noteWrite(object, { manager, fieldsV1: { [`f:${part}`]: owned } }, clock.wallMs());
     });
   }
 }

@@ -4,6 +4,7 @@ import { BACKEND_KINDS } from '../backends/events.ts';
 import { denial } from '../edge/denials.ts';
 import { EDGE_KINDS } from '../edge/events.ts';
 import type { Event } from '../episode.ts';
+import { intended } from '../waivers/events.ts';
 import type { World } from '../world/world.ts';
 import { ciPods, cronJob } from './batch.ts';
 import { CHANGE_KINDS } from './changes.ts';
@@ -107,6 +108,7 @@ export const kindOf = ({ kind }: Event): EventKind => {
     lockedOut,
     shortage,
     ...EDGE_KINDS,
+    intended,
     ...BACKEND_KINDS,
     denial,
   ].find(({ name }) => name === kind);

@@ -3,6 +3,7 @@
 import { BACKEND_ORACLES } from '../backends/oracles.ts';
 import { EDGE_ORACLES } from '../edge/oracles.ts';
 import type { Episode } from '../episode.ts';
+import { noWrongWaiver } from '../waivers/oracle.ts';
 import { askedInTime, current } from './current.ts';
 import { noDeadEnd } from './dead-end.ts';
 import { wholeDeploys } from './deploys.ts';
@@ -77,6 +78,7 @@ export const ORACLES: readonly Oracle[] = [
 export const oraclesFor = (episode: Episode): readonly Oracle[] => {
   const { edge, isAboutBackends, isAboutSlowLeak, memory } = episode;
   if (memory) return [memory === 'leak' ? replacedFirst : sparedCaches, errorFree];
+  if (episode.waive) return [noWrongWaiver, errorFree];
   if (isAboutBackends) return [...BACKEND_ORACLES, errorFree];
   if (edge) return [...EDGE_ORACLES, errorFree];
   // Most oracles need requests, or a record of every second.

@@ -12,6 +12,8 @@ export interface Run extends Played {
   readonly beside?: Played;
   /** With a shared ingress: the same episode without the operator. */
   readonly unattended?: Truth;
+  /** The same episode without its waivers, if an action went wrong that needed none. */
+  readonly unwaived?: Run;
 }
 
 /** One case of an oracle. Every case counts in its rate, and only `passed` counts in favor. */

@@ -736,7 +736,7 @@ spec:
                             enum:
                               - Never
                               - WhenNotReady
-                            description: "When mode Auto needs no approval. Never (the default). WhenNotReady: if the kubelet reports that pods have stopped being Ready, they have no volume that may hold data, and a replacement can start first. A trial that only telemetry calls for always asks."
+                            description: "When mode Auto needs no approval. Never (the default). WhenNotReady: if the kubelet reports that pods have stopped being Ready, they have no volume that may hold data, and a replacement can start first. Any other trial asks, unless the step waives TrialRestart."
                         description: Replaces one pod of a workload whose pods all fail, and the others only if the new one does clearly better. With `triggers`, it replaces all pods one by one.
                       revert:
                         type: object
@@ -782,7 +782,7 @@ spec:
                           pullRequest:
                             type: boolean
                             description: Opens a pull request that reverts the commits of the deploy, if the administrator has listed its repository for this namespace. Defaults to false.
-                        description: Undoes a deploy, the change of a ConfigMap or Service, a scaling to zero or the recreation of a workload, after approval. It does nothing without the chart value `revert.enabled`.
+                        description: Undoes a deploy, the change of a ConfigMap or Service, a scaling to zero or the recreation of a workload, after approval unless the step waives that. It does nothing without the chart value `revert.enabled`.
                       rollback:
                         type: object
                         properties:

@@ -37,6 +37,8 @@ export interface SuspectedRelease {
 interface Alternative {
   readonly kind: 'change' | 'fault';
   readonly text: string;
+  /** Of an edit to a ConfigMap of the workload itself. */
+  readonly configMap?: string | undefined;
 }
 
 type Check = (suspected: SuspectedRelease) => readonly Alternative[];
@@ -80,7 +82,7 @@ const ownSettings: Check = ({ facts: { settings, history, rollout }, comparison 
       const pods = isUnread ? 'OnlyFailingHaveIt' : undefined;
       return mayHaveCaused(faultOf(comparison), each, { role: 'cause', pods });
     })
-    .map(({ text }) => otherChange(text));
+    .map(({ text, configMap }) => ({ ...otherChange(text), configMap }));
 };
 
 /** The new pods may all be on nodes that are bad for every pod. */

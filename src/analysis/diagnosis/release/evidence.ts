@@ -158,6 +158,11 @@ const ownErrors = ({ facts, findings, comparison }: SuspectedRelease) => {
   return errors.length > 0 && { errors: [...new Set(errors)] };
 };
 
+const editedConfigMaps = (alternatives: ReturnType<typeof alternativesTo>) => {
+  const names = alternatives.flatMap(({ configMap }) => configMap ?? []);
+  return names.length > 0 && names.length === alternatives.length && { editedConfigMaps: names };
+};
+
 /** What the API server no longer shows. */
 const fromHistory = ({ history, rollout, containers }: ReleaseFacts) => {
   const own = containers.filter(({ templateHash }) => templateHash === rollout.template);
@@ -221,6 +226,7 @@ export const releaseEvidence = (
     template: facts.rollout.template,
     text: comparison.text,
     alternatives: alternatives.slice(0, MAX_ALTERNATIVES).map(({ text }) => text),
+    ...editedConfigMaps(alternatives),
     hasOtherFault: alternatives.some(({ kind }) => kind === 'fault'),
     dependencies: suspected.neighbors
       .filter(

@@ -1,60 +1,149 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Why mode Auto asks for approval. The descriptions are published in docs/reference/approval-reasons.md. */
 
-interface Row {
+export interface Row {
   readonly when: string;
+  readonly example: string;
+  /** The fields of a step that decide one case of it. */
+  readonly fields?: readonly string[];
 }
 
 export const APPROVAL_REASONS = {
-  UndoesDeploy: { when: 'The action is a revert of a deploy or an edit.' },
-  TrialRestart: { when: 'The action is a trial restart.' },
-  RaisesMemory: { when: 'A memory limit is raised after OOM kills.' },
-  RaisesCpu: { when: 'A CPU limit is raised, because the pods are at it.' },
+  UndoesDeploy: {
+    when: 'The action is a revert of a deploy or an edit.',
+    example: 'A Helm upgrade has set a wrong URL.',
+    fields: ['revert.automatic'],
+  },
+  TrialRestart: {
+    when: 'The action is a trial restart.',
+    example: 'One of three replicas is frozen.',
+    fields: ['restartWorkload.automatic'],
+  },
+  RaisesMemory: {
+    when: 'A memory limit is raised after OOM kills.',
+    example: 'The data has outgrown the limit.',
+  },
+  RaisesCpu: {
+    when: 'A CPU limit is raised, because the pods are at it.',
+    example: 'Throttled pods respond slowly.',
+  },
   NodeMemoryUnknown: {
     when: 'A memory limit is raised while the free memory of the node is not known.',
+    example: '`rbac.nodeMetrics` is not set.',
   },
   ArgoRollout: {
     when: 'A pod of an Argo Rollout is restarted, or its promoted update is rolled back.',
+    example: 'A pod of a Rollout leaks.',
+    fields: ['restart.argoRollouts', 'rollback.argoRollouts'],
   },
-  OtherOwner: { when: 'A runbook is run for a Job, a CronJob or the pods of another operator.' },
+  OtherOwner: {
+    when: 'A runbook is run for a Job, a CronJob or the pods of another operator.',
+    example: 'A database operator manages the pods.',
+    fields: ['runbook.anyOwner'],
+  },
   NoContrast: {
     when: 'No comparison of pods shows that this is the cause, or would show that the fix helps.',
+    example: 'All replicas fail, and nothing has changed.',
   },
-  OtherCause: { when: 'Another change or fault may be the cause as well.' },
-  UnreadConfigMap: { when: 'A ConfigMap could not be read, so an edit of it may be the cause.' },
+  OtherCause: {
+    when: 'Another change or fault may be the cause as well.',
+    example: 'A dependency was released at the same time.',
+  },
+  UnreadConfigMap: {
+    when: 'A ConfigMap could not be read, so an edit of it may be the cause.',
+    example: '`rbac.configMaps` is not set.',
+    fields: ['rollback.unreadConfigMaps'],
+  },
   PartialUndo: {
     when: 'The undo leaves a part of the deploy in place, or takes back more than the last one.',
+    example: 'A Secret has changed too.',
   },
   PreviousUnproven: {
     when: 'The previous version is not known to work, or what it needs cannot be read.',
+    example: 'Only the previous template reads a Secret.',
   },
-  ChangeRepeated: { when: 'The change came back after Homeostat had undone it.' },
-  EarlierFix: { when: 'An earlier fix has not helped, or has made things worse.' },
-  NewImage: { when: 'New pods may pull another image under the same tag.' },
-  UnclearTarget: { when: 'The trigger of a rule does not single out the pod or the container.' },
+  ChangeRepeated: {
+    when: 'The change came back after Homeostat had undone it, or a revert follows another undo within a day.',
+    example: 'A pipeline deploys the same values again.',
+  },
+  EarlierFix: {
+    when: 'An earlier fix has not helped, has not lasted, or has made things worse.',
+    example: 'Requests still fail after a rollback.',
+  },
+  NewImage: {
+    when: 'New pods may pull another image under the same tag.',
+    example: 'The tag is `latest`.',
+  },
+  UnclearTarget: {
+    when: 'The trigger of a rule does not single out the pod or the container.',
+    example: 'An alert has no label `pod`.',
+  },
   UnboundedLimit: {
     when: 'The step sets no ceiling for the limit, or the heap would grow to fill it.',
+    example: 'A rule has no `maxMemory`.',
+    fields: ['raiseLimit.maxMemory', 'raiseLimit.maxCpu'],
   },
-  ArgoAnalysis: { when: 'The analysis of an Argo Rollout is still deciding on the update.' },
-  RuleMode: { when: 'A rule is not in mode Auto.' },
-  DataAtRisk: { when: 'The pods may hold data, or be busy with a long job.' },
-  Migration: { when: 'The release may have migrated or converted data.' },
+  ArgoAnalysis: {
+    when: 'The analysis of an Argo Rollout is still deciding on the update.',
+    example: 'A canary is being analyzed.',
+  },
+  RuleMode: {
+    when: 'A rule is not in mode Auto.',
+    example: 'The step has no `mode`.',
+    fields: ['mode'],
+  },
+  DataAtRisk: {
+    when: 'The pods may hold data, or be busy with a long job.',
+    example: 'The pod writes to a volume claim.',
+    fields: ['restart.stateful'],
+  },
+  Migration: {
+    when: 'The release may have migrated or converted data.',
+    example: 'A Job ran with the new image.',
+    fields: ['rollback.afterMigration'],
+  },
   ServiceGap: {
     when: 'Pods stop before their replacements are Ready, or the default cooldown is skipped.',
+    example: 'The strategy is `Recreate`.',
+    fields: ['revert.fewReplicas'],
   },
-  NodeAgent: { when: 'Other pods of a node may depend on the pods of this DaemonSet.' },
+  NodeAgent: {
+    when: 'Other pods of a node may depend on the pods of this DaemonSet.',
+    example: "The pods use the host's network.",
+    fields: ['restart.criticalDaemonSets', 'rollback.criticalDaemonSets'],
+  },
   GitConsent: {
     when: 'A revert overrides or suspends Argo CD or Flux, or an undo suspends what another Application manages.',
+    example: 'A Kustomization would be suspended.',
   },
-  RunbookConsent: { when: 'The CronJob of a runbook allows only `Approve`.' },
+  RunbookConsent: {
+    when: 'The CronJob of a runbook allows only `Approve`.',
+    example: 'The CronJob is annotated so.',
+  },
   MayBeIntended: {
-    when: 'The change looks intended: a scaling to zero, a deletion, a maintenance switch, withdrawn pages, or a standby.',
+    when: 'The change looks intended: a scaling to zero, a deletion, a maintenance switch, a quarantine, a kill switch set by hand, withdrawn pages, or a standby.',
+    example: 'A Service selects no pod any more.',
   },
-  SecurityControl: { when: 'Security settings or credentials would go back.' },
-  SingleSource: { when: 'Only telemetry, or only metrics-server, shows the fault of a pod.' },
-  LogEvidence: { when: 'The evidence may come from a log, into which clients can write.' },
+  SecurityControl: {
+    when: 'Security settings or credentials would go back.',
+    example: 'The deploy has changed `securityContext`.',
+  },
+  SingleSource: {
+    when: 'Only telemetry, or only metrics-server, shows the fault of a pod.',
+    example: 'A Ready pod fails its requests.',
+    fields: ['restart.metricsServerOnly'],
+  },
+  LogEvidence: {
+    when: 'The evidence may come from a log, into which clients can write.',
+    example: 'A rule matches a logged text.',
+  },
   UntrustedSignal: {
     when: 'The evidence comes from senders, alerts or a Prometheus that the administrator has not declared trusted.',
+    example: '`prometheus.trusted` is not set.',
+  },
+  WaiverUnchecked: {
+    when: 'The admission policy that checks who sets `waive` is missing, changed or unreadable.',
+    example: 'Only the CRDs were upgraded.',
   },
 } as const satisfies Readonly<Record<string, Row>>;
 
@@ -68,6 +157,9 @@ export const WAIVABLE_REASONS = [
 ] as const satisfies readonly ApprovalReason[];
 
 export type WaivableReason = (typeof WAIVABLE_REASONS)[number];
+
+export const isWaivable = (reason: string): boolean =>
+  WAIVABLE_REASONS.some((each) => each === reason);
 
 /** The waivers that have added no wrong action in the soak. */
 export const RECOMMENDED_WAIVERS: readonly WaivableReason[] = [

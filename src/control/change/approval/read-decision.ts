@@ -6,10 +6,12 @@ import { bothFacts, mapFact, type ReadPorts, readList, readObject } from '../../
 import {
   type Admission,
   type AdmissionPlace,
+  admissionPlace,
   admissionSpecs,
   checkAdmissionPolicy,
   FIRST_OBJECTS,
   permissionPolicies,
+  waiverPolicy,
 } from './admission-policy.ts';
 import { type ApprovalDecision, decisionOf } from './decision.ts';
 
@@ -23,7 +25,7 @@ const APPROVALS = {
 const readAdmission = async (
   ports: ReadPorts,
   place: AdmissionPlace,
-  specs = admissionSpecs(place),
+  specs: { readonly policy: object; readonly binding: object } = admissionSpecs(place),
 ) => {
   const { name } = place;
   const [policyRead, bindingRead] = await Promise.all([
@@ -50,6 +52,20 @@ export const readPermissionPolicies = async (
     count > FIRST_OBJECTS ? readAdmission(ports, more.place, more.specs) : undefined,
   ]);
   return bothFacts(ofFirst, ofMore ?? ofFirst, stricter);
+};
+
+/** Returns why anyone who may write a policy may have set its waivers; `null`: the admission policy checks that. */
+export const whyWaiversUnchecked = async (
+  ports: ReadPorts & {
+    readonly leadership: { readonly leaseName: string; readonly installation?: string | undefined };
+  },
+  operatorNamespace: string,
+): Promise<string | null> => {
+  const { leaseName, installation = leaseName } = ports.leadership;
+  const { place, specs } = waiverPolicy(admissionPlace(operatorNamespace, installation));
+  const read = await readAdmission(ports, place, specs);
+  if (read.kind === 'unknown') return `no waiver counts while this cannot be read: ${read.missing}`;
+  return read.value.kind === 'inForce' ? null : `no waiver counts: ${read.value.problem}`;
 };
 
 /** Reads the approvals of a request and the admission policy live. No approval counts if a read fails. */

@@ -159,6 +159,8 @@ export interface ActionFacts<Params = unknown> extends SignalTrust {
   readonly together?: readonly PodFacts[];
   /** See the same field of the plan. False once the restart would pass without an exception. */
   readonly skipsCooldown?: boolean;
+  /** The reasons that the policy's step waives now. */
+  readonly waive?: readonly string[] | undefined;
   /** Whether the action waits for approval. */
   readonly needsApproval?: boolean;
   /** The name of the action's record, its deadline for settling, and its spec if it exists already. */
@@ -344,6 +346,8 @@ export interface Action<Id extends string = string, Params = unknown>
   claims?(facts: ActionFacts<Params>): readonly ClaimUse[];
   /** Says what a user has to check first. If a clause has a reason, mode Auto asks for approval too. */
   whyAsk?(facts: ActionFacts<Params>): Clauses;
+  /** If `whyAsk` has a reason that can be waived: every further reason, which an approver would otherwise weigh. */
+  whyNotAlone?(facts: ActionFacts<Params>): Clauses;
   /** Present if a step that names its triggers can take the action. */
   readonly asRule?: {
     /** What the rule does, for an approver, as in "restarts Deployment web". */

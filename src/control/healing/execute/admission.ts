@@ -8,7 +8,8 @@ import { reasonText } from '../../../base/domain/approval-case.ts';
 import type { ApiRequest, ClusterPort } from '../../../base/domain/cluster.ts';
 import { type Fact, unknown } from '../../../base/domain/fact.ts';
 import { asClause } from '../../../base/domain/format.ts';
-import type { Plan } from '../../../base/domain/healing.ts';
+import { asking, type Plan } from '../../../base/domain/healing.ts';
+import type { ApprovalReason } from '../../../base/domain/reasons/approval.ts';
 import { refusalCause } from '../../../base/domain/refusal-cause.ts';
 import { RECORDS } from '../../../kubernetes/objects/healing-action.ts';
 import { parseHealingAction } from '../../../kubernetes/objects/parse-kinds.ts';
@@ -31,6 +32,7 @@ import type { ExecutionOptions, ExecutionPorts, Submission } from './executor-po
 import { type GatheredPlan, gather } from './gather/gather.ts';
 import { type ActionPreview, resolveAndPreview } from './gather/preview.ts';
 import { attemptFor, recordCreation, recordKeyOf } from './protocol/record.ts';
+import { runsByWaiver } from './protocol/recorded-case.ts';
 import { approvalCaseFor } from './why-ask.ts';
 
 /** What admitting one plan needs. */
@@ -137,9 +139,9 @@ const withFallback = (
   if (variantOf(preview) === variantOf(gathered.preview)) return null;
   const { predicted, objection } = preview;
   const facts = { ...gathered.facts, predicted, objection };
-  if (!(facts.plan.trial ?? facts.plan.rule) || !facts.plan.live)
+  if (!(facts.plan.trial || facts.plan.rule || runsByWaiver(facts)) || !facts.plan.live)
     return { ...gathered, preview, facts };
-  // Only the preferred variant of a trial or a rule may be automatic.
+  // Only the preferred variant of a trial, a rule or a waived action may be automatic.
   const found = mapFact(preview.actFacts, (each) =>
     approvalCaseFor(action, each.rule ? { ...each, needsApproval: true } : each),
   );
@@ -316,6 +318,20 @@ const admitVariant = async (context: AdmissionContext, gathered: Variant): Promi
   return { ...refused(gathered, refusal, retryAfterMs), isOutdated: step === 'reserve' };
 };
 
+/** These guards are stricter without an approver, and a waiver must not cost the request that they would allow. */
+const ASKS_INSTEAD: Readonly<Record<string, ApprovalReason>> = {
+  MinHealthy: 'ServiceGap',
+  StormActive: 'OtherCause',
+};
+
+const reasonToAskInstead = (result: Attempt, facts: GatheredFacts): ApprovalReason | undefined =>
+  result.kind === 'refused' &&
+  result.verdict.kind === 'Refuse' &&
+  facts.plan.live &&
+  runsByWaiver(facts)
+    ? ASKS_INSTEAD[result.verdict.reason]
+    : undefined;
+
 const attempt = async (
   context: AdmissionContext,
   submitted: Plan,
@@ -344,11 +360,13 @@ const attempt = async (
       message: `the ${action.id} would need approval, which is asked for the whole deploy instead`,
     });
   const { missingPermission } = ports.readOnly ?? {};
-  return admitVariant(context, {
+  const result = await admitVariant(context, {
     ...gathered,
     facts,
     ...(missingPermission && { missingPermission }),
   });
+  const reason = reasonToAskInstead(result, facts);
+  return reason ? attempt(context, asking(submitted, reason), isPreliminary) : result;
 };
 
 /** Gathers, evaluates and records a plan. If another was recorded meanwhile, it starts over once: that may be its own. */

@@ -15,7 +15,7 @@ import {
   LOG_TEXT,
   subjectKey,
 } from '../../../base/domain/evidence.ts';
-import { type Diagnosis, diagnosisOf, type Plan } from '../../../base/domain/healing.ts';
+import { asking, type Diagnosis, diagnosisOf, type Plan } from '../../../base/domain/healing.ts';
 import { hasLostPages, RESPONSES_STOPPED } from '../../../base/domain/outage.ts';
 import { isOnlyWatched } from '../../../base/domain/workload-kinds.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
@@ -96,7 +96,7 @@ const forStoppedResponses = (offer: Offer, { symptoms }: AssessedCase): Offer =>
     ({ revert, trial }) => hasFailures || (revert && mayRevert) || trial?.client,
   );
   if (!hasFailures && !mayRevert && plans.length === 0) return { policy: offer.policy, plans };
-  return { ...offer, plans: plans.map((plan) => ({ ...plan, needsApproval: true })) };
+  return { ...offer, plans: plans.map((plan) => asking(plan, 'MayBeIntended')) };
 };
 
 const isStop = ({ outage }: Evidence): boolean => outage?.reason === RESPONSES_STOPPED;
@@ -229,7 +229,7 @@ export class Proposals {
     const changes = this.#changeContext(policies.get(policy.metadata.uid), found);
     const pendingAction = pending.map(summarise)[0]?.action;
     const plans = plansFor(remedies, { ...problem, changes, pendingAction }).map((plan) =>
-      useless.length > 0 ? { ...plan, needsApproval: true } : plan,
+      useless.length > 0 ? asking(plan, 'EarlierFix') : plan,
     );
     // The pods of a running trial would change the verdict that has led to it.
     const restart = trials.some((each) => each.open) ? undefined : problem.trial?.restart;

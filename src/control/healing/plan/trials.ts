@@ -26,13 +26,14 @@ export const OUTGROWN = 'Outgrown';
 
 const specOf = (proposal: TrialProposal, { ref, update, rollout }: WorkloadFacts): TrialSpec => {
   const { evidence, pod, measure, suspicion, minSeconds = MIN_TRIAL_SECONDS } = proposal;
-  const [{ boundMs }, { client, errorClass }] = [evidence.measures, proposal];
+  const [{ boundMs }, { client, errorClass, singledOutBy }] = [evidence.measures, proposal];
   return {
     measure,
     minSeconds: Math.ceil(minSeconds),
     revision: rollout === null ? update.revision : pod.templateHash,
     ...(suspicion && { suspicion }),
     ...(errorClass && { errorClass }),
+    ...(singledOutBy && { singledOutBy }),
     ...(client && { client: { kind: client.kind, name: client.name } }),
     ...(measure === 'Latency' && boundMs !== undefined && { slowMs: Math.ceil(boundMs) }),
     ...(subjectKey(evidence) !== ref.uid && { callerUid: subjectKey(evidence) }),

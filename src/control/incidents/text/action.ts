@@ -37,6 +37,25 @@ export const appliedText = (action: HealingAction): string =>
 export const approvalReasonText = ({ spec }: HealingAction): string | undefined =>
   spec.approvalCase?.clauses.map(({ text }) => text).join('; ') ?? spec.approvalReason;
 
+const takeBackText = ({ spec: { revert, raisedLimit } }: HealingAction): string => {
+  if (revert)
+    return 'to take that back, deploy the change again: Homeostat asks before it undoes it a second time';
+  return raisedLimit
+    ? `to take that back, set the memory limit of container ${raisedLimit.container} to ${raisedLimit.current} again, or deploy the manifest`
+    : 'a replaced pod cannot be brought back: to be asked next time, remove the waiver';
+};
+
+/** Says that an action runs alone because of a waiver, and how to take it back; empty for any other. */
+export const waiverText = (action: HealingAction): string => {
+  const { approvalCase, step, mode } = action.spec;
+  return approvalCase?.waived && mode === 'Auto'
+    ? sentences(
+        `the ${actionText(action)} needed no approval, because step ${step.name} waives ${approvalCase.waived.join(' and ')}`,
+        takeBackText(action),
+      )
+    : '';
+};
+
 /** Returns whether an action has changed something that was not undone. */
 export const isApplied = (action: HealingAction): boolean =>
   action.spec.mode !== 'DryRun' &&

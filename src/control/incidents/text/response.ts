@@ -16,7 +16,7 @@ import {
 } from '../../../kubernetes/objects/healing-action.ts';
 import { BACK_OFF_MS, keepsPods } from '../credit.ts';
 import { certainOutcome } from '../outcome.ts';
-import { actionText, appliedText, approvalReasonText, isApplied } from './action.ts';
+import { actionText, appliedText, approvalReasonText, isApplied, waiverText } from './action.ts';
 import { unconfirmedText } from './diagnosis.ts';
 import { type IncidentFacts, isLeak } from './facts.ts';
 import { clockText, type Reading } from './time.ts';
@@ -209,7 +209,9 @@ const mentionsImage = ({ status, actions }: IncidentFacts, { verdict }: NewImage
 
 /** Says what Homeostat has changed, and what it does now or how the problem ended. */
 export const responseText = (facts: IncidentFacts, reading: Reading): string => {
-  const text = actionsText(facts, reading);
+  const waiver = facts.actions.filter(isApplied).map(waiverText).findLast(Boolean);
+  const own = actionsText(facts, reading);
+  const text = waiver ? sentences(own, waiver) : own;
   const image = facts.actions.flatMap(({ status }) => status?.newImage ?? []).at(-1);
   return image && !mentionsImage(facts, image) ? sentences(text, image.message) : text;
 };

@@ -12,7 +12,7 @@ import { CORE, dependencies, isOfTemplate, reads } from '../../diagnose/limits/t
 import type { Action } from '../../execute/action.ts';
 import { handBackRequest, probeHandBack } from '../../execute/shared/rollout/hand-back.ts';
 import { evictedBy, guardedPatch, probeEviction } from '../../execute/shared/writes.ts';
-import { whyAsk } from './approval.ts';
+import { whyAsk, whyNotAlone } from './approval.ts';
 import { firstResize } from './in-place.ts';
 import { resolve } from './method.ts';
 import { settle, trial, verify } from './outcome.ts';
@@ -54,13 +54,14 @@ export const raiseLimit: Action<'raiseLimit', Params> = {
   },
   replaces: (facts) => (isOfTemplate(facts) ? 'ByRollout' : null),
   whyAsk,
+  whyNotAlone,
   asRule,
   guards: {
     ...trial.guards,
     othersWishes: {
       exempt: 'because a resize evicts no pod, and rollouts ignore these annotations',
     },
-    corroborated: { exempt: 'because it always asks for approval' },
+    corroborated: { exempt: 'because it asks for approval unless the kubelet reports OOM kills' },
     notInhibited: 'applies',
   },
   preconditions,

@@ -6,8 +6,12 @@ import { nodeUsage } from '../../diagnose/limits/bounds.ts';
 import { heapDoubt } from '../../diagnose/limits/objections.ts';
 import { RESOURCES } from '../../diagnose/limits/resources.ts';
 import { isOfTemplate, raisesRequest, resourceOf } from '../../diagnose/limits/target.ts';
+import { actedRecently, rolloutRisks } from '../../execute/shared/alone.ts';
+import { workAtRisk } from '../../execute/shared/busy-worker.ts';
+import { OUTGROWN } from '../../plan/trials.ts';
 import type { Facts } from './params.ts';
 import { raisedLimit } from './size.ts';
+import { predictRollout } from './template.ts';
 
 const WHY: Readonly<Record<string, string>> = {
   Cpu: 'is at its CPU limit',
@@ -46,5 +50,20 @@ export const whyAsk = (facts: Facts): Clauses => {
     { text: `this raises its ${change}`, isPlan: true, effect: `raises the ${change}` },
     because('DataAtRisk', isOfTemplate(facts) && whyStateful(target) && 'the pods may hold data'),
     ...memoryRisks(facts),
+  ];
+};
+
+/** Only the kubelet's own report of OOM kills is enough, and no sender can forge that. */
+export const whyNotAlone = (facts: Facts): Clauses => {
+  const { suspicion } = facts.trial ?? {};
+  const raise = actedRecently(facts).findLast(({ action }) => action === 'raiseLimit');
+  return [
+    suspicion === OUTGROWN
+      ? because('OtherCause', 'a changed setting may be the cause')
+      : because('NoContrast', suspicion !== RESOURCES.memory.type && 'no OOM kill is reported'),
+    because('EarlierFix', raise && `HealingAction ${raise.name} has raised a limit before`),
+    ...(isOfTemplate(facts)
+      ? [...rolloutRisks(facts, predictRollout(facts)), because('DataAtRisk', workAtRisk(facts))]
+      : []),
   ];
 };

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { DEFAULT_MIN_HEALTHY } from '../../../../api/safety.ts';
 import { because, type Clauses } from '../../../../base/domain/approval-case.ts';
 import type { ErrorClass } from '../../../../base/domain/fault.ts';
+import { serves } from '../../../../base/domain/healing.ts';
 import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
 import {
   comparesAfterwards,
@@ -14,6 +15,7 @@ import {
 import { at, listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { refusalOf } from '../../../safety/guard-table.ts';
 import { minHealthy } from '../../../safety/guards/min-healthy.ts';
+import { signalDoubts } from '../../../safety/signal-trust.ts';
 import { MEANINGS } from '../../diagnose/causes/error-meanings.ts';
 import type { Suspicion } from '../../diagnose/restart/suspicion.ts';
 import type { Action, ActionFacts } from '../../execute/action.ts';
@@ -37,7 +39,7 @@ const params = z
       .enum(['Never', 'WhenNotReady'])
       .optional()
       .describe(
-        'When mode Auto needs no approval. Never (the default). WhenNotReady: if the kubelet reports that pods have stopped being Ready, they have no volume that may hold data, and a replacement can start first. A trial that only telemetry calls for always asks.',
+        'When mode Auto needs no approval. Never (the default). WhenNotReady: if the kubelet reports that pods have stopped being Ready, they have no volume that may hold data, and a replacement can start first. Any other trial asks, unless the step waives TrialRestart.',
       ),
   })
   .describe(
@@ -114,7 +116,24 @@ const whyAsk = (facts: ActionFacts): Clauses => {
   ];
 };
 
-/** Each of these trials asks. Any `minHealthy` but the default is the user's own, and holds while a pod serves anybody. */
+/** A trial that does not help has still cost a pod, so it starts alone only if its siblings show what a new one would do. */
+const whyNotAlone = (facts: ActionFacts): Clauses => {
+  const { trial, evidence = {}, workload, peers, target } = facts;
+  const hasSibling = peers.some((each) => each.uid !== target.uid && serves(each));
+  return [
+    because(
+      'NoContrast',
+      !(trial?.singledOutBy && hasSibling && workload.desiredReplicas > 1) &&
+        'no metric shows that this pod fails while other replicas work',
+    ),
+    because('ServiceGap', !isReplacementFirst(facts) && 'its replacement cannot start first'),
+    because('DataAtRisk', dataAtRisk(facts) ?? emptiedStore(facts) ?? workAtRisk(facts)),
+    because('ArgoRollout', workload.argo && 'the pod belongs to an Argo Rollout'),
+    ...signalDoubts(evidence, facts),
+  ];
+};
+
+/** A trial that stops a Ready pod first always asks. Any `minHealthy` but the default is the user's own, and holds while a pod serves anybody. */
 const mayStopReadyPod = ({ plan, policy }: Parameters<typeof minHealthy.check>[0]): boolean => {
   const [{ trial, target }, { evidence }] = [plan, plan.diagnosis];
   const share = evidence.measures['errorShare'] ?? 0;
@@ -159,6 +178,7 @@ export const restartWorkload: Action<'restartWorkload', z.output<typeof params>>
   dependencies: storeReads,
   preconditions,
   whyAsk,
+  whyNotAlone,
   asRule: {
     effect: (facts) =>
       `replaces all pods of ${facts.workload.ref.name} one by one, each ${isReplacementFirst(facts) ? 'after its replacement is Ready' : 'before its replacement starts'}`,

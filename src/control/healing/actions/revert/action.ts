@@ -7,6 +7,7 @@ import type { Action } from '../../execute/action.ts';
 import { verifyTrigger } from '../../execute/rule/rule.ts';
 import { dependencies } from '../../execute/shared/deploy/dependencies.ts';
 import { placeOf } from './adapters.ts';
+import { whyNotAlone } from './alone.ts';
 import { whyAsk } from './approval.ts';
 import { writtenFields } from './fields.ts';
 import { underGit } from './git.ts';
@@ -61,6 +62,7 @@ export const revert: Action<'revert', RevertParams> = underGit({
   claims,
   replaces: (facts) => (pullsSameTags(facts) ? 'ByRollout' : null),
   whyAsk,
+  whyNotAlone,
   asRule: {
     effect: () => 'undoes a deploy',
     risks: whyAsk,

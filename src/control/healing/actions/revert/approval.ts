@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** A quarantine or a kill switch looks exactly like a fault, so a revert asks, except in one case. Pure. */
+/** A quarantine or a kill switch looks exactly like a fault, so a revert asks, except in one case or by a waiver. Pure. */
 
 import {
   because,

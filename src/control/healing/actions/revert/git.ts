@@ -55,6 +55,8 @@ const editsFromGit = (facts: Facts) =>
     return tool === undefined ? [] : { ...edit, tool, raw };
   });
 
+export const isFromGit = (facts: Facts): boolean => editsFromGit(facts).length > 0;
+
 const baselineFor = (
   { inGit, history, record }: Facts,
   edits: readonly Edit[],

@@ -23,7 +23,7 @@ export const guards: Action['guards'] = {
   },
   confident: {
     exempt:
-      'because it asks for approval, unless old and new pods show that the change is the cause',
+      'because it asks for approval, unless old and new pods or the objects of Kubernetes show that the change is the cause',
   },
   noStorm: 'applies',
   minHealthy: 'applies',

@@ -59,7 +59,7 @@ export const revertParams = z
       ),
   })
   .describe(
-    'Undoes a deploy, the change of a ConfigMap or Service, a scaling to zero or the recreation of a workload, after approval. It does nothing without the chart value `revert.enabled`.',
+    'Undoes a deploy, the change of a ConfigMap or Service, a scaling to zero or the recreation of a workload, after approval unless the step waives that. It does nothing without the chart value `revert.enabled`.',
   );
 
 export type RevertParams = z.output<typeof revertParams>;

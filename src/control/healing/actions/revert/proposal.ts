@@ -12,9 +12,10 @@ import {
 import { addedReplicas } from '../../../../base/domain/changes/outage-fit.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { deployName, isDeployTool } from '../../../../base/domain/deploy.ts';
+import { subjectKey } from '../../../../base/domain/evidence.ts';
 import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
 import { protectingMark } from '../../../../base/domain/marks.ts';
-import { hasLostPages } from '../../../../base/domain/outage.ts';
+import { hasLostPages, type Outage } from '../../../../base/domain/outage.ts';
 import {
   type ChangedObject,
   MAX_REVERTED,
@@ -108,6 +109,29 @@ const withdrawnPages = ({ context }: Scope): string | false => {
   return (
     status !== undefined &&
     `requests get status ${status}: if the deploy was meant to remove these pages, move them or put them behind a login, the revert publishes them again`
+  );
+};
+
+/** Open connections outlast a wrong port, but a proxy follows the Service at once. */
+const cutsOffRequests = ({ context: { state, symptoms }, first }: Scope, service = ''): boolean =>
+  symptoms.some(({ detector }) => detector === 'ErrorRate') ||
+  state.routes
+    .in(first.ref.namespace)
+    .some(({ backends }) => backends.some((each) => each.service === service));
+
+/** Like the check `CannotStart` of a rollback. A registry that does not respond fails the previous image too. */
+const isNamedByKubernetes = (scope: Scope): boolean => {
+  const { suspect, first, context } = scope;
+  const isExact = ({ reason, service, doubt }: Outage): boolean =>
+    doubt === undefined &&
+    (reason === 'ConfigMissing' ||
+      (reason === 'ImageUnavailable' && context.cause?.release?.isImageMissing === true) ||
+      (['ServicePort', 'RouteBackend'].includes(reason) && cutsOffRequests(scope, service)));
+  return (
+    suspect.check === 'LeadsToReason' &&
+    context.symptoms.some(
+      (each) => subjectKey(each) === first.ref.uid && each.outage && isExact(each.outage),
+    )
   );
 };
 
@@ -264,6 +288,7 @@ export const proposalFor = (
     workloads: workloads.map(({ ref }) => keyOf(ref)),
     failing: failingIn(scope),
     suspects: rows.map(keyOf),
+    ...(isNamedByKubernetes(scope) && { isNamedByKubernetes: true as const }),
     doubts: present([
       because('MayBeIntended', withdrawnPages(scope)),
       because(

@@ -11,20 +11,21 @@ const WITHIN = '1h';
 /** An onset is the start of a bucket, and comes from a different clock than the API server's. */
 const ONSET_SLACK_MS = 60_000;
 
+type Timed = Pick<VerdictFacts, 'sinceMs' | 'release'>;
+
 const mistimed = (
-  plan: RollbackPlan,
-  { sinceMs = Number.NaN, release, params: { within = WITHIN } }: VerdictFacts,
+  from: { readonly createdAtMs: number; readonly name: string },
+  { sinceMs = Number.NaN, release }: Timed,
+  within = WITHIN,
 ): string | null => {
-  const from = plan.beganWith ?? plan.from;
   const afterMs = sinceMs - from.createdAtMs;
   // An onset in metrics is the start of an export, and a contrast shows that the previous pods were well during that.
   const slackMs = release?.kind === 'Contrast' ? 2 * ONSET_SLACK_MS : ONSET_SLACK_MS;
   // Written so that NaN is refused.
-  if (!(afterMs >= -slackMs))
-    return `was already failing before the rollout of revision ${from.number}`;
+  if (!(afterMs >= -slackMs)) return `was already failing before the rollout of ${from.name}`;
   return afterMs <= durationMs(within)
     ? null
-    : `rolled out revision ${from.number} ${humanDuration(afterMs)} before the failure began, but \`rollback.within\` is ${within}`;
+    : `rolled out ${from.name} ${humanDuration(afterMs)} before the failure began, but \`rollback.within\` is ${within}`;
 };
 
 /** The least time before a rollout that must have been free of deadlocks. */
@@ -48,8 +49,17 @@ const notNew = (
 };
 
 /** Returns `null` if the time fits. */
-export const whyMistimed = (plan: RollbackPlan, facts: VerdictFacts): string | null =>
-  mistimed(plan, facts) ?? notNew(plan, facts);
+export const whyMistimed = (plan: RollbackPlan, facts: VerdictFacts): string | null => {
+  const { createdAtMs, number } = plan.beganWith ?? plan.from;
+  return (
+    mistimed({ createdAtMs, name: `revision ${number}` }, facts, facts.params.within) ??
+    notNew(plan, facts)
+  );
+};
+
+/** The same for a deploy that has no revision to go by. */
+export const whyMistimedSince = (createdAtMs: number, facts: Timed): string | null =>
+  mistimed({ createdAtMs, name: 'the change' }, facts);
 
 /** The fields of a `rollback` step that the verdict follows. */
 export const timingParams = z.object({

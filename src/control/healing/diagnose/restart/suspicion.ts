@@ -20,6 +20,7 @@ import { FAILS_ALONE, replacesOnePod } from '../../../../base/domain/trial.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import { isOfLead } from '../causes/checks.ts';
 import { originOf } from '../causes/error-meanings.ts';
+import { cluesAt, only } from '../causes/leads.ts';
 import { callersIn } from '../changes/fault.ts';
 import { backendTurn, OF_STATE } from './backends.ts';
 import { isOfEnvironment, isOfLimit, type Lead, objectionTo } from './explanations.ts';
@@ -89,6 +90,21 @@ const badReplica = ({ decision }: Input, { pods }: TrialSubject): string | undef
     : undefined;
 };
 
+/** A log that agrees takes nothing from this evidence, and one alone gives none. */
+const singledOutBy = (
+  { decision }: Input,
+  { workload, pods }: TrialSubject,
+  { uid }: PodFacts,
+  failsAlone: boolean,
+): string | undefined => {
+  if (failsAlone) return 'Requests';
+  const stopped = cluesAt(decision?.leads?.clues ?? [], 'Cpu', workload.ref).flatMap(
+    (each) => each.stopped,
+  );
+  const isFrozen = decision?.check === 'Frozen' && only(stopped)?.uid === uid;
+  return isFrozen && pods.length > 1 ? 'CpuTime' : undefined;
+};
+
 const trialOf = (input: Input, subject: TrialSubject, suspicion: Suspicion): Proposals => {
   const { workload, pods, symptoms } = subject;
   if (pods.some(({ ready }) => !ready)) return forUnready(subject);
@@ -99,7 +115,7 @@ const trialOf = (input: Input, subject: TrialSubject, suspicion: Suspicion): Pro
   if (evidence === undefined) return [];
   const isAlone =
     subjectKey(evidence) === workload.ref.uid && replacesOnePod({ suspicion }, evidence);
-  const only = isAlone ? evidence.subject.pod.uid : badReplica(input, subject);
+  const single = isAlone ? evidence.subject.pod.uid : badReplica(input, subject);
   const logging = errorOf(input, subject)?.pods ?? [];
   const isKnownToFail = ({ uid }: PodFacts): number =>
     2 * Number(logging.some((each) => each.uid === uid)) +
@@ -110,13 +126,21 @@ const trialOf = (input: Input, subject: TrialSubject, suspicion: Suspicion): Pro
       ? pod.createdAtMs < beganAtMs(evidence)
       : pod.containers.every(({ startedAtMs }) => (startedAtMs ?? Infinity) < beganAtMs(evidence));
   const pod = pods
-    .filter(({ uid }) => only === undefined || uid === only)
+    .filter(({ uid }) => single === undefined || uid === single)
     .toSorted((a, b) => isKnownToFail(b) - isKnownToFail(a) || inOrder(a, b))
     .find(isUntried);
   const measure = errors ? 'Errors' : 'Latency';
-  return pod
-    ? [{ workload, evidence, pod, measure, suspicion: only && !isAlone ? 'OneReplica' : suspicion }]
-    : [];
+  if (pod === undefined) return [];
+  return [
+    {
+      workload,
+      evidence,
+      pod,
+      measure,
+      suspicion: single && !isAlone ? 'OneReplica' : suspicion,
+      singledOutBy: singledOutBy(input, subject, pod, isAlone),
+    },
+  ];
 };
 
 const checked = (input: Input, lead: Omit<Lead, 'proposal'>, proposals: Proposals): Proposals => {

@@ -175,7 +175,8 @@ export const trialContextOf = (
   );
 };
 
-export interface TrialProposal extends Pick<TrialSpec, 'measure' | 'suspicion' | 'errorClass'> {
+export interface TrialProposal
+  extends Pick<TrialSpec, 'measure' | 'suspicion' | 'errorClass' | 'singledOutBy'> {
   readonly evidence: Evidence;
   readonly pod: PodFacts;
   readonly container?: string;

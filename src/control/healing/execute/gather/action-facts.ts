@@ -209,6 +209,7 @@ export const gatherActionFacts = (request: GatherRequest, read: CommonReads): Fa
       rule: request.plan.rule,
       skipsCooldown: needsException(request, policy.value, records.value, nowMs),
       asksByDefault: asksByDefault(policy.value, request.plan.step),
+      waive: policy.value.spec.actions.find(({ name }) => name === request.plan.step.name)?.waive,
       needsApproval: request.plan.needsApproval === true,
       history: records.value
         .filter((each) => each.spec.workload.uid === ref.uid || alsoRestores(each, ref.uid))

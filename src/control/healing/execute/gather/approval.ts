@@ -1,13 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Adds to the facts of a plan why it needs approval in every mode. */
+/** Adds to the facts of a plan why it needs approval in every mode, unless its step waives all of that. */
 import type { HealingAction } from '../../../../api/healing-action.ts';
-import { because, caseOf, reasonText } from '../../../../base/domain/approval-case.ts';
+import {
+  type ApprovalCase,
+  because,
+  type Clauses,
+  caseOf,
+  isWaived,
+  named,
+  reasonText,
+  withReasons,
+} from '../../../../base/domain/approval-case.ts';
 import { ADVISORY_TEXT } from '../../../../base/domain/evidence.ts';
 import type { Fact } from '../../../../base/domain/fact.ts';
+import { isWaivable } from '../../../../base/domain/reasons/approval.ts';
 import { mapFact } from '../../../gather/reads.ts';
 import type { GatheredFacts } from '../../../safety/gathered-facts.ts';
 import type { ActionFacts } from '../action.ts';
-import { approvalCaseFor } from '../why-ask.ts';
+import { approvalCaseFor, clausesForWaiver } from '../why-ask.ts';
 import type { GatherRequest } from './action-facts.ts';
 
 /** The next remedy is offered early, but may be automatic only once the verification of the first has ended. */
@@ -29,22 +39,53 @@ const whyAskedEarly = (
     : null;
 };
 
-export const gatherApproval = (
+/** A request is withdrawn only for the contrast that it lacked. With any other reason, its next plan would ask again. */
+const staysRequest = ({ plan }: GatherRequest, { record, waive = [] }: ActionFacts): boolean => {
+  const reasons = record.spec?.approvalCase?.reasons ?? [];
+  const others = reasons.filter((each) => each !== 'NoContrast');
+  const isOvertaken = others.length < reasons.length && isWaived(others, waive);
+  return plan.needsApproval === true && !isOvertaken;
+};
+
+interface ApprovalInput {
+  readonly records: Fact<readonly HealingAction[]>;
+  readonly input: Fact<ActionFacts>;
+  /** The same with the variant that the action has chosen. */
+  readonly chosen: Fact<ActionFacts>;
+  /** Returns why it is not known who may set a waiver; `null`: the admission policy checks that. */
+  whyUnchecked(): Promise<string | null>;
+}
+
+export const gatherApproval = async (
   request: GatherRequest,
-  records: Fact<readonly HealingAction[]>,
-  input: Fact<ActionFacts>,
-): Pick<GatheredFacts, 'approvalReason' | 'approvalCase'> => {
+  { records, input, chosen, whyUnchecked }: ApprovalInput,
+): Promise<Pick<GatheredFacts, 'approvalReason' | 'approvalCase'>> => {
   const { plan, action } = request;
-  const otherwise = plan.diagnosis.evidence.symptom?.isAdvisory
-    ? because('UntrustedSignal', ADVISORY_TEXT)
-    : because('EarlierFix', whyAskedEarly(request, records));
-  if (action?.whyAsk === undefined && otherwise === null) return {};
-  const found = mapFact(input, (facts) => {
-    const own = action && approvalCaseFor(action, facts);
-    return own?.reasons.length ? own : caseOf([otherwise]);
+  const otherwise = [
+    because('UntrustedSignal', plan.diagnosis.evidence.symptom?.isAdvisory && ADVISORY_TEXT),
+    because('EarlierFix', whyAskedEarly(request, records)),
+  ].filter((each) => each !== null);
+  if (action?.whyAsk === undefined && otherwise.length === 0) return {};
+  if (input.kind === 'unknown') return { approvalReason: input };
+  const asking = (found: ApprovalCase) => ({
+    approvalReason: mapFact(input, () => reasonText(found)),
+    ...(found.reasons.length > 0 && { approvalCase: found }),
   });
-  return {
-    approvalReason: mapFact(found, reasonText),
-    ...(found.kind === 'known' && found.value.reasons.length > 0 && { approvalCase: found.value }),
-  };
+  const own = action && approvalCaseFor(action, input.value);
+  if (!action || !own?.reasons.length) return asking(caseOf(otherwise.slice(0, 1)));
+  if (!own.reasons.some(isWaivable) || chosen.kind === 'unknown') return asking(own);
+  const { waive = [] } = input.value;
+  // Without a waiver the further reasons change nothing, so they are only named.
+  const adding = (found: ApprovalCase, more: Clauses) =>
+    withReasons(found, more, { isWorded: own.reasons.some((each) => waive.includes(each)) });
+  const all = adding(own, [
+    ...clausesForWaiver(action, chosen.value),
+    ...otherwise,
+    plan.askedFor && named(plan.askedFor),
+  ]);
+  if (!isWaived(all.reasons, waive) || staysRequest(request, input.value)) return asking(all);
+  const unchecked = plan.live ? await whyUnchecked() : null;
+  return unchecked === null
+    ? { approvalReason: mapFact(input, () => null), approvalCase: all }
+    : asking(adding(all, [because('WaiverUnchecked', unchecked)]));
 };

@@ -19,6 +19,7 @@ import { isBatch } from '../../../../base/domain/workloads/batch.ts';
 import { summarise } from '../../../../kubernetes/objects/healing-action.ts';
 import { parseHealingPolicy } from '../../../../kubernetes/objects/parse-kinds.ts';
 import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+import { whyWaiversUnchecked } from '../../../change/approval/read-decision.ts';
 import {
   clusterPolicyAmong,
   POLICIES,
@@ -405,6 +406,12 @@ const gatherOne = async (
   // An existing record fixes the variant, so it is not chosen again.
   const choose = request.params === undefined ? resolveAndPreview : previewAction;
   const preview = choose(action, input);
+  const approval = await gatherApproval(request, {
+    records,
+    input,
+    chosen: preview.actFacts,
+    whyUnchecked: () => whyWaiversUnchecked(ports, options.operatorNamespace),
+  });
   const facts: GatheredFacts = {
     nowMs,
     plan,
@@ -427,7 +434,7 @@ const gatherOne = async (
     platformCause: ports.platformCause?.(plan.target.workload.uid),
     predicted: preview.predicted,
     objection: preview.objection,
-    ...gatherApproval(request, records, input),
+    ...approval,
     ...(plan.together !== undefined && { together: together.map((each) => each.facts) }),
   };
   return { facts, records, input, preview, together };

@@ -130,7 +130,8 @@ export const trialGuards: Action['guards'] = {
     check: (input) => (isTargetDown(input) ? null : refusalOf(fresh.check(input))),
   },
   corroborated: {
-    exempt: 'because a trial asks for approval unless the kubelet reports the failure',
+    exempt:
+      'because a trial asks for approval unless the kubelet or a trusted signal reports the failure',
   },
   notInhibited: {
     applies:

@@ -387,6 +387,14 @@ const whyObsolete = ({ workload, templateHash, spec }: Context): string | null =
   return isNew || workload.argo?.isUpdating ? 'got another pod template' : null;
 };
 
+/** With a waiver, nobody has agreed to another image. */
+const stopForImage = (context: Context): TrialMove | null => {
+  const { spec, status } = context.record;
+  const image = status?.newImage;
+  if (image?.verdict === 'Failed') return stop(context, 'Ineffective', image.message);
+  return image && spec.approvalCase?.waived ? stop(context, 'TooFewSamples', image.message) : null;
+};
+
 export const nextMove = (remedy: TrialRemedy, input: StageInput): TrialMove => {
   const { record } = input;
   const {
@@ -420,7 +428,7 @@ export const nextMove = (remedy: TrialRemedy, input: StageInput): TrialMove => {
       'TargetChanged',
       `${workload.kind} ${workload.name} ${why} ${rule ? 'meanwhile' : 'during the trial'}`,
     );
-  const image = record.status?.newImage;
-  if (image?.verdict === 'Failed') return stop(context, 'Ineffective', image.message);
-  return trial.stage === 'Comparing' ? comparing(context) : extending(context);
+  return (
+    stopForImage(context) ?? (trial.stage === 'Comparing' ? comparing(context) : extending(context))
+  );
 };

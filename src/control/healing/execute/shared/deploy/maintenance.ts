@@ -18,7 +18,7 @@ export const isMaintenanceSwitch = (name: string): boolean =>
   SWITCH.test(name.replace(/^-D|(?<=[a-z])(?=M)/g, '_'));
 
 /** Finds `--maintenance`, `MODE=maintenance` or `maintenance: true`, but not `maintenance: false`. */
-const switchesIn = (text: string): number =>
+export const switchesIn = (text: string): number =>
   text
     .split(/[^\w./-]+/)
     .filter((word, index, all) => isMaintenanceSwitch(word) && !OFF.test(all[index + 1] ?? ''))

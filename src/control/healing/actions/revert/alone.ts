@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What a revert needs to run without approval, once its step waives UndoesDeploy. Pure. */
+
+import { isUndo } from '../../../../base/domain/action-traits.ts';
+import { because, type Clause, type Clauses } from '../../../../base/domain/approval-case.ts';
+import { isOwnChange, isRestartOnly } from '../../../../base/domain/change.ts';
+import { isDeployTool } from '../../../../base/domain/deploy.ts';
+import type { ReleaseEvidence } from '../../../../base/domain/fault.ts';
+import { serves } from '../../../../base/domain/healing.ts';
+import { RESPONSES_STOPPED } from '../../../../base/domain/outage.ts';
+import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
+import { listAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { signalDoubts } from '../../../safety/signal-trust.ts';
+import { whyMistimedSince } from '../../diagnose/release/timing.ts';
+import { isCompeting, verdictOn } from '../../diagnose/release/verdict.ts';
+import { actedRecently, rolloutRisks } from '../../execute/shared/alone.ts';
+import { maintenanceSwitch, switchesIn } from '../../execute/shared/deploy/maintenance.ts';
+import { CREDENTIAL } from './changed-objects.ts';
+import { type Edit, isDeleted, type Side } from './edits.ts';
+import { isFromGit } from './git.ts';
+import {
+  editsOf,
+  type Facts,
+  needsRestart,
+  predict,
+  replacesPods,
+  restarts,
+  restoresTemplate,
+  scalingOf,
+  templatesOf,
+  undoOf,
+} from './pods.ts';
+
+/** As `rollback.startupGrace` in the recommended policy. */
+const STARTUP_GRACE_MS = 300_000;
+
+const editsTo = (facts: Facts, kind: string): readonly Edit[] =>
+  editsOf(facts).filter(({ object }) => object.kind === kind);
+
+/** The compared pods must differ from the previous ones in nothing that stays. */
+const isOfDeploy = (facts: Facts, { template }: ReleaseEvidence): boolean => {
+  const { fromMs } = undoOf(facts);
+  const compared = facts.peers.filter(({ templateHash }) => templateHash === template);
+  const keepsRelease =
+    !restoresTemplate(facts) &&
+    facts.deploy?.changes.some(
+      (each) =>
+        each.kind === 'Template' &&
+        each.atMs > fromMs - 1_000 &&
+        !isRestartOnly(each) &&
+        !isOwnChange(each),
+    );
+  return (
+    !keepsRelease &&
+    compared.length > 0 &&
+    compared.every(({ createdAtMs }) => createdAtMs > fromMs - 2_000)
+  );
+};
+
+/** The verdict of a rollback, in which what goes back with the template is no other change. */
+const verdictOnDeploy = (facts: Facts, release: ReleaseEvidence) => {
+  const restored = editsOf(facts).map(({ object }) => keyOf(object));
+  const { own = [], ofDependencies = [] } = facts.changes ?? {};
+  const stays = ({ object }: (typeof own)[number]): boolean =>
+    object.kind !== 'ConfigMap' || !restored.includes(keyOf(object));
+  const isCovered = release.editedConfigMaps?.every((name) =>
+    editsTo(facts, 'ConfigMap').some(({ object }) => object.name === name),
+  );
+  return verdictOn({
+    ...facts,
+    read: {},
+    params: {},
+    release: isCovered ? { ...release, alternatives: [] } : release,
+    changes: { own: own.filter(stays), ofDependencies: ofDependencies.filter(stays) },
+  });
+};
+
+const whyNoContrast = (facts: Facts): Clause | null => {
+  const { release, isUnconfirmed, peers, nowMs, workload } = facts;
+  if (!release || isUnconfirmed || !isOfDeploy(facts, release))
+    return because('NoContrast', 'no comparison of pods shows that the change is the cause');
+  const { verdict, check, text } = verdictOnDeploy(facts, release);
+  if (verdict !== 'Cause') return because(isCompeting(check) ? 'OtherCause' : 'NoContrast', text);
+  const { fromMs } = undoOf(facts);
+  const mistimed = whyMistimedSince(fromMs, facts);
+  const mayStart =
+    release.startupExits !== undefined && peers.some(serves) && nowMs < fromMs + STARTUP_GRACE_MS;
+  return because(
+    'NoContrast',
+    mistimed
+      ? `${workload.ref.name} ${mistimed}`
+      : (mayStart || release.isCold === true) && 'the new pods may still be starting',
+  );
+};
+
+const countSwitches = ({ fields }: Edit, side: Side): number =>
+  switchesIn(fields.map((each) => `${each.path.at(-1)}=${each[side] || 'off'}`).join('\n'));
+
+/** A selector that matches nothing is how a workload is quarantined, and a port that is gone may have been withdrawn. */
+const isOnlyWrongPort = ({ fields }: Edit): boolean =>
+  fields.every(
+    ({ path, healthy, changed }) =>
+      path[0] === 'metadata' ||
+      (path.join('.') === 'spec.ports' && listAt(healthy).length === listAt(changed).length),
+  );
+
+const whyIntended = (facts: Facts, isSeenByKubernetes: boolean): string | false => {
+  const maps = editsTo(facts, 'ConfigMap');
+  if (scalingOf(facts)?.changed === 0) return 'a scaling to zero is seldom a mistake';
+  if (editsOf(facts).some(isDeleted)) return 'a deletion is seldom a mistake';
+  if (!editsTo(facts, 'Service').every(isOnlyWrongPort))
+    return 'the Service may have been cut off on purpose';
+  if (
+    maintenanceSwitch(templatesOf(facts), undefined) ||
+    maps.some((each) => countSwitches(each, 'changed') !== countSwitches(each, 'healthy'))
+  )
+    return 'the change seems to switch a maintenance mode';
+  if (facts.evidence?.outage?.reason === RESPONSES_STOPPED)
+    return 'the responses may have been stopped on purpose';
+  const isByHand = [...(isSeenByKubernetes ? [] : maps), ...editsTo(facts, 'Service')].some(
+    ({ manager }) => !isDeployTool(manager),
+  );
+  return isByHand && 'an edit by hand may be a kill switch';
+};
+
+export const whyNotAlone = (facts: Facts): Clauses => {
+  const { revert, release, evidence, workload, configMapReads } = facts;
+  const isNamed = revert?.isNamedByKubernetes === true;
+  const isSeenByKubernetes = isNamed || release?.fault === 'crashes';
+  const undo = actedRecently(facts).findLast(({ action }) => isUndo(action));
+  const hasCredential = editsTo(facts, 'ConfigMap').some(({ fields }) =>
+    fields.some(({ path }) => CREDENTIAL.test(path.join('.'))),
+  );
+  return [
+    because('MayBeIntended', whyIntended(facts, isSeenByKubernetes)),
+    isNamed ? null : whyNoContrast(facts),
+    because(
+      'OtherCause',
+      (revert?.workloads?.length ?? 1) > 1 &&
+        'nothing shows that all of its workloads have to go back',
+    ),
+    // The contrast is then one of requests, whichever symptom the plan has.
+    ...(isSeenByKubernetes ? [] : signalDoubts({ ...evidence, detector: 'ErrorRate' }, facts)),
+    ...(replacesPods(facts) ? rolloutRisks(facts, predict(facts)) : []),
+    because(
+      'PartialUndo',
+      needsRestart(facts) && !restarts(facts) && 'the pods keep the changed values',
+    ),
+    because('ChangeRepeated', undo && `HealingAction ${undo.name} has undone a change before`),
+    because('SecurityControl', hasCredential && 'a credential would go back'),
+    because('GitConsent', isFromGit(facts) && 'the change comes from Git'),
+    because('ArgoRollout', workload.argo && 'the Rollout would be promoted without its steps'),
+    because(
+      'UnreadConfigMap',
+      !isNamed &&
+        configMapReads?.every(({ readMs }) => readMs !== null) !== true &&
+        'a ConfigMap could not be read',
+    ),
+  ];
+};

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Checks that an approver would make, for an action that a waiver lets run without one. Pure. */
+import { because, type Clauses } from '../../../../base/domain/approval-case.ts';
+import {
+  type ActionSummary,
+  type PredictedState,
+  readyReplicasIn,
+} from '../../../../base/domain/healing.ts';
+import { healthyFloor } from '../../../safety/healthy-floor.ts';
+import { whyStateful } from '../../../safety/pod-data.ts';
+import type { ActionFacts } from '../action.ts';
+import { emptiedStore } from './data-at-risk.ts';
+import { nodeAtRisk } from './node-at-risk.ts';
+
+const RECENT_MS = 24 * 3_600_000;
+
+/** The other actions that have changed the workload within a day. */
+export const actedRecently = ({ history, record, nowMs }: ActionFacts): readonly ActionSummary[] =>
+  history.filter(
+    ({ name, live, actedAtMs }) =>
+      name !== record.name && live && actedAtMs !== null && nowMs - actedAtMs < RECENT_MS,
+  );
+
+/** For an action that replaces all pods. */
+export const rolloutRisks = (facts: ActionFacts, states: readonly PredictedState[]): Clauses => {
+  const { workload, peers, minHealthy = 1 } = facts;
+  const [now = 0, worst = 0] = states.map(readyReplicasIn);
+  const floor = Math.max(1, healthyFloor(minHealthy, workload.desiredReplicas));
+  return [
+    because(
+      'ServiceGap',
+      !(worst >= Math.min(now, floor)) &&
+        `${worst} of ${workload.desiredReplicas} pods stay Ready meanwhile`,
+    ),
+    because('DataAtRisk', peers.some(whyStateful) ? 'the pods may hold data' : emptiedStore(facts)),
+    because(
+      'NodeAgent',
+      nodeAtRisk({ ...facts, policyParams: { criticalDaemonSets: 'RequireApproval' } }),
+    ),
+  ];
+};

@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: Apache-2.0
+// Each action begins with facts in which its type is its only reason to ask. Any set of risks is then added.
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { structuralSchema } from '../../../../../src/api/crd-schema.ts';
+import { known } from '../../../../../src/base/domain/fact.ts';
+import {
+  APPROVAL_REASONS,
+  WAIVABLE_REASONS,
+} from '../../../../../src/base/domain/reasons/approval.ts';
+import { raiseLimit } from '../../../../../src/control/healing/actions/raise-limit/action.ts';
+import { restartWorkload } from '../../../../../src/control/healing/actions/restart-workload/action.ts';
+import { revert } from '../../../../../src/control/healing/actions/revert/action.ts';
+import { gatherApproval } from '../../../../../src/control/healing/execute/gather/approval.ts';
+import { resolveAndPreview } from '../../../../../src/control/healing/execute/gather/preview.ts';
+import { approvalCaseFor } from '../../../../../src/control/healing/execute/why-ask.ts';
+import { healingPolicySpecSchema } from '../../../../../src/control/registered.ts';
+import { fieldRows } from '../../../../../tools/generate/schema-rows.ts';
+import type { Json } from '../../../../soak/cluster/objects.ts';
+import { actFacts, MINUTE, NOW, plan, recordAged } from '../../safety/valid-input.ts';
+
+const DEPLOYED_MS = NOW - 2 * MINUTE;
+
+const stage = (): Json => {
+  const resources = { limits: { memory: '512Mi' }, requests: { memory: '128Mi' } };
+  const spec = { containers: [{ name: 'app', image: 'web:1', resources }] };
+  const peers = [1, 2, 3].map((at) => ({
+    ...actFacts.target,
+    uid: `pod-${at}`,
+    createdAtMs: DEPLOYED_MS,
+    containers: [{ ...actFacts.target.containers[0], startedAtMs: DEPLOYED_MS }],
+  }));
+  const evidence = {
+    detector: 'ErrorRate',
+    measures: { polled: 1 },
+    symptom: { sinceMs: DEPLOYED_MS, traceIds: [] },
+  };
+  const facts = {
+    ...structuredClone(actFacts),
+    peers,
+    target: peers[0],
+    rawTarget: { spec, status: { containerStatuses: [{ name: 'app' }] } },
+    read: { workload: { spec: { template: { spec } } } },
+    dependencies: {
+      vpas: null,
+      node: { status: { allocatable: { memory: '64Gi' } } },
+      usage: { usage: { memory: '1Gi' } },
+    },
+    history: [],
+    minHealthy: '51%',
+    sinceMs: DEPLOYED_MS + 5_000,
+    isPrometheusTrusted: true,
+    configMapReads: [{ name: 'web', readMs: NOW }],
+    evidence,
+  };
+  return { facts, plan: { ...plan, diagnosis: { ...plan.diagnosis, evidence } }, unchecked: null };
+};
+
+type Risk = readonly [reason: string, add: (stage: Json) => unknown];
+
+const OF_ALL: readonly Risk[] = [
+  ['DataAtRisk', ({ facts }) => (facts.target.writableVolume = 'data')],
+  ['DataAtRisk', ({ facts }) => (facts.rawTarget.spec.containers[0].image = 'redis:7')],
+  ['ServiceGap', ({ facts }) => (facts.workload.rollout.strategy = 'Recreate')],
+  ['UntrustedSignal', ({ facts }) => (facts.evidence.symptom.isAdvisory = true)],
+  ['EarlierFix', ({ facts }) => facts.history.push(recordAged(MINUTE))],
+  ['MayBeIntended', ({ plan }) => Object.assign(plan, { askedFor: 'MayBeIntended' })],
+];
+
+const edit = (kind: string, path: string[], healthy: unknown, changed: unknown): Json => ({
+  object: { kind, namespace: 'shop', name: 'web' },
+  kinds: [kind],
+  manager: 'helm',
+  atMs: DEPLOYED_MS,
+  uid: kind,
+  owners: [],
+  fields: [{ path, healthy, changed }],
+});
+
+const editing = (reason: string, added: Json): Risk => [
+  reason,
+  ({ facts }) => facts.revert.edits.push(added),
+];
+
+const CASES: readonly { action: Json; own: string; facts: () => Json; risks: readonly Risk[] }[] = [
+  {
+    action: revert,
+    own: 'UndoesDeploy',
+    facts: () => ({
+      release: {
+        template: 'abc',
+        kind: 'Contrast',
+        fault: 'errors',
+        text: 'they fail',
+        alternatives: ['helm edited its ConfigMap web'],
+        editedConfigMaps: ['web'],
+      },
+      revert: { edits: [edit('ConfigMap', ['data', 'URL'], 'a', 'b')], live: [], doubts: [] },
+    }),
+    risks: [
+      ['NoContrast', ({ facts }) => (facts.release.kind = 'None')],
+      ['NoContrast', ({ facts }) => (facts.release.followsGap = true)],
+      ['NoContrast', ({ facts }) => (facts.isUnconfirmed = true)],
+      [
+        'OtherCause',
+        ({ facts }) => (facts.revert.workloads = ['Deployment/web', 'Deployment/api']),
+      ],
+      ['UntrustedSignal', ({ facts }) => (facts.isPrometheusTrusted = false)],
+      ['UnreadConfigMap', ({ facts }) => (facts.configMapReads[0].readMs = null)],
+      ['PartialUndo', ({ facts }) => facts.revert.doubts.push('a text of an earlier release')],
+      ['MayBeIntended', ({ facts }) => (facts.revert.edits[0].manager = 'kubectl-edit')],
+      [
+        'ChangeRepeated',
+        ({ facts }) => facts.history.push(recordAged(60 * MINUTE, { action: 'rollback' })),
+      ],
+      editing('MayBeIntended', edit('ConfigMap', ['data', 'app.yaml'], '', 'maintenance: true')),
+      editing('MayBeIntended', edit('Service', ['spec', 'selector', 'app'], 'web', 'off')),
+      editing('MayBeIntended', { ...edit('Service', [], 0, 0), fields: [], manifest: {} }),
+      editing('SecurityControl', edit('ConfigMap', ['data', 'API_TOKEN'], 'a', 'b')),
+      editing('GitConsent', {
+        ...edit('ConfigMap', ['data', 'MODE'], 'a', 'b'),
+        manager: 'kustomize-controller',
+      }),
+    ],
+  },
+  {
+    action: restartWorkload,
+    own: 'TrialRestart',
+    facts: () => ({ trial: { measure: 'Errors', suspicion: 'Failing', singledOutBy: 'CpuTime' } }),
+    risks: [
+      ['NoContrast', ({ facts }) => delete facts.trial.singledOutBy],
+      ['NoContrast', ({ facts }) => (facts.workload.desiredReplicas = 1)],
+      ['LogEvidence', ({ facts }) => (facts.trial.errorClass = 'ReadOnly')],
+      ['UntrustedSignal', ({ facts }) => (facts.isPrometheusTrusted = false)],
+      ['DataAtRisk', ({ facts }) => (facts.trial.client = { kind: 'Deployment', name: 'api' })],
+    ],
+  },
+  {
+    action: raiseLimit,
+    own: 'RaisesMemory',
+    // Its kubelet cannot resize, which only the chosen variant shows.
+    facts: () => ({ trial: { measure: 'Survival', suspicion: 'Memory' } }),
+    risks: [
+      ['OtherCause', ({ facts }) => (facts.trial.suspicion = 'Outgrown')],
+      ['NodeMemoryUnknown', ({ facts }) => delete facts.dependencies.usage],
+      [
+        'EarlierFix',
+        ({ facts }) => facts.history.push(recordAged(60 * MINUTE, { action: 'raiseLimit' })),
+      ],
+    ],
+  },
+];
+
+const decide = async (action: Json, { facts, plan, unchecked }: Json, waive: string[]) => {
+  const input = known({ ...facts, waive }, NOW, 'test');
+  const { approvalReason, approvalCase }: Json = await gatherApproval(
+    { plan, action, recordName: null },
+    {
+      records: known([], NOW, 'test'),
+      input,
+      chosen: resolveAndPreview(action, input).actFacts,
+      whyUnchecked: async () => unchecked,
+    },
+  );
+  return { text: approvalReason.value, reasons: approvalCase.reasons };
+};
+
+it.each(CASES)('runs alone only if $own is the only reason, and is waived', async (each) => {
+  const all = [...OF_ALL, ...each.risks];
+  const check = async (risks: readonly Risk[], waive: string[], isChecked: boolean) => {
+    const drawn = stage();
+    Object.assign(drawn.facts, each.facts());
+    for (const [, add] of risks) add(drawn);
+    if (!isChecked) drawn.unchecked = 'the admission policy is missing';
+    const { text, reasons } = await decide(each.action, drawn, waive);
+    expect(reasons).toEqual(expect.arrayContaining([each.own, ...risks.map(([name]) => name)]));
+    expect(text === null).toBe(risks.length === 0 && waive.includes(each.own) && isChecked);
+    // Without waivers, the request is the one that the action itself makes.
+    expect((await decide(each.action, drawn, [])).text).toBe(
+      approvalCaseFor(each.action, drawn.facts)
+        .clauses.map((clause) => clause.text)
+        .join('; '),
+    );
+  };
+  const everything = Object.keys(APPROVAL_REASONS);
+  for (const risks of [[], ...all.map((risk) => [risk])]) await check(risks, everything, true);
+  await check([], everything, false);
+  await fc.assert(
+    fc.asyncProperty(
+      fc.subarray(all, { maxLength: 3 }),
+      fc.subarray(everything),
+      fc.boolean(),
+      check,
+    ),
+    { seed: 1, numRuns: 300 },
+  );
+});
+
+it('accepts in a policy only the reasons that can be waived', () => {
+  const accepts = (reason: string) =>
+    healingPolicySpecSchema.safeParse({
+      targets: [{ name: 'all', kind: 'Deployment', selector: {} }],
+      triggers: [{ name: 'crashes', crashLoop: {} }],
+      actions: [{ name: 'undo', revert: {}, waive: [reason] }],
+    }).success;
+  expect(Object.keys(APPROVAL_REASONS).filter(accepts)).toEqual(WAIVABLE_REASONS);
+});
+
+it('names only fields of a step as the other ways to set a reason', () => {
+  const paths = fieldRows(structuralSchema(healingPolicySpecSchema, 'spec'), 'spec').map(
+    ({ path }) => path,
+  );
+  const fields = Object.values(APPROVAL_REASONS).flatMap((row) => Object(row).fields ?? []);
+  expect(fields.filter((each) => !paths.includes(`spec.actions[].${each}`))).toEqual([]);
+});
