@@ -210,7 +210,7 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
   options.tape?.follow(cluster.server, () => clock.wallMs());
   const send = async (request: ApiRequest) =>
     request.group === 'metrics.k8s.io'
-      ? telemetry.metricsServer.list(request.namespace)
+      ? telemetry.metricsServer.reply(request)
       : (refusalOf(episode, request) ?? recorder.send(options.tamper?.(request) ?? request));
   const around = {
     cluster,

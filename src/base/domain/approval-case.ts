@@ -6,6 +6,8 @@ export interface Clause {
   /** Empty if another clause has the words for its reason. */
   readonly text: string;
   readonly reason?: ApprovalReason;
+  /** The evidence that decides it is due within minutes. */
+  readonly isDue?: true;
   /** It says what will be done. */
   readonly isPlan?: true;
   /** The same as the end of a sentence that begins with "Homeostat". */

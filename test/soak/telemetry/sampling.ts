@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** When each source samples, and what it reads. No two sources sample at the same instant. */
-import type { ApiReply } from '../../../src/base/domain/cluster.ts';
+import type { ApiReply, ApiRequest } from '../../../src/base/domain/cluster.ts';
 import { seedOf } from '../../../src/theory/series/random.ts';
 import { timestamp } from '../cluster/objects.ts';
 import { hasStrides, NAMESPACE, namespaceOf } from '../episode.ts';
@@ -69,6 +69,13 @@ export class MetricsServer {
           ],
         };
       });
+  }
+
+  /** Only a waiver needs the usage of a node, and the recorded rates are those without it. */
+  reply({ resource, namespace }: ApiRequest): ApiReply {
+    return resource === 'nodes' && this.#world.episode.waive
+      ? { kind: 'ok', status: 200, body: { usage: { memory: '8Gi' } } }
+      : this.list(namespace);
   }
 
   list(namespace = NAMESPACE): ApiReply {

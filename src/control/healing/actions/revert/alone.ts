@@ -80,6 +80,7 @@ const whyNoContrast = (facts: Facts): Clause | null => {
   if (!release || isUnconfirmed || !isOfDeploy(facts, release))
     return because('NoContrast', 'no comparison of pods shows that the change is the cause');
   const { verdict, check, text } = verdictOnDeploy(facts, release);
+  if (verdict === 'Pending') return { reason: 'NoContrast', text, isDue: true };
   if (verdict !== 'Cause') return because(isCompeting(check) ? 'OtherCause' : 'NoContrast', text);
   const { fromMs } = undoOf(facts);
   const mistimed = whyMistimedSince(fromMs, facts);

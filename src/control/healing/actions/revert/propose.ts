@@ -20,7 +20,7 @@ import type { Candidate, ChangeContext, PlanInput, Remedy } from '../../plan/rem
 import { proposalFor } from './proposal.ts';
 import { matters, Scope } from './scope.ts';
 import { takeBackFor } from './take-back.ts';
-import { awaitedBy, dueContrast, isForRollback, isStalled, rulesOutRollback } from './timing.ts';
+import { awaitedBy, isForRollback, isStalled, rulesOutRollback } from './timing.ts';
 
 /** A workload without pods is represented by a caller's, or else is its own target. */
 const targetFor = (
@@ -110,7 +110,7 @@ const candidatesFor = (
       !isStalled(scope, problem))
   )
     return [];
-  const waitsUntil = awaitedBy(scope, revert, nowMs) ?? dueContrast(scope, revert, problem, step);
+  const waitsUntil = awaitedBy(scope, revert, nowMs);
   return planFor(problem, step, { ...revert, ...(waitsUntil && { waitsUntil }) }, scope.first).map(
     (plan) => ({
       ...plan,

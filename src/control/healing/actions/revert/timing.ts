@@ -13,14 +13,13 @@ import {
   outlastedMs,
   subjectKey,
 } from '../../../../base/domain/evidence.ts';
-import type { PlanStep, WorkloadFacts } from '../../../../base/domain/healing.ts';
+import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
 import type { RevertProposal } from '../../../../base/domain/revert.ts';
 import { FAILS_ALL } from '../../../../base/domain/trial.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { unavailable } from '../../../../kubernetes/objects/max-unavailable.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { GIT_MANAGERS } from '../../../../kubernetes/objects/replica-owner.ts';
-import { whyStateful } from '../../../safety/pod-data.ts';
 import { RECOVERY_LAG_MS } from '../../diagnose/faults/cases.ts';
 import type { PlanInput } from '../../plan/remedy.ts';
 import { MIN_CRASHES } from './approval.ts';
@@ -33,8 +32,6 @@ const POLL_MS = 90_000;
 const DOUBT_MS = 60_000;
 /** The verdict on pods that crash may be `Pending` for a minute. A request just before an automatic rollback is wasted. */
 const VERDICT_MS = 75_000;
-/** The comparison of pods waits a minute for other causes to show, after the metrics that show the fault. */
-const CONTRAST_MS = 120_000;
 /** What a new pod gets to become Ready, if no other pod shows how long that takes. */
 const START_MS = { unknown: 120_000, margin: 30_000 } as const;
 
@@ -166,28 +163,6 @@ export const awaitedBy = (
   return isDoubted || mayBeRolloutGap(scope, onsetMs, nowMs)
     ? 'it is clear that the symptoms outlast the rollout'
     : undefined;
-};
-
-/** Nobody is asked just before the revert can run alone. */
-export const dueContrast = (
-  scope: Scope,
-  { doubts, refusal, isNamedByKubernetes }: RevertProposal,
-  { mode, policy, nowMs }: PlanInput,
-  { index }: PlanStep,
-): string | undefined => {
-  const { context, first } = scope;
-  const asksAnyway =
-    doubts.length > 0 ||
-    (stopsFirst(first) && first.readyReplicas > 0) ||
-    scope.podsOf(first).some(({ facts }) => whyStateful(facts));
-  const isDue =
-    mode === 'Auto' &&
-    policy.spec.actions[index]?.waive?.includes('UndoesDeploy') &&
-    !(asksAnyway || refusal || isNamedByKubernetes) &&
-    context.cause?.party.workload?.uid === first.ref.uid &&
-    context.cause.release?.kind === 'Pending' &&
-    nowMs < Math.max(lastMsOf(scope), context.cause.onsetMs) + CONTRAST_MS;
-  return isDue ? 'its pods have been compared with the previous ones' : undefined;
 };
 
 /** A rollback needs a symptom in the workload itself, which the diagnosis puts down to it. */

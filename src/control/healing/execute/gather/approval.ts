@@ -8,6 +8,7 @@ import {
   caseOf,
   isWaived,
   named,
+  present,
   reasonText,
   withReasons,
 } from '../../../../base/domain/approval-case.ts';
@@ -15,7 +16,7 @@ import { ADVISORY_TEXT } from '../../../../base/domain/evidence.ts';
 import type { Fact } from '../../../../base/domain/fact.ts';
 import { isWaivable } from '../../../../base/domain/reasons/approval.ts';
 import { mapFact } from '../../../gather/reads.ts';
-import type { GatheredFacts } from '../../../safety/gathered-facts.ts';
+import type { GatheredFacts, Objection } from '../../../safety/gathered-facts.ts';
 import type { ActionFacts } from '../action.ts';
 import { approvalCaseFor, clausesForWaiver } from '../why-ask.ts';
 import type { GatherRequest } from './action-facts.ts';
@@ -47,6 +48,23 @@ const staysRequest = ({ plan }: GatherRequest, { record, waive = [] }: ActionFac
   return plan.needsApproval === true && !isOvertaken;
 };
 
+/** Nobody is asked just before the action can run alone. */
+const waitFor = (
+  clauses: Clauses,
+  { waive = [], needsApproval }: ActionFacts,
+): Objection | null => {
+  const [first, ...others] = present(clauses).filter(
+    ({ reason }) => reason && !isWaived([reason], waive),
+  );
+  return first?.isDue && others.length === 0 && !needsApproval
+    ? { reason: 'NotCorroborated', message: `the evidence is not complete yet: ${first.text}` }
+    : null;
+};
+
+type Approval = Pick<GatheredFacts, 'approvalReason' | 'approvalCase'> & {
+  readonly wait?: Objection | null;
+};
+
 interface ApprovalInput {
   readonly records: Fact<readonly HealingAction[]>;
   readonly input: Fact<ActionFacts>;
@@ -59,7 +77,7 @@ interface ApprovalInput {
 export const gatherApproval = async (
   request: GatherRequest,
   { records, input, chosen, whyUnchecked }: ApprovalInput,
-): Promise<Pick<GatheredFacts, 'approvalReason' | 'approvalCase'>> => {
+): Promise<Approval> => {
   const { plan, action } = request;
   const otherwise = [
     because('UntrustedSignal', plan.diagnosis.evidence.symptom?.isAdvisory && ADVISORY_TEXT),
@@ -78,12 +96,14 @@ export const gatherApproval = async (
   // Without a waiver the further reasons change nothing, so they are only named.
   const adding = (found: ApprovalCase, more: Clauses) =>
     withReasons(found, more, { isWorded: own.reasons.some((each) => waive.includes(each)) });
-  const all = adding(own, [
+  const more = [
     ...clausesForWaiver(action, chosen.value),
     ...otherwise,
     plan.askedFor && named(plan.askedFor),
-  ]);
-  if (!isWaived(all.reasons, waive) || staysRequest(request, input.value)) return asking(all);
+  ];
+  const all = adding(own, more);
+  if (!isWaived(all.reasons, waive) || staysRequest(request, input.value))
+    return { ...asking(all), wait: waitFor([...own.reasons.map(named), ...more], input.value) };
   const unchecked = plan.live ? await whyUnchecked() : null;
   return unchecked === null
     ? { approvalReason: mapFact(input, () => null), approvalCase: all }

@@ -406,7 +406,7 @@ const gatherOne = async (
   // An existing record fixes the variant, so it is not chosen again.
   const choose = request.params === undefined ? resolveAndPreview : previewAction;
   const preview = choose(action, input);
-  const approval = await gatherApproval(request, {
+  const { wait = null, ...approval } = await gatherApproval(request, {
     records,
     input,
     chosen: preview.actFacts,
@@ -433,7 +433,7 @@ const gatherOne = async (
       ports.findingsOf?.(plan.target.workload.namespace, plan.incident)?.diagnosis?.restart?.check,
     platformCause: ports.platformCause?.(plan.target.workload.uid),
     predicted: preview.predicted,
-    objection: preview.objection,
+    objection: mapFact(preview.objection, (own) => own ?? wait),
     ...approval,
     ...(plan.together !== undefined && { together: together.map((each) => each.facts) }),
   };

@@ -10,9 +10,11 @@ import {
 } from '../../../../../src/base/domain/reasons/approval.ts';
 import { raiseLimit } from '../../../../../src/control/healing/actions/raise-limit/action.ts';
 import { restartWorkload } from '../../../../../src/control/healing/actions/restart-workload/action.ts';
+import { restartRemedy } from '../../../../../src/control/healing/actions/restart-workload/remedy.ts';
 import { revert } from '../../../../../src/control/healing/actions/revert/action.ts';
 import { gatherApproval } from '../../../../../src/control/healing/execute/gather/approval.ts';
 import { resolveAndPreview } from '../../../../../src/control/healing/execute/gather/preview.ts';
+import { nextMove } from '../../../../../src/control/healing/execute/trial/stages.ts';
 import { approvalCaseFor } from '../../../../../src/control/healing/execute/why-ask.ts';
 import { healingPolicySpecSchema } from '../../../../../src/control/registered.ts';
 import { fieldRows } from '../../../../../tools/generate/schema-rows.ts';
@@ -95,7 +97,12 @@ const CASES: readonly { action: Json; own: string; facts: () => Json; risks: rea
         alternatives: ['helm edited its ConfigMap web'],
         editedConfigMaps: ['web'],
       },
-      revert: { edits: [edit('ConfigMap', ['data', 'URL'], 'a', 'b')], live: [], doubts: [] },
+      revert: {
+        edits: [edit('ConfigMap', ['data', 'URL'], 'a', 'b')],
+        live: [],
+        doubts: [],
+        problems: [],
+      },
     }),
     risks: [
       ['NoContrast', ({ facts }) => (facts.release.kind = 'None')],
@@ -194,6 +201,29 @@ it.each(CASES)('runs alone only if $own is the only reason, and is waived', asyn
     ),
     { seed: 1, numRuns: 300 },
   );
+});
+
+it.each([
+  [['TrialRestart'], 'record'],
+  [undefined, 'wait'],
+])('stops a trial whose new pod has another image if it has waived %j', (waived, kind) => {
+  const current = { name: 'web-1', uid: 'pod-1', since: new Date(NOW).toISOString() };
+  const record = {
+    metadata: { name: 'trial' },
+    spec: {
+      workload: actFacts.workload.ref,
+      trial: { measure: 'Errors' },
+      approvalCase: { waived },
+      limits: { settle: '2m' },
+    },
+    status: {
+      trial: { stage: 'Comparing', current, completed: 0 },
+      newImage: { verdict: 'Pending', message: 'the tag has moved' },
+    },
+  };
+  const input: Json = { record, workload: actFacts.workload, pods: [], nowMs: NOW };
+  const move: Json = nextMove(restartRemedy, input);
+  expect([move.kind, move.trial?.stage]).toEqual([kind, waived && 'Stopping']);
 });
 
 it('accepts in a policy only the reasons that can be waived', () => {
