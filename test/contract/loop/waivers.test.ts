@@ -23,7 +23,7 @@ const badUpgrade = async ({ type = 'Recreate', ...options }: Json = {}) => {
 
 it('undoes an upgrade whose new pod crashes, says so, and asks when it is repeated', async () => {
   const stage = await badUpgrade();
-  await stage.run(300, () => stage.incident.state === 'Resolved');
+  await stage.run(900);
   expect(stage.records).toMatchObject([
     {
       spec: { mode: 'Auto', approvalCase: { reasons: [], waived: ['UndoesDeploy'] } },
@@ -32,7 +32,6 @@ it('undoes an upgrade whose new pod crashes, says so, and asks when it is repeat
   ]);
   for (const shown of [stage.incident, stage.messages.at(-1)])
     expect(JSON.stringify(shown)).toContain('waives UndoesDeploy');
-  await stage.run(600);
   await upgrade(stage, chart(BAD, 'Recreate')).asked();
   expect(stage.records.at(-1).spec.approvalCase.reasons).toContain('ChangeRepeated');
 });

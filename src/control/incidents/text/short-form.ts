@@ -119,10 +119,10 @@ const withOutage = (line: CauseLine, facts: IncidentFacts): Pick<ShortForm, 'cau
 };
 
 /** The reason for an approval is shown with its request. */
-const withoutReason = (action: HealingAction): HealingAction => ({
-  ...action,
-  spec: { ...action.spec, approvalReason: '', approvalCase: undefined },
-});
+const withoutReason = (action: HealingAction): HealingAction =>
+  action.spec.approvalCase?.waived
+    ? action
+    : { ...action, spec: { ...action.spec, approvalReason: '', approvalCase: undefined } };
 
 /** @param program how the reader calls the plugin */
 export const shortFormOf = (
