@@ -8,6 +8,7 @@ import { isDeployTool } from '../../../../base/domain/deploy.ts';
 import type { ReleaseEvidence } from '../../../../base/domain/fault.ts';
 import { serves } from '../../../../base/domain/healing.ts';
 import { RESPONSES_STOPPED } from '../../../../base/domain/outage.ts';
+import { NOT_BY_POD } from '../../../../base/domain/trial.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { signalDoubts } from '../../../safety/signal-trust.ts';
@@ -33,6 +34,10 @@ import {
 
 /** As `rollback.startupGrace` in the recommended policy. */
 const STARTUP_GRACE_MS = 300_000;
+/** Without a readiness probe, a program that exits on its settings is Ready until then. */
+const AT_START_MS = 10_000;
+/** In shares of the requests that one pod gets. Load is not spread evenly. */
+const MORE_THAN_ONE_POD = 1.3;
 
 const editsTo = (facts: Facts, kind: string): readonly Edit[] =>
   editsOf(facts).filter(({ object }) => object.kind === kind);
@@ -75,6 +80,27 @@ const verdictOnDeploy = (facts: Facts, release: ReleaseEvidence) => {
   });
 };
 
+/** What passes for a contrast, although a fault that merely came soon after the deploy looks the same. */
+const mayBeCoincidence = (
+  { evidence, peers }: Facts,
+  { fault, longestRunMs = 0, startupExits, failsDuringStartup }: ReleaseEvidence,
+): string | false => {
+  if (fault === 'crashes')
+    return (
+      !(startupExits || failsDuringStartup) &&
+      longestRunMs > AT_START_MS &&
+      'the new pods were Ready for a while before they crashed'
+    );
+  const { errorShare = 1, [NOT_BY_POD]: isMixed } = evidence?.measures ?? {};
+  const { length } = peers.filter(serves);
+  return (
+    isMixed !== undefined &&
+    length > 1 &&
+    errorShare * length < MORE_THAN_ONE_POD &&
+    'one bad replica would fail as many requests'
+  );
+};
+
 const whyNoContrast = (facts: Facts): Clause | null => {
   const { release, isUnconfirmed, peers, nowMs, workload } = facts;
   if (!release || isUnconfirmed || !isOfDeploy(facts, release))
@@ -90,7 +116,8 @@ const whyNoContrast = (facts: Facts): Clause | null => {
     'NoContrast',
     mistimed
       ? `${workload.ref.name} ${mistimed}`
-      : (mayStart || release.isCold === true) && 'the new pods may still be starting',
+      : mayBeCoincidence(facts, release) ||
+          ((mayStart || release.isCold === true) && 'the new pods may still be starting'),
   );
 };
 

@@ -109,6 +109,10 @@ const CASES: readonly { action: Json; own: string; facts: () => Json; risks: rea
       ['NoContrast', ({ facts }) => (facts.release.followsGap = true)],
       ['NoContrast', ({ facts }) => (facts.isUnconfirmed = true)],
       [
+        'NoContrast',
+        ({ facts }) => Object.assign(facts.evidence.measures, { notByPod: 1, errorShare: 0.35 }),
+      ],
+      [
         'OtherCause',
         ({ facts }) => (facts.revert.workloads = ['Deployment/web', 'Deployment/api']),
       ],
