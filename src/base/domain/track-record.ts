@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the track record counts. The descriptions are published with the kind TrackRecord. */
-import { WAIVABLE_REASONS } from './reasons/approval.ts';
 
 export const RECORD_DAYS = 90;
 
@@ -27,9 +26,6 @@ export const REMEDY_COUNTERS = {
   noFix: 'Dry runs after which the problem went away by itself.',
   unknownFix: 'Dry runs whose Incident is open, or ended in an unknown way.',
 } as const;
-
-export const isWaivable = (reason: string): boolean =>
-  WAIVABLE_REASONS.some((each) => each === reason);
 
 export const INCIDENT_COUNTERS = {
   healed: 'Healed by Homeostat, with or without approval.',

@@ -3,10 +3,10 @@
 import { type Row, TRACK_RECORD_NAME, type TrackRecord } from '../../api/track-record.ts';
 import { timeText, type UnixMs } from '../../base/domain/clock.ts';
 import { counted } from '../../base/domain/format.ts';
+import { isWaivable } from '../../base/domain/reasons/approval.ts';
 import {
   type Counts,
   type IncidentCounter,
-  isWaivable,
   RECORD_DAYS,
   REMEDY_COUNTERS,
   type RemedyCounter,
