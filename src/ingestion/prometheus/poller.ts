@@ -8,7 +8,7 @@ import { ApiFailure, type JsonApi } from './http-api.ts';
 import { bucketsPart, PART, surveysOf } from './promql.ts';
 import { queryAt, type Row } from './query-api.ts';
 import { RowMeter } from './row-meter.ts';
-import type { SeriesFilter, Source } from './source.ts';
+import { isOfProxy, type SeriesFilter, type Source } from './source.ts';
 import { SourceReader } from './source-reader.ts';
 import { sourcesWith } from './sources.ts';
 
@@ -61,15 +61,15 @@ export class PrometheusPoller {
     await Promise.all([survey, ...reads]);
   }
 
-  /** Reads only requests, between two polls. @param deployed the namespaces that have just had a deploy */
+  /** Reads only proxies, between two polls. @param deployed the namespaces that have just had a deploy */
   async pollRequests(deployed: readonly string[], nowMs: UnixMs): Promise<void> {
     if (deployed.length === 0) return;
     const reads = this.#readers
-      .filter(({ source }) => source.kind === 'requests' && this.#readings.get(source.id)?.series)
+      .filter(({ source }) => isOfProxy(source) && this.#readings.get(source.id)?.series)
       .filter((reader) => !this.#running.has(reader) && !this.#between.has(reader))
       .map((reader) => {
         const read = reader
-          .readBetween(deployed, nowMs - SETTLE_MS, this.#deliver)
+          .readBetween(nowMs - SETTLE_MS, this.#deliver)
           .finally(() => this.#between.delete(reader));
         this.#between.set(reader, read);
         return read;

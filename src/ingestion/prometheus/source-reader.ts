@@ -99,13 +99,13 @@ export class SourceReader {
   }
 
   /**
-   * Reads some namespaces between two whole readings. The replicas of a proxy are scraped at different moments, and would
+   * Reads a proxy between two whole readings. Its replicas are scraped at different moments, and would
    * then report one burst in several batches, so only a single one is read.
    */
-  async readBetween(some: readonly string[], atMs: UnixMs, deliver: Deliver): Promise<void> {
+  async readBetween(atMs: UnixMs, deliver: Deliver): Promise<void> {
     if (this.#proxies > 1) return;
-    const names = (isOfProxy(this.source) ? [...this.#known] : some).filter(
-      (name) => this.#known.has(name) && !this.#oversized.has(name) && !this.#failing.has(name),
+    const names = [...this.#known].filter(
+      (name) => !this.#oversized.has(name) && !this.#failing.has(name),
     );
     await this.#readAll(this.#plan.groups(names), { atMs, deliver, series: 0 });
   }
@@ -223,10 +223,10 @@ export class SourceReader {
       if (source === this.source && !this.#slices.has(name)) this.#plan.noteRows(name, count);
     }
     const rows = namespaces.flatMap((name) => byNamespace.get(name) ?? []);
-    if (source.reporter || isOfProxy(source))
+    if (isOfProxy(source))
       for (const { labels } of rows)
         proxies.add(
-          `${namedBy(source.reporter ?? source.subject, labels)?.name} ${labels['instance']}`,
+          `${namedBy(source.subject, labels)?.name} ${labels['instance']}`,
         );
     const foreign = all.filter(({ labels }) => labels[PART] === FOREIGN);
     const unknown = namespaces.filter(

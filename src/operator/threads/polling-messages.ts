@@ -21,7 +21,7 @@ export interface PollingWorkerData {
 export type PollingCommand =
   /** Replaces the namespaces that are read. */
   | { readonly kind: 'namespaces'; readonly namespaces: readonly string[] }
-  /** Reads the requests of namespaces that have just had a deploy, once. */
+  /** These namespaces have just had a deploy, so the proxies are read once more. */
   | { readonly kind: 'deployed'; readonly namespaces: readonly string[] }
   /** Answered with `history` or `no-history`. */
   | { readonly kind: 'history'; readonly request: HistoryRequest }

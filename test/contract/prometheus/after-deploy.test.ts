@@ -43,11 +43,11 @@ const polled = async (proxies: number) => {
 };
 
 it.each([
-  [1, ['shop'], ['proxy-0', 'shop-web']],
-  [2, ['shop'], ['shop-web']],
+  [1, ['shop'], ['proxy-0']],
+  [2, ['shop'], []],
   [1, [], []],
 ])(
-  'reads only requests, with %i pods of a proxy and deploys in %j',
+  'reads only a proxy, with %i pods and deploys in %j',
   async (count, deployed, read) => {
     const { poller, queries, pods } = await polled(count);
     const { sources } = poller.status();
@@ -58,10 +58,10 @@ it.each([
   },
 );
 
-it('leaves out no namespace of a poll that begins meanwhile', async () => {
-  const { poller, pods } = await polled(1);
+it('does not skip a poll that begins meanwhile', async () => {
+  const { poller, queries } = await polled(1);
   await Promise.all([poller.pollRequests(['shop'], at(215)), poller.poll(NAMESPACES, at(216))]);
-  expect(pods()).toContain('bank-web');
+  expect(queries.filter((each) => each.includes('haproxy'))).toHaveLength(2);
 });
 
 it('reads nothing more if the interval was raised to save queries', () => {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Refusal } from '../../../api/container-decision.ts';
-import { isStopgap } from '../../../base/domain/action-traits.ts';
+import { isStopgap, restoresTemplate } from '../../../base/domain/action-traits.ts';
 import { nextBackoffMs } from '../../../base/domain/backoff.ts';
 import type { MonoMs } from '../../../base/domain/clock.ts';
 import type { Evidence } from '../../../base/domain/evidence.ts';
@@ -23,6 +23,8 @@ interface RefusalEntry extends Refusal {
 }
 
 const BACKOFF = { firstMs: 1_000, maxMs: 15_000 };
+/** The verdict on a release is usually due within a minute, and requests may fail until the rollback. */
+const FOR_VERDICT = { maxMs: 3_000, forMs: 90_000 };
 
 const OF_STOPGAP = '/stopgap';
 const OF_RULE = '/#rule';
@@ -136,14 +138,21 @@ export class Refusals {
     const before = this.#byKey.get(key);
     const isNew = before?.reason !== refusal.reason;
     const delayMs = nextBackoffMs(BACKOFF, isNew ? 0 : before.delayMs);
-    const waitMs = Math.min(delayMs, wait.againInMs ?? delayMs);
+    const sinceMs = before?.sinceMs ?? nowMs;
+    const awaitsVerdict =
+      refusal.reason === 'NotCorroborated' &&
+      refusal.step !== undefined &&
+      restoresTemplate(refusal.step.action) &&
+      nowMs - sinceMs < FOR_VERDICT.forMs;
+    const mostMs = awaitsVerdict ? FOR_VERDICT.maxMs : delayMs;
+    const waitMs = Math.min(delayMs, mostMs, wait.againInMs ?? delayMs);
     const untilMs = nowMs + Math.max(waitMs, wait.retryAfterMs ?? 0);
     const endsAtMs = nowMs + (wait.againInMs ?? Number.POSITIVE_INFINITY);
     this.#byKey.set(key, {
       ...refusal,
       offered: before?.offered ?? [],
       delayMs,
-      sinceMs: before?.sinceMs ?? nowMs,
+      sinceMs,
       untilMs,
       endsAtMs,
     });

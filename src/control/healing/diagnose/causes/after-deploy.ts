@@ -17,7 +17,7 @@ export const deploysBefore = (
     .filter((each) => isDeploy(each) && !isPlainRestart(each));
 
 /**
- * Returns whether requests still fail after a deploy of the workload or a backend has ended. The workload's own release
+ * Returns whether failures began with the only deploy of the workload or a backend, and outlast it. Its own release
  * does not count: while its verdict is open, a request could get ahead of an automatic rollback.
  */
 export const outlastsDeploy = (fault: Fault, around: Surroundings): boolean => {
@@ -25,11 +25,17 @@ export const outlastsDeploy = (fault: Fault, around: Surroundings): boolean => {
   const failingMs = Math.max(...fault.symptoms.flatMap(({ symptom }) => symptom?.failingMs ?? []));
   if (client === undefined || failingMs === -Infinity) return false;
   if (deploysBefore(fault, client, around).some(({ kind }) => kind === 'Template')) return false;
-  return [client, ...backendsOf(around, client.uid).map(({ server }) => server)].some((each) => {
-    const deploys = deploysBefore(fault, each, around);
-    if (deploys.length === 0) return false;
-    const readyMs = livingPods(around, each.uid).map((pod) => pod.readySinceMs ?? Infinity);
-    const endedMs = Math.max(...deploys.map(({ atMs }) => atMs), ...readyMs);
-    return readyMs.length > 0 && failingMs > endedMs + AT_ONCE_MS;
-  });
+  const [deployed, second] = [client, ...backendsOf(around, client.uid).map(({ server }) => server)]
+    .map((each) => ({ uid: each.uid, deploys: deploysBefore(fault, each, around) }))
+    .filter(({ deploys }) => deploys.length > 0);
+  if (deployed === undefined || second) return false;
+  const timesMs = deployed.deploys.map(({ atMs }) => atMs);
+  const readyMs = livingPods(around, deployed.uid).map((pod) => pod.readySinceMs ?? Infinity);
+  // An onset is the start of a scrape.
+  const beganMs = onsetOf(fault) + fault.symptoms[0].sampleIntervalMs;
+  return (
+    Math.min(...timesMs) <= beganMs &&
+    readyMs.length > 0 &&
+    failingMs > Math.max(...timesMs, ...readyMs) + AT_ONCE_MS
+  );
 };

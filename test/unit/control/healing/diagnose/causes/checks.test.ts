@@ -211,13 +211,14 @@ it.each([
   ['db', 'Template', null, false],
   ['db', 'Replicas', 510_000, false],
   ['docs', 'Template', 510_000, false],
+  ['db pooler', 'Template', 510_000, false],
   ['web', 'Service', 1, true],
   ['web', 'Template', 510_000, false],
 ])('decides whether failures outlast a change of %s (%s), Ready at %s', (name, kind, ready, is) => {
   const change = { kind, operation: 'Updated', fields: [{ path: 'spec' }], atMs: 495_000 };
   const state = {
     podsOf: () => [{ facts: {}, readySinceMs: ready }],
-    changes: { of: ({ uid }: { uid: string }) => (uid === name ? [change] : []) },
+    changes: { of: ({ uid }: { uid: string }) => (name.includes(uid) ? [change] : []) },
   } as never;
   const symptom = { sinceMs: 500_000, traceIds: [], failingMs: 540_000 };
   const fault = { symptoms: [{ ...failing('web'), symptom }], disturbance: null } as const;
