@@ -225,9 +225,7 @@ export class SourceReader {
     const rows = namespaces.flatMap((name) => byNamespace.get(name) ?? []);
     if (isOfProxy(source))
       for (const { labels } of rows)
-        proxies.add(
-          `${namedBy(source.subject, labels)?.name} ${labels['instance']}`,
-        );
+        proxies.add(`${namedBy(source.subject, labels)?.name} ${labels['instance']}`);
     const foreign = all.filter(({ labels }) => labels[PART] === FOREIGN);
     const unknown = namespaces.filter(
       (name) => !this.#known.has(name) && byNamespace.has(name) && !this.#slices.has(name),

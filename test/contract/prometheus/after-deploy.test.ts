@@ -46,17 +46,14 @@ it.each([
   [1, ['shop'], ['proxy-0']],
   [2, ['shop'], []],
   [1, [], []],
-])(
-  'reads only a proxy, with %i pods and deploys in %j',
-  async (count, deployed, read) => {
-    const { poller, queries, pods } = await polled(count);
-    const { sources } = poller.status();
-    await poller.pollRequests(deployed, at(215));
-    expect(pods()).toEqual(read);
-    expect(queries.join()).not.toContain('container_memory');
-    expect(poller.status().sources).toEqual(sources);
-  },
-);
+])('reads only a proxy, with %i pods and deploys in %j', async (count, deployed, read) => {
+  const { poller, queries, pods } = await polled(count);
+  const { sources } = poller.status();
+  await poller.pollRequests(deployed, at(215));
+  expect(pods()).toEqual(read);
+  expect(queries.join()).not.toContain('container_memory');
+  expect(poller.status().sources).toEqual(sources);
+});
 
 it('does not skip a poll that begins meanwhile', async () => {
   const { poller, queries } = await polled(1);
