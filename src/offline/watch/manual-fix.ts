@@ -94,7 +94,7 @@ const ofReplacement = (action: HealingAction): ManualFix => {
     return [{ purpose: 'replace all pods', command }];
   }
   const names = [pod, ...together].map(({ name }) => name).join(' ');
-  const purpose = `replace the pod${trial ? ', and others only if that helps' : ''}. Unlike Homeostat, this starts no replacement first, and ignores PodDisruptionBudgets`;
+  const purpose = `replace ${trial ? 'one pod and see whether that helps' : 'the pod'} (unlike Homeostat, this starts no replacement first, and ignores PodDisruptionBudgets)`;
   return [{ purpose, command: `kubectl delete pod ${names} -n ${namespace}` }];
 };
 

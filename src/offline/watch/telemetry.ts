@@ -19,8 +19,8 @@ import { MAX_REQUEST_BYTES } from '../backtest/exporter-file.ts';
 import { inProcessAnalysis } from '../simulate/in-process-analysis.ts';
 
 const POLL_MS = 15_000;
-/** Enough for a baseline before a fault of some minutes. What takes longer to read would delay the present. */
-const HISTORY = { ms: 20 * 60_000, deadlineMs: 25_000 } as const;
+/** Enough for a baseline before a fault of some minutes. Other Incidents wait for it, and should come within a minute. */
+const HISTORY = { ms: 20 * 60_000, deadlineMs: 45_000 } as const;
 
 /** Pods are known only as they are now, so these would date a crash back to the start of the history. */
 const OF_POD_STATE = ['CrashLoop', 'RolloutRegression'];

@@ -70,10 +70,13 @@ it('shows 1,000 pods, and the one workload that fails, within 500 MiB', {
   const { page } = await openTab(browser, watch.url);
   await page.locator('main[aria-busy=false] .summary').waitFor();
   console.log({ addressS, firstScreenS: seconds(), ...(await watch.usage()) });
-  await page.locator('main a[href^="#/incidents/team-3/"]').first().waitFor();
+  // On a slow machine it gives up on the history, and must say so.
+  const { broken, missing } = await cluster.waitFor('the history has been read', async () => {
+    const view = await consoleClient(watch.url).view('overview');
+    return Boolean(view.broken.value?.rows.length || view.missing.length) && view;
+  });
   const shownMs = performance.now();
-  console.log({ incidentS: seconds(), ...(await watch.usage()) });
-  const { broken, missing } = await consoleClient(watch.url).view('overview');
+  console.log({ historyS: seconds(), missing, ...(await watch.usage()) });
   await cluster.waitFor(
     'it has followed the cluster',
     () => performance.now() > shownMs + FOLLOWED_MS,
@@ -81,7 +84,8 @@ it('shows 1,000 pods, and the one workload that fails, within 500 MiB', {
   const usage = await watch.usage();
   console.log({ endS: seconds(), ...usage });
 
-  expect(broken.value?.rows).toMatchObject([{ workload: { namespace: 'team-3', name: 'web7' } }]);
-  expect(missing).toEqual([]);
+  const failing = [{ workload: { namespace: 'team-3', name: 'web7' } }];
+  if (missing.length === 0) expect(broken.value?.rows).toMatchObject(failing);
+  else expect(missing).toMatchObject([{ what: 'the history of Prometheus' }]);
   expect(usage.peakMiB).toBeLessThan(MAX_MIB);
 });

@@ -37,7 +37,7 @@ export const startWatch = async (command: string, kubeconfig: string, ...flags: 
       process.stdout.write(chunk);
     });
   const url = await Promise.race([
-    waitFor('watch prints its address', () => /http:\/\/127\S+/.exec(output)?.[0]),
+    waitFor('watch prints its address', () => /http:\/\/127\S+#key=\w+/.exec(output)?.[0]),
     exited.then(() => Promise.reject(new Error(`watch has ended: ${output}`))),
   ]);
   return {

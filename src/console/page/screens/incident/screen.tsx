@@ -260,6 +260,10 @@ const Lead = (incident: WithLog) => {
   );
 };
 
+/** The line of an investigation has no timestamp, which would fill a phone's two lines. */
+const logLineOf = ({ extras, live }: IncidentView): string | undefined =>
+  (extras?.investigation?.errors[0] && extras.log) ?? live?.log?.tellingLine ?? extras?.log;
+
 const Incident = ({ incident, view }: { incident: IncidentDetail; view: IncidentView }) => {
   const { live, extras } = view;
   const { diagnosis, guards } = incident;
@@ -268,11 +272,11 @@ const Incident = ({ incident, view }: { incident: IncidentDetail; view: Incident
   const related = incident.plots.value?.slice(1) ?? [];
   return (
     <>
-      <Lead {...incident} extras={extras} logLine={live?.log?.tellingLine ?? extras?.log} />
+      <Lead {...incident} extras={extras} logLine={logLineOf(view)} />
+      {extras?.investigation && <Investigation {...extras.investigation} />}
       {live?.log && <Log {...live.log} />}
       <div class="columns">
         <div class="stack">
-          {extras?.investigation && <Investigation {...extras.investigation} />}
           {incident.changes && <Changes {...incident.changes} isWhole={isDeploy} />}
           {live && <Pods {...live} />}
           {diagnosis && <Diagnosis diagnosis={diagnosis} isDeploy={isDeploy} />}
