@@ -23,6 +23,8 @@ const STEADY_MS = 60_000;
 const RUN_SLACK_MS = 10_000;
 /** The first requests of a pod are reported within this time after it is Ready, or else within two of its exports. */
 const FIRST_REPORT_MS = 20_000;
+/** Just under two bursts, which is what the error alarm needs when no release is new. */
+const BRIEF_OUTAGE = { ms: 18_000, share: 0.9 } as const;
 /** A pod's lack of faulty requests is meaningful only if at least this many were expected. */
 export const EXPECTED = 6;
 
@@ -40,6 +42,8 @@ export interface Comparison {
   readonly share: number;
   /** A duration that their slow requests exceed; unset if they are not slow. */
   readonly slowMs?: number | undefined;
+  /** Nearly all requests failed, but so far only for as long as a cold start may take. */
+  readonly isBrief?: boolean;
 }
 
 const newPods = ({ containers, rollout }: ReleaseFacts): readonly ContainerFacts[] =>
@@ -257,6 +261,16 @@ const confirmed = (
     : but('unclear', 'their very first requests were not observed');
 };
 
+const isBriefOutage = ({ periods }: FaultSeries, { fromMs }: Contrast): boolean => {
+  const failing = periods.filter((each) => each.fromMs >= fromMs && each.own.odd > 0);
+  const last = failing.at(-1);
+  return (
+    last !== undefined &&
+    failing.some(({ own }) => shareOf(own) >= BRIEF_OUTAGE.share) &&
+    last.fromMs - fromMs + shareOf(last.own) * (last.toMs - last.fromMs) < BRIEF_OUTAGE.ms
+  );
+};
+
 const ofRequests = (facts: ReleaseFacts): Comparison | null => {
   const { series, contrast, slowMs, isStrained, wasSlowAtOnce, isSlowThroughout } = clearestFault(
     facts.requests?.series() ?? [],
@@ -273,6 +287,7 @@ const ofRequests = (facts: ReleaseFacts): Comparison | null => {
     share,
     slowMs,
     text: describe(series, contrast),
+    isBrief: fault === 'errors' && isBriefOutage(series, contrast),
   };
   if (kind === 'shared') return found;
   if (facts.buildsUp)

@@ -248,6 +248,9 @@ export const releaseEvidence = (
     const text = `${found.text}, but a lost node or a failed dependency takes a minute to show`;
     return { ...found, kind: 'Pending', text };
   }
+  // The alarm fires early for a new release, which must not make its rollback automatic in more cases.
+  if (comparison.isBrief && KINDS[comparison.kind] === 'Contrast')
+    return { ...found, kind: 'Pending', text: `${found.text}, but so far only for some seconds` };
   if (awaitsSecondNode(suspected))
     return { ...found, kind: 'Pending', text: `${found.text}, but so far on one node only` };
   const isOverdue = comparison.kind === 'pending' && facts.nowMs - comparison.fromMs >= PENDING_MS;

@@ -83,6 +83,14 @@ describe.each([FAILS, { ms: 900 }])('a release with %o', (fault) => {
   });
 });
 
+it('does not yet blame a release whose requests have all failed for only 15 s', () => {
+  const web = replaced().run(15, { errorShare: 1 }).run(5, { isLost: true });
+  expect([verdictOn(web), verdictOn(web.run(15, { errorShare: 1 }))]).toEqual([
+    'Pending',
+    'Contrast',
+  ]);
+});
+
 describe('a release whose requests begin to fail later', () => {
   it('stays a suspect if they were slow from the start, since the failures may be timeouts', () => {
     const web = replaced().run(60, { ms: 900 });
