@@ -22,6 +22,7 @@ import { createDatabases } from '../control/quorum/adapters/databases.ts';
 import { RequestedPermissions } from '../control/status/requested-permissions.ts';
 import { ServerFeatures } from '../control/status/server-features.ts';
 import { createPeerKeys, type PeerKeys } from '../ingestion/otlp/peers/peer-keys.ts';
+import { justDeployed } from '../kubernetes/cache/changes/just-deployed.ts';
 import { chargesIn } from '../kubernetes/cache/charges.ts';
 import { EventMemory } from '../kubernetes/cache/event-memory.ts';
 import { watchEvents } from '../kubernetes/cache/watches/event-watch.ts';
@@ -431,7 +432,10 @@ export const startOperator = async (
       checkpointer.start(stopping.signal);
       await round;
       scaling.sample(watches.state.holds(), clock.wallMs());
-      polling.round(() => namespacesToPoll(watches.state), watches.state.changes);
+      polling.round(
+        () => namespacesToPoll(watches.state),
+        (namespaces) => justDeployed(watches.state.changes, namespaces, clock.wallMs()),
+      );
       await alarm.sleep(ROUND_MS, stopping.signal);
     }
   };

@@ -12,7 +12,6 @@ import {
   problemOf,
 } from '../../base/domain/polled.ts';
 import type { Log } from '../../base/instrumentation/log.ts';
-import { type Changes, justDeployed } from '../../kubernetes/cache/changes/just-deployed.ts';
 import type { Config } from '../config.ts';
 import type { AnalysisHost } from './analysis-host.ts';
 import type { PollingCommand, PollingReport, PollingWorkerData } from './polling-messages.ts';
@@ -90,8 +89,15 @@ export class PollingHost {
     return this.#status;
   }
 
-  /** Keeps the worker informed; to be called about once a second. @param read gives the namespaces to read */
-  round(read: () => readonly string[], changes: Changes): void {
+  /**
+   * Keeps the worker informed; to be called about once a second.
+   * @param read gives the namespaces to read
+   * @param deployedAmong gives those of them that have just had a deploy
+   */
+  round(
+    read: () => readonly string[],
+    deployedAmong: (namespaces: readonly string[]) => readonly string[],
+  ): void {
     const { analysis, clock } = this.#parts;
     const { phase, stateResets } = analysis.status();
     if (this.#thread === null || phase !== 'ready') return;
@@ -106,7 +112,7 @@ export class PollingHost {
     this.#sent = { namespaces: namespaces.join(), resets: stateResets };
     if (clock.monoMs() >= this.#deploysDueMs) {
       this.#deploysDueMs = clock.monoMs() + AFTER_DEPLOY_MS;
-      const deployed = justDeployed(changes, namespaces, clock.wallMs());
+      const deployed = deployedAmong(namespaces);
       if (deployed.length > 0) this.#thread.post({ kind: 'deployed', namespaces: deployed });
     }
     if (this.#status.prometheus !== null && !this.#isReadingHistory) void this.#requestHistory();
