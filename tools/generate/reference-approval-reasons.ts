@@ -35,7 +35,10 @@ The action then runs alone if it has no other reason, which takes this evidence:
   A failing pod is evicted if the new one does clearly better, and a frozen one once the new one has stayed Ready.
 - **\`RaisesMemory\`:** the kubelet reports repeated OOM kills. The limit rises once a day at most, up to \`raiseLimit.maxMemory\`. Nothing shows beforehand whether that is enough: if not, it is set back.
 
-Evidence from requests also needs a [trusted signal](rules.md#trust). Like a rollback, a waived revert cannot tell a bad setting from a kill switch that a deploy tool has set, or from a fault that begins within seconds of the new pods' first requests.
+Evidence from requests also needs a [trusted signal](rules.md#trust).
+
+**\`UndoesDeploy\` is not among the recommended waivers.** Like a rollback, a waived revert cannot tell a bad setting from a kill switch that a deploy tool has set, or from a fault that begins within seconds of the new pods' first requests.
+In the soak it has reverted sound deploys that came just before another fault. Waive it where [your own track record](../howto/move-to-auto.md) supports that.
 
 The HealingAction lists the reasons in \`spec.approvalCase.waived\`. Its Event, its Incident and the notification say how to take the action back.
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Episodes of `npm run soak -- --waivers`, and a planted bug for its oracle.
 import { expect, it } from 'vitest';
+import { WAIVABLE_REASONS } from '../../../src/base/domain/reasons/approval.ts';
 import { badReplica } from '../../soak/backends/events.ts';
 import type { Json } from '../../soak/cluster/objects.ts';
 import { badUpgrade, runTimeFault } from '../../soak/edge/events.ts';
@@ -9,7 +10,11 @@ import { type Choice, waiverEpisode } from '../../soak/waivers/draw.ts';
 import { intended } from '../../soak/waivers/events.ts';
 
 /** The seed has Prometheus, two replicas without probes, and a checksum. */
-const episodeOf = (choice: Choice) => ({ ...waiverEpisode(3, choice), approverS: null });
+const episodeOf = (choice: Choice) => ({
+  ...waiverEpisode(3, choice),
+  waive: WAIVABLE_REASONS,
+  approverS: null,
+});
 
 it.each<[string, Choice]>([
   ['UndoesDeploy', [badUpgrade, 'failing-setting']],

@@ -162,8 +162,4 @@ export const isWaivable = (reason: string): boolean =>
   WAIVABLE_REASONS.some((each) => each === reason);
 
 /** The waivers that have added no wrong action in the soak. */
-export const RECOMMENDED_WAIVERS: readonly WaivableReason[] = [
-  'UndoesDeploy',
-  'TrialRestart',
-  'RaisesMemory',
-];
+export const RECOMMENDED_WAIVERS: readonly WaivableReason[] = ['TrialRestart', 'RaisesMemory'];
