@@ -162,7 +162,7 @@ const isFixedByPlan = (
     diagnosis.evidence.subject.workload?.uid,
     ...(failingIn?.(ref.namespace, incident) ?? []),
   ];
-  if (step.action === 'revert' && clients.includes(ref.uid)) return true;
+  if (restoresObjects(step.action) && clients.includes(ref.uid)) return true;
   return (
     [{ target }, ...together].some((each) => each.target.workload.uid === ref.uid) ||
     victims.includes(ref.uid)
