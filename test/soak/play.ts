@@ -181,6 +181,12 @@ const sourcesOf = ({ edge }: Episode) => ({
   actsOnAllSources: !edge?.isAdvisory,
 });
 
+/** With only Prometheus, nobody authenticates senders. */
+const trustOf = ({ waive, edge }: Episode) =>
+  waive
+    ? { isPrometheusTrusted: true, isTelemetryAuthenticated: edge?.telemetry !== 'prometheus' }
+    : { isPrometheusTrusted: false };
+
 /** Runs an episode. It ends early when all has been calm for a while. */
 export const play = async (episode: Episode, options: PlayOptions = {}): Promise<Played> => {
   const world = new World(episode);
@@ -219,7 +225,7 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
     git: world.git?.hosts,
     scrapes: telemetry.scrapes,
     sources: sourcesOf(episode),
-    trust: { isPrometheusTrusted: episode.waive !== undefined },
+    trust: trustOf(episode),
     readPodLog: logging.read,
     storesPlots: options.tape !== undefined,
     complain: (message: string) =>

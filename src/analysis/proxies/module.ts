@@ -29,6 +29,7 @@ const isOfProxy = ({ series }: MetricPoint): boolean => series.quantity === PROX
 const batchOf = (metrics: readonly MetricPoint[], receivedAtMs: UnixMs): Batch => ({
   signal: 'metrics',
   receivedAtMs,
+  isDerived: true,
   metrics,
   gauges: [],
   items: 0,

@@ -24,7 +24,10 @@ export class OtlpSenders {
     this.#pods = pods;
   }
 
-  note({ isPolled, metrics = [] }: Pick<Batch, 'isPolled' | 'metrics'>, nowMs: UnixMs): void {
+  note(batch: Pick<Batch, 'isPolled' | 'isDerived' | 'metrics'>, nowMs: UnixMs): void {
+    const { isPolled, isDerived, metrics = [] } = batch;
+    // Its sources have been noted.
+    if (isDerived) return;
     if (isPolled) {
       this.#hasPolled = true;
       return;
