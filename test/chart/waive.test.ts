@@ -15,7 +15,7 @@ const render = (reasons: readonly string[], version = 3) =>
 it('gives each waiver to the step that has its reason', async () => {
   const { actions } = parse((await render(WAIVABLE_REASONS)).stdout).spec;
   expect(actions.filter((step: object) => 'waive' in step)).toMatchObject([
-    { name: 'undo', waive: ['UndoesDeploy'] },
+    { name: 'undo', waive: ['UndoesDeploy', 'NotSideBySide'] },
     { name: 'try-more', waive: ['RaisesMemory'] },
     { name: 'try-restart', waive: ['TrialRestart'] },
   ]);

@@ -31,14 +31,17 @@ The action then runs alone if it has no other reason, which takes this evidence:
 
 - **\`UndoesDeploy\`:** the [comparison of pods](rollback.md#when-a-rollback-is-automatic) that a rollback needs. A ConfigMap that goes back too does not count as another change.
   Without that comparison, Kubernetes must report what the change has broken: a missing image or key, or a wrong port of a Service. Only one workload may go back.
+  If only requests show the fault, the previous pods must have served well at the same time, or \`NotSideBySide\` must be waived too.
 - **\`TrialRestart\`:** metrics or traces show that one replica fails its requests or has stopped using CPU time, while another is Ready. Its replacement starts first, and the trial stops if that has another image.
   A failing pod is evicted if the new one does clearly better, and a frozen one once the new one has stayed Ready.
 - **\`RaisesMemory\`:** the kubelet reports repeated OOM kills. The limit rises once a day at most, up to \`raiseLimit.maxMemory\`. Nothing shows beforehand whether that is enough: if not, it is set back.
 
 Evidence from requests also needs a [trusted signal](rules.md#trust).
 
-**\`UndoesDeploy\` is not among the recommended waivers.** Like a rollback, a waived revert cannot tell a bad setting from a kill switch that a deploy tool has set, or from a fault that begins within seconds of the new pods' first requests.
-In the soak it has reverted sound deploys that came just before another fault. Waive it where [your own track record](../howto/move-to-auto.md) supports that.
+Like a rollback, a waived revert cannot tell a bad setting from a kill switch that a deploy tool has set.
+
+**\`NotSideBySide\` is not among the recommended waivers.** Without previous pods to compare with, a fault that begins within seconds of the new pods' first requests looks like one of the deploy.
+In the soak, this waiver has reverted sound deploys that came just before another fault. Waive it where [your own track record](../howto/move-to-auto.md) supports that.
 
 The HealingAction lists the reasons in \`spec.approvalCase.waived\`. Its Event, its Incident and the notification say how to take the action back.
 

@@ -36,7 +36,7 @@
 {{- end -}}
 {{- $_ := set (get $steps $step) "mode" $mode -}}
 {{- end -}}
-{{- $actions := dict "UndoesDeploy" "revert" "TrialRestart" "restartWorkload" "RaisesMemory" "raiseLimit" -}}
+{{- $actions := dict "UndoesDeploy" "revert" "NotSideBySide" "revert" "TrialRestart" "restartWorkload" "RaisesMemory" "raiseLimit" -}}
 {{- range $reason := compact $values.waive -}}
 {{- $isUsed := false -}}
 {{- range $spec.actions -}}

@@ -118,6 +118,8 @@ export interface ReleaseEvidence {
   readonly isCold?: true;
   /** Of its own requests and calls. What its callers report is left out. */
   readonly errors?: readonly ErrorClass[];
+  /** The previous pods served well while its own had the fault. */
+  readonly isSideBySide?: true;
   /** Its rollout stopped all previous pods first, so its own may only suffer from the requests that have piled up. */
   readonly followsGap?: true;
   /** Present if its pods have exited only before they were first Ready, and no request is seen to suffer. */

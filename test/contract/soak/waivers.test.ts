@@ -17,7 +17,7 @@ const episodeOf = (choice: Choice) => ({
 });
 
 it.each<[string, Choice]>([
-  ['UndoesDeploy', [badUpgrade, 'failing-setting']],
+  ['UndoesDeploy,NotSideBySide', [badUpgrade, 'failing-setting']],
   ['TrialRestart', [badReplica, 'frozen']],
   ['RaisesMemory', [runTimeFault, 'outgrown-limit']],
 ])('heals alone with %s', async (about, choice) => {
@@ -31,6 +31,7 @@ it('asks before it ends a maintenance, and the oracle notices if it does not', a
   expect(recorder.records.at(-1)?.object.spec.approvalCase?.reasons).toEqual([
     'UndoesDeploy',
     'MayBeIntended',
+    'NotSideBySide',
   ]);
   // The operator then sees an ordinary setting.
   const hidden = (reply: Json): Json =>
@@ -41,5 +42,7 @@ it('asks before it ends a maintenance, and the oracle notices if it does not', a
       if (JSON.stringify(data).includes('maintenance'))
         server.update(maps, metadata, (map: Json) => Object.assign(map.data, hidden(data)));
   };
-  expect(failuresOf(await examine(episode, { watch }))).toMatchObject([{ about: 'UndoesDeploy' }]);
+  expect(failuresOf(await examine(episode, { watch }))).toMatchObject([
+    { about: 'UndoesDeploy,NotSideBySide' },
+  ]);
 });

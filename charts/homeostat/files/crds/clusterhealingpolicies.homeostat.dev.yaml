@@ -1214,6 +1214,7 @@ spec:
                           type: string
                           enum:
                             - UndoesDeploy
+                            - NotSideBySide
                             - TrialRestart
                             - RaisesMemory
                         maxItems: 16

@@ -1206,6 +1206,7 @@ spec:
                           type: string
                           enum:
                             - UndoesDeploy
+                            - NotSideBySide
                             - TrialRestart
                             - RaisesMemory
                         maxItems: 16

@@ -163,6 +163,11 @@ const editedConfigMaps = (alternatives: ReturnType<typeof alternativesTo>) => {
   return names.length > 0 && names.length === alternatives.length && { editedConfigMaps: names };
 };
 
+const overlapOf = (suspected: SuspectedRelease) =>
+  suspected.comparison.kind === 'sideBySide'
+    ? { isSideBySide: true as const }
+    : stoppedByRollout(suspected).length > 0 && { followsGap: true as const };
+
 /** What the API server no longer shows. */
 const fromHistory = ({ history, rollout, containers }: ReleaseFacts) => {
   const own = containers.filter(({ templateHash }) => templateHash === rollout.template);
@@ -239,8 +244,7 @@ export const releaseEvidence = (
     ...(compared && { fault: compared.fault }),
     ...(hasUnknownCallees(suspected) && { hasUnknownCallees: true as const }),
     ...(isCold && { isCold }),
-    ...(comparison.kind !== 'sideBySide' &&
-      stoppedByRollout(suspected).length > 0 && { followsGap: true as const }),
+    ...overlapOf(suspected),
     ...(startupExits &&
       (harmsRequests(suspected) ? { failsDuringStartup: true as const } : { startupExits })),
   };

@@ -14,6 +14,10 @@ export const APPROVAL_REASONS = {
     example: 'A Helm upgrade has set a wrong URL.',
     fields: ['revert.automatic'],
   },
+  NotSideBySide: {
+    when: 'Only requests speak for a revert, and no previous pod served well while the new ones had the fault.',
+    example: 'The only replica was replaced, and requests have failed since.',
+  },
   TrialRestart: {
     when: 'The action is a trial restart.',
     example: 'One of three replicas is frozen.',
@@ -152,6 +156,7 @@ export type ApprovalReason = keyof typeof APPROVAL_REASONS;
 /** The only reasons that a step can waive. */
 export const WAIVABLE_REASONS = [
   'UndoesDeploy',
+  'NotSideBySide',
   'TrialRestart',
   'RaisesMemory',
 ] as const satisfies readonly ApprovalReason[];
@@ -162,4 +167,8 @@ export const isWaivable = (reason: string): boolean =>
   WAIVABLE_REASONS.some((each) => each === reason);
 
 /** The waivers that have added no wrong action in the soak. */
-export const RECOMMENDED_WAIVERS: readonly WaivableReason[] = ['TrialRestart', 'RaisesMemory'];
+export const RECOMMENDED_WAIVERS: readonly WaivableReason[] = [
+  'UndoesDeploy',
+  'TrialRestart',
+  'RaisesMemory',
+];

@@ -121,6 +121,10 @@ const whyNoContrast = (facts: Facts): Clause | null => {
   );
 };
 
+/** Any fault that begins within seconds of the new pods' first requests looks like one that they have had from the start. */
+const isOnlyBeforeAndAfter = ({ release }: Facts): boolean =>
+  (release?.fault === 'errors' || release?.fault === 'latency') && !release.isSideBySide;
+
 const countSwitches = ({ fields }: Edit, side: Side): number =>
   switchesIn(fields.map((each) => `${each.path.at(-1)}=${each[side] || 'off'}`).join('\n'));
 
@@ -162,6 +166,12 @@ export const whyNotAlone = (facts: Facts): Clauses => {
   return [
     because('MayBeIntended', whyIntended(facts, isSeenByKubernetes)),
     isNamed ? null : whyNoContrast(facts),
+    because(
+      'NotSideBySide',
+      !isNamed &&
+        isOnlyBeforeAndAfter(facts) &&
+        'no previous pod was seen to serve well while the new ones had the fault',
+    ),
     because(
       'OtherCause',
       (revert?.workloads?.length ?? 1) > 1 &&

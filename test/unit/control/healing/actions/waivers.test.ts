@@ -6,6 +6,7 @@ import { structuralSchema } from '../../../../../src/api/crd-schema.ts';
 import { known } from '../../../../../src/base/domain/fact.ts';
 import {
   APPROVAL_REASONS,
+  isWaivable,
   WAIVABLE_REASONS,
 } from '../../../../../src/base/domain/reasons/approval.ts';
 import { raiseLimit } from '../../../../../src/control/healing/actions/raise-limit/action.ts';
@@ -94,6 +95,7 @@ const CASES: readonly { action: Json; own: string; facts: () => Json; risks: rea
         kind: 'Contrast',
         fault: 'errors',
         text: 'they fail',
+        isSideBySide: true,
         alternatives: ['helm edited its ConfigMap web'],
         editedConfigMaps: ['web'],
       },
@@ -108,6 +110,7 @@ const CASES: readonly { action: Json; own: string; facts: () => Json; risks: rea
       ['NoContrast', ({ facts }) => (facts.release.kind = 'None')],
       ['NoContrast', ({ facts }) => (facts.release.followsGap = true)],
       ['NoContrast', ({ facts }) => (facts.isUnconfirmed = true)],
+      ['NotSideBySide', ({ facts }) => delete facts.release.isSideBySide],
       [
         'NoContrast',
         ({ facts }) => Object.assign(facts.evidence.measures, { notByPod: 1, errorShare: 0.35 }),
@@ -176,7 +179,7 @@ const decide = async (action: Json, { facts, plan, unchecked }: Json, waive: str
   return { text: approvalReason.value, reasons: approvalCase.reasons };
 };
 
-it.each(CASES)('runs alone only if $own is the only reason, and is waived', async (each) => {
+it.each(CASES)('runs alone only if $own and every other reason is waived', async (each) => {
   const all = [...OF_ALL, ...each.risks];
   const check = async (risks: readonly Risk[], waive: string[], isChecked: boolean) => {
     const drawn = stage();
@@ -184,8 +187,11 @@ it.each(CASES)('runs alone only if $own is the only reason, and is waived', asyn
     for (const [, add] of risks) add(drawn);
     if (!isChecked) drawn.unchecked = 'the admission policy is missing';
     const { text, reasons } = await decide(each.action, drawn, waive);
-    expect(reasons).toEqual(expect.arrayContaining([each.own, ...risks.map(([name]) => name)]));
-    expect(text === null).toBe(risks.length === 0 && waive.includes(each.own) && isChecked);
+    const expected = [each.own, ...risks.map(([name]) => name)];
+    expect(reasons).toEqual(expect.arrayContaining(expected));
+    expect(text === null).toBe(
+      isChecked && expected.every((name) => isWaivable(name) && waive.includes(name)),
+    );
     // Without waivers, the request is the one that the action itself makes.
     expect((await decide(each.action, drawn, [])).text).toBe(
       approvalCaseFor(each.action, drawn.facts)
