@@ -86,7 +86,7 @@ describe('a cascade', () => {
 
       Checks    Cause by the check Release: the last release was compared with the previous one
 
-      Checked   Did not read the logs of stock, cart, web: the chart value readPodLogs is not set.
+      Checked   Did not read the logs of stock, cart, web: readPodLogs is not set, or --no-logs is given.
 
       Changes   Suspect: Deployment stock was changed (containers[app].image from shop:5d9c7b to
                 shop:77aa01)

@@ -45,7 +45,7 @@ const sourceText = wording({
   Port: 'database port',
 });
 const unreadText = wording({
-  Disabled: 'the chart value readPodLogs is not set',
+  Disabled: 'readPodLogs is not set, or --no-logs is given',
   Forbidden: 'no permission',
   Failed: 'the request failed',
   Pending: 'other reads come first',
