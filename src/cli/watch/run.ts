@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { setFlagsFromString } from 'node:v8';
 import { redact } from '../../base/domain/redact.ts';
 import type { Log } from '../../base/instrumentation/log.ts';
 import { systemClock } from '../../base/instrumentation/system-clock.ts';
@@ -80,6 +81,8 @@ const prepare = async (asked: Asked, real: Cluster, say: (text: string) => void)
 
 export const runWatch = async (asked: Asked): Promise<Answer> => {
   const { port } = consoleOptionsOf(asked);
+  // Otherwise V8 lets the heap grow to four times what lives in it.
+  setFlagsFromString('--heap-growing-percent=30');
   const say = (text: string): void => asked.progress(text, true);
   const { cluster, watcher, namespace, policies, chosen, notes } = await prepare(
     asked,

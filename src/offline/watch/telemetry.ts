@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The analysis of `watch`, in this thread. It first runs through the recent history of Prometheus, and then follows it. */
+import { PodDirectory } from '../../analysis/core/pod-directory.ts';
 import { createEngine, engineSink } from '../../analysis/engine.ts';
 import { DETECTORS } from '../../analysis/registry.ts';
 import type { Analysis } from '../../base/domain/analysis.ts';
@@ -21,6 +22,9 @@ import { inProcessAnalysis } from '../simulate/in-process-analysis.ts';
 const POLL_MS = 15_000;
 /** Enough for a baseline before a fault of some minutes. Other Incidents wait for it, and should come within a minute. */
 const HISTORY = { ms: 20 * 60_000, deadlineMs: 45_000 } as const;
+
+/** Time and memory grow with pods times steps, so more pods get longer steps, up to the longest usual scrape interval. */
+const stepFor = (pods: number): number => POLL_MS * (pods > 500 ? 4 : pods > 250 ? 2 : 1);
 
 /** Pods are known only as they are now, so these would date a crash back to the start of the history. */
 const OF_POD_STATE = ['CrashLoop', 'RolloutRegression'];
@@ -46,6 +50,7 @@ export class Telemetry {
   readonly #sources: Sources;
   readonly #clock: Clock;
   readonly #ingest: Ingest;
+  readonly #pods: PodDirectory;
   readonly #present = Promise.withResolvers<void>();
   #pastMs: UnixMs | null;
 
@@ -57,7 +62,7 @@ export class Telemetry {
       actsOnAllSources: true,
     });
     const own = { wallMs: () => this.nowMs() };
-    [this.#sources, this.#clock] = [sources, clock];
+    [this.#sources, this.#clock, this.#pods] = [sources, clock, engine.use(PodDirectory)];
     this.#pastMs = sources.prometheus ? clock.wallMs() - HISTORY.ms : null;
     this.direct = inProcessAnalysis(engine, own);
     this.analysis = {
@@ -138,7 +143,13 @@ export class Telemetry {
   /** The sources advance together, since the analysis takes no sample from before its present. */
   async #replay(api: JsonApi, namespaces: readonly string[], signal: AbortSignal): Promise<void> {
     const { filter } = this.#sources;
-    const range = { fromMs: this.nowMs(), toMs: this.#clock.wallMs() - POLL_MS, stepMs: POLL_MS };
+    const [stepMs, toMs] = [stepFor(this.#pods.size), this.#clock.wallMs() - POLL_MS];
+    // The last step is the newest, so that no gap remains before the first poll.
+    const range = {
+      fromMs: toMs - stepMs * Math.floor((toMs - this.nowMs()) / stepMs),
+      toMs,
+      stepMs,
+    };
     const omissions = { untrusted: new Set<string>(), bucketless: new Set<string>() };
     const over = new AbortController();
     const late = this.#clock.sleep(HISTORY.deadlineMs, AbortSignal.any([signal, over.signal]));
@@ -155,10 +166,10 @@ export class Telemetry {
         return { steps, step: await next(steps) };
       }),
     );
-    for (let atMs = range.fromMs; atMs <= range.toMs && !signal.aborted; atMs += POLL_MS) {
+    for (let atMs = range.fromMs; atMs <= range.toMs && !signal.aborted; atMs += stepMs) {
       this.#pastMs = atMs;
       // Prometheus rounds the times of its steps.
-      for (const head of heads.filter(({ step }) => step && step.atMs < atMs + POLL_MS / 2)) {
+      for (const head of heads.filter(({ step }) => step && step.atMs < atMs + stepMs / 2)) {
         for (const request of head.step?.requests ?? []) await this.#take(request);
         head.step = await next(head.steps);
       }
