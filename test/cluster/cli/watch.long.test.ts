@@ -30,17 +30,19 @@ let token: string;
 let files = 0;
 
 beforeAll(async () => {
-  cluster = await startControlPlane({ name: 'watch', components: ['etcd', 'kube-apiserver'] });
+  cluster = await startControlPlane({
+    name: 'watch',
+    components: ['etcd', 'kube-apiserver', 'kube-controller-manager'],
+  });
   plugin = join(cluster.dir, 'kubectl-homeostat');
   await installPlugin(plugin);
   await apply(cluster, ['shop', 'monitoring'].map(namespaceObject));
   const account = { namespace: 'shop', name: 'developer' };
-  // No controller fills the role `view` here, so this binds the rules that it would get.
   const viewIn = (namespace: string) => ({
     apiVersion: 'rbac.authorization.k8s.io/v1',
     kind: 'RoleBinding',
     metadata: { namespace, name: 'view' },
-    roleRef: { kind: 'ClusterRole', name: 'system:aggregate-to-view' },
+    roleRef: { kind: 'ClusterRole', name: 'view' },
     subjects: [{ kind: 'ServiceAccount', ...account }],
   });
   await apply(cluster, [
