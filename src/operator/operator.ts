@@ -354,6 +354,12 @@ const createWaker = ({ telemetry }: Parts, { watches }: ClusterAccess): LoopWake
   return waker;
 };
 
+const pollWhenDue = (polling: PollingHost, state: ClusterAccess['watches']['state']): void =>
+  polling.round(
+    () => namespacesToPoll(state),
+    (namespaces) => justDeployed(state.changes, namespaces, clock.wallMs()),
+  );
+
 /**
  * Starts an operator.
  * @throws when it cannot start: a port in use, or settings that do not fit together
@@ -432,10 +438,7 @@ export const startOperator = async (
       checkpointer.start(stopping.signal);
       await round;
       scaling.sample(watches.state.holds(), clock.wallMs());
-      polling.round(
-        () => namespacesToPoll(watches.state),
-        (namespaces) => justDeployed(watches.state.changes, namespaces, clock.wallMs()),
-      );
+      pollWhenDue(polling, watches.state);
       await alarm.sleep(ROUND_MS, stopping.signal);
     }
   };
