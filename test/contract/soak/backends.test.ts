@@ -23,6 +23,23 @@ it('replaces only the frozen replica, and the oracles notice another', async () 
   expect(failed(run)).toEqual(['Healed with one approval', 'Working replicas stay']);
 });
 
+it('does not single out the first replica that is seen frozen while all requests fail', async () => {
+  const drawn = backendEpisode(9, [badReplica, 'frozen', 'web']);
+  const frozen = { ...drawn.events[0]!, size: 1 };
+  const { recorder } = await play({
+    ...drawn,
+    seconds: frozen.atS + 180,
+    services: drawn.services.map((each) => ({ ...each, probes: 'none' as const })),
+    events: [frozen, { ...frozen, kind: 'run-time', variant: 'hanging' }],
+  });
+  const { workload, trial } = recorder.records[0]!.object.spec;
+  expect([workload.name, trial?.suspicion, trial?.singledOutBy]).toEqual([
+    'web',
+    'Failing',
+    undefined,
+  ]);
+});
+
 it('restarts the stuck store of an application that redirects instead of failing', async () => {
   const drawn = backendEpisode(3, [stuckStore, 'no-connections', 'db']);
   const stuck = { ...drawn.events[0]!, size: 1 };

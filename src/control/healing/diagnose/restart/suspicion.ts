@@ -16,7 +16,7 @@ import {
 } from '../../../../base/domain/evidence.ts';
 import type { FaultKind } from '../../../../base/domain/fault.ts';
 import { isOnlyUnready, type PodFacts } from '../../../../base/domain/healing.ts';
-import { FAILS_ALONE, replacesOnePod } from '../../../../base/domain/trial.ts';
+import { FAILS_ALONE, NOT_BY_POD, replacesOnePod } from '../../../../base/domain/trial.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import { isOfLead } from '../causes/checks.ts';
 import { originOf } from '../causes/error-meanings.ts';
@@ -82,10 +82,22 @@ const forCrashes = (input: Input): Proposals => {
     : [];
 };
 
+/** In shares of the requests that one pod gets. */
+const MORE_THAN_ONE_POD = 1.6;
+
 /** The one replica that the logs or its CPU usage single out. */
-const badReplica = ({ decision }: Input, { pods }: TrialSubject): string | undefined => {
+const badReplica = (
+  { decision }: Input,
+  { pods }: TrialSubject,
+  { measures }: Evidence,
+): string | undefined => {
   const { podUid } = decision?.found?.suspects[0] ?? {};
-  return isOfLead(decision?.check) && pods.length > 1
+  // Pods are sampled at different times, so the first to show no CPU time need not be the only one.
+  const isOfSeveral =
+    decision?.check === 'Frozen' &&
+    NOT_BY_POD in measures &&
+    (measures['errorShare'] ?? 0) * pods.length > MORE_THAN_ONE_POD;
+  return isOfLead(decision?.check) && pods.length > 1 && !isOfSeveral
     ? pods.find(({ uid }) => uid === podUid)?.uid
     : undefined;
 };
@@ -115,7 +127,7 @@ const trialOf = (input: Input, subject: TrialSubject, suspicion: Suspicion): Pro
   if (evidence === undefined) return [];
   const isAlone =
     subjectKey(evidence) === workload.ref.uid && replacesOnePod({ suspicion }, evidence);
-  const single = isAlone ? evidence.subject.pod.uid : badReplica(input, subject);
+  const single = isAlone ? evidence.subject.pod.uid : badReplica(input, subject, evidence);
   const logging = errorOf(input, subject)?.pods ?? [];
   const isKnownToFail = ({ uid }: PodFacts): number =>
     2 * Number(logging.some((each) => each.uid === uid)) +
@@ -138,7 +150,7 @@ const trialOf = (input: Input, subject: TrialSubject, suspicion: Suspicion): Pro
       pod,
       measure,
       suspicion: single && !isAlone ? 'OneReplica' : suspicion,
-      singledOutBy: singledOutBy(input, subject, pod, isAlone),
+      singledOutBy: single && singledOutBy(input, subject, pod, isAlone),
     },
   ];
 };
