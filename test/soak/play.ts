@@ -176,16 +176,15 @@ const pass = async (world: World): Promise<void> => {
 const neighborQueue = ({ nowS }: World, queues: Record<'first' | 'last', Export[]>): Export[] =>
   nowS <= WARM_UP_STEP_S ? queues.first : queues.last;
 
-const sourcesOf = ({ edge }: Episode) => ({
-  trustedNamespaces: edge?.isUntrusted ? [] : [PROXY],
-  actsOnAllSources: !edge?.isAdvisory,
-});
+/** With only Prometheus, nobody would authenticate senders for the sake of a waiver. */
+const authenticates = ({ waive, edge }: Episode): boolean =>
+  waive === undefined || edge?.telemetry !== 'prometheus';
 
-/** With only Prometheus, nobody authenticates senders. */
-const trustOf = ({ waive, edge }: Episode) =>
-  waive
-    ? { isPrometheusTrusted: true, isTelemetryAuthenticated: edge?.telemetry !== 'prometheus' }
-    : { isPrometheusTrusted: false };
+const sourcesOf = (episode: Episode) => ({
+  trustedNamespaces: episode.edge?.isUntrusted ? [] : [PROXY],
+  actsOnAllSources: !episode.edge?.isAdvisory,
+  authenticatesSenders: authenticates(episode),
+});
 
 /** Runs an episode. It ends early when all has been calm for a while. */
 export const play = async (episode: Episode, options: PlayOptions = {}): Promise<Played> => {
@@ -225,7 +224,10 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
     git: world.git?.hosts,
     scrapes: telemetry.scrapes,
     sources: sourcesOf(episode),
-    trust: trustOf(episode),
+    trust: {
+      isPrometheusTrusted: episode.waive !== undefined,
+      isTelemetryAuthenticated: authenticates(episode),
+    },
     readPodLog: logging.read,
     storesPlots: options.tape !== undefined,
     complain: (message: string) =>

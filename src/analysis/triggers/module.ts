@@ -8,13 +8,17 @@ import { OtlpSenders } from './otlp-senders.ts';
 import { Triggers } from './triggers.ts';
 
 /** Runs the detectors that policies name, and keeps their newest evidence. */
-export const triggers: Module<{ readonly detectors: readonly Detector[] }> = {
-  start: (use, { detectors }) => {
+export const triggers: Module<{
+  readonly detectors: readonly Detector[];
+  readonly authenticatesSenders?: boolean;
+}> = {
+  start: (use, { detectors, authenticatesSenders }) => {
     const store = new Triggers(detectors, use);
     const senders = new OtlpSenders(use(PodDirectory));
     return {
       stores: [store, senders],
-      batch: (batch, nowMs) => senders.note(batch, nowMs),
+      // With authentication every value is trusted, and one tenant's evidence must not show whether another sends.
+      ...(!authenticatesSenders && { batch: (batch, nowMs) => senders.note(batch, nowMs) }),
       expire: (nowMs) => senders.expire(nowMs),
       objects: (pods) => {
         const all = store.all();
