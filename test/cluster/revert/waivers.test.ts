@@ -63,6 +63,14 @@ const grant = (group: string, resources: readonly string[], verbs: readonly stri
   ];
 };
 
+/** A waiver policy covers all namespaces, and a refusal names only one policy: that of an earlier file would hide ours. */
+const deleteOtherWaiverPolicies = async (): Promise<void> => {
+  const kinds = 'validatingadmissionpolicies,validatingadmissionpolicybindings';
+  const { stdout } = await cluster.kubectl(['get', kinds, '--output=name']);
+  const others = stdout.split('\n').filter((name) => name.endsWith('-waivers'));
+  if (others.length > 0) await cluster.kubectl(['delete', ...others]);
+};
+
 beforeAll(async () => {
   cluster = await sharedControlPlane();
   const rendered = await mustHelm([
@@ -73,6 +81,7 @@ beforeAll(async () => {
     '--kube-version=1.33.0',
     '--show-only=templates/approvals.yaml',
   ]);
+  await deleteOtherWaiverPolicies();
   await apply(cluster, [
     namespaceObject(NAMESPACE),
     ...parseAllDocuments(rendered)
