@@ -40,11 +40,11 @@ export const flags = benchFlags({
       'seconds between the starts of two cases (20; drawn: 45; backends: 35); raise it if cases are invalid',
   },
   'warm-up': { type: 'string', about: 'drawn, backends: healthy seconds before each event (240)' },
-  waivers: {
+  setup: {
     type: 'boolean',
     default: false,
     about:
-      'drawn, backends: with the recommended waivers, a trusted Prometheus and authenticated senders',
+      'drawn, backends: installs the values that `setup` writes, with its waivers, and trusts the telemetry',
   },
   'no-traces': { type: 'boolean', default: false, about: 'the applications send no telemetry' },
   checkout: { type: 'string', about: 'runs the operator, chart and plugin of this folder' },

@@ -16,7 +16,7 @@ const suite =
   );
 for (const name of ['seed', 'case', 'cases', 'read', 'warm-up'] as const)
   if (flags[name] !== undefined) refuse(`--${name} needs --suite drawn or backends.`);
-if (flags.waivers) refuse('--waivers needs --suite drawn or backends.');
+if (flags.setup) refuse('--setup needs --suite drawn or backends.');
 const words = (flags.only ?? (flags.quick ? suite.quick : ''))
   .toLowerCase()
   .split(',')

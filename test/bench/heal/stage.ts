@@ -27,6 +27,8 @@ export interface StageOptions {
   readonly hasTraces: boolean;
   /** The operator accepts traces only with the token of senders.ts. */
   readonly authenticates?: boolean;
+  /** With these, `setup` writes the values. */
+  readonly setupFlags?: readonly string[];
   /** Further chart values, as for `helm --set`. */
   readonly values: readonly string[];
   /** Gets each notification. Without it, none is sent. */
@@ -66,7 +68,39 @@ const newestVersion = async (chart: string): Promise<number> =>
     ),
   );
 
-/** @returns the values that were set */
+const runPlugin = (cluster: RealNodeCluster, args: readonly string[]) =>
+  runCommand(process.execPath, [join(cluster.dir, 'kubectl-homeostat'), ...args], {
+    env: { KUBECONFIG: cluster.kubeconfigPath },
+  });
+
+/** Turns on whatever the chart of that checkout has, so that releases without `setup` can be compared. */
+const allFeatures = async (chart: string, { version }: StageOptions): Promise<string[]> => {
+  const { rbac, revert, actOnAllRequestSources, quoteCrashLogs, readPodLogs } = parse(
+    await readFile(join(chart, 'values.yaml'), 'utf8'),
+  );
+  return [
+    'recommendedPolicy.enabled=true',
+    `recommendedPolicy.version=${version === 'newest' ? await newestVersion(chart) : version}`,
+    ...Object.keys(rbac)
+      .filter((role) => rbac[role] === false)
+      .map((role) => `rbac.${role}=true`),
+    ...(revert ? ['revert.enabled=true'] : []),
+    ...(actOnAllRequestSources === false ? ['actOnAllRequestSources=true'] : []),
+    ...(quoteCrashLogs === false ? ['quoteCrashLogs=true'] : []),
+    ...(readPodLogs === false ? ['readPodLogs=true'] : []),
+  ];
+};
+
+/** @returns the path of the values file */
+const runSetup = async (cluster: RealNodeCluster, flags: readonly string[]): Promise<string> => {
+  const file = join(cluster.dir, 'homeostat-values.yaml');
+  const args = ['setup', '--no-input', `--file=${file}`, ...flags];
+  const { code, stderr } = await runPlugin(cluster, args);
+  if (code !== 0) throw new Error(`setup failed: ${stderr}`);
+  return file;
+};
+
+/** @returns the text of the values file, if there is one, and the values that were set */
 const install = async (cluster: RealNodeCluster, checkout: string, options: StageOptions) => {
   const { operatorImage, operatorTree } = await import(
     join(checkout, 'tools/image/operator-image.ts')
@@ -78,21 +112,12 @@ const install = async (cluster: RealNodeCluster, checkout: string, options: Stag
   await cluster.importImage(archive);
   const [repository, tag] = image.split(/:(?=[^:/]*$)/);
   const chart = join(checkout, 'charts/homeostat');
-  const { rbac, revert, actOnAllRequestSources, quoteCrashLogs, readPodLogs } = parse(
-    await readFile(join(chart, 'values.yaml'), 'utf8'),
-  );
-  const version = options.version === 'newest' ? await newestVersion(chart) : options.version;
+  const file = options.setupFlags && (await runSetup(cluster, options.setupFlags));
   const values = [
     `image.repository=${repository},image.tag=${tag},image.pullPolicy=Never`,
     'replicas=1,resources.requests.cpu=50m,lease.duration=120s,lease.renewDeadline=100s',
-    `recommendedPolicy.enabled=true,recommendedPolicy.version=${version},recommendedPolicy.mode=Auto`,
-    ...Object.keys(rbac)
-      .filter((role) => rbac[role] === false)
-      .map((role) => `rbac.${role}=true`),
-    ...(revert ? ['revert.enabled=true'] : []),
-    ...(actOnAllRequestSources === false ? ['actOnAllRequestSources=true'] : []),
-    ...(quoteCrashLogs === false ? ['quoteCrashLogs=true'] : []),
-    ...(readPodLogs === false ? ['readPodLogs=true'] : []),
+    'recommendedPolicy.mode=Auto',
+    ...(file ? [] : await allFeatures(chart, options)),
     ...options.values,
   ];
   await mustHelm(
@@ -104,11 +129,12 @@ const install = async (cluster: RealNodeCluster, checkout: string, options: Stag
       NAMESPACE,
       '--create-namespace',
       '--wait',
+      ...(file ? [`--values=${file}`] : []),
       `--set=${values}`,
     ],
     cluster.kubeconfigPath,
   );
-  return values;
+  return file ? [await readFile(file, 'utf8'), ...values] : values;
 };
 
 export const startStage = async (options: StageOptions) => {
@@ -155,10 +181,7 @@ export const startStage = async (options: StageOptions) => {
       endpoint: checkout && hasTraces ? `http://${await ofOperator('podIP')}:4318` : '',
       seen: await watchAll(cluster, ending.signal),
       operatorRestarts: async () => Number(await ofOperator('containerStatuses[0].restartCount')),
-      plugin: (...args: string[]) =>
-        runCommand(process.execPath, [join(cluster.dir, 'kubectl-homeostat'), ...args], {
-          env: { KUBECONFIG: cluster.kubeconfigPath },
-        }),
+      plugin: (...args: string[]) => runPlugin(cluster, args),
     };
   } catch (error) {
     await stop();

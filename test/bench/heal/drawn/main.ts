@@ -73,7 +73,7 @@ const measure = async (): Promise<Recording> => {
     seed,
     telemetry: suite === 'drawn' ? telemetryOf(seed) : 'prometheus',
     commit: isCheck ? undefined : commit,
-    waivers: flags.waivers ? RECOMMENDED_WAIVERS : undefined,
+    waivers: flags.setup ? RECOMMENDED_WAIVERS : undefined,
     planned: cases.length + cases.filter(({ second }) => second).length,
     isPartial:
       flags.quick ||

@@ -3,7 +3,7 @@
 import { NAMESPACE } from '../../../chart/helm.ts';
 import { manifest } from '../application.ts';
 import { AUTHORIZATION } from '../senders.ts';
-import type { Stage } from '../stage.ts';
+import type { Stage, StageOptions } from '../stage.ts';
 import { APPLICATIONS, type Component } from './applications.ts';
 import { createChart, hostOf } from './chart.ts';
 import { PLAIN } from './draw.ts';
@@ -15,22 +15,40 @@ export const SHARED_NAMESPACES = ['traefik', 'monitoring', 'steady', NAMESPACE];
 const STEADY = Array.from({ length: 30 }, (_, index) => `page-${index}`);
 export const STEADY_HOSTS = STEADY.map((name) => hostOf('steady', name));
 
-/** The values of the operator's chart, besides those of every suite. */
-export const chartValues = ({
+const PROMETHEUS_URL = 'http://prometheus.monitoring:9090';
+
+/** How the operator is installed. `setup` is told what it would discover, since Traefik needs the operator's address first. */
+export const installation = ({
   telemetry,
   waivers,
-}: Pick<Recording['setup'], 'telemetry' | 'waivers'>): string[] => [
-  'offerFixes=true',
-  'prometheus.trustedNamespaces={kube-system,monitoring,traefik}',
-  ...(telemetry === 'prometheus'
-    ? [
-        'prometheus.url=http://prometheus.monitoring:9090',
-        'alertmanager.url=http://alertmanager.monitoring:9093',
-      ]
-    : []),
-  ...(waivers ? [`recommendedPolicy.waive={${waivers}}`] : []),
-  ...(waivers && telemetry === 'prometheus' ? ['prometheus.trusted=true'] : []),
-];
+}: Pick<Recording['setup'], 'telemetry' | 'waivers'>): Pick<
+  StageOptions,
+  'values' | 'setupFlags' | 'authenticates'
+> => {
+  const isPolled = telemetry === 'prometheus';
+  const alerts = isPolled ? ['alertmanager.url=http://alertmanager.monitoring:9093'] : [];
+  if (waivers === undefined)
+    return {
+      values: [
+        'offerFixes=true',
+        'prometheus.trustedNamespaces={kube-system,monitoring,traefik}',
+        ...(isPolled ? [`prometheus.url=${PROMETHEUS_URL}`] : []),
+        ...alerts,
+      ],
+    };
+  return {
+    values: alerts,
+    setupFlags: [
+      '--mode=Approve',
+      '--read-logs',
+      '--trust=traefik',
+      ...(isPolled
+        ? [`--prometheus=${PROMETHEUS_URL}`, '--trust-prometheus']
+        : ['--no-prometheus']),
+    ],
+    authenticates: !isPolled,
+  };
+};
 
 const RBAC = 'rbac.authorization.k8s.io';
 const mayRead = (namespace: string, name: string, resources: readonly string[]) => [

@@ -217,7 +217,9 @@ export const reasonRows = (runs: readonly RunScore[]) => {
 
 const waiversText = (runs: readonly RunScore[]): string => {
   const waivers = runs[0]?.recording.setup.waivers;
-  return waivers ? `Waived, with trusted signals: ${waivers.join(', ')}.` : 'No waivers.';
+  return waivers
+    ? `With the values of \`setup\` and trusted telemetry. Waived: ${waivers.join(', ')}.`
+    : 'No waivers.';
 };
 
 /** What is wrong with the run itself. `--check-cases` passes if there is nothing. */

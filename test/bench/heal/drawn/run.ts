@@ -4,7 +4,7 @@ import { availableParallelism, loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Stage, type StageOptions, startStage } from '../stage.ts';
 import { startClient } from './client.ts';
-import { chartValues, installPlatform, STEADY_HOSTS, telemetryCounts } from './platform.ts';
+import { installation, installPlatform, STEADY_HOSTS, telemetryCounts } from './platform.ts';
 import {
   type AnyCase,
   owns,
@@ -99,12 +99,13 @@ export const runDrawn = async (
 ): Promise<void> => {
   const { timing, log, onResult } = options;
   const { setup } = recording;
+  const installed = installation(setup);
   const stage = await startStage({
     ...options,
+    ...installed,
     version: 'newest',
     hasTraces: setup.telemetry !== 'prometheus',
-    authenticates: setup.waivers !== undefined && setup.telemetry !== 'prometheus',
-    values: [...chartValues(setup), ...options.values],
+    values: [...installed.values, ...options.values],
     onMessage: (message) => void recording.messages.push(message),
   });
   const trials: Trial[] = [];

@@ -4,7 +4,7 @@ import { manifest, service, workloadObject } from '../../../bench/heal/applicati
 import { drawBackendCase } from '../../../bench/heal/backends/draw.ts';
 import { type Drawn, drawCase, PLAIN, telemetryOf } from '../../../bench/heal/drawn/draw.ts';
 import { drawMutations, isMutated, mutated } from '../../../bench/heal/drawn/mutation.ts';
-import { chartValues } from '../../../bench/heal/drawn/platform.ts';
+import { installation } from '../../../bench/heal/drawn/platform.ts';
 import type {
   Played,
   RecordedAction,
@@ -372,12 +372,10 @@ describe('the score', () => {
   });
 });
 
-it('waives reasons and trusts Prometheus only on request', () => {
-  const plain = chartValues({ telemetry: 'prometheus' });
-  expect(plain.join()).not.toMatch(/waive|trusted=/);
-  expect(chartValues({ telemetry: 'prometheus', waivers: ['A', 'B'] })).toEqual([
-    ...plain,
-    'recommendedPolicy.waive={A,B}',
-    'prometheus.trusted=true',
-  ]);
+it('trusts the telemetry only on request', () => {
+  expect(JSON.stringify(installation({ telemetry: 'prometheus' }))).not.toMatch(/setup|trusted=/);
+  expect(installation({ telemetry: 'prometheus', waivers: ['A'] })).toMatchObject({
+    setupFlags: expect.arrayContaining(['--trust-prometheus']),
+    authenticates: false,
+  });
 });
