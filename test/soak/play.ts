@@ -184,6 +184,7 @@ const sourcesOf = (episode: Episode) => ({
   trustedNamespaces: episode.edge?.isUntrusted ? [] : [PROXY],
   actsOnAllSources: !episode.edge?.isAdvisory,
   authenticatesSenders: authenticates(episode),
+  trustsSenders: authenticates(episode),
 });
 
 /** Runs an episode. It ends early when all has been calm for a while. */

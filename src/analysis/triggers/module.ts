@@ -10,15 +10,14 @@ import { Triggers } from './triggers.ts';
 /** Runs the detectors that policies name, and keeps their newest evidence. */
 export const triggers: Module<{
   readonly detectors: readonly Detector[];
-  readonly authenticatesSenders?: boolean;
+  readonly trustsSenders?: boolean;
 }> = {
-  start: (use, { detectors, authenticatesSenders }) => {
+  start: (use, { detectors, trustsSenders }) => {
     const store = new Triggers(detectors, use);
-    const senders = new OtlpSenders(use(PodDirectory));
+    const senders = new OtlpSenders(use(PodDirectory), trustsSenders);
     return {
       stores: [store, senders],
-      // With authentication every value is trusted, and one tenant's evidence must not show whether another sends.
-      ...(!authenticatesSenders && { batch: (batch, nowMs) => senders.note(batch, nowMs) }),
+      batch: (batch, nowMs) => senders.note(batch, nowMs),
       expire: (nowMs) => senders.expire(nowMs),
       objects: (pods) => {
         const all = store.all();

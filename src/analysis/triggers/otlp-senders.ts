@@ -16,18 +16,20 @@ const isDeclared = (quantity: string): boolean =>
  */
 export class OtlpSenders {
   readonly #pods: PodDirectory;
+  readonly #areTrusted: boolean;
   readonly #sentMs = new Map<string, UnixMs>();
   #anySentMs: UnixMs | null = null;
   #hasPolled = false;
 
-  constructor(pods: PodDirectory) {
+  constructor(pods: PodDirectory, areTrusted = false) {
     this.#pods = pods;
+    this.#areTrusted = areTrusted;
   }
 
   note(batch: Pick<Batch, 'isPolled' | 'isDerived' | 'metrics'>, nowMs: UnixMs): void {
     const { isPolled, isDerived, metrics = [] } = batch;
     // Its sources have been noted.
-    if (isDerived) return;
+    if (isDerived || this.#areTrusted) return;
     if (isPolled) {
       this.#hasPolled = true;
       return;
@@ -45,6 +47,8 @@ export class OtlpSenders {
   }
 
   isOnlyPolled(quantity: string, pods: readonly { readonly podUid: string }[] = []): boolean {
+    // It would decide nothing, and show one tenant whether another sends.
+    if (this.#areTrusted) return false;
     return isDeclared(quantity)
       ? pods.every(({ podUid }) => !this.#sentMs.has(this.#pods.tenantOf({ podUid }).name))
       : this.#hasPolled && this.#anySentMs === null;

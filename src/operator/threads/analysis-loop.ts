@@ -83,6 +83,7 @@ export class AnalysisLoop {
       ...data.sources,
       seed: randomInt(2 ** 32),
       authenticatesSenders: data.authenticatesSenders === true,
+      trustsSenders: Boolean(data.authenticatesSenders || data.requiresClientCertificates),
     });
     this.#normaliser = new Normaliser({
       ...data.declared,

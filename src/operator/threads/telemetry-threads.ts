@@ -140,6 +140,7 @@ class Telemetry implements TelemetryThreads {
         store: store ?? DEFAULT_STORE_LIMITS,
         sources: options.sources,
         authenticatesSenders: options.security?.sendersFile !== undefined,
+        requiresClientCertificates: options.security?.tls?.clientCaFile !== undefined,
       },
       spawn: spawnAnalysis ?? ((data) => this.#spawnAnalysis(data)),
       onReady: () => this.#join(),
