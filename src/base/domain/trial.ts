@@ -23,6 +23,10 @@ export const FAILS_ALONE = 'failsAlone';
 /** A measure of evidence whose requests are counted for all pods together, as by an ingress. */
 export const NOT_BY_POD = 'notByPod';
 
+/** Load is not spread evenly, so the line is halfway between the requests of one pod and of two. */
+export const failsMoreThanOnePod = (errorShare: number, pods: number): boolean =>
+  errorShare * pods >= 1.5;
+
 /** From this share on, an approver may stop the pod in which the fault was found, although it is Ready. */
 export const WORTH_A_RESTART = 0.25;
 

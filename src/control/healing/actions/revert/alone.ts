@@ -8,7 +8,7 @@ import { isDeployTool } from '../../../../base/domain/deploy.ts';
 import type { ReleaseEvidence } from '../../../../base/domain/fault.ts';
 import { serves } from '../../../../base/domain/healing.ts';
 import { RESPONSES_STOPPED } from '../../../../base/domain/outage.ts';
-import { NOT_BY_POD } from '../../../../base/domain/trial.ts';
+import { failsMoreThanOnePod, NOT_BY_POD } from '../../../../base/domain/trial.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { signalDoubts } from '../../../safety/signal-trust.ts';
@@ -36,8 +36,6 @@ import {
 const STARTUP_GRACE_MS = 300_000;
 /** Without a readiness probe, a program that exits on its settings is Ready until then. */
 const AT_START_MS = 10_000;
-/** In shares of the requests that one pod gets. Load is not spread evenly. */
-const MORE_THAN_ONE_POD = 1.3;
 
 const editsTo = (facts: Facts, kind: string): readonly Edit[] =>
   editsOf(facts).filter(({ object }) => object.kind === kind);
@@ -96,7 +94,7 @@ const mayBeCoincidence = (
   return (
     isMixed !== undefined &&
     length > 1 &&
-    errorShare * length < MORE_THAN_ONE_POD &&
+    !failsMoreThanOnePod(errorShare, length) &&
     'one bad replica would fail as many requests'
   );
 };

@@ -16,7 +16,12 @@ import {
 } from '../../../../base/domain/evidence.ts';
 import type { FaultKind } from '../../../../base/domain/fault.ts';
 import { isOnlyUnready, type PodFacts } from '../../../../base/domain/healing.ts';
-import { FAILS_ALONE, NOT_BY_POD, replacesOnePod } from '../../../../base/domain/trial.ts';
+import {
+  FAILS_ALONE,
+  failsMoreThanOnePod,
+  NOT_BY_POD,
+  replacesOnePod,
+} from '../../../../base/domain/trial.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import { isOfLead } from '../causes/checks.ts';
 import { originOf } from '../causes/error-meanings.ts';
@@ -82,9 +87,6 @@ const forCrashes = (input: Input): Proposals => {
     : [];
 };
 
-/** In shares of the requests that one pod gets. */
-const MORE_THAN_ONE_POD = 1.6;
-
 /** The one replica that the logs or its CPU usage single out. */
 const badReplica = (
   { decision }: Input,
@@ -96,7 +98,7 @@ const badReplica = (
   const isOfSeveral =
     decision?.check === 'Frozen' &&
     NOT_BY_POD in measures &&
-    (measures['errorShare'] ?? 0) * pods.length > MORE_THAN_ONE_POD;
+    failsMoreThanOnePod(measures['errorShare'] ?? 0, pods.length);
   return isOfLead(decision?.check) && pods.length > 1 && !isOfSeveral
     ? pods.find(({ uid }) => uid === podUid)?.uid
     : undefined;
