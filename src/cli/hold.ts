@@ -79,7 +79,7 @@ export const otherHolds = async (
     const [what, way] =
       where === place ? ['everything', '-A'] : [`the namespace ${where}`, `namespace/${where}`];
     return holders({ type: BUILT_IN.namespaces, object: each }).map(
-      (by) => `${what} is paused by ${by}: ${program} resume ${way}`,
+      (by) => `${what} is paused (${by}): ${program} resume ${way}`,
     );
   });
   const isSuspended = at(object, 'spec', 'suspend') === true;

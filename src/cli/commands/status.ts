@@ -159,7 +159,7 @@ export const status: Subcommand = {
         printOperator(page, operator, place, asked.program);
         for (const { name, by } of frozen) {
           page.line({
-            warn: `${name === place ? 'everything is' : `namespace ${name} is`} paused by ${by}`,
+            warn: `${name === place ? 'everything is' : `namespace ${name} is`} paused (${by})`,
           });
         }
         printSection(

@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What Homeostat did, requested or refused, from the HealingActions and Incidents in the cluster. */
 
-import { changesWorkload, isStopgap } from '../../base/domain/action-traits.ts';
+import {
+  changesWorkload,
+  isReplacement,
+  isStopgap,
+  traitsOf,
+} from '../../base/domain/action-traits.ts';
 import { urgencyText } from '../../control/incidents/text/action.ts';
 import { observedText } from '../../control/incidents/text/exhaustion.ts';
 import type { Reading } from '../../control/incidents/text/time.ts';
@@ -85,12 +90,15 @@ const asks = (record: KubeObject, what: string, reading: Reading): Description =
 /** Describes what became of one record. */
 const activityOf = (record: KubeObject, reading: Reading): Activity => {
   const action = actionOf(record);
-  const target = at(record, 'spec', changesWorkload(action) ? 'workload' : 'target');
+  const { words, ruleWords } = traitsOf(action);
+  const isRule = at(record, 'spec', 'rule') !== undefined;
+  const isOfWorkload = changesWorkload(action) || (isRule && !isReplacement(action));
+  const target = at(record, 'spec', isOfWorkload ? 'workload' : 'target');
   const others = listAt(record, 'spec', 'together').map((each) =>
     changesWorkload(action) ? at(each, 'workload') : each,
   );
   const names = [target, ...others].map((each) => textAt(each, 'name'));
-  const what = `${action} of ${names.join(', ')}`;
+  const what = `${(isRule && ruleWords?.noun) || words.noun} of ${names.join(', ')}`;
   const isWaiting = textAt(record, 'status', 'phase') === 'AwaitingApproval';
   return {
     atMs:

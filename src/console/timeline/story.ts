@@ -196,7 +196,7 @@ export const storyOf = (facts: WhyFacts): Story => {
   return {
     now: [
       facts.jobs ? runsNow(facts) : replicasNow(facts),
-      ...facts.pauses.map((by) => `Homeostat starts no new actions here: paused by ${by}`),
+      ...facts.pauses.map((by) => `Homeostat starts no new actions here: paused (${by})`),
       ...checksNow(facts),
       ...holdsNow(facts),
       ...autoscalers.map(autoscalerNow),

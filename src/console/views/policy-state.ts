@@ -23,7 +23,7 @@ const PROBLEMS = [
 /** What keeps a policy from working, in a sentence; empty: it is active. */
 export const problemOf = (policy: KubeObject): string => {
   const pauses = listAt(policy, 'spec', 'pauseRequests').map(String);
-  if (pauses.length > 0) return `paused by ${pauses.join('; ')}`;
+  if (pauses.length > 0) return `paused (${pauses.join('; ')})`;
   const ready = conditionOf(policy, 'Ready');
   if (ready === undefined) return 'the operator has not seen it yet';
   for (const [type, status, text] of PROBLEMS) {

@@ -274,8 +274,8 @@ describe('pause and resume', () => {
     const { code, out } = await say(new CannedTransport(objects, [], pages), argv);
     expect(out.split('\n')).toEqual([
       'Still paused: the policy leaks in shop. It was not paused',
-      '  everything is paused by bob: kubectl homeostat resume -A',
-      '  the namespace shop is paused by bob: kubectl homeostat resume namespace/shop',
+      '  everything is paused (bob): kubectl homeostat resume -A',
+      '  the namespace shop is paused (bob): kubectl homeostat resume namespace/shop',
       "  its `spec.suspend` is true: set it to false in the policy's manifest",
       '',
     ]);

@@ -78,6 +78,15 @@ const RESTART_VERDICTS = {
   CannotHelp: 'cannot help',
 };
 
+const restartCheckText = (check = ''): string | undefined =>
+  new Map(Object.entries(RESTART_CHECKS)).get(check)?.[1];
+
+/** `undefined`: no restart is in prospect. */
+export const whyRestartWaits = (restart: IncidentDiagnosis['restart']): string | undefined =>
+  restart?.verdict === 'Wait' && restart.check !== 'NoSuspicion'
+    ? `no restart is proposed for now: ${restartCheckText(restart.check)}`
+    : undefined;
+
 /** Names the checks that have decided. A newer operator may have written one that is not known here. */
 export const checkLines = ({
   check,
@@ -85,10 +94,9 @@ export const checkLines = ({
 }: Pick<IncidentDiagnosis, 'check' | 'restart'>): readonly string[] => {
   const because = (text: string | undefined) => (text ? `: ${text}` : '');
   const ofCause = new Map(Object.entries(CAUSE_CHECKS)).get(check ?? '');
-  const ofRestart = new Map(Object.entries(RESTART_CHECKS)).get(restart?.check ?? '');
   return [
     check && `Cause by the check ${check}${because(ofCause)}`,
     restart &&
-      `A restart of all pods ${RESTART_VERDICTS[restart.verdict]}, by the check ${restart.check}${because(ofRestart?.[1])}`,
+      `A restart of all pods ${RESTART_VERDICTS[restart.verdict]}, by the check ${restart.check}${because(restartCheckText(restart.check))}`,
   ].flatMap((each) => each || []);
 };

@@ -205,6 +205,6 @@ export const restartWorkload: Action<'restartWorkload', z.output<typeof params>>
       : {},
   undo: {
     reason:
-      'An eviction cannot be undone. A pod that is only detached is given back if the trial does not help.',
+      'An eviction cannot be undone. A pod that is only detached is given back if its replacement does not help.',
   },
 };

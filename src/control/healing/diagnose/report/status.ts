@@ -60,6 +60,7 @@ import {
   kindText,
   placeText,
   unconfirmedText,
+  whyRestartWaits,
 } from '../../../incidents/text/diagnosis.ts';
 import { isDeployedByHelm } from '../../../incidents/text/suspect.ts';
 import { withReplicas } from '../../detect/availability/replica-history.ts';
@@ -240,7 +241,7 @@ const whyNoStep = (found: FaultCase, shown: IncidentDiagnosis | null): Standing 
     : `no action on this workload would help, because the root cause is ${name}${unwatched}`;
   const noRemedy = isOnlyReportedByCallers(found)
     ? 'only its callers report the failures, which is not enough for an action: check its pods, and the network to them'
-    : 'no action of the policy fixes this kind of fault';
+    : (whyRestartWaits(shown?.restart) ?? 'no action of the policy fixes this kind of fault');
   return isRootOf(disturbance, found.incident?.spec.subject.workload.uid ?? workloadUidOf(found))
     ? open('NoRemedy', noRemedy)
     : open('Inhibited', elsewhere);

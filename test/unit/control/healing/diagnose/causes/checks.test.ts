@@ -22,7 +22,10 @@ import {
   NO_CLUES,
   type Surroundings,
 } from '../../../../../../src/control/healing/diagnose/causes/surroundings.ts';
-import { checkLines } from '../../../../../../src/control/incidents/text/diagnosis.ts';
+import {
+  checkLines,
+  whyRestartWaits,
+} from '../../../../../../src/control/incidents/text/diagnosis.ts';
 import { disturbanceAt, errorsIn } from '../../../../../model/disturbances.ts';
 
 const NOW_MS = 600_000;
@@ -238,6 +241,14 @@ it('names and documents every check', () => {
     expect.stringMatching(/constructor$/),
     expect.stringContaining(RESTART_CHECKS.NoLead[1]),
   ]);
+});
+
+it('says why a restart waits, unless none is in prospect', () => {
+  expect(whyRestartWaits({ verdict: 'Wait', check: 'SharedInput' })).toContain(
+    RESTART_CHECKS.SharedInput[1],
+  );
+  expect(whyRestartWaits({ verdict: 'Wait', check: 'NoSuspicion' })).toBeUndefined();
+  expect(whyRestartWaits({ verdict: 'CannotHelp', check: 'Tried' })).toBeUndefined();
 });
 
 it.each([
