@@ -10,7 +10,7 @@ import { at } from '../../theory/series/element.ts';
 import type { ContainerView } from '../core/view.ts';
 import { chooseMemorySource } from '../windows/memory-source.ts';
 import { type ContainerSnapshot, type Evaluation, measureOf, untilActMs } from './evaluation.ts';
-import { samplesSince } from './pace.ts';
+import { EVEN, samplesSince } from './pace.ts';
 import { COUNTDOWN_STEP_MS, SPARE_SHARE } from './urgency.ts';
 
 /** Noise makes the fastest of many rises look faster, so this fraction of the needed time is enough. */
@@ -91,6 +91,22 @@ export const steadyLeftMs = (fine: ContainerView, due: Evidence, nowMs: UnixMs):
   const noise = (0.01 * measureOf(due, 'limitBytes')) / replacementMs;
   const trend = measureOf(due, 'slopeBytesPerSecond') / 1_000;
   return rise.headroomBytes / Math.min(fastest, Math.max(trend, fastest - noise)) - ageMs;
+};
+
+/** Returns whether a rise stood still for one sample and then went on, as bursts do that are nearly in step with rare samples. */
+export const hasSkipped = (fine: ContainerView, due: Evidence, nowMs: UnixMs): boolean => {
+  const gauge = chooseMemorySource(fine, nowMs)?.gauge;
+  if (gauge === undefined || gauge.sampleIntervalMs <= MAX_INTERVAL_MS) return false;
+  const { y } = samplesSince(gauge.buckets, fine.facts.startedAtMs ?? nowMs);
+  const usualBytes = (measureOf(due, 'slopeBytesPerSecond') * gauge.sampleIntervalMs) / 1_000;
+  const rises = Array.from(y.subarray(1), (bytes, index) => (bytes - at(y, index)) / usualBytes);
+  return (
+    usualBytes > 2 * NOISE_SHARE * measureOf(due, 'limitBytes') &&
+    rises.some(
+      (rise, index) =>
+        rise < EVEN && Math.min(rises[index - 1] ?? 0, rises[index + 1] ?? 0) > 1 - EVEN,
+    )
+  );
 };
 
 /** The present rate is measured over this time or more, and allows for noise of this fraction of the limit. */

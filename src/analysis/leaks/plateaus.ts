@@ -23,6 +23,7 @@ import { chooseMemorySource } from '../windows/memory-source.ts';
 import { isDue, measureOf } from './evaluation.ts';
 import {
   hasPeaks,
+  hasSkipped,
   MAX_INTERVAL_MS,
   NOISE_SHARE,
   presentLeftMs,
@@ -47,6 +48,8 @@ const templateSchema = z.object({
   limitBytes: z.number().positive(),
   wasRestarted: z.boolean(),
   hasReachedLimit: z.boolean(),
+  /** One of its pods grew in bursts, which the rare samples of another may hide. */
+  hasBursts: z.boolean().optional(),
   testedAtMs: z.number().optional(),
   plateauBytes: z.number().positive().optional(),
 });
@@ -163,7 +166,8 @@ const timeBesideSpare = (
   const course = run.near ? run : { near: run.newest, isSteady: !hasPeaks(run.newest) };
   const left = leftMsOf(course, container, nowMs);
   if (left === null || left.fastestMs > MAX_TEST_MS) return null;
-  const leftMs = left.presentMs;
+  // The rise of one interval may then come at once.
+  const leftMs = left.presentMs - (run.template.hasBursts ? run.newest.sampleIntervalMs : 0);
   if (run.near) run.untilMs = nowMs + leftMs - MARGIN_MS;
   const ownKey = keyOf(container.facts.ref);
   const spareMs = waiting
@@ -299,6 +303,7 @@ export class Plateaus implements BoundDetector {
     if (run.near === undefined && (isNear(run.newest) || isDetached(facts))) {
       run.near = run.newest;
       run.isSteady = !hasPeaks(run.near) && steadyLeftMs(container, run.near, nowMs) !== null;
+      if (hasSkipped(container, run.near, nowMs)) run.template.hasBursts = true;
     }
     if (gauge && run.near && hasLeveledOff(run, run.near, facts, gauge))
       run.template.plateauBytes = Math.max(run.template.plateauBytes ?? 0, run.topBytes);
