@@ -64,7 +64,11 @@ export const isFreeOf = (
     now.measures['restartCount'] === then['restartCount'] &&
     startedMs < Date.parse(row.observedAt) &&
     floorBytes < (lowestFloorBytes + highBytes) / 2;
+  // Samples that beat with the garbage collector can hide a trend for minutes, but not the level that it has reached.
+  const ofLeak = (1_000 * (floorBytes - lowestFloorBytes)) / (slopeOf(row) * (nowMs - startedMs));
+  const isAsHigh = startedMs > Date.parse(row.observedAt) && ofLeak > 0.5 && ofLeak < 1.5;
   const isFlat =
+    !isAsHigh &&
     slopeHighBytesPerSecond < slopeOf(row) / 2 &&
     (hasGivenBack || ageMs >= Math.min(trendAgeMs, VISIBLE_SHARE * fillingMs(row)));
   const hasOutlived =
