@@ -51,12 +51,29 @@ export const declaredBackendsOf = (around: Surroundings, uid: string): readonly 
       hop === 1 || all.some(({ server }) => server.uid === workload.uid),
   );
 
+/** The workloads behind a Service that its settings name, and that has been deleted. */
+const formerBackendsOf = ({ state, investigationOf }: Surroundings, uid: string) =>
+  investigationOf(uid).clues.flatMap((clue) =>
+    clue.type === 'Dependency' &&
+    clue.state === 'Missing' &&
+    clue.sources.some(({ type }) => type === 'Setting')
+      ? state
+          .workloads(clue.workload.namespace)
+          .filter(({ ref }) =>
+            state.changes
+              .of(ref, 0)
+              .some(({ object }) => object.kind === 'Service' && object.name === clue.host),
+          )
+      : [],
+  );
+
 /** Returns whether one workload depends on the other, or both on a third. */
 export const areLinked = (around: Surroundings, one: string, other: string): boolean => {
   const reachOf = (uid: string): ReadonlySet<string> => {
     const reached = new Set([uid]);
     for (const each of reached) {
       for (const { server } of declaredBackendsOf(around, each)) reached.add(server.uid);
+      for (const { ref } of formerBackendsOf(around, each)) reached.add(ref.uid);
       for (const { workload, name } of around.calleesOf(each)) reached.add(workload?.uid ?? name);
     }
     return reached;
