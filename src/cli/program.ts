@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The command line: flags, help, form of the output and exit codes, the same for every subcommand. */
-import { Command, CommanderError, Option } from 'commander';
+import { Command, CommanderError, Help, Option } from 'commander';
 import { stringify } from 'yaml';
 import { redact } from '../base/domain/redact.ts';
 import { shellQuoted } from '../base/domain/shell-quote.ts';
@@ -81,6 +81,13 @@ const helpOf = ({ summary, examples, more }: Subcommand, program: string): strin
   ].join('\n');
 };
 
+/** The examples are the indented lines. They stay whole, so that they can be pasted. */
+const wrapExceptExamples = (text: string, width: number): string =>
+  text
+    .split('\n')
+    .map((line) => (line.startsWith('  ') ? line : new Help().boxWrap(line, width)))
+    .join('\n');
+
 const written = (answer: Answer, output: Flags['output'], surroundings: Surroundings): string => {
   const { columns, isColoured } = surroundings;
   if (output === 'json') return visibleLines(`${JSON.stringify(answer.data, null, 2)}\n`);
@@ -137,7 +144,7 @@ const prepare = (surroundings: Surroundings, isSilent = false): Prepared => {
   const connected = new Map<string | undefined, Promise<Cluster>>();
   const program = new Command(called)
     .description('Inspect and control Homeostat: what it detected, what it changed, and why.')
-    .configureHelp({ showGlobalOptions: true })
+    .configureHelp({ showGlobalOptions: true, boxWrap: wrapExceptExamples })
     .configureOutput({ writeOut: out, writeErr: complain })
     .helpCommand('help [command]', 'Show help for the program or a command')
     .showHelpAfterError('(run with --help for usage)')

@@ -33,7 +33,9 @@ describe('every subcommand', () => {
       expect(out.indexOf('Examples:')).toBeGreaterThan(0);
       expect(out.indexOf('Examples:')).toBeLessThan(out.indexOf('Options:'));
       expect(examples.length).toBeGreaterThan(0);
-      for (const [, line] of examples) {
+      for (const [question, line] of examples) {
+        expect(out).toContain(`  # ${question}\n`);
+        expect(out).toContain(` ${line}\n`);
         expect(commands.map((each) => each.name)).toContain(line.split(' ')[0]);
       }
     },
