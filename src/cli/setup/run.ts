@@ -110,7 +110,9 @@ export const runSetup = async (asked: Asked): Promise<Answer> => {
   });
   const notes = choices.notes.concat(
     image ? [] : 'Without --image, the image `homeostat` must be on the nodes.',
-    isUnasked ? 'There is no terminal, so the answer to each question was no.' : [],
+    isUnasked
+      ? 'There is no terminal, so questions that no flag answered were answered with no.'
+      : [],
   );
   const command = withClusterFlags(
     `helm install homeostat ${pathText(await chartPath())} -n ${operator} --create-namespace --wait -f ${pathText(file)}`,

@@ -163,6 +163,13 @@ it.each([undefined, false])('trusts no tenant if the answer is %s', async (answe
   expect(out.match(/--trust \w+/g)).toEqual(['--trust team', '--trust no', '--trust cd']);
 });
 
+it('says that a missing terminal answers only the questions that no flag answered', async () => {
+  const open = await setup(UNTRUSTED, ['--read-logs']);
+  expect(open.values.readPodLogs).toBe(true);
+  expect(open.out).toMatch(/no terminal.*no flag answered/);
+  expect((await setup([], ['--read-logs'])).out).not.toContain('no terminal');
+});
+
 it('takes flags in place of questions', async () => {
   const world = { answer: true, groups: ['security.openshift.io', 'source.toolkit.fluxcd.io'] };
   const asked = await setup(UNTRUSTED, ['--mode', 'Approve'], world);
