@@ -58,6 +58,9 @@ const printUnchecked = (page: Page, { unchecked, isRulesAlone }: Result, isWide:
     page.beside(0, [], { faint: 'If they should match, check kinds, names, selectors and -n' });
 };
 
+/** The reason in the report names the field that makes a step a rule, which reads as if the policy lacked it. */
+const isAboutRules = (reason: string): boolean => reason.includes('`actions[].triggers`');
+
 /** Says what the verdict does not cover. */
 const printGaps = (page: Page, result: Result, isWide: boolean): void => {
   const { workloads, skipped, unselected } = result;
@@ -77,7 +80,10 @@ const printGaps = (page: Page, result: Result, isWide: boolean): void => {
   const rules = workloads.flatMap(({ notExplored }) => notExplored);
   for (const [reason, same] of Map.groupBy(rules, (each) => each.reason)) {
     const names = new Set(same.map(({ object }) => objectText(object)));
-    say(`Not explored, ${reason}: ${listed([...names], isWide)}`);
+    const why = isAboutRules(reason)
+      ? 'because the model checker skips rules (steps with `triggers`)'
+      : reason;
+    say(`Not explored, ${why}: ${listed([...names], isWide)}`);
   }
   const assumed = [
     ...new Set(
@@ -126,6 +132,20 @@ const printVerdict = (page: Page, result: Result, isWide: boolean): void => {
   );
 };
 
+/** Rules often leave the model check inconclusive, which says nothing against their policies. */
+const printValidRules = (page: Page, result: Result, isWide: boolean): void => {
+  const { faults, findings, workloads, unchecked, isRulesAlone } = result;
+  if (faults.length > 0 || findings.some(({ level }) => level !== 'note')) return;
+  const doubtful = new Set(isRulesAlone ? [] : unchecked.map(({ object }) => object));
+  const names = workloads
+    .flatMap(({ notExplored }) => notExplored)
+    .flatMap(({ object, reason }) => (isAboutRules(reason) ? objectText(object) : []))
+    .filter((name) => !doubtful.has(name));
+  if (names.length === 0) return;
+  const text = `No mistake was found in ${listed([...new Set(names)], isWide)}. The model checker does not explore rules: they are only validated.`;
+  page.beside(0, [], text);
+};
+
 /** Prints the problems, the findings, and a summary. */
 export const printResult = (page: Page, result: Result, isWide: boolean): void => {
   const { files, objects, faults, findings, workloads, unchecked, isRulesAlone } = result;
@@ -157,4 +177,5 @@ export const printResult = (page: Page, result: Result, isWide: boolean): void =
   ];
   const source = files === 0 ? 'the cluster' : counted(files, 'file');
   page.line(`${counted(objects, 'object')} in ${source}: ${summary.join(', ')}`);
+  printValidRules(page, result, isWide);
 };

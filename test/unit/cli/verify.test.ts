@@ -175,6 +175,17 @@ describe('verify, as a model checker', () => {
     expect(said.out.includes('no problems found')).toBe(isRepaired && flags.join() === '--strict');
   });
 
+  it.each([
+    ['leak', 0],
+    ['misspelled', 1],
+  ])('says whether a policy with a rule for trigger %s has a mistake', async (trigger, code) => {
+    const rule = policy().replace('restart: {}', `triggers: [${trigger}], restartWorkload: {}`);
+    const said = await verifyText(rule + yamlOf([deployment()]), '-n', 'shop');
+    expect(said.code).toBe(code);
+    expect(said.out.includes('No mistake was found in HealingPolicy shop/a.')).toBe(code === 0);
+    expect(said.out).not.toContain('the model has no `actions[].triggers`');
+  });
+
   it('reports an alias inside its own anchor with its line', async () => {
     const said = await verifyText(policy('again: *spec').replace('spec:', 'spec: &spec'), '-ojson');
     expect(JSON.parse(said.out).faults).toMatchObject([{ line: 10, object: '' }]);
