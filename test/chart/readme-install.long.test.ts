@@ -70,7 +70,7 @@ describe.skipIf(skip !== undefined)('the install of README.md', () => {
       RBACSatisfied: 'True',
       PermittedToAct: 'False',
     });
-    expect(await doctorOn('rbac.rollback=true')).toMatchObject([{ state: 'warning' }]);
+    expect(await doctorOn('rbac.rollback=true')).toEqual([]);
     expect(await doctorOn('next step')).toMatchObject([{ mend: [commandOf('helm upgrade')] }]);
   });
 

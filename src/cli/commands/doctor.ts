@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+import { counted } from '../../base/domain/format.ts';
 import { ApiError } from '../../kubernetes/client/api-error.ts';
 import type { Check, Finding, Patient } from '../doctor/check.ts';
 import { EXIT } from '../exit.ts';
 import { DEFAULT_PLACE } from '../operator-pages.ts';
+import type { Span } from '../page.ts';
 import type { Subcommand } from '../subcommand.ts';
 
 const SIGNS = {
@@ -20,6 +22,16 @@ const look = async (check: Check, patient: Patient): Promise<readonly Finding[]>
     if (!(error instanceof ApiError) || error.code === 0) throw error;
     return [{ state: 'unknown', says: error.message }];
   }
+};
+
+/** The last line: whether the installation is healthy, and how many findings have each sign. */
+const summaryOf = (found: readonly Finding[]): Span => {
+  const count = (state: Finding['state']) => found.filter((each) => each.state === state).length;
+  const counts = `${counted(count('problem'), 'problem')} (✗), ${counted(count('warning'), 'warning')} (!), ${count('unknown')} unknown (?)`;
+  if (count('problem') > 0) return { bad: `The installation is not healthy: ${counts}` };
+  if (count('fine') === 0) return { warn: `The installation could not be checked: ${counts}` };
+  const limit = count('unknown') > 0 ? ', as far as it was checked' : '';
+  return { good: `The installation is healthy${limit}: ${counts}` };
 };
 
 /** Says what is missing, and how to fix it. */
@@ -55,6 +67,8 @@ export const doctor: Subcommand = {
             [],
             `If Helm manages an object, change its values instead: ${HELM_CONFLICT}.`,
           );
+        page.line();
+        page.line(summaryOf(found));
       },
     };
   },

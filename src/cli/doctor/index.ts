@@ -25,6 +25,7 @@ import { reverts } from './reverts.ts';
 import { runbooks } from './runbooks.ts';
 import { shards } from './shards.ts';
 import { stores } from './stores.ts';
+import { targets } from './targets.ts';
 import { telemetry } from './telemetry.ts';
 import { traces } from './traces.ts';
 import { trials } from './trials.ts';
@@ -40,6 +41,7 @@ export const checks: readonly Check[] = [
   permissions,
   podOwners,
   approvals,
+  targets,
   reverts,
   runbooks,
   trials,

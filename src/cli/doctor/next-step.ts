@@ -11,12 +11,16 @@ import { RECOMMENDED_EXAMPLE, RECOMMENDED_VERSION } from './recommended-changes.
 
 const NEWEST = `recommendedPolicy.version=${RECOMMENDED_VERSION}`;
 
+/** Returns whether the next step for a policy is `offerFixes`, which also grants the permissions for its fixes. */
+export const awaitsOfferFixes = (policy: KubeObject): boolean =>
+  isOfChart(policy) && textAt(policy, 'spec', 'mode') === 'DryRun';
+
 /** In Auto, `offerFixes` would make more automatic, while a revert always asks. */
 const stepFor = (policy: KubeObject, hasReverts: boolean) => {
   const mode = textAt(policy, 'spec', 'mode');
-  if (mode === 'DryRun')
+  if (awaitsOfferFixes(policy))
     return {
-      why: 'the recommended policy is a dry run. To be offered fixes, each for your approval',
+      why: 'the recommended policy is a dry run. To grant the permissions for fixes and be offered each for your approval',
       values: `offerFixes=true,${NEWEST}`,
     };
   const permission = mode === 'Approve' ? ',rbac.rollback=true' : '';

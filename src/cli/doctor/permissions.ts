@@ -10,6 +10,7 @@ import { FOR_PLATFORM, type Grant, isOnlyForChanges } from '../../operator/rbac.
 import { grantsOf, type Installation, resourceNames } from '../manifests/permissions.ts';
 import type { Check, Patient } from './check.ts';
 import { applying, installationOf } from './installation.ts';
+import { awaitsOfferFixes } from './next-step.ts';
 import { allPolicies, policyFindings } from './policies.ts';
 
 /** Rights that fit into a sentence. */
@@ -59,6 +60,13 @@ const deniedNow = (policy: KubeObject): string => {
     ? `the operator lacks permissions: ${textAt(condition, 'message')}`
     : '';
 };
+
+/** Leaves out what the next step grants, so that one thing has one remedy. */
+const deniedLater = (policy: KubeObject): string =>
+  neededToAct(policy)
+    .split('; ')
+    .filter((each) => !(awaitsOfferFixes(policy) && each.includes('rbac.rollback=true')))
+    .join('; ');
 
 /** Anyone may see that an API group exists. Only a 404 shows that it does not. */
 const mayHaveGroup = ({ cluster }: Patient, group: string): Promise<boolean> =>
@@ -130,13 +138,14 @@ export const permissions: Check = async (patient) => {
   // Some actions need permissions beyond the default ones. The statuses say which, so `status` and the console agree.
   const lacking = [
     ...policyFindings(policies, 'problem', deniedNow),
-    ...policyFindings(policies, 'warning', neededToAct),
+    ...policyFindings(policies, 'warning', deniedLater),
   ];
   if (missing.length > 0) {
     const says = `${denialText(missing)}; ${effectOf(missing)}`;
     return [{ state: 'warning', says, mend }, ...lacking];
   }
-  const which = lacking.length === 0 ? 'that it needs' : 'of a default installation';
+  const needsMore = lacking.length > 0 || policies.some(neededToAct);
+  const which = needsMore ? 'of a default installation' : 'that it needs';
   return [
     { state: 'fine', says: `the operator has all ${all.length} permissions ${which}` },
     ...lacking,

@@ -26,14 +26,17 @@ export const raisedLimits: Check = async (patient) => {
   };
   const missing = [
     (await lacks(rbac.rollback, 'deployments', policies[0].metadata.namespace)) &&
-      'cannot change a template where it cannot resize (chart value `rbac.rollback`)',
+      '`rbac.rollback` lets it change the pod template too',
     (await lacks(rbac.nodeMetrics, 'nodes')) &&
-      'does not see how much memory is free on a node (chart value `rbac.nodeMetrics`)',
+      '`rbac.nodeMetrics` lets it see how much memory is free on a node',
   ].filter(Boolean);
   return [
     {
       state: 'fine',
-      says: `\`raiseLimit\` ${missing.join(', and ') || 'has all its permissions'}`,
+      says:
+        missing.length === 0
+          ? '`raiseLimit` has all its permissions'
+          : `\`raiseLimit\` is available. Optional: the chart value ${missing.join(', and ')}`,
     },
     ...policyFindings(policies, 'warning', (policy) =>
       has(policy, 'triggers', 'crashLoop', 'unavailable', 'latency', 'errorRate')

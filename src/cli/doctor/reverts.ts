@@ -26,7 +26,7 @@ export const reverts: Check = async (patient) => {
       ? [
           {
             state: 'fine',
-            says: 'reverts are off, so `revert` steps do nothing; the chart value `revert.enabled` turns them on',
+            says: 'reverts are optional: `revert` steps are skipped until the chart value `revert.enabled` is set',
           },
         ]
       : [];

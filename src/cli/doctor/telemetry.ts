@@ -2,12 +2,14 @@
 /** Whether the workloads that policies watch send what is needed to judge them, as the statuses of the policies say. */
 
 import { TELEMETRY_IGNORED } from '../../base/domain/cluster-labels.ts';
+import { LISTEN_MS } from '../../base/domain/coverage.ts';
 import { counted } from '../../base/domain/format.ts';
 import { BUILT_IN, type KubeObject } from '../../kubernetes/client/resource.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Cluster } from '../cluster.ts';
 import { KINDS } from '../kinds.ts';
 import type { Check, Finding, Patient } from './check.ts';
+import { selectsNothing } from './targets.ts';
 
 interface Silent {
   readonly workload: string;
@@ -45,10 +47,10 @@ const ipv6Flag = async ({ cluster, operator: namespace }: Patient): Promise<stri
 const sendMemory = async (patient: Patient): Promise<string> =>
   `${patient.program} manifests collector${await insecureFlag(patient.cluster)}${await ipv6Flag(patient)} | kubectl apply -f -`;
 
-const TOO_EARLY: Finding = {
+const tooEarly = (kind: string): Finding => ({
   state: 'unknown',
-  says: 'the operator has not been listening long enough: try again in a few minutes',
-};
+  says: `cannot check for memory metrics yet: the operator must first watch the workloads of a ${kind} for ${counted(LISTEN_MS / 60_000, 'minute')}`,
+});
 
 /** A ClusterHealingPolicy has no row for each workload: its condition tells. */
 const ofClusterPolicies = async (
@@ -74,7 +76,7 @@ const ofClusterPolicies = async (
     (each) => missing(each) === 0 && ['True', 'False'].includes(coverage(each, 'status')),
   )
     ? [{ state: 'fine', says: 'no ClusterHealingPolicy is missing memory metrics' }]
-    : [TOO_EARLY];
+    : [tooEarly('ClusterHealingPolicy')];
 };
 
 const ofPolicies = async (
@@ -109,7 +111,7 @@ const ofPolicies = async (
   if (findings.length > 0) return findings;
   const heard = unique.filter(({ state }) => state === 'Present').length;
   return heard === 0
-    ? [TOO_EARLY]
+    ? [tooEarly('HealingPolicy')]
     : [
         {
           state: 'fine',
@@ -136,7 +138,11 @@ export const telemetry: Check = async (patient) => {
   const wide = await patient.cluster.list({ type: KINDS.clusterPolicies });
   const findings: readonly Finding[] = [
     ...ofIgnored([...policies.items, ...wide.items]),
-    ...(await ofPolicies(policies.items, patient)),
+    // Waiting does not help a policy that selects nothing.
+    ...(await ofPolicies(
+      policies.items.filter((each) => !selectsNothing(each)),
+      patient,
+    )),
     ...(await ofClusterPolicies(wide.items, patient)),
     ...(wide.missing === '' ? [] : [{ state: 'unknown', says: wide.missing } as const]),
   ];

@@ -269,3 +269,41 @@ it.each([
     expect(out.includes('rbac.podOwners')).toBe(isAdvised);
   },
 );
+
+const ROLLBACK = 'may not patch deployments.apps: `--set rbac.rollback=true`';
+
+it.each([
+  [OF_CHART, 'DryRun', ROLLBACK, []],
+  [OF_CHART, 'DryRun', `may not evict; ${ROLLBACK}`, [false]],
+  [OF_CHART, 'Observe', ROLLBACK, [true]],
+  [COPY, 'DryRun', ROLLBACK, [true]],
+])(
+  'advises `rbac.rollback` only where `offerFixes` is not the next step (%#)',
+  async (metadata, mode, message, advises) => {
+    const status = { conditions: [{ type: 'PermittedToAct', status: 'False', message }] };
+    const found = await findings('may not', { metadata, spec: { ...specOf(3), mode }, status });
+    expect(found.map(({ says }) => says.includes('rbac.rollback'))).toEqual(advises);
+  },
+);
+
+it.each([
+  [0, 2, ['warning']],
+  [0, 1, []],
+  [1, 2, []],
+])(
+  'names the targets of a policy with %i workloads in generation %i of 2: %j',
+  async (workloads, observedGeneration, states) => {
+    const targets = [
+      { kind: 'Deployment', selector: { matchLabels: { app: 'wbe' } } },
+      { kind: 'StatefulSet', resourceName: 'db' },
+    ];
+    const object = {
+      metadata: { name: 'typo', namespace: 'shop', generation: 2 },
+      spec: { targets },
+      status: { observedGeneration, targets: { workloads } },
+    };
+    const says = expect.stringMatching(/app=wbe.*StatefulSet db/);
+    expect(await findings('shop/typo', object)).toEqual(states.map((state) => ({ state, says })));
+    expect(await findings('must first watch', object)).toHaveLength(1 - states.length);
+  },
+);

@@ -150,21 +150,22 @@ describe('doctor', () => {
     const { code, out } = await say(transport, ['doctor', '-o', 'json']);
     const found = JSON.parse(out) as readonly { readonly state: string }[];
     expect(new Set(found.map(({ state }) => state))).toEqual(new Set(['unknown']));
+    expect((await say(transport, ['doctor'])).out).toMatch(/could not be checked: 0 problems.*\n$/);
     expect(code).toBe(1);
   });
 
   it.each([
     ['False', 1, 'manifests collector | kubectl apply -f -'],
     ['False', 0, '✓ no ClusterHealingPolicy is missing memory metrics'],
-    ['False', undefined, 'has not been listening long enough'],
-    ['Unknown', 0, 'has not been listening long enough'],
+    ['False', undefined, 'ClusterHealingPolicy for 3 minutes'],
+    ['Unknown', 0, 'ClusterHealingPolicy for 3 minutes'],
   ])(
     'hears a ClusterHealingPolicy whose coverage is %s: %s',
     async (status, namespacesMissingMemory, said) => {
       const conditions = [{ type: 'TelemetryCovered', status }];
       const object = { metadata: { name: 'all' }, status: { conditions, namespacesMissingMemory } };
       const transport = new CannedTransport([{ in: 'clusterhealingpolicies', object }]);
-      const { out } = await say(transport, ['doctor']);
+      const { out } = await say(transport, ['doctor'], { columns: null });
       expect(out).toContain(said);
       expect(out).not.toContain('no telemetry is expected');
     },
