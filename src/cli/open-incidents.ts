@@ -5,7 +5,7 @@ import type { ListedIncident } from '../console/model/parts.ts';
 import { pendingRequests, titleOf } from '../console/views/approvals.ts';
 import { faultRows } from '../console/views/incident-list.ts';
 import { actionsByIncident, PARSERS } from '../console/views/objects.ts';
-import { factsOf } from '../control/incidents/text/facts.ts';
+import { factsOf, isLeak } from '../control/incidents/text/facts.ts';
 import { effectOf } from '../control/incidents/text/request.ts';
 import { shortFormOf } from '../control/incidents/text/short-form.ts';
 import { summaryOf } from '../control/incidents/text/summary.ts';
@@ -13,6 +13,7 @@ import { lengthText } from '../control/incidents/text/time.ts';
 import type { KubeObject } from '../kubernetes/client/resource.ts';
 import type { ApprovalRequest } from '../kubernetes/objects/approval-request.ts';
 import { textAt } from '../kubernetes/objects/raw-json.ts';
+import { handlingPolicy, type PolicyObjects } from './handling-policy.ts';
 import type { Page } from './page.ts';
 import type { Asked } from './subcommand.ts';
 import { printSummary, withLog } from './summary.ts';
@@ -21,7 +22,7 @@ const MARGIN = 10;
 /** With more causes, each gets one line. */
 const MAX_IN_FULL = 10;
 
-interface Listed {
+interface Listed extends PolicyObjects {
   readonly open: readonly KubeObject[];
   readonly actions: readonly KubeObject[];
   readonly isWide: boolean;
@@ -33,7 +34,7 @@ const reference = ({ name, namespace }: Pick<KubeObject['metadata'], 'name' | 'n
 /** Prints each cause with its other Incidents under it, the worst impact first. */
 export const printOpenIncidents = (
   page: Page,
-  { open, actions, isWide }: Listed,
+  { open, actions, isWide, ...objects }: Listed,
   { program, now }: Pick<Asked, 'program' | 'now'>,
 ): void => {
   if (open.length === 0) return;
@@ -45,16 +46,20 @@ export const printOpenIncidents = (
   const rows = faultRows([...incidents.values()], { actionsOf, reading });
   const isFull = isWide || rows.length <= MAX_IN_FULL;
   const print = (row: ListedIncident, indent: string, hasLines: boolean): void => {
+    const incident = incidents.get(reference(row));
+    // The time is that of the fault, and a leak grows long before its Incident opens.
+    const lead = incident !== undefined && isLeak(incident) ? 'leaking for ' : '';
     page.line(
       `${indent}${row.title}: `,
       { bad: row.state.text },
-      `, ${lengthText(row.durationMs)}`,
+      `, ${lead}${lengthText(row.durationMs)}`,
       { faint: ` (${reference(row)})` },
     );
-    const incident = incidents.get(reference(row));
     if (!hasLines || incident === undefined) return;
     const facts = factsOf(incident, actionsOf(incident));
     const inner = ' '.repeat(indent.length + 2);
+    const policy = handlingPolicy(incident, objects);
+    if (policy !== '') page.beside(MARGIN + indent.length, [inner, { strong: 'Policy' }], policy);
     printSummary(
       page,
       withLog((isWide ? summaryOf : shortFormOf)(facts, reading, program), facts, program),

@@ -4,13 +4,15 @@
 import type { UnixMs } from '../base/domain/clock.ts';
 import type { WatchedCoverage } from '../base/domain/coverage.ts';
 import { humanDuration } from '../base/domain/duration.ts';
+import { EXHAUSTION } from '../base/domain/exhaustion.ts';
 import type { WorkloadId } from '../console/model/parts.ts';
 import type { StateName, WorkloadState } from '../console/model/workload-state.ts';
 import { isUnresolved, PARSERS } from '../console/views/objects.ts';
 import { worstStateFirst } from '../console/views/workload-state.ts';
 import { isWatched, statesFrom } from '../console/views/workloads.ts';
 import { isFailure } from '../control/incidents/text/facts.ts';
-import { countAt, listAt } from '../kubernetes/objects/raw-json.ts';
+import type { KubeObject } from '../kubernetes/client/resource.ts';
+import { countAt, listAt, textAt } from '../kubernetes/objects/raw-json.ts';
 import type { Cluster, Reading } from './cluster.ts';
 import { KINDS } from './kinds.ts';
 import { askOneReplica, type PodReply } from './operator-pages.ts';
@@ -132,4 +134,27 @@ export const printStates = (
     page.beside(0, [], {
       faint: `Cannot get all workloads from the operator: ${workloadsMissing}`,
     });
+};
+
+/** Says where to read about the leaks that have no Incident yet. Of several, it names the first. */
+export const printEarlyLeaks = (
+  page: Page,
+  { workloads }: States,
+  open: readonly KubeObject[],
+  program: string,
+): void => {
+  const reported = new Set(
+    open.map(
+      (each) => `${each.metadata.namespace}/${textAt(each, 'spec', 'subject', 'workload', 'name')}`,
+    ),
+  );
+  const early = workloads.find(
+    ({ namespace, name, worsens }) =>
+      worsens?.what === EXHAUSTION.get('MemoryLeak')?.what && !reported.has(`${namespace}/${name}`),
+  );
+  if (early === undefined) return;
+  const { kind, name, namespace } = early;
+  page.line({
+    faint: `To see why a leak has no Incident yet: ${program} why ${kind.toLowerCase()}/${name} -n ${namespace}`,
+  });
 };

@@ -109,7 +109,7 @@ export const status: Subcommand = {
     const all = [...clusterPolicies.items, ...policies.items];
     const missing = [policies, actions, incidents].map((each) => each.missing).filter(Boolean);
     // Loaded only here: they need the schemas of the kinds.
-    const { printStates, readStates } = await import('../workload-states.ts');
+    const { printEarlyLeaks, printStates, readStates } = await import('../workload-states.ts');
     const { printOpenIncidents, printWarnings, requestTitle } = await import(
       '../open-incidents.ts'
     );
@@ -171,8 +171,10 @@ export const status: Subcommand = {
             .map((each) => requestRow({ ...each, what: requestTitle(each, waiting) }, asked)),
         );
         printWarnings(page, waiting, asked);
-        printOpenIncidents(page, { open, actions: history.items, isWide }, asked);
+        const objects = { actions: history.items, policies: all, namespaces: namespaces.items };
+        printOpenIncidents(page, { open, isWide, ...objects }, asked);
         printStates(page, states, isWide);
+        printEarlyLeaks(page, states, open, asked.program);
         printSection(
           page,
           'Policies',

@@ -3,10 +3,18 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { durationMs } from '../../base/domain/duration.ts';
 import { type ActivityRow, type Story, storyOf } from '../../console/timeline/story.ts';
+import { NO_WORKLOAD, selectsNothing } from '../../console/views/policy-state.ts';
 import { observationsOf } from '../../control/incidents/text/investigation.ts';
+import { withClockTimes } from '../../control/incidents/text/time.ts';
+import { BUILT_IN, type KubeObject } from '../../kubernetes/client/resource.ts';
 import { parseIncident } from '../../kubernetes/objects/parse-incident.ts';
+import { textAt } from '../../kubernetes/objects/raw-json.ts';
+import type { Cluster } from '../cluster.ts';
+import { earlyLeakIn } from '../early-leak.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { gatherWhy } from '../gather-why.ts';
+import { handlingPolicy } from '../handling-policy.ts';
+import { KINDS } from '../kinds.ts';
 import { askOperator, DEFAULT_PLACE } from '../operator-pages.ts';
 import type { Page } from '../page.ts';
 import { objectSaid } from '../said.ts';
@@ -58,9 +66,10 @@ const printActivity = (
     ' ',
     { strong: activity.who },
   ];
-  page.beside(margin, head, `${activity.did}${often}`);
+  const local = (text: string) => withClockTimes(text, { nowMs: style.now, medium: 'screen' });
+  page.beside(margin, head, `${local(activity.did)}${often}`);
   const more = (text: string): void => page.beside(margin, [], { faint: text });
-  if (activity.because !== '') more(`because ${activity.because}`);
+  if (activity.because !== '') more(`because ${local(activity.because)}`);
   if (activity.answer !== undefined) more(`to approve: ${program} ${activity.answer}`);
   if (isWide) more(`see ${activity.see}`);
 };
@@ -87,6 +96,7 @@ const inJson = ({
   answer,
   lane,
   incident,
+  isMinor,
   ...activity
 }: ActivityRow) => ({
   at: new Date(atMs).toISOString(),
@@ -106,6 +116,28 @@ const investigationsIn = (incidents: readonly unknown[], { options }: Asked) =>
       ),
     }))
     .filter(({ checked }) => checked.length > 0);
+
+/** Names the policy of each open Incident, and those of the namespace that select nothing, which may be meant for it. */
+const policiesNow = async (cluster: Cluster, incidents: readonly KubeObject[]) => {
+  const { namespace } = cluster;
+  const [own, ofCluster, homes] = await Promise.all([
+    cluster.list({ type: KINDS.policies, namespace }),
+    cluster.list({ type: KINDS.clusterPolicies }),
+    cluster.list({ type: BUILT_IN.namespaces, fieldSelector: `metadata.name=${namespace}` }),
+  ]);
+  const objects = { policies: [...own.items, ...ofCluster.items], namespaces: homes.items };
+  return [
+    ...incidents
+      .filter((each) => textAt(each, 'status', 'state') !== 'Resolved')
+      .flatMap((each) => {
+        const policy = handlingPolicy(each, objects);
+        return policy === '' ? [] : `Incident ${each.metadata.name} is handled by ${policy}`;
+      }),
+    ...own.items
+      .filter(selectsNothing)
+      .map(({ metadata }) => `HealingPolicy ${metadata.name} ${NO_WORKLOAD}`),
+  ];
+};
 
 /** Lists who did what to a workload. */
 export const why: Subcommand = {
@@ -133,23 +165,29 @@ and the operator's history of Events, which Kubernetes deletes after an hour.`,
     const cluster = asked.allNamespaces ? await inNamespaceOf(here, said) : here;
     const workload = await findWorkload(cluster, said);
     const operator = String(asked.options['operator'] ?? DEFAULT_PLACE);
-    const { facts, missing } = await gatherWhy(cluster, workload, {
-      operator,
-      nowMs: asked.now,
-      history: (path) => askOperator(cluster, operator, path),
-    });
+    const [{ kind }, { name }] = [workload.type, workload.object.metadata];
+    const query = (path: string) => askOperator(cluster, operator, path);
+    const [{ facts, missing }, decisions] = await Promise.all([
+      gatherWhy(cluster, workload, { operator, nowMs: asked.now, history: query }),
+      query(`/decisions?limit=5000&namespace=${cluster.namespace}&workload=${name}`),
+    ]);
     const story = storyOf(facts);
+    const now = [
+      ...story.now,
+      ...(await policiesNow(cluster, facts.incidents)),
+      ...earlyLeakIn(decisions.pages, `${kind}/${name}`, { nowMs: asked.now, medium: 'screen' }),
+    ];
     const activities = story.activities.filter(({ atMs }) => atMs >= fromMs);
     const older = story.activities.length - activities.length;
     const days = Math.ceil(
       (asked.now - (story.activities.at(-1)?.atMs ?? fromMs)) / durationMs('24h'),
     );
-    const title = `${workload.type.kind} ${workload.object.metadata.name} in ${cluster.namespace}`;
+    const title = `${kind} ${name} in ${cluster.namespace}`;
     const investigations = investigationsIn(facts.incidents, asked);
     return {
       data: {
         workload: title,
-        now: story.now,
+        now,
         deeds: activities.map(inJson),
         older,
         missing,
@@ -157,12 +195,10 @@ and the operator's history of Events, which Kubernetes deletes after an hour.`,
       },
       print: (page, isWide) => {
         page.line({ strong: title });
-        printStory(
-          page,
-          { ...story, activities },
-          { now: asked.now, program: asked.program, isWide },
-        );
-        if (activities.length === 0) page.line('  No changes in this period.');
+        const shown = activities.filter(({ isMinor }) => isWide || !isMinor);
+        const style = { now: asked.now, program: asked.program, isWide };
+        printStory(page, { now, activities: shown }, style);
+        if (shown.length === 0) page.line('  No changes in this period.');
         if (older > 0) {
           page.line();
           page.line({ faint: `${older} older: --since ${days}d` });

@@ -2,6 +2,7 @@
 /** Prints what the console shows of an Incident, each time that it says something new. */
 import { systemClock } from '../../base/instrumentation/system-clock.ts';
 import type { FixView, IncidentDetail, IncidentView } from '../../console/model/incident.ts';
+import { runnable } from '../../console/reader.ts';
 import { ScreenData } from '../../console/screen-data.ts';
 import { readView } from '../../console/screens.ts';
 import type { Backend } from '../../console/server.ts';
@@ -14,6 +15,8 @@ type Say = (text: string) => void;
 
 const MARGIN = 8;
 const MAX_FIELDS = 8;
+/** The reason of an Incident whose fix waits for more evidence, as during `rollback.startupGrace`. */
+const WAITS = 'NotCorroborated';
 
 const valueText = (value: string | null | undefined): string =>
   value === undefined ? '(not shown)' : (value ?? '(not set)');
@@ -30,19 +33,48 @@ const printFix = (page: Page, { what, fields, steps }: FixView): void => {
   }
 };
 
-const printIncident = (page: Page, incident: IncidentDetail, extras: IncidentView['extras']) => {
+/** Why a fix that is in prospect waits, and the command that applies it now. */
+interface Wait {
+  readonly text: string;
+  readonly commands: readonly string[];
+}
+
+/** In the message, the command would be wrapped as prose, and lack the flags that choose the cluster. */
+const waitOf = ({ reason, message }: IncidentDetail, { settings }: Source): Wait | undefined => {
+  if (reason !== WAITS) return undefined;
+  const [, text = message, command] =
+    /^(.*To (?:roll back|abort) now[^`]*) `((?:kubectl|helm) [^`]+)`\.?$/.exec(message) ?? [];
+  return { text, commands: command === undefined ? [] : runnable(command, settings) };
+};
+
+const printLines = (page: Page, lines: Record<string, string | null | undefined>): void => {
+  for (const [strong, text] of Object.entries(lines))
+    if (text) page.beside(MARGIN, [{ strong }], text);
+};
+
+const printWait = (page: Page, { text, commands }: Wait): void => {
+  page.beside(MARGIN, [{ strong: 'Fix' }], text);
+  for (const command of commands) page.command(MARGIN, [], command);
+};
+
+const printIncident = (
+  page: Page,
+  incident: IncidentDetail,
+  extras: IncidentView['extras'],
+  wait: Wait | undefined,
+) => {
   const { title, namespace, state, impact, cause, error, advice, source, closedMs } = incident;
   const isOver = state.text === 'Resolved' && closedMs !== null;
-  const head = `${new Date().toTimeString().slice(0, 8)} ${title} (namespace ${namespace}): `;
+  const head = `${new Date().toTimeString().slice(0, 8)} ${title}, namespace ${namespace}: `;
   page.line();
   page.line({ strong: head }, isOver ? { good: state.text } : { bad: state.text });
   if (isOver) return;
-  const lines = Object.entries({ Impact: impact, Cause: cause, Error: error, Log: extras?.log });
-  for (const [strong, text] of lines) if (text) page.beside(MARGIN, [{ strong }], text);
+  printLines(page, { Impact: impact, Cause: cause, Error: error, Log: extras?.log });
   for (const [index, { text }] of (extras?.investigation?.path ?? []).entries())
     page.beside(MARGIN, index === 0 ? [{ strong: 'Path' }] : [], text);
   if (extras?.fix) printFix(page, extras.fix);
-  if (extras?.fix?.steps.length) return;
+  if (wait) printWait(page, wait);
+  if ((wait?.commands ?? extras?.fix?.steps)?.length) return;
   page.beside(MARGIN, [{ strong: 'To do' }], advice.text);
   for (const command of [...advice.commands, source?.command ?? []].flat())
     page.command(MARGIN, [], command);
@@ -50,8 +82,8 @@ const printIncident = (page: Page, incident: IncidentDetail, extras: IncidentVie
 
 /** Durations and counts change all the time, and are no news. */
 const gistOf = ({ status }: AnyIncident): string => {
-  const { cause } = status?.diagnosis ?? {};
-  const { state, actions, outage } = status ?? {};
+  const { cause, release } = status?.diagnosis ?? {};
+  const { state, actions, outage, reason } = status ?? {};
   return JSON.stringify([
     state,
     actions,
@@ -59,6 +91,7 @@ const gistOf = ({ status }: AnyIncident): string => {
     cause?.name,
     cause?.kind,
     cause?.errorClass,
+    reason === WAITS && (release?.check ?? WAITS),
   ]);
 };
 
@@ -69,7 +102,8 @@ const answerOn = async ({ metadata: { namespace, name } }: AnyIncident, source: 
   const { incident, extras } = await readView('incident', { namespace, name, utcOffset }, source);
   if (incident.value === undefined) return [];
   const { plots, postMortem, approvals, outcomes, ...detail } = incident.value;
-  const print = (page: Page) => printIncident(page, incident.value, extras);
+  const wait = extras?.fix ? undefined : waitOf(incident.value, source);
+  const print = (page: Page) => printIncident(page, incident.value, extras, wait);
   return [{ data: { ...detail, ...extras }, print }];
 };
 

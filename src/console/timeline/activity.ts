@@ -23,6 +23,8 @@ export interface Activity {
   readonly series?: string;
   /** How often it was done, where one object records several times. */
   readonly times?: number;
+  /** Nothing is wrong and nothing has changed, so `why` prints it only with `-o wide`. */
+  readonly isMinor?: boolean;
 }
 
 /** Everything that was read about one workload, as raw JSON: other versions of these objects can be read too. */

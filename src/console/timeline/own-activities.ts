@@ -87,8 +87,8 @@ const asks = (record: KubeObject, what: string, reading: Reading): Description =
   };
 };
 
-/** Describes what became of one record. */
-const activityOf = (record: KubeObject, reading: Reading): Activity => {
+/** Such as `restart of web-1`. */
+const whatOf = (record: KubeObject): string => {
   const action = actionOf(record);
   const { words, ruleWords } = traitsOf(action);
   const isRule = at(record, 'spec', 'rule') !== undefined;
@@ -98,7 +98,22 @@ const activityOf = (record: KubeObject, reading: Reading): Activity => {
     changesWorkload(action) ? at(each, 'workload') : each,
   );
   const names = [target, ...others].map((each) => textAt(each, 'name'));
-  const what = `${(isRule && ruleWords?.noun) || words.noun} of ${names.join(', ')}`;
+  return `${(isRule && ruleWords?.noun) || words.noun} of ${names.join(', ')}`;
+};
+
+/** Lists who approved an action. One that was rejected is never admitted. */
+export const approvals = ({ actions }: Pick<WhyFacts, 'actions'>): readonly Activity[] =>
+  actions.flatMap((record): readonly Activity[] => {
+    const who = textAt(record, 'status', 'approval', 'approver');
+    const atMs = timeAt(record, 'status', 'admittedAt');
+    if (who === '' || atMs === null) return [];
+    const see = `healingaction/${record.metadata.name}`;
+    return [{ atMs, who, did: `approved the ${whatOf(record)}`, because: '', mark: 'plain', see }];
+  });
+
+/** Describes what became of one record. */
+const activityOf = (record: KubeObject, reading: Reading): Activity => {
+  const what = whatOf(record);
   const isWaiting = textAt(record, 'status', 'phase') === 'AwaitingApproval';
   return {
     atMs:

@@ -16,7 +16,7 @@ import type { Lane } from '../model/workload.ts';
 import type { Activity, WhyFacts } from './activity.ts';
 import { recordedChanges } from './changes.ts';
 import { endings } from './endings.ts';
-import { ownActivities } from './own-activities.ts';
+import { approvals, ownActivities } from './own-activities.ts';
 import { rollouts } from './rollouts.ts';
 import { runs, runsNow } from './runs.ts';
 import { scalings } from './scalings.ts';
@@ -145,6 +145,9 @@ const SHOWN = {
   Bad: { mark: 'bad', did: 'found a bad release,' },
 } as const;
 
+/** With these, there was nothing to compare, which is no sign of a fault. */
+const NOT_COMPARED: readonly string[] = ['NoBaseline', 'NotEnoughTraffic', 'Superseded'];
+
 /** Lists the verdict on each release, with errors and latency before and after. */
 const verdicts = ({ releases, kind, workload }: WhyFacts): readonly Activity[] =>
   releases
@@ -157,17 +160,36 @@ const verdicts = ({ releases, kind, workload }: WhyFacts): readonly Activity[] =
         did: [`${did} ${releaseName(release)}`, beforeAndAfter(release)].filter(Boolean).join(': '),
         because: release.verdict === 'Good' ? '' : release.message,
         mark,
+        isMinor:
+          release.verdict === 'Inconclusive' &&
+          NOT_COMPARED.includes(release.reason) &&
+          !release.worse,
         see: `releaseverdict/${verdictName({ kind, name: workload.metadata.name })}`,
       };
     });
 
-const checksNow = ({ incidents }: WhyFacts): readonly string[] =>
+/** A rule acts without a cause, so that none was found does not explain it. */
+const checksOf = (incident: KubeObject, actions: readonly KubeObject[]): readonly string[] => {
+  const { check, restart } =
+    incidentDiagnosisSchema.safeParse(at(incident, 'status', 'diagnosis')).data ?? {};
+  const ruled = actions.find(
+    (each) =>
+      at(each, 'spec', 'rule') !== undefined &&
+      textAt(each, 'spec', 'incidentRef', 'name') === incident.metadata.name,
+  );
+  if (ruled === undefined) return checkLines({ check, restart });
+  const [step, policy] = ['step', 'policyRef'].map((each) => textAt(ruled, 'spec', each, 'name'));
+  return [
+    `The action follows the rule ${step} of policy ${policy}, which needs no known cause`,
+    ...(check === 'NotKnown' ? [] : checkLines({ check })),
+  ];
+};
+
+const checksNow = ({ incidents, actions }: WhyFacts): readonly string[] =>
   incidents
     .filter((each) => textAt(each, 'status', 'state') !== 'Resolved')
     .flatMap((each) =>
-      checkLines(incidentDiagnosisSchema.safeParse(at(each, 'status', 'diagnosis')).data ?? {}).map(
-        (line) => `Incident ${each.metadata.name}: ${line}`,
-      ),
+      checksOf(each, actions).map((line) => `Incident ${each.metadata.name}: ${line}`),
     );
 
 /** Builds the story of a workload. */
@@ -190,7 +212,9 @@ export const storyOf = (facts: WhyFacts): Story => {
     ...endings(facts).map((activity) =>
       placed(activity.who === 'VPA' ? 'autoscalers' : 'kubelet', activity),
     ),
-    ...recordedChanges(facts).map((activity) => placed('users', activity)),
+    ...[...approvals(facts), ...recordedChanges(facts)].map((activity) =>
+      placed('users', activity),
+    ),
     ...[...rollouts(facts), ...runs(facts)].map((activity) => placed('rollouts', activity)),
   ];
   return {

@@ -2,7 +2,7 @@
 /** How a policy is doing, for `kubectl homeostat status` and the console alike. Raw JSON, so any version can be read. */
 import { FREEZE } from '../../base/domain/marks.ts';
 import { BUILT_IN, type KubeObject, type ResourceType } from '../../kubernetes/client/resource.ts';
-import { listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
+import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 
 /** Finds a condition of an object. */
 export const conditionOf = (object: KubeObject, type: string): unknown =>
@@ -20,6 +20,14 @@ const PROBLEMS = [
   ['ActionsSupported', 'False', ''],
 ] as const;
 
+/** Such a policy is Ready, because its workloads may be applied later. One that is overridden has left them to others. */
+export const selectsNothing = (policy: KubeObject): boolean =>
+  ['workloads', 'pods'].every((field) => at(policy, 'status', 'targets', field) === 0) &&
+  textAt(conditionOf(policy, 'Ready'), 'status') === 'True' &&
+  textAt(conditionOf(policy, 'Overridden'), 'status') !== 'True';
+
+export const NO_WORKLOAD = 'selects no workload: check the names and labels in `spec.targets`';
+
 /** What keeps a policy from working, in a sentence; empty: it is active. */
 export const problemOf = (policy: KubeObject): string => {
   const pauses = listAt(policy, 'spec', 'pauseRequests').map(String);
@@ -32,6 +40,7 @@ export const problemOf = (policy: KubeObject): string => {
   }
   if (textAt(ready, 'status') !== 'True' || textAt(ready, 'reason') === 'NoNamespace')
     return textAt(ready, 'message');
+  if (selectsNothing(policy)) return NO_WORKLOAD;
   const windows = listAt(policy, 'status', 'windows');
   const isOpen = windows.length === 0 || windows.some((each) => textAt(each, 'state') !== 'Closed');
   if (isOpen) return '';

@@ -4,6 +4,7 @@
  * Healthy needs evidence: telemetry arrives, a trigger evaluates it, and no source claims anything else.
  */
 
+import type { HealingAction } from '../../api/healing-action.ts';
 import type { ReplicaHold } from '../../api/replica-hold.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { TriggerFinding, WatchedCoverage } from '../../base/domain/coverage.ts';
@@ -12,7 +13,8 @@ import { isAtLeast } from '../../base/domain/impact-level.ts';
 import { isTotal, UNAVAILABLE } from '../../base/domain/outage.ts';
 import { isBatch } from '../../base/domain/workloads/batch.ts';
 import { impactLevelOf } from '../../control/incidents/impact-level.ts';
-import { detectorOf } from '../../control/incidents/text/facts.ts';
+import { detectorOf, factsOf } from '../../control/incidents/text/facts.ts';
+import { isEstimateVoid } from '../../control/incidents/text/problem.ts';
 import { inWords } from '../../control/incidents/text/words.ts';
 import { type StateName, WORKLOAD_STATES, type WorkloadState } from '../model/workload-state.ts';
 import type { Involvement } from './involvement.ts';
@@ -27,6 +29,8 @@ export interface StateFacts {
   readonly unfixed: readonly AnyIncident[];
   /** The invariants, temporal or not, that do not hold for it. */
   readonly invariants: readonly { readonly name: string; readonly verdict: string }[];
+  /** At least those of its Incidents. */
+  readonly actions: readonly HealingAction[];
   readonly holds: readonly ReplicaHold[];
   /** All objects could be read and an operator keeps them current, so the absence of one means something. */
   readonly isCertain: boolean;
@@ -96,11 +100,15 @@ const exhaustion = (detector: string, inMs: number | undefined): WorkloadState['
 };
 
 /** The prediction that an Incident has stored, for when the operator cannot be asked for a newer one. */
-const storedExhaustion = (incident: AnyIncident, nowMs: UnixMs): WorkloadState['worsens'] => {
+const storedExhaustion = (
+  incident: AnyIncident,
+  { actions, nowMs }: StateFacts,
+): WorkloadState['worsens'] => {
   const [evidence] = incident.status?.evidence ?? [];
   const detector = detectorOf(incident);
   const inMs = Number(evidence?.measures[EXHAUSTION.get(detector)?.measure ?? '']);
-  return exhaustion(detector, Date.parse(evidence?.observedAt ?? '') + inMs - nowMs);
+  const stored = exhaustion(detector, Date.parse(evidence?.observedAt ?? '') + inMs - nowMs);
+  return stored === null || isEstimateVoid(factsOf(incident, actions)) ? null : stored;
 };
 
 const reasonOf = ({ incident, role, isSubject }: Involvement): string => {
@@ -142,7 +150,7 @@ const ofIncident = (involvement: Involvement, facts: StateFacts): WorkloadState 
   const severity = severityOf(incident);
   if (isSubject) {
     const hasNewer = findingsOf(facts).some(({ detector }) => detector === detectorOf(incident));
-    return claim(severity, reason, hasNewer ? null : storedExhaustion(incident, facts.nowMs));
+    return claim(severity, reason, hasNewer ? null : storedExhaustion(incident, facts));
   }
   const byRole = { rootCause: severity, suspect: 'AtRisk', affected: 'Degraded' } as const;
   // Its own triggers say how bad it is, and the diagnosis says why.

@@ -7,6 +7,7 @@ import {
   type Series,
   timesOf,
 } from '../../base/domain/series.ts';
+import { withClockTimes } from '../../control/incidents/text/time.ts';
 import type { Plot, PlotSeries, PlotUnit } from '../model/plot.ts';
 import type { TimelineEntry, WorkloadView } from '../model/workload.ts';
 import type { WhyFacts } from '../timeline/activity.ts';
@@ -29,6 +30,7 @@ const HEALTH = { good: 'ok', bad: 'critical', asks: 'warning', plain: 'neutral' 
 export const timelineOf = (facts: WhyFacts): NonNullable<WorkloadView['timeline']['value']> => {
   const { now, activities } = storyOf(facts);
   const { namespace = '' } = facts.workload.metadata;
+  const reading = { nowMs: facts.nowMs, utcOffset: facts.utcOffset, medium: 'screen' } as const;
   const entries = activities.map((entry): TimelineEntry => {
     const { lane, atMs, sinceMs, times, who, did, because, mark, see, incident } = entry;
     return {
@@ -37,8 +39,8 @@ export const timelineOf = (facts: WhyFacts): NonNullable<WorkloadView['timeline'
       sinceMs,
       times,
       who,
-      what: did,
-      because,
+      what: withClockTimes(did, reading),
+      because: withClockTimes(because, reading),
       health: HEALTH[mark],
       source: see,
       incident: incident ? { namespace, name: incident } : null,

@@ -71,6 +71,7 @@ export const statesFrom = (fleet: FleetFacts) => {
         status?.problems?.some((each) => each.workloadUid === uid && each.state === 'Firing'),
       ),
       invariants: verdicts.get(`${namespace}/${kind}/${name}`) ?? [],
+      actions: fleet.actions ?? [],
       holds: holdsByUid.get(uid) ?? [],
       isCertain,
       nowMs,

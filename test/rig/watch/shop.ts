@@ -74,6 +74,20 @@ export class ShopCluster implements Transport {
     this.server.put(PODS, Object(previous));
   }
 
+  /** New variables, with which the first new pod crashes. All previous pods still serve. */
+  startCrashingPod(): void {
+    const { server } = this;
+    const previous = server.peek(PODS).filter(isOfWeb);
+    this.deployBadly(setVariables);
+    for (const { metadata } of server.peek(PODS).filter(isOfWeb).slice(1))
+      server.remove(PODS, metadata);
+    for (const each of previous) server.put(PODS, Object(each));
+    server.update(DEPLOYMENTS, { namespace: SHOP, name: 'web' }, ({ status }) => {
+      const ready = previous.length;
+      Object.assign(status, { readyReplicas: ready, availableReplicas: ready, updatedReplicas: 1 });
+    });
+  }
+
   readonly request: Transport['request'] = async (request) => {
     this.#admit(request.method, request.path);
     const [, proxied] = request.path.split('/proxy');

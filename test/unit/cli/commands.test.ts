@@ -116,6 +116,18 @@ describe('status of policies', () => {
     expect(out).not.toContain('active');
   });
 
+  it.each([
+    [0, [], 'selects no workload'],
+    [1, [], 'active'],
+    [0, [condition('Overridden', 'True', 'overridden')], 'active'],
+  ])('shows one with %i workloads and %o as %s', async (workloads, more, said) => {
+    const conditions = [{ ...watching, status: 'True' }, ...more];
+    const status = { conditions, targets: { workloads, pods: 0 } };
+    const held = { in: 'healingpolicies', object: { ...policy.object, status } };
+    const { out } = await say(new CannedTransport([held]), ['status', '-n', 'shop']);
+    expect(out).toContain(said);
+  });
+
   it('says until when the windows of one are closed', async () => {
     const closed = { action: 'restart', state: 'Closed', opensAt: '2026-03-02T21:00:00.000Z' };
     const told = async (...windows: readonly object[]): Promise<string> => {

@@ -128,6 +128,19 @@ describe('the state of a workload', () => {
     });
   });
 
+  it('drops the stored prediction for a pod that has been replaced', () => {
+    const measures = { ttoMedianTimeToOomMs: '600000', slopeBytesPerSecond: '9', limitBytes: '9' };
+    const leak = incident('MemoryLeak', { evidence: [{ observedAt: NOW, measures }] });
+    const { metadata, spec } = records.incident;
+    const restart = {
+      metadata,
+      spec: { ...records.healingAction.spec, incidentRef: metadata, target: spec.subject.pod },
+      status: { phase: 'Succeeded' },
+    };
+    expect(stateOf(leak, null).worsens).not.toBeNull();
+    expect(stateOf({ ...leak, actions: [restart] }, null).worsens).toBeNull();
+  });
+
   it('counts down the prediction of an Incident without the operator, and drops one that has passed', () => {
     const predicted = (ms: number) => {
       const evidence = [

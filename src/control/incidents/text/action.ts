@@ -13,7 +13,7 @@ import {
   phaseOf,
   wordsOf,
 } from '../../../kubernetes/objects/healing-action.ts';
-import { clockText, deadlineText, type Reading } from './time.ts';
+import { clockText, deadlineText, estimateText, type Reading } from './time.ts';
 import { sentences } from './words.ts';
 
 export const objectText = (action: HealingAction): string => {
@@ -92,8 +92,11 @@ export const decisionText = (request: Deadlines, reading: Reading): string => {
     atMs > reading.nowMs
       ? ' to prevent the failure'
       : ': it may be too late to prevent the next failure';
+  // The same time of day tomorrow would look as if it had passed.
+  const isFar = reading.medium === 'screen' && expiresMs - reading.nowMs > NEAR_EXPIRY_MS;
+  const expiry = isFar ? estimateText(expiresMs, reading) : `at ${clockText(expiresMs, reading)}`;
   return sentences(
     atMs < expiresMs ? `${urgency}${why}` : urgency,
-    expiresMs > reading.nowMs && `the request expires at ${clockText(expiresMs, reading)}`,
+    expiresMs > reading.nowMs && `the request expires ${expiry}`,
   );
 };

@@ -181,8 +181,8 @@ export const evaluateReplacement = (facts: ReplacementFacts): ReplacementResult 
   }
   const lasts =
     leftMs !== null && Number.isFinite(leftMs) ? `, enough for ${humanDuration(leftMs)}` : '';
-  const compared = `${wholeMib(found.now)} below its limit${lasts}; the previous pod started ${wholeMib(found.before)} below it`;
+  const compared = `${wholeMib(found.now)} of memory left${lasts}; the old pod started with ${wholeMib(found.before)} left`;
   return found.now + found.leakedAgain >= MIN_HEADROOM * found.before
-    ? end('Succeeded', 'Effective', `Ready throughout, with ${compared}`, leftMs)
+    ? end('Succeeded', 'Effective', `the new pod stayed Ready and has ${compared}`, leftMs)
     : end('Failed', 'Ineffective', `the replacement has only ${compared}`, leftMs);
 };

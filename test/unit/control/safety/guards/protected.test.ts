@@ -47,7 +47,11 @@ const onEveryPlace: readonly Row[] = PLACES.flatMap(([place, mark]): Row[] => [
   {
     when: `healing is disabled on the ${place}`,
     input: mark({}, { 'homeostat.dev/heal': 'disabled' }),
-    says: ['Protected', place, 'homeostat.dev/heal'],
+    says: [
+      'Protected',
+      place,
+      `kubectl annotate ${place.toLowerCase().replace(/shop\/(.*)/, '$1 -n shop')} homeostat.dev/heal-`,
+    ],
   },
   {
     when: `healing is enabled on the ${place}`,
