@@ -1,17 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Names the HealingPolicies that select no workload, as after a typo in a selector. */
 import { type Selector, selectorText } from '../../base/domain/label-selector.ts';
-import { conditionOf, isOfChart } from '../../console/views/policy-state.ts';
-import { TOO_MANY_POLICIES } from '../../kubernetes/cache/policy-limits.ts';
+import { isOfChart, selectsNothing } from '../../console/views/policy-state.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Check } from './check.ts';
 import { allPolicies, policyFindings } from './policies.ts';
-
-/** A status of an earlier spec says nothing about the present targets. */
-export const selectsNothing = (policy: KubeObject): boolean =>
-  at(policy, 'status', 'targets', 'workloads') === 0 &&
-  at(policy, 'status', 'observedGeneration') === at(policy, 'metadata', 'generation');
 
 const targetText = (target: unknown): string => {
   const [kind, name] = [textAt(target, 'kind'), textAt(target, 'resourceName')];
@@ -21,9 +15,8 @@ const targetText = (target: unknown): string => {
 };
 
 const messageOf = (policy: KubeObject): string => {
-  // The chart's policy has no selector to mistype, and one over the limit is not evaluated.
-  const isOverLimit = textAt(conditionOf(policy, 'Ready'), 'reason') === TOO_MANY_POLICIES;
-  if (!selectsNothing(policy) || isOfChart(policy) || isOverLimit) return '';
+  // The chart's policy has no selector to mistype.
+  if (!selectsNothing(policy) || isOfChart(policy)) return '';
   const wanted = listAt(policy, 'spec', 'targets').map(targetText).join(', or ');
   return `it selects no workload, so it does nothing. It looks for ${wanted}. Compare \`spec.targets\` with the names and labels of the workloads, not those of their pods`;
 };

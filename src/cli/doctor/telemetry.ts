@@ -4,12 +4,12 @@
 import { TELEMETRY_IGNORED } from '../../base/domain/cluster-labels.ts';
 import { LISTEN_MS } from '../../base/domain/coverage.ts';
 import { counted } from '../../base/domain/format.ts';
+import { selectsNothing } from '../../console/views/policy-state.ts';
 import { BUILT_IN, type KubeObject } from '../../kubernetes/client/resource.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Cluster } from '../cluster.ts';
 import { KINDS } from '../kinds.ts';
 import type { Check, Finding, Patient } from './check.ts';
-import { selectsNothing } from './targets.ts';
 
 interface Silent {
   readonly workload: string;

@@ -23,6 +23,7 @@ const PROBLEMS = [
 /** Such a policy is Ready, because its workloads may be applied later. One that is overridden has left them to others. */
 export const selectsNothing = (policy: KubeObject): boolean =>
   ['workloads', 'pods'].every((field) => at(policy, 'status', 'targets', field) === 0) &&
+  at(policy, 'status', 'observedGeneration') === at(policy, 'metadata', 'generation') &&
   textAt(conditionOf(policy, 'Ready'), 'status') === 'True' &&
   textAt(conditionOf(policy, 'Overridden'), 'status') !== 'True';
 

@@ -300,7 +300,11 @@ it.each([
     const object = {
       metadata: { name: 'typo', namespace: 'shop', generation: 2 },
       spec: { targets },
-      status: { observedGeneration, targets: { workloads } },
+      status: {
+        observedGeneration,
+        targets: { workloads, pods: 0 },
+        conditions: [{ type: 'Ready', status: 'True' }],
+      },
     };
     const says = expect.stringMatching(/app=wbe.*StatefulSet db/);
     expect(await findings('shop/typo', object)).toEqual(states.map((state) => ({ state, says })));

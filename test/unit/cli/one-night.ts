@@ -192,7 +192,7 @@ export const ONE_NIGHT: readonly Canned[] = [
     {
       phase: 'Succeeded',
       finishedAt: at('02:50:00'),
-      message: 'Ready throughout, with 184 MiB below its limit',
+      message: 'the new pod stayed Ready and has 184 MiB of memory left',
       replacement: { name: 'web-6d4b8c7f5-m4m4m' },
     },
     'web-6d4b8c7f5-c5c5c',

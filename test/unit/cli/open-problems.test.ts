@@ -84,7 +84,7 @@ describe('why', () => {
 
   it('names a policy that selects nothing', async () => {
     const conditions = [{ type: 'Ready', status: 'True' }];
-    const status = { conditions, targets: { workloads: 0, pods: 0 } };
+    const status = { conditions, observedGeneration: 1, targets: { workloads: 0, pods: 0 } };
     const policy = { in: 'healingpolicies', object: { metadata: meta('typo'), status } };
     expect(await run('why web', [policy])).toContain('typo selects no workload');
   });

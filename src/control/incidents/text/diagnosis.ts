@@ -2,7 +2,7 @@
 /** Parts of a diagnosis as text, the same in the CLI and in notifications. */
 
 import type { IncidentDiagnosis } from '../../../api/incident-diagnosis.ts';
-import { CAUSE_CHECKS, RESTART_CHECKS } from '../../../base/domain/cause.ts';
+import { CAUSE_CHECKS, RESTART_CHECKS, type RestartVerdict } from '../../../base/domain/cause.ts';
 import { isOfChange } from '../../../base/domain/fault.ts';
 
 export type EvidenceRow = IncidentDiagnosis['evidence'][number];
@@ -82,7 +82,7 @@ const restartCheckText = (check = ''): string | undefined =>
   new Map(Object.entries(RESTART_CHECKS)).get(check)?.[1];
 
 /** `undefined`: no restart is in prospect. */
-export const whyRestartWaits = (restart: IncidentDiagnosis['restart']): string | undefined =>
+export const whyRestartWaits = (restart: RestartVerdict | undefined): string | undefined =>
   restart?.verdict === 'Wait' && restart.check !== 'NoSuspicion'
     ? `no restart is proposed for now: ${restartCheckText(restart.check)}`
     : undefined;
