@@ -252,6 +252,12 @@ describe('a total outage', () => {
   ])('gets the usual time if %s', async (_, change) => {
     expect(await reasonsAfter(SOON, change, 60)).toEqual([]);
   });
+
+  it('gets no further time from Recreate if it began before the update', async () => {
+    expect(await reasonsAfter(SOON, () => void stage.pod('web-1', { ageS: 0 }), 20)).toEqual([]);
+    replace({}, RECREATE)();
+    expect((await stage.run(60)).incidents).toHaveLength(1);
+  });
 });
 
 it('an installation reports only the crashes that go on once its database is up', async () => {

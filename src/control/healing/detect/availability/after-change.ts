@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Decides when `afterChange` applies: a total outage just after a change will not pass by itself. Pure. */
 import { isOwnChange, type WorkloadChange } from '../../../../base/domain/change.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
 import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
 
 /** How long before an outage a change counts. */
@@ -18,7 +19,7 @@ export const mayBreak = (change: WorkloadChange, hasServed: boolean): boolean =>
 };
 
 /** Returns whether the update strategy stops the last pod before a new one is Ready. */
-export const updatesWithGap = ({ rollout, desiredReplicas }: WorkloadFacts): boolean => {
+const updatesWithGap = ({ rollout, desiredReplicas }: WorkloadFacts): boolean => {
   if (rollout === null) return desiredReplicas === 1;
   const { strategy, maxSurge, maxUnavailable } = rollout;
   const given = Number.parseInt(maxUnavailable, 10);
@@ -27,3 +28,15 @@ export const updatesWithGap = ({ rollout, desiredReplicas }: WorkloadFacts): boo
   const least = Number(Number.parseInt(maxSurge, 10) === 0);
   return strategy === 'Recreate' || Math.max(pods, least) >= desiredReplicas;
 };
+
+/** The watch of pods may be this far ahead of the watch of workloads. */
+const LAG_MS = 10_000;
+
+/** An update does not explain a gap that began before it, as when somebody restarts a workload that is down. */
+export const explainsGap = (
+  workload: WorkloadFacts,
+  changes: readonly WorkloadChange[],
+  downSinceMs: UnixMs,
+): boolean =>
+  updatesWithGap(workload) &&
+  (changes.length === 0 || changes.some(({ atMs }) => atMs <= downSinceMs + LAG_MS));

@@ -12,7 +12,7 @@ import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts
 import { withoutNumbers } from '../../../../kubernetes/client/write-status.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { Port } from '../../../../kubernetes/objects/pod-ports.ts';
-import { CHANGED_MS, mayBreak, updatesWithGap } from './after-change.ts';
+import { CHANGED_MS, explainsGap, mayBreak } from './after-change.ts';
 import { Evictions, hasEnded } from './evictions.ts';
 import type { Evaluation, Finding } from './finding.ts';
 import { missingPodsFinding } from './missing-pods.ts';
@@ -208,15 +208,16 @@ export class WorkloadWatch {
     this.#hasServed ||= !isDown;
     this.#downSinceMs = isDown ? (this.#downSinceMs ?? nowMs) : undefined;
     if (afterMs === undefined || this.#downSinceMs === undefined) return [];
-    const isChanged = changesSince?.(this.#downSinceMs - CHANGED_MS).some((each) =>
+    const changes = (changesSince?.(this.#downSinceMs - CHANGED_MS) ?? []).filter((each) =>
       mayBreak(each, this.#hasServed),
     );
+    const isChanged = changes.length > 0;
     const sooner = { ...evaluation, afterMs };
     // The new pods are measured against the previous ones, and the wait counts towards their start.
     const startMs = this.#usualStart && Math.max(0, 2 * this.#usualStart.ms - afterMs);
     const starts = {
       doubtfulStartMs: startMs ?? 0,
-      firstStartMs: updatesWithGap(workload) ? undefined : startMs,
+      firstStartMs: explainsGap(workload, changes, this.#downSinceMs) ? undefined : startMs,
     };
     const found =
       serving.length > 0
