@@ -48,9 +48,10 @@ const examine = (
 ) => {
   const [{ reader, peers, onsetMs }, workload] = [inquiry, subject.workload.ref];
   const [pods, sinceMs] = [podsToRead(subject.pods, level.pods), onsetMs - LAG_MS];
-  const reads = pods.map((each) => logsOf(reader, each, sinceMs));
+  const known = baselinesIn(kept.get(workload.uid) ?? [], sinceMs);
+  const reads = pods.map((each) => logsOf(reader, each, sinceMs, known));
   const logs = reads.flatMap((each) => (isRead(each) ? each : []));
-  const baselines = baselinesIn([...logs, ...(kept.get(workload.uid) ?? [])], sinceMs);
+  const baselines = baselinesIn([...logs, ...known], sinceMs);
   kept.set(workload.uid, baselines);
   const compared = { workload, logs, baselines, sinceMs, onsetMs };
   const errors = reads.includes('Disabled')

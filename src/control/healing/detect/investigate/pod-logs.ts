@@ -73,7 +73,13 @@ const atItsEnd = (log: RunLog): RunLog => ({
   errors: log.errors.map((each) => ({ ...each, times: each.times.map(() => log.toMs) })),
 });
 
-const containerLogs = (reader: Reader, pod: ObservedPod, container: Container, sinceMs: UnixMs) =>
+const containerLogs = (
+  reader: Reader,
+  pod: ObservedPod,
+  container: Container,
+  sinceMs: UnixMs,
+  hasBaseline: boolean,
+) =>
   runsOf(container, pod, sinceMs).flatMap((run): readonly Read<RunLog>[] => {
     const [{ part, previous, startedMs, endedMs }, ref] = [run, podRefOf(pod)];
     const place = { namespace: ref.namespace, pod: ref.name, container: container.name, previous };
@@ -101,20 +107,26 @@ const containerLogs = (reader: Reader, pod: ObservedPod, container: Container, s
     const fromMs = Math.floor((sinceMs - BASELINE_MS.read) / MINUTE_MS) * MINUTE_MS;
     const early = reader.logOf(ref, { ...place, sinceMs: fromMs });
     // Without the time before, the usual errors would be reported for a moment.
-    if (early === 'Pending') return [early];
+    if (early === 'Pending' && !hasBaseline) return [early];
     return [...(isRead(early) ? [logOf(early, tail.fromMs - 1)] : []), logOf(tail, endedMs)];
   });
 
-/** @param sinceMs the earliest time at which the fault may have begun */
+/**
+ * @param sinceMs the earliest time at which the fault may have begun
+ * @param baselines what is already known about the time before that
+ */
 export const logsOf = (
   reader: Reader,
   pod: ObservedPod,
   sinceMs: UnixMs,
+  baselines: readonly RunLog[],
 ): Read<readonly RunLog[]> => {
-  const { ready, containers } = pod.facts;
+  const { uid, ready, containers } = pod.facts;
+  const hasBaseline = ({ name }: Container): boolean =>
+    baselines.some((each) => each.pod.uid === uid && each.container === name);
   const reads = [...new Set([...(ready ? [] : crashingContainers(pod)), ...containers])]
     .slice(0, MAX_CONTAINERS)
-    .flatMap((each) => containerLogs(reader, pod, each, sinceMs));
+    .flatMap((each) => containerLogs(reader, pod, each, sinceMs, hasBaseline(each)));
   const logs = reads.filter((each) => isRead(each));
   return logs.length > 0 ? logs : (reads.find((each) => typeof each === 'string') ?? 'Failed');
 };

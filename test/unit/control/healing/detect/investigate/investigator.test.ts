@@ -31,6 +31,19 @@ describe('errors', () => {
     expect(own.logs.requests).toHaveLength(every < 1 ? 2 : 1);
   });
 
+  it('stay known at every moment when they push the time before out of the tail', async () => {
+    const own = shop().log('web-0', [NOISE, -600, 7], [READ_ONLY, 0]);
+    expect(await own.clues('Error')).toHaveLength(1);
+    own.log('web-0', [NOISE, -600, 7, 60], [READ_ONLY, 0, 0.1, 60]);
+    for (let second = 0; second < 25; second += 1) {
+      expect(own.ask().clues.filter(({ type }) => type === 'Error')).toMatchObject([
+        { classes: ['ReadOnly', 'ServerState'], perMinute: { before: 0 } },
+      ]);
+      await own.clock.advance(1_000);
+    }
+    expect(own.logs.requests.filter(({ sinceMs }) => sinceMs !== undefined)).toHaveLength(1);
+  });
+
   it('are new also among more distinct ones than are kept', async () => {
     const others = [...'abcdefghijklmnopqrstuvwxyz'].map((each): [string, number, number] => [
       `ERROR step z${each} failed`,
