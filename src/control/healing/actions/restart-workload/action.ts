@@ -95,11 +95,12 @@ const whyAsk = (facts: ActionFacts): Clauses => {
     ? `, on which the failing ${trial.client.name} seems to depend,`
     : '';
   const [name, plan] = [`${workload.ref.kind} ${workload.ref.name}`, planText(facts, isAlone)];
+  const suspicion = trial?.suspicion ?? 'Failing';
+  // The logged error may explain the failures, and the Incident then names it as the cause.
+  const why =
+    logged && suspicion === 'Failing' ? 'fails, and a new pod might work' : WHY[suspicion];
   return [
-    because(
-      'TrialRestart',
-      `${name}${client} ${isAlone ? 'has one pod that ' : ''}${WHY[trial?.suspicion ?? 'Failing']}`,
-    ),
+    because('TrialRestart', `${name}${client} ${isAlone ? 'has one pod that ' : ''}${why}`),
     because(
       'LogEvidence',
       logged &&
