@@ -77,8 +77,7 @@ const containerLogs = (
   reader: Reader,
   pod: ObservedPod,
   container: Container,
-  sinceMs: UnixMs,
-  hasBaseline: boolean,
+  { sinceMs, hasBaseline }: { readonly sinceMs: UnixMs; readonly hasBaseline: boolean },
 ) =>
   runsOf(container, pod, sinceMs).flatMap((run): readonly Read<RunLog>[] => {
     const [{ part, previous, startedMs, endedMs }, ref] = [run, podRefOf(pod)];
@@ -126,7 +125,9 @@ export const logsOf = (
     baselines.some((each) => each.pod.uid === uid && each.container === name);
   const reads = [...new Set([...(ready ? [] : crashingContainers(pod)), ...containers])]
     .slice(0, MAX_CONTAINERS)
-    .flatMap((each) => containerLogs(reader, pod, each, sinceMs, hasBaseline(each)));
+    .flatMap((each) =>
+      containerLogs(reader, pod, each, { sinceMs, hasBaseline: hasBaseline(each) }),
+    );
   const logs = reads.filter((each) => isRead(each));
   return logs.length > 0 ? logs : (reads.find((each) => typeof each === 'string') ?? 'Failed');
 };
