@@ -41,6 +41,18 @@ describe('a loop that is held back', () => {
     expect(world.evicted()).toEqual([first, second].map(({ metadata }) => metadata.name));
   });
 
+  it('ends the page for a slow leak soon after the freeze, long before the restart is due', async () => {
+    world = new LoopWorld({ sampleMs: 2_000, roundMs: 1_000 });
+    const isPaged = () => world.all('incidents')[0]?.status?.expectedKill !== undefined;
+    hold('alice: the sale, ask me');
+    world.leak(world.web.pods()[0] as ModelObject, 0.08);
+    expect(await world.clock.until(isPaged, 20 * MINUTE)).toBe(true);
+    await world.clock.advance(40_000);
+    hold('false');
+    expect(await world.clock.until(() => !isPaged(), 35_000)).toBe(true);
+    expect(world.evicted()).toEqual([]);
+  });
+
   it('ends a record that could not go on until its leak was over', async () => {
     let isAway = true;
     world = new LoopWorld({

@@ -27,7 +27,7 @@ import { refusalOf } from './submissions.ts';
 
 /** A request comes this many times earlier than a page, so that it can be answered without one. */
 const BEFORE_PAGE = 4;
-/** A check is repeated after this share of the time that is left. */
+/** A check is repeated after this share of the time that is left. A refusal pages, so it is checked as often as allowed. */
 const REPEAT = { share: 0.05, leastMs: 30_000 } as const;
 const NO_WAIT = { retryAfterMs: null, againInMs: null } as const;
 
@@ -147,8 +147,9 @@ export class EarlyChecks {
     ofWorkload: readonly Leak[],
   ): Promise<Refusal | null> {
     const result = await this.#ports.execution.check?.(plan);
+    const repeatMs = result?.kind === 'refused' ? 0 : REPEAT.share * timeToOomMs;
     this.#checked.set(workloadKey(plan), {
-      untilMs: this.#ports.clock.monoMs() + Math.max(REPEAT.leastMs, REPEAT.share * timeToOomMs),
+      untilMs: this.#ports.clock.monoMs() + Math.max(REPEAT.leastMs, repeatMs),
       needsApproval: result?.facts.plan.needsApproval === true,
       disrupts: result !== undefined && takesReadyPod(result.facts),
     });
