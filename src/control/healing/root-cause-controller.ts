@@ -66,6 +66,7 @@ import {
 import type { Observations } from './diagnose/grouping/observations.ts';
 import { NO_MEMORY, type Opening, reconcile } from './diagnose/grouping/reconcile.ts';
 import { ofOccurrence, supersedesEscalation } from './diagnose/grouping/recurrence.ts';
+import { whyUnwatched } from './diagnose/grouping/unwatched.ts';
 import type { Update } from './diagnose/grouping/update.ts';
 import { leakFactsOf, leakingRuns } from './diagnose/leaks/runs.ts';
 import { leakReport } from './diagnose/leaks/status.ts';
@@ -260,6 +261,7 @@ export class RootCauseController {
     // Otherwise the symptoms of other namespaces decide whether this pass reads before or after its round's writes.
     await clock.sleep(0);
     const byNamespace = Map.groupBy(watched, ({ policy }) => policy.metadata.namespace);
+    const policiesOf = ({ metadata }: Incident) => byNamespace.get(metadata.namespace) ?? [];
     const evidenceOf = oncePer((own: readonly WatchedPolicy[]) => symptomsOf(own, 'of'));
     const { evidenceStore } = this.#parts;
     const leaking = watched
@@ -267,13 +269,8 @@ export class RootCauseController {
       .flatMap(({ pod, evidence }) => (pod.deleting ? [] : evidence));
     return {
       firing: [...firing, ...leaking],
-      leakFactsOf: (incident) =>
-        leakFactsOf(
-          state,
-          evidenceStore,
-          byNamespace.get(incident.metadata.namespace) ?? [],
-          incident,
-        ),
+      leakFactsOf: (incident) => leakFactsOf(state, evidenceStore, policiesOf(incident), incident),
+      whyUnwatched: (incident) => whyUnwatched(state, policiesOf(incident), incident),
       disturbances,
       incidents: state.incidents(),
       trackedOf: this.#findings.trackedOf,

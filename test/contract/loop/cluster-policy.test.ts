@@ -14,6 +14,7 @@ const OURS = 'homeostat.dev';
 const CLUSTER = { group: OURS, resource: 'clusterhealingpolicies' };
 const OWN = { group: OURS, resource: 'healingpolicies' };
 const NAMESPACES = { group: '', resource: 'namespaces' };
+const LEAK = { name: 'leak', memoryLeak: { horizon: '60s', resolution: '2s' } };
 const TEAM = 'example.com/team';
 
 describe('a ClusterHealingPolicy', () => {
@@ -98,6 +99,23 @@ describe('a ClusterHealingPolicy', () => {
       status: 'True',
       message:
         'overridden by HealingPolicies in these namespaces: shop: Deployment web (web-leaks)',
+    });
+  });
+
+  it('names the policy that takes over a workload, when it ends its Incident', async () => {
+    const errors = { mode: 'Observe', triggers: [{ name: 'errors', errorRate: {} }] };
+    await open(['shop'], { policy: errors }, { ...errors, triggers: [...errors.triggers, LEAK] });
+    const [{ apiVersion, kind, spec }] = world.all(OWN.resource) as readonly [ModelObject];
+    removeOwn();
+    leakAll();
+    const incident = () => world.all('incidents')[0]?.status;
+    expect(await world.clock.until(() => incident() !== undefined, 4 * MINUTE)).toBe(true);
+    world.server.put(OWN, { apiVersion, kind, metadata: { namespace: 'shop', name: 'own' }, spec });
+    await world.clock.advance(10_000);
+    expect(incident()).toMatchObject({
+      reason: 'SubjectGone',
+      outcome: 'NoLongerObserved',
+      message: expect.stringContaining('HealingPolicy own'),
     });
   });
 

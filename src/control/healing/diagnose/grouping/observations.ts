@@ -25,6 +25,7 @@ export interface Observations extends Workloads {
   readonly evidenceIn: (namespace: string) => readonly Evidence[];
   /** The desired replicas where an Incident's trigger fired; `undefined` if that is no longer watched. */
   readonly replicasOf: (incident: Incident) => number | undefined;
+  readonly whyUnwatched: (incident: Incident) => string;
   readonly leakFactsOf: (incident: Incident) => LeakFacts;
   /** The HealingActions of the newest occurrence, oldest first. */
   readonly actionsOf: (incident: Incident) => readonly HealingAction[];

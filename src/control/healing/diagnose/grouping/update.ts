@@ -119,8 +119,7 @@ const recoveryOf = (
 ): Recovery => {
   const { incident } = cause;
   const replicas = seen.replicasOf(incident);
-  if (replicas === undefined)
-    return { state: 'Gone', message: 'the workload was deleted or is no longer watched' };
+  if (replicas === undefined) return { state: 'Gone', message: seen.whyUnwatched(incident) };
   const lasting = problems.filter((each) => each.state !== 'Clear' && !hasEnded(each, seen.nowMs));
   if (replicas === 0)
     return lasting.length === 0
@@ -226,6 +225,10 @@ const ofLeak = (cause: Cause, symptoms: readonly Evidence[], seen: Observations)
   const leak = leakOf(incident, seen.leakFactsOf(incident), seen.nowMs);
   const same = openedFor(seen.incidents, incident.metadata.namespace, firstKeyOf(incident));
   const ongoing = ongoingOf(same, seen.actionsOf);
+  const recovery: Recovery =
+    leak.desiredReplicas === 0
+      ? { state: 'Gone', message: seen.whyUnwatched(incident) }
+      : recoveryOfLeak(leak);
   const keys = symptoms.map(problemKey);
   const problems = nextProblems(
     // A leak lasts for days, so it lists only what it explains now.
@@ -243,7 +246,7 @@ const ofLeak = (cause: Cause, symptoms: readonly Evidence[], seen: Observations)
     coinciding: [],
     problems,
     clearedMs: Date.parse(leak.status.occurrences.lastSeenAt),
-    recovery: unlessActive(recoveryOfLeak(leak), symptoms),
+    recovery: unlessActive(recovery, symptoms),
   };
 };
 

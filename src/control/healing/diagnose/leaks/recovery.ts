@@ -268,14 +268,9 @@ const successorOf = (leak: Leak): Run | undefined => {
   );
 };
 
-/** Returns what shows that the leak is over, or why that is not known. */
+/** Returns what shows that the leak of a watched workload is over, or why that is not known. */
 export const recoveryOfLeak = (leak: Leak): Recovery => {
-  const { status, runs, firing, cure, desiredReplicas, nowMs } = leak;
-  if (desiredReplicas === 0)
-    return {
-      state: 'Gone',
-      message: 'the workload was deleted, scaled to zero, or is no longer watched',
-    };
+  const { status, runs, firing, cure, nowMs } = leak;
   if (firing[0] !== undefined) return { state: 'Firing', message: firing[0].evidence.summary };
   const plateau = plateauIn(runs);
   if (plateau) return { state: 'Clear', message: plateau.summary };

@@ -148,6 +148,7 @@ const play = (seed: number, namespaces = ['shop']) => {
       replicasOf: ({ spec }) =>
         Number(now.every(({ stopped }) => stopped !== spec.subject.workload.uid)),
       leakFactsOf: () => ({ runs: [], actions: [], desiredReplicas: 0 }),
+      whyUnwatched: () => '',
       workloadsIn: () => [],
       actionsOf: () => [],
       changesOf: () => [],
