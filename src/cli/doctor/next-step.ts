@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Says what comes next on the way from an installation to its first fix. */
 import { UNDO_OF } from '../../base/domain/action-traits.ts';
-import { chartUpgrade, isOfChart } from '../../console/views/policy-state.ts';
+import { chartUpgrade } from '../../console/views/policy-state.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
+import { isOfChart } from '../../kubernetes/objects/chart-policy.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Check } from './check.ts';
 import { installationOf } from './installation.ts';

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Says what the newest version of the recommended policy would change in an installed one. */
 import { parse } from 'yaml';
-import { chartCommand, isOfChart } from '../../console/views/policy-state.ts';
+import { chartCommand } from '../../console/views/policy-state.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
+import { isOfChart } from '../../kubernetes/objects/chart-policy.ts';
 import { at } from '../../kubernetes/objects/raw-json.ts';
 import type { Check } from './check.ts';
 import { allPolicies, policyFindings } from './policies.ts';

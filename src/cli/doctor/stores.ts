@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Names the data stores that policies restart without approval, as their statuses do. */
-import { chartCommand, conditionOf, isOfChart } from '../../console/views/policy-state.ts';
+import { chartCommand, conditionOf } from '../../console/views/policy-state.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
+import { isOfChart } from '../../kubernetes/objects/chart-policy.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Check } from './check.ts';
 import { allPolicies, policyFindings } from './policies.ts';

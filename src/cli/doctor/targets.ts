@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Names the HealingPolicies that select no workload, as after a typo in a selector. */
 import { type Selector, selectorText } from '../../base/domain/label-selector.ts';
-import { isOfChart, selectsNothing } from '../../console/views/policy-state.ts';
+import { selectsNothing } from '../../console/views/policy-state.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
+import { isOfChart } from '../../kubernetes/objects/chart-policy.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Check } from './check.ts';
 import { allPolicies, policyFindings } from './policies.ts';

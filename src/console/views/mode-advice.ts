@@ -8,9 +8,10 @@ import { lowerMode } from '../../api/step-mode.ts';
 import { counted } from '../../base/domain/format.ts';
 import { type RemedyCounter, sumOf } from '../../base/domain/track-record.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
+import { isOfChart } from '../../kubernetes/objects/chart-policy.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { ModeAdvice, PolicyEdit, WaiverAdvice } from '../model/track-record.ts';
-import { isOfChart, modeOf } from './policy-state.ts';
+import { modeOf } from './policy-state.ts';
 import {
   coveredBy,
   lostSetbacks,

@@ -2,6 +2,7 @@
 /** How a policy is doing, for `kubectl homeostat status` and the console alike. Raw JSON, so any version can be read. */
 import { FREEZE } from '../../base/domain/marks.ts';
 import { BUILT_IN, type KubeObject, type ResourceType } from '../../kubernetes/client/resource.ts';
+import { isOfChart } from '../../kubernetes/objects/chart-policy.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 
 /** Finds a condition of an object. */
@@ -89,10 +90,6 @@ export const holders = ({
   const value = object.metadata.annotations?.[FREEZE];
   return value === undefined || value === 'false' ? [] : [value];
 };
-
-/** Returns whether the chart has rendered a policy. Its next upgrade would undo a patch, or conflict with it. */
-export const isOfChart = ({ metadata }: KubeObject): boolean =>
-  metadata.labels?.['app.kubernetes.io/name'] === 'homeostat';
 
 /** The command that sets values of the chart; `null`: Helm has not installed this policy. */
 export const chartUpgrade = (policy: KubeObject, values: string): string | null => {

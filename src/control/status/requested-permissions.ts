@@ -11,10 +11,17 @@ import {
   isOptionalKind,
   isUndoneByAbort,
 } from '../../base/domain/workload-kinds.ts';
+import { isOfChart } from '../../kubernetes/objects/chart-policy.ts';
 import { at } from '../../kubernetes/objects/raw-json.ts';
 
 /** A user waits for the end of a denial, but a permission is seldom taken away. */
 const TTL_MS = { denied: 60_000, allowed: 600_000 } as const;
+
+/** The next step for the chart's policy in a dry run is the one that `doctor` and the README give. */
+const remedyFor = (policy: HealingPolicy): string =>
+  isOfChart(policy) && policy.spec.mode === 'DryRun'
+    ? 'upgrade the chart with `--reuse-values --set offerFixes=true`, which proposes fixes for approval and includes `rbac.rollback=true`'
+    : 'upgrade the chart with `--reuse-values --set rbac.rollback=true`';
 
 /** Checks the opt-in permission for `rollback`, so that a user learns that it is missing before a bad release. */
 export class RequestedPermissions {
@@ -28,7 +35,8 @@ export class RequestedPermissions {
   }
 
   /** Lists the opt-in permissions that a policy needs in order to act, and that the operator lacks. */
-  async missingFor({ metadata: { namespace }, spec }: HealingPolicy): Promise<readonly string[]> {
+  async missingFor(policy: HealingPolicy): Promise<readonly string[]> {
+    const { metadata, spec } = policy;
     if (
       !spec.actions.some(
         (step) => Object.keys(step).some(restoresTemplate) && isActingMode(step.mode ?? 'Auto'),
@@ -46,13 +54,13 @@ export class RequestedPermissions {
         verb: 'patch',
         group,
         resource,
-        namespace,
+        namespace: metadata.namespace,
         name: resourceName,
         ...(isUndoneByAbort(kind) && { subresource: 'status' }),
       };
       if (await this.#isDenied(call, spec.mode))
         return [
-          `may not patch ${resource}.${group}, which \`rollback\` needs: upgrade the chart with \`--reuse-values --set rbac.rollback=true\``,
+          `may not patch ${resource}.${group}, which \`rollback\` needs: ${remedyFor(policy)}`,
         ];
     }
     return [];
