@@ -136,6 +136,37 @@ const seenIn = (incident: KubeObject): string => {
   return verdict === '' ? '' : `the quorum verdict ${verdict}`;
 };
 
+/** The leaking pod, or else the workload. */
+const subjectOf = (incident: KubeObject): string => {
+  const subject = at(incident, 'spec', 'subject');
+  return at(incident, 'spec', 'since') === undefined
+    ? textAt(at(incident, 'status', 'current') ?? subject, 'pod', 'name')
+    : textAt(subject, 'workload', 'name');
+};
+
+/** People ask why nothing happened after the fault is over, or why the fix came late. */
+const inHindsight = (incident: KubeObject, isAnswered: boolean): readonly Activity[] => {
+  const status = at(incident, 'status');
+  const because = textAt(status, 'previousRefusal', 'message');
+  const isMerged = textAt(status, 'outcome') === 'Merged';
+  if (seenIn(incident) !== '' || isMerged || (isAnswered && because === '')) return [];
+  const subject = subjectOf(incident);
+  const facts = sentences(...['impact', 'response'].map((each) => textAt(status, 'summary', each)));
+  return [
+    {
+      atMs: timeAt(status, 'openedAt') ?? 0,
+      who: WHO,
+      did: isAnswered
+        ? `found a problem of ${subject}, and a fix had to wait`
+        : [`applied no fix to ${subject}`, facts].filter(Boolean).join('. '),
+      because,
+      mark: 'plain',
+      see: `incident/${incident.metadata.name}`,
+      isMinor: isAnswered,
+    },
+  ];
+};
+
 /** An Incident adds what its actions do not show: that nothing is done, or that it was escalated. */
 const fromIncident = (
   incident: KubeObject,
@@ -144,13 +175,11 @@ const fromIncident = (
   const state = textAt(incident, 'status', 'state');
   const answers = listAt(incident, 'status', 'actions');
   const isAnswered = answers.some((name) => !stopgaps.has(name));
-  if (state === 'Resolved' || (isAnswered && state !== 'Escalated')) return [];
+  if (state === 'Resolved' || (isAnswered && state !== 'Escalated'))
+    return inHindsight(incident, isAnswered);
   const message = textAt(incident, 'status', 'message');
   const subject = at(incident, 'spec', 'subject');
-  const pod =
-    at(incident, 'spec', 'since') === undefined
-      ? textAt(at(incident, 'status', 'current') ?? subject, 'pod', 'name')
-      : textAt(subject, 'workload', 'name');
+  const pod = subjectOf(incident);
   const [evidence] = listAt(incident, 'status', 'evidence');
   const { summary } = Object(evidence ?? at(incident, 'status', 'cause'));
   const cause = causeIn({ ...Object(evidence), summary }, textAt(subject, 'container'));

@@ -23,3 +23,24 @@ it('tells a resize, and still why the pod is not replaced', () => {
     ['does not replace web-1', 'window sale denies it'],
   ]);
 });
+
+const previousRefusal = { reason: 'Paused', message: 'frozen' };
+
+it.each([
+  ['without a fix', {}, [{ because: '', isMinor: false }]],
+  ['after a refusal', { previousRefusal }, [{ because: 'frozen', isMinor: false }]],
+  ['by a late fix', { previousRefusal, actions: ['a'] }, [{ because: 'frozen', isMinor: true }]],
+  ['by a fix, which has its own entry', { actions: ['a'] }, []],
+  ['as part of another', { outcome: 'Merged' }, []],
+])('keeps what is to say of an Incident that ended %s', (_, status, entries) => {
+  const openedAt = '2026-03-01T12:00:00Z';
+  const incident = {
+    metadata: { name: 'errors' },
+    spec: { since: openedAt, subject: { workload: { name: 'web' } } },
+    status: { state: 'Resolved', openedAt, closedAt: '2026-03-01T12:10:00Z', ...status },
+  };
+  const facts = { actions: [], incidents: [incident] };
+  expect(ownActivities(facts as unknown as Parameters<typeof ownActivities>[0])).toMatchObject(
+    entries.map((each) => ({ ...each, atMs: Date.parse(openedAt), see: 'incident/errors' })),
+  );
+});
