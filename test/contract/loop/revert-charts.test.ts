@@ -79,6 +79,16 @@ it('returns to the state before two bad deploys in a row', async () => {
   expect(stage.records.at(-1).spec.approvalReason).toContain('REVISION');
 });
 
+it('goes back past all of a sound deploy if only its workloads were recorded as healthy', async () => {
+  const first = chart('1', GOOD);
+  const stage = await upgrade(await installed(first), chart('2', `${GOOD}-too`)).run(20);
+  stage.isDenied = ({ resource }) => resource === MAPS.resource;
+  await stage.run(30);
+  stage.isDenied = () => false;
+  await approve(upgrade(await stage.run(120), chart('3', BAD)));
+  expect(liveContent(stage, first.slice(0, 3))).toEqual(first.slice(0, 3).map(contentOf));
+});
+
 it('does not ask to undo the deploy that corrects a bad one', async () => {
   const stage = await upgrade(await installed(chart('1', GOOD)), chart('2', BAD)).asked();
   await upgrade(stage, chart('3', 'corrected')).run(240);

@@ -259,10 +259,12 @@ export class Scope {
           matters(change) &&
           members.some((each) => this.isAtFault(each) && this.uses(each, change)),
       );
-    // An earlier edit of a ConfigMap that goes back anyway is weighed key by key.
-    const isCovered = (change: ObservedChange): boolean =>
-      change.kind === 'ConfigMap' && this.changes.some((each) => isOfSamePart(each, change));
     const own = changes.filter((change) => members.some((each) => this.uses(each, change)));
+    // An earlier edit of a ConfigMap that goes back anyway is weighed key by key, unless more came with it: a new
+    // image may be recorded as healthy a moment before its settings, and must not stay without them.
+    const isCovered = (change: ObservedChange): boolean =>
+      own.every((each) => each.kind === 'ConfigMap' || !matters(each)) &&
+      this.changes.some((each) => isOfSamePart(each, change));
     return (
       fromMs >= this.suspected.fromMs - IN_A_ROW_MS &&
       own.some((each) => !isCovered(each) && this.isUnproven(each)) &&
