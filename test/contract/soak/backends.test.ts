@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Episodes of `npm run soak -- --backends`, and planted bugs for its oracles.
 import { expect, it } from 'vitest';
-import { backendEpisode, drawBackends } from '../../soak/backends/draw.ts';
-import { badReplica, stuckStore } from '../../soak/backends/events.ts';
+import { afterSoundDeploy, backendEpisode, drawBackends } from '../../soak/backends/draw.ts';
+import { badReplica, badReplicas, stuckStore } from '../../soak/backends/events.ts';
 import { BACKEND_ORACLES } from '../../soak/backends/oracles.ts';
 import type { Json } from '../../soak/cluster/objects.ts';
 import { play } from '../../soak/play.ts';
@@ -21,6 +21,17 @@ it('replaces only the frozen replica, and the oracles notice another', async () 
   run.recorder.actions.push({ ...run.recorder.actions[0], pod: 'web-sound' });
   run.truth.isPresent = () => true;
   expect(failed(run)).toEqual(['Healed with one approval', 'Working replicas stay']);
+});
+
+it.each([
+  ['frozen', 'setting', badReplica],
+  ['damaged', 'setting', badReplicas],
+  ['frozen', 'upgrade', badReplica],
+] as const)('tries a restart of %s pods minutes after a sound %s', async (fault, deploy, kind) => {
+  const drawn = afterSoundDeploy(backendEpisode(1, [kind, fault, 'web']), deploy);
+  const services = drawn.services.map((each) => ({ ...each, probes: 'none' as const }));
+  const { recorder } = await play({ ...drawn, services, seconds: drawn.events[0]!.atS + 180 });
+  expect(recorder.actions).toMatchObject([{ type: 'restartWorkload', isAutomatic: false }]);
 });
 
 it('does not single out the first replica that is seen frozen while all requests fail', async () => {
@@ -80,7 +91,8 @@ it('pages nobody for the restart of a store that is already back', async () => {
 });
 
 it('restarts a store whose error is no longer logged, because its clients are not Ready', async () => {
-  const { recorder } = await play({ ...drawBackends(260_003), seconds: 480 });
+  const episode = backendEpisode(260_003, [stuckStore, 'no-connections', 'db']);
+  const { recorder } = await play({ ...episode, seconds: 480 });
   expect(recorder.records[0]?.object.spec.workload.name).toBe('db');
 });
 

@@ -19,6 +19,7 @@ const [NAMESPACE, APP, POOLER, STORE] = ['shop', 'web', 'pooler', 'db'];
 const FAULT_S = 300;
 const LASTS_S = 480;
 const RECOVERY_S = 60;
+const EARLIER_S = 220;
 
 const PLACES = new Map([
   [stuckStore, STORE],
@@ -107,6 +108,21 @@ export const backendEpisode = (seed: number, [kind, variant, service]: Choice): 
   };
 };
 
+/** Puts a sound deploy of the application first, which has been healthy for a while when the events begin. */
+export const afterSoundDeploy = (episode: Episode, variant: 'setting' | 'upgrade'): Episode => ({
+  ...episode,
+  seconds: episode.seconds + EARLIER_S,
+  events: [
+    ...episode.events.map((each) => ({ ...each, atS: each.atS + EARLIER_S })),
+    { kind: operation.name, variant, service: APP, atS: FAULT_S, forS: 60, size: 0 },
+  ],
+});
+
 /** Consecutive seeds go through all events. */
-export const drawBackends = (seed: number): Episode =>
-  backendEpisode(seed, BACKEND_EVENTS[seed % BACKEND_EVENTS.length]!);
+export const drawBackends = (seed: number): Episode => {
+  const choice = BACKEND_EVENTS[seed % BACKEND_EVENTS.length]!;
+  const [episode, dice] = [backendEpisode(seed, choice), new Dice(seedOf(`earlier ${seed}`))];
+  return PLACES.has(choice[0]) && dice.chance(0.2)
+    ? afterSoundDeploy(episode, dice.pick(['setting', 'upgrade'] as const))
+    : episode;
+};

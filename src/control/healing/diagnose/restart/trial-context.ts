@@ -6,6 +6,7 @@ import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
 import { type Disturbance, type Suspect, visibleIn } from '../../../../base/domain/disturbance.ts';
 import { containerKey, type WorkloadRef } from '../../../../base/domain/entity.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence.ts';
+import { isOfChange as isKindOfChange } from '../../../../base/domain/fault.ts';
 import type { ActionSummary, PodFacts, WorkloadFacts } from '../../../../base/domain/healing.ts';
 import { comparesAfterwards, FAILS_ALL, type TrialSpec } from '../../../../base/domain/trial.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
@@ -14,6 +15,7 @@ import { isTrial, summarise } from '../../../../kubernetes/objects/healing-actio
 import { isLiving } from '../../../gather/population.ts';
 import { type AssessedCase, suspectRows } from '../assessment/assessment.ts';
 import { type Decision, isOfLead } from '../causes/checks.ts';
+import { withFirst } from '../causes/surroundings.ts';
 import { isFinding, workloadUidOf } from '../faults/cases.ts';
 import type { Shortages } from '../limits/shortage.ts';
 
@@ -130,6 +132,16 @@ const isOfChange = (
   );
 };
 
+/** The ranking blames any recent deploy of a failing workload. If the checks do not, their kind of fault counts. */
+const withDecidedKind = (ranked: Disturbance, decision: Decision | undefined): Disturbance => {
+  const [[first], decided] = [ranked.suspects, decision?.found?.suspects[0]];
+  return isKindOfChange(first.kind) &&
+    decided &&
+    decided.party.workload?.uid === first.party.workload?.uid
+    ? withFirst(ranked, { kind: decided.kind })
+    : ranked;
+};
+
 export const trialContextOf = (
   state: ClusterState,
   { policy: { metadata }, targets }: WatchedPolicy,
@@ -155,7 +167,7 @@ export const trialContextOf = (
   return (
     subject && {
       ...subject,
-      disturbance,
+      disturbance: disturbance && withDecidedKind(disturbance, found.assessment.decision),
       decision: found.assessment.decision,
       shortage: found.assessment.shortages.shortage,
       suspected: found.assessment.shortages.suspected,
