@@ -105,12 +105,12 @@ describe('a ClusterHealingPolicy', () => {
   it('names the policy that takes over a workload, when it ends its Incident', async () => {
     const errors = { mode: 'Observe', triggers: [{ name: 'errors', errorRate: {} }] };
     await open(['shop'], { policy: errors }, { ...errors, triggers: [...errors.triggers, LEAK] });
-    const [{ apiVersion, kind, spec }] = world.all(OWN.resource) as readonly [ModelObject];
+    const [own] = world.all(OWN.resource) as readonly [ModelObject];
     removeOwn();
     leakAll();
     const incident = () => world.all('incidents')[0]?.status;
     expect(await world.clock.until(() => incident() !== undefined, 4 * MINUTE)).toBe(true);
-    world.server.put(OWN, { apiVersion, kind, metadata: { namespace: 'shop', name: 'own' }, spec });
+    world.server.put(OWN, { ...own, metadata: { namespace: 'shop', name: 'own' } });
     await world.clock.advance(10_000);
     expect(incident()).toMatchObject({
       reason: 'SubjectGone',
