@@ -143,7 +143,7 @@ export const gatherWhy = async (
   const history = await readHistory(path);
   if (history.problem !== '') {
     missing.push(
-      `the operator's Event history: ${history.problem}. Without it, Events older than an hour are not shown`,
+      `the operator's Event history: ${history.problem}. Without the operator, Events older than an hour and leaks that have no Incident yet are not shown`,
     );
   }
   const pod = podNames(type, name);

@@ -24,8 +24,6 @@ import { dayOf, timeOfDay } from '../when.ts';
 import { findWorkload, inNamespaceOf, workloadNames } from '../workload.ts';
 
 const DEFAULT_SINCE = '24h';
-const WITHOUT_FINDINGS =
-  "the operator's current findings, so a leak that has no Incident yet is not shown. Read `status.triggers` of the policy instead";
 /** Columns before who did something. */
 const TIME_WIDTH = '  14:03:09 ! '.length;
 
@@ -169,11 +167,10 @@ and the operator's history of Events, which Kubernetes deletes after an hour.`,
     const operator = String(asked.options['operator'] ?? DEFAULT_PLACE);
     const [{ kind }, { name }] = [workload.type, workload.object.metadata];
     const query = (path: string) => askOperator(cluster, operator, path);
-    const [{ facts, missing: unread }, decisions] = await Promise.all([
+    const [{ facts, missing }, decisions] = await Promise.all([
       gatherWhy(cluster, workload, { operator, nowMs: asked.now, history: query }),
       query(`/decisions?limit=5000&namespace=${cluster.namespace}&workload=${name}`),
     ]);
-    const missing = [...unread, ...(decisions.problem === '' ? [] : [WITHOUT_FINDINGS])];
     const story = storyOf(facts);
     const now = [
       ...story.now,
