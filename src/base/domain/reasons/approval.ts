@@ -82,6 +82,10 @@ export const APPROVAL_REASONS = {
     when: 'The trigger of a rule does not single out the pod or the container.',
     example: 'An alert has no label `pod`.',
   },
+  UnknownAlert: {
+    when: 'The alert of a rule says that its query has failed or has no data, and not that it is true.',
+    example: 'Grafana sends `DatasourceNoData`.',
+  },
   UnboundedLimit: {
     when: 'The step sets no ceiling for the limit, or the heap would grow to fill it.',
     example: 'A rule has no `maxMemory`.',
