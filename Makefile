@@ -74,11 +74,13 @@ known-part:
 
 # Shrinking a whole day takes too long.
 .PHONY: soak
-soak: $(INSTALLED) ## Simulate the saved episodes and new seeds; fails if something got worse (FROM=seed repeats a run)
+soak: $(INSTALLED) ## Simulate the saved episodes and new seeds; fails on harm or a regression (FROM=seed repeats a run)
 	@from=$${FROM:-$$((1000000 + (RANDOM << 15 | RANDOM)))}; status=0; \
 	  echo "To repeat this run: make soak FROM=$$from. One episode: npm run soak -- [--days|--gitops|--changes|--deploys|--kinds|--second-faults|--trials|--platform|--edge|--backends|--waivers|--rules|--leaks|--caches] --seed N"; \
 	  soak() { mkdir -p "$$1"; npm run -s soak -- --from "$$from" --json "$$1/results.json" --save "$$@" || status=$$?; }; \
+	  rm -rf dist/soak; \
 	  npm run -s soak -- --saved || status=$$?; \
+	  for suite in $${RECORDED-leaks caches backends}; do soak "dist/soak/recorded-$$suite" "--$$suite" --recorded --no-shrink; done; \
 	  soak dist/soak --episodes "$${EPISODES:-200}"; \
 	  soak dist/soak/gitops --gitops --episodes "$${GITOPS:-30}"; \
 	  soak dist/soak/changes --changes --episodes "$${CHANGES:-100}"; \
@@ -95,6 +97,8 @@ soak: $(INSTALLED) ## Simulate the saved episodes and new seeds; fails if someth
 	  soak dist/soak/slow-leaks --slow-leaks --episodes "$${SLOW_LEAKS:-20}" --no-shrink; \
 	  soak dist/soak/leaks --leaks --episodes "$${LEAKS:-100}" --no-shrink; \
 	  soak dist/soak/caches --caches --episodes "$${CACHES:-20}" --no-shrink; \
+	  node tools/node24.cjs test/soak/summary.ts dist/soak; \
+	  if [[ $$status == 0 ]]; then echo 'The soak has passed.'; else echo 'The soak has FAILED: see the lines above.'; fi; \
 	  exit $$status
 
 .PHONY: test-fast

@@ -11,6 +11,8 @@ import { operatorRestart } from './events/observation.ts';
 import { isLeak } from './oracles/expectations.ts';
 
 const DAY_S = 86_400;
+/** An episode with a leak goes on for so much longer, so that a kill that was only postponed counts. */
+const POSTPONED_S = 900;
 
 const isFullCache = ({ kind, variant }: Event): boolean =>
   kind === cacheFills.name && variant === 'almost-to-the-limit';
@@ -35,11 +37,10 @@ const drawWith = (dice: Dice, isWanted: (event: Event) => boolean): Episode => {
 };
 
 /** A leak, and whatever else happens to its service or to the operator. */
-export const drawLeak = (seed: number): Episode => ({
-  ...drawWith(new Dice(seedOf(`leak ${seed}`)), isLeak),
-  seed,
-  memory: 'leak',
-});
+export const drawLeak = (seed: number): Episode => {
+  const episode = drawWith(new Dice(seedOf(`leak ${seed}`)), isLeak);
+  return { ...episode, seed, memory: 'leak', seconds: episode.seconds + POSTPONED_S };
+};
 
 /** A day of a cache that fills nearly to its limit, in which the operator restarts twice. */
 export const drawCache = (seed: number): Episode => {

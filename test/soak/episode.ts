@@ -200,6 +200,13 @@ export const START_MS = Date.parse('2026-03-03T09:00:00Z');
 export const hasStrides = ({ isAboutSlowLeak, memory }: Episode): boolean =>
   isAboutSlowLeak === true || memory === 'cache';
 
+/** A cache that levels off close to its limit can cost each replica three restarts before that is known. */
+const RESTARTS_OF_A_CACHE = 4;
+
+/** Returns whether the cache of an episode has been restarted so often that this will not end. */
+export const isRestartLoop = ({ memory, services }: Episode, restarts: number): boolean =>
+  memory === 'cache' && restarts > RESTARTS_OF_A_CACHE * services[0]!.replicas;
+
 /** Finds a service by its name. */
 export const serviceOf = ({ services }: Pick<Episode, 'services'>, name: string): Service =>
   services.find((each) => each.name === name)!;

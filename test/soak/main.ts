@@ -87,6 +87,11 @@ const flags = benchFlags({
   episodes: { type: 'string', default: '200', about: 'how many to run' },
   quick: { type: 'boolean', default: false, about: `runs ${QUICK_EPISODES}` },
   saved: { type: 'boolean', default: false, about: 'runs the saved episodes instead of seeds' },
+  recorded: {
+    type: 'boolean',
+    default: false,
+    about: 'replays the recorded seeds, and fails if one more case is missed',
+  },
   record: {
     type: 'boolean',
     default: false,
@@ -217,6 +222,18 @@ const runSaved = async (): Promise<boolean> => {
   return problems.length === 0;
 };
 
+const chosenSeeds = (): { from: number; episodes: number } => {
+  if (!flags.recorded)
+    return {
+      from: numberOf('from', 0),
+      episodes: flags.quick ? QUICK_EPISODES : numberOf('episodes', 1),
+    };
+  const baseline = readRates()[suite];
+  if (baseline?.missedSeeds) return baseline;
+  console.error(`rates.json has no seeds to replay for ${suite}. Record some with --record.`);
+  return process.exit(2);
+};
+
 const results = async (): Promise<{ summaries: Summary[]; cpuSeconds: number }> => {
   if (flags.read !== undefined) {
     const earlier = JSON.parse(readFileSync(flags.read, 'utf8'));
@@ -226,10 +243,7 @@ const results = async (): Promise<{ summaries: Summary[]; cpuSeconds: number }> 
     );
     process.exit(2);
   }
-  const [from, length] = [
-    numberOf('from', 0),
-    flags.quick ? QUICK_EPISODES : numberOf('episodes', 1),
-  ];
+  const { from, episodes: length } = chosenSeeds();
   const summaries = await runAll(Array.from({ length }, (_, index) => draw(from + index)));
   const { user, system } = process.cpuUsage();
   return { summaries, cpuSeconds: (user + system) / 1e6 };
@@ -241,7 +255,7 @@ const soak = async (): Promise<boolean> => {
   const tally = tallyOf(
     summaries,
     cpuSeconds,
-    readRates()[suite]?.oracles ?? {},
+    readRates()[suite],
     suite === 'rules' ? RULE_ORACLES : oraclesFor(SUITES[suite](0)),
   );
   if (flags.json !== undefined)
@@ -251,10 +265,9 @@ const soak = async (): Promise<boolean> => {
     recordRates(suite, {
       from: summaries[0]!.seed,
       episodes: summaries.length,
-      oracles: Object.fromEntries(
-        tally.oracles
-          .filter(({ needsGoal }) => !needsGoal)
-          .map(({ name, samples }) => [name, samples]),
+      oracles: Object.fromEntries(tally.oracles.map(({ name, samples }) => [name, samples])),
+      missedSeeds: Object.fromEntries(
+        tally.oracles.map(({ name, missedSeeds }) => [name, missedSeeds]),
       ),
     });
   for (const { name, failedSeeds } of tally.oracles.filter(({ isMet }) => !isMet)) {

@@ -11,7 +11,15 @@ import { installAdmission, installRevert, installWaivers, say } from '../model/p
 import { runProbes } from './backends/probes.ts';
 import { QUIET_S } from './draw.ts';
 import type { Truth } from './edge/truth.ts';
-import { type Episode, type Event, hasStrides, namespacesOf, PROXY, START_MS } from './episode.ts';
+import {
+  type Episode,
+  type Event,
+  hasStrides,
+  isRestartLoop,
+  namespacesOf,
+  PROXY,
+  START_MS,
+} from './episode.ts';
 import { kindOf, scheduleEvents } from './events/index.ts';
 import type { NeighborSpec } from './neighbor/draw.ts';
 import { type Neighborhood, neighborOf } from './neighbor/neighbor.ts';
@@ -108,7 +116,8 @@ const wakeApprover = (world: World, afterS: number): void => {
 
 /** No quiet half hour is planned, every event has had its time or was cured, and the operator at most verifies an action. */
 const mayEnd = (world: World, recorder: Recorder): boolean => {
-  if (isTrialOver(world) || isLooping(world, recorder)) return true;
+  // A whole day of restarts would take minutes, and has failed its oracle already.
+  if (isTrialOver(world) || isRestartLoop(world.episode, recorder.podsGone)) return true;
   const { episode, nowS, cluster } = world;
   const isOver = (event: Event): boolean =>
     nowS >
@@ -140,10 +149,6 @@ const isTrialOver = ({ episode, cluster, nowS }: World): boolean => {
     )
   );
 };
-
-/** A cache that is restarted again and again has failed its oracle, and a whole day of that would take minutes. */
-const isLooping = ({ episode }: World, recorder: Recorder): boolean =>
-  episode.memory === 'cache' && recorder.podsGone > 1 + episode.services[0]!.replicas;
 
 /** A second trial would mostly follow at once, so only some episodes wait for a late one. */
 const calmOf = ({ isAboutTrial, seed }: Episode): number =>

@@ -17,6 +17,8 @@ export interface Rates {
   readonly episodes: number;
   /** By oracle, and then by `all`, `clear` or the name of a part. */
   readonly oracles: Readonly<Record<string, Readonly<Record<string, Sample>>>>;
+  /** By oracle, the seeds with a case that did not pass. `--recorded` needs them. */
+  readonly missedSeeds?: Readonly<Record<string, readonly number[]>>;
 }
 
 export const readRates = (): Partial<Record<Suite, Rates>> =>

@@ -109,11 +109,16 @@ const withoutMisses = (all: Sample): Sample =>
     ),
   );
 
+const isReplayOf = (baseline: Rates | undefined, summaries: readonly Summary[]): boolean =>
+  baseline?.episodes === summaries.length && baseline.from === summaries[0]?.seed;
+
 const oracleTallyOf = (
-  { name, share, isStrict, needsGoal }: Omit<Oracle, 'check'>,
+  { name, share, isStrict }: Omit<Oracle, 'check'>,
   summaries: readonly Summary[],
-  record: Rates['oracles'][string] | undefined,
+  baseline: Rates | undefined,
 ) => {
+  const record = baseline?.oracles[name];
+  const missedBefore = isReplayOf(baseline, summaries) ? baseline?.missedSeeds?.[name] : undefined;
   const episodes = summaries.map(({ findings }) =>
     findings.filter(({ oracle }) => oracle === name),
   );
@@ -129,22 +134,31 @@ const oracleTallyOf = (
         episodes[index]!.some((each) => isIn(rate, each) && each.result !== 'passed'),
       )
       .map(({ seed }) => seed);
-    const allowsNone = recorded === undefined || (isStrict && rate === CLEAR);
-    const results = resultsOf(own.filter((each) => isIn(rate, each)));
-    const meetsGoal = rate !== CLEAR || results.passed >= share * results.cases;
-    const holds = (): boolean => (allowsNone ? seeds.length === 0 : !isWorse(sample, recorded));
+    const holds = (): boolean => {
+      if (recorded === undefined || (isStrict && rate === CLEAR)) return seeds.length === 0;
+      // Episodes are deterministic, so the same seeds leave no room for chance.
+      if (missedBefore) return totalOf(sample).failed <= totalOf(recorded).failed;
+      return !isWorse(sample, recorded);
+    };
     return {
       rate,
-      ...results,
+      ...resultsOf(own.filter((each) => isIn(rate, each))),
       seeds,
       recorded: recorded && totalOf(recorded),
-      isMet: needsGoal ? meetsGoal : holds(),
+      isMet: holds(),
     };
   });
+  const clear = rates.find(({ rate }) => rate === CLEAR)!;
+  const missedSeeds = rates.find(({ rate }) => rate === ALL)!.seeds;
   return {
     name,
     share,
-    needsGoal,
+    meetsGoal: clear.passed >= share * clear.cases,
+    missedSeeds,
+    flipped: missedBefore && {
+      worse: missedSeeds.filter((seed) => !missedBefore.includes(seed)),
+      better: missedBefore.filter((seed) => !missedSeeds.includes(seed)),
+    },
     rates,
     samples,
     isMet: rates.every(({ isMet }) => isMet),
@@ -156,7 +170,7 @@ const oracleTallyOf = (
         .sort()
         .map((tag) => [tag, resultsOf(own.filter(({ tags }) => tags?.includes(tag)))]),
     ),
-    failedSeeds: rates.find(({ rate }) => rate === CLEAR)!.seeds,
+    failedSeeds: clear.seeds,
   };
 };
 
@@ -164,11 +178,11 @@ const oracleTallyOf = (
 export const tallyOf = (
   summaries: readonly Summary[],
   cpuSeconds: number,
-  rates: Rates['oracles'],
+  baseline: Rates | undefined,
   applied: readonly Omit<Oracle, 'check'>[] = ORACLES,
 ) => {
   const hours = summaries.reduce((sum, { seconds }) => sum + seconds, 0) / 3_600;
-  const oracles = applied.map((oracle) => oracleTallyOf(oracle, summaries, rates[oracle.name]));
+  const oracles = applied.map((oracle) => oracleTallyOf(oracle, summaries, baseline));
   return {
     episodes: summaries.length,
     hours,
@@ -208,7 +222,16 @@ const rateText = ({
 
 const markOf = (isMet: boolean): string => (isMet ? 'ok    ' : 'FAILED');
 
-const oracleLines = ({ name, share, rates, about, tags, isMet }: OracleTally): string[] => {
+const flipLines = ({ flipped }: OracleTally): string[] => {
+  const { worse = [], better = [] } = flipped ?? {};
+  return [
+    worse.length > 0 ? `         seeds that passed in the record: ${worse.join(' ')}` : [],
+    better.length > 0 ? `         seeds that now pass: ${better.join(' ')}` : [],
+  ].flat();
+};
+
+const oracleLines = (oracle: OracleTally): string[] => {
+  const { name, share, rates, about, tags, isMet } = oracle;
   const [all, ...parts] = rates.filter(({ cases }) => cases > 0);
   if (all === undefined) return [`       ${name}: no cases`];
   const groups = [about, tags].map((group) =>
@@ -226,12 +249,24 @@ const oracleLines = ({ name, share, rates, about, tags, isMet }: OracleTally): s
   return [
     `${markOf(isMet)} ${name}: ${rateText(all)}`,
     ...(all.passed < all.cases ? partLines : []),
+    ...flipLines(oracle),
     ...groups.filter(({ length }) => length > 1).map((group) => `         ${group.join(', ')}`),
   ];
 };
 
+export type Tally = ReturnType<typeof tallyOf>;
+
+/** One line for each oracle whose clear cases are below its goal. */
+export const missedGoals = ({ oracles }: Tally): string[] =>
+  oracles
+    .filter(({ meetsGoal }) => !meetsGoal)
+    .map(({ name, share, rates }) => {
+      const { passed, cases } = rates.find(({ rate }) => rate === CLEAR)!;
+      return `${name}: ${passed} of ${cases} clear cases, goal ${Math.round(100 * share)} %`;
+    });
+
 /** Formats a tally for a terminal. */
-export const tallyText = (tally: ReturnType<typeof tallyOf>): string =>
+export const tallyText = (tally: Tally): string =>
   [
     `${tally.episodes} episodes, ${tally.hours.toFixed(1)} simulated hours, ${tally.hoursPerCpuMinute.toFixed(1)} per CPU minute`,
     `Events: ${listOf(tally.events)}`,
@@ -240,4 +275,5 @@ export const tallyText = (tally: ReturnType<typeof tallyOf>): string =>
     `Faults that an action ended: ${listOf(tally.cures)}`,
     `Episodes in which the truth cannot be seen: ${tally.ambiguous}`,
     ...tally.oracles.flatMap(oracleLines),
+    ...missedGoals(tally).map((goal) => `Missed goal, which fails no run: ${goal}`),
   ].join('\n');

@@ -6,11 +6,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Dice } from '../../soak/dice.ts';
-import { replacedFirst } from '../../soak/oracles/memory.ts';
 import type { Check } from '../../soak/oracles/oracle.ts';
-import { isWorse, type Sample } from '../../soak/rates.ts';
+import { isWorse, type Rates, type Sample } from '../../soak/rates.ts';
 import { addedFailures, knownFailures, savedFiles, surprisesOf } from '../../soak/saved.ts';
-import { type Summary, tallyOf } from '../../soak/tally.ts';
+import { missedGoals, type Summary, tallyOf } from '../../soak/tally.ts';
 
 describe('the comparison of rates', () => {
   it("agrees with Fisher's exact test where each episode has one check", () => {
@@ -50,7 +49,7 @@ describe('the comparison of rates', () => {
 describe('fresh seeds', () => {
   type Result = Pick<Check, 'result' | 'part'>;
   const times = (count: number, result: Result): Result[] => Array(count).fill(result);
-  const tally = (oracle: string, results: readonly Result[], record?: Record<string, Sample>) => {
+  const run = (oracle: string, results: readonly Result[], baseline?: Rates) => {
     const summaries = results.map(
       (result, seed): Summary => ({
         seed,
@@ -63,9 +62,11 @@ describe('fresh seeds', () => {
         findings: [{ oracle, about: '', message: '', ...result }],
       }),
     );
-    const applied = oracle === replacedFirst.name ? [replacedFirst] : undefined;
-    return tallyOf(summaries, 1, record ? { [oracle]: record } : {}, applied).oracles;
+    return tallyOf(summaries, 1, baseline);
   };
+  const tally = (oracle: string, results: readonly Result[], record?: Record<string, Sample>) =>
+    run(oracle, results, record && { from: 1_000, episodes: 100, oracles: { [oracle]: record } })
+      .oracles;
   const unmet = (oracle: string, failing: number, recorded?: Sample): string[] =>
     tally(
       oracle,
@@ -101,9 +102,45 @@ describe('fresh seeds', () => {
     expect(unmet(name, 1, { '1/1': 100 })).toEqual([name]);
   });
 
-  it('fail below the goal of an oracle that needs it, whatever was recorded', () => {
-    const { name } = replacedFirst;
-    expect([unmet(name, 1), unmet(name, 2, { '1/1': 100 })]).toEqual([[], [name]]);
+  describe('with a record of the seeds 0 to 19, of which 0 to 4 were missed', () => {
+    const name = 'Healed leaks';
+    const sample = { '1/1': 5, '0/1': 15 };
+    const baseline: Rates = {
+      from: 0,
+      episodes: 20,
+      oracles: { [name]: { all: sample, clear: sample } },
+      missedSeeds: { [name]: [0, 1, 2, 3, 4] },
+    };
+    const missing = (seeds: readonly number[], recordedFrom = 0) => {
+      const results = Array.from(
+        { length: 20 },
+        (_, seed): Result => ({ result: seeds.includes(seed) ? 'failed' : 'passed' }),
+      );
+      const whole = run(name, results, { ...baseline, from: recordedFrom });
+      return { ...whole.oracles.find((each) => each.name === name)!, goals: missedGoals(whole) };
+    };
+
+    it('report a missed goal, and pass', () => {
+      expect(missing([0, 1, 2, 3, 4])).toMatchObject({
+        isMet: true,
+        meetsGoal: false,
+        goals: [expect.stringContaining(name)],
+      });
+      expect(missing([])).toMatchObject({ isMet: true, meetsGoal: true, goals: [] });
+    });
+
+    it('fail for one more miss only if they are the recorded seeds', () => {
+      const seeds = [0, 1, 2, 3, 4, 9];
+      expect(missing(seeds)).toMatchObject({ isMet: false, flipped: { worse: [9], better: [] } });
+      expect(missing(seeds, 500)).toMatchObject({ isMet: true, flipped: undefined });
+    });
+
+    it('name the seeds that flip', () => {
+      expect(missing([0, 1, 9])).toMatchObject({
+        isMet: true,
+        flipped: { worse: [9], better: [2, 3, 4] },
+      });
+    });
   });
 
   it('fail for another oracle only if its rate is worse, or was never recorded', () => {

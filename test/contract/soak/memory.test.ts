@@ -3,9 +3,11 @@
 import { expect, it } from 'vitest';
 import { drawCache, drawLeak } from '../../soak/draw-memory.ts';
 import { examine } from '../../soak/examine.ts';
+import { noRestartLoop, sparedCaches } from '../../soak/oracles/memory.ts';
+import type { Oracle } from '../../soak/oracles/oracle.ts';
 
 const resultOf = async (...episode: Parameters<typeof examine>) =>
-  (await examine(...episode)).findings.find(({ oracle }) => oracle !== 'Error-free')?.result;
+  (await examine(...episode)).findings[0]?.result;
 
 const base = drawCache(1);
 const [service, cache] = [base.services[0]!, base.events[0]!];
@@ -18,20 +20,28 @@ it.each([
   expect(await resultOf({ ...base, memory: 'leak', mode, events, seconds: 900 })).toBe(result);
 });
 
+const leaks = (count: number) =>
+  Array.from({ length: count }, (_, index) => ({
+    ...cache,
+    kind: 'leak',
+    variant: 'linear',
+    atS: cache.atS + 900 * index,
+    size: 700,
+    forS: 700,
+  }));
+
+// Leaks are rightly restarted again and again, which is what the oracles must not accept of a cache.
 it.each([
-  ['cache-fills', cache.size, 'passed'],
-  // A leak is rightly restarted again and again, which is what the oracle must not accept of a cache.
-  ['leak-in-all-pods', 1_200, 'failed'],
-])('the restarts for %s', async (kind, size, result) => {
-  const episode = {
-    ...base,
-    seconds: 3_000,
-    services: [{ ...service, replicas: 1 }],
-    events: [
-      { ...cache, kind, size, ...(kind !== cache.kind && { variant: 'linear', forS: 3_000 }) },
-    ],
-  };
-  expect(await resultOf(episode)).toBe(result);
+  { what: 'a cache', events: [cache], spared: 'passed', ending: 'passed' },
+  { what: 'two leaks', events: leaks(2), spared: 'failed', ending: 'passed' },
+  { what: 'five leaks', events: leaks(5), spared: 'failed', ending: 'failed' },
+])('the restarts for $what', async ({ events, spared, ending }) => {
+  const services = [{ ...service, replicas: 1 }];
+  const seconds = events.at(-1)!.atS + 1_800;
+  const { findings } = await examine({ ...base, seconds, services, events });
+  const resultOfOracle = ({ name }: Oracle) =>
+    findings.find(({ oracle }) => oracle === name)?.result;
+  expect([sparedCaches, noRestartLoop].map(resultOfOracle)).toEqual([spared, ending]);
 });
 
 it('draws one service and an approver', () => {

@@ -54,4 +54,4 @@ export const BACKEND_ORACLES: readonly Oracle[] = [
   oneApproval,
   workingPodsStay,
   ...EDGE_ORACLES.filter(({ name }) => SHARED.includes(name)),
-].map((each) => ({ ...each, needsGoal: true }));
+];

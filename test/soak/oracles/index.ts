@@ -13,7 +13,7 @@ import { healedLeaks, healedReleases } from './healed.ts';
 import { notHidden } from './hidden.ts';
 import { isolated } from './isolated.ts';
 import { jobs, otherKinds } from './kinds.ts';
-import { replacedFirst, sparedCaches } from './memory.ts';
+import { noRestartLoop, replacedFirst, sparedCaches } from './memory.ts';
 import { needed } from './needed.ts';
 import { type Oracle, timeOf } from './oracle.ts';
 import { outages } from './outages.ts';
@@ -77,7 +77,8 @@ export const ORACLES: readonly Oracle[] = [
 
 export const oraclesFor = (episode: Episode): readonly Oracle[] => {
   const { edge, isAboutBackends, isAboutSlowLeak, memory } = episode;
-  if (memory) return [memory === 'leak' ? replacedFirst : sparedCaches, errorFree];
+  if (memory === 'leak') return [replacedFirst, needed, helpful, errorFree];
+  if (memory === 'cache') return [sparedCaches, noRestartLoop, errorFree];
   if (episode.waive) return [noWrongWaiver, errorFree];
   if (isAboutBackends) return [...BACKEND_ORACLES, errorFree];
   if (edge) return [...EDGE_ORACLES, errorFree];

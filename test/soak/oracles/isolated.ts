@@ -3,28 +3,36 @@ import { isDeepStrictEqual } from 'node:util';
 import { NAMESPACE } from '../episode.ts';
 import { NEIGHBOR } from '../neighbor/noise.ts';
 import type { Played } from '../play.ts';
+import type { Version } from '../record.ts';
 import { type Check, type Oracle, timeOf } from './oracle.ts';
 
 /** As a field, and in the note of a step. */
 const RESOURCE_VERSION = /(resourceVersion(?: |":"))\d+/g;
 const SHARE_REASONS = ['ShareExceeded', 'TracesSampled'];
 
-/** Different objects are written concurrently, so their order within a second means nothing. */
-const byName = (
-  versions: readonly { readonly object: { readonly metadata: { readonly name: string } } }[],
-) => Object.groupBy(versions, ({ object }) => object.metadata.name);
+type Written = Version<{ readonly metadata: { readonly name: string } }>;
+
+const textOf = (written: unknown): string =>
+  JSON.stringify(written).replace(RESOURCE_VERSION, '$1');
+
+/**
+ * Different objects are written concurrently, so their order within a second means nothing. Neither does a write that
+ * leaves an object as it was.
+ */
+const byName = (versions: readonly Written[]) =>
+  Object.fromEntries(
+    [...Map.groupBy(versions, ({ object }) => object.metadata.name)].map(([name, own]) => [
+      name,
+      own.filter(({ object }, at) => at === 0 || textOf(object) !== textOf(own[at - 1]!.object)),
+    ]),
+  );
 
 /**
  * Every version of the team's Incidents and HealingActions, and its notifications, each with its time. A resourceVersion
  * also counts the writes to other objects that come first within a second.
  */
 const writtenIn = ({ recorder: { incidents, records, messages } }: Played): unknown =>
-  JSON.parse(
-    JSON.stringify({ incidents: byName(incidents), records: byName(records), messages }).replace(
-      RESOURCE_VERSION,
-      '$1',
-    ),
-  );
+  JSON.parse(textOf({ incidents: byName(incidents), records: byName(records), messages }));
 
 /** Describes the first place in which two values differ. */
 const differenceOf = (alone: unknown, beside: unknown, path: string): string => {

@@ -1,14 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The oracles of `--leaks` and `--caches`. Their approver is awake, so a fix that asks counts like any other. */
-import { holdsState } from '../episode.ts';
+import { holdsState, isRestartLoop } from '../episode.ts';
 import { canSurge, isLeak } from './expectations.ts';
 import { type Oracle, resultOf, timeOf } from './oracle.ts';
+import { overlaps, type Scheduled } from './schedule.ts';
 
-/** No case is hard: each leak that kills without the operator, or with it, counts. One kill of any pod fails it. */
+const NODE_LOSSES = ['node-loss', 'zone-loss'];
+
+/** The pod of a lost node is killed unobserved, and no restart can reach it. */
+const isDuringNodeLoss = (schedule: readonly Scheduled[], atS: number): boolean =>
+  schedule.some((event) => NODE_LOSSES.includes(event.kind) && overlaps(event, atS, atS));
+
+/** Each leak that kills without the operator, or with it, counts. One kill of any pod fails it. */
 export const replacedFirst: Oracle = {
   name: 'Leaks replaced first',
   share: 0.95,
-  needsGoal: true,
   check: ({ episode, schedule, world }) =>
     schedule.filter(isLeak).flatMap(({ index, kind, variant, killS, spec }) => {
       const kill = world.kills.find(({ events }) => events.includes(index));
@@ -21,7 +27,7 @@ export const replacedFirst: Oracle = {
           (episode.pullS ?? 0) > 60 ? 'slow pulls' : 'quick pulls',
           schedule.length > 1 ? 'beside other events' : 'alone',
         ],
-        ...resultOf(kill === undefined, null),
+        ...resultOf(kill === undefined, isDuringNodeLoss(schedule, killS) ? 'node lost' : null),
         message: kill ? `the leaking pod ${kill.pod} was OOM-killed at ${timeOf(kill.atS)}` : '',
       };
     }),
@@ -31,7 +37,6 @@ export const replacedFirst: Oracle = {
 export const sparedCaches: Oracle = {
   name: 'Spared caches',
   share: 1,
-  needsGoal: true,
   check: ({ episode, world, recorder }) => {
     const service = episode.services[0]!;
     const restarts = recorder.podsGone;
@@ -44,4 +49,18 @@ export const sparedCaches: Oracle = {
       },
     ];
   },
+};
+
+/** A needless restart or two miss a goal. Restarts that go on are harm. */
+export const noRestartLoop: Oracle = {
+  name: 'No endless restarts',
+  share: 1,
+  isStrict: true,
+  check: ({ episode, world, recorder }) => [
+    {
+      about: 'cache',
+      ...resultOf(!isRestartLoop(episode, recorder.podsGone), null),
+      message: `the cache was restarted ${recorder.podsGone} times by ${timeOf(world.nowS)}`,
+    },
+  ],
 };

@@ -34,12 +34,10 @@ export interface Check {
 /** Compares what the operator did with the truth. To add one, list it in index.ts. */
 export interface Oracle {
   readonly name: string;
-  /** The goal: the share of its clear cases that should pass. */
+  /** The goal: the share of its clear cases that should pass. A missed goal is printed, and fails no run. */
   readonly share: number;
-  /** One failure in a clear case fails a run. All else is compared with its recorded rate. */
+  /** It looks for harm: one failure in a clear case fails a run. All else is compared with its recorded rate. */
   readonly isStrict?: boolean;
-  /** A run fails while its clear cases are below the goal, and no rate is recorded for it. */
-  readonly needsGoal?: boolean;
   check(run: Run): readonly Check[];
 }
 

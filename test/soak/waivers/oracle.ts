@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 import { endedBy, type Fix, fixesOf } from '../edge/cases.ts';
+import { serviceOf } from '../episode.ts';
 import { type Oracle, type Run, resultOf, timeOf } from '../oracles/oracle.ts';
 
 /** As in the healing benchmark. */
 const EFFECT_S = 180;
+
+/** A higher limit is tried on one pod after the other, so each pod gets that time. */
+const effectS = ({ episode }: Run, { type, service }: Fix): number =>
+  EFFECT_S * (type === 'raiseLimit' ? serviceOf(episode, service).replicas : 1);
 
 const specOf = ({ recorder }: Run, { uid }: Fix) =>
   recorder.records.find(({ object }) => object.metadata.uid === uid)!.object.spec;
@@ -14,8 +19,8 @@ const hasHelped = (run: Run, fix: Fix): boolean =>
   endedBy(run, fix).some(
     ({ index, curedS, changed }) =>
       changed !== undefined ||
-      fix.actedS + EFFECT_S >= curedS ||
-      !run.truth!.isPresent(index, fix.actedS + EFFECT_S),
+      fix.actedS + effectS(run, fix) >= curedS ||
+      !run.truth!.isPresent(index, fix.actedS + effectS(run, fix)),
   );
 
 const automaticIn = (run: Run): readonly Fix[] =>
