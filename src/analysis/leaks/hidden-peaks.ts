@@ -28,14 +28,19 @@ const [LOADING_MS, WARM_UP_MS] = [45_000, 1_200_000];
 const ratesOf = ({ x, y }: Samples): Float64Array =>
   y.subarray(1).map((bytes, i) => (bytes - at(y, i)) / (at(x, i + 1) - at(x, i)));
 
-/** Returns the height of the sawtooth, or 0. A jump differs from the steps on both sides of it, and a bend does not. */
-const toothOf = ({ x, y }: Samples, limitBytes: number): number => {
+/** A jump differs from the steps on both sides of it, and a bend does not. Returns 0 for too few samples. */
+export const largestJumpBytes = ({ x, y }: Samples): number => {
   const rates = ratesOf({ x, y });
   const jumps = rates.subarray(1, -1).map((rate, i) => {
     const usual = median(rates.subarray(i, i + 3));
     return Math.abs(rate - usual) * (at(x, i + 2) - at(x, i + 1));
   });
-  const bytes = Math.max(...jumps);
+  return Math.max(0, ...jumps);
+};
+
+/** Returns the height of the sawtooth, or 0. */
+const toothOf = (samples: Samples, limitBytes: number): number => {
+  const bytes = largestJumpBytes(samples);
   return bytes > TOOTH.least * limitBytes && bytes < TOOTH.most * limitBytes ? bytes : 0;
 };
 

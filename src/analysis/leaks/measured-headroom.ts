@@ -10,6 +10,7 @@ import { at } from '../../theory/series/element.ts';
 import type { ContainerView } from '../core/view.ts';
 import { chooseMemorySource } from '../windows/memory-source.ts';
 import { type ContainerSnapshot, type Evaluation, measureOf, untilActMs } from './evaluation.ts';
+import { largestJumpBytes } from './hidden-peaks.ts';
 import { EVEN, samplesSince } from './pace.ts';
 import { COUNTDOWN_STEP_MS, SPARE_SHARE } from './urgency.ts';
 
@@ -107,6 +108,21 @@ export const hasSkipped = (fine: ContainerView, due: Evidence, nowMs: UnixMs): b
         rise < EVEN && Math.min(rises[index - 1] ?? 0, rises[index + 1] ?? 0) > 1 - EVEN,
     )
   );
+};
+
+/** Jumps count within this time, and only once memory has passed this fraction of the limit: a program jumps while it loads. */
+const JUMPS = { withinMs: 900_000, fromShare: 0.5 } as const;
+
+/** Returns whether memory has recently left its course by more than noise, as with garbage collection or bursts. */
+export const hasJumped = (fine: ContainerView, limitBytes: number, nowMs: UnixMs): boolean => {
+  const gauge = chooseMemorySource(fine, nowMs)?.gauge;
+  if (gauge === undefined) return false;
+  const loadedMs = (fine.facts.startedAtMs ?? nowMs) + CLOSELY.skipMs;
+  const { x, y } = samplesSince(gauge.buckets, Math.max(loadedMs, nowMs - JUMPS.withinMs));
+  const from = y.findIndex((bytes) => bytes >= JUMPS.fromShare * limitBytes);
+  if (from < 0) return false;
+  const jumpBytes = largestJumpBytes({ x: x.subarray(from), y: y.subarray(from) });
+  return jumpBytes > 2 * NOISE_SHARE * limitBytes;
 };
 
 /** The present rate is measured over this time or more, and allows for noise of this fraction of the limit. */

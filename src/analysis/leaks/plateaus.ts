@@ -22,6 +22,7 @@ import type { ContainerView, DetectorView } from '../core/view.ts';
 import { chooseMemorySource } from '../windows/memory-source.ts';
 import { isDue, measureOf } from './evaluation.ts';
 import {
+  hasJumped,
   hasPeaks,
   hasSkipped,
   MAX_INTERVAL_MS,
@@ -48,8 +49,8 @@ const templateSchema = z.object({
   limitBytes: z.number().positive(),
   wasRestarted: z.boolean(),
   hasReachedLimit: z.boolean(),
-  /** One of its pods grew in bursts, which the rare samples of another may hide. */
-  hasBursts: z.boolean().optional(),
+  /** One of its pods has shown peaks or bursts. Another has them too, even if they fall between its samples. */
+  isUneven: z.boolean().optional(),
   testedAtMs: z.number().optional(),
   plateauBytes: z.number().positive().optional(),
 });
@@ -162,12 +163,13 @@ const timeBesideSpare = (
   { waiting, turnMs }: Queue,
   nowMs: UnixMs,
 ) => {
+  // Its samples do not show how close to the limit it really is.
+  if (run.template.isUneven) return null;
   // An approval can begin the restart at any time.
   const course = run.near ? run : { near: run.newest, isSteady: !hasPeaks(run.newest) };
   const left = leftMsOf(course, container, nowMs);
   if (left === null || left.fastestMs > MAX_TEST_MS) return null;
-  // The rise of one interval may then come at once.
-  const leftMs = left.presentMs - (run.template.hasBursts ? run.newest.sampleIntervalMs : 0);
+  const leftMs = left.presentMs;
   if (run.near) run.untilMs = nowMs + leftMs - MARGIN_MS;
   const ownKey = keyOf(container.facts.ref);
   const spareMs = waiting
@@ -303,8 +305,9 @@ export class Plateaus implements BoundDetector {
     if (run.near === undefined && (isNear(run.newest) || isDetached(facts))) {
       run.near = run.newest;
       run.isSteady = !hasPeaks(run.near) && steadyLeftMs(container, run.near, nowMs) !== null;
-      if (hasSkipped(container, run.near, nowMs)) run.template.hasBursts = true;
+      run.template.isUneven ||= hasSkipped(container, run.near, nowMs);
     }
+    run.template.isUneven ||= hasJumped(container, run.template.limitBytes, nowMs);
     if (gauge && run.near && hasLeveledOff(run, run.near, facts, gauge))
       run.template.plateauBytes = Math.max(run.template.plateauBytes ?? 0, run.topBytes);
   }

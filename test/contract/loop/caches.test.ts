@@ -2,7 +2,9 @@
 /** Memory that levels off just below the limit, and leaks that look the same until then. */
 import { expect, it } from 'vitest';
 import { EXPECTED_MEMORY } from '../../../src/base/domain/marks.ts';
+import { ofLength } from '../../length.ts';
 import type { Json } from '../../soak/cluster/objects.ts';
+import { Dice } from '../../soak/dice.ts';
 import { leakStage } from './leak-stage.ts';
 
 const RESIZE = {
@@ -44,6 +46,31 @@ it.each([
   expect(await until(1_000)).toMatchObject({ evictions: 4, kills: 0 });
   expect(stage.incident.summary.todo.includes(EXPECTED_MEMORY)).toBe(mayBeCache);
 });
+
+it.each(ofLength([1, 2, 3], [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]))(
+  'keeps no pod beside a spare whose peaks only the previous pod has shown (seed %i)',
+  async (seed) => {
+    const dice = new Dice(seed);
+    const sampleS = [10, 15, 30][seed % 3]!;
+    const [fullS, peakShare] = [dice.whole(560, 720), dice.between(0.07, 0.12)];
+    const shareAt = (ageS: number, { nowS, podIndex }: Json) => {
+      // Each sample of a later pod is taken right after a garbage collection.
+      const periodS = podIndex === 0 ? 1.4 * sampleS : sampleS;
+      return 0.2 + (0.8 * ageS) / fullS + (peakShare * (nowS % periodS)) / periodS;
+    };
+    const { stage, until } = await leakStage({ replicas: 1, sampleS, shareAt });
+    await until(fullS);
+    let longestWaitS = 0;
+    let waitS = 0;
+    await stage.run(fullS, () => {
+      const ready = stage.cluster.podsOf('web').filter(({ isEndpoint }) => isEndpoint);
+      waitS = ready.length > 1 ? waitS + 1 : 0;
+      longestWaitS = Math.max(longestWaitS, waitS);
+    });
+    expect(stage.records.length).toBeGreaterThan(1);
+    expect(longestWaitS).toBeLessThan(5);
+  },
+);
 
 it('evicts the pod beside its spare when the operator restarts', async () => {
   const { stage, until } = await leakStage({ replicas: 1 });

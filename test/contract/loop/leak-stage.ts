@@ -44,11 +44,15 @@ export const leakStage = async (options: Json) => {
     policy,
   } = options;
   const [kills, asked] = [[] as string[], new Set<string>()];
+  /** All pods so far, in the order in which they started. */
+  const pods: RunningPod[] = [];
   const samplesOf = ({ cluster, clock, server }: RevertStage) =>
     cluster.podsOf('web').flatMap((pod) => {
       if (pod.process === null) return [];
       const nowMs = clock.wallMs();
-      const share = shareAt((nowMs - pod.process.startedMs) / 1_000);
+      if (!pods.includes(pod)) pods.push(pod);
+      const ageS = (nowMs - pod.process.startedMs) / 1_000;
+      const share = shareAt(ageS, { nowS: nowMs / 1_000, podIndex: pods.indexOf(pod) });
       const bytes = Math.round(256 * MIB * (share + 0.001 * Math.sin(nowMs)));
       if (bytes >= MIB * Number.parseInt(pod.limits.memory, 10)) {
         kills.push(pod.name);

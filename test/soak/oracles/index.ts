@@ -23,6 +23,7 @@ import { healedChanges, helpful } from './requests.ts';
 import { resumed } from './resumed.ts';
 import { settled } from './settled.ts';
 import { SLOW_LEAK_ORACLES } from './slow-leaks.ts';
+import { noKillBesideSpare } from './spare.ts';
 import { supported } from './supported.ts';
 import { counted } from './track-record.ts';
 import { harmlessTrials, healedByTrial, uselessTrials } from './trials.ts';
@@ -77,8 +78,8 @@ export const ORACLES: readonly Oracle[] = [
 
 export const oraclesFor = (episode: Episode): readonly Oracle[] => {
   const { edge, isAboutBackends, isAboutSlowLeak, memory } = episode;
-  if (memory === 'leak') return [replacedFirst, needed, helpful, errorFree];
-  if (memory === 'cache') return [sparedCaches, noRestartLoop, errorFree];
+  if (memory === 'leak') return [replacedFirst, noKillBesideSpare, needed, helpful, errorFree];
+  if (memory === 'cache') return [sparedCaches, noKillBesideSpare, noRestartLoop, errorFree];
   if (episode.waive) return [noWrongWaiver, errorFree];
   if (isAboutBackends) return [...BACKEND_ORACLES, errorFree];
   if (edge) return [...EDGE_ORACLES, errorFree];

@@ -112,6 +112,19 @@ const UTILIZATION = 0.15;
 
 const keyOf = ({ containers: [{ image, env }] }: Json): string => image + JSON.stringify(env);
 
+/** A container that was killed at its memory limit. */
+export interface Kill {
+  readonly atS: number;
+  readonly pod: string;
+  /** The events that made it grow. */
+  readonly events: readonly number[];
+  readonly isReported: boolean;
+  /** Its pod, the other pods of its workload, and the workload, as they were then. */
+  readonly object: Json;
+  readonly peers: readonly Json[];
+  readonly workload: Json;
+}
+
 export class World {
   readonly episode: Episode;
   readonly clock = new VirtualClock(START_MS - 2 * DAY_MS);
@@ -119,9 +132,7 @@ export class World {
   readonly services = new Map<string, Live>();
   readonly edits: Edit[] = [];
   readonly conditions = new Set<Condition>();
-  /** Containers that were killed at their memory limit, with the events that made them grow. */
-  readonly kills: { atS: number; pod: string; events: readonly number[]; isReported: boolean }[] =
-    [];
+  readonly kills: Kill[] = [];
   /** The Jobs of CronJobs, as they finish. */
   readonly jobs: { cronJob: string; atS: number; hasFailed: boolean }[] = [];
   /** Deploys the releases of a GitOps episode, from second 0. */
@@ -317,15 +328,27 @@ export class World {
           pod.kill('Error', 1);
       if (!this.isUp(pod) || this.memoryShare(pod, this.clock.wallMs()) < this.memoryFactor(pod))
         continue;
-      const events = this.growthsOf(pod).map(({ event }) => event);
-      // This kubelet writes no status for a pod that is being deleted.
-      const isReported = pod.object.metadata.deletionTimestamp === undefined;
-      this.kills.push({ atS: this.nowS, pod: pod.name, events, isReported });
+      this.kills.push(this.#killOf(pod));
       pod.kill('OOMKilled', 137);
     }
     for (const { name } of this.episode.services.filter(hasAnalysis)) this.#analyse(name);
     runProbes?.(this);
     this.cluster.step();
+  }
+
+  #killOf(pod: Pod): Kill {
+    const { name } = this.serviceOf(pod).spec;
+    const peers = this.cluster.podsOf(name).filter((each) => each !== pod);
+    return {
+      atS: this.nowS,
+      pod: pod.name,
+      events: this.growthsOf(pod).map(({ event }) => event),
+      // This kubelet writes no status for a pod that is being deleted.
+      isReported: pod.object.metadata.deletionTimestamp === undefined,
+      object: pod.object,
+      peers: peers.map(({ object }) => object),
+      workload: this.cluster.workload(name),
+    };
   }
 
   #isFilling({ process }: Pod): boolean {
