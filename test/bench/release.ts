@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Compares this checkout with the last release in one run: the CPU time of ingestion with all triggers, and the
+ * Compares this checkout with an earlier release in one run: the CPU time of ingestion with all triggers, and the
  * memory of ten thousand pods. Exits with 1 if either has grown by more than two runs of the same code differ.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { RELEASES } from '../fixtures/released/read-released.ts';
 import { startWatchdog } from '../rig/control-plane/watchdog.ts';
 import { ensureBinaries } from '../rig/toolchain/ensure-binaries.ts';
 import { printProgress } from '../rig/toolchain/progress.ts';
@@ -19,13 +18,15 @@ import { measureScale } from './scale/measure.ts';
 import { acceptOldSamples } from './scale/memory-figures.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
+/** Fixed, so that small increases cannot add up from one release to the next. */
+const BASELINE = 'e83616e';
 const ALLOWED = { cpu: 1.1, memory: 1.05 } as const;
 const PARTS = Object.keys(ALLOWED);
 
 const flags = benchFlags({
   ...COMMON_FLAGS,
   quick: { ...COMMON_FLAGS.quick, about: 'fewer rounds, and a tenth of the pods' },
-  release: { type: 'string', default: RELEASES.at(-1)!, about: 'the commit to compare with' },
+  release: { type: 'string', default: BASELINE, about: 'the commit to compare with' },
   only: { type: 'string', default: PARTS.join(), about: 'parts to run' },
 });
 

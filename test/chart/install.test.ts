@@ -330,6 +330,7 @@ describe('helm upgrade --reuse-values', () => {
     ['81d9290', 'rbac.rollback=true,revert.enabled=true'],
     ['ec66517', 'rbac.nodeMetrics=true,revert.enabled=true'],
     ['e83616e', 'quoteCrashLogs=true,actOnAllRequestSources=true'],
+    ['71509df', 'offerFixes=true,prometheus.trusted=true'],
   ])('from %s keeps the values, and gives new ones their defaults', async (commit, values) => {
     await removeDefinitions();
     const own = `${values},podDisruptionBudget.enabled=false,resources.limits.memory=2Gi,resources.requests.cpu=null`;

@@ -155,6 +155,7 @@ describe('the chart', () => {
     ['81d9290', 'recommendedPolicy.enabled=true,recommendedPolicy.version=2'],
     ['ec66517', 'offerFixes=true,recommendedPolicy.version=3'],
     ['e83616e', 'offerFixes=true,recommendedPolicy.version=3,recommendedPolicy.mode=Auto'],
+    ['71509df', 'offerFixes=true,recommendedPolicy.version=3,recommendedPolicy.mode=Approve'],
   ])('renders the policy of %s for %s', async (commit, values) => {
     const args = ['-s', 'templates/recommended-policy.yaml', '--set', values];
     const released = await helm(['template', 'homeostat', releasedChart(commit), ...args]);

@@ -16,7 +16,7 @@ import { reasonToSkipRealNode } from '../rig/real-node/requirements.ts';
 import { runCommand } from '../rig/toolchain/run-command.ts';
 import { CHART, mustHelm, NAMESPACE } from './helm.ts';
 
-const RELEASE = 'e83616e';
+const RELEASE = '71509df';
 
 const { code } = await runCommand('git', ['cat-file', '-e', RELEASE], { cwd: ROOT });
 const skip = code === 0 ? await reasonToSkipRealNode() : `this clone lacks the commit ${RELEASE}`;

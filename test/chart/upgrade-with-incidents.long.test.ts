@@ -22,6 +22,7 @@ const RELEASES = [
   ['81d9290', ['crashing', 'leaky', 'pair']],
   ['ec66517', ['crashing', 'leaky', 'pair']],
   ['e83616e', ['crashing', 'leaky', 'pair']],
+  ['71509df', ['crashing', 'leaky', 'pair']],
 ] as const;
 const [[OLDEST]] = RELEASES;
 /** A busy machine must not cost the leader its Lease. */

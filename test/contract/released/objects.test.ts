@@ -40,6 +40,7 @@ const UNUSED_KINDS: Readonly<Record<string, readonly string[]>> = {
   '81d9290': ['QuorumGroup'],
   ec66517: ['InvariantSpec', 'QuorumGroup', 'ReplicaHold'],
   e83616e: ['QuorumGroup', 'ReplicaHold'],
+  '71509df': ['ClusterHealingPolicy', 'InvariantSpec'],
 };
 const first = releasedObjects('4ff5a61');
 const ofKind = (kind: string) => first.filter((each) => each.kind === kind);

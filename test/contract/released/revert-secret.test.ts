@@ -11,6 +11,7 @@ it.each([
   ['81d9290', 2],
   ['ec66517', 1],
   ['e83616e', 1],
+  ['71509df', 1],
 ] as const)('reads the values of the reverts that %s left pending', async (release, count) => {
   const clock = new VirtualClock();
   const server = new ModelApiServer(clock);

@@ -74,8 +74,12 @@ it.each(RELEASES)(
       const { value } = (await view('incident', reader, metadata)).incident;
       expect(value?.postMortem.markdown, metadata.name).toContain('## Timeline');
       // Releases before 3cc8642 stored no plot. From 81d9290 on, an outage has its replicas to draw instead.
-      if (status['plot'] === undefined && Object(status['outage']).replicas === undefined)
-        expect(value?.plots.missing).toBeDefined();
+      const hasOwnPlot = status['plot'] ?? Object(status['outage']).replicas;
+      // A trial has its measurements to draw.
+      const hasTrial = objects.some(
+        ({ spec }) => spec?.['trial'] && Object(spec['incidentRef']).name === metadata.name,
+      );
+      if (hasOwnPlot === undefined && !hasTrial) expect(value?.plots.missing).toBeDefined();
     }
   },
 );
