@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The analysis produces exactly what test/golden/expected says. CONTRIBUTING.md says when to update it. */
+/** The analysis and the control loop produce exactly what test/golden/expected says. CONTRIBUTING.md says when to update it. */
 
 import { readdirSync } from 'node:fs';
 import { expect, it } from 'vitest';
@@ -8,6 +8,7 @@ import { CASES, SHORT } from '../golden/cases.ts';
 import { differences, EXPECTED, expectedOf, parseGolden } from '../golden/compare.ts';
 import { DETECTOR_IDS } from '../golden/detectors.ts';
 import { errors } from '../golden/generated-cases.ts';
+import { episodeCase, episodeNamed } from '../golden/healing-cases.ts';
 import { QUERY_KINDS } from '../golden/queries.ts';
 import { record } from '../golden/record.ts';
 
@@ -23,6 +24,11 @@ it('a threshold that is one percentage point higher is noticed, in the sections 
   );
   expect(sections).toEqual(expect.arrayContaining(['evidence/ErrorRate', 'query/symptom']));
   expect(sections).not.toContain('query/red');
+});
+
+it('an approval that comes one second later is noticed', async () => {
+  const outputs = await record(episodeCase('x', { ...episodeNamed('cpu-limit'), approverS: 21 }));
+  expect(differences(expectedOf('heal-cpu-limit'), outputs.text())).not.toEqual([]);
 });
 
 it('each case has a golden file, and together they have every query and every detector firing', () => {

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 import { GENERATED_CASES } from './generated-cases.ts';
+import { HEALING_CASES } from './healing-cases.ts';
 import { PLAYED_CASES } from './played-cases.ts';
 import type { Case } from './record.ts';
 
-export const CASES: readonly Case[] = [...GENERATED_CASES, ...PLAYED_CASES];
+export const CASES: readonly Case[] = [...GENERATED_CASES, ...PLAYED_CASES, ...HEALING_CASES];
 
-/** The cases of `make test-loop`: those that reach the most code of the analysis for their time. */
+/** The cases of `make test-loop`: those that reach the most code for their time. */
 export const SHORT: readonly string[] = [
   'errors',
   'symptoms-sampled',
@@ -31,4 +32,31 @@ export const SHORT: readonly string[] = [
   'stale-read',
   'soak-9',
   'soak-47',
+  'heal-bad-chart',
+  'heal-cpu-limit',
+  'heal-damaged-replica',
+  'heal-dead-webhook',
+  'heal-deleted-and-recreated',
+  'heal-deleted-route',
+  'heal-dropping-pooler',
+  'heal-errors-without-a-lead',
+  'heal-frozen-pooler',
+  'heal-full-volume',
+  'heal-hanging-process',
+  'heal-kill-switch',
+  'heal-leak',
+  'heal-locked-store',
+  'heal-lost-node',
+  'heal-outgrown-limit',
+  'heal-read-only-store',
+  'heal-recovering-store',
+  'heal-recreated-after-a-release',
+  'heal-restarted-store',
+  'heal-revoked-login',
+  'heal-rule-job-then-restart',
+  'heal-slow-dependency',
+  'heal-stopped-store-and-crashing-image',
+  'heal-store-without-connections',
+  'heal-unready-backend',
+  'heal-upgrade-then-revoked-login',
 ];

@@ -3,13 +3,15 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { setFlagsFromString } from 'node:v8';
+import { FEWER_COMPILATIONS } from '../runner/v8-flags.ts';
 import { CASES, SHORT } from './cases.ts';
 import { differences, expectedOf, fileOf } from './compare.ts';
 import { record } from './record.ts';
 
 const USAGE = `Usage: npm run golden -- [--short] [--update] [--dump DIR] [CASE...]
 
-Compares what the analysis produces with test/golden/expected.
+Compares what the analysis and the control loop produce with test/golden/expected.
 
   CASE        a name, or its first words: "soak" is every soak-* case. Default: all
   --short     the cases of \`make test-loop\`
@@ -54,6 +56,7 @@ const cpuSeconds = (since?: NodeJS.CpuUsage): string => {
   return `${((user + system) / 1e6).toFixed(1)} CPU s`;
 };
 
+for (const flag of FEWER_COMPILATIONS) setFlagsFromString(flag);
 let differing = 0;
 for (const each of chosen) {
   const began = process.cpuUsage();
@@ -66,7 +69,7 @@ for (const each of chosen) {
   const found = differences(expectedOf(each.name), outputs.text());
   if (flags.update) writeFileSync(fileOf(each.name), outputs.text());
   const result = found.length === 0 ? 'same' : flags.update ? 'updated' : 'DIFFERS';
-  console.log(`${result.padEnd(8)}${each.name.padEnd(24)}${cpuSeconds(began)}`);
+  console.log(`${result.padEnd(8)}${each.name.padEnd(40)}${cpuSeconds(began)}`);
   for (const line of found) console.log(`          ${line}`);
   differing += Number(found.length > 0);
 }

@@ -15,6 +15,8 @@ export interface Case {
   readonly name: string;
   /** How often the engine is queried, and the time that one digest covers. */
   readonly everyS: number;
+  /** Only what `play` adds to the outputs is recorded. */
+  readonly skipsEngine?: boolean;
   readonly play: (outputs: Outputs) => unknown;
 }
 
@@ -142,8 +144,15 @@ const LISTENERS: Listeners = {
 };
 
 /** Plays a case. Nothing else in this thread may use an engine meanwhile. */
-export const record = async ({ everyS, play }: Case, keepsFull = false): Promise<Outputs> => {
+export const record = async (
+  { everyS, skipsEngine, play }: Case,
+  keepsFull = false,
+): Promise<Outputs> => {
   const outputs = new Outputs(everyS, keepsFull);
+  if (skipsEngine) {
+    await play(outputs);
+    return outputs;
+  }
   const recorders = new Map<AnalysisEngine, Recorder>();
   const prototype = Object.getPrototypeOf(createEngine({ detectors: [] }));
   const originals = Object.fromEntries(Object.keys(LISTENERS).map((key) => [key, prototype[key]]));

@@ -71,6 +71,9 @@ export interface Surroundings {
   readonly singleProcessOomKill?: boolean;
 }
 
+/** Gives an operator other surroundings, such as ones that record what it sends. */
+export type Connect = (around: Surroundings) => Surroundings;
+
 /**
  * The real loop runs at least once a second. This one runs when spans arrive or a workload changes, as little else can
  * change its decisions, and the rounds are most of the cost of an episode.

@@ -23,7 +23,7 @@ import {
 import { kindOf, scheduleEvents } from './events/index.ts';
 import type { NeighborSpec } from './neighbor/draw.ts';
 import { type Neighborhood, neighborOf } from './neighbor/neighbor.ts';
-import { Operator } from './operator.ts';
+import { type Connect, Operator, type Surroundings } from './operator.ts';
 import { refusalOf } from './permissions.ts';
 import { Readings } from './readings.ts';
 import { Recorder } from './record.ts';
@@ -57,6 +57,7 @@ export interface PlayOptions {
   /** Changes what the operator sends: the tests of the oracles plant bugs with it. */
   readonly tamper?: (request: ApiRequest) => ApiRequest;
   readonly neighbor?: NeighborSpec;
+  readonly connect?: Connect;
 }
 
 /** An episode after its last second. */
@@ -192,6 +193,9 @@ const sourcesOf = (episode: Episode) => ({
   trustsSenders: authenticates(episode),
 });
 
+const connectedBy = ({ connect }: PlayOptions, around: Surroundings): Surroundings =>
+  connect?.(around) ?? around;
+
 /** Runs an episode. It ends early when all has been calm for a while. */
 export const play = async (episode: Episode, options: PlayOptions = {}): Promise<Played> => {
   const world = new World(episode);
@@ -239,6 +243,7 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
     complain: (message: string) =>
       recorder.complaints.set(message, recorder.complaints.get(message) ?? world.nowS),
   };
+  const connected = connectedBy(options, around);
   let operator: Operator | null = null;
   let [epoch, baselines] = [0, [] as readonly string[]];
   // The Collector retries while the operator is away.
@@ -252,7 +257,7 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
     queue.push(...telemetry.step());
     traffic.step();
     if (world.condition('away', 'operator') === undefined) {
-      operator ??= new Operator(neighbor.join(around), ++epoch, baselines);
+      operator ??= new Operator(neighbor.join(connected), ++epoch, baselines);
       if (isOperatorDue(world)) await operator.step([...queue.splice(0), ...last.splice(0)]);
       readings.step(operator.engine);
       options.tape?.sample(operator.engine, clock.wallMs());

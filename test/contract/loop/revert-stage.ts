@@ -10,7 +10,7 @@ import { installAdmission, installRevert, say } from '../../model/people.ts';
 import { Cluster } from '../../soak/cluster/cluster.ts';
 import { type Json, noteWrite } from '../../soak/cluster/objects.ts';
 import { START_MS } from '../../soak/episode.ts';
-import { Operator, type Surroundings } from '../../soak/operator.ts';
+import { type Connect, Operator, type Surroundings } from '../../soak/operator.ts';
 import type { Export } from '../../soak/telemetry/collector.ts';
 
 export const WEB = { namespace: 'shop', name: 'web' };
@@ -46,6 +46,7 @@ export class RevertStage {
   isDenied = (_: ApiRequest): boolean => false;
   /** For the operators that start from now on. */
   surroundings: Partial<Surroundings> = {};
+  connect: Connect = (around) => around;
   #operator: Operator | undefined;
   #epoch = 0;
   #checkpoint: readonly string[] | undefined;
@@ -226,7 +227,7 @@ export class RevertStage {
     };
     const around = { cluster: this.cluster, port: { send }, scrapes: null, storesPlots: false };
     return new Operator(
-      { ...around, notifier, complain, ...this.surroundings },
+      this.connect({ ...around, notifier, complain, ...this.surroundings }),
       ++this.#epoch,
       this.#checkpoint,
     );

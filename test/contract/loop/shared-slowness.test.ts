@@ -77,6 +77,7 @@ it('blames the node on which three namespaces become slow, but not for other fai
     'beta',
     'gamma',
   ]);
+  expect(ofNode[0]?.status?.diagnosis?.check).toBe('SharedSlowness');
   expect(JSON.stringify(ofNode.find(({ metadata }) => metadata.namespace === 'alpha'))).not.toMatch(
     /beta|gamma|omega/,
   );

@@ -6,6 +6,7 @@ import { JOBS, RUNBOOK, RuleStage } from '../../contract/loop/rule-stage.ts';
 import { approveAll, say } from '../../model/people.ts';
 import { DEPLOYMENTS, type Json } from '../cluster/objects.ts';
 import { Dice } from '../dice.ts';
+import type { Connect } from '../operator.ts';
 import { BOUNDS, isStorm, type RuleEpisode } from './draw.ts';
 
 const SECONDS = { storm: 45, fault: 900, settling: 1_200 };
@@ -83,7 +84,11 @@ const showAlerts = (episode: RuleEpisode, rules: RuleStage, faults: Fault[], sta
   }
 };
 
-const stageFor = async (episode: RuleEpisode, others: readonly string[]): Promise<RuleStage> => {
+const stageFor = async (
+  episode: RuleEpisode,
+  others: readonly string[],
+  connect: Connect,
+): Promise<RuleStage> => {
   const { ladder, areAlertsTrusted, cronJobAllows: allows, budget, job, killRate, seed } = episode;
   const hasBroker = episode.names === 'broker';
   const policy = {
@@ -108,6 +113,7 @@ const stageFor = async (episode: RuleEpisode, others: readonly string[]): Promis
     allows,
     policy,
     trust: { areAlertsTrusted },
+    prepare: (stage: RevertStage) => Object.assign(stage, { connect }),
     adjust: (web: Json, server: RevertStage['server']) => {
       const limit = ({ spec }: Json) =>
         Object.assign(spec.template.spec.containers[0].resources, {
@@ -167,9 +173,9 @@ const watchScaling = ({ server, clock }: RevertStage): readonly Scaling[] => {
   return changes;
 };
 
-export const playRules = async (episode: RuleEpisode) => {
+export const playRules = async (episode: RuleEpisode, connect: Connect = (around) => around) => {
   const others = Array.from({ length: episode.others }, (_, at) => `app${at}`);
-  const rules = await stageFor(episode, others);
+  const rules = await stageFor(episode, others, connect);
   const { stage } = rules;
   const startMs = stage.clock.wallMs();
   const faults = ['web', ...others].map((workload): Fault => {
