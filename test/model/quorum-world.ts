@@ -72,6 +72,7 @@ export class QuorumWorld {
       name,
       kind: 'StatefulSet',
       replicas: members.length,
+      image: 'quay.io/coreos/etcd:v3.6.0',
     });
     for (const member of members) {
       this.server.update(PODS, { ...ETCD, name: `${name}-${member}` }, ({ status }) => {

@@ -18,6 +18,8 @@ export interface WorkloadOptions {
   readonly name: string;
   readonly replicas: number;
   readonly labels?: Readonly<Record<string, string>>;
+  /** Of the container of each pod. */
+  readonly image?: string;
   readonly memoryLimit?: string;
   readonly memoryLimitBytes?: number;
   /** From the end of a pod to the creation of its replacement. */
@@ -280,7 +282,7 @@ export class ModelWorkload {
   }
 
   #makePod({ hash, owner }: ModelSet, name: string, readyDelayMs: number): void {
-    const { namespace, memoryLimit = '256Mi' } = this.#options;
+    const { image, namespace, memoryLimit = '256Mi' } = this.#options;
     const startedAt = seconds(this.#clock.wallMs());
     const pod = this.#server.put(PODS, {
       apiVersion: 'v1',
@@ -293,7 +295,13 @@ export class ModelWorkload {
       },
       spec: {
         nodeName: 'node-1',
-        containers: [{ name: CONTAINER, resources: { limits: { memory: memoryLimit } } }],
+        containers: [
+          {
+            name: CONTAINER,
+            ...(image && { image }),
+            resources: { limits: { memory: memoryLimit } },
+          },
+        ],
       },
       status: {
         phase: 'Running',

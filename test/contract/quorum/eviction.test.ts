@@ -152,6 +152,19 @@ it.each<[string, string, Change]>([
     'NotEvictable',
     inContainer({ env: [{ name: 'ETCD_WAL_DIR', value: '/tmp' }] }),
   ],
+  [
+    'a script starts it',
+    'NotEvictable',
+    inContainer({ command: ['sh', '-c', 'restore-if-alone; exec etcd "$@"', 'sh'] }),
+  ],
+  ['its image has a start script', 'NotEvictable', inContainer({ image: 'bitnami/etcd:3.6' })],
+  [
+    'an init container may replace its data',
+    'NotEvictable',
+    inPod(({ spec }) =>
+      Object.assign(spec, { initContainers: [{ name: 'restore', image: 'restore' }] }),
+    ),
+  ],
   ['its data directory is not known', 'NotEvictable', inContainer({ args: [] })],
   [
     'a hook may remove it',

@@ -11,7 +11,7 @@ import type { Lab, Worker } from './lab.ts';
 
 /** Namespace of the StatefulSet `etcd`. */
 export const DB = 'db';
-const IMAGE = 'etcd:lab';
+export const ETCD_IMAGE = 'etcd:lab';
 const SERVING = { 'homeostat.dev/serving': 'true' };
 
 /** The shape of a group. */
@@ -24,7 +24,7 @@ export interface GroupOptions {
 export const etcdImage = async (): Promise<string> => {
   const { etcd } = await ensureBinaries(['etcd']);
   return packImage({
-    name: IMAGE,
+    name: ETCD_IMAGE,
     tree: [{ path: 'etcd', from: etcd, mode: 0o755 }],
     entrypoint: ['/etcd'],
   });
@@ -89,8 +89,9 @@ const workload = ({ size, electionTimeoutMs }: GroupOptions) => {
   const labels = { app: 'etcd' };
   const container = {
     name: 'etcd',
-    image: IMAGE,
+    image: ETCD_IMAGE,
     imagePullPolicy: 'Never',
+    command: ['/etcd'],
     envFrom: ['etcd', 'etcd-join'].map((name) => ({ configMapRef: { name } })),
     env: [
       fromField('POD', 'metadata.name'),

@@ -125,7 +125,7 @@ export const evictIsolatedAction: GuardedAction<EvictionFacts, Why> = {
     },
     ownership: {
       applies:
-        'No other controller manages the members, and the data and membership outlast the pod.',
+        'No other controller manages the members, the pod starts etcd without a script, and the data and membership outlast the pod.',
       check: (facts) => managed(facts) ?? facts.survival,
     },
     conflict: 'applies',

@@ -96,7 +96,10 @@ export const installOperator = async (
 export const uninstallOperator = ({ address }: DatabaseLab): Promise<string> =>
   mustHelm(['uninstall', 'homeostat', '-n', NAMESPACE, '--wait'], address.kubeconfigPath);
 
-const importImage = async ({ address, programs }: DatabaseLab, archive: string): Promise<void> => {
+export const importImage = async (
+  { address, programs }: DatabaseLab,
+  archive: string,
+): Promise<void> => {
   const socket = `/proc/${address.namespacePid}/root${CONTAINERD_SOCKET}`;
   await runOrThrow(programs.ctr, ['-a', socket, '-n', 'k8s.io', 'images', 'import', archive]);
 };

@@ -5,7 +5,9 @@ import type { Why } from '../../../../base/domain/reasons/controllers.ts';
 import { FORCE } from '../../../../base/domain/repair-site.ts';
 import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { type ReadPorts, readIfPermitted, readObject } from '../../../gather/reads.ts';
+import { hasActiveHook } from '../containers.ts';
 import { directoryOf, storesOnClaims } from './site.ts';
+import { startObstacleOf } from './start.ts';
 
 const CORE = { group: '', version: 'v1' };
 const FORCED = /force.new.cluster(?![= ]+["']?(false|0|$))/im;
@@ -52,15 +54,15 @@ const obstacleOf = (
     (each) => at(each, 'controller') === true,
   );
   if (owner !== undefined) return `${at(owner, 'kind')} ${at(owner, 'name')} manages the members`;
+  const initContainers = listAt(pod, 'spec', 'initContainers');
+  const startObstacle = startObstacleOf(containers, initContainers);
+  if (startObstacle !== undefined) return startObstacle;
   const storing = containers.filter((each) => directoryOf(each, 'data') !== '');
   if (storing.length === 0)
     return 'its data directory is not known: set `--data-dir` or ETCD_DATA_DIR in the pod template, or the chart value `rbac.configMaps` if a ConfigMap has it';
   if (!storing.every((each) => storesOnClaims(each, set)))
     return 'its data or WAL is not on a volume of the `volumeClaimTemplates`';
-  // The kubelet carries out `sleep` itself and runs nothing in the pod, so the member stops as it would without a hook.
-  const hooked = [...containers, ...listAt(pod, 'spec', 'initContainers')].find((each) =>
-    Object.keys(at(each, 'lifecycle', 'preStop') ?? {}).some((kind) => kind !== 'sleep'),
-  );
+  const hooked = [...containers, ...initContainers].find((each) => hasActiveHook(each, 'preStop'));
   if (hooked !== undefined)
     return `the \`preStop\` hook of container ${at(hooked, 'name')} may remove the member`;
   if (FORCE in textsAt(pod, 'metadata', 'annotations') || containers.some(isForced))

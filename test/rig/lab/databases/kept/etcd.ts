@@ -3,11 +3,10 @@
 import { Client, credentials } from '@grpc/grpc-js';
 // biome-ignore lint/correctness/noUnresolvedImports: it is a CommonJS module
 import protobuf from 'protobufjs';
-import { ensureBinaries } from '../../../toolchain/ensure-binaries.ts';
-import { askMember, wholeGroup } from '../../etcd-pods.ts';
+import { askMember, ETCD_IMAGE, etcdImage, wholeGroup } from '../../etcd-pods.ts';
 import { CLIENT_TIMEOUT_MS, waitSlowly } from '../group.ts';
-import type { DatabaseLab } from '../lab.ts';
-import { container, MEMBERS, Pods, SERVING, WHILE_HELD } from '../pods.ts';
+import { type DatabaseLab, importImage } from '../lab.ts';
+import { MEMBERS, Pods, SERVING } from '../pods.ts';
 import type { Store, Writer } from './store.ts';
 
 const [CLIENTS, PEERS] = [2379, 2380];
@@ -52,17 +51,17 @@ const spreadWriters = async (address: string): Promise<readonly Writer[]> => {
   return [...writers.values()];
 };
 
-/** With default timers and a readiness probe. It has no liveness probe, which would end connections too. */
+/** With default timers and a readiness probe. It has no liveness probe, which would end connections too, and no start script, which would forbid an eviction. */
 export const servedEtcd = async (lab: DatabaseLab, namespace: string): Promise<Store> => {
   const pods = new Pods(lab, namespace, 'etcd');
-  const { etcd } = await ensureBinaries(['etcd']);
+  await importImage(lab, await etcdImage());
   const url = (pod: string, port: number) =>
     `http://${pod}.etcd.${namespace}.svc.cluster.local:${port}`;
   const peers = MEMBERS.map((each) => pods.podName(each)).map((pod) => `${pod}=${url(pod, PEERS)}`);
   const flags = [
-    '--name=$POD --data-dir=/data/etcd --unsafe-no-fsync',
-    `--initial-cluster=${peers.join()} --initial-advertise-peer-urls=${url('$POD', PEERS)}`,
-    `--advertise-client-urls=${url('$POD', CLIENTS)}`,
+    '--name=$(POD) --data-dir=/data/etcd --unsafe-no-fsync',
+    `--initial-cluster=${peers.join()} --initial-advertise-peer-urls=${url('$(POD)', PEERS)}`,
+    `--advertise-client-urls=${url('$(POD)', CLIENTS)}`,
     `--listen-peer-urls=http://0.0.0.0:${PEERS} --listen-client-urls=http://0.0.0.0:${CLIENTS}`,
   ];
   const labels = { app: 'etcd' };
@@ -78,25 +77,25 @@ export const servedEtcd = async (lab: DatabaseLab, namespace: string): Promise<S
     podSpec: {
       automountServiceAccountToken: false,
       containers: [
-        container(
-          'etcd',
-          `${WHILE_HELD}\nexec ${etcd} ${flags.join(' ')}`,
-          { POD: 'metadata.name', PATH: '/usr/bin' },
-          {
-            ports: [{ containerPort: CLIENTS }, { containerPort: PEERS }],
-            readinessProbe: {
-              httpGet: { path: '/health', port: CLIENTS },
-              periodSeconds: 5,
-              timeoutSeconds: 3,
-            },
+        {
+          name: 'etcd',
+          image: ETCD_IMAGE,
+          imagePullPolicy: 'Never',
+          command: ['/etcd'],
+          args: flags.flatMap((line) => line.split(' ')),
+          env: [{ name: 'POD', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } }],
+          resources: { requests: { cpu: '8m' } },
+          volumeMounts: [{ name: 'data', mountPath: '/data' }],
+          ports: [{ containerPort: CLIENTS }, { containerPort: PEERS }],
+          readinessProbe: {
+            httpGet: { path: '/health', port: CLIENTS },
+            periodSeconds: 5,
+            timeoutSeconds: 3,
           },
-        ),
+        },
       ],
     },
   });
-  // A member that starts before its name is in the DNS waits for that.
-  for (const member of MEMBERS) await pods.pod(member);
-  for (const member of MEMBERS) await pods.release(member);
   return {
     pods,
     whole: async () =>
