@@ -111,7 +111,7 @@ export const steer = {
         .boolean()
         .optional()
         .describe(
-          'Also evicts an etcd member that is `Isolated` and withdrawn, which ends the connections that clients keep. At most once for each partition, and only if its data and membership outlast its pod. Defaults to false.',
+          'Also evicts an etcd member that is `Isolated` and withdrawn, which ends the connections that clients keep. At most once for each partition, and only if its pod starts etcd without a script, and its data and membership outlast the pod. Defaults to false.',
         ),
     })
     .describe(
@@ -128,7 +128,7 @@ export const fence = {
         .boolean()
         .optional()
         .describe(
-          'Also ends the connections that clients keep to that primary, and tells the Sentinel beside it which primary the majority has chosen. Defaults to false.',
+          'Also ends the connections that clients keep to that primary, and tells the Sentinel beside it which primary the majority has chosen, unless a sidecar could act on that. Defaults to false.',
         ),
     })
     .describe(

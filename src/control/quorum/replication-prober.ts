@@ -53,6 +53,7 @@ export const describeGroup = (
       host: facts.phase === 'Running' ? host : null,
       serverName: known.target.serverName?.replace('{pod}', facts.name) ?? '',
       labels: facts.labels,
+      containers: facts.containers.map((container) => container.name),
     }))
     .toSorted((a, b) => a.name.localeCompare(b.name)),
   read: (resource, object) =>

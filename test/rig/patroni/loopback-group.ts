@@ -85,6 +85,7 @@ const readGroup = async (plane: ControlPlane, template: unknown): Promise<Replic
     host: HOSTS[textAt(pod, 'metadata', 'name')]!,
     serverName: SERVER_NAME,
     labels: textsAt(pod, 'metadata', 'labels'),
+    containers: [],
   })),
   nowMs: Date.now(),
   read: async (resource, name) => {

@@ -98,6 +98,7 @@ export class LoopbackGroup {
   get described(): ReplicatedGroup {
     const containers = (['server', 'sentinel'] as const).map((process) => ({
       name: process === 'server' ? this.#options.program : process,
+      command: [this.#program],
       ports: [{ containerPort: this.#ports[process] }],
       volumeMounts: [{ name: 'data', mountPath: '/' }],
     }));
@@ -111,6 +112,7 @@ export class LoopbackGroup {
         host: this.pod(name).host,
         serverName: SERVER_NAME,
         labels: {},
+        containers: containers.map((container) => container.name),
       })),
       nowMs: Date.now() as UnixMs,
       read: () => Promise.reject(new Error('the adapter reads no objects')),

@@ -1101,14 +1101,14 @@ spec:
                             description: Also withdraws a Patroni replica whose PostgreSQL stays down. Without a readiness probe, its pod is still Ready. Defaults to false.
                           evictIsolated:
                             type: boolean
-                            description: Also evicts an etcd member that is `Isolated` and withdrawn, which ends the connections that clients keep. At most once for each partition, and only if its data and membership outlast its pod. Defaults to false.
+                            description: Also evicts an etcd member that is `Isolated` and withdrawn, which ends the connections that clients keep. At most once for each partition, and only if its pod starts etcd without a script, and its data and membership outlast the pod. Defaults to false.
                         description: 'Removes a member of a `quorum` target that cannot serve from the Services that select `homeostat.dev/serving: "true"`. Needs no trigger.'
                       fence:
                         type: object
                         properties:
                           disconnectClients:
                             type: boolean
-                            description: Also ends the connections that clients keep to that primary, and tells the Sentinel beside it which primary the majority has chosen. Defaults to false.
+                            description: Also ends the connections that clients keep to that primary, and tells the Sentinel beside it which primary the majority has chosen, unless a sidecar could act on that. Defaults to false.
                         description: Makes a Redis or Valkey primary refuse writes once a majority of the Sentinels has replaced it, until it is a replica again. Needs no trigger.
                       reload:
                         type: object

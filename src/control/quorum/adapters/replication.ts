@@ -20,6 +20,8 @@ export interface MemberPod {
   /** The name that its certificates must hold, where there is TLS. */
   readonly serverName: string;
   readonly labels: Readonly<Record<string, string>>;
+  /** The names of the containers that keep running, including those that were injected. */
+  readonly containers: readonly string[];
 }
 
 /** A group as Kubernetes has it now. */
@@ -71,7 +73,7 @@ export interface ReplicationAdapter {
   readonly restart?: MemberCall;
   /** Makes a primary refuse writes. The member itself then holds all that `unfence` needs, so no record can be lost. */
   readonly fence?: MemberCall;
-  /** Ends the connections of a replaced primary's clients, after making sure that they are told of its successor. May be repeated. */
+  /** Ends the connections of a replaced primary's clients, after announcing its successor where that is safe. May be repeated. */
   readonly disconnect?: MemberCall;
   /** Restores what `fence` changed, in the member's files too. `ok` also if there is nothing to restore. */
   readonly unfence?: MemberCall;

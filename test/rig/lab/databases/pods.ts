@@ -66,6 +66,7 @@ export const container = (name: string, script: string, env: Labels, more: objec
   name,
   image: IMAGE,
   imagePullPolicy: 'Never',
+  command: ['/bin/bash'],
   args: ['-ec', script],
   env: Object.entries(env).map(([key, value]) =>
     /^(metadata|status)\./.test(value)

@@ -33,6 +33,7 @@ export const recordAnswers = async (
       host: (status.phase === 'Running' && status.podIP) || null,
       serverName: target.serverName?.replace('{pod}', metadata.name) ?? '',
       labels: metadata.labels,
+      containers: [],
     }));
     const recorded = { namespace, name, target, template: spec.template, pods: members };
     const seen: ReplicatedGroup = {

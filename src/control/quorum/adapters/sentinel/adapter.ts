@@ -26,6 +26,7 @@ import { DisconnectPermissions, KILL_CLIENTS, missedHellos } from './disconnect.
 import { commandFor, isFence, withFence, withoutFence } from './fence-setting.ts';
 import { interpret } from './interpret.ts';
 import { membersOf } from './members.ts';
+import { helloObstacleOf } from './sidecars.ts';
 
 /** For the probe before a change, so that a silent pod leaves time for the change itself. */
 const RECHECK_MS = 1_500;
@@ -109,7 +110,8 @@ const disconnect = async (call: CheckedCall, member: string): Promise<ChangeOutc
   const seen = probe.members.find(({ name }) => name === member);
   if (!seen?.isReplaced) return refused(`${member} is not a primary that has been replaced`);
   // After the hello, a Sentinel may demote the member. While its data is at stake, that must remain a user's choice.
-  const hellos = seen.atStake ? [] : missedHellos(membersOf(call.answers(), call.group));
+  const maySendHello = !seen.atStake && helloObstacleOf(call.group) === undefined;
+  const hellos = maySendHello ? missedHellos(membersOf(call.answers(), call.group)) : [];
   // Clients that ask another Sentinel, or a proxy, move even if this fails.
   const told = await Promise.all(
     hellos.map(({ pod, hello }) =>

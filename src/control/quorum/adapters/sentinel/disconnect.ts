@@ -2,7 +2,8 @@
 // What moves the clients of a replaced primary. They reconnect by asking a Sentinel, and one that is cut off with that
 // primary would send them back. So it is first given the message that it would get at the end of the partition: the
 // hello of a Sentinel of the majority. It accepts only a higher epoch, so a late one does no harm and none is undone.
-// It may then demote the replaced primary, as it would at the end of the partition.
+// It may then demote the replaced primary, as it would at the end of the partition. Where a sidecar could react to
+// that, no hello is sent: see sidecars.ts.
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import type { Process } from '../../../../kubernetes/objects/stores/sentinel-layout.ts';
 import type { DataRisk } from '../../../../theory/replication/probe.ts';
@@ -10,6 +11,7 @@ import type { MemberPod } from '../replication.ts';
 import { begin, type Call, errorCode, talkTo } from './answers.ts';
 import type { Command } from './connection.ts';
 import type { Members } from './members.ts';
+import { helloObstacleOf, withoutHelloRisk } from './sidecars.ts';
 import { agreementOf, primaryIn } from './votes.ts';
 
 const HELLO = '__sentinel__:hello';
@@ -71,8 +73,10 @@ export class DisconnectPermissions {
 
   async risks(call: Call): Promise<readonly DataRisk[]> {
     if (!call.group.disconnectsClients) return [];
+    const obstacle = helloObstacleOf(call.group);
+    const needed: readonly Process[] = obstacle === undefined ? ['server', 'sentinel'] : ['server'];
     const risks = await Promise.all(
-      (['server', 'sentinel'] as const).map(async (process) => {
+      needed.map(async (process) => {
         const denied = await Promise.all(
           call.group.pods.map((pod) => this.#isDenied(call, pod, process)),
         );
@@ -80,7 +84,7 @@ export class DisconnectPermissions {
         return denied.includes(true) ? [{ setting, message }] : [];
       }),
     );
-    return risks.flat();
+    return obstacle === undefined ? risks.flat() : [...risks.flat(), withoutHelloRisk(obstacle)];
   }
 
   async #isDenied(call: Call, pod: MemberPod, process: Process): Promise<boolean> {

@@ -94,6 +94,7 @@ export const groupOf = (
     host: null,
     serverName: '',
     labels: { role: labeled.includes(name) ? 'primary' : 'replica' },
+    containers: [],
   })),
   nowMs: 0,
   read: async () => known(null, 0, ''),

@@ -86,23 +86,41 @@ const listen = async (repliesOf: (member: number) => Record<string, Reply>, hear
   return port;
 };
 
+const DATABASE = [
+  { name: 'redis', command: ['redis-server'] },
+  { name: 'sentinel', command: ['redis-sentinel'] },
+];
+const WATCHER = { name: 'watcher', command: ['sh', '/scripts/watch.sh'] };
+
 test.for([
-  { parent: 'old', isAtStake: false, hellos: [expect.stringMatching(/^db-0 /)] },
-  { parent: 'unrelated', isAtStake: true, hellos: [] },
-])('data is at stake: $isAtStake', async ({ parent, isAtStake, hellos }) => {
+  { when: 'nothing is in the way', parent: 'old', sidecars: [], told: ['db-0'] },
+  { when: 'data is at stake', parent: 'unrelated', sidecars: [], told: [] },
+  { when: 'a sidecar may act on a hello', parent: 'old', sidecars: [WATCHER], told: [] },
+])('disconnects clients when $when, and tells $told', async ({ parent, sidecars, told }) => {
   const heard: string[] = [];
+  const containers = [...DATABASE, ...sidecars];
   const group = {
     target: {
       system: 'sentinel',
       port: await listen((member) => serverReplies(member, parent), heard),
       sentinelPort: await listen(sentinelReplies, heard),
     },
-    pods: MEMBERS.map((member) => ({ name: `db-${member}`, host: hostOf(member) })),
+    template: { spec: { containers } },
+    disconnectsClients: true,
+    pods: MEMBERS.map((member) => ({
+      name: `db-${member}`,
+      host: hostOf(member),
+      containers: containers.map(({ name }) => name),
+    })),
   } as unknown as ReplicatedGroup;
   const [adapter, signal] = [createSentinelAdapter({}), AbortSignal.timeout(PATIENCE_MS)];
-  const [replaced] = (await adapter.observe(group, signal)).members;
-  expect([replaced?.isReplaced, replaced?.atStake !== undefined]).toEqual([true, isAtStake]);
+  const { members, risks } = await adapter.observe(group, signal);
+  const [replaced] = members;
+  expect([replaced?.isReplaced, replaced?.atStake !== undefined]).toEqual([true, parent !== 'old']);
+  heard.length = 0;
   expect(await adapter.disconnect?.(group, 'db-0', signal)).toEqual({ kind: 'ok' });
   expect(heard).toContain('db-0 CLIENT KILL TYPE normal');
-  expect(heard.filter((each) => each.includes('PUBLISH'))).toEqual(hellos);
+  const hellos = heard.filter((each) => each.includes('PUBLISH'));
+  expect(hellos.map((each) => each.split(' ')[0])).toEqual(told);
+  expect(risks.filter(({ setting }) => setting === 'containers')).toHaveLength(sidecars.length);
 });
