@@ -17,6 +17,7 @@ import type { GitHosts } from '../control/gitops/git-host.ts';
 import { createGitHosts } from '../control/gitops/hosts/listed-hosts.ts';
 import { actions as remedies } from '../control/healing/actions/index.ts';
 import { ValueStore } from '../control/healing/actions/revert/value-store.ts';
+import { MigrationLogReader } from '../control/healing/diagnose/release/migration-logs.ts';
 import { Executor } from '../control/healing/execute/executor.ts';
 import { createDatabases } from '../control/quorum/adapters/databases.ts';
 import { RequestedPermissions } from '../control/status/requested-permissions.ts';
@@ -158,6 +159,7 @@ const createLoop = (
   const ledger = new BudgetLedger({ cluster, clock, longLists }, (namespace) =>
     chargesIn(watches.state, namespace),
   );
+  const logs = logReaders(access, config);
   const execution = new Executor(
     {
       cluster: withArgoHub(cluster, config.argocdDestinations),
@@ -180,6 +182,7 @@ const createLoop = (
       hasInvariants: () => watches.hasInvariants(),
       ...loopLookups(() => loop),
       changes: watches.state.changes,
+      migrationLogs: logs.readPodLog && new MigrationLogReader(clock, logs.readPodLog),
       inGit: (namespace, incident) => loop.inGit(namespace, incident),
     },
     {
@@ -212,7 +215,7 @@ const createLoop = (
       detectorFailures: () => analysis.status().failures,
       ...(notifications.notifier && { notifier: notifications.notifier }),
       ...(config.gitRepositories === '' ? {} : { git: gitHostsOf(config, log) }),
-      ...logReaders(access, config),
+      ...logs,
       observer: observeLoop(metrics, () => fenced.abort()),
     },
     loopOptions(config),

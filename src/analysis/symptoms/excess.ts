@@ -2,6 +2,7 @@
 /** Tests for too many failed or slow calls. Several detectors use them, each with its own limits. */
 
 import { percent } from '../../base/domain/format.ts';
+import { EARLY_ALARM } from '../../base/domain/warm-up.ts';
 import { type BatchTime, ShareAlarm } from '../../theory/series/alarm.ts';
 import type { Tally } from '../histograms/tally.ts';
 import type { PodShare, Slice } from '../requests/traffic/slices.ts';
@@ -13,6 +14,8 @@ const TRACES = 3;
 const HIGHEST_LIMIT = 0.95;
 /** After this long without calls, an alarm says nothing about the present. */
 const OUTDATED_MS = 300_000;
+/** No Incident takes this long to open, so the slice after such a one is not awaited. */
+const LONG_SLICE_MS = 30_000;
 
 /** Default thresholds for "worse than the baseline". */
 export const WORSE = { errorPercent: 2, timesSlower: 2, slowerMs: 50 } as const;
@@ -28,6 +31,14 @@ export class Excess extends ShareAlarm {
   #testedMs = Number.POSITIVE_INFINITY;
   /** The calls have resumed after a long pause, and none has shown the fault since. */
   #isOutdated = false;
+  /** The same test of errors, but without the head start for a new release. */
+  #usualAlarm: ShareAlarm | undefined;
+  #isEarly = false;
+
+  /** Has the measure {@link EARLY_ALARM} while only that head start makes it fire. */
+  get earlyMeasure(): Readonly<Record<string, number>> {
+    return this.#isEarly ? { [EARLY_ALARM]: 1 } : {};
+  }
 
   get found(): Required<Pick<Finding, 'state' | 'sinceMs' | 'lastBadMs' | 'traceIds' | 'blame'>> {
     const { sinceMs, lastBadMs } = this;
@@ -48,6 +59,7 @@ export class Excess extends ShareAlarm {
     // Only for errors: new pods are often slow while they warm up.
     const { fromMs, toMs, lengthMs, ofNewRelease: expected } = slice;
     this.#test({ fromMs, toMs, lengthMs, expected }, calls.errorShare, calls.samples, limit);
+    if (limit < HIGHEST_LIMIT) this.#compareWithUsualAlarm({ fromMs, lengthMs }, calls, limit);
     if (calls.errorShare > limit) this.#note(slice, calls.failedTrace, 'errors');
   }
 
@@ -70,6 +82,19 @@ export class Excess extends ShareAlarm {
     if (samples === 0) return;
     this.#test(slice, share, samples, limit);
     if (share > limit) this.#note(slice, calls.slowestTrace, 'totalMs');
+  }
+
+  /**
+   * An Incident opens a round after its alarm, and by then a short slice may have shown that the fault is over. After
+   * an early alarm it is open already, so that slice is awaited here.
+   */
+  #compareWithUsualAlarm(time: BatchTime, calls: Tally, limit: number): void {
+    this.#usualAlarm ??= new ShareAlarm();
+    const firedBefore = this.#usualAlarm.state === 'firing';
+    this.#usualAlarm.observe(calls.errorShare, calls.samples, limit, time);
+    const awaitsNextSlice = this.#isEarly && !firedBefore && time.lengthMs < LONG_SLICE_MS;
+    this.#isEarly =
+      this.state === 'firing' && (this.#usualAlarm.state !== 'firing' || awaitsNextSlice);
   }
 
   #test(

@@ -118,6 +118,10 @@ export interface ReleaseEvidence {
   readonly isCold?: true;
   /** Of its own requests and calls. What its callers report is left out. */
   readonly errors?: readonly ErrorClass[];
+  /** One of its pods has been Ready. */
+  readonly hasBeenReady?: true;
+  /** What became of its pods' requests. `AllFailed` needs them all to be seen, from the first on. Missing: not known. */
+  readonly requests?: 'AllFailed' | 'SomeSucceeded';
   /** The previous pods served well while its own had the fault. */
   readonly isSideBySide?: true;
   /** Its rollout stopped all previous pods first, so its own may only suffer from the requests that have piled up. */

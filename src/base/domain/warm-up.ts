@@ -23,3 +23,6 @@ export const outlastedRolloutMs = (
       .filter(({ detector }) => detector === 'Latency')
       .map(({ symptom }) => (symptom?.harmSeenMs ?? -Infinity) - WARM_UP.ms),
   );
+
+/** A measure of evidence whose alarm fires only because less proves a fault of a new release. A warm-up may explain it. */
+export const EARLY_ALARM = 'earlyAlarm';

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The operator's watches, analysis, loop and executor in one thread, in mode DryRun, for as long as the connection lasts. */
+
 import { ResourceMetricsStore } from '../../analysis/windows/resource-metrics.ts';
 import type { Clock } from '../../base/domain/clock.ts';
 import type { Log } from '../../base/instrumentation/log.ts';
@@ -7,6 +8,7 @@ import { noTracer } from '../../base/instrumentation/trace.ts';
 import { BudgetLedger } from '../../control/change/budget-ledger.ts';
 import { LongLists } from '../../control/gather/long-lists.ts';
 import { actions as remedies } from '../../control/healing/actions/index.ts';
+import { MigrationLogReader } from '../../control/healing/diagnose/release/migration-logs.ts';
 import { Executor } from '../../control/healing/execute/executor.ts';
 import type { ExecutionPorts } from '../../control/healing/execute/executor-ports.ts';
 import { createDatabases } from '../../control/quorum/adapters/databases.ts';
@@ -138,6 +140,7 @@ export class Session {
       leadership: LEADERSHIP,
       ledger: new BudgetLedger({ cluster, clock, longLists }),
     };
+    const logs: Requester = { request: async (each) => (await transport.request(each)).body };
     const execution = new Executor(
       {
         ...shared,
@@ -147,11 +150,13 @@ export class Session {
         changes: watches.state.changes,
         neighbours: (namespace) => watches.neighbours(namespace),
         inGit: (namespace, incident) => this.#loop.inGit(namespace, incident),
+        ...(readsLogs && {
+          migrationLogs: new MigrationLogReader(clock, (from) => readLogPart(logs, from)),
+        }),
         readOnly: { missingPermission: NO_PERMISSION, onSimulated },
       },
       OPTIONS,
     );
-    const logs: Requester = { request: async (each) => (await transport.request(each)).body };
     return new Loop(
       {
         ...shared,

@@ -25,6 +25,11 @@ it.each<[string, Choice]>([
   expect(findings).toMatchObject([{ about, result: 'passed' }, { result: 'passed' }]);
 });
 
+it('asks before it takes back a setting with which the new pods serve in part', async () => {
+  const { recorder } = await examine(episodeOf([intended, 'new-format']));
+  expect(recorder.records.at(-1)?.object.spec.approvalCase?.reasons).toContain('SettingInUse');
+});
+
 it('asks before it ends a maintenance, and the oracle notices if it does not', async () => {
   const episode = episodeOf([intended, 'maintenance']);
   const { recorder } = await examine(episode);

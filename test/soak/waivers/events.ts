@@ -10,16 +10,16 @@ import { deployerOf, metadataOf } from '../world/manifests.ts';
 const WANTED = { cures: [], isPresent: () => true };
 const BY_HAND = 'kubectl-edit';
 
-const switched = (release: Release, line: string): Partial<Manifests> => {
-  const { settings } = release.newSettings({ defect: { kind: 'errors', size: 1 } });
+const switched = (release: Release, line: string, size: number): Partial<Manifests> => {
+  const { settings } = release.newSettings({ defect: { kind: 'errors', size } });
   return { settings: { ...settings, 'switches.yaml': line } };
 };
 
 const setting =
-  (line: string, manager?: string): Cause =>
+  (line: string, manager?: string, failingShare = 1): Cause =>
   (world, event) => {
     const release = releaseOf(world, event.service);
-    release.deploy(switched(release, line), manager);
+    release.deploy(switched(release, line, failingShare), manager);
     if (!serviceOf(world.episode, event.service).setup?.hasChecksum)
       rolloutRestart.happen(world, event, 0);
     return WANTED;
@@ -37,6 +37,8 @@ const quarantine =
 export const intended = faultKind('intended', 0, {
   maintenance: setting('maintenance: true'),
   'kill-switch': setting('orders: false', BY_HAND),
+  // Half of the requests succeed and write in the new format, which no name gives away.
+  'new-format': setting('layout: 2', undefined, 0.5),
   quarantine: quarantine(BY_HAND),
   'deployed-quarantine': quarantine(),
   stopped: ({ cluster, episode }, { service }) => {

@@ -768,7 +768,7 @@ spec:
                             description: Restarts the workload if one of its containers has started with the changed ConfigMap. Defaults to true.
                           automatic:
                             type: boolean
-                            description: 'In mode Auto, needs no approval for a ConfigMap with the annotation `homeostat.dev/auto-revert: "true"` that only one Deployment reads, whose new pods crash beside Ready old ones. Defaults to false.'
+                            description: 'In mode Auto, needs no approval for a ConfigMap with the annotation `homeostat.dev/auto-revert: "true"` that only one Deployment reads, whose new pods crash beside Ready old ones. It still asks for the address of a store, a key, an access control, a setting named for maintenance, or after a logged migration. Defaults to false.'
                           git:
                             type: string
                             enum:
@@ -839,7 +839,7 @@ spec:
                             enum:
                               - Refuse
                               - Allow
-                            description: "What to do if the new image may have migrated data: on the volume claim of a pod or, once new pods have taken over, in a Job or an init container. By default, the rollback needs approval; after a Job or an init container, it is refused unless the verdict on the release is `Cause`."
+                            description: "What to do if the new image may have migrated data: on the volume claim of a pod or, once new pods have taken over, in a Job or an init container. By default, the rollback needs approval; after a Job or an init container, it is refused unless the verdict on the release is `Cause`. A migration in the log of a new pod needs approval unless this is Allow."
                           criticalDaemonSets:
                             type: string
                             enum:

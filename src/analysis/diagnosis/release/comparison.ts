@@ -18,11 +18,11 @@ const CRASHES_MS = 900_000;
 /** After a longer run, a crash is as likely to come from a change in traffic or data. */
 const FIRST_RUN_MS = 300_000;
 /** A container that has run this long has started. */
-const STEADY_MS = 60_000;
+export const STEADY_MS = 60_000;
 /** Two runs are alike if one is at most twice as long as the other, plus this. */
 const RUN_SLACK_MS = 10_000;
 /** The first requests of a pod are reported within this time after it is Ready, or else within two of its exports. */
-const FIRST_REPORT_MS = 20_000;
+export const FIRST_REPORT_MS = 20_000;
 /** Just under two bursts, which is what the error alarm needs when no release is new. */
 const BRIEF_OUTAGE = { ms: 18_000, share: 0.9 } as const;
 /** A pod's lack of faulty requests is meaningful only if at least this many were expected. */
@@ -185,7 +185,7 @@ const describe = ({ slowerThanMs, periods }: FaultSeries, contrast: Contrast): s
 };
 
 /** A gap in the telemetry, or a restart of the operator, may hide a good start. */
-const wasStartSeen = (facts: ReleaseFacts, { periods }: FaultSeries): boolean => {
+export const wasStartSeen = (facts: ReleaseFacts, { periods }: FaultSeries): boolean => {
   const { history, rollout, workload, isCountedByIngress } = facts;
   const { fromMs = Infinity, toMs = 0 } = periods.find(({ own }) => own.count > 0) ?? {};
   const readyMs = history.arrivals.get(rollout.template)?.firstReadyMs ?? 0;

@@ -14,6 +14,7 @@ import {
   startupExitsOf,
 } from './comparison.ts';
 import type { ReleaseFacts, WorkloadState } from './facts.ts';
+import { requestOutcome } from './request-outcome.ts';
 
 /** Kubernetes reports a lost node, and metrics the fault of a dependency, about this long after requests began to fail. */
 const ALTERNATIVES_MS = 60_000;
@@ -124,6 +125,12 @@ const awaitsSecondNode = ({ facts, comparison }: SuspectedRelease): boolean => {
   );
 };
 
+/** The alarm fires early for a new release, which must not make its undo automatic in more cases. */
+const mayBeWarmUp = ({ facts, comparison }: SuspectedRelease): boolean =>
+  KINDS[comparison.kind] === 'Contrast' &&
+  comparison.fault === 'errors' &&
+  (facts.hasEarlyAlarm || comparison.isBrief === true);
+
 const FAILURES: readonly Family[] = ['failing', 'silence', 'backlog'];
 
 /** Returns whether requests to the workload fail, in whichever of its pods, or are slow once a new pod serves them. */
@@ -191,6 +198,7 @@ const fromHistory = ({ history, rollout, containers }: ReleaseFacts) => {
     (template) => history.arrivals.get(template)?.startMs,
   );
   return {
+    ...(history.arrivals.has(rollout.template) && { hasBeenReady: true as const }),
     ...(history.withoutImage === rollout.template && { isImageMissing: true as const }),
     ...(startMs > previousStartMs + SLOWER_START_MS && {
       slowerStartMs: startMs - previousStartMs,
@@ -227,6 +235,7 @@ export const releaseEvidence = (
   const alternatives = alternativesTo(suspected);
   const isCold = comparison.fault === 'latency' && isYoung(facts);
   const startupExits = startupExitsOf(facts);
+  const requests = requestOutcome(facts);
   const found = {
     template: facts.rollout.template,
     text: comparison.text,
@@ -240,6 +249,7 @@ export const releaseEvidence = (
       )
       .map(({ workload }) => workload),
     ...fromHistory(facts),
+    ...(requests && { requests }),
     ...ownErrors(suspected),
     ...(compared && { fault: compared.fault }),
     ...(hasUnknownCallees(suspected) && { hasUnknownCallees: true as const }),
@@ -252,9 +262,10 @@ export const releaseEvidence = (
     const text = `${found.text}, but a lost node or a failed dependency takes a minute to show`;
     return { ...found, kind: 'Pending', text };
   }
-  // The alarm fires early for a new release, which must not make its rollback automatic in more cases.
-  if (comparison.isBrief && KINDS[comparison.kind] === 'Contrast')
-    return { ...found, kind: 'Pending', text: `${found.text}, but so far only for some seconds` };
+  if (mayBeWarmUp(suspected)) {
+    const kind = facts.nowMs - comparison.fromMs < PENDING_MS ? 'Pending' : 'None';
+    return { ...found, kind, text: `${found.text}, but so far only for some seconds` };
+  }
   if (awaitsSecondNode(suspected))
     return { ...found, kind: 'Pending', text: `${found.text}, but so far on one node only` };
   const isOverdue = comparison.kind === 'pending' && facts.nowMs - comparison.fromMs >= PENDING_MS;

@@ -5,6 +5,7 @@ import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { ContainerFacts, WorkloadRef } from '../../../base/domain/entity.ts';
 import type { Evidence } from '../../../base/domain/evidence.ts';
 import type { Party } from '../../../base/domain/fault.ts';
+import { EARLY_ALARM } from '../../../base/domain/warm-up.ts';
 import { PodDirectory } from '../../core/pod-directory.ts';
 import type { Use } from '../../core/stores.ts';
 import { RequestLedger } from '../../requests/ledger.ts';
@@ -48,6 +49,8 @@ export interface ReleaseFacts extends WorkloadState {
   readonly rollout: Rollout;
   /** The `rolloutRegression` trigger has found a fault that grows inside each new pod. */
   readonly buildsUp: boolean;
+  /** An alarm on failed requests fires only because a release is new. */
+  readonly hasEarlyAlarm: boolean;
   /** Its requests are known only as equal shares of what an ingress controller counted. */
   readonly isCountedByIngress: boolean;
   readonly isTraced: boolean;
@@ -100,6 +103,17 @@ const neighborsOf = (workload: WorkloadRef, sources: Sources): readonly Neighbor
     });
 };
 
+/** Without an alarm of its own, those of its namespace count: a caller may have been released with it. */
+const hasEarlyAlarm = (workload: WorkloadRef, firing: readonly Evidence[]): boolean => {
+  const inNamespace = firing.filter(
+    ({ subject, measures }) =>
+      subject.workload?.namespace === workload.namespace && 'errorShare' in measures,
+  );
+  const own = inNamespace.filter(({ subject }) => subject.workload?.uid === workload.uid);
+  const alarms = own.length > 0 ? own : inNamespace;
+  return alarms.some(({ measures }) => EARLY_ALARM in measures);
+};
+
 /** Returns `null` if the workload has had no rollout, or has returned to an earlier template, which is a fix. */
 export const releaseFactsOf = (
   workload: WorkloadRef,
@@ -117,6 +131,7 @@ export const releaseFactsOf = (
       ({ subject, measures }) =>
         subject.workload?.uid === workload.uid && measures['buildsUp'] === 1,
     ),
+    hasEarlyAlarm: hasEarlyAlarm(workload, firing),
     isTraced: sources.flows.parties.ofWorkload(workload)?.isTraced === true,
     isCountedByIngress: use(PodDirectory)
       .podsOf(workload)

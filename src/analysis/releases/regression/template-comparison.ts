@@ -219,6 +219,7 @@ export class TemplateComparison {
           errorShare: errors.share,
           formerErrorShare: before.errorShare,
           limitShare: this.#errorLimitAt(before.errorShare),
+          ...errors.earlyMeasure,
           ...buildsUp(errors),
         },
       },

@@ -122,7 +122,11 @@ class ErrorWatch implements Watch {
         summary: `${percent(excess.share)} of requests fail; up to ${percent(limitShare)} would be normal`,
         wording: harmWording(excess.share, ['fail', 'failed']),
         seen,
-        ...this.#withFailingPod(view, { errorShare: excess.share, limitShare }, nowMs),
+        ...this.#withFailingPod(
+          view,
+          { errorShare: excess.share, limitShare, ...excess.earlyMeasure },
+          nowMs,
+        ),
       };
     }
     if (this.#baseline.usual === null && !this.#hasFired) {

@@ -107,8 +107,16 @@ export const APPROVAL_REASONS = {
   },
   Migration: {
     when: 'The release may have migrated or converted data.',
-    example: 'A Job ran with the new image.',
+    example: 'A Job ran with the new image, or a new pod has logged a migration.',
     fields: ['rollback.afterMigration'],
+  },
+  SettingInUse: {
+    when: 'A revert takes back more than images, probes, resources and ports, and the new pods may have worked with it.',
+    example: 'The new pods serve half of their requests with a changed variable.',
+  },
+  StoreAddress: {
+    when: 'An undo takes back what may be the address of a database, a queue, a bucket or a volume.',
+    example: 'The deploy has changed `DB_HOST`.',
   },
   ServiceGap: {
     when: 'Pods stop before their replacements are Ready, or the default cooldown is skipped.',
@@ -129,11 +137,11 @@ export const APPROVAL_REASONS = {
     example: 'The CronJob is annotated so.',
   },
   MayBeIntended: {
-    when: 'The change looks intended: a scaling to zero, a deletion, a maintenance switch, a quarantine, a kill switch set by hand, withdrawn pages, or a standby.',
+    when: 'The change looks intended: a scaling to zero, a deletion, a setting named for maintenance, a quarantine, a kill switch set by hand, withdrawn pages, or a standby.',
     example: 'A Service selects no pod any more.',
   },
   SecurityControl: {
-    when: 'Security settings or credentials would go back.',
+    when: 'A key, a credential, an access control or another security setting would go back.',
     example: 'The deploy has changed `securityContext`.',
   },
   SingleSource: {

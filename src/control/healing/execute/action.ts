@@ -52,6 +52,7 @@ import type { GuardInput } from '../../safety/guard.ts';
 import type { GuardedAction, Refusal } from '../../safety/guard-table.ts';
 import type { SignalTrust } from '../../safety/signal-trust.ts';
 import type { Reversal, RevertFacts } from '../actions/revert/edits.ts';
+import type { MigrationLogs } from '../diagnose/release/migration-logs.ts';
 import type { DeployFacts } from '../diagnose/release/undo.ts';
 import type { Remedy } from '../plan/remedy.ts';
 import type { TrialRemedy } from './trial/remedy.ts';
@@ -114,6 +115,8 @@ export interface ActionFacts<Params = unknown> extends SignalTrust {
   readonly dependencies?: Readonly<Record<string, unknown>>;
   /** The Jobs that {@link Action.jobs} selects. */
   readonly jobs?: readonly JobFacts[];
+  /** What the logs since {@link Action.migrationLogsSince} show; missing: logs are not read. */
+  readonly migrationLogs?: MigrationLogs;
   /** The last successful read of each ConfigMap of the workload's pods. */
   readonly configMapReads?:
     | readonly { readonly name: string; readonly readMs: UnixMs | null }[]
@@ -342,6 +345,8 @@ export interface Action<Id extends string = string, Params = unknown>
   dependencies?(facts: ActionFacts<Params>): Readonly<Record<string, Place>>;
   /** Selects Jobs of the namespace, once {@link Action.reads} is answered; `null`: none are read. */
   jobs?(facts: ActionFacts<Params>): ((job: JobFacts) => boolean) | null;
+  /** The pods created since then have their logs searched for a migration; `null`: none. */
+  migrationLogsSince?(facts: ActionFacts<Params>): UnixMs | null;
   /** The volume claims on which it would start pods, once {@link Action.reads} is answered. */
   claims?(facts: ActionFacts<Params>): readonly ClaimUse[];
   /** Says what a user has to check first. If a clause has a reason, mode Auto asks for approval too. */

@@ -23,6 +23,7 @@ import type { StoreOptions } from '../actions/revert/value-store.ts';
 import type { Findings } from '../diagnose/assessment/assessment.ts';
 import type { Ranking } from '../diagnose/causes/ranking.ts';
 import type { JobReader } from '../diagnose/release/jobs.ts';
+import type { MigrationLogReader } from '../diagnose/release/migration-logs.ts';
 import type { Action, ActionFacts, ObjectPreconditions } from './action.ts';
 
 /** Callbacks for the progress of execution; they must not block or throw. */
@@ -68,6 +69,8 @@ export interface ExecutionPorts {
   >;
   /** Without it, a Job that was deleted is forgotten. */
   readonly jobs?: JobReader;
+  /** Absent without `readPodLogs`. */
+  readonly migrationLogs?: MigrationLogReader | undefined;
   /** Whether the InvariantSpec CRD is installed. Called when reading InvariantSpecs is forbidden. */
   readonly hasInvariants?: () => Promise<boolean>;
   /** Without it, no workload is treated as a quorum group. */

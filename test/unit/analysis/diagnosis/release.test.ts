@@ -91,6 +91,19 @@ it('does not yet blame a release whose requests have all failed for only 15 s', 
   ]);
 });
 
+it('says that every request has failed only if it has seen that', () => {
+  const ALL = { errorShare: 1 };
+  const outcomeOf = ({ engine, nowMs }: Watched) =>
+    engine.query({ kind: 'disturbances', nowMs }).disturbances[0]?.suspects[0].release?.requests;
+  const stories = [
+    replaced().run(60, ALL),
+    replaced().run(60, { errorShare: 0.95 }),
+    replaced().run(60, { isLost: true }).run(60, ALL),
+    replaced().run(30, ALL).run(60, { isLost: true }).run(30, ALL),
+  ];
+  expect(stories.map(outcomeOf)).toEqual(['AllFailed', 'SomeSucceeded', undefined, undefined]);
+});
+
 describe('a release whose requests begin to fail later', () => {
   it('stays a suspect if they were slow from the start, since the failures may be timeouts', () => {
     const web = replaced().run(60, { ms: 900 });

@@ -3,9 +3,11 @@
 import { readyReplicasIn } from '../../../../base/domain/healing.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { SCALERS } from '../../../../kubernetes/objects/replica-owner.ts';
+import { bestEffort } from '../../../gather/reads.ts';
 import type { Action } from '../../execute/action.ts';
 import { verifyTrigger } from '../../execute/rule/rule.ts';
 import { dependencies } from '../../execute/shared/deploy/dependencies.ts';
+import { exchangedConfigMaps } from '../../execute/shared/deploy/settings.ts';
 import { placeOf } from './adapters.ts';
 import { whyNotAlone } from './alone.ts';
 import { whyAsk } from './approval.ts';
@@ -21,6 +23,8 @@ import {
   predict,
   pullsSameTags,
   restarts,
+  templatesOf,
+  undoOf,
   workloadsOf,
 } from './pods.ts';
 import { preconditions } from './preconditions.ts';
@@ -58,7 +62,11 @@ export const revert: Action<'revert', RevertParams> = underGit({
     workload: placeOf(ref),
     autoscalers: { ...SCALERS[0].place, namespace: ref.namespace },
   }),
-  dependencies: (facts) => dependencies(neededByPrevious(facts), facts),
+  dependencies: (facts) => ({
+    ...bestEffort(dependencies(exchangedConfigMaps(templatesOf(facts)), facts)),
+    ...dependencies(neededByPrevious(facts), facts),
+  }),
+  migrationLogsSince: (facts) => (editsOf(facts).length > 0 ? undoOf(facts).fromMs : null),
   claims,
   replaces: (facts) => (pullsSameTags(facts) ? 'ByRollout' : null),
   whyAsk,

@@ -15,10 +15,9 @@ import { signalDoubts } from '../../../safety/signal-trust.ts';
 import { whyMistimedSince } from '../../diagnose/release/timing.ts';
 import { isCompeting, verdictOn } from '../../diagnose/release/verdict.ts';
 import { actedRecently, rolloutRisks } from '../../execute/shared/alone.ts';
-import { maintenanceSwitch, switchesIn } from '../../execute/shared/deploy/maintenance.ts';
-import { CREDENTIAL } from './changed-objects.ts';
-import { type Edit, isDeleted, type Side } from './edits.ts';
+import { type Edit, isDeleted } from './edits.ts';
 import { isFromGit } from './git.ts';
+import { AT_START_MS, settingsInUse } from './in-use.ts';
 import {
   editsOf,
   type Facts,
@@ -28,14 +27,11 @@ import {
   restarts,
   restoresTemplate,
   scalingOf,
-  templatesOf,
   undoOf,
 } from './pods.ts';
 
 /** As `rollback.startupGrace` in the recommended policy. */
 const STARTUP_GRACE_MS = 300_000;
-/** Without a readiness probe, a program that exits on its settings is Ready until then. */
-const AT_START_MS = 10_000;
 
 const editsTo = (facts: Facts, kind: string): readonly Edit[] =>
   editsOf(facts).filter(({ object }) => object.kind === kind);
@@ -123,9 +119,6 @@ const whyNoContrast = (facts: Facts): Clause | null => {
 const isOnlyBeforeAndAfter = ({ release }: Facts): boolean =>
   (release?.fault === 'errors' || release?.fault === 'latency') && !release.isSideBySide;
 
-const countSwitches = ({ fields }: Edit, side: Side): number =>
-  switchesIn(fields.map((each) => `${each.path.at(-1)}=${each[side] || 'off'}`).join('\n'));
-
 /** A selector that matches nothing is how a workload is quarantined, and a port that is gone may have been withdrawn. */
 const isOnlyWrongPort = ({ fields }: Edit): boolean =>
   fields.every(
@@ -140,11 +133,6 @@ const whyIntended = (facts: Facts, isSeenByKubernetes: boolean): string | false 
   if (editsOf(facts).some(isDeleted)) return 'a deletion is seldom a mistake';
   if (!editsTo(facts, 'Service').every(isOnlyWrongPort))
     return 'the Service may have been cut off on purpose';
-  if (
-    maintenanceSwitch(templatesOf(facts), undefined) ||
-    maps.some((each) => countSwitches(each, 'changed') !== countSwitches(each, 'healthy'))
-  )
-    return 'the change seems to switch a maintenance mode';
   if (facts.evidence?.outage?.reason === RESPONSES_STOPPED)
     return 'the responses may have been stopped on purpose';
   const isByHand = [...(isSeenByKubernetes ? [] : maps), ...editsTo(facts, 'Service')].some(
@@ -154,15 +142,13 @@ const whyIntended = (facts: Facts, isSeenByKubernetes: boolean): string | false 
 };
 
 export const whyNotAlone = (facts: Facts): Clauses => {
-  const { revert, release, evidence, workload, configMapReads } = facts;
+  const { revert, release, evidence, workload, configMapReads, migrationLogs } = facts;
   const isNamed = revert?.isNamedByKubernetes === true;
   const isSeenByKubernetes = isNamed || release?.fault === 'crashes';
   const undo = actedRecently(facts).findLast(({ action }) => isUndo(action));
-  const hasCredential = editsTo(facts, 'ConfigMap').some(({ fields }) =>
-    fields.some(({ path }) => CREDENTIAL.test(path.join('.'))),
-  );
   return [
     because('MayBeIntended', whyIntended(facts, isSeenByKubernetes)),
+    settingsInUse(facts),
     isNamed ? null : whyNoContrast(facts),
     because(
       'NotSideBySide',
@@ -183,7 +169,11 @@ export const whyNotAlone = (facts: Facts): Clauses => {
       needsRestart(facts) && !restarts(facts) && 'the pods keep the changed values',
     ),
     because('ChangeRepeated', undo && `HealingAction ${undo.name} has undone a change before`),
-    because('SecurityControl', hasCredential && 'a credential would go back'),
+    because(
+      'Migration',
+      migrationLogs?.unread &&
+        `the log of pod ${migrationLogs.unread} could not be read, and may show a migration`,
+    ),
     because('GitConsent', isFromGit(facts) && 'the change comes from Git'),
     because('ArgoRollout', workload.argo && 'the Rollout would be promoted without its steps'),
     because(

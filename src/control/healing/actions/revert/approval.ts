@@ -33,6 +33,7 @@ import {
   scalingOf,
   workloadsOf,
 } from './pods.ts';
+import { risksOfGoingBack } from './taken-back.ts';
 
 /** One exit may be a dependency that was not up yet. */
 export const MIN_CRASHES = 2;
@@ -123,7 +124,16 @@ const consequencesOf = (facts: Facts) => [
 ];
 
 const doubtsOf = (facts: Facts, earlier: string | undefined): readonly Clause[] => {
+  const proposed = present(
+    (facts.revert?.doubts ?? []).map((each) =>
+      typeof each === 'string' ? because('PartialUndo', each) : each,
+    ),
+  );
+  const warnsOfSecurity = proposed.some(({ reason }) => reason === 'SecurityControl');
   const all = present([
+    ...present(risksOfGoingBack(facts)).filter(
+      ({ reason }) => reason !== 'SecurityControl' || !warnsOfSecurity,
+    ),
     because(
       'ChangeRepeated',
       earlier && `the change came back after HealingAction ${earlier} had reverted it`,
@@ -140,9 +150,7 @@ const doubtsOf = (facts: Facts, earlier: string | undefined): readonly Clause[] 
       because('NodeAgent', replacesPods(each) && nodeAtRisk(each)),
       because('PreviousUnproven', unreadableDependencies(neededByPrevious(each), each)),
     ]),
-    ...(facts.revert?.doubts ?? []).map((each) =>
-      typeof each === 'string' ? because('PartialUndo', each) : each,
-    ),
+    ...proposed,
   ]);
   return [...new Map(all.map((each) => [each.text, each])).values()];
 };

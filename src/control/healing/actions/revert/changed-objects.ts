@@ -15,7 +15,7 @@ import { ADAPTERS } from './adapters.ts';
 import { checksumAt } from './fields.ts';
 import { IN_A_ROW_MS, isOf, matters, type Scope } from './scope.ts';
 
-export const CREDENTIAL = /passw|pass$|pwd|secret|token|credential|key$/i;
+const CREDENTIAL = /passw|pass$|pwd|secret|token|credential|key$/i;
 const SECURITY =
   /\.(securityContext|serviceAccountName|automountServiceAccountToken|host(Network|PID|IPC|Users))$/;
 /** Without a healthy version a checksum is removed, which the next deploy notices as well. */

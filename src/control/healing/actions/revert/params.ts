@@ -32,7 +32,7 @@ export const revertParams = z
       .boolean()
       .optional()
       .describe(
-        `In mode Auto, needs no approval for a ConfigMap with the annotation \`${AUTO_REVERT}: "true"\` that only one Deployment reads, whose new pods crash beside Ready old ones. Defaults to false.`,
+        `In mode Auto, needs no approval for a ConfigMap with the annotation \`${AUTO_REVERT}: "true"\` that only one Deployment reads, whose new pods crash beside Ready old ones. It still asks for the address of a store, a key, an access control, a setting named for maintenance, or after a logged migration. Defaults to false.`,
       ),
     git: z
       .enum(['Advise', 'Override', 'Suspend'])

@@ -37,7 +37,6 @@ import {
 import { evict, evictedBy, guardedPatch, probeEviction } from '../../execute/shared/writes.ts';
 import { argoDoubt, probePromotion, promotion, promotionRequest } from './argo.ts';
 import { guards } from './guards.ts';
-import { mayBeIntended, settingReads } from './intended.ts';
 import { masking } from './masked-patch.ts';
 import { neededByPrevious } from './other-half.ts';
 import { writtenPlan } from './partial.ts';
@@ -46,6 +45,7 @@ import { claims, interruption, predict, settle } from './progress.ts';
 import { proposal } from './propose.ts';
 import { tooManyInARow } from './repeated.ts';
 import { fluxChanges, revertPreconditions, suspendable, suspension } from './suspend.ts';
+import { migrationLogsSince, risksOfGoingBack, settingReads } from './taken-back.ts';
 import { unreadConfigMaps } from './unread-config-maps.ts';
 import { verify } from './verify.ts';
 
@@ -121,7 +121,7 @@ const doubtAboutRule = (facts: ActionFacts<RollbackParams>): Clause | null => {
 };
 
 const risksWith = (doubt: Clause | null, facts: ActionFacts<RollbackParams>): Clauses => [
-  because('MayBeIntended', mayBeIntended(facts)),
+  ...risksOfGoingBack(facts),
   because('ServiceGap', interruption(facts)),
   doubt,
   argoDoubt(facts),
@@ -167,6 +167,7 @@ export const rollback: Action<'rollback', RollbackParams> = {
     ...suspensionReads(suspendable(facts)),
   }),
   jobs: jobsOfRelease,
+  migrationLogsSince,
   claims,
   whyAsk: (facts) => risksWith(doubtAboutRelease(facts), facts),
   asRule: {

@@ -11,6 +11,7 @@ import {
 } from '../../../../base/domain/approval-case.ts';
 import { humanDuration } from '../../../../base/domain/duration.ts';
 import { isMarked, NO_ROLLBACK } from '../../../../base/domain/marks.ts';
+import { EARLY_ALARM } from '../../../../base/domain/warm-up.ts';
 import { isSuspendable } from '../../../../base/domain/workload-kinds.ts';
 import { templateCommand } from '../../../../kubernetes/objects/helm-fields.ts';
 import { argoNameOf } from '../../../../kubernetes/objects/origin.ts';
@@ -94,7 +95,7 @@ export const rollbackParams = z
       .enum(['Refuse', 'Allow'])
       .optional()
       .describe(
-        'What to do if the new image may have migrated data: on the volume claim of a pod or, once new pods have taken over, in a Job or an init container. By default, the rollback needs approval; after a Job or an init container, it is refused unless the verdict on the release is `Cause`.',
+        'What to do if the new image may have migrated data: on the volume claim of a pod or, once new pods have taken over, in a Job or an init container. By default, the rollback needs approval; after a Job or an init container, it is refused unless the verdict on the release is `Cause`. A migration in the log of a new pod needs approval unless this is Allow.',
       ),
     criticalDaemonSets,
     argoRollouts: z
@@ -261,6 +262,8 @@ const stillStarting = (plan: RollbackPlan, facts: Facts): string | null => {
 };
 
 const evidenceToCome = (facts: Facts): string | null => {
+  if (facts.rule && facts.evidence?.measures[EARLY_ALARM] && facts.needsApproval !== true)
+    return 'is not rolled back yet: its new pods have failed only for as long as a warm-up may take';
   // A rule waits for pods that are starting, but not for a comparison.
   if (facts.rule && facts.peers.every(({ ready, deleting }) => ready || deleting)) return null;
   const { verdict, text } = verdictOn(facts);

@@ -121,6 +121,18 @@ const withJobs = async (
   return bothFacts(input, read, (facts, jobs) => ({ ...facts, jobs }));
 };
 
+const withMigrationLogs = async (
+  { migrationLogs: reader }: ExecutionPorts,
+  action: Action,
+  input: Fact<ActionFacts>,
+): Promise<Fact<ActionFacts>> => {
+  if (input.kind === 'unknown' || reader === undefined) return input;
+  const sinceMs = action.migrationLogsSince?.(input.value) ?? null;
+  if (sinceMs === null) return input;
+  const migrationLogs = await reader.read(input.value, sinceMs);
+  return { ...input, value: { ...input.value, migrationLogs } };
+};
+
 /** Adds the objects that only this action needs. */
 export const withOwnReads = async (
   ports: ExecutionPorts,
@@ -132,7 +144,8 @@ export const withOwnReads = async (
     (place.name === undefined ? readList : readObject)(ports, place),
   );
   const all = bothFacts(input, own, (facts, read) => ({ ...facts, read }));
-  return withJobs(ports, action, await withDependencies(ports, action, all));
+  const withObjects = await withJobs(ports, action, await withDependencies(ports, action, all));
+  return withMigrationLogs(ports, action, withObjects);
 };
 
 const releaseOf = ({ target }: Plan, found: GatheredFacts['cause']): ActionFacts['release'] => {

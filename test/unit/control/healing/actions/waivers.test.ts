@@ -30,6 +30,7 @@ const stage = (): Json => {
   const peers = [1, 2, 3].map((at) => ({
     ...actFacts.target,
     uid: `pod-${at}`,
+    templateHash: 'abc',
     createdAtMs: DEPLOYED_MS,
     containers: [{ ...actFacts.target.containers[0], startedAtMs: DEPLOYED_MS }],
   }));
@@ -96,6 +97,7 @@ const CASES: readonly { action: Json; own: string; facts: () => Json; risks: rea
         fault: 'errors',
         text: 'they fail',
         isSideBySide: true,
+        requests: 'AllFailed',
         alternatives: ['helm edited its ConfigMap web'],
         editedConfigMaps: ['web'],
       },
@@ -119,6 +121,11 @@ const CASES: readonly { action: Json; own: string; facts: () => Json; risks: rea
         'OtherCause',
         ({ facts }) => (facts.revert.workloads = ['Deployment/web', 'Deployment/api']),
       ],
+      ['SettingInUse', ({ facts }) => (facts.release.requests = 'SomeSucceeded')],
+      ['SettingInUse', ({ facts }) => delete facts.release.requests],
+      ['Migration', ({ facts }) => (facts.migrationLogs = { migratedBy: 'web-1' })],
+      ['Migration', ({ facts }) => (facts.migrationLogs = { unread: 'web-1' })],
+      editing('StoreAddress', edit('ConfigMap', ['data', 'DB_HOST'], 'a', 'b')),
       ['UntrustedSignal', ({ facts }) => (facts.isPrometheusTrusted = false)],
       ['UnreadConfigMap', ({ facts }) => (facts.configMapReads[0].readMs = null)],
       ['PartialUndo', ({ facts }) => facts.revert.doubts.push('a text of an earlier release')],
@@ -211,6 +218,88 @@ it.each(CASES)('runs alone only if $own and every other reason is waived', async
     ),
     { seed: 1, numRuns: 300 },
   );
+});
+
+const ofTemplate = (path: string[], healthy: unknown, changed: unknown): Json => ({
+  ...edit('Deployment', ['spec', 'template', ...path], healthy, changed),
+  kinds: ['Template'],
+});
+
+const ofContainer = (healthy: object, changed: object): Json =>
+  ofTemplate(['spec', 'containers'], [{ name: 'app', ...healthy }], [{ name: 'app', ...changed }]);
+
+const PLACES: readonly ((name: string, value: string) => Json)[] = [
+  (name, value) => edit('ConfigMap', ['data', name], undefined, value),
+  (name, value) => edit('ConfigMap', ['data', 'app.yaml'], 'a: 1\n', `a: 1\n${name}: ${value}`),
+  (name, value) => ofContainer({ image: 'web:1' }, { image: 'web:2', env: [{ name, value }] }),
+  (name, value) => ofContainer({}, { args: [`--${name}=${value}`] }),
+  (name, value) => ofContainer({}, { [name]: value }),
+  (name, value) => ofTemplate(['spec', 'initContainers'], undefined, [{ name, args: [value] }]),
+  (name, value) => ofTemplate(['metadata', 'annotations', name], undefined, value),
+  (name, value) => ofTemplate(['spec', name], undefined, value),
+];
+
+const crashing = (facts: Json, longestRunMs: number, more: object = {}): void => {
+  Object.assign(facts.release, { fault: 'crashes', requests: undefined, longestRunMs, ...more });
+  for (const { containers } of facts.peers)
+    Object.assign(containers[0], { startedAtMs: null, restartCount: 3 });
+};
+
+/** Whether the new pods may have worked with their settings. */
+const HISTORIES: readonly { hasWorked: boolean; play: (facts: Json) => unknown }[] = [
+  { hasWorked: false, play: () => {} },
+  { hasWorked: false, play: (facts) => crashing(facts, 2_000, { hasBeenReady: true }) },
+  { hasWorked: false, play: (facts) => crashing(facts, 30_000, { failsDuringStartup: true }) },
+  { hasWorked: true, play: ({ release }) => (release.requests = 'SomeSucceeded') },
+  { hasWorked: true, play: ({ release }) => delete release.requests },
+  { hasWorked: true, play: (facts) => crashing(facts, 2_000, { requests: 'SomeSucceeded' }) },
+  { hasWorked: true, play: (facts) => crashing(facts, 30_000, { hasBeenReady: true }) },
+  { hasWorked: true, play: (facts) => crashing(facts, 90_000, { failsDuringStartup: true }) },
+  { hasWorked: true, play: ({ revert }) => (revert.deploy = { count: 2 }) },
+  { hasWorked: true, play: ({ peers }) => (peers[1].templateHash = 'restarted') },
+  {
+    hasWorked: true,
+    play: (facts) => {
+      crashing(facts, 2_000);
+      facts.peers[1].containers[0].startedAtMs = DEPLOYED_MS;
+    },
+  },
+];
+
+const waivedRevertOf = (added: Json, play: (facts: Json) => unknown) => {
+  const drawn = stage();
+  Object.assign(drawn.facts, CASES[0]?.facts());
+  drawn.facts.revert.edits = [added];
+  play(drawn.facts);
+  return decide(revert, drawn, Object.keys(APPROVAL_REASONS));
+};
+
+it('never takes back alone a setting of any name with which the new pods may have worked', () =>
+  fc.assert(
+    fc.asyncProperty(
+      fc.constantFrom(...PLACES),
+      fc.stringMatching(/^[A-Z]{3,9}(_[A-Z]{2,9}){0,2}$/),
+      fc.stringMatching(/^[a-z0-9]{1,12}$/),
+      fc.constantFrom(...HISTORIES),
+      async (place, name, value, { hasWorked, play }) => {
+        const { text, reasons } = await waivedRevertOf(place(name, value), play);
+        expect(reasons.includes('SettingInUse')).toBe(hasWorked);
+        if (hasWorked) expect(text).not.toBeNull();
+      },
+    ),
+    { seed: 1, numRuns: 500 },
+  ));
+
+it.each([
+  ofContainer({ image: 'web:1' }, { image: 'web:2' }),
+  ofContainer({}, { readinessProbe: { tcpSocket: { port: 81 } } }),
+  ofContainer({ resources: { limits: { cpu: '1' } } }, { resources: { limits: { cpu: '2' } } }),
+  ofContainer({ ports: [{ containerPort: 80 }] }, { ports: [{ containerPort: 81 }] }),
+  ofTemplate(['metadata', 'labels', 'helm.sh/chart'], 'web-1', 'web-2'),
+  edit('Service', ['spec', 'ports'], [{ port: 80 }], [{ port: 81 }]),
+])('takes back images, probes, resources and ports after pods have served (%#)', async (added) => {
+  const served = ({ release }: Json) => (release.requests = 'SomeSucceeded');
+  expect((await waivedRevertOf(added, served)).reasons).not.toContain('SettingInUse');
 });
 
 it.each([

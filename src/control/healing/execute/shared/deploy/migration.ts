@@ -3,6 +3,7 @@ import { isNamedMigration, migrationAmong } from '../../../../../base/domain/mig
 import { releaseTraits } from '../../../../../kubernetes/objects/job-facts.ts';
 import { at, listAt, textAt } from '../../../../../kubernetes/objects/raw-json.ts';
 import type { Undo } from '../../../diagnose/release/undo.ts';
+import type { ActionFacts } from '../../action.ts';
 
 export const migrates = (container: unknown): boolean =>
   !/wait|check/.test(textAt(container, 'name')) &&
@@ -41,3 +42,8 @@ export const skippedMigration = (undo: Undo): string | undefined =>
 /** Names what may have migrated data for an image that an action would take away. */
 export const migrationOf = (undo: Undo): string | undefined =>
   ofOneDeploy(undo, false) ?? skippedMigration(undo);
+
+/** Clients can write into a log, so a migration there is a reason to ask and never one to refuse. */
+export const loggedMigrationWarning = ({ migrationLogs }: ActionFacts): string | undefined =>
+  migrationLogs?.migratedBy &&
+  `the log of pod ${migrationLogs.migratedBy} shows a migration: check that the previous version still works with the data`;

@@ -238,8 +238,8 @@ describe('a proven release', () => {
     [{}, { image: 'shop/maintenance-page:1' }, 'asks'],
     [reads('a'), reads('b'), 'asks'],
     [reads('a'), reads('c'), 'acts'],
-    [{}, env('MAINTENANCE_MODE', 'false'), 'acts'],
-    [{}, env('MAINTENANCE_WORK_MEM', '1GB'), 'acts'],
+    [{}, env('MAINTENANCE_MODE', 'false'), 'asks'],
+    [{}, env('MAINTENANCE_WORK_MEM', '1GB'), 'asks'],
     [env('MAINTENANCE', 'on'), env('MAINTENANCE', 'on'), 'acts'],
   ])('from %j to %j: the rollback %s, also as a rule', (before, now, expected) => {
     const facts = { ...released(), dependencies };

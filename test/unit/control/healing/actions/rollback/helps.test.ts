@@ -76,8 +76,9 @@ describe('what only the previous template refers to', () => {
     { volumes: [{ persistentVolumeClaim: { claimName: 'old' } }] },
   ])('must exist and not be terminating: %j', (spec) => {
     const answers = [{}, null, { metadata: { deletionTimestamp: 'now' } }, undefined];
+    // Another identity or another volume needs approval even if it exists.
     expect(answers.map((object) => outcome(between(spec), object))).toEqual([
-      'go',
+      'approval',
       'NoWayBack',
       'NoWayBack',
       'approval',
@@ -100,9 +101,12 @@ describe('what only the previous template refers to', () => {
   });
 
   it('may be missing if it is optional or built in', () => {
-    const specs = [...usesOf('configMap', true), ...usesOf('secret', true)].map(([spec]) => spec);
+    const specs = usesOf('configMap', true).map(([spec]) => spec);
     for (const spec of [...specs, { serviceAccountName: 'default' }])
       expect(outcome(between(spec), null)).toBe('go');
+    // It is not refused, but a key would go back.
+    for (const [spec] of usesOf('secret', true))
+      expect(outcome(between(spec), null)).toBe('approval');
   });
 
   it('includes a key, or a need, that the present template has dropped', () => {

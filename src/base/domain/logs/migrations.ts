@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Recognizes in a log that a program has migrated its data. Pure. */
+
+const MAX_LINE = 1_000;
+
+/** What migration tools log for a step that they apply. */
+const APPLIED_STEP: Readonly<Record<string, RegExp>> = {
+  alembic: /running upgrade .{0,80}->/i,
+  django: /applying \w+\.\d{4}_/i,
+  railsAndSequelize: /== .{1,200}: migrat(ing|ed)|migrating to \w+ \(\d+\)/i,
+  flyway: /migrating schema .{1,100} to version/i,
+  liquibase: /running changeset|changeset .{1,300} ran successfully/i,
+  laravel: /migrat(ing|ed): +\d|\d{4}_\d\d_\d\d_\d{6}_\w+ .{0,200}done/i,
+  goose: /\bOK +\d+_\S+\.(sql|go)/,
+  golangMigrate: /\b\d+\/u \w+/,
+  ecto: /== (running|migrated) \d{6}/i,
+  gitea: /migration\[\d+\]/i,
+  oneByName: /\b(applying|applied|executing|executed|running|ran) migration\b(?! (check|lock))/i,
+  oneThatEnded: /\bmigration \S+ (has been |was )?(applied|executed)/i,
+  counted:
+    /\b(applied|applying|ran|run:|running|executed) [1-9]\d* (\w+ )?migrations?\b|\b[1-9]\d* migrations? (applied|executed|ran)/i,
+  statement: /\b(alter table|drop table|rename column|drop column)\b/i,
+};
+
+/** Many programs log this at each start, and then say whether there was anything to do. */
+const ANNOUNCED =
+  /\b(run(ning)?|ran|appl(y|ying|ied)|start(ing|ed)|perform(ing|ed)|execut(ing|ed)|finished|completed) (\w+ ){0,3}migrations?\b|\bmigrations? (\w+ ){0,2}(complete|done|finished|succe|applied|started|ran)|\bmigrat(ing|ed)\b|\b(upgrad|updat|convert)(ing|ed|e) (the )?(database|db|schema)\b|\b(database|db|schema) (\w+ )?upgraded?\b/i;
+
+const NOTHING_TO_DO =
+  /\b(no|0) (\w+ ){0,2}migrations?\b|nothing to (migrate|apply)|\b(schema|database|db|migrations?|already)\b.{0,60}\bup[ -]to[ -]date|skipp(ing|ed) (\w+ )?migrations?|migrat.{0,60}(no change|performed=0)/i;
+
+export const showsMigration = (log: string): boolean => {
+  const lines = log.split('\n').map((line) => line.slice(0, MAX_LINE));
+  const steps = Object.values(APPLIED_STEP);
+  if (lines.some((line) => steps.some((step) => step.test(line)))) return true;
+  return (
+    lines.some((line) => ANNOUNCED.test(line)) && !lines.some((line) => NOTHING_TO_DO.test(line))
+  );
+};

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Any setting may have changed how data is written or who gets in, and no list of names can say which. So a waived
+ * revert runs alone only in the situations of `TAKES_BACK_NOTHING_IN_USE`. Pure.
+ */
+
+import { because, type Clause } from '../../../../base/domain/approval-case.ts';
+import { isOwnChange } from '../../../../base/domain/change.ts';
+import type { ReleaseEvidence } from '../../../../base/domain/fault.ts';
+import type { PodFacts } from '../../../../base/domain/healing.ts';
+import { listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { isBookkeeping } from '../../execute/shared/deploy/settings.ts';
+import { type Edit, isDeleted } from './edits.ts';
+import { pathsIn } from './fields.ts';
+import { editsOf, type Facts, hasStartedSince, templatesOf, undoOf } from './pods.ts';
+
+/** Without a readiness probe, a program that exits on its settings is Ready until then. */
+export const AT_START_MS = 10_000;
+/** A container that has run for longer has started, and may have worked without being Ready. */
+const MAX_STARTUP_MS = 60_000;
+
+const REVERSIBLE_CONTAINER_FIELD =
+  /^spec\.template\.spec\.(initC|c)ontainers\[[^\]]+\]\.(image|imagePullPolicy|(readiness|liveness|startup)Probe|resources|ports)($|[.[])/;
+const SERVICE_PORTS = /^spec\.ports($|[.[])/;
+const POD_METADATA = /^spec\.template\.metadata\.(?:labels|annotations)\.(.+)$/;
+
+const isReversibleField = (path: string): boolean => {
+  // Of the object's own metadata, only kubectl's copy of its last manifest goes back.
+  if (path.startsWith('metadata.')) return true;
+  const [, labelOrAnnotation] = POD_METADATA.exec(path) ?? [];
+  if (labelOrAnnotation !== undefined) return isBookkeeping(labelOrAnnotation);
+  return REVERSIBLE_CONTAINER_FIELD.test(path) || SERVICE_PORTS.test(path);
+};
+
+const isReversibleEdit = (edit: Edit): boolean =>
+  !isDeleted(edit) && pathsIn(edit).every(isReversibleField);
+
+const onlyImagesProbesResourcesOrPortsGoBack = (facts: Facts): boolean =>
+  editsOf(facts).every(isReversibleEdit);
+
+/** With a previous pod whose container has restarted, and so has read the changed ConfigMaps. */
+const podsWithChange = (facts: Facts): readonly PodFacts[] => {
+  const { fromMs } = undoOf(facts);
+  return facts.peers.filter((pod) => hasStartedSince(pod, fromMs));
+};
+
+/** The evidence covers only the last template. The pods of one in between may have worked, and be gone. */
+const hadOneRollout = (facts: Facts): boolean => {
+  const { fromMs } = undoOf(facts);
+  const rollouts = facts.deploy?.changes.filter(
+    (each) => each.kind === 'Template' && each.atMs > fromMs - 1_000 && !isOwnChange(each),
+  );
+  return (rollouts?.length ?? 0) <= 1 && (facts.revert?.deploy?.count ?? 1) <= 1;
+};
+
+const hasNeverRun = ({ containers }: PodFacts): boolean =>
+  containers.every(
+    ({ startedAtMs, lastTermination, restartCount }) =>
+      startedAtMs === null && lastTermination === null && restartCount === 0,
+  );
+
+const exitsAtStart = (facts: Facts, release: ReleaseEvidence): boolean => {
+  const { fault, startupExits, failsDuringStartup, longestRunMs = Infinity } = release;
+  const wasNeverReady = (startupExits || failsDuringStartup) && !release.hasBeenReady;
+  const allowedMs = wasNeverReady ? MAX_STARTUP_MS : AT_START_MS;
+  // A sidecar that a webhook has injected reads none of the settings.
+  const own = listAt(templatesOf(facts).from, 'spec', 'containers').map((each) =>
+    textAt(each, 'name'),
+  );
+  const keepsRunning = podsWithChange(facts)
+    .flatMap(({ containers }) => containers.filter(({ name }) => own.includes(name)))
+    .some(({ startedAtMs }) => startedAtMs !== null && facts.nowMs - startedAtMs > allowedMs);
+  return fault === 'crashes' && longestRunMs <= allowedMs && !keepsRunning;
+};
+
+const newPodsNeverStarted = (facts: Facts): boolean => {
+  const { release } = facts;
+  const pods = podsWithChange(facts);
+  if (pods.length === 0 || !hadOneRollout(facts) || release?.requests === 'SomeSucceeded')
+    return false;
+  if (pods.every(hasNeverRun)) return !release?.hasBeenReady && !release?.longestRunMs;
+  return release !== undefined && exitsAtStart(facts, release);
+};
+
+const newPodsFailedEveryRequest = (facts: Facts): boolean =>
+  facts.release?.requests === 'AllFailed' &&
+  hadOneRollout(facts) &&
+  podsWithChange(facts).every(({ templateHash }) => templateHash === facts.release?.template);
+
+const TAKES_BACK_NOTHING_IN_USE: readonly ((facts: Facts) => boolean)[] = [
+  onlyImagesProbesResourcesOrPortsGoBack,
+  newPodsNeverStarted,
+  newPodsFailedEveryRequest,
+];
+
+export const settingsInUse = (facts: Facts): Clause | null => {
+  if (TAKES_BACK_NOTHING_IN_USE.some((isSafe) => isSafe(facts))) return null;
+  const served = facts.release?.requests === 'SomeSucceeded' ? 'have served' : 'may have worked';
+  return because(
+    'SettingInUse',
+    `pods ${served} with the changed settings: check that the previous ones fit what was written since, and undo no protection`,
+  );
+};

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What a revert would take back that only an approver can judge, however the new pods have fared. Pure. */
+
+import { because, type Clauses } from '../../../../base/domain/approval-case.ts';
+import { loggedMigrationWarning } from '../../execute/shared/deploy/migration.ts';
+import { sensitiveSettings } from '../../execute/shared/deploy/sensitive-settings.ts';
+import {
+  changedInKey,
+  changedInTemplates,
+  type Setting,
+} from '../../execute/shared/deploy/settings.ts';
+import { editsOf, type Facts, templatesOf, workloadsOf } from './pods.ts';
+
+const changedInConfigMaps = (facts: Facts): readonly Setting[] =>
+  editsOf(facts)
+    .filter(({ object }) => object.kind === 'ConfigMap')
+    .flatMap(({ object, fields }) =>
+      fields.flatMap(({ path: [part, key = ''], changed, healthy }) =>
+        part === 'metadata' ? [] : changedInKey({ configMap: object.name, key }, changed, healthy),
+      ),
+    );
+
+export const risksOfGoingBack = (facts: Facts): Clauses => {
+  const workloads = workloadsOf(facts);
+  const inTemplates = workloads.flatMap((each) =>
+    changedInTemplates(templatesOf(each), each.dependencies),
+  );
+  return [
+    ...sensitiveSettings([...changedInConfigMaps(facts), ...inTemplates]),
+    because('Migration', workloads.map(loggedMigrationWarning).find(Boolean)),
+  ];
+};

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+// The log lines are written from memory of each tool's format, and model-labelled.
+import { expect, it } from 'vitest';
+import type { LogRequest } from '../../../../../src/base/domain/clue.ts';
+import { showsMigration } from '../../../../../src/base/domain/logs/migrations.ts';
+import { MigrationLogReader } from '../../../../../src/control/healing/diagnose/release/migration-logs.ts';
+import { VirtualClock } from '../../../../../src/offline/simulate/virtual-clock.ts';
+import type { Json } from '../../../../soak/cluster/objects.ts';
+import { actFacts, MINUTE, NOW } from '../../safety/valid-input.ts';
+
+it.each([
+  'INFO  [alembic.runtime.migration] Running upgrade 1a2b -> 3c4d, add a column',
+  '  Applying orders.0012_total... OK',
+  '== 20260101120000 AddTotal: migrating ======',
+  'Migrating schema "public" to version "7 - total"',
+  'Running Changeset: changes.xml::7::shop',
+  'Applying migration `20260101_total`',
+  'Batch 3 run: 2 migrations',
+  'OK   00007_total.sql (12ms)',
+  '7/u add_total (12ms)',
+  '{"level":"info","msg":"database migrations completed"}',
+  'Upgrading database schema from 41 to 42',
+  'No migrations to apply for users\nApplied 1 migration for orders',
+])('finds a migration in %j', (log) => expect(showsMigration(log)).toBe(true));
+
+it.each([
+  'INFO  [alembic.runtime.migration] Will assume transactional DDL.',
+  'Running migrations:\n  No migrations to apply.',
+  'Successfully validated 7 migrations\nSchema "public" is up to date. No migration necessary.',
+  'Running database migrations\nNothing to migrate.',
+  'GET /docs/migrations 200',
+  'Listening on :8080',
+])('finds none in %j', (log) => expect(showsMigration(log)).toBe(false));
+
+const DEPLOYED_MS = NOW - MINUTE;
+const MIGRATION = 'Applying migration 7';
+
+const podOf = (name: string, createdAtMs: number): Json => ({
+  ...actFacts.target,
+  name,
+  createdAtMs,
+  containers: [{ name: 'app', startedAtMs: NOW, restartCount: 1, lastTermination: {} }],
+});
+
+const subject = {
+  workload: actFacts.workload,
+  peers: [podOf('old', 0), podOf('new', DEPLOYED_MS)],
+  read: { workload: { spec: { template: { spec: { initContainers: [{ name: 'setup' }] } } } } },
+};
+
+const readerOf = (hasMigration: (request: LogRequest) => boolean) =>
+  new MigrationLogReader(new VirtualClock(NOW), async (request) =>
+    hasMigration(request) ? MIGRATION : '',
+  );
+
+it.each<[string, (request: LogRequest) => boolean, object]>([
+  ['a previous pod', ({ pod }) => pod === 'old', {}],
+  ['a previous run', ({ previous }) => previous, { migratedBy: 'new' }],
+  ['an init container', ({ container }) => container === 'setup', { migratedBy: 'new' }],
+])('judges a migration in the log of %s', async (_, hasMigration, expected) => {
+  expect(await readerOf(hasMigration).read(subject, DEPLOYED_MS)).toEqual(expected);
+});
+
+it('remembers a migration when its pod is gone, but not for the next deploy', async () => {
+  const [reader, gone] = [readerOf(() => true), { ...subject, peers: [] }];
+  await reader.read(subject, DEPLOYED_MS);
+  expect(await reader.read(gone, DEPLOYED_MS)).toEqual({ migratedBy: 'new' });
+  expect(await reader.read(gone, NOW)).toEqual({});
+});
+
+it('names a pod whose log cannot be read', async () => {
+  const reader = new MigrationLogReader(new VirtualClock(NOW), () => Promise.reject(new Error()));
+  expect(await reader.read(subject, DEPLOYED_MS)).toEqual({ unread: 'new' });
+});
