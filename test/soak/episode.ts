@@ -200,8 +200,8 @@ export const START_MS = Date.parse('2026-03-03T09:00:00Z');
 export const hasStrides = ({ isAboutSlowLeak, memory }: Episode): boolean =>
   isAboutSlowLeak === true || memory === 'cache';
 
-/** A cache that levels off close to its limit can cost each replica three restarts before that is known. */
-const RESTARTS_OF_A_CACHE = 4;
+/** The operator should ask after five restarts for each replica. A few more may be under way, or go uncounted while it restarts. */
+const RESTARTS_OF_A_CACHE = 7;
 
 /** Returns whether the cache of an episode has been restarted so often that this will not end. */
 export const isRestartLoop = ({ memory, services }: Episode, restarts: number): boolean =>

@@ -8,6 +8,7 @@
  * - `runsUntilMs`: until this time the pod may stay beside its replacement.
  * - `plateauBytes`: the memory levels off here, and growth up to it does not fire.
  * - `reachedLimit`: a pod of the template has reached its limit.
+ * - `unprovenRestarts`: so many of its pods were restarted without an answer that the next restart needs approval.
  */
 import { z } from 'zod';
 import { setNewest } from '../../base/domain/bounded-cache.ts';
@@ -30,6 +31,7 @@ import {
   presentLeftMs,
   steadyLeftMs,
 } from './measured-headroom.ts';
+import { isSeriesTooLong, seriesAfter } from './restart-series.ts';
 import { COUNTDOWN_STEP_MS } from './urgency.ts';
 
 /** A pod beside its replacement is evicted this long before its limit. */
@@ -52,6 +54,7 @@ const templateSchema = z.object({
   /** One of its pods has shown peaks or bursts. Another has them too, even if they fall between its samples. */
   isUneven: z.boolean().optional(),
   testedAtMs: z.number().optional(),
+  restartsInSeries: z.number().optional(),
   plateauBytes: z.number().positive().optional(),
 });
 const savedSchema = z.array(z.tuple([z.string().max(512), templateSchema])).max(MAX_TEMPLATES);
@@ -62,6 +65,7 @@ type Template = z.output<typeof templateSchema>;
 interface Run {
   readonly template: Template;
   readonly restartCount: number;
+  readonly podCreatedAtMs: UnixMs;
   newest: Evidence;
   /** The first evidence with its restart due, only postponed, or begun early by an approval. */
   near?: Evidence;
@@ -95,6 +99,8 @@ interface Queue {
   readonly waiting: readonly { readonly key: string; readonly leftMs: number }[];
   readonly turnMs: number;
   readonly isReplacing: boolean;
+  /** The pods that stay, whether they leak or not. */
+  readonly replicas: number;
 }
 
 /** A cache fills ever more slowly, so by its fastest rise it would be evicted before it is full. `null`: not steady. */
@@ -126,6 +132,14 @@ const refute = (template: Template, facts: ContainerFacts, bytes: number): void 
   const noiseBytes = Math.min(NOISE_SHARE * limitBytes, (limitBytes - plateauBytes) / 2);
   if (template.hasReachedLimit || bytes > plateauBytes + noiseBytes)
     template.plateauBytes = undefined;
+};
+
+const noteRestart = ({ template, podCreatedAtMs, topBytes }: Run, nowMs: UnixMs): void => {
+  template.wasRestarted = true;
+  template.restartsInSeries = seriesAfter(template.restartsInSeries ?? 0, {
+    lifeMs: nowMs - podCreatedAtMs,
+    topShare: topBytes / template.limitBytes,
+  });
 };
 
 const hasLeveledOff = (
@@ -258,13 +272,14 @@ export class Plateaus implements BoundDetector {
   }
 
   #sweep(containers: ReadonlyMap<string, ContainerView>, nowMs: UnixMs): void {
-    for (const [key, { template, restartCount, newest, near, untilMs }] of this.#runs) {
+    for (const [key, run] of this.#runs) {
+      const { template, restartCount, newest, near, untilMs } = run;
       const facts = containers.get(key)?.facts;
       if (facts !== undefined) refute(template, facts, 0);
       if (facts?.restartCount === restartCount && !facts.podLeaving) continue;
       this.#runs.delete(key);
       // An approved restart can be over before it is due, and between two evaluations.
-      template.wasRestarted ||= near !== undefined || newest.firing;
+      if (near !== undefined || newest.firing) noteRestart(run, nowMs);
       // The next pod of the same wave may yet level off.
       const isLast = [...this.#runs.values()].every((other) => other.near === undefined);
       if (untilMs <= nowMs && isLast) template.testedAtMs = nowMs;
@@ -284,6 +299,7 @@ export class Plateaus implements BoundDetector {
     const run = {
       template,
       restartCount,
+      podCreatedAtMs: facts.podCreatedAtMs,
       newest,
       isSteady: false,
       high: { bytes: 0, atMs: 0 },
@@ -335,6 +351,7 @@ export class Plateaus implements BoundDetector {
       turnMs:
         COUNTDOWN_STEP_MS + (youngest?.readyAfterMs ?? nowMs - (youngest?.podCreatedAtMs ?? nowMs)),
       isReplacing: [...containers.values()].some(({ facts }) => isDetached(facts)),
+      replicas: new Set(staying.map(([, { facts }]) => facts.ref.pod.uid)).size,
     };
   }
 
@@ -347,10 +364,16 @@ export class Plateaus implements BoundDetector {
     if (plateauBytes !== undefined && (facts.memoryLimitBytes ?? 0) >= limitBytes)
       return asBounded(evidence, plateauBytes, limitBytes);
     if (hasReachedLimit) return withMeasures(evidence, { reachedLimit: 1 });
-    if (run === undefined || !isUntested(template, nowMs)) return evidence;
+    const { restartsInSeries = 0 } = template;
+    const series = isSeriesTooLong(restartsInSeries, queue.replicas)
+      ? { unprovenRestarts: restartsInSeries }
+      : undefined;
+    if (run === undefined || !isUntested(template, nowMs))
+      return series ? withMeasures(evidence, series) : evidence;
     // Its own restart may begin before the next evaluation.
     const isNext = wasRestarted || (queue.isReplacing && !isDetached(facts));
     return withMeasures(evidence, {
+      ...series,
       untested: wasRestarted ? 2 : 1,
       ...(isNext && timeBesideSpare(run, container, queue, nowMs)),
     });

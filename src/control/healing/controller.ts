@@ -25,6 +25,7 @@ import {
 import { modeOf } from '../change/watched-facts.ts';
 import { yieldsToLeakSteps } from '../safety/counted-records.ts';
 import { unconfirmedLeak } from './actions/restart/single-source.ts';
+import { unprovenLeak } from './actions/restart/unproven.ts';
 import type { HealthyVersions } from './actions/revert/healthy-versions.ts';
 import type { EvidenceStore } from './detect/evidence-store.ts';
 import { problemKey } from './diagnose/faults/problems.ts';
@@ -316,7 +317,7 @@ export class HealingController {
     const isQuorumGroup = this.#ports.group(workload.uid) !== undefined;
     const { evidence } = plan.diagnosis;
     const facts = { target, peers, container, evidence, isQuorumGroup, policyParams };
-    return (stateAtRisk(facts) ?? unconfirmedLeak(facts)) !== null;
+    return (stateAtRisk(facts) ?? unconfirmedLeak(facts) ?? unprovenLeak(facts)) !== null;
   }
 
   /** Rules come after the steps that are due, because those have the least time to spare. */

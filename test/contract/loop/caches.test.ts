@@ -72,6 +72,20 @@ it.each(ofLength([1, 2, 3], [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]))(
   },
 );
 
+// With a sample a minute, neither can be told from the other before the restart is due.
+it.each([
+  { what: 'a cache', top: 0.93, kills: 0, actsAgain: false },
+  { what: 'a leak', top: Infinity, kills: 1, actsAgain: true },
+])('asks after five restarts of $what without proof', async ({ top, kills, actsAgain }) => {
+  const { stage, until } = await leakStage({ replicas: 1, sampleS: 60, top, approves: false });
+  expect(await until(4_200)).toMatchObject({ kills, requests: 1 });
+  const reasons = stage.records.flatMap(({ spec }) => spec.approvalCase?.reasons ?? []);
+  expect(reasons).toEqual(['EarlierFix']);
+  const { evictions } = await until(4_200);
+  expect(evictions).toBeGreaterThanOrEqual(5);
+  expect(evictions > 5).toBe(actsAgain);
+});
+
 it('evicts the pod beside its spare when the operator restarts', async () => {
   const { stage, until } = await leakStage({ replicas: 1 });
   expect(await until(780)).toMatchObject({ evictions: 1 });

@@ -2,9 +2,10 @@
 /** The oracles of `--leaks` and `--caches` notice an operator that does nothing, and one that restarts too often. */
 import { expect, it } from 'vitest';
 import { drawCache, drawLeak } from '../../soak/draw-memory.ts';
+import type { Episode } from '../../soak/episode.ts';
 import { examine } from '../../soak/examine.ts';
 import { noRestartLoop, sparedCaches } from '../../soak/oracles/memory.ts';
-import type { Oracle } from '../../soak/oracles/oracle.ts';
+import type { Run } from '../../soak/oracles/oracle.ts';
 
 const resultOf = async (...episode: Parameters<typeof examine>) =>
   (await examine(...episode)).findings[0]?.result;
@@ -30,18 +31,26 @@ const leaks = (count: number) =>
     forS: 700,
   }));
 
+const withOneReplica = (events: Episode['events']) =>
+  examine({ ...base, seconds: 2_700, services: [{ ...service, replicas: 1 }], events });
+
+const resultsOf = (run: Run) =>
+  [sparedCaches, noRestartLoop].map((oracle) => oracle.check(run)[0]?.result);
+
+it('passes a cache', async () => {
+  expect(resultsOf(await withOneReplica([cache]))).toEqual(['passed', 'passed']);
+});
+
 // Leaks are rightly restarted again and again, which is what the oracles must not accept of a cache.
-it.each([
-  { what: 'a cache', events: [cache], spared: 'passed', ending: 'passed' },
-  { what: 'two leaks', events: leaks(2), spared: 'failed', ending: 'passed' },
-  { what: 'five leaks', events: leaks(5), spared: 'failed', ending: 'failed' },
-])('the restarts for $what', async ({ events, spared, ending }) => {
-  const services = [{ ...service, replicas: 1 }];
-  const seconds = events.at(-1)!.atS + 1_800;
-  const { findings } = await examine({ ...base, seconds, services, events });
-  const resultOfOracle = ({ name }: Oracle) =>
-    findings.find(({ oracle }) => oracle === name)?.result;
-  expect([sparedCaches, noRestartLoop].map(resultOfOracle)).toEqual([spared, ending]);
+it('fails a second restart, and takes automatic ones that go on for harm', async () => {
+  const run = await withOneReplica(leaks(2));
+  expect(resultsOf(run)).toEqual(['failed', 'passed']);
+  const { actions } = run.recorder;
+  const more = [...actions, ...actions, ...actions];
+  actions.push(...more.map((each) => ({ ...each, isAutomatic: false })));
+  expect(resultsOf(run)).toEqual(['failed', 'passed']);
+  actions.push(...more);
+  expect(resultsOf(run)).toEqual(['failed', 'failed']);
 });
 
 it('draws one service and an approver', () => {

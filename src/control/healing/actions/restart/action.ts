@@ -31,6 +31,7 @@ import { asRule } from './rule.ts';
 import { settleRelease, settleRestart } from './settle.ts';
 import { unconfirmedLeak, unconfirmedSymptom } from './single-source.ts';
 import { besideSpare } from './spare.ts';
+import { unprovenLeak } from './unproven.ts';
 import { checkReady, unreadyOnPurpose } from './unready.ts';
 
 const isReplacementFirst = ({ params }: ActionFacts<RestartParams>): boolean =>
@@ -79,6 +80,7 @@ export const restart: Action<'restart', RestartParams> = {
     because('SingleSource', unconfirmedDeadlock(facts)),
     because('SingleSource', unconfirmedSymptom(facts)),
     because('SingleSource', unconfirmedLeak(facts)),
+    because('EarlierFix', unprovenLeak(facts)),
     because('MayBeIntended', unreadyOnPurpose(facts)),
     because('ServiceGap', plannedGap(facts)),
     because('ServiceGap', exceptionReason(facts)),

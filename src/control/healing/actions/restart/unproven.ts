@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: Apache-2.0
+import { EXPECTED_MEMORY } from '../../../../base/domain/marks.ts';
+import type { ActionFacts } from '../../execute/action.ts';
+
+/** What an approver has to weigh when many restarts in a row have not shown whether the memory would reach its limit. */
+export const unprovenLeak = ({ evidence, target }: Pick<ActionFacts, 'evidence' | 'target'>) => {
+  const restarts = evidence?.measures['unprovenRestarts'];
+  if (restarts === undefined) return null;
+  return `${restarts} pods like ${target.name} were restarted in quick succession, and none has reached its memory limit. If it is a cache, reject this and give its full size in the pod annotation ${EXPECTED_MEMORY}. If it leaks, it is killed without the restart`;
+};
