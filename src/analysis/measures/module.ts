@@ -51,10 +51,11 @@ export const measures: Module = {
         served: (query) => ({ kind: query.kind, ...served(query, podsIn(pods, query), use) }),
         measured: (query) => {
           const queried = podsIn(pods, query);
+          const podUids = queried.selected.map(({ podUid }) => podUid);
           return {
             kind: query.kind,
             ...measured(query, queried, stores.metrics, coverage),
-            ...(senders.isOnlyPolled(query.metric, queried.selected) && { isPolled: true }),
+            ...(senders.isOnlyPolled(query.metric, podUids) && { isPolled: true }),
           };
         },
         'compared-requests': (query) => ({

@@ -9,6 +9,7 @@ import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import type { Measured } from '../requests/definition.ts';
 import { isServerError } from '../requests/status-codes.ts';
+import { OtlpSenders } from '../triggers/otlp-senders.ts';
 import { backendOf, isSteady, isUnanswered } from './backend.ts';
 import { toRoutes, toService } from './failures/destination.ts';
 import { RouteFailures } from './failures/route-failures.ts';
@@ -115,6 +116,7 @@ export class MetricReports {
         isSplit: !isOfStart,
         sender: `${sender} ${serviceKey(service)}`,
         reporterUid: this.#use(PodDirectory).podUid(claim),
+        isPolled: this.#use(OtlpSenders).isBatchPolled,
       });
   }
 }

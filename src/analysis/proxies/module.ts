@@ -6,6 +6,7 @@ import type { Batch } from '../../base/domain/telemetry.ts';
 import type { Module } from '../core/module.ts';
 import { isRequest } from '../core/span.ts';
 import { PolledStore } from '../polled/polled-store.ts';
+import { OtlpSenders } from '../triggers/otlp-senders.ts';
 import { markAdvisory } from './advisory.ts';
 import { Attribution } from './attribution.ts';
 import { RouteFailures } from './failures/route-failures.ts';
@@ -13,6 +14,7 @@ import { MetricReports } from './metric-reports.ts';
 import { admitNginx } from './nginx.ts';
 import { Proxies } from './proxies.ts';
 import { isAttributed, RelayedSpans } from './relayed-spans.ts';
+import type { Report } from './report.ts';
 import { RouteTable } from './route-table.ts';
 import { SpanReports } from './span-reports.ts';
 import { RouteStops } from './stops/route-stops.ts';
@@ -26,10 +28,11 @@ export interface SourceOptions {
 
 const isOfProxy = ({ series }: MetricPoint): boolean => series.quantity === PROXY_METRIC;
 
+const sourceOf = ({ via, isPolled }: Report): string => `${via} ${isPolled}`;
+
 const batchOf = (metrics: readonly MetricPoint[], receivedAtMs: UnixMs): Batch => ({
   signal: 'metrics',
   receivedAtMs,
-  isDerived: true,
   metrics,
   gauges: [],
   items: 0,
@@ -98,8 +101,10 @@ export const proxies: Module<SourceOptions> = {
       *derived(nowMs) {
         known.assess(nowMs);
         const reports = [...ofSpans.flush(nowMs), ...ofMetrics.flush()];
-        for (const same of Map.groupBy(reports, ({ via }) => via).values())
+        for (const same of Map.groupBy(reports, sourceOf).values()) {
+          use(OtlpSenders).beginBatch(same.every(({ isPolled }) => isPolled));
           yield batchOf(attribution.attribute(same, nowMs), nowMs);
+        }
       },
     };
   },

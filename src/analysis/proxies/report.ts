@@ -23,6 +23,8 @@ export interface Report {
   readonly isSplit: boolean;
   /** The proxy's pod, if this is from its metrics. */
   readonly reporterUid?: string | null;
+  /** It comes from Prometheus, and not over OTLP. */
+  readonly isPolled?: boolean;
   /** Reports with the same `via` and different senders are added up. */
   readonly via: string;
   readonly sender: string;

@@ -68,6 +68,8 @@ const periodOf = (point: Measured, nowMs: UnixMs) => {
 export class Callers {
   /** Gets each point whose caller may report on the workload. */
   onPoint: ((origin: PointOrigin, point: Measured, nowMs: UnixMs) => void) | null = null;
+  /** Called whenever a caller's report may count for a workload. */
+  onReport: ((workloadUid: string, source: 'span' | 'point', nowMs: UnixMs) => void) | null = null;
   readonly #pods: Pods;
   readonly #groups: ReadonlyMap<string, AccountGroup>;
   readonly #callees = new Map<string, Callee>();
@@ -89,8 +91,14 @@ export class Callers {
     return this.#callees.get(workloadUid)?.counts;
   }
 
-  /** `null`: the caller is of another tenant, or the workload has never reported a request. */
+  /** Opens the counts for a caller's span. `null`: the caller is of another tenant, or the workload has never reported a request. */
   open(caller: Caller, workload: WorkloadRef, nowMs: UnixMs): Callee | null {
+    const callee = this.#open(caller, workload, nowMs);
+    if (callee !== null) this.onReport?.(workload.uid, 'span', nowMs);
+    return callee;
+  }
+
+  #open(caller: Caller, workload: WorkloadRef, nowMs: UnixMs): Callee | null {
     if (caller !== 'ingress' && caller.facts.ref.pod.namespace !== workload.namespace) return null;
     const known = this.#callees.get(workload.uid);
     if (known !== undefined && Math.abs(nowMs - known.atMs) < 1_000) return known;
@@ -123,8 +131,9 @@ export class Callers {
     const period = periodOf(point, nowMs);
     if (count === 0 || period === null) return;
     const { fromMs, toMs } = period;
-    const callee = this.open(caller, workload, nowMs);
+    const callee = this.#open(caller, workload, nowMs);
     if (callee === null) return;
+    this.onReport?.(workload.uid, 'point', nowMs);
     const { isAdvisory, isOfProxy } = point.series;
     this.onPoint?.({ caller, workload, source }, point, nowMs);
     const attributes = new Map(point.series.attributes);

@@ -4,6 +4,7 @@ import { containerKey } from '../../base/domain/entity.ts';
 import type { Detector } from '../core/detector.ts';
 import type { Module } from '../core/module.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
+import { RequestLedger } from '../requests/ledger.ts';
 import { OtlpSenders } from './otlp-senders.ts';
 import { Triggers } from './triggers.ts';
 
@@ -15,9 +16,18 @@ export const triggers: Module<{
   start: (use, { detectors, trustsSenders }) => {
     const store = new Triggers(detectors, use);
     const senders = new OtlpSenders(use(PodDirectory), trustsSenders);
+    use(RequestLedger).callers.onReport = (workloadUid, source, nowMs) =>
+      senders.noteCall(workloadUid, source, nowMs);
     return {
       stores: [store, senders],
-      batch: (batch, nowMs) => senders.note(batch, nowMs),
+      admit: (batch) => {
+        senders.beginBatch(batch.isPolled === true);
+        return batch;
+      },
+      batch: ({ metrics = [] }, nowMs) => senders.notePoints(metrics, nowMs),
+      senders: (ofSpans, nowMs) => {
+        for (const { pod } of ofSpans) if (pod) senders.noteSpansOf(pod, nowMs);
+      },
       expire: (nowMs) => senders.expire(nowMs),
       objects: (pods) => {
         const all = store.all();

@@ -266,7 +266,10 @@ class BoundWatch implements BoundDetector {
     const isPolled =
       finding.state === 'firing' &&
       OF_METRICS.test(quantity) &&
-      view.use(OtlpSenders).isOnlyPolled(quantity);
+      view.use(OtlpSenders).isOnlyPolled(
+        quantity,
+        all.map(({ ref }) => ref.pod.uid),
+      );
     const evidence = evidenceOf(
       this.#source,
       {

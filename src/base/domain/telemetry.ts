@@ -313,8 +313,6 @@ export interface Batch {
   readonly receivedAtMs: UnixMs;
   /** The operator has read it from Prometheus itself. */
   readonly isPolled?: true;
-  /** The analysis has computed it from earlier batches. */
-  readonly isDerived?: true;
   readonly gauges: readonly GaugePoint[];
   /** Points for which another sender spoke already; the store says whose figures stand, and if any do. */
   readonly rivals?: readonly GaugePoint[];

@@ -17,12 +17,20 @@ export interface SignalTrust {
   readonly isPrometheusTrusted?: boolean | undefined;
 }
 
-type Signal = Partial<Pick<Evidence, 'detector' | 'outage' | 'measures' | 'symptom'>>;
+type Signal = Partial<Pick<Evidence, 'detector' | 'outage' | 'measures' | 'symptom' | 'subject'>>;
 
-const whyUntrusted = (
-  { detector = '', outage, measures }: Signal,
-  trust: SignalTrust,
-): Clause | null => {
+interface TrustFacts extends SignalTrust {
+  /** The workload that would be changed; missing: the one that the signal is about. */
+  readonly workload?: { readonly ref: { readonly uid: string } };
+}
+
+/** The source is known for each workload, so the symptom of a caller says nothing about the values of its backend. */
+const isPolled = ({ measures, subject }: Signal, { workload }: TrustFacts): boolean =>
+  measures?.['polled'] === 1 &&
+  (!workload || !subject || subject.workload?.uid === workload.ref.uid);
+
+const whyUntrusted = (signal: Signal, trust: TrustFacts): Clause | null => {
+  const { detector = '', outage } = signal;
   if (detector === ALERT)
     return because(
       'UntrustedSignal',
@@ -44,7 +52,7 @@ const whyUntrusted = (
     return null;
   return because(
     'UntrustedSignal',
-    measures?.['polled'] === 1
+    isPolled(signal, trust)
       ? !trust.isPrometheusTrusted &&
           'its values come from Prometheus, and the chart value `prometheus.trusted` is not set'
       : 'the senders of telemetry are not authenticated, which takes the chart value `otlp.auth`',
@@ -52,7 +60,7 @@ const whyUntrusted = (
 };
 
 /** Returns a clause for each reason to ask. */
-export const signalDoubts = (signal: Signal, trust: SignalTrust): readonly Clause[] =>
+export const signalDoubts = (signal: Signal, trust: TrustFacts): readonly Clause[] =>
   present([
     whyUntrusted(signal, trust),
     because('UntrustedSignal', signal.symptom?.isAdvisory && ADVISORY_TEXT),
