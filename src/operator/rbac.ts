@@ -14,11 +14,8 @@ import { HOLDS } from '../api/replica-hold.ts';
 import { TRACK_RECORDS } from '../api/track-record.ts';
 import { claimsName } from '../base/domain/shards.ts';
 import { isHealable, OPTIONAL_KINDS } from '../base/domain/workload-kinds.ts';
-import {
-  admissionPlace,
-  permissionPolicies,
-  waiverPolicy,
-} from '../control/change/approval/admission-policy.ts';
+import { admissionPlace, permissionPolicies } from '../control/change/approval/admission-policy.ts';
+import { waiverPolicy } from '../control/change/approval/waiver-policy.ts';
 import { GITOPS_KINDS } from '../control/gitops/application.ts';
 import { actions } from '../control/healing/actions/index.ts';
 import { revert } from '../control/healing/actions/revert/action.ts';

@@ -5,9 +5,10 @@ import type { Clock } from '../../src/base/domain/clock.ts';
 import {
   admissionPlace,
   admissionSpecs,
+  PROPAGATION_MS,
   permissionPolicies,
-  waiverPolicy,
 } from '../../src/control/change/approval/admission-policy.ts';
+import { waiverPolicy } from '../../src/control/change/approval/waiver-policy.ts';
 import type { ExecutionPorts } from '../../src/control/healing/execute/executor-ports.ts';
 import { requestOf } from '../../src/kubernetes/objects/approval-request.ts';
 import type { ModelApiServer, ModelObject } from '../../src/offline/simulate/api-server.ts';
@@ -16,7 +17,7 @@ const GROUP = 'admissionregistration.k8s.io';
 /** Where approvals live. */
 export const APPROVALS = { group: 'homeostat.dev', resource: 'healingapprovals' } as const;
 const ADMISSION = { group: GROUP, resource: 'validatingadmissionpolicies' } as const;
-const BINDINGS = { group: GROUP, resource: 'validatingadmissionpolicybindings' } as const;
+export const BINDINGS = { group: GROUP, resource: 'validatingadmissionpolicybindings' } as const;
 /** Which policy the modelled operator looks for. */
 export const PLACE = admissionPlace('homeostat-system', 'homeostat');
 
@@ -28,10 +29,19 @@ export const installAdmission = (server: ModelApiServer, change: object = {}): v
   server.put(BINDINGS, { metadata, spec: binding });
 };
 
+/** Installs the admission policy on waivers just long enough ago to have checked a policy that is stored now. */
 export const installWaivers = (server: ModelApiServer): void => {
   const { place, specs } = waiverPolicy(PLACE);
-  server.put(ADMISSION, { metadata: { name: place.name }, spec: specs.policy });
-  server.put(BINDINGS, { metadata: { name: place.name }, spec: specs.binding });
+  for (const [kind, spec] of [
+    [ADMISSION, specs.policy],
+    [BINDINGS, specs.binding],
+  ] as const) {
+    const stored = server.put(kind, { metadata: { name: place.name }, spec });
+    server.update(kind, stored.metadata, ({ metadata }) => {
+      const createdMs = Date.parse(metadata.creationTimestamp) - PROPAGATION_MS;
+      Object.assign(metadata, { creationTimestamp: new Date(createdMs).toISOString() });
+    });
+  }
 };
 
 export const SECRETS = { group: '', resource: 'secrets' } as const;

@@ -4,8 +4,8 @@ import {
   admissionPlace,
   admissionSpecs,
   permissionPolicies,
-  waiverPolicy,
 } from '../../src/control/change/approval/admission-policy.ts';
+import { waiverPolicy } from '../../src/control/change/approval/waiver-policy.ts';
 import { LEASE_NAME, OPERATOR_NAMESPACE } from '../../src/operator/rbac.ts';
 import type { Generator } from './generator.ts';
 

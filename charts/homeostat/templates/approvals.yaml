@@ -16,7 +16,7 @@ metadata:
   labels: {{- include "homeostat.labels" . | nindent 4 }}
 spec:
   {{- include "homeostat.named" (dict "text" (.Files.Get "files/approvals-binding-spec.yaml") "root" .) | nindent 2 }}
-{{- /* Lets only an approver set `waive`; without it, no waiver counts. */}}
+{{- /* Lets only an approver set `waive`, or change a policy that has it; without it, no waiver counts. */}}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -31,5 +31,10 @@ kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: {{ $name }}-waivers
   labels: {{- include "homeostat.labels" . | nindent 4 }}
+  {{- if and .Values.recommendedPolicy.enabled (compact .Values.recommendedPolicy.waive) }}
+  {{- /* Helm may write the policy before this check is in force. Its waivers count as long as it has this spec. */}}
+  annotations:
+    homeostat.dev/chart-policy: {{ include "homeostat.chartPolicy" . | quote }}
+  {{- end }}
 spec:
   {{- include "homeostat.named" (dict "text" (.Files.Get "files/waivers-binding-spec.yaml") "root" .) | nindent 2 }}

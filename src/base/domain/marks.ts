@@ -22,6 +22,10 @@ export const NO_ROLLBACK = 'homeostat.dev/no-rollback';
 export const EXPECTED_MEMORY = 'homeostat.dev/expected-memory' as const;
 /** Annotation of a ConfigMap: with exactly `true`, `revert.automatic` applies to it. */
 export const AUTO_REVERT = 'homeostat.dev/auto-revert';
+/** Annotation of a policy that is older than the admission policy on waivers. With the uid of that one's binding, its waivers count. */
+export const WAIVERS_CONFIRMED = 'homeostat.dev/waivers-confirmed';
+/** Annotation that the chart sets on that binding: the name, namespaces and spec of its own policy, as JSON. */
+export const CHART_POLICY = 'homeostat.dev/chart-policy';
 /** Annotation of a suspended CronJob: with exactly `Approve` or `Auto`, the highest mode in which a rule may run it. */
 export const RUNBOOK = 'homeostat.dev/runbook';
 /** Annotation that we set on a pod template to restart its pods. Its value names the HealingAction. */

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Who may set `waive`, on a real API server with the admission policy that the chart renders.
-import { beforeAll, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import {
   admissionPlace,
   checkAdmissionPolicy,
-  waiverPolicy,
 } from '../../../src/control/change/approval/admission-policy.ts';
+import { waiverPolicy } from '../../../src/control/change/approval/waiver-policy.ts';
 import { CHART, mustHelm } from '../../chart/helm.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
 import { apply, namespaceObject } from '../../rig/operator/objects.ts';
@@ -140,4 +140,69 @@ it('lets an editor hold a waiver back, but not extend it', async () => {
   expect(await objection([], policy(waive, { targets }))).toContain(place.name);
   await apply(cluster, [policy(waive, { mode: 'Approve' })]);
   expect(await objection([], policy(waive))).toContain(place.name);
+});
+
+describe('a waiver that an approver has held back', () => {
+  const deny = { name: 'freeze', kind: 'deny', schedule: '0 0 * * *', duration: '23h' };
+  const restart = { name: 'restart', restart: {}, mode: 'Approve' };
+  const back = { name: 'back', rollback: {} };
+  const undo = { name: 'undo', revert: {}, waive: ['UndoesDeploy', 'NotSideBySide'] };
+  const held = { pauseRequests: ['alice'], windows: [deny], actions: [restart, back, undo] };
+  const withSpec = (more: object) => policy([], { ...held, suspend: true, ...more });
+  const withSteps = (...actions: readonly object[]) => withSpec({ actions });
+  const withMetadata = (more: object) => {
+    const { metadata, ...rest } = withSpec({});
+    return { ...rest, metadata: { ...metadata, ...more } };
+  };
+  const confirmed = withMetadata({ annotations: { 'homeostat.dev/waivers-confirmed': 'uid' } });
+
+  beforeAll(() => apply(cluster, [withSpec({})]));
+
+  it.each<readonly [string, object]>([
+    ['ends the suspension', withSpec({ suspend: false })],
+    ['replaces a pause request', withSpec({ pauseRequests: ['bob'] })],
+    ['shortens the window', withSpec({ windows: [{ ...deny, duration: '1h' }] })],
+    ['raises the priority', withSpec({ priority: 1 })],
+    ['loosens a safety limit', withSpec({ safety: { minHealthy: '1%' } })],
+    ['adds a field', withSpec({ additive: true })],
+    ['reorders the steps', withSteps(undo, restart, back)],
+    ['removes an earlier step', withSteps(back, undo)],
+    ['skips an earlier step', withSteps({ ...restart, mode: 'Observe' }, back, undo)],
+    ['raises the mode of a step', withSteps({ ...restart, mode: 'Auto' }, back, undo)],
+    ['changes a step', withSteps(restart, back, { ...undo, revert: { healthyFor: '1m' } })],
+    ['confirms it', confirmed],
+  ])('needs an approver for a change that %s', async (_, changed) => {
+    expect(await objection([], changed)).toContain('may not create healingapprovals');
+    expect(await objection(['approve', 'write'], changed)).toBe('');
+  });
+
+  it.each([
+    [[{ op: 'remove', path: '/spec/windows' }]],
+    [[{ op: 'remove', path: '/spec/pauseRequests/0' }]],
+    [[{ op: 'remove', path: '/spec/actions/0/mode' }]],
+  ])('needs an approver for %j', async (patch) => {
+    const kubeconfig = await cluster.kubeconfigFor({ user: 'editor', groups: ['waivers-edit'] });
+    const args = ['patch', 'healingpolicy', NAMESPACE, '-n', NAMESPACE, '--type=json'];
+    const { stderr } = await cluster.kubectl([...args, '-p', JSON.stringify(patch)], {
+      kubeconfig,
+    });
+    expect(stderr).toContain('may not create healingapprovals');
+  });
+
+  it.each<readonly [string, object]>([
+    ['apply it unchanged', withSpec({})],
+    ['label it', withMetadata({ labels: { team: 'a' }, annotations: { note: 'b' } })],
+    ['add a pause request', withSpec({ pauseRequests: ['alice', 'bob'] })],
+    ['lower its mode', withSpec({ mode: 'DryRun' })],
+    ['make a step ask', withSteps(restart, { ...back, mode: 'Approve' }, undo)],
+    ['switch the waived step off', withSteps(restart, back, { ...undo, mode: 'Observe' })],
+    ['remove one waiver', withSteps(restart, back, { ...undo, waive: ['UndoesDeploy'] })],
+  ])('lets an editor %s', async (_, changed) => {
+    expect(await objection([], changed)).toBe('');
+  });
+
+  it('lets an editor apply a confirmation that is there already', async () => {
+    await apply(cluster, [confirmed]);
+    expect(await objection([], confirmed)).toBe('');
+  });
 });

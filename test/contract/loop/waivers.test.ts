@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Waivers through the whole loop. Those that need traffic are in soak/waivers.test.ts. */
 import { expect, it } from 'vitest';
-import { installWaivers } from '../../model/people.ts';
+import { BINDINGS, installWaivers, PLACE } from '../../model/people.ts';
 import type { Json } from '../../soak/cluster/objects.ts';
 import { configMap, deployment, installed, upgrade } from './chart-stage.ts';
-import { BAD, GOOD, type RevertStage } from './revert-stage.ts';
+import { BAD, GOOD, ours, type RevertStage } from './revert-stage.ts';
 
 const prepare = ({ server }: RevertStage) => installWaivers(server);
 
@@ -54,3 +54,35 @@ it('keeps asking without the admission policy', async () => {
     },
   ]);
 });
+
+it.each([
+  ['nothing', () => undefined, 'AwaitingApproval'],
+  ['a guess', () => 'true', 'AwaitingApproval'],
+  ["the binding's uid", (uid: string) => uid, 'Succeeded'],
+])(
+  'with a waiver that is older than the admission policy, confirmed by %s',
+  async (_, confirmationOf, phase) => {
+    let uid = '';
+    const prepareOlder = ({ server, clock }: RevertStage) => {
+      installWaivers(server);
+      uid = server.find(BINDINGS, { name: `${PLACE.name}-waivers` })!.metadata.uid;
+      const confirmation = confirmationOf(uid);
+      for (const each of server.all(ours('healingpolicies')))
+        server.update(ours('healingpolicies'), each.metadata, ({ metadata }) => {
+          Object.assign(metadata, {
+            creationTimestamp: new Date(clock.wallMs() - 60_000).toISOString(),
+            ...(confirmation && {
+              annotations: { 'homeostat.dev/waivers-confirmed': confirmation },
+            }),
+          });
+        });
+    };
+    const stage = await badUpgrade({ prepare: prepareOlder });
+    await stage.run(120, () => stage.action.phase === 'Succeeded');
+    const [{ spec, status }] = stage.records as [Json];
+    expect(status.phase).toBe(phase);
+    if (phase === 'Succeeded') return;
+    expect(spec.approvalCase.reasons).toEqual(['UndoesDeploy', 'WaiverUnchecked']);
+    expect(spec.approvalReason).toContain(`homeostat.dev/waivers-confirmed=${uid}`);
+  },
+);

@@ -90,61 +90,6 @@ export const permissionPolicies = ({ namespace, name }: AdmissionPlace) => ({
   more: permissionPolicy({ namespace, name: `${name}-more-objects` }, FIRST_OBJECTS, MAX_WRITTEN),
 });
 
-/** What a revert can write without approval. It then creates nothing, and leaves Argo Rollouts alone. */
-const REVERTED = [
-  ['', 'configmaps'],
-  ['', 'services'],
-  ['apps', 'daemonsets'],
-  ['apps', 'deployments'],
-  ['apps', 'statefulsets'],
-] as const;
-
-/** A ClusterHealingPolicy has no namespace, and so needs the permission in all. */
-const isAllowed = (verb: string, group: string, resource: string): string =>
-  `authorizer.group('${group}').resource('${resource}').namespace(has(request.namespace) ? request.namespace : '').check('${verb}').allowed()`;
-
-/**
- * A waiver approves in advance, so whoever sets one, or changes what it applies to, needs the permissions of an approver.
- * Anyone who may edit the policy can still pause it, lower its mode or remove its waivers.
- */
-export const waiverPolicy = ({ namespace, name }: AdmissionPlace) => {
-  const place = { namespace, name: `${name}-waivers` };
-  const { policy, binding } = admissionSpecs(place);
-  const resourceRules = policy.matchConstraints.resourceRules.map((rule) => ({
-    ...rule,
-    resources: ['clusterhealingpolicies', 'healingpolicies'],
-  }));
-  const matchConditions = [
-    {
-      name: 'waives',
-      expression:
-        "object.spec.mode == 'Auto' && object.spec.actions.exists(step, has(step.waive) && size(step.waive) > 0)",
-    },
-    {
-      name: 'changes',
-      expression:
-        "request.operation == 'CREATE' || ['mode', 'actions', 'triggers', 'targets', 'namespaceSelector'].exists(field, dyn(object.spec)[?field] != dyn(oldObject.spec)[?field])",
-    },
-  ];
-  const validations = [
-    {
-      expression: isAllowed('create', 'homeostat.dev', 'healingapprovals'),
-      message: 'you may not create healingapprovals, so ask someone who may to set `waive`',
-      reason: 'Forbidden',
-    },
-    ...REVERTED.map(([group, resource]) => ({
-      expression: `!object.spec.actions.exists(step, has(step.waive) && 'UndoesDeploy' in step.waive) || ${isAllowed('patch', group, resource)}`,
-      message: `you may not patch ${resource}, so ask someone who may to waive UndoesDeploy`,
-      reason: 'Forbidden',
-    })),
-  ];
-  const matchConstraints = { ...policy.matchConstraints, resourceRules };
-  return {
-    place,
-    specs: { policy: { ...policy, matchConstraints, matchConditions, validations }, binding },
-  };
-};
-
 /** Whether approvals are proven, and since when. */
 export type Admission =
   | { readonly kind: 'inForce'; readonly sinceMs: UnixMs }
@@ -152,7 +97,7 @@ export type Admission =
   | { readonly kind: 'notInForce'; readonly problem: string };
 
 /** API servers load a new or changed policy within seconds; until then they admit without it. */
-const PROPAGATION_MS = 10_000;
+export const PROPAGATION_MS = 10_000;
 
 const isEqual = (a: unknown, b: unknown): boolean => {
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return a === b;

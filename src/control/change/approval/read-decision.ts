@@ -6,12 +6,10 @@ import { bothFacts, mapFact, type ReadPorts, readList, readObject } from '../../
 import {
   type Admission,
   type AdmissionPlace,
-  admissionPlace,
   admissionSpecs,
   checkAdmissionPolicy,
   FIRST_OBJECTS,
   permissionPolicies,
-  waiverPolicy,
 } from './admission-policy.ts';
 import { type ApprovalDecision, decisionOf } from './decision.ts';
 
@@ -22,20 +20,23 @@ const APPROVALS = {
   resource: 'healingapprovals',
 } as const;
 
-const readAdmission = async (
-  ports: ReadPorts,
-  place: AdmissionPlace,
-  specs: { readonly policy: object; readonly binding: object } = admissionSpecs(place),
-) => {
-  const { name } = place;
+/** Reads an admission policy and its binding; each is `null` if there is none. */
+export const readAdmissionObjects = async (ports: ReadPorts, { name }: AdmissionPlace) => {
   const [policyRead, bindingRead] = await Promise.all([
     readObject(ports, { ...ADMISSION, resource: 'validatingadmissionpolicies', name }),
     readObject(ports, { ...ADMISSION, resource: 'validatingadmissionpolicybindings', name }),
   ]);
-  return bothFacts(policyRead, bindingRead, (policy, binding) =>
-    checkAdmissionPolicy(place, { policy, binding }, specs),
-  );
+  return bothFacts(policyRead, bindingRead, (policy, binding) => ({ policy, binding }));
 };
+
+const readAdmission = async (
+  ports: ReadPorts,
+  place: AdmissionPlace,
+  specs: { readonly policy: object; readonly binding: object } = admissionSpecs(place),
+) =>
+  mapFact(await readAdmissionObjects(ports, place), (found) =>
+    checkAdmissionPolicy(place, found, specs),
+  );
 
 const stricter = (a: Admission, b: Admission): Admission =>
   a.kind === 'notInForce' || (b.kind === 'inForce' && a.sinceMs > b.sinceMs) ? a : b;
@@ -52,20 +53,6 @@ export const readPermissionPolicies = async (
     count > FIRST_OBJECTS ? readAdmission(ports, more.place, more.specs) : undefined,
   ]);
   return bothFacts(ofFirst, ofMore ?? ofFirst, stricter);
-};
-
-/** Returns why anyone who may write a policy may have set its waivers; `null`: the admission policy checks that. */
-export const whyWaiversUnchecked = async (
-  ports: ReadPorts & {
-    readonly leadership: { readonly leaseName: string; readonly installation?: string | undefined };
-  },
-  operatorNamespace: string,
-): Promise<string | null> => {
-  const { leaseName, installation = leaseName } = ports.leadership;
-  const { place, specs } = waiverPolicy(admissionPlace(operatorNamespace, installation));
-  const read = await readAdmission(ports, place, specs);
-  if (read.kind === 'unknown') return `no waiver counts while this cannot be read: ${read.missing}`;
-  return read.value.kind === 'inForce' ? null : `no waiver counts: ${read.value.problem}`;
 };
 
 /** Reads the approvals of a request and the admission policy live. No approval counts if a read fails. */

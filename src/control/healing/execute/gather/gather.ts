@@ -19,7 +19,7 @@ import { isBatch } from '../../../../base/domain/workloads/batch.ts';
 import { summarise } from '../../../../kubernetes/objects/healing-action.ts';
 import { parseHealingPolicy } from '../../../../kubernetes/objects/parse-kinds.ts';
 import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
-import { whyWaiversUnchecked } from '../../../change/approval/read-decision.ts';
+import { whyWaiversUnchecked } from '../../../change/approval/waiver-author.ts';
 import {
   clusterPolicyAmong,
   POLICIES,
@@ -410,7 +410,7 @@ const gatherOne = async (
     records,
     input,
     chosen: preview.actFacts,
-    whyUnchecked: () => whyWaiversUnchecked(ports, options.operatorNamespace),
+    whyUnchecked: () => whyWaiversUnchecked(ports, options.operatorNamespace, read.policy),
   });
   const facts: GatheredFacts = {
     nowMs,
