@@ -260,7 +260,7 @@ const ANALYSIS = [
 ];
 
 /** The stages of healing before `execute`. Each imports only those before it, and the ports. */
-const STAGES = ['detect', 'diagnose', 'plan'];
+const STAGES = ['detect', 'diagnose', 'plan', 'report'];
 
 /** The folders of the stage `diagnose`. Each imports only those before it. */
 const DIAGNOSE = [
@@ -273,7 +273,6 @@ const DIAGNOSE = [
   'grouping',
   'assessment',
   'restart',
-  'report',
   'platform',
 ];
 
@@ -377,7 +376,7 @@ module.exports = {
     })),
     ...STAGES.map((stage, index) => ({
       name: `stage:${stage}`,
-      comment: 'values pass one way: detect, diagnose, plan, execute',
+      comment: 'values pass one way: detect, diagnose, plan, report, execute',
       severity: 'error',
       from: { path: `^src/control/healing/${stage}/` },
       to: {
@@ -391,7 +390,7 @@ module.exports = {
       severity: 'error',
       from: {
         path: '^src/(control|cli|console)/',
-        pathNot: '^src/control/healing/(diagnose/|root-cause-controller\\.ts$)',
+        pathNot: '^src/control/healing/(diagnose/|report/status\\.ts$|root-cause-controller\\.ts$)',
       },
       to: { path: '^src/(base/domain/disturbance\\.ts$|analysis/diagnosis/)' },
     },

@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 import { ROOT } from './markdown.ts';
 
 const FOLDERS =
-  'src/{analysis/diagnosis,cli/explain,console/views,control/{incidents,notifications,safety,healing/{diagnose,plan}}}/**/*.ts';
+  'src/{analysis/diagnosis,cli/explain,console/views,control/{incidents,notifications,safety,healing/{diagnose,plan,report}}}/**/*.ts';
 const SENTENCE =
   '(?:text|message|summary|advice|doubt|purpose|suffers|cause|fact|brief|impact|response|todo|what|plan|approvalReason)';
 const SEARCH = new RegExp(

@@ -53,7 +53,6 @@ import { withDependents, withWholeAdvice } from './diagnose/changes/advice.ts';
 import { IncidentChanges } from './diagnose/changes/incident-changes.ts';
 import type { ChangeTracker } from './diagnose/changes/tracker.ts';
 import { changesBefore } from './diagnose/changes/weighing.ts';
-import { CrashLogs } from './diagnose/crash-logs.ts';
 import { type FaultCase, namespaceOf, workloadUidOf } from './diagnose/faults/cases.ts';
 import { type Ending, endingOf } from './diagnose/faults/ending.ts';
 import { isFading, isLeak, symptomKey } from './diagnose/faults/problems.ts';
@@ -69,17 +68,18 @@ import { ofOccurrence, supersedesEscalation } from './diagnose/grouping/recurren
 import { whyUnwatched } from './diagnose/grouping/unwatched.ts';
 import type { Update } from './diagnose/grouping/update.ts';
 import { leakFactsOf, leakingRuns } from './diagnose/leaks/runs.ts';
-import { leakReport } from './diagnose/leaks/status.ts';
 import { LimitFinder } from './diagnose/limits/finder.ts';
 import { VerdictReader } from './diagnose/release/reader.ts';
-import { harmStatus } from './diagnose/report/harm.ts';
-import { withScaling } from './diagnose/report/scaling.ts';
-import { caseReport, inhibitedBy } from './diagnose/report/status.ts';
 import { arePodsComing } from './execute/shared/pod-start.ts';
 import { Submissions } from './execute/submissions.ts';
 import { type Offer, type Policies, Proposals } from './plan/proposals.ts';
 import { ruleKey, runKey } from './plan/refusals.ts';
 import type { HealingOptions, HealingPorts } from './ports.ts';
+import { CrashLogs } from './report/crash-logs.ts';
+import { harmStatus } from './report/harm.ts';
+import { leakReport } from './report/leak-status.ts';
+import { withScaling } from './report/scaling.ts';
+import { caseReport, inhibitedBy } from './report/status.ts';
 
 const INTERVAL_MS = 1_000;
 /** A fix waits for the status that explains it, but a status that cannot be written must not stop all healing. */

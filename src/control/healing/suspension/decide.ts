@@ -21,7 +21,7 @@ import {
   templateHashOf,
   unlabelledHashOf,
 } from '../../gitops/suspension.ts';
-import { noticeOf } from '../diagnose/report/suspension-text.ts';
+import { noticeOf } from '../report/suspension-text.ts';
 
 /** What was read live about one suspension. */
 export interface SuspensionFacts {

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { timeText } from '../../../../src/base/domain/clock.ts';
 import { trackedFromStatus } from '../../../../src/control/healing/diagnose/faults/tracked.ts';
-import { harmStatus } from '../../../../src/control/healing/diagnose/report/harm.ts';
+import { harmStatus } from '../../../../src/control/healing/report/harm.ts';
 import { impactLevelOf } from '../../../../src/control/incidents/impact-level.ts';
 import type { Json } from '../../../soak/cluster/objects.ts';
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
 import { timeText } from '../../../../src/base/domain/clock.ts';
-import { withScaling } from '../../../../src/control/healing/diagnose/report/scaling.ts';
+import { withScaling } from '../../../../src/control/healing/report/scaling.ts';
 import { harmOf } from '../../../../src/control/notifications/harm.ts';
 
 const ONSET_MS = Date.UTC(2026, 2, 2);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What an Incident says about a suspension, from its first write on. Pure. */
-import type { HealingAction } from '../../../../api/healing-action.ts';
-import type { IncidentStatus } from '../../../../api/incident.ts';
-import type { GitBaseline } from '../../../../api/suspension.ts';
-import { isSuspending } from '../../../../kubernetes/objects/healing-action.ts';
-import { heldText, holdOf, resumeCommand } from '../../../gitops/suspension.ts';
+import type { HealingAction } from '../../../api/healing-action.ts';
+import type { IncidentStatus } from '../../../api/incident.ts';
+import type { GitBaseline } from '../../../api/suspension.ts';
+import { isSuspending } from '../../../kubernetes/objects/healing-action.ts';
+import { heldText, holdOf, resumeCommand } from '../../gitops/suspension.ts';
 
 /** Builds `status.suspension` of an Incident. */
 export const suspensionOf = (

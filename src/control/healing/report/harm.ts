@@ -3,15 +3,15 @@
  * Builds `status.harm`. Triggers wait before they fire, and a verification takes minutes. The pods show at once that a
  * workload is down, or back. Only texts, notifications and statistics read the result: no action depends on it.
  */
-import type { IncidentHarm } from '../../../../api/incident-harm.ts';
-import type { IncidentProblem } from '../../../../api/incident-problems.ts';
-import { timeText, type UnixMs } from '../../../../base/domain/clock.ts';
-import { getsTraffic } from '../../../../base/domain/healing.ts';
-import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
-import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
-import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
-import { occurredAtMs } from '../../../incidents/occurrences.ts';
-import type { Update } from '../grouping/update.ts';
+import type { IncidentHarm } from '../../../api/incident-harm.ts';
+import type { IncidentProblem } from '../../../api/incident-problems.ts';
+import { timeText, type UnixMs } from '../../../base/domain/clock.ts';
+import { getsTraffic } from '../../../base/domain/healing.ts';
+import { UNAVAILABLE } from '../../../base/domain/outage.ts';
+import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
+import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
+import { occurredAtMs } from '../../incidents/occurrences.ts';
+import type { Update } from '../diagnose/grouping/update.ts';
 import { downSinceMs, STEADY_MS } from './down-since.ts';
 
 const ECHO_MS = 90_000;

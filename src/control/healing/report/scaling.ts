@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** An overload needs nobody while replicas are being added for it, whoever adds them. Pure. */
-import type { Incident } from '../../../../api/incident.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
-import type { IncidentReport } from '../../../incidents/status.ts';
+import type { Incident } from '../../../api/incident.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
+import type { IncidentReport } from '../../incidents/status.ts';
 
 /** From the onset: for the autoscaler, the start of the pods, the queue, and the scrape that shows the result. */
 const ALLOWED_MS = 300_000;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reports on the Incident of a leak, whose pods are healed one by one: what is done about the most urgent. Pure. */
 
-import type { Refusal } from '../../../../api/container-decision.ts';
-import type { HealingAction } from '../../../../api/healing-action.ts';
-import type { Incident, IncidentStatus } from '../../../../api/incident.ts';
-import type { Evidence } from '../../../../base/domain/evidence.ts';
-import { isOnlyWatched, whyOnlyWatched } from '../../../../base/domain/workload-kinds.ts';
-import { withoutNumbers } from '../../../../kubernetes/client/write-status.ts';
+import type { Refusal } from '../../../api/container-decision.ts';
+import type { HealingAction } from '../../../api/healing-action.ts';
+import type { Incident, IncidentStatus } from '../../../api/incident.ts';
+import type { Evidence } from '../../../base/domain/evidence.ts';
+import { isOnlyWatched, whyOnlyWatched } from '../../../base/domain/workload-kinds.ts';
+import { withoutNumbers } from '../../../kubernetes/client/write-status.ts';
 import {
   actionIdOf,
   isAwaitingApproval,
@@ -14,20 +14,20 @@ import {
   isOpen,
   isStopgapRecord,
   phaseOf,
-} from '../../../../kubernetes/objects/healing-action.ts';
-import { evidenceRow } from '../../../incidents/evidence.ts';
-import { areCountsDue } from '../../../incidents/occurrences.ts';
+} from '../../../kubernetes/objects/healing-action.ts';
+import { evidenceRow } from '../../incidents/evidence.ts';
+import { areCountsDue } from '../../incidents/occurrences.ts';
 import {
   actionNames,
   type IncidentReport,
   isGivenUp,
   MAX_MESSAGE,
   refused,
-} from '../../../incidents/status.ts';
-import { type Ending, resolutionOf } from '../faults/ending.ts';
-import type { Recovery } from '../faults/problems.ts';
-import { type ExpectedRefusal, expectedKillOf } from './expected-kill.ts';
-import { type FiringRun, isLiveFix, type Leak, lastTried } from './recovery.ts';
+} from '../../incidents/status.ts';
+import { type Ending, resolutionOf } from '../diagnose/faults/ending.ts';
+import type { Recovery } from '../diagnose/faults/problems.ts';
+import { type ExpectedRefusal, expectedKillOf } from '../diagnose/leaks/expected-kill.ts';
+import { type FiringRun, isLiveFix, type Leak, lastTried } from '../diagnose/leaks/recovery.ts';
 
 /** Everything that the status is computed from. */
 export interface LeakInput {

@@ -10,42 +10,37 @@
  * ```
  */
 
-import type { Refusal } from '../../../../api/container-decision.ts';
-import type { HealingAction } from '../../../../api/healing-action.ts';
-import type {
-  Incident,
-  IncidentState,
-  IncidentStatus,
-  Violation,
-} from '../../../../api/incident.ts';
-import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
-import { verifiedPhase } from '../../../../base/domain/action-result.ts';
-import type { ObservedChange } from '../../../../base/domain/change.ts';
-import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { MAX_TOGETHER } from '../../../../base/domain/deadlock.ts';
-import { isDeployedAfter } from '../../../../base/domain/deploy.ts';
-import { isRootOf, isSure } from '../../../../base/domain/disturbance.ts';
-import { type Evidence, isRefusedToCallers, subjectKey } from '../../../../base/domain/evidence.ts';
-import type { IncidentReason } from '../../../../base/domain/reasons/status.ts';
-import { isOnlyWatched, whyOnlyWatched } from '../../../../base/domain/workload-kinds.ts';
-import { withoutNumbers } from '../../../../kubernetes/client/write-status.ts';
+import type { Refusal } from '../../../api/container-decision.ts';
+import type { HealingAction } from '../../../api/healing-action.ts';
+import type { Incident, IncidentState, IncidentStatus, Violation } from '../../../api/incident.ts';
+import type { IncidentDiagnosis } from '../../../api/incident-diagnosis.ts';
+import { verifiedPhase } from '../../../base/domain/action-result.ts';
+import type { ObservedChange } from '../../../base/domain/change.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import { MAX_TOGETHER } from '../../../base/domain/deadlock.ts';
+import { isDeployedAfter } from '../../../base/domain/deploy.ts';
+import { isRootOf, isSure } from '../../../base/domain/disturbance.ts';
+import { type Evidence, isRefusedToCallers, subjectKey } from '../../../base/domain/evidence.ts';
+import type { IncidentReason } from '../../../base/domain/reasons/status.ts';
+import { isOnlyWatched, whyOnlyWatched } from '../../../base/domain/workload-kinds.ts';
+import { withoutNumbers } from '../../../kubernetes/client/write-status.ts';
 import {
   isAwaitingApproval,
   isOpen,
   isOverwritten,
   isSuspending,
   phaseOf,
-} from '../../../../kubernetes/objects/healing-action.ts';
-import { takesFields } from '../../../../kubernetes/objects/helm-fields.ts';
-import { updateConcurrency } from '../../../incidents/concurrency.ts';
-import { evidenceRow, runbookUrlIn } from '../../../incidents/evidence.ts';
-import { needsUserNow } from '../../../incidents/left-to-user.ts';
+} from '../../../kubernetes/objects/healing-action.ts';
+import { takesFields } from '../../../kubernetes/objects/helm-fields.ts';
+import { updateConcurrency } from '../../incidents/concurrency.ts';
+import { evidenceRow, runbookUrlIn } from '../../incidents/evidence.ts';
+import { needsUserNow } from '../../incidents/left-to-user.ts';
 import {
   areCountsDue,
   countOccurrences,
   hasActed,
   type PodContainer,
-} from '../../../incidents/occurrences.ts';
+} from '../../incidents/occurrences.ts';
 import {
   type IncidentReport,
   isGivenUp,
@@ -53,7 +48,7 @@ import {
   MAX_MESSAGE,
   mergedInto,
   refused,
-} from '../../../incidents/status.ts';
+} from '../../incidents/status.ts';
 import {
   factAbout,
   faultText,
@@ -61,25 +56,25 @@ import {
   placeText,
   unconfirmedText,
   whyRestartWaits,
-} from '../../../incidents/text/diagnosis.ts';
-import { isDeployedByHelm } from '../../../incidents/text/suspect.ts';
-import { withReplicas } from '../../detect/availability/replica-history.ts';
-import type { Assessment } from '../assessment/assessment.ts';
-import { doubtAbout } from '../assessment/diagnosis.ts';
-import { isOfEdit } from '../assessment/hold.ts';
-import { needlessRollback } from '../assessment/stage.ts';
-import { checkObjects } from '../causes/checks.ts';
+} from '../../incidents/text/diagnosis.ts';
+import { isDeployedByHelm } from '../../incidents/text/suspect.ts';
+import { withReplicas } from '../detect/availability/replica-history.ts';
+import type { Assessment } from '../diagnose/assessment/assessment.ts';
+import { doubtAbout } from '../diagnose/assessment/diagnosis.ts';
+import { isOfEdit } from '../diagnose/assessment/hold.ts';
+import { needlessRollback } from '../diagnose/assessment/stage.ts';
+import { checkObjects } from '../diagnose/causes/checks.ts';
 import {
   type FaultCase,
   isFinding,
   isOnlyReportedByCallers,
   symptomsIn,
   workloadUidOf,
-} from '../faults/cases.ts';
-import { describeAction, type Ending, resolutionOf } from '../faults/ending.ts';
-import { isOutage, outageStatus } from '../faults/outages.ts';
-import { isLeak } from '../faults/problems.ts';
-import type { Update } from '../grouping/update.ts';
+} from '../diagnose/faults/cases.ts';
+import { describeAction, type Ending, resolutionOf } from '../diagnose/faults/ending.ts';
+import { isOutage, outageStatus } from '../diagnose/faults/outages.ts';
+import { isLeak } from '../diagnose/faults/problems.ts';
+import type { Update } from '../diagnose/grouping/update.ts';
 import { noticeOf, suspensionOf } from './suspension-text.ts';
 
 /** Everything that the status is computed from. */
