@@ -262,7 +262,7 @@ const ANALYSIS = [
 /** The stages of healing before `execute`. Each imports only those before it, and the ports. */
 const STAGES = ['detect', 'diagnose', 'plan', 'report'];
 
-/** The folders of the stage `diagnose`. Each imports only those before it. */
+/** The folders of the stage `diagnose`. Each imports only those before it, and the types in `model.ts`. */
 const DIAGNOSE = [
   'faults',
   'leaks',
@@ -276,7 +276,25 @@ const DIAGNOSE = [
   'platform',
 ];
 
+/** The files of `diagnose` whose functions decide, change or hold the cause. Only `pass.ts` calls them. */
+const DIAGNOSIS_STEPS = [
+  'causes/checks.ts',
+  'causes/unlinked.ts',
+  'faults/group-symptoms.ts',
+  'grouping/reconcile.ts',
+  'assessment/hold.ts',
+  'assessment/rollback-proof.ts',
+  'assessment/victims.ts',
+];
+
+/** All that each controller may import of `diagnose`. Keep it to three files: a controller only runs the stages. */
+const DIAGNOSE_FOR_CONTROLLERS = {
+  'root-cause-controller.ts': ['pass.ts', 'model.ts', 'grouping/update.ts'],
+  'controller.ts': ['leaks/runs.ts', 'faults/workload-history.ts', 'grouping/opener.ts'],
+};
+
 const escaped = (path) => path.replaceAll('.', '\\.');
+const inDiagnose = (file) => `^src/control/healing/diagnose/${escaped(file)}$`;
 
 module.exports = {
   forbidden: [
@@ -390,7 +408,7 @@ module.exports = {
       severity: 'error',
       from: {
         path: '^src/(control|cli|console)/',
-        pathNot: '^src/control/healing/(diagnose/|report/status\\.ts$|root-cause-controller\\.ts$)',
+        pathNot: '^src/control/healing/(diagnose/|report/status\\.ts$)',
       },
       to: { path: '^src/(base/domain/disturbance\\.ts$|analysis/diagnosis/)' },
     },
@@ -400,9 +418,37 @@ module.exports = {
       from: { path: `^src/control/healing/diagnose/${folder}/` },
       to: {
         path: '^src/control/healing/diagnose/',
-        pathNot: `^src/control/healing/diagnose/(${DIAGNOSE.slice(0, index + 1).join('|')})/`,
+        pathNot: `^src/control/healing/diagnose/((${DIAGNOSE.slice(0, index + 1).join('|')})/|model\\.ts$)`,
       },
     })),
+    {
+      name: 'only-pass-starts-a-step',
+      comment: 'diagnose/pass.ts shows the whole order of the diagnosis',
+      severity: 'error',
+      from: { path: '^src/', pathNot: inDiagnose('pass.ts') },
+      to: { path: DIAGNOSIS_STEPS.map(inDiagnose) },
+    },
+    {
+      name: 'only-pass-applies-a-conclusion',
+      comment: 'changes/concluded.ts has two steps, and the check `Change` of the table',
+      severity: 'error',
+      from: { path: '^src/', pathNot: ['pass.ts', 'causes/checks.ts'].map(inDiagnose) },
+      to: { path: inDiagnose('changes/concluded.ts') },
+    },
+    ...Object.entries(DIAGNOSE_FOR_CONTROLLERS).map(([controller, allowed]) => ({
+      name: `runs-the-stages:${controller}`,
+      comment: 'what else a controller needs of the diagnosis belongs in a stage',
+      severity: 'error',
+      from: { path: `^src/control/healing/${escaped(controller)}$` },
+      to: { path: '^src/control/healing/diagnose/', pathNot: allowed.map(inDiagnose) },
+    })),
+    {
+      name: 'diagnose-never-imports-report',
+      comment: 'the report reads the offer of the planner, so it comes after the diagnosis',
+      severity: 'error',
+      from: { path: '^src/control/healing/diagnose/' },
+      to: { path: '^src/control/healing/report/' },
+    },
     ...PLUGIN_FOLDERS.map((folder) => ({
       name: `leaf:${folder}`,
       severity: 'error',

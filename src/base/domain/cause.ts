@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The decided cause of a fault. Remedies and guards read this, and never the ranking behind it. */
+/** The cause that an action may rely on, and the names of the checks that decide a cause or rule out a restart. */
 
 import type { UnixMs } from './clock.ts';
 import type { ErrorClass, FaultKind, Party, ReleaseEvidence } from './fault.ts';
+
+/** The actionable cause of a fault. Remedies and guards read this, and never the ranking behind it. */
 export interface Cause {
   readonly party: Party;
   readonly kind: FaultKind;
@@ -23,23 +25,14 @@ export interface Cause {
 export const isCauseIn = ({ party }: Cause, workloadUid: string): boolean =>
   party.workload?.uid === workloadUid;
 
-/** What each check has found if it decides the cause, in the order in which they run. */
-export const CAUSE_CHECKS = {
-  Recreated: 'the telemetry points to a workload that has since been created again',
-  ProxyPassesOn: 'a proxy passes on failures that it cannot attribute to a backend',
-  VolumeFull: "the kubelet's metrics show a full volume",
-  Overload:
-    'a proxy shows that requests have doubled, and that the pods completed more than before',
-  CpuLimit: 'metrics-server shows the slow pods at their CPU limit',
-  PodsMissing: 'the workload should have pods, and has none',
-  SettingsUnread: 'the ConfigMaps of the suspect could not be read',
-  SharedSlowness: 'unrelated namespaces became slow on one node at the same time',
-  SharedPlace: 'several workloads fail only on one node or in one zone',
+/** The checks that blame a backend because of what its pods show. */
+const BACKEND_CHECKS = {
   BackendDown: 'a backend has had no Ready pod since the failures began',
   BackendRestarted: 'a backend restarted as the failures began, and they have not outlasted that',
-  Outage: 'Kubernetes reports why the workload is unavailable',
-  Change: 'a recent change fits the fault',
-  Release: 'the last release was compared with the previous one',
+} as const;
+
+/** The checks that follow a lead: logs, probes or CPU time. They never confirm a cause. */
+const LEAD_CHECKS = {
   NoSpace: 'a volume of the workload or of a backend has no space left',
   Frozen: 'a process of the workload or of a backend has stopped using CPU time',
   OneReplica: 'only one replica logs a new error, or fails its requests or its probe',
@@ -53,11 +46,35 @@ export const CAUSE_CHECKS = {
   NewProcessHangs: 'a new process hangs too, and the workload has one backend',
   ProbeTimesOut: 'the probe of its only pod has begun to time out, and it has no known backend',
   Maintenance: 'the workload responds with status 503, and nothing logs an error',
+} as const;
+
+/** What each check has found if it decides the cause, in the order in which they run. */
+export const CAUSE_CHECKS = {
+  Recreated: 'the telemetry points to a workload that has since been created again',
+  ProxyPassesOn: 'a proxy passes on failures that it cannot attribute to a backend',
+  VolumeFull: "the kubelet's metrics show a full volume",
+  Overload:
+    'a proxy shows that requests have doubled, and that the pods completed more than before',
+  CpuLimit: 'metrics-server shows the slow pods at their CPU limit',
+  PodsMissing: 'the workload should have pods, and has none',
+  SettingsUnread: 'the ConfigMaps of the suspect could not be read',
+  SharedSlowness: 'unrelated namespaces became slow on one node at the same time',
+  SharedPlace: 'several workloads fail only on one node or in one zone',
+  ...BACKEND_CHECKS,
+  Outage: 'Kubernetes reports why the workload is unavailable',
+  Change: 'a recent change fits the fault',
+  Release: 'the last release was compared with the previous one',
+  ...LEAD_CHECKS,
   NotKnown: 'no check found a cause',
   Telemetry: 'the telemetry points here, and no other check says more',
 } as const;
 
 export type CauseCheck = keyof typeof CAUSE_CHECKS;
+export type BackendCheck = keyof typeof BACKEND_CHECKS;
+export type LeadCheck = keyof typeof LEAD_CHECKS;
+
+export const blamesBackend = (check = ''): boolean => check in BACKEND_CHECKS;
+export const restsOnLead = (check = ''): boolean => check in LEAD_CHECKS;
 
 /** Why no restart is tried: the verdict of each check, and what it has found. */
 export const RESTART_CHECKS = {

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Turns leaks into HealingActions: makes sure that the Incident exists, collects the plans of
- * the planner and submits them. A refused plan is reported once and proposed again later.
+ * Heals memory leaks, one pod at a time. A leak is its own diagnosis, so this controller only makes sure that the
+ * Incident exists, collects the plans of the planner and submits them. A refused plan is reported once and proposed
+ * again later. The control loop calls it in each round. root-cause-controller.ts handles every other fault, and writes
+ * the status of a leak's Incident too.
  */
 
 import type { HealingAction } from '../../api/healing-action.ts';
@@ -28,10 +30,9 @@ import { unconfirmedLeak } from './actions/restart/single-source.ts';
 import { unprovenLeak } from './actions/restart/unproven.ts';
 import type { HealthyVersions } from './actions/revert/healthy-versions.ts';
 import type { EvidenceStore } from './detect/evidence-store.ts';
-import { problemKey } from './diagnose/faults/problems.ts';
 import { ongoingFor } from './diagnose/faults/workload-history.ts';
 import type { Opener } from './diagnose/grouping/opener.ts';
-import { type LeakingRun, leakingRuns } from './diagnose/leaks/runs.ts';
+import { groupByLeak, type LeakingRun, leakingRuns } from './diagnose/leaks/runs.ts';
 import type { ActionRunner } from './execute/action-runner.ts';
 import { EarlyChecks } from './execute/early-checks.ts';
 import { policyParamsOf } from './execute/gather/action-facts.ts';
@@ -226,7 +227,7 @@ export class HealingController {
       ({ pod, evidence }) => !pod.deleting || inProgress.has(fixKey(evidence)),
     );
     const diagnoses: Diagnosis[] = [];
-    for (const own of Map.groupBy(runs, ({ evidence }) => problemKey(evidence)).values()) {
+    for (const own of groupByLeak(runs)) {
       const incident = await this.#incidentOf(policy, own);
       const workload = own[0]?.evidence.subject.workload;
       if (incident !== null && workload && !isOnlyWatched(workload))

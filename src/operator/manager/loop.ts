@@ -197,7 +197,7 @@ export class Loop {
       runner: this.#runner,
     };
     this.#changes = new ChangeTracker(ports, this.#versions !== undefined);
-    this.#causes = new RootCauseController(ports, options, parts, this.#changes);
+    this.#causes = new RootCauseController(ports, options, { ...parts, changes: this.#changes });
     this.#platform = new PlatformWatch(ports, options);
     this.#availability = new Availability(ports, this.#evidenceStore, this.#platform);
     this.#invariantTriggers = new InvariantTriggers(ports.clock, this.#evidenceStore);

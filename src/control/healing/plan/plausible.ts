@@ -16,7 +16,7 @@ import {
 import { outlastedRolloutMs } from '../../../base/domain/warm-up.ts';
 import { occurredAtMs } from '../../incidents/occurrences.ts';
 import { allCrash } from '../../safety/failing-pods.ts';
-import type { AssessedCase } from '../diagnose/assessment/assessment.ts';
+import type { AssessedCase } from '../diagnose/model.ts';
 
 /** Most doubts end by themselves within this time, and asking is not free. */
 const DOUBT_MS = 60_000;
@@ -65,7 +65,7 @@ const crashesAgain = ({ change, verdict }: WeighedChange, { found, pods }: Input
     last !== undefined &&
     last.atMs > change.atMs &&
     !isOwnChange(last) &&
-    !['Memory', 'Volume'].includes(found.cause?.kind ?? '') &&
+    !['Memory', 'Volume'].includes(found.actionableCause?.kind ?? '') &&
     allCrash(pods.filter(({ createdAtMs }) => createdAtMs >= last.atMs - POD_CLOCK_MS))
   );
 };
@@ -73,7 +73,7 @@ const crashesAgain = ({ change, verdict }: WeighedChange, { found, pods }: Input
 /** A request leads to a pull request, where the policy has those, and that needs a confirmed cause. */
 const failureAfterRelease = (input: Input): Evidence | undefined => {
   const { found, policy, symptoms, pods, nowMs } = input;
-  const { incident, cause } = found;
+  const { incident, actionableCause } = found;
   const [only, ...others] = found.assessment.suspects;
   const isOnlySuspect =
     incident !== null &&
@@ -94,7 +94,7 @@ const failureAfterRelease = (input: Input): Evidence | undefined => {
     (only.check === 'OneOfReleases' ? outlastsRollout(symptoms, pods) : only.isOnlyRelease) &&
     pods.every(({ templateHash }) => templateHash === pods[0]?.templateHash) &&
     !startedTooLate(pods, only.change.atMs, occurredAtMs(incident)) &&
-    !cause?.isConfirmed;
+    !actionableCause?.isConfirmed;
   if (!isPlausible) return undefined;
   return (
     symptoms.find(({ detector }) => detector === 'ErrorRate') ??

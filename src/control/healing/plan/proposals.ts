@@ -31,10 +31,11 @@ import { OF_DELAY } from '../../incidents/credit.ts';
 import { hasNotHelped } from '../../incidents/no-recovery.ts';
 import { occurredAtMs } from '../../incidents/occurrences.ts';
 import { located } from '../../safety/cures.ts';
-import { type AssessedCase, suspectRows } from '../diagnose/assessment/assessment.ts';
+import { suspectRows } from '../diagnose/assessment/assessment.ts';
 import { isAtCause, isFinding, workloadUidOf } from '../diagnose/faults/cases.ts';
 import { isOutage } from '../diagnose/faults/outages.ts';
 import { actionsFor } from '../diagnose/faults/workload-history.ts';
+import type { AssessedCase } from '../diagnose/model.ts';
 import { type Restart, trialFactsOf } from '../diagnose/restart/suspicion.ts';
 import { trialContextOf } from '../diagnose/restart/trial-context.ts';
 import type { HealingOptions, HealingPorts } from '../ports.ts';
@@ -251,7 +252,7 @@ export class Proposals {
       symptoms: symptoms.filter(({ trigger }) => trigger.policyUid === uid),
       weighed: found.assessment.weighing?.weighed ?? [],
       suspectRows: suspectRows(found.assessment),
-      cause: found.cause,
+      cause: found.actionableCause,
     };
   }
 
@@ -335,7 +336,7 @@ export class Proposals {
 
   #diagnoses(found: AssessedCase, symptoms: readonly Evidence[]): readonly Diagnosis[] {
     const { state } = this.#ports;
-    const { cause, incident } = found;
+    const { actionableCause: cause, incident } = found;
     if (incident === null) return [];
     // An outage is no evidence for an automatic action.
     const plain = symptoms

@@ -3,7 +3,7 @@
 import type { PolicyActionStep } from '../../../api/healing-policy.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../../base/domain/evidence.ts';
 import type { PodFacts } from '../../../base/domain/healing.ts';
-import type { AssessedCase } from '../diagnose/assessment/assessment.ts';
+import type { AssessedCase } from '../diagnose/model.ts';
 
 const fullVolumeOf = (found: AssessedCase | undefined) =>
   found?.assessment.shortages.reached?.find(({ type }) => type === 'Volume');
@@ -41,7 +41,7 @@ export const matchCauses = (
   const own = found?.symptoms.filter((each) => subjectKey(each) === uid) ?? [];
   const reported = reportedCauses(evidence, own, pods());
   if (causes.some((cause) => reported.includes(cause))) return {};
-  const { cause, doubt } = found?.assessment.diagnosis ?? {};
+  const { cause, doubt } = found?.assessment.reportedCause ?? {};
   const diagnosedCause = causes.find(
     (each) =>
       each === fullVolumeOf(found)?.type ||

@@ -38,7 +38,7 @@ import {
   phaseOf,
   summarise,
 } from '../../../kubernetes/objects/healing-action.ts';
-import type { AssessedCase } from '../diagnose/assessment/assessment.ts';
+import type { AssessedCase } from '../diagnose/model.ts';
 import type { PlanInput, Remedy } from './remedy.ts';
 import { nextAlert, onlyDelayedBy } from './rule-alerts.ts';
 import { fullClaim, matchCauses } from './rule-causes.ts';

@@ -49,9 +49,9 @@ const replicasOf = (
   nowMs: UnixMs,
 ): Replicas | undefined => {
   const { namespace } = input.incident.metadata;
-  const found = state.workloads(namespace).find(({ ref }) => ref.uid === uid);
-  if (!found?.desiredReplicas || !state.isCurrent(['pods'], namespace)) return undefined;
-  const [workload, desired] = [found.ref.name, found.desiredReplicas];
+  const subject = state.workloads(namespace).find(({ ref }) => ref.uid === uid);
+  if (!subject?.desiredReplicas || !state.isCurrent(['pods'], namespace)) return undefined;
+  const [workload, desired] = [subject.ref.name, subject.desiredReplicas];
   // A pod that is being replaced has left its ReplicaSet, and still serves.
   const released = state
     .releasedPods()
@@ -62,7 +62,7 @@ const replicasOf = (
   );
   const serving = pods.filter(
     (pod) =>
-      pod.facts.ready && getsTraffic(found, pod.facts) && !hasRestarted(pod, nowMs - STEADY_MS),
+      pod.facts.ready && getsTraffic(subject, pod.facts) && !hasRestarted(pod, nowMs - STEADY_MS),
   );
   const steady = serving.filter(
     (pod) => nowMs - (pod.readySinceMs ?? 0) >= STEADY_MS && !hasRestarted(pod, onsetOf(input)),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Computes the status of an Incident about the symptoms of a workload.
+ * Computes the state, reason and message of an Incident about the symptoms of a workload. reporter.ts calls
+ * `caseReport`, and adds the rest of the status. Pure.
  *
  * ```
  *   Open --a step is taken--> Mitigating --the symptoms are over--> Resolved --they return--> Flapping (open again)
@@ -12,7 +13,7 @@
 
 import type { Refusal } from '../../../api/container-decision.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
-import type { Incident, IncidentState, IncidentStatus, Violation } from '../../../api/incident.ts';
+import type { IncidentState, IncidentStatus } from '../../../api/incident.ts';
 import type { IncidentDiagnosis } from '../../../api/incident-diagnosis.ts';
 import { verifiedPhase } from '../../../base/domain/action-result.ts';
 import type { ObservedChange } from '../../../base/domain/change.ts';
@@ -59,13 +60,9 @@ import {
 } from '../../incidents/text/diagnosis.ts';
 import { isDeployedByHelm } from '../../incidents/text/suspect.ts';
 import { withReplicas } from '../detect/availability/replica-history.ts';
-import type { Assessment } from '../diagnose/assessment/assessment.ts';
-import { doubtAbout } from '../diagnose/assessment/diagnosis.ts';
-import { isOfEdit } from '../diagnose/assessment/hold.ts';
+import { blamesEdit, doubtAbout } from '../diagnose/assessment/diagnosis.ts';
 import { needlessRollback } from '../diagnose/assessment/stage.ts';
-import { checkObjects } from '../diagnose/causes/checks.ts';
 import {
-  type FaultCase,
   isFinding,
   isOnlyReportedByCallers,
   symptomsIn,
@@ -75,10 +72,12 @@ import { describeAction, type Ending, resolutionOf } from '../diagnose/faults/en
 import { isOutage, outageStatus } from '../diagnose/faults/outages.ts';
 import { isLeak } from '../diagnose/faults/problems.ts';
 import type { Update } from '../diagnose/grouping/update.ts';
+import type { Assessment, IncidentCase } from '../diagnose/model.ts';
 import { noticeOf, suspensionOf } from './suspension-text.ts';
+import { inhibitedBy } from './symptom-decision.ts';
 
-/** Everything that the status is computed from. */
-export interface FaultCaseInput extends Update {
+/** Everything that the status is computed from. `incidentCase` is the reported case, whose cause may be an outage. */
+interface CaseReportInput extends Update {
   readonly ending: () => Ending;
   /** The HealingActions on its workload, for any Incident. */
   readonly workloadActions: readonly HealingAction[];
@@ -114,21 +113,11 @@ const open = (reason: IncidentReason, message: string): Standing => ({
   message,
 });
 
-/** Builds the refusal for an affected workload, which points to the Incident of the root cause. */
-export const inhibitedBy = ({
-  metadata: { name, namespace },
-  spec,
-  status,
-}: Incident | Violation): Refusal => ({
-  reason: 'Inhibited',
-  message: `affected by ${status?.diagnosis?.cause?.name ?? (status?.concurrency ? spec.subject.workload.name : 'a fault elsewhere')}: kubectl homeostat explain incident/${name} -n ${namespace}`,
-});
-
 /** How long the symptom may take to return after its fix was overwritten. */
 const RELAPSE_MS = 300_000;
 
 /** The bad values are back, so a pause of the symptom is no recovery. */
-const beforeRelapse = ({ actions, changesOf, nowMs }: FaultCaseInput): Standing | undefined => {
+const beforeRelapse = ({ actions, changesOf, nowMs }: CaseReportInput): Standing | undefined => {
   const last = actions.at(-1);
   if (last === undefined || !isOverwritten(last) || last.spec.suspension) return undefined;
   const { finishedAt = '', message = '' } = last.status ?? {};
@@ -138,7 +127,7 @@ const beforeRelapse = ({ actions, changesOf, nowMs }: FaultCaseInput): Standing 
     : undefined;
 };
 
-const withoutSymptom = (input: FaultCaseInput): Standing => {
+const withoutSymptom = (input: CaseReportInput): Standing => {
   const { recovery, actions } = input;
   const suspending = actions.find(isSuspending);
   if (suspending !== undefined) {
@@ -174,7 +163,7 @@ const keepsReason = ({ reason, foldedInto }: Partial<IncidentStatus> = {}): bool
   reason === 'NoRemedy' || (reason === 'Inhibited' && foldedInto === undefined);
 
 const inDoubt = (
-  { incident, disturbance }: FaultCase,
+  { incident, disturbance }: IncidentCase,
   shown: IncidentDiagnosis | null,
 ): Standing => {
   const { reason, message = '' } = incident?.status ?? {};
@@ -214,19 +203,19 @@ const causeOfFinding = (
   return isSame ? before : { type, summary: text };
 };
 
-const whyNoStep = (found: FaultCase, shown: IncidentDiagnosis | null): Standing => {
-  if (isFinding(found)) return open('NoRemedy', whyNoRemedy(found.symptoms[0]));
-  const { disturbance } = found;
-  if (found.outage?.reason === 'ResponsesStopped' && !found.outage.isUnexplained)
+const whyNoStep = (incidentCase: IncidentCase, shown: IncidentDiagnosis | null): Standing => {
+  if (isFinding(incidentCase)) return open('NoRemedy', whyNoRemedy(incidentCase.symptoms[0]));
+  const { disturbance } = incidentCase;
+  if (incidentCase.outage?.reason === 'ResponsesStopped' && !incidentCase.outage.isUnexplained)
     return open(
       'NoRemedy',
       'this is only reported, because the change may be meant to deny these requests',
     );
-  if (found.outage !== undefined)
+  if (incidentCase.outage !== undefined)
     return open('NoRemedy', 'no action of the policy ends this outage, so it needs a manual fix');
-  if (disturbance === null || !isSure(disturbance)) return inDoubt(found, shown);
+  if (disturbance === null || !isSure(disturbance)) return inDoubt(incidentCase, shown);
   const { name, workload } = disturbance.suspects[0].party;
-  const isRefused = found.symptoms.some(
+  const isRefused = incidentCase.symptoms.some(
     (each) => isRefusedToCallers(each) && subjectKey(each) === workload?.uid,
   );
   const unwatched =
@@ -234,22 +223,25 @@ const whyNoStep = (found: FaultCase, shown: IncidentDiagnosis | null): Standing 
   const elsewhere = isRefused
     ? `no action is taken, because the calls to ${name} do not arrive, and it reports no fault itself`
     : `no action on this workload would help, because the root cause is ${name}${unwatched}`;
-  const noRemedy = isOnlyReportedByCallers(found)
+  const noRemedy = isOnlyReportedByCallers(incidentCase)
     ? 'only its callers report the failures, which is not enough for an action: check its pods, and the network to them'
     : (whyRestartWaits(shown?.restart) ?? 'no action of the policy fixes this kind of fault');
-  return isRootOf(disturbance, found.incident?.spec.subject.workload.uid ?? workloadUidOf(found))
+  return isRootOf(
+    disturbance,
+    incidentCase.incident?.spec.subject.workload.uid ?? workloadUidOf(incidentCase),
+  )
     ? open('NoRemedy', noRemedy)
     : open('Inhibited', elsewhere);
 };
 
 /** Why nothing is done must agree with the cause that is shown, which the analysis alone may not have found. */
 const whyNoUndo = (
-  { assessment: { weighing, doubt } }: FaultCaseInput,
+  { assessment: { weighing, doubt } }: CaseReportInput,
   shown: IncidentDiagnosis | null,
 ): Standing | undefined => {
   if (shown === null) return undefined;
   if (doubt === 'Change') return open('NotConfident', unconfirmedText(shown.doubt));
-  if (!isOfEdit(shown)) return undefined;
+  if (!blamesEdit(shown)) return undefined;
   const isOfAnalysis =
     weighing?.place === shown.cause?.name && weighing?.fault.kind === shown.cause?.kind;
   return isOfAnalysis ? undefined : open('NoRemedy', 'no action of the policy undoes this change');
@@ -270,7 +262,7 @@ const BRIEF = ['Cooldown', 'FactMissing', 'StaleData', 'TargetBusy', 'TargetChan
 const isUsedUp = ({ reason, until }: Refusal): boolean =>
   reason === 'BreakerOpen' || (reason === 'BudgetExhausted' && until !== undefined);
 
-const withStep = (input: FaultCaseInput): Standing => {
+const withStep = (input: CaseReportInput): Standing => {
   const { incident, actions, refusal, isLive, hasLiveRule, nowMs } = input;
   if (refusal === null) return open('Detected', 'Homeostat is preparing a fix');
   const { reason } = refusal;
@@ -285,8 +277,8 @@ const withStep = (input: FaultCaseInput): Standing => {
 };
 
 const withSymptom = (
-  input: FaultCaseInput,
-  found: FaultCase,
+  input: CaseReportInput,
+  incidentCase: IncidentCase,
   shown: IncidentDiagnosis | null,
 ): Standing => {
   const { incident, actions, ladder } = input;
@@ -294,9 +286,9 @@ const withSymptom = (
   if (ladder === 'step') return withStep(input);
   const last = actions.at(-1);
   const { workload } = incident.spec.subject;
-  if (!last && isOnlyWatched(workload) && workload.uid === workloadUidOf(found))
+  if (!last && isOnlyWatched(workload) && workload.uid === workloadUidOf(incidentCase))
     return open('NoRemedy', whyOnlyWatched(workload));
-  const idle = whyNoUndo(input, shown) ?? whyNoStep(found, shown);
+  const idle = whyNoUndo(input, shown) ?? whyNoStep(incidentCase, shown);
   if (last?.status === undefined) return idle;
   const { phase, reason = phase, message = '', suspension } = last.status;
   if (suspension?.reason === 'Redeployed')
@@ -317,8 +309,8 @@ const withSymptom = (
 };
 
 /** @param shown the diagnosis in the Incident, which the message must agree with */
-const standingOf = (input: FaultCaseInput, shown: IncidentDiagnosis | null): Standing => {
-  const { incident, found, actions } = input;
+const standingOf = (input: CaseReportInput, shown: IncidentDiagnosis | null): Standing => {
+  const { incident, incidentCase, actions } = input;
   const record = actions.findLast(isOpen);
   if (
     record !== undefined &&
@@ -335,12 +327,12 @@ const standingOf = (input: FaultCaseInput, shown: IncidentDiagnosis | null): Sta
         }
       : { state: 'Mitigating', reason, message: progress.filter(Boolean).join('; ') };
   }
-  if (found === null) return withoutSymptom(input);
-  const cause = found.causedBy ?? found.incident;
+  if (incidentCase === null) return withoutSymptom(input);
+  const cause = incidentCase.causedBy ?? incidentCase.incident;
   if (cause === null) return open('Detected', 'the root cause appears to be in another workload');
   const { uid, namespace, name } = cause.metadata;
   return uid === incident.metadata.uid
-    ? withSymptom(input, found, shown)
+    ? withSymptom(input, incidentCase, shown)
     : { state: 'Open', ...inhibitedBy(cause), foldedInto: `${namespace}/${name}` };
 };
 
@@ -390,14 +382,14 @@ const withHistory = (standing: Standing, before: Partial<IncidentStatus>): Stand
 /** `lastSeenAt` alone is worth a write this often. */
 const SEEN_MS = 300_000;
 
-const countsOf = (input: FaultCaseInput, isWrittenAnyway: boolean) => {
-  const { incident, found, containers, workloadActions: actions, nowMs } = input;
-  const showing = (found?.symptoms ?? []).flatMap(({ subject }) =>
+const countsOf = (input: CaseReportInput, isWrittenAnyway: boolean) => {
+  const { incident, incidentCase, containers, workloadActions: actions, nowMs } = input;
+  const showing = (incidentCase?.symptoms ?? []).flatMap(({ subject }) =>
     containers.filter(
       ({ pod, container }) => pod.uid === subject.pod.uid && container.name === subject.container,
     ),
   );
-  const isShowing = found?.symptoms.some(isOutage) === true;
+  const isShowing = incidentCase?.symptoms.some(isOutage) === true;
   const counts = countOccurrences({ incident, containers, showing, isShowing, actions, nowMs });
   const before = incident.status?.occurrences;
   const isDue =
@@ -408,13 +400,16 @@ const countsOf = (input: FaultCaseInput, isWrittenAnyway: boolean) => {
 };
 
 /** A message in which only the numbers change is not worth a write. */
-const messageOf = (standing: Standing, { incident, found, actions }: FaultCaseInput): string => {
+const messageOf = (
+  standing: Standing,
+  { incident, incidentCase, actions }: CaseReportInput,
+): string => {
   const { state, reason, message: stored = '' } = incident.status ?? {};
   const isKept = keepsReason(incident.status) && standing.message === stored;
   if (isKept || (isGivenUp(incident.status) && standing.state === state)) return stored;
   const message = withMistake(
     standing.message,
-    needlessRollback(actions, found),
+    needlessRollback(actions, incidentCase),
     isDeployedByHelm(incident.status),
   );
   const isUnchanged =
@@ -424,13 +419,14 @@ const messageOf = (standing: Standing, { incident, found, actions }: FaultCaseIn
   return isUnchanged ? stored : message;
 };
 
-const ownReport = (input: FaultCaseInput): IncidentReport => {
-  const { incident, found, assessment } = input;
-  const { diagnosis, stage, weighing, changes, deploy, unknownChanges } = assessment;
+const ownReport = (input: CaseReportInput): IncidentReport => {
+  const { incident, incidentCase, assessment } = input;
+  const { reportedCause: diagnosis, stage, weighing, changes, deploy, unknownChanges } = assessment;
   const before: Partial<IncidentStatus> = incident.status ?? {};
   const { namespace } = incident.metadata;
-  const finding = found !== null && isFinding(found) ? found.symptoms[0] : null;
-  const symptoms = found && symptomsIn(namespace, found);
+  const finding =
+    incidentCase !== null && isFinding(incidentCase) ? incidentCase.symptoms[0] : null;
+  const symptoms = incidentCase && symptomsIn(namespace, incidentCase);
   const findings = symptoms?.flatMap(({ concurrency = [] }) => concurrency) ?? [];
   const standing = withHistory(standingOf(input, (weighing && diagnosis) ?? null), before);
   return {
@@ -440,12 +436,12 @@ const ownReport = (input: FaultCaseInput): IncidentReport => {
     evidence: before.evidence ?? symptoms?.slice(0, 4).map(evidenceRow),
     concurrency: updateConcurrency(namespace, before.concurrency, findings, stage === 'settled'),
     outage: withReplicas(
-      outageStatus(namespace, found, input.before.outage),
+      outageStatus(namespace, incidentCase, input.before.outage),
       input.before.outage,
       input.availability,
     ),
     suspension: suspensionOf(input.actions, before.gitBaseline),
-    foldedInto: found === null ? input.before.foldedInto : undefined,
+    foldedInto: incidentCase === null ? input.before.foldedInto : undefined,
     ...standing,
     message: messageOf(standing, input),
     ...(diagnosis && { cause: causeOf(diagnosis) }),
@@ -457,14 +453,10 @@ const ownReport = (input: FaultCaseInput): IncidentReport => {
 };
 
 /** Computes the report on an Incident that is not Resolved. One whose symptoms follow from a leak joins its Incident. */
-export const caseReport = (input: FaultCaseInput): IncidentReport => {
-  const { incident, found, actions } = input;
-  const covering = found?.incident;
-  const isOfLeak = covering?.metadata.namespace === incident.metadata.namespace && isLeak(covering);
-  return isOfLeak && !actions.some(isOpen)
-    ? mergedInto(covering.metadata)
-    : ownReport({
-        ...input,
-        found: found && checkObjects(incident.metadata.namespace, found),
-      });
+export const caseReport = (input: CaseReportInput): IncidentReport => {
+  const { incident, incidentCase, actions } = input;
+  const covering = incidentCase?.incident;
+  const followsLeak =
+    covering?.metadata.namespace === incident.metadata.namespace && isLeak(covering);
+  return followsLeak && !actions.some(isOpen) ? mergedInto(covering.metadata) : ownReport(input);
 };

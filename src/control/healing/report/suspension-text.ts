@@ -26,8 +26,8 @@ export const suspensionOf = (
 
 /** Says what a HealingAction holds, and how to resume; empty if it holds nothing. */
 export const noticeOf = (record: HealingAction, baseline: GitBaseline | undefined): string => {
-  const found = suspensionOf([record], baseline);
-  return found === undefined
+  const suspension = suspensionOf([record], baseline);
+  return suspension === undefined
     ? ''
-    : `${found.held}. To resume now, even with the bad release: \`${found.resumeCommand}\``;
+    : `${suspension.held}. To resume now, even with the bad release: \`${suspension.resumeCommand}\``;
 };

@@ -94,8 +94,11 @@ const unknownCause = (status: IncidentStatus): string | undefined => {
   );
 };
 
-/** A trial, a change or a limit can say more than the evidence of the diagnosis. */
-const betterCause = (facts: IncidentFacts): CauseLine | undefined => {
+/**
+ * Words the cause from a trial, a change or a limit, where one of them says more than the evidence of the diagnosis.
+ * This is wording only: it reads the stored status, and no decision reads its result.
+ */
+const specificCauseLine = (facts: IncidentFacts): CauseLine | undefined => {
   const { status, actions } = facts;
   const { cause, evidence = [] } = status.diagnosis ?? {};
   const tried = afterTrial(facts)?.cause ?? (actions.at(-1)?.spec.raisedLimit && limitCause(facts));
@@ -136,9 +139,9 @@ export const shortFormOf = (
   if (status.platform?.fact)
     return { ...summary, cause: sentence(status.platform.fact), error: status.platform.example };
   if (diagnosis === undefined || status.quorum || isLeak(facts)) return summary;
-  const better = betterCause(facts);
-  const line = better ?? causeOf(facts, reading, true);
-  const row = errorRow(status, better !== undefined);
+  const specific = specificCauseLine(facts);
+  const line = specific ?? causeOf(facts, reading, true);
+  const row = errorRow(status, specific !== undefined);
   const { cause, error } =
     row && !line.shown.includes(row)
       ? { cause: line.text, error: briefly(diagnosis.cause?.name, row) }

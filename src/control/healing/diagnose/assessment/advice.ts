@@ -2,6 +2,7 @@
 /** What a user should do about a diagnosis, given what the API server says of the suspect's pods. Pure. */
 
 import type { Advice } from '../../../../base/domain/advice.ts';
+import { restsOnLead } from '../../../../base/domain/cause.ts';
 import type { Suspect } from '../../../../base/domain/disturbance.ts';
 import type { WorkloadRef } from '../../../../base/domain/entity.ts';
 import {
@@ -13,9 +14,9 @@ import {
 import type { FaultKind } from '../../../../base/domain/fault.ts';
 import { usesOf } from '../../../../kubernetes/objects/configuration.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
-import { type Decision, isOfLead, podOfLead } from '../causes/checks.ts';
 import { MEANINGS } from '../causes/error-meanings.ts';
-import { failsSoundProbe } from '../causes/leads.ts';
+import { failsSoundProbe, podOfLead } from '../causes/leads.ts';
+import type { Decision } from '../model.ts';
 
 /** What is known besides the diagnosis. */
 export interface AdviceFacts {
@@ -277,8 +278,8 @@ export const adviceFor = (
     : { ...step, text: `start with ${order}: ${hint}${check}${login}` };
 };
 
-const stepOnLead = ({ check, found }: Decision): string => {
-  const { errorClass, kind } = found?.suspects[0] ?? {};
+const stepOnLead = ({ check, fault }: Decision): string => {
+  const { errorClass, kind } = fault?.suspects[0] ?? {};
   if (check === 'Frozen')
     return 'check whether its process is stopped or blocked on its disk, and restart it if that is safe';
   if (check === 'Maintenance')
@@ -293,8 +294,8 @@ const stepOnLead = ({ check, found }: Decision): string => {
 
 /** Returns `undefined` unless a log or a probe has decided the cause, or has shown that it is not known. */
 export const adviceOnLead = (decision: Decision): Advice | undefined => {
-  const [{ check, found, leads }, pod] = [decision, podOfLead(decision)];
-  const party = found?.suspects[0].party;
+  const [{ check, fault, leads }, pod] = [decision, podOfLead(decision)];
+  const party = fault?.suspects[0].party;
   if (!leads || !party?.workload) return undefined;
   const { kind, name, namespace, apiVersion } = party.workload;
   const logs = (target: string) => `kubectl logs ${target} -n ${namespace}`;
@@ -306,7 +307,7 @@ export const adviceOnLead = (decision: Decision): Advice | undefined => {
       command: logs(`pod/${pod}`),
     };
   }
-  if (isOfLead(check)) return { subject: name, text: stepOnLead(decision), command };
+  if (restsOnLead(check)) return { subject: name, text: stepOnLead(decision), command };
   if (check !== 'NotKnown' || !failsSoundProbe(leads)) return undefined;
   const backend = leads.backends[0]?.server.name ?? 'a database or a shared volume';
   return { subject: name, text: `check what its probe depends on, such as ${backend}`, command };

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Builds the diagnosis of a fault from its current evidence. Pure. */
+/**
+ * Puts a `Decision` into the form of `status.diagnosis`, with its evidence, victims and advice. This is wording only:
+ * nothing here changes which cause was decided. Pure.
+ */
 
-import type { Violation } from '../../../../api/incident.ts';
 import {
   type IncidentDiagnosis,
   DIAGNOSIS_LIMITS as MAX,
@@ -19,12 +21,12 @@ import { SURE } from '../../../../base/domain/fault.ts';
 import type { CauseVerdict } from '../../../../base/domain/release.ts';
 import { withoutNumbers } from '../../../../kubernetes/client/write-status.ts';
 import { adviceFields } from '../../../incidents/text/advice.ts';
-import { isReplicated } from '../../../incidents/text/replication.ts';
-import { type Decision, decide, podOfLead } from '../causes/checks.ts';
+import { podOfLead } from '../causes/leads.ts';
 import { adviceOnCause, adviceOnStop, firstCheck } from '../changes/advice.ts';
 import type { Weighing } from '../changes/weighing.ts';
-import { type FaultCase, symptomsIn } from '../faults/cases.ts';
+import { symptomsIn } from '../faults/cases.ts';
 import { outagesIn } from '../faults/outages.ts';
+import type { Decision, IncidentCase } from '../model.ts';
 import { type AdviceFacts, adviceFor, adviceOnLead } from './advice.ts';
 import { clause, evidenceFor, identityOf } from './evidence.ts';
 import { worstImpact } from './impact.ts';
@@ -72,6 +74,10 @@ export const doubtAbout = (disturbance: Disturbance | null): string | null => {
   return disturbance.doubt ?? `no suspect has a probability of ${100 * SURE} % or more`;
 };
 
+/** Returns whether the cause is an edit of a setting or of the number of replicas. */
+export const blamesEdit = (diagnosis: IncidentDiagnosis | undefined): boolean =>
+  diagnosis?.cause?.kind === 'Configuration' || diagnosis?.cause?.kind === 'Scaling';
+
 /** What is known of a case besides its symptoms. */
 interface Context {
   readonly podsOf?: AdviceFacts['podsOf'];
@@ -81,18 +87,20 @@ interface Context {
 
 const adviceOf = (
   namespace: string,
-  found: FaultCase,
+  incidentCase: IncidentCase,
   shown: { readonly suspects: readonly Suspect[]; readonly isConfirmed: boolean },
   { podsOf = () => null, weighing }: Context,
 ): Advice => {
   const { conclusion = {}, suspects = [] } = weighing ?? {};
   const isReasonFirst = suspects.some(({ check }) => check === 'ReleaseMetReason');
-  const outage = isReasonFirst ? outagesIn(namespace, found)[0]?.outage : found.outage;
+  const outage = isReasonFirst
+    ? outagesIn(namespace, incidentCase)[0]?.outage
+    : incidentCase.outage;
   return (
     (outage?.reason === 'ResponsesStopped' ? adviceOnStop(weighing) : undefined) ??
     adviceOnCause(conclusion) ??
     adviceFor(shown.suspects, shown.isConfirmed, {
-      symptoms: symptomsIn(namespace, found),
+      symptoms: symptomsIn(namespace, incidentCase),
       podsOf: (workload) => (workload.namespace === namespace ? podsOf(workload) : null),
       ofOutage: outage?.advice,
       firstCheck: firstCheck(conclusion),
@@ -101,13 +109,14 @@ const adviceOf = (
 };
 
 /** @param namespace of the Incident; text from other namespaces is omitted */
-export const diagnose = (
+export const describeDecision = (
   namespace: string,
-  found: FaultCase,
+  incidentCase: IncidentCase,
+  decision: Decision,
   context: Context = {},
-  decision = decide(namespace, found, context),
 ): IncidentDiagnosis => {
-  const [{ symptoms }, { found: disturbance, release, check }] = [found, decision];
+  const { symptoms } = incidentCase;
+  const { fault: disturbance, release, check } = decision;
   const suspects = (disturbance?.suspects ?? []).filter(
     (each, at) => at === 0 || percentOf(each) > 0,
   );
@@ -115,7 +124,7 @@ export const diagnose = (
   const doubt = doubtAbout(disturbance);
   const advice =
     adviceOnLead(decision) ??
-    adviceOf(namespace, found, { suspects, isConfirmed: doubt === null }, context);
+    adviceOf(namespace, incidentCase, { suspects, isConfirmed: doubt === null }, context);
   return {
     since: timeText(disturbance?.onsetMs ?? beganAtMs(symptoms[0])),
     ...(cause && { cause: { ...suspectRow(cause), ...detailsOf(cause, decision) } }),
@@ -135,7 +144,7 @@ export const diagnose = (
       through: through.slice(0, MAX.name),
       suffers: text.slice(0, MAX.text),
     })),
-    evidence: evidenceFor(cause, symptomsIn(namespace, found)),
+    evidence: evidenceFor(cause, symptomsIn(namespace, incidentCase)),
     symptoms: uniqueSymptoms(symptoms.map(symptomRow)),
     ...adviceFields(advice),
   };
@@ -145,7 +154,7 @@ export const diagnose = (
 export const withSteadyValues = (
   current: IncidentDiagnosis,
   last: IncidentDiagnosis | undefined,
-  { outage }: FaultCase,
+  { outage }: IncidentCase,
 ): IncidentDiagnosis => {
   const factsOf = ({ cause, release, doubt = '', evidence }: IncidentDiagnosis) => [
     [
@@ -175,14 +184,14 @@ export const withSteadyValues = (
  */
 export const withVictims = (
   namespace: string,
-  found: FaultCase,
+  incidentCase: IncidentCase,
   [kept, ...others]: readonly [IncidentDiagnosis, ...(IncidentDiagnosis | undefined)[]],
-  coinciding: readonly FaultCase[] = [],
+  coinciding: readonly IncidentCase[] = [],
 ): IncidentDiagnosis => {
   const all = [kept, ...others].filter((each) => each !== undefined);
   const ofCause = all.filter(({ cause }) => cause?.name === kept.cause?.name);
   const unlinked = coinciding.map(({ symptoms }) => symptoms[0]);
-  const through = kept.cause?.name ?? found.symptoms[0].subject.workload?.name ?? '';
+  const through = kept.cause?.name ?? incidentCase.symptoms[0].subject.workload?.name ?? '';
   const chain = uniqueBy(
     [
       ...ofCause.flatMap((each) => each.chain),
@@ -192,7 +201,7 @@ export const withVictims = (
     MAX.rows,
   );
   const impact = worstImpact(
-    symptomsIn(namespace, found),
+    symptomsIn(namespace, incidentCase),
     chain,
     all.find((each) => each.impact)?.impact,
   );
@@ -205,49 +214,4 @@ export const withVictims = (
       ...unlinked.map(symptomRow),
     ]),
   };
-};
-
-/** The cause of a leak or a quorum group is observed directly, so later faults only add victims. */
-export const withFault = (
-  namespace: string,
-  found: FaultCase,
-  before: IncidentDiagnosis | undefined,
-): IncidentDiagnosis => {
-  const current = diagnose(namespace, found);
-  const isFirst =
-    before === undefined || (before.doubt !== undefined && current.doubt === undefined);
-  return withVictims(namespace, found, isFirst ? [current, before] : [before, current]);
-};
-
-/**
- * Updates the diagnosis of a quorum group, which its clients may know by several names. The members were probed
- * directly, so the cause is certain.
- */
-export const updateGroupDiagnosis = (
-  { metadata, spec, status }: Violation,
-  cases: readonly FaultCase[],
-): IncidentDiagnosis | undefined => {
-  const { name } = spec.subject.workload;
-  const advice = adviceFields({
-    text: 'No action is taken on its clients. Check the group',
-    command: `kubectl describe quorumgroup/${name} -n ${metadata.namespace}`,
-  });
-  // A database without a working primary answers, but with errors.
-  const otherwise = isReplicated(status?.quorum) ? 'Database' : 'Silent';
-  return cases.reduce((before, found) => {
-    const { disturbance } = found;
-    if (disturbance === null) return before;
-    const cause: Suspect = {
-      ...disturbance.suspects[0],
-      party: { name, workload: null },
-      probability: 1,
-      isFact: true,
-      kind: status?.cause?.type === 'NetworkPartition' ? 'Network' : otherwise,
-    };
-    const attributed: FaultCase = {
-      ...found,
-      disturbance: { ...disturbance, suspects: [cause], doubt: null },
-    };
-    return Object.assign(withFault(metadata.namespace, attributed, before), advice);
-  }, status?.diagnosis);
 };

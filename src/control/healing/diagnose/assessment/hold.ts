@@ -1,100 +1,122 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Each pass diagnoses a fault afresh. But a fix destroys the evidence of its cause, and so does time, so what was
- * confirmed or acted on is held until it expires. A diagnosis and its suspects are held together. Pure.
+ * The step of pass.ts that decides between the cause that an Incident already reports and the one that this pass has
+ * decided. A fix destroys the evidence of its cause, and so does time. So a cause that was confirmed or acted on is
+ * held until it expires, or until a pass finds something stronger. Its suspect changes are held with it. Pure.
  */
+
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
+import { restsOnLead } from '../../../../base/domain/cause.ts';
 import { isRefuted } from '../../../../base/domain/changes/verdict.ts';
 import { isOfChange, isShared } from '../../../../base/domain/fault.ts';
 import { isOpen, isTrial } from '../../../../kubernetes/objects/healing-action.ts';
 import { isApplied } from '../../../incidents/text/action.ts';
-import { isOfLead } from '../causes/checks.ts';
-import { type Lead, verdictsOnLeads } from '../changes/leads.ts';
-import { hasSameOnset, type Weighing } from '../changes/weighing.ts';
-import { type FaultCase, workloadUidOf } from '../faults/cases.ts';
+import { type ChangeLead, verdictsOnLeads } from '../changes/leads.ts';
+import { hasSameOnset } from '../changes/weighing.ts';
+import { workloadUidOf } from '../faults/cases.ts';
 import { isOutage } from '../faults/outages.ts';
 import { isFading } from '../faults/problems.ts';
-import type { AdviceFacts } from './advice.ts';
-import type { Stage } from './stage.ts';
+import type { Findings, Stage } from '../model.ts';
+import type { FaultInput } from './assessment.ts';
+import { blamesEdit } from './diagnosis.ts';
 
-interface Facts extends Pick<AdviceFacts, 'podsOf'> {
-  /** Of the last pass, like `leads`. */
-  readonly diagnosis: IncidentDiagnosis;
-  readonly leads: readonly Lead[];
-  readonly found: FaultCase;
-  readonly weighing: Weighing;
-  readonly actions: readonly HealingAction[];
+interface HoldFacts extends FaultInput {
+  /** The reported cause of the last pass. */
+  readonly held: IncidentDiagnosis;
+  readonly heldLeads: readonly ChangeLead[];
   readonly stage: Stage;
 }
 
-type Finding = (diagnosis: IncidentDiagnosis) => boolean;
+type DiagnosisTest = (diagnosis: IncidentDiagnosis) => boolean;
 
-export const isOfEdit = (diagnosis: IncidentDiagnosis | null | undefined): boolean =>
-  diagnosis?.cause?.kind === 'Configuration' || diagnosis?.cause?.kind === 'Scaling';
+const provesBadRelease: DiagnosisTest = ({ release }) => release?.verdict === 'Cause';
 
-const nothing: Finding = () => false;
-const badRelease: Finding = ({ release }) => release?.verdict === 'Cause';
 /** A callee looks silent for a while after its pods are back, whatever took them away. */
-const confirmedPlace: Finding = ({ doubt, cause }) =>
+const confirmsPlace: DiagnosisTest = ({ doubt, cause }) =>
   doubt === undefined && cause?.kind !== 'Silent';
-/** Why the fault began, and not only where it is. */
-const provenCause: Finding = (each) =>
-  isShared(each.cause?.kind) || badRelease(each) || (isOfEdit(each) && each.doubt === undefined);
+
+/** Returns whether a diagnosis proves why the fault began, and not only where it is. */
+const provesCause: DiagnosisTest = (diagnosis) =>
+  isShared(diagnosis.cause?.kind) ||
+  provesBadRelease(diagnosis) ||
+  (blamesEdit(diagnosis) && diagnosis.doubt === undefined);
 
 /** The harm has outlasted the cause, or a verdict on the same fault has cleared a suspect. */
-const hasExpired = ({ stage, leads, weighing, diagnosis }: Facts): boolean =>
-  stage === 'refuted' ||
-  verdictsOnLeads(leads, weighing.weighed).some(
-    (each) =>
-      each.check === 'Outlasted' ||
-      (isRefuted(each) && weighing.fault.isConfirmed && hasSameOnset(weighing, diagnosis)),
-  );
+const hasExpired = ({ stage, held, heldLeads, weighing }: HoldFacts): boolean => {
+  if (stage === 'refuted') return true;
+  const verdicts = verdictsOnLeads(heldLeads, weighing.weighed);
+  if (verdicts.some(({ check }) => check === 'Outlasted')) return true;
+  if (!verdicts.some(isRefuted) || !weighing.fault.isConfirmed) return false;
+  return hasSameOnset(weighing, held);
+};
 
-const isReleaseBeingReplaced = ({
-  diagnosis: { cause, release },
-  found,
-  podsOf,
-}: Facts): boolean => {
-  const suspects = found.disturbance?.suspects ?? [];
-  const { workload } = suspects.find(({ party }) => party.name === cause?.name)?.party ?? {};
+const isReleaseBeingReplaced = ({ held, reportedCase, podsOf }: HoldFacts): boolean => {
+  const { cause, release } = held;
+  const suspects = reportedCase.disturbance?.suspects ?? [];
+  const workload = suspects.find(({ party }) => party.name === cause?.name)?.party.workload;
   if (!release || !workload || suspects[0]?.release) return false;
   return (podsOf(workload) ?? []).some(({ facts }) => facts.templateHash !== release.template);
 };
 
 /** The onset has left the window of the analysis, or only an earlier leader has seen the edit. */
-const isSuspectOutOfReach = ({ leads, weighing, diagnosis }: Facts): boolean =>
-  leads.some(
-    (lead) =>
-      lead.row.suspect &&
-      (!hasSameOnset(weighing, diagnosis) ||
-        (isOfEdit(diagnosis) && verdictsOnLeads([lead], weighing.weighed).length === 0)),
-  );
-
-/** Returns what a pass must find to end the hold on a diagnosis; `undefined`: there is no hold. */
-export const heldUntil = (facts: Facts): Finding | undefined => {
-  const { diagnosis, found, stage, actions } = facts;
-  if (stage === 'acting') return undefined;
-  if (isFading(found.symptoms)) return nothing;
-  // The checks of a backend decide themselves how long it explains its client.
-  if (hasExpired(facts) || diagnosis.check === 'BackendRestarted') return undefined;
-  const applied = stage === 'settled' ? actions.filter(isApplied) : [];
-  // A trial's pods are no evidence, and a fix is judged by the cause that led to it.
-  if (applied.some((each) => isTrial(each) && isOpen(each))) return nothing;
-  if (stage === 'settled' && provenCause(diagnosis)) return nothing;
-  if (isSuspectOutOfReach(facts)) return badRelease;
-  if (provenCause(diagnosis) || isReleaseBeingReplaced(facts)) return provenCause;
-  const saysWhy: Finding = (each) => isOfLead(each.check) && !isOfChange(diagnosis.cause?.kind);
-  const hasFailed = applied.some(({ status }) => status?.reason === 'Ineffective');
-  if (applied.length > 0 && !hasFailed) return provenCause;
-  if (applied.length > 0) return (each) => provenCause(each) || saysWhy(each);
-  // What Kubernetes reports stays true, but may turn out to be a symptom.
-  const isSymptom: Finding = ({ check, cause }) =>
-    (check === 'Change' || (check === 'NotKnown' && found.symptoms.some(isOutage))) &&
-    cause !== undefined &&
-    diagnosis.cause?.workloadUid === workloadUidOf(found) &&
-    ['Crash', 'Unavailable', 'Silent'].includes(diagnosis.cause.kind);
-  return diagnosis.doubt === undefined
-    ? (each) => [confirmedPlace, saysWhy, isSymptom].some((finds) => finds(each))
-    : undefined;
+const isSuspectOutOfReach = ({ held, heldLeads, weighing }: HoldFacts): boolean => {
+  const suspects = heldLeads.filter(({ row }) => row.suspect);
+  if (suspects.length === 0) return false;
+  if (!hasSameOnset(weighing, held)) return true;
+  const isUnlogged = (lead: ChangeLead) => verdictsOnLeads([lead], weighing.weighed).length === 0;
+  return blamesEdit(held) && suspects.some(isUnlogged);
 };
+
+/** What Kubernetes reports stays true, but may turn out to be a symptom of a change or of an unknown cause. */
+const turnsOutToBeSymptom = (
+  { held, reportedCase }: HoldFacts,
+  { check, cause }: IncidentDiagnosis,
+): boolean => {
+  if (cause === undefined || held.cause?.workloadUid !== workloadUidOf(reportedCase)) return false;
+  if (!['Crash', 'Unavailable', 'Silent'].includes(held.cause.kind)) return false;
+  return check === 'Change' || (check === 'NotKnown' && reportedCase.symptoms.some(isOutage));
+};
+
+/** A held cause that says where the fault is, but does not prove why, can give way to a lead. */
+const outweighsUnproven = (
+  facts: HoldFacts,
+  current: IncidentDiagnosis,
+  applied: readonly HealingAction[],
+): boolean => {
+  const { held } = facts;
+  const leadSaysWhy = restsOnLead(current.check) && !isOfChange(held.cause?.kind);
+  if (applied.length > 0) {
+    const fixHasFailed = applied.some(({ status }) => status?.reason === 'Ineffective');
+    return !provesCause(current) && !(fixHasFailed && leadSaysWhy);
+  }
+  if (held.doubt !== undefined) return false;
+  return !confirmsPlace(current) && !leadSaysWhy && !turnsOutToBeSymptom(facts, current);
+};
+
+/** Returns whether the held cause stays, given what this pass has decided. The first rule that applies decides. */
+const outweighs = (facts: HoldFacts, current: IncidentDiagnosis): boolean => {
+  const { held, reportedCase, stage, actions } = facts;
+  if (stage === 'acting') return false;
+  if (isFading(reportedCase.symptoms)) return true;
+  // The check of a restarted backend decides by itself how long that explains its client.
+  if (hasExpired(facts) || held.check === 'BackendRestarted') return false;
+
+  const applied = stage === 'settled' ? actions.filter(isApplied) : [];
+  // The pods of a trial are no evidence, and a fix is verified against the cause that led to it.
+  if (applied.some((each) => isTrial(each) && isOpen(each))) return true;
+  if (stage === 'settled' && provesCause(held)) return true;
+  if (isSuspectOutOfReach(facts)) return !provesBadRelease(current);
+  if (provesCause(held) || isReleaseBeingReplaced(facts)) return !provesCause(current);
+
+  return outweighsUnproven(facts, current, applied);
+};
+
+/** Returns the cause of the last pass if the Incident keeps it; `undefined` if `current` takes its place. */
+export const holdEarlierCause = (
+  current: IncidentDiagnosis,
+  { reportedCause: held, leads: heldLeads }: Findings,
+  input: FaultInput,
+  stage: Stage,
+): IncidentDiagnosis | undefined =>
+  held && outweighs({ ...input, held, heldLeads, stage }, current) ? held : undefined;

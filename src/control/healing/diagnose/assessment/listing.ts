@@ -1,25 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Lists what changed before a fault. The log forgets, so what an earlier pass has listed stays. Pure. */
 
-import type { IncidentStatus } from '../../../../api/incident.ts';
 import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
 import { deployOf } from '../changes/deploy.ts';
-import { isSameWrite, type Lead } from '../changes/leads.ts';
+import { type ChangeLead, isSameWrite } from '../changes/leads.ts';
 import { isListed, listed } from '../changes/rows.ts';
 import { hasSameOnset, type Weighing } from '../changes/weighing.ts';
-
-export interface Listing
-  extends Readonly<Pick<IncidentStatus, 'changes' | 'deploy' | 'unknownChanges'>> {
-  readonly leads: readonly Lead[];
-}
+import type { Findings, Listing } from '../model.ts';
 
 const detailOf = (deploy: Listing['deploy']): number =>
   (deploy?.objects.length ?? 0) + Number(deploy?.migration !== undefined);
 
 /** A process that has started since knows less of the same deploy. */
-const deployFor = (leads: readonly Lead[], { deployed }: Weighing, previous: Listing) => {
+const deployFor = (leads: readonly ChangeLead[], { deployed }: Weighing, previous: Listing) => {
   const suspects = leads.filter(({ row }) => row.suspect);
-  const found =
+  const current =
     deployed &&
     deployOf(
       deployed,
@@ -28,14 +23,14 @@ const deployFor = (leads: readonly Lead[], { deployed }: Weighing, previous: Lis
   const isSame =
     suspects.length > 0 &&
     suspects.every(({ change }) => previous.leads.some((each) => isSameWrite(each.change, change)));
-  return isSame && detailOf(previous.deploy) > detailOf(found) ? previous.deploy : found;
+  return isSame && detailOf(previous.deploy) > detailOf(current) ? previous.deploy : current;
 };
 
 export const listingOf = (
   diagnosis: IncidentDiagnosis,
-  leads: readonly Lead[],
+  leads: readonly ChangeLead[],
   now: Weighing,
-  previous: Listing & { readonly diagnosis: IncidentDiagnosis | undefined },
+  previous: Findings,
 ): Listing => {
   const isCurrent = hasSameOnset(now, diagnosis);
   const rows = isCurrent ? now.rows : [];
@@ -43,7 +38,7 @@ export const listingOf = (
     .filter(({ time }) => time !== undefined)
     .map(({ suspect: _, undoCommand: __, ...row }) => row);
   const wasObserved =
-    previous.changes !== undefined && previous.diagnosis?.since === diagnosis.since;
+    previous.changes !== undefined && previous.reportedCause?.since === diagnosis.since;
   const unknown = wasObserved
     ? (previous.unknownChanges ?? []).filter((kind) => !isCurrent || now.unknown.includes(kind))
     : [...now.unknown];

@@ -3,7 +3,8 @@
 import type { Incident } from '../../../../api/incident.ts';
 import { type IncidentReport, isUnresolved } from '../../../incidents/status.ts';
 import { type Tracked, trackedFromStatus } from '../faults/tracked.ts';
-import { type Findings, restored } from './assessment.ts';
+import type { Findings } from '../model.ts';
+import { restored } from './assessment.ts';
 
 interface Entry {
   readonly findings: Findings;
@@ -26,11 +27,11 @@ export class FindingsMemory {
 
   keep(before: Tracked, own: Findings, report: IncidentReport, term: AbortSignal): void {
     // The report's advice takes the refusal into account, and stays as it is once the fault has ended.
-    const { diagnosis = own.diagnosis, deploy = own.deploy, outage, harm, foldedInto } = report;
+    const { diagnosis = own.reportedCause, deploy = own.deploy, outage, harm, foldedInto } = report;
     const { problems: listed = before.listed, actions = before.actions, supersededBy } = report;
     const [{ incident }, { changes }] = [before, own];
     this.#byUid.set(incident.metadata.uid, {
-      findings: { ...own, diagnosis, deploy },
+      findings: { ...own, reportedCause: diagnosis, deploy },
       tracked: {
         incident,
         listed,

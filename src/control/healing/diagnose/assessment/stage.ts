@@ -14,23 +14,14 @@ import {
   phaseOf,
 } from '../../../../kubernetes/objects/healing-action.ts';
 import { isApplied } from '../../../incidents/text/action.ts';
-import { checkObjects } from '../causes/checks.ts';
-import type { FaultCase } from '../faults/cases.ts';
 import { isWorseHarm } from '../grouping/expiry.ts';
-import type { Update } from '../grouping/update.ts';
-
-/**
- * How far an Incident has come.
- * - `acting`: an action is being recorded on the newest diagnosis.
- * - `settled`: its diagnosis has led to an action.
- * - `refuted`: the harm has outlasted the cause in its diagnosis, or worse harm has begun.
- */
-export type Stage = 'open' | 'acting' | 'settled' | 'refuted';
+import type { IncidentCase, Stage } from '../model.ts';
+import type { AssessmentInput } from './assessment.ts';
 
 /** Finds a rollback that has finished and was verified, while a symptom from before it still fires. */
 export const needlessRollback = (
   actions: readonly HealingAction[],
-  found: FaultCase | null,
+  incidentCase: IncidentCase | null,
 ): HealingAction | undefined =>
   actions.findLast((record) => {
     const { phase, reason, verification } = record.status ?? {};
@@ -38,20 +29,18 @@ export const needlessRollback = (
     return (
       restoresTemplate(actionIdOf(record)) &&
       (reason === 'Ineffective' || phase === 'Inconclusive') &&
-      found?.symptoms.some(
+      incidentCase?.symptoms.some(
         (each) => subjectKey(each) === record.spec.workload.uid && beganAtMs(each) < finishedMs,
       ) === true
     );
   });
 
-/** @param actions those of the newest occurrence */
 export const stageOf = (
-  { incident, found, isCauseOutdated }: Update,
+  { update, reportedCase, actions }: AssessmentInput,
   diagnosis: IncidentDiagnosis | undefined,
-  actions: readonly HealingAction[],
 ): Stage => {
-  if (isCauseOutdated) return 'refuted';
-  if (needlessRollback(actions, found) !== undefined)
+  if (update.isCauseOutdated) return 'refuted';
+  if (needlessRollback(actions, reportedCase) !== undefined)
     return diagnosis?.cause?.kind === 'Rollout' ? 'refuted' : 'open';
   const { doubt, release } = diagnosis ?? {};
   // The approver of an unconfirmed fix should see a better diagnosis.
@@ -63,11 +52,7 @@ export const stageOf = (
     .some(
       (each) => isOpen(each) || phaseOf(each) === 'Simulated' || each.status?.actedAt !== undefined,
     );
-  if (
-    found &&
-    diagnosis &&
-    isWorseHarm(checkObjects(incident.metadata.namespace, found), diagnosis, hasLedToAction)
-  )
+  if (reportedCase && diagnosis && isWorseHarm(reportedCase, diagnosis, hasLedToAction))
     return 'refuted';
   return hasLedToAction ? 'settled' : 'open';
 };

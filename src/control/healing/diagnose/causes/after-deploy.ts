@@ -3,8 +3,8 @@
 import { isDeploy, isPlainRestart, type ObservedChange } from '../../../../base/domain/change.ts';
 import { AT_ONCE_MS, BEFORE_MS } from '../../../../base/domain/changes/timing.ts';
 import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import type { Fault } from '../faults/cases.ts';
-import { backendsOf, clientOf, livingPods, onsetOf, type Surroundings } from './surroundings.ts';
+import type { Fault, Surroundings } from '../model.ts';
+import { backendsOf, clientOf, livingPods, onsetOf } from './surroundings.ts';
 
 /** Without plain restarts: people restart what already fails. */
 export const deploysBefore = (

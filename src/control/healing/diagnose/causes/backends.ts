@@ -10,9 +10,9 @@ import { AFTERMATH_MS, beganAtMs, subjectKey } from '../../../../base/domain/evi
 import { type FaultKind, isOfChange } from '../../../../base/domain/fault.ts';
 import { isOfProgram } from '../../../../base/domain/outage.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
-import { type Fault, isFinding, isLeaking, isOfRequests } from '../faults/cases.ts';
+import { isFinding, isLeaking, isOfRequests } from '../faults/cases.ts';
+import type { Backend, Fault, Surroundings } from '../model.ts';
 import {
-  type Backend,
   clientOf,
   declaredBackendsOf,
   isStore,
@@ -20,7 +20,6 @@ import {
   livingPods,
   movedTo,
   onsetOf,
-  type Surroundings,
   suspectAt,
 } from './surroundings.ts';
 

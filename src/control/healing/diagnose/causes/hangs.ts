@@ -2,12 +2,12 @@
 /** The checks for requests that wait. What hangs seldom logs anything, so they go by CPU time and probes. Pure. */
 
 import type { CpuClue, ErrorClue } from '../../../../base/domain/clue.ts';
+import type { Leads } from '../model.ts';
 import { isOfStatement, originOf, wasGivenUp } from './error-meanings.ts';
 import {
   type Check,
   cluesAt,
   failsSoundProbe,
-  type Leads,
   LIKELY,
   named,
   only,

@@ -4,6 +4,7 @@
  * Clients can write into logs, so they run last: they confirm nothing, and neither grouping nor an undo waits for them. Pure.
  */
 
+import { restsOnLead } from '../../../../base/domain/cause.ts';
 import { AFTER_MS } from '../../../../base/domain/changes/timing.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import type { Clue, ErrorClue } from '../../../../base/domain/clue.ts';
@@ -13,17 +14,16 @@ import { subjectKey } from '../../../../base/domain/evidence.ts';
 import type { FaultKind } from '../../../../base/domain/fault.ts';
 import { rankOfClass } from '../../../../base/domain/logs/error-classes.ts';
 import { isLeftOver } from '../../../incidents/text/diagnosis.ts';
-import { type Fault, isOfDelay } from '../faults/cases.ts';
+import { isOfDelay } from '../faults/cases.ts';
+import type { Decision, Fault, Leads, Surroundings } from '../model.ts';
 import { failsBeyondMs } from './backends.ts';
 import { MEANINGS, originOf } from './error-meanings.ts';
 import {
-  type Backend,
   backendsOf,
   isStore,
   livingPods,
   movedTo,
   onsetOf,
-  type Surroundings,
   suspectAt,
   withFirst,
 } from './surroundings.ts';
@@ -39,24 +39,6 @@ export const SOUND_MS = 120_000;
 const CPU_DUE_MS = { from: 70_000, until: 120_000 } as const;
 /** Errors a minute. Probes and monitors leave some in every pod, so the sum alone would grow with the replicas. */
 const OFTEN = { inOnePod: 12, inAll: 20 } as const;
-
-export interface Leads {
-  readonly fault: Fault;
-  readonly client: WorkloadRef;
-  readonly around: Surroundings;
-  readonly backends: readonly Backend[];
-  readonly clues: readonly Clue[];
-  /** Of the client and its backends. The fault has outlasted none. */
-  readonly errors: readonly ErrorClue[];
-  /** The client's most telling error. */
-  readonly own: ErrorClue | undefined;
-  /** Its requests or probes are late or get no response, as opposed to failing at once. */
-  readonly hangs: boolean;
-  /** It hangs, and the next sample of CPU time may show where. */
-  readonly awaitsCpu: boolean;
-  /** A trial has shown that a new pod fails too. */
-  readonly wasTried: boolean;
-}
 
 export type Check = (leads: Leads) => Disturbance | undefined;
 
@@ -290,4 +272,12 @@ export const notKnown: Check = (leads) => {
       ...rest,
     ],
   };
+};
+
+/** Returns the name of the one replica that a lead has singled out. */
+export const podOfLead = ({ check, fault, leads }: Decision): string | undefined => {
+  if (!restsOnLead(check)) return undefined;
+  const { party, podUid } = fault?.suspects[0] ?? {};
+  const pods = leads?.around.state.podsOf(party?.workload?.uid ?? '');
+  return pods?.find(({ facts }) => facts.uid === podUid)?.facts.name;
 };

@@ -5,13 +5,13 @@ import { AFTER_MS } from '../../../../base/domain/changes/timing.ts';
 import type { ErrorClue } from '../../../../base/domain/clue.ts';
 import type { WorkloadRef } from '../../../../base/domain/entity.ts';
 import type { FaultKind } from '../../../../base/domain/fault.ts';
+import type { Leads } from '../model.ts';
 import { isNear } from './backends.ts';
 import { originOf, repeats } from './error-meanings.ts';
 import {
   behind,
   type Check,
   cluesAt,
-  type Leads,
   LIKELY,
   named,
   ONLY_LOGS,

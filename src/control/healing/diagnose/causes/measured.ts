@@ -4,7 +4,8 @@
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import type { Disturbance } from '../../../../base/domain/disturbance.ts';
 import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import { type Surroundings, suspectAt, withFirst } from './surroundings.ts';
+import type { Surroundings } from '../model.ts';
+import { suspectAt, withFirst } from './surroundings.ts';
 export interface Measured {
   readonly state: Surroundings['state'];
   /** Describes the container that metrics-server shows at its CPU limit. */
@@ -12,11 +13,11 @@ export interface Measured {
   readonly hasUnreadSettings: (workloadUid: string) => boolean;
 }
 
-type Check = (found: Disturbance, facts: Measured) => Disturbance | undefined;
+type Check = (fault: Disturbance, facts: Measured) => Disturbance | undefined;
 
 /** The analysis knows a callee by the pods that last answered, which belong to the predecessor of a recreated workload. */
-export const recreated: Check = (found, { state }) => {
-  const [{ party }] = found.suspects;
+export const recreated: Check = (fault, { state }) => {
+  const [{ party }] = fault.suspects;
   const known = party.workload;
   const workload =
     known &&
@@ -25,32 +26,32 @@ export const recreated: Check = (found, { state }) => {
       .find(({ ref }) => ref.kind === known.kind && ref.name === known.name)?.ref;
   return !workload || workload.uid === known?.uid
     ? undefined
-    : withFirst(found, { party: { ...party, workload } });
+    : withFirst(fault, { party: { ...party, workload } });
 };
 
 /** The fault stays, because nothing else may report it. */
-export const proxyPassesOn: Check = (found) => {
-  if (found.passedOn === undefined) return undefined;
-  const why = found.passedOn.isTrusted
+export const proxyPassesOn: Check = (fault) => {
+  if (fault.passedOn === undefined) return undefined;
+  const why = fault.passedOn.isTrusted
     ? 'no watched route says whose they are'
     : 'they count for its backends only if the chart value prometheus.trustedNamespaces has its namespace';
-  const kind = found.suspects[0].kind === 'Silent' ? 'Code' : 'Upstream';
+  const kind = fault.suspects[0].kind === 'Silent' ? 'Code' : 'Upstream';
   return {
-    ...withFirst(found, { kind, podUid: null }),
+    ...withFirst(fault, { kind, podUid: null }),
     doubt: `a proxy passes these failures on, and ${why}`,
   };
 };
 
 /** Some volumes are always full, so this confirms no cause, and a confirmed one only gains the evidence. */
-export const volumeFull: Check = (found) => {
+export const volumeFull: Check = (fault) => {
   const [
     {
       party: { workload },
       kind,
       signs,
     },
-  ] = found.suspects;
-  const full = found.fullClaims?.find(({ workloadUid }) => workloadUid === workload?.uid);
+  ] = fault.suspects;
+  const full = fault.fullClaims?.find(({ workloadUid }) => workloadUid === workload?.uid);
   if (!workload || !full || !['Code', 'Crash', 'Database'].includes(kind)) return undefined;
   const own = suspectAt(
     workload,
@@ -59,17 +60,17 @@ export const volumeFull: Check = (found) => {
     `volume ${full.claim} has run out of ${full.what}`,
   ).signs;
   return withFirst(
-    found,
-    found.doubt === null || kind === 'Crash'
+    fault,
+    fault.doubt === null || kind === 'Crash'
       ? { signs: signs.toSpliced(1, 0, ...own) }
       : { kind: 'Volume', signs: [...own, ...signs] },
   );
 };
 
-export const overload: Check = (found) => {
-  const [{ party, signs }] = found.suspects;
-  if (found.overload === undefined || party.workload === null) return undefined;
-  const [before, now] = [found.overload.before, found.overload.now].map((rate) =>
+export const overload: Check = (fault) => {
+  const [{ party, signs }] = fault.suspects;
+  if (fault.overload === undefined || party.workload === null) return undefined;
+  const [before, now] = [fault.overload.before, fault.overload.now].map((rate) =>
     Number(rate.toPrecision(2)),
   );
   const own = suspectAt(
@@ -78,35 +79,35 @@ export const overload: Check = (found) => {
     1,
     `it is overloaded: requests rose from ${before} to ${now} a second, as the ingress controller reports`,
   );
-  return { ...found, doubt: null, suspects: [{ ...own, signs: [...own.signs, ...signs] }] };
+  return { ...fault, doubt: null, suspects: [{ ...own, signs: [...own.signs, ...signs] }] };
 };
 
-export const cpuLimit: Check = (found, { throttlingOf }) => {
+export const cpuLimit: Check = (fault, { throttlingOf }) => {
   const [
     {
       party: { workload },
       kind,
       signs,
     },
-  ] = found.suspects;
+  ] = fault.suspects;
   if (workload === null || (kind !== 'Slow' && kind !== 'Network')) return undefined;
-  const text = throttlingOf(workload, found.onsetMs);
+  const text = throttlingOf(workload, fault.onsetMs);
   return text === undefined
     ? undefined
-    : withFirst(found, {
+    : withFirst(fault, {
         kind: 'Cpu',
         signs: [...suspectAt(workload, kind, 1, text).signs, ...signs],
       });
 };
 
 /** The analysis counts pods, so it takes a workload whose pods cannot be created for one that was scaled to zero. */
-export const podsMissing: Check = (found, { state }) => {
+export const podsMissing: Check = (fault, { state }) => {
   const [
     {
       party: { workload },
       kind,
     },
-  ] = found.suspects;
+  ] = fault.suspects;
   const isMissing =
     kind === 'Scaling' &&
     workload !== null &&
@@ -114,11 +115,11 @@ export const podsMissing: Check = (found, { state }) => {
     state
       .workloads(workload.namespace)
       .some(({ ref, desiredReplicas }) => ref.uid === workload.uid && desiredReplicas > 0);
-  return isMissing ? withFirst(found, { kind: 'Unavailable' }) : undefined;
+  return isMissing ? withFirst(fault, { kind: 'Unavailable' }) : undefined;
 };
 
 /** A restart cannot fix a wrong setting, and may spread it. */
-export const settingsUnread: Check = (found, { hasUnreadSettings }) =>
-  found.doubt === null && hasUnreadSettings(found.suspects[0].party.workload?.uid ?? '')
-    ? { ...found, doubt: 'the ConfigMaps of the suspected workload could not be read' }
+export const settingsUnread: Check = (fault, { hasUnreadSettings }) =>
+  fault.doubt === null && hasUnreadSettings(fault.suspects[0].party.workload?.uid ?? '')
+    ? { ...fault, doubt: 'the ConfigMaps of the suspected workload could not be read' }
     : undefined;

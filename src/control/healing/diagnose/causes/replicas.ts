@@ -7,8 +7,9 @@ import type { PodRef } from '../../../../base/domain/entity.ts';
 import type { ErrorClass } from '../../../../base/domain/fault.ts';
 import { counted } from '../../../../base/domain/format.ts';
 import { FAILS_ALL, FAILS_ALONE } from '../../../../base/domain/trial.ts';
+import type { Leads } from '../model.ts';
 import { originOf } from './error-meanings.ts';
-import { type Check, cluesAt, type Leads, LIKELY, named, only, whatOf } from './leads.ts';
+import { type Check, cluesAt, LIKELY, named, only, whatOf } from './leads.ts';
 import { errorOfBackend } from './logged.ts';
 import { livingPods, onsetOf, suspectAt } from './surroundings.ts';
 
@@ -51,18 +52,18 @@ const inLog = (leads: Leads, clue: ErrorClue | ResponseClue) => {
 
 const byErrors = (leads: Leads): Contrast | undefined => {
   const { own } = leads;
-  const found = own && inLog(leads, own);
-  return found && !(originOf(own) === 'Server' && isNew(leads, found.pod))
-    ? { ...found, what: `logs ${whatOf(own)}`, errorClass: own.classes[0] }
+  const outlier = own && inLog(leads, own);
+  return outlier && !(originOf(own) === 'Server' && isNew(leads, outlier.pod))
+    ? { ...outlier, what: `logs ${whatOf(own)}`, errorClass: own.classes[0] }
     : undefined;
 };
 
 const byResponses = (leads: Leads): Contrast | undefined => {
   const [clue] = cluesAt(leads.clues, 'Responses', leads.client);
-  const found = clue && inLog(leads, clue);
-  return found && !isNew(leads, found.pod)
+  const outlier = clue && inLog(leads, clue);
+  return outlier && !isNew(leads, outlier.pod)
     ? {
-        ...found,
+        ...outlier,
         what: `responds with status ${clue.status}`,
         errorClass: classOfStatus(clue.status),
       }
@@ -94,16 +95,16 @@ export const oneReplica: Check = (leads) => {
   const failsAll = fault.symptoms.some(
     ({ measures }) => (measures['errorShare'] ?? 0) >= FAILS_ALL && !(FAILS_ALONE in measures),
   );
-  const found = failsAll ? undefined : (byErrors(leads) ?? byResponses(leads) ?? byProbe(leads));
-  if (found === undefined) return undefined;
-  const text = `pod ${found.pod.name} ${found.what}, unlike ${counted(found.others, 'other replica')}`;
+  const outlier = failsAll ? undefined : (byErrors(leads) ?? byResponses(leads) ?? byProbe(leads));
+  if (outlier === undefined) return undefined;
+  const text = `pod ${outlier.pod.name} ${outlier.what}, unlike ${counted(outlier.others, 'other replica')}`;
   return named(
     leads,
     {
       ...suspectAt(client, 'Code', LIKELY, text),
       // A backend that serves the others is not at fault, but it may log why it refuses this one.
-      errorClass: found.errorClass ?? errorOfBackend(leads)?.classes[0],
-      podUid: found.pod.uid,
+      errorClass: outlier.errorClass ?? errorOfBackend(leads)?.classes[0],
+      podUid: outlier.pod.uid,
     },
     'only the comparison with the other replicas shows it',
   );

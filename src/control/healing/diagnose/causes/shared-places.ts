@@ -182,12 +182,12 @@ const faultyPlaces = (
 };
 
 /** A fault belongs to a place if its cause is there, or is in doubt while someone whom it concerns is there. */
-const isMember = (found: Disturbance, place: Place): boolean => {
+const isMember = (fault: Disturbance, place: Place): boolean => {
   const isThere = ({ party }: { readonly party: Party }): boolean =>
     place.victims.some(({ workload }) => workload.uid === party.workload?.uid);
-  const [first] = found.suspects;
-  if (isOfChange(first.kind) || Math.abs(found.onsetMs - place.onsetMs) > TOGETHER_MS) return false;
-  return isThere(first) || (!isSure(found) && [...found.suspects, ...found.victims].some(isThere));
+  const [first] = fault.suspects;
+  if (isOfChange(first.kind) || Math.abs(fault.onsetMs - place.onsetMs) > TOGETHER_MS) return false;
+  return isThere(first) || (!isSure(fault) && [...fault.suspects, ...fault.victims].some(isThere));
 };
 
 export const joined = (
@@ -252,8 +252,8 @@ export const withSharedPlaces = (
     ...faultyPlaces('Zone', disturbances, placements),
     ...faultyPlaces('Node', disturbances, placements),
   ];
-  const byPlace = Map.groupBy(disturbances, (found) =>
-    places.find((each) => isMember(found, each)),
+  const byPlace = Map.groupBy(disturbances, (fault) =>
+    places.find((each) => isMember(fault, each)),
   );
   return [
     ...(byPlace.get(undefined) ?? []),

@@ -25,23 +25,23 @@ export interface SlownessFacts {
 }
 
 interface Delay {
-  readonly found: Disturbance;
+  readonly fault: Disturbance;
   readonly namespace: string;
   readonly nodes: ReadonlySet<string>;
   /** Requests also fail, and not for a timeout. */
   readonly isFailing: boolean;
 }
 
-const delayOf = (found: Disturbance, { state, firing }: SlownessFacts): Delay | [] => {
-  const [first] = found.suspects;
+const delayOf = (fault: Disturbance, { state, firing }: SlownessFacts): Delay | [] => {
+  const [first] = fault.suspects;
   if (!OF_DELAY.includes(first.kind) || first.release?.kind === 'Contrast') return [];
-  const workloads = [first, ...found.victims].flatMap(
+  const workloads = [first, ...fault.victims].flatMap(
     ({ party }): WorkloadRef | [] => party.workload ?? [],
   );
   const [nearest] = workloads;
   if (nearest === undefined) return [];
   // A call is also slow if its caller gets no CPU.
-  const callers = found.victims.filter(
+  const callers = fault.victims.filter(
     ({ through }) => first.kind !== 'Slow' && through === first.party.name,
   );
   const pods = [nearest, ...callers.flatMap(({ party }) => party.workload ?? [])]
@@ -49,9 +49,9 @@ const delayOf = (found: Disturbance, { state, firing }: SlownessFacts): Delay | 
     .map(({ facts }) => facts)
     .filter(serves);
   const shown = pods.filter(({ uid }) => uid === first.podUid || first.pods?.uids.includes(uid));
-  const errors = unloggedErrorsIn(found);
+  const errors = unloggedErrorsIn(fault);
   return {
-    found,
+    fault,
     namespace: nearest.namespace,
     nodes: new Set(
       (first.kind === 'Slow' && shown.length > 0 ? shown : pods).flatMap(
@@ -82,8 +82,8 @@ const slowNodes = (
   { state }: SlownessFacts,
 ): ReadonlyMap<string, number> => {
   const witnesses = delays
-    .filter(({ found }) => found.suspects[0].party.workload !== null)
-    .flatMap(({ nodes, namespace, found: { onsetMs } }) =>
+    .filter(({ fault }) => fault.suspects[0].party.workload !== null)
+    .flatMap(({ nodes, namespace, fault: { onsetMs } }) =>
       [...nodes].map((node) => ({ node, namespace, onsetMs })),
     )
     .sort((a, b) => a.onsetMs - b.onsetMs);
@@ -113,17 +113,17 @@ export const withSharedSlowness = (
 ): readonly Disturbance[] => {
   const delays = all.flatMap((each) => delayOf(each, facts));
   const slow = slowNodes(delays, facts);
-  const nodesOf = ({ nodes, found }: Delay) =>
-    [...nodes].filter((node) => found.onsetMs >= (slow.get(node) ?? Infinity) - TOGETHER_MS);
+  const nodesOf = ({ nodes, fault }: Delay) =>
+    [...nodes].filter((node) => fault.onsetMs >= (slow.get(node) ?? Infinity) - TOGETHER_MS);
   const shared = new Map(
-    delays.filter((each) => nodesOf(each).length > 0).map((each) => [each.found, each]),
+    delays.filter((each) => nodesOf(each).length > 0).map((each) => [each.fault, each]),
   );
-  const others = all.flatMap((found) => {
-    const delay = shared.get(found);
-    if (delay === undefined) return found;
+  const others = all.flatMap((fault) => {
+    const delay = shared.get(fault);
+    if (delay === undefined) return fault;
     const doubt =
       'other namespaces on its node are slow too, so the delay may not explain the failures';
-    return delay.isFailing ? { ...found, doubt } : [];
+    return delay.isFailing ? { ...fault, doubt } : [];
   });
   const members = [...shared.values()].filter(({ isFailing }) => !isFailing);
   const places = [...Map.groupBy(members, ({ namespace }) => namespace)].map(([namespace, own]) =>
@@ -136,7 +136,7 @@ export const withSharedSlowness = (
         doubt: null,
         victims: [],
       },
-      own.map(({ found }) => found),
+      own.map(({ fault }) => fault),
       namespace,
     ),
   );

@@ -2,28 +2,30 @@
 /** What the checks may look up besides the telemetry, and the helpers that they share. No I/O. */
 
 import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { DependencyClue, Investigation } from '../../../../base/domain/clue.ts';
+import type { CluesOf, Investigation } from '../../../../base/domain/clue.ts';
 import { type Disturbance, isRootOf, type Suspect } from '../../../../base/domain/disturbance.ts';
 import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import { beganAtMs, subjectKey } from '../../../../base/domain/evidence.ts';
-import type { FaultKind, Party } from '../../../../base/domain/fault.ts';
+import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence.ts';
+import type { FaultKind } from '../../../../base/domain/fault.ts';
 import { stated } from '../../../../base/domain/observation.ts';
-import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
-import type { Fault } from '../faults/cases.ts';
-export interface Surroundings {
-  readonly state: Pick<ClusterState, 'podsOf' | 'workloads' | 'changes'>;
-  /** Empty for a workload in which no symptom fires. */
-  readonly investigationOf: (workloadUid: string) => Investigation;
-  /** According to traces. */
-  readonly calleesOf: (workloadUid: string) => readonly Party[];
-  readonly nowMs: UnixMs;
-}
+import type { Backend, Fault, Surroundings } from '../model.ts';
 
 export const NO_CLUES: Investigation = { clues: [], checked: [], isPending: false };
 
-export type Backend = DependencyClue & { readonly server: WorkloadRef };
+/** Collects the clues that are known so far about each workload with a symptom, by the uid of the workload. */
+export const investigationsOf = (
+  symptoms: readonly Evidence[],
+  cluesOf: CluesOf,
+): ReadonlyMap<string, Investigation> => {
+  const investigations = new Map<string, Investigation>();
+  for (const [uid, own] of Map.groupBy(symptoms, subjectKey)) {
+    const workload = own[0]?.subject.workload;
+    if (workload) investigations.set(uid, cluesOf(workload, Math.min(...own.map(beganAtMs))));
+  }
+  return investigations;
+};
 
 /** The nearest first, each once. */
 export const backendsOf = (
@@ -116,9 +118,9 @@ export const suspectAt = (
   ],
 });
 
-export const withFirst = (found: Disturbance, fields: Partial<Suspect>): Disturbance => {
-  const [first, ...others] = found.suspects;
-  return { ...found, suspects: [{ ...first, ...fields }, ...others] };
+export const withFirst = (fault: Disturbance, fields: Partial<Suspect>): Disturbance => {
+  const [first, ...others] = fault.suspects;
+  return { ...fault, suspects: [{ ...first, ...fields }, ...others] };
 };
 
 export const onsetOf = ({ disturbance, symptoms }: Fault): UnixMs =>

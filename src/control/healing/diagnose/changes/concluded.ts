@@ -1,5 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Builds the cause that an Incident shows from a conclusion, with the sentences for its doubt and its change. Pure. */
+/**
+ * Applies what the recent changes suggest, the `Conclusion`, to a ranked fault. A conclusion either names another cause,
+ * or adds a doubt to the ranked one. `blameChange` is the check `Change` of the table, and `doubtByChanges` and
+ * `overruleRanking` are steps of pass.ts. Pure.
+ */
+
 import { changeText } from '../../../../base/domain/change.ts';
 import type { FaultFacts } from '../../../../base/domain/changes/facts.ts';
 import {
@@ -9,17 +14,11 @@ import {
 } from '../../../../base/domain/changes/verdict.ts';
 import type { Disturbance, Sign, Suspect } from '../../../../base/domain/disturbance.ts';
 import { stated } from '../../../../base/domain/observation.ts';
-import type { Conclusion, Doubt } from './conclusion.ts';
+import { type Conclusion, type Doubt, objectsOf } from './conclusion.ts';
 import type { Weighing } from './weighing.ts';
 
 const UNSURE = 0.5;
 const RECENT_S = 300;
-
-/** Not its manager or fields: anyone who writes the object chooses them, and they could pass for a command. */
-export const objectsOf = ({ suspect, secrets }: Conclusion): string =>
-  suspect
-    ? `${suspect.change.object.kind} ${suspect.change.object.name}`
-    : (secrets?.names ?? []).map((name) => `Secret ${name}`).join(' and ');
 
 const DOUBTS: Readonly<Record<Doubt, (objects: string, place?: string) => string>> = {
   OnlyTime: (objects) => `only the time and the kind of failure point to ${objects}`,
@@ -62,10 +61,10 @@ const signOf = ({ change, workload }: WeighedChange, { onsetMs }: FaultFacts): S
 /** The analysis mentions an edit without its fields, and before it has its last verdict. */
 const signsOf = (
   { conclusion: { suspect }, weighed, fault }: Weighing,
-  found: readonly Sign[] = [],
+  signs: readonly Sign[] = [],
 ): readonly Sign[] => {
   const replaced = weighed.filter((each) => each === suspect || isRefuted(each) || isUndone(each));
-  const kept = found.filter(({ configMap }) =>
+  const kept = signs.filter(({ configMap }) =>
     replaced.every(({ change }) => change.kind !== 'ConfigMap' || change.object.name !== configMap),
   );
   return suspect ? [signOf(suspect, fault), ...kept] : kept;
@@ -74,29 +73,30 @@ const signsOf = (
 const causeOf = (
   { workload, kind }: NonNullable<Conclusion['cause']>,
   weighing: Weighing,
-  found: Suspect | undefined,
+  ranked: Suspect | undefined,
 ): Suspect => {
   const { suspect, doubt } = weighing.conclusion;
-  const inDoubt = found && found.party.workload?.uid === workload.uid ? found.probability : UNSURE;
+  const inDoubt =
+    ranked && ranked.party.workload?.uid === workload.uid ? ranked.probability : UNSURE;
   return {
     party: { name: workload.name, workload: workload.uid === undefined ? null : workload },
     podUid: null,
     kind,
     probability: suspect && doubt === undefined ? 1 : inDoubt,
     isFact: suspect?.verdict === 'Certain',
-    signs: signsOf(weighing, found?.signs),
+    signs: signsOf(weighing, ranked?.signs),
   };
 };
 
 /** Those that were affected through what the analysis found are affected through the cause. */
 const victimsOf = (
-  found: Disturbance | null,
+  ranked: Disturbance | null,
   name: string,
   { doubt }: Conclusion,
 ): Disturbance['victims'] => {
-  if (found === null) return [];
-  const [{ party }] = found.suspects;
-  const victims = found.victims.filter((each) => each.party.name !== name);
+  if (ranked === null) return [];
+  const [{ party }] = ranked.suspects;
+  const victims = ranked.victims.filter((each) => each.party.name !== name);
   if (doubt === 'CalleeChanged')
     return [
       { party, through: name, text: 'the errors begin here', namespace: party.workload?.namespace },
@@ -105,20 +105,45 @@ const victimsOf = (
   return victims.map((each) => (each.through === party.name ? { ...each, through: name } : each));
 };
 
-export const concluded = (found: Disturbance | null, weighing: Weighing): Disturbance | null => {
-  const { conclusion, fault, place } = weighing;
-  const own =
-    conclusion.doubt &&
-    DOUBTS[conclusion.doubt](conclusion.migration ?? objectsOf(conclusion), place);
-  if (conclusion.cause === undefined) return found && { ...found, doubt: own ?? found.doubt };
-  const [first, ...others] = found?.suspects ?? [];
+const doubtText = ({ conclusion, place }: Weighing): string | undefined =>
+  conclusion.doubt &&
+  DOUBTS[conclusion.doubt](conclusion.migration ?? objectsOf(conclusion), place);
+
+/** Makes the cause that the conclusion names the first suspect. Returns `undefined` if it names none. */
+export const blameChange = (
+  ranked: Disturbance | null,
+  weighing: Weighing,
+): Disturbance | undefined => {
+  const { conclusion, fault } = weighing;
+  if (conclusion.cause === undefined) return undefined;
+  const [first, ...others] = ranked?.suspects ?? [];
   const cause = causeOf(conclusion.cause, weighing, first);
   const { name } = cause.party;
-  const doubt = own ?? (conclusion.suspect ? null : (found?.doubt ?? null));
+  const rankedDoubt = conclusion.suspect ? null : (ranked?.doubt ?? null);
+  const doubt = doubtText(weighing) ?? rankedDoubt;
+  const rivals = doubt === null ? [] : others.filter(({ party }) => party.name !== name);
   return {
     onsetMs: fault.onsetMs,
-    suspects: [cause, ...others.filter(({ party }) => doubt !== null && party.name !== name)],
+    suspects: [cause, ...rivals],
     doubt,
-    victims: victimsOf(found, name, conclusion),
+    victims: victimsOf(ranked, name, conclusion),
   };
+};
+
+/** Adds the doubt of a conclusion that names no cause of its own, such as a change that could explain the fault too. */
+export const doubtByChanges = (
+  ranked: Disturbance | null,
+  weighing: Weighing | undefined,
+): Disturbance | null => {
+  if (ranked === null || weighing === undefined || weighing.conclusion.cause) return ranked;
+  return { ...ranked, doubt: doubtText(weighing) ?? ranked.doubt };
+};
+
+/** A conclusion reaches the actionable cause only if it shows that the ranked suspect is no reason to act. */
+export const overruleRanking = (
+  ranked: Disturbance | null,
+  weighing: Weighing | undefined,
+): Disturbance | null => {
+  if (!weighing?.conclusion.overrules) return ranked;
+  return blameChange(ranked, weighing) ?? doubtByChanges(ranked, weighing);
 };

@@ -145,19 +145,28 @@ const isOnlyDifferent = ({ observed, fault }: Input): boolean =>
 
 export const conclusionOf = (input: Input): Conclusion => {
   const { fault, weighed, suspects, secrets } = input;
-  const found = secrets && suspects.length === 0 ? ofSecrets(secrets) : ofSuspects(input);
+  const conclusion = secrets && suspects.length === 0 ? ofSecrets(secrets) : ofSuspects(input);
   const restart = weighed.find(({ check }) => check === 'RestartForEdit');
   if (restart !== undefined) {
     const cause = { workload: restart.workload, kind: 'Configuration' } as const;
-    return { ...(found.cause ? found : { cause }), overrules: true };
+    return { ...(conclusion.cause ? conclusion : { cause }), overrules: true };
   }
-  if (found.cause || found.doubt) return found;
+  if (conclusion.cause || conclusion.doubt) return conclusion;
   const migration = fault.jobs?.findLast(({ name, images }) =>
     isNamedMigration(`${name} ${images}`),
   )?.name;
-  if (migration && hasBadStatements(fault)) return { ...found, migration, doubt: 'Migrated' };
-  if (fault.isConfirmed && mayBeUp(input)) return { ...found, doubt: 'OneCaller' };
+  if (migration && hasBadStatements(fault)) return { ...conclusion, migration, doubt: 'Migrated' };
+  if (fault.isConfirmed && mayBeUp(input)) return { ...conclusion, doubt: 'OneCaller' };
   if (fault.isConfirmed && isOnlyDifferent(input))
-    return { ...found, doubt: 'OnlyDifferent', overrules: true };
-  return { ...found, ...ofRefutedEdit(input) };
+    return { ...conclusion, doubt: 'OnlyDifferent', overrules: true };
+  return { ...conclusion, ...ofRefutedEdit(input) };
 };
+
+/**
+ * Names the suspect objects, but not their manager or fields. Anyone who writes an object chooses those, and they could
+ * pass for a command.
+ */
+export const objectsOf = ({ suspect, secrets }: Conclusion): string =>
+  suspect
+    ? `${suspect.change.object.kind} ${suspect.change.object.name}`
+    : (secrets?.names ?? []).map((name) => `Secret ${name}`).join(' and ');

@@ -6,16 +6,17 @@ import { AFTER_MS, latestMs } from '../../../../base/domain/changes/timing.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import type { ServingHistory } from '../../../../base/domain/deploy.ts';
 import { type Disturbance, isSure, type Quote } from '../../../../base/domain/disturbance.ts';
-import { beganAtMs, outlastedMs } from '../../../../base/domain/evidence.ts';
+import { beganAtMs, type Evidence, outlastedMs } from '../../../../base/domain/evidence.ts';
 import { isRecentAt, type SeenJob } from '../../../../base/domain/migration.ts';
 import { sharedWaitOf } from '../../../../base/domain/pod-wait.ts';
 import type { CauseVerdict } from '../../../../base/domain/release.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
-import type { FaultCase } from '../faults/cases.ts';
 import { outagesIn } from '../faults/outages.ts';
 
 /** A case as the namespace of its Incident may see it. */
-export interface Observed extends Pick<FaultCase, 'disturbance' | 'symptoms'> {
+export interface Observed {
+  readonly disturbance: Disturbance | null;
+  readonly symptoms: readonly [Evidence, ...Evidence[]];
   readonly namespace: string;
   readonly release: CauseVerdict['verdict'] | undefined;
   readonly detectedMs: UnixMs;
@@ -26,21 +27,22 @@ export interface Observed extends Pick<FaultCase, 'disturbance' | 'symptoms'> {
 }
 
 /** The victims that call the cause themselves. */
-export const callersIn = (found: Disturbance | null): Disturbance['victims'] =>
-  found?.victims.filter(({ through }) => through === found.suspects[0].party.name) ?? [];
+export const callersIn = (disturbance: Disturbance | null): Disturbance['victims'] =>
+  disturbance?.victims.filter(({ through }) => through === disturbance.suspects[0].party.name) ??
+  [];
 
 /** The span of a driver may have only a code, and the request that made the call the message. */
-const quotesIn = (found: Disturbance | null): readonly Quote[] => [
-  ...(found?.suspects[0].signs ?? []),
-  ...callersIn(found),
+const quotesIn = (disturbance: Disturbance | null): readonly Quote[] => [
+  ...(disturbance?.suspects[0].signs ?? []),
+  ...callersIn(disturbance),
 ];
 
-export const errorsIn = (found: Disturbance | null) =>
-  quotesIn(found).flatMap(({ errors = [] }) => errors);
+export const errorsIn = (disturbance: Disturbance | null) =>
+  quotesIn(disturbance).flatMap(({ errors = [] }) => errors);
 
 /** Clients can write into logs, so only these may speak against an undo. */
-export const unloggedErrorsIn = (found: Disturbance | null) =>
-  quotesIn(found).flatMap((each) => ('isLogged' in each ? [] : (each.errors ?? [])));
+export const unloggedErrorsIn = (disturbance: Disturbance | null) =>
+  quotesIn(disturbance).flatMap((each) => ('isLogged' in each ? [] : (each.errors ?? [])));
 
 const serviceIn = (namespace: string, host: string): string | [] => {
   const [name = '', place = namespace] = host.replace(/:\d+$/, '').split('.');
@@ -48,9 +50,9 @@ const serviceIn = (namespace: string, host: string): string | [] => {
 };
 
 /** The names of the Services of a namespace that the failing calls may go to. */
-export const calledServices = (namespace: string, found: Disturbance | null): string[] => {
-  const party = found?.suspects[0].party;
-  const hosts = quotesIn(found).flatMap((each) => each.hosts ?? []);
+export const calledServices = (namespace: string, disturbance: Disturbance | null): string[] => {
+  const party = disturbance?.suspects[0].party;
+  const hosts = quotesIn(disturbance).flatMap((each) => each.hosts ?? []);
   if (party?.workload === null) hosts.push(party.name);
   return hosts.flatMap((host) => serviceIn(namespace, host));
 };

@@ -8,7 +8,8 @@ import type { CauseVerdict } from '../../../../base/domain/release.ts';
 import type { Versions } from '../../../../base/domain/revert.ts';
 import type { ControllerPorts } from '../../../../kubernetes/cache/ports.ts';
 import { occurredAtMs } from '../../../incidents/occurrences.ts';
-import { type FaultCase, isFinding } from '../faults/cases.ts';
+import { isFinding } from '../faults/cases.ts';
+import type { IncidentCase } from '../model.ts';
 import { addressedBy, needsOf } from './addresses.ts';
 import { blamedIn, dependentsOf, sharedEdits } from './dependents.ts';
 import { faultOf, type Observed } from './fault.ts';
@@ -43,17 +44,17 @@ export class IncidentChanges {
   /** Returns `undefined` if there is nothing to diagnose. */
   async weigh(
     incident: Incident,
-    found: FaultCase | null,
+    incidentCase: IncidentCase | null,
     verdict: CauseVerdict | undefined,
     backendUids: readonly string[],
   ): Promise<Weighing | undefined> {
     const { state, clock } = this.#ports;
     const { namespace, uid } = incident.metadata;
-    if (found === null || isFinding(found)) {
+    if (incidentCase === null || isFinding(incidentCase)) {
       this.#kept.delete(uid);
       return undefined;
     }
-    const observed = this.#observe(incident, found, verdict);
+    const observed = this.#observe(incident, incidentCase, verdict);
     const [{ disturbance }, fault] = [observed, faultOf(observed)];
     const key = JSON.stringify([
       fault,
@@ -100,16 +101,20 @@ export class IncidentChanges {
     return involved.map((each) => ({ ...each, isAddressed: test(each.workload.uid ?? '') }));
   }
 
-  #observe(incident: Incident, found: FaultCase, verdict: CauseVerdict | undefined): Observed {
+  #observe(
+    incident: Incident,
+    incidentCase: IncidentCase,
+    verdict: CauseVerdict | undefined,
+  ): Observed {
     const { state, clock } = this.#ports;
     const { namespace } = incident.metadata;
-    const shown = found.disturbance;
+    const shown = incidentCase.disturbance;
     const disturbance = shown && visibleIn(namespace, shown);
     const cause = disturbance?.suspects[0];
     return {
       namespace,
       disturbance,
-      symptoms: found.symptoms,
+      symptoms: incidentCase.symptoms,
       release: cause?.release && verdict?.verdict,
       detectedMs: incident.status ? occurredAtMs(incident) : clock.wallMs(),
       history: this.#versions,

@@ -17,7 +17,7 @@ interface ChangeId {
 }
 
 /** What a user should look at first: a suspect change, or a Secret, whose changes are not observed. */
-export interface Lead {
+export interface ChangeLead {
   readonly change: ChangeId;
   /** How the Incident shows it. */
   readonly row: IncidentChange;
@@ -38,11 +38,11 @@ export const idOf = ({ type, kind, name, operation, time = '' }: IncidentChange)
 });
 
 /** For what the log of this process may not have. */
-export const unloggedLead = (row: IncidentChange): Lead => ({ change: idOf(row), row });
+export const unloggedLead = (row: IncidentChange): ChangeLead => ({ change: idOf(row), row });
 
 /** Returns the newest verdict on each lead that is in the log. One lead stands for all writes within a moment. */
 export const verdictsOnLeads = (
-  leads: readonly Lead[],
+  leads: readonly ChangeLead[],
   weighed: readonly WeighedChange[],
 ): readonly WeighedChange[] =>
   leads.flatMap(({ change, row }) => {
@@ -61,12 +61,12 @@ export const withUnlogged = (
   {
     leads,
     weighed,
-  }: { readonly leads: readonly Lead[]; readonly weighed: readonly WeighedChange[] },
-  earlier: readonly Lead[],
-): readonly Lead[] => {
-  const isObserved = ({ row }: Lead): boolean =>
+  }: { readonly leads: readonly ChangeLead[]; readonly weighed: readonly WeighedChange[] },
+  earlier: readonly ChangeLead[],
+): readonly ChangeLead[] => {
+  const isObserved = ({ row }: ChangeLead): boolean =>
     row.suspect === true && row.time !== undefined && hasDetails(row);
-  const isUnlogged = (lead: Lead): boolean =>
+  const isUnlogged = (lead: ChangeLead): boolean =>
     isObserved(lead) && !verdictsOnLeads([lead], weighed).some(({ change }) => hasDetails(change));
   // All of them stay: the guard against undoing half of a deploy reads them.
   const stay =

@@ -32,7 +32,7 @@ import { type Conclusion, conclusionOf } from './conclusion.ts';
 import type { Deployed } from './deploy.ts';
 import type { Observed } from './fault.ts';
 import { hasBackend, type Involved } from './involved.ts';
-import { type Lead, unloggedLead } from './leads.ts';
+import { type ChangeLead, unloggedLead } from './leads.ts';
 import {
   isNewConfigMap,
   listed,
@@ -55,7 +55,7 @@ export interface Weighing {
   readonly deployed?: Deployed;
   /** The workloads that undoing the suspects would break. */
   readonly dependents?: readonly Dependent[];
-  readonly leads: readonly Lead[];
+  readonly leads: readonly ChangeLead[];
   readonly rows: readonly IncidentChange[];
   /** The kinds of changes that may be missing. */
   readonly unknown: readonly string[];

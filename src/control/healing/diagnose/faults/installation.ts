@@ -5,7 +5,8 @@ import { subjectKey } from '../../../../base/domain/evidence.ts';
 import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
 import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/workload-kinds.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
-import { type Fault, namespaceOf } from './cases.ts';
+import type { Fault } from '../model.ts';
+import { namespaceOf } from './cases.ts';
 
 /** Objects that are created within this time are installed together. */
 const TOGETHER_MS = 30_000;
@@ -42,9 +43,9 @@ const mayBeWaiting = (uid: string, namespace: string, seen: Workloads): boolean 
 };
 
 /** Returns whether a fault is only that new workloads exit, and none has since those installed with it were up. */
-export const awaitsInstallation = (found: Fault, seen: Workloads): boolean =>
-  found.symptoms.every(
+export const awaitsInstallation = (fault: Fault, seen: Workloads): boolean =>
+  fault.symptoms.every(
     (each) =>
       (each.detector === 'CrashLoop' || each.outage?.reason === 'Crashing') &&
-      mayBeWaiting(subjectKey(each), namespaceOf(found), seen),
+      mayBeWaiting(subjectKey(each), namespaceOf(fault), seen),
   );

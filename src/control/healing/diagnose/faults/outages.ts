@@ -136,10 +136,10 @@ export const isNodeLoss = ({ outage }: Evidence): boolean => outage?.reason === 
 export const placeOf = (each: Evidence, all: readonly Disturbance[]): Disturbance | undefined =>
   isNodeLoss(each)
     ? all.find(
-        (found) =>
-          isOfPlace(found) &&
-          found.suspects[0].party.namespace === namespaceOf(each) &&
-          found.victims.some(({ party }) => party.workload?.uid === subjectKey(each)),
+        (ranked) =>
+          isOfPlace(ranked) &&
+          ranked.suspects[0].party.namespace === namespaceOf(each) &&
+          ranked.victims.some(({ party }) => party.workload?.uid === subjectKey(each)),
       )
     : undefined;
 
@@ -215,19 +215,19 @@ export const outageStatus = (
 };
 
 /** The analysis sees only that the new pods are not Ready. A release that changed their volumes is named by its change. */
-const awaitsVolume = (found: Group, each: OutageEvidence): boolean =>
+const awaitsVolume = (group: Group, each: OutageEvidence): boolean =>
   each.outage.reason === 'VolumeUnavailable' &&
-  isAtRoot(found, each) &&
-  found.disturbance?.suspects[0].release?.kind === 'NotReady';
+  isAtRoot(group, each) &&
+  group.disturbance?.suspects[0].release?.kind === 'NotReady';
 
 /** Returns the outage of a fault as its cause, where that says more than the analysis. */
-export const outageCause = (found: Group, namespace: string): Disturbance | undefined => {
-  const [first, ...others] = outagesIn(namespace, found);
+export const outageCause = (group: Group, namespace: string): Disturbance | undefined => {
+  const [first, ...others] = outagesIn(namespace, group);
   if (first === undefined) return undefined;
-  const { disturbance, symptoms } = found;
+  const { disturbance, symptoms } = group;
   const { outage } = first;
   if (disturbance !== null && isOfPlace(disturbance) && isNodeLoss(first)) return undefined;
-  const isRoot = isAtRoot(found, first);
+  const isRoot = isAtRoot(group, first);
   const isConfirmed = disturbance !== null && isSure(disturbance);
   const kind = disturbance?.suspects[0].kind ?? '';
   const saysMore =
@@ -236,7 +236,7 @@ export const outageCause = (found: Group, namespace: string): Disturbance | unde
       : isRoot || !isConfirmed) && !(isConfirmed && ['Rollout', 'Configuration'].includes(kind));
   const isAlone = symptoms.every(isOutage);
   const isWorse = disturbance?.suspects[0].isSlightDelay && !isOfChange(kind);
-  if (![saysMore, isAlone, isWorse, awaitsVolume(found, first)].includes(true)) return undefined;
+  if (![saysMore, isAlone, isWorse, awaitsVolume(group, first)].includes(true)) return undefined;
   // Callers that fail are the proof that the objects lack.
   const { doubt: _, ...proven } = outage;
   const shown = isAlone || !isRoot ? first : { ...first, outage: proven };

@@ -17,8 +17,6 @@ import { isSuspending } from '../../../../kubernetes/objects/healing-action.ts';
 import { symptomUidOf } from '../../../incidents/new-incident.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
 import {
-  type Fault,
-  type FaultCase,
   isOfDelay,
   isOfFailures,
   namespaceOf,
@@ -28,7 +26,8 @@ import {
 } from '../faults/cases.ts';
 import { isLeak, problemKey, problemOf, subjectOf } from '../faults/problems.ts';
 import { isAffected, isConfirmed, isOnlySlow, recoveredAtMs } from '../faults/tracked.ts';
-import { type Cause, lastHarmMs } from './cause.ts';
+import type { Fault, IncidentCase } from '../model.ts';
+import { type CauseLifetime, lastHarmMs } from './cause-lifetime.ts';
 import type { Observations } from './observations.ts';
 
 /** A symptom that is away for less has only paused. */
@@ -50,7 +49,7 @@ export const outlasts = (fault: Fault, endedMs: UnixMs): boolean =>
   ownSymptoms(fault).some((each) => problemOf(each).harmSeenMs > endedMs + RECOVERY_LAG_MS);
 
 /** Returns whether requests failed before the change that an Incident suspects. An onset can be early by one batch. */
-export const precedes = (fault: Fault, { incident, changes = [] }: Cause): boolean => {
+export const precedes = (fault: Fault, { incident, changes = [] }: CauseLifetime): boolean => {
   const times = changes.filter(({ suspect }) => suspect).map(({ time = '' }) => Date.parse(time));
   const changedMs = Math.min(...times, Date.parse(incident.spec.since ?? ''));
   return (
@@ -62,14 +61,14 @@ export const precedes = (fault: Fault, { incident, changes = [] }: Cause): boole
 };
 
 /** Victims do not count: each looks like a cause itself while the real one fades. */
-const hasOtherRoot = ({ disturbance }: Fault, cause: Cause): boolean => {
+const hasOtherRoot = ({ disturbance }: Fault, cause: CauseLifetime): boolean => {
   if (disturbance === null || !isSure(disturbance)) return false;
   const { name, workload } = disturbance.suspects[0].party;
   return name !== cause.diagnosis?.cause?.name && !isAffected(cause, workload?.uid ?? '');
 };
 
 /** Returns whether a fault goes on without the cause that the diagnosis of its Incident names. */
-export const outlastsDiagnosis = (fault: Fault, cause: Cause, nowMs: UnixMs): boolean => {
+export const outlastsDiagnosis = (fault: Fault, cause: CauseLifetime, nowMs: UnixMs): boolean => {
   const { observedMs } = cause;
   // After a revert, the kubelet takes minutes to bring a ConfigMap to the pods.
   const isPending = cause.changes?.some(({ suspect, type }) => suspect && type === 'ConfigMap');
@@ -84,7 +83,7 @@ export const outlastsDiagnosis = (fault: Fault, cause: Cause, nowMs: UnixMs): bo
 
 /** Failures are worse than slowness, and a later outage with a reason of its own is worse than failures. */
 export const isWorseHarm = (
-  { outage, disturbance, symptoms }: FaultCase,
+  { outage, disturbance, symptoms }: IncidentCase,
   diagnosis: IncidentDiagnosis,
   hasAction: boolean,
 ): boolean => {
@@ -102,7 +101,7 @@ export const isWorseHarm = (
   );
 };
 
-type Test = (fault: Fault, cause: Cause, seen: Observations) => boolean;
+type Test = (fault: Fault, cause: CauseLifetime, seen: Observations) => boolean;
 
 /** Without a fix, or after a restart, the same harm in the same workload is the same fault again. */
 const beganAfterGap: Test = (fault, cause, { nowMs }) => {

@@ -9,25 +9,18 @@ import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/ev
 import type { Party } from '../../../../base/domain/fault.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
 import { isReplicated } from '../../../incidents/text/replication.ts';
-import {
-  blockersOf,
-  closedAtMs,
-  type Fault,
-  type FaultCase,
-  isLeaking,
-  namespaceOf,
-  workloadUidOf,
-} from '../faults/cases.ts';
+import { blockersOf, closedAtMs, isLeaking, namespaceOf, workloadUidOf } from '../faults/cases.ts';
 import { hasOwnReason, isOutage } from '../faults/outages.ts';
 import { isLeak, ongoingOf, openedFor, problemKey, subjectOf } from '../faults/problems.ts';
 import { isAffected } from '../faults/tracked.ts';
-import type { Cause } from './cause.ts';
+import type { Fault, IncidentCase } from '../model.ts';
+import type { CauseLifetime } from './cause-lifetime.ts';
 import { outlasts, succeeds } from './expiry.ts';
 import type { Observations } from './observations.ts';
 import { isSameFault, RULES, type Rule } from './rules.ts';
 
 /** Without a rule, the fault is unexplained and gets an Incident. */
-export interface Explanation extends Pick<FaultCase, 'incident' | 'causedBy'> {
+export interface Explanation extends Pick<IncidentCase, 'incident' | 'causedBy'> {
   readonly rule?: 'Group' | 'Deadlock' | 'Own' | keyof typeof RULES;
 }
 
@@ -41,7 +34,7 @@ export interface RecentFinding extends Fault {
 export interface Causes {
   readonly groups: readonly Violation[];
   readonly findings: readonly RecentFinding[];
-  readonly ofIncidents: readonly Cause[];
+  readonly ofIncidents: readonly CauseLifetime[];
 }
 
 /** A group's fault is detected within this time, so a symptom that began earlier has another cause. */
@@ -69,17 +62,17 @@ const isGroup = (
   );
 };
 
-const isOfGroup = (found: Fault, incident: Violation): boolean => {
+const isOfGroup = (fault: Fault, incident: Violation): boolean => {
   const { spec, status } = incident;
   const isFault = 'groupRef' in spec && GROUP_TRIGGERS.some(({ id }) => id === spec.detector);
   if (!isFault || status === undefined || HARMLESS.includes(status.quorum?.verdict)) return false;
-  const { disturbance, symptoms } = found;
+  const { disturbance, symptoms } = fault;
   const sinceMs = beganAtMs(symptoms[0]);
   if (sinceMs < Date.parse(status.openedAt) - VERDICT_MS) return false;
-  if (disturbance && isGroup(disturbance.suspects[0].party, namespaceOf(found), incident))
+  if (disturbance && isGroup(disturbance.suspects[0].party, namespaceOf(fault), incident))
     return true;
   // The evidence of the fault fades before the symptoms end.
-  return !(disturbance && isSure(disturbance)) && isAffected(status, workloadUidOf(found));
+  return !(disturbance && isSure(disturbance)) && isAffected(status, workloadUidOf(fault));
 };
 
 /** What the root cause analysis makes of a workload that waits for another. */
@@ -96,16 +89,16 @@ const repeatsWork = ({ concurrency: [first] = [], measures }: Evidence): boolean
   (measures['databaseDeadlocks'] ?? 0) >= MANY_DEADLOCKS;
 
 /** No other trigger must restart a pod that only waits, or one side of a call cycle. */
-const isOfDeadlock = (found: Fault, { symptoms: findings }: Fault): boolean => {
-  const { disturbance, symptoms } = found;
+const isOfDeadlock = (fault: Fault, { symptoms: findings }: Fault): boolean => {
+  const { disturbance, symptoms } = fault;
   const [{ deadlock, concurrency }] = findings;
   const isRedelivered = concurrency?.[0]?.kind === 'RepeatedMessage';
   const isTimely = Math.abs(beganAtMs(symptoms[0]) - beganAtMs(findings[0])) <= SLACK_MS;
   if (!isLasting(deadlock) && !(repeatsWork(findings[0]) && isTimely)) return false;
-  if (symptoms.every(isOutage) && hasOwnReason(found)) return false;
+  if (symptoms.every(isOutage) && hasOwnReason(fault)) return false;
   const stuck = [...findings.map(subjectKey), ...blockersOf(findings[0])];
   const waiting = isLasting(deadlock) ? deadlock.witnesses : [];
-  const isInvolved = [...stuck, ...waiting].includes(workloadUidOf(found));
+  const isInvolved = [...stuck, ...waiting].includes(workloadUidOf(fault));
   if (disturbance === null) return isInvolved;
   const [{ kind, party }] = disturbance.suspects;
   // A release that deadlocks is still rolled back for its errors.
@@ -137,11 +130,11 @@ export const explainByItself = (fault: Fault, seen: Observations): Explanation =
 
 const candidatesFor = (
   fault: Fault,
-  causes: readonly Cause[],
+  causes: readonly CauseLifetime[],
   seen: Observations,
-): Record<Rule['among'], readonly Cause[]> => {
+): Record<Rule['among'], readonly CauseLifetime[]> => {
   // An Incident that was copied to another namespace keeps the uid of the original workload.
-  const isLocal = ({ incident }: Cause): boolean =>
+  const isLocal = ({ incident }: CauseLifetime): boolean =>
     incident.metadata.namespace === namespaceOf(fault);
   const rootNamespace = fault.disturbance?.suspects[0].party.workload?.namespace;
   const all = causes

@@ -7,11 +7,11 @@ import type { Disturbance } from '../../../../base/domain/disturbance.ts';
 import type { WorkloadRef } from '../../../../base/domain/entity.ts';
 import type { Evidence } from '../../../../base/domain/evidence.ts';
 import { oncePer } from '../../../../base/domain/once-per.ts';
-import type { Surroundings } from '../causes/surroundings.ts';
 import type { Workloads } from '../faults/installation.ts';
 import { firstKeyOf, problemKey } from '../faults/problems.ts';
 import type { Tracked } from '../faults/tracked.ts';
 import type { LeakFacts } from '../leaks/recovery.ts';
+import type { Surroundings } from '../model.ts';
 
 /** What is known in one pass. */
 export interface Observations extends Workloads {

@@ -9,9 +9,9 @@ import type { ControllerPorts } from '../../../../kubernetes/cache/ports.ts';
 import type { IncidentPorts } from '../../../incidents/ports.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
 import { IncidentWriter } from '../../../incidents/writer.ts';
-import { type Fault, isLeaking, namespaceOf, symptomsIn } from '../faults/cases.ts';
+import { isLeaking, namespaceOf, symptomsIn } from '../faults/cases.ts';
 import { firstKeyOf, problemKey, subjectOf } from '../faults/problems.ts';
-import type { Opening } from './reconcile.ts';
+import type { Fault, Opening } from '../model.ts';
 import { recurringOf, reopened } from './recurrence.ts';
 
 /** The name follows from what was found and from the earlier Incidents, so a retry or a new leader cannot open a second. */
@@ -57,9 +57,9 @@ export class Opener {
     return name;
   }
 
-  reopen(incident: Incident, found: Fault): Promise<void> {
-    const symptoms = symptomsIn(incident.metadata.namespace, found);
-    const template = this.#templateOf(symptoms[0] ?? found.symptoms[0]);
+  reopen(incident: Incident, fault: Fault): Promise<void> {
+    const symptoms = symptomsIn(incident.metadata.namespace, fault);
+    const template = this.#templateOf(symptoms[0] ?? fault.symptoms[0]);
     return this.#writer.report(
       incident,
       reopened(incident, symptoms, template, this.#ports.clock.wallMs()),

@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Decides which Incidents about workloads open, which problems they have, and when they end. Pure. */
+/**
+ * The step of pass.ts that matches the faults of one pass with the Incidents about workloads. It gives each fault to an
+ * open Incident by the first rule of rules.ts that fits, decides when the others get a new one, and works out how each
+ * unresolved Incident stands. It writes nothing. Pure.
+ */
+
 import type { Incident, Violation } from '../../../../api/incident.ts';
+import { blamesBackend } from '../../../../base/domain/cause.ts';
 import type { MonoMs, UnixMs } from '../../../../base/domain/clock.ts';
-import type { WorkloadRef } from '../../../../base/domain/entity.ts';
 import {
   beganAtMs,
   type Evidence,
@@ -13,12 +18,8 @@ import { SURE } from '../../../../base/domain/fault.ts';
 import { isTotal } from '../../../../base/domain/outage.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
 import { outlastsDeploy } from '../causes/after-deploy.ts';
-import { awaitsCpu, checkBackends, isOfBackend } from '../causes/checks.ts';
 import {
   closedAtMs,
-  type Fault,
-  type FaultCase,
-  faultsOf,
   isAtCause,
   isFinding,
   isLeaking,
@@ -38,12 +39,13 @@ import {
   subjectOf,
   symptomKey,
 } from '../faults/problems.ts';
-import { type Cause, causeKey, causeOf } from './cause.ts';
+import type { Fault, IncidentCase, Opening } from '../model.ts';
+import { type CauseLifetime, causeKey, lifetimeOf } from './cause-lifetime.ts';
 import { outlasts, succeeds } from './expiry.ts';
 import { type Explanation, explain, explainByItself, type RecentFinding } from './explain.ts';
 import type { Observations } from './observations.ts';
 import { bySuitability } from './rules.ts';
-import { update } from './update.ts';
+import { type Update, update } from './update.ts';
 
 /** A symptom often fires before its root cause. After this wait the Incident is opened for the affected workload. */
 const GRACE_MS = 20_000;
@@ -59,48 +61,58 @@ export interface Memory {
   readonly waiting: ReadonlyMap<string, { readonly seenMs: MonoMs; readonly dueMs: MonoMs }>;
   /** The concurrency findings of the last minutes, whose victims may still be recovering. */
   readonly findings: readonly RecentFinding[];
-  /** `Cause.observedMs`, by {@link causeKey}. */
+  /** `CauseLifetime.observedMs`, by {@link causeKey}. */
   readonly observed: ReadonlyMap<string, UnixMs>;
 }
 
 export const NO_MEMORY: Memory = { waiting: new Map(), findings: [], observed: new Map() };
 
-/** An Incident to open or reopen for the first symptom. */
-export interface Opening extends Fault {
-  /** The workload that it is about instead, which has no symptom and no Ready pod. */
-  readonly cause?: WorkloadRef | undefined;
-  /** The unresolved Incidents whose faults came before this one. */
-  readonly follows?: readonly Incident[];
+interface ReconcileInput {
+  readonly faults: readonly Fault[];
+  readonly seen: Observations;
+  readonly memory: Memory;
+  /** Returns whether the next sample of CPU time may show the cause of a fault. */
+  readonly awaitsCpu: (fault: Fault) => boolean;
 }
 
-const withFirst = (found: Fault, isFirst: (each: Evidence) => boolean): Fault => {
-  const first = found.symptoms.find(isFirst) ?? found.symptoms[0];
-  return { ...found, symptoms: [first, ...found.symptoms.filter((each) => each !== first)] };
+export interface Reconciled {
+  /** The case of each firing symptom, by {@link symptomKey}. */
+  readonly cases: ReadonlyMap<string, IncidentCase>;
+  /** The cases that each Incident explains. Those under `null` have no Incident yet. */
+  readonly members: ReadonlyMap<Incident | Violation | null, readonly IncidentCase[]>;
+  readonly openings: readonly Opening[];
+  /** One for each unresolved Incident. */
+  readonly updates: readonly Update[];
+  readonly memory: Memory;
+}
+
+const withFirst = (fault: Fault, isFirst: (each: Evidence) => boolean): Fault => {
+  const first = fault.symptoms.find(isFirst) ?? fault.symptoms[0];
+  return { ...fault, symptoms: [first, ...fault.symptoms.filter((each) => each !== first)] };
 };
 
-const caseOf = (fault: Fault, explanation: Explanation): FaultCase & Explanation => {
+const caseOf = (fault: Fault, explanation: Explanation): IncidentCase & Explanation => {
   const uid = explanation.incident && subjectOf(explanation.incident);
   return { ...withFirst(fault, (each) => subjectKey(each) === uid), ...explanation };
 };
 
-const explainAll = (seen: Observations, memory: Memory) => {
+const explainAll = (faults: readonly Fault[], seen: Observations, memory: Memory) => {
   const { nowMs } = seen;
   const isRecent = (each: Incident | Violation): boolean =>
     nowMs - closedAtMs(each) < RECOVERY_LAG_MS;
-  const faults = checkBackends(faultsOf(seen.firing, seen.disturbances), seen.around);
   const ofBackends = faults.flatMap(({ disturbance }) =>
-    disturbance && isOfBackend(disturbance.check) ? disturbance : [],
+    disturbance && blamesBackend(disturbance.check) ? disturbance : [],
   );
   const checked = { ...seen, disturbances: [...seen.disturbances, ...ofBackends] };
   const causes = seen.incidents
     .filter((each) => isUnresolved(each) || isRecent(each))
     .map(seen.trackedOf)
-    .map((each) => causeOf(each, checked, memory.observed.get(causeKey(each))));
+    .map((each) => lifetimeOf(each, checked, memory.observed.get(causeKey(each))));
   const groups = seen.groups.filter(isRecent).sort((a, b) => closedAtMs(b) - closedAtMs(a));
 
   const present = faults.filter(isFinding).flatMap((fault) => {
-    const { incident, ...found } = caseOf(fault, explainByItself(fault, seen));
-    return incident ? { ...found, incident, seenMs: nowMs } : [];
+    const { incident, ...finding } = caseOf(fault, explainByItself(fault, seen));
+    return incident ? { ...finding, incident, seenMs: nowMs } : [];
   });
   const uids = new Set(present.map(({ incident }) => incident.metadata.uid));
   const findings = memory.findings
@@ -137,63 +149,63 @@ const isOverdue = ({ symptoms }: Fault, { nowMs }: Observations): boolean =>
   );
 
 /** An outage is reported before the analysis has seen it in the calls, and until then a caller looks like the cause. */
-const beganWithOutage = (found: Fault, seen: Observations): boolean =>
-  found.symptoms[0].detector === 'ErrorRate' &&
-  !isOverdue(found, seen) &&
+const beganWithOutage = (fault: Fault, seen: Observations): boolean =>
+  fault.symptoms[0].detector === 'ErrorRate' &&
+  !isOverdue(fault, seen) &&
   seen.firing.some(
     (each) =>
       each.outage !== undefined &&
       isTotal(each.outage) &&
-      each.subject.pod.namespace === namespaceOf(found) &&
-      !found.symptoms.includes(each) &&
-      Math.abs(beganAtMs(each) - beganAtMs(found.symptoms[0])) <= RECOVERY_LAG_MS,
+      each.subject.pod.namespace === namespaceOf(fault) &&
+      !fault.symptoms.includes(each) &&
+      Math.abs(beganAtMs(each) - beganAtMs(fault.symptoms[0])) <= RECOVERY_LAG_MS,
   );
 
-const waitForCauseMs = (found: Fault, isVague: boolean, seen: Observations): number => {
-  const [uid, cause] = [workloadUidOf(found), found.disturbance?.suspects[0].party.workload?.uid];
+const waitForCauseMs = (fault: Fault, isVague: boolean, seen: Observations): number => {
+  const [uid, cause] = [workloadUidOf(fault), fault.disturbance?.suspects[0].party.workload?.uid];
   const awaited = seen
-    .evidenceIn(namespaceOf(found))
+    .evidenceIn(namespaceOf(fault))
     .filter(mayFire)
     .filter((each) => subjectKey(each) !== uid && (isVague || subjectKey(each) === cause));
   // A bad release gets an Incident of its own, so its victim's would be a second page.
-  if (isOverdue(found, seen) && awaited.every(({ detector }) => detector !== 'RolloutRegression'))
+  if (isOverdue(fault, seen) && awaited.every(({ detector }) => detector !== 'RolloutRegression'))
     return awaited.length > 0 || cause !== uid ? GRACE_MS : 0;
   if (awaited.length > 0) return CONFIRMATION_MS;
-  return outlastsDeploy(found, seen.around) ? 0 : GRACE_MS;
+  return outlastsDeploy(fault, seen.around) ? 0 : GRACE_MS;
 };
 
 /** Says where the Incident of a fault is opened, and how long to wait for a better place. */
-const openingOf = (fault: Fault, seen: Observations): Opening & { readonly waitMs: number } => {
-  const namespace = namespaceOf(fault);
+const openingOf = (unordered: Fault, seen: Observations): Opening & { readonly waitMs: number } => {
+  const namespace = namespaceOf(unordered);
   // If a caller may be at fault, it is opened where requests are known to fail.
-  const found = mayBeOfCaller(fault)
+  const fault = mayBeOfCaller(unordered)
     ? withFirst(
-        fault,
+        unordered,
         (each) => !isReportedByCallers(each) && each.subject.pod.namespace === namespace,
       )
-    : fault;
-  const { party, probability = 0 } = found.disturbance?.suspects[0] ?? {};
-  const [cause, uid] = [party?.workload, workloadUidOf(found)];
+    : unordered;
+  const { party, probability = 0 } = fault.disturbance?.suspects[0] ?? {};
+  const [cause, uid] = [party?.workload, workloadUidOf(fault)];
   const isDown =
     cause?.namespace === namespace &&
     cause.uid !== uid &&
     probability >= SURE &&
     seen.podsOf(cause.uid).every(({ facts }) => !facts.ready || facts.deleting);
-  if (isDown) return { ...found, cause, waitMs: 0 };
-  const isVague = isUnexplained(found) || mayBeOfCaller(found);
-  const { outage } = found.symptoms[0];
+  if (isDown) return { ...fault, cause, waitMs: 0 };
+  const isVague = isUnexplained(fault) || mayBeOfCaller(fault);
+  const { outage } = fault.symptoms[0];
   // No other workload can explain it.
   if (
     outage &&
     isTotal(outage) &&
     !outage.doubt &&
-    hasOwnReason(found) &&
-    !isNodeLoss(found.symptoms[0])
+    hasOwnReason(fault) &&
+    !isNodeLoss(fault.symptoms[0])
   )
-    return { ...found, waitMs: 0 };
-  if (isAtCause(found) && !isVague)
-    return { ...found, waitMs: beganWithOutage(found, seen) ? GRACE_MS : 0 };
-  return { ...found, waitMs: waitForCauseMs(found, isVague, seen) };
+    return { ...fault, waitMs: 0 };
+  if (isAtCause(fault) && !isVague)
+    return { ...fault, waitMs: beganWithOutage(fault, seen) ? GRACE_MS : 0 };
+  return { ...fault, waitMs: waitForCauseMs(fault, isVague, seen) };
 };
 
 /** If the namespace of the root cause refuses the Incident, as a quota may, each affected namespace gets its own. */
@@ -208,23 +220,24 @@ const elsewhere = (
 };
 
 /** The first notification should name the cause. Logs are pending for a few seconds at most, and CPU time for a scrape or two. */
-const awaitsClues = (fault: Fault, { around }: Observations): boolean => {
+const awaitsClues = (fault: Fault, { seen: { around }, awaitsCpu }: ReconcileInput): boolean => {
   const { isPending, checked } = around.investigationOf(workloadUidOf(fault));
   const readsLogs = checked.some(({ what, result }) => what === 'Logs' && result !== 'Disabled');
-  return (isPending && readsLogs) || awaitsCpu(fault, around);
+  return (isPending && readsLogs) || awaitsCpu(fault);
 };
 
 const open = (
   faults: readonly Fault[],
-  causes: readonly Cause[],
-  seen: Observations,
-  before: Memory['waiting'],
+  causes: readonly CauseLifetime[],
+  input: ReconcileInput,
 ) => {
+  const { seen } = input;
+  const before = input.memory.waiting;
   const { monoMs } = seen;
   const earliest = ({ symptoms }: Fault, time: 'seenMs' | 'dueMs'): MonoMs =>
     Math.min(monoMs, ...symptoms.map((each) => before.get(problemKey(each))?.[time] ?? monoMs));
-  const rank = (found: Fault): number =>
-    isUnexplained(found) ? 1 + Number(found.symptoms.every(isReportedByCallers)) : 0;
+  const rank = (fault: Fault): number =>
+    isUnexplained(fault) ? 1 + Number(fault.symptoms.every(isReportedByCallers)) : 0;
   const waiting = new Map<string, { seenMs: MonoMs; dueMs: MonoMs }>();
   const [openings, busy] = [[] as Opening[], new Set<string>()];
   // Unexplained faults open last, and one after the other, because each may join an earlier one.
@@ -253,7 +266,7 @@ const open = (
       );
     const dueMs = isHandedOver || monoMs - seenMs >= waitMs ? earliest(fault, 'dueMs') : Infinity;
     for (const each of fault.symptoms) waiting.set(problemKey(each), { seenMs, dueMs });
-    if ([isFading(fault.symptoms), awaitsClues(fault, seen)].includes(true)) continue;
+    if ([isFading(fault.symptoms), awaitsClues(fault, input)].includes(true)) continue;
     if (monoMs - dueMs >= 2 * GRACE_MS) openings.push(opening, ...elsewhere(opening, seen));
     else if (monoMs >= dueMs && isNext(fault)) openings.push(opening);
     if (!isLeaking(fault)) busy.add(namespaceOf(fault));
@@ -261,16 +274,16 @@ const open = (
   return { openings, waiting };
 };
 
-/** Runs one pass. `cases` has the case of each firing symptom, by {@link symptomKey}. */
-export const reconcile = (seen: Observations, memory: Memory) => {
-  const { cases: all, causes, findings } = explainAll(seen, memory);
+export const reconcile = (input: ReconcileInput): Reconciled => {
+  const { faults, seen, memory } = input;
+  const { cases: all, causes, findings } = explainAll(faults, seen, memory);
   const unresolved = causes.filter(({ incident }) => isUnresolved(incident));
   const cases = new Map(
-    all.flatMap((found) => found.symptoms.map((each) => [symptomKey(each), found] as const)),
+    all.flatMap((fault) => fault.symptoms.map((each) => [symptomKey(each), fault] as const)),
   );
-  const members = Map.groupBy(all, (found) => found.causedBy ?? found.incident);
+  const members = Map.groupBy(all, (fault) => fault.causedBy ?? fault.incident);
   const unreported = (members.get(null) ?? []).filter((each) => !awaitsInstallation(each, seen));
-  const { openings, waiting } = open(unreported, unresolved, seen, memory.waiting);
+  const { openings, waiting } = open(unreported, unresolved, input);
   const byWorkload = Map.groupBy(seen.firing, subjectKey);
   const casesAt = (uid: string) =>
     (byWorkload.get(uid) ?? []).flatMap((each) => cases.get(symptomKey(each)) ?? []);

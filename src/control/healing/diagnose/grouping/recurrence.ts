@@ -14,9 +14,10 @@ import { symptomUidOf } from '../../../incidents/new-incident.ts';
 import { occurredAtMs } from '../../../incidents/occurrences.ts';
 import { isRecent } from '../../../incidents/recurrence.ts';
 import { type IncidentReport, isHandedOver } from '../../../incidents/status.ts';
-import { closedAtMs, type Fault } from '../faults/cases.ts';
+import { closedAtMs } from '../faults/cases.ts';
 import { firstKeyOf, isLeak, problemKey } from '../faults/problems.ts';
 import { fillingMs } from '../leaks/growth.ts';
+import type { Fault } from '../model.ts';
 
 const hasSameCause = ({ status }: Incident, { disturbance }: Fault): boolean => {
   const { cause, doubt } = status?.diagnosis ?? {};

@@ -21,7 +21,6 @@ import { hasActed, occurredAtMs, openedAtMs } from '../../../incidents/occurrenc
 import { isUnresolved } from '../../../incidents/status.ts';
 import { areLinked } from '../causes/surroundings.ts';
 import {
-  type Fault,
   isAtCause,
   isOfRequests,
   isUnexplained,
@@ -38,7 +37,8 @@ import {
   symptomKey,
 } from '../faults/problems.ts';
 import { isAffected, isConfirmed, type Tracked } from '../faults/tracked.ts';
-import { type Cause, lastHarmMs } from './cause.ts';
+import type { Fault } from '../model.ts';
+import { type CauseLifetime, lastHarmMs } from './cause-lifetime.ts';
 import { failsAfter, precedes } from './expiry.ts';
 import { evidenceFor, type Observations } from './observations.ts';
 
@@ -65,7 +65,7 @@ const HURTS_CALLERS = [
 const CUTS_OFF = ['Service', 'NetworkPolicy', 'Replicas'];
 
 /** A fault, and a cause that may explain it. */
-export interface Pair extends Cause {
+export interface Pair extends CauseLifetime {
   readonly fault: Fault;
   /** The Incident that the workload of the fault has already. */
   readonly own: Tracked | undefined;

@@ -6,11 +6,11 @@ import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { isRootOf } from '../../../../base/domain/disturbance.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence.ts';
 import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
+import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
+import { isOpen, isSuspending } from '../../../../kubernetes/objects/healing-action.ts';
 import { symptomUidOf } from '../../../incidents/new-incident.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
 import {
-  type Fault,
-  type FaultCase,
   isAtCause,
   isOfFailures,
   isUnexplained,
@@ -37,10 +37,13 @@ import {
   symptomKey,
 } from '../faults/problems.ts';
 import { isAffected, isOnlySlow, recoveredAtMs, type Tracked } from '../faults/tracked.ts';
+import { actionsFor } from '../faults/workload-history.ts';
 import { type Leak, leakOf, recoveryOfLeak } from '../leaks/recovery.ts';
-import type { Cause } from './cause.ts';
+import type { Fault, IncidentCase } from '../model.ts';
+import type { CauseLifetime } from './cause-lifetime.ts';
 import { outlastsDiagnosis, succeeds } from './expiry.ts';
 import { evidenceFor, type Observations } from './observations.ts';
+import { supersedesEscalation } from './recurrence.ts';
 import { beganWithLoss } from './rules.ts';
 
 /** How an unresolved Incident stands. */
@@ -48,9 +51,9 @@ export interface Update {
   readonly incident: Incident;
   readonly before: Tracked;
   /** The fault that keeps it open, which may belong to another Incident. */
-  readonly found: FaultCase | null;
+  readonly incidentCase: IncidentCase | null;
   /** Unexplained faults of other workloads that it lists. */
-  readonly coinciding: readonly FaultCase[];
+  readonly coinciding: readonly IncidentCase[];
   readonly problems: IncidentProblem[];
   /** The newest evidence about the availability of its workloads, firing or not. */
   readonly availability?: readonly Evidence[];
@@ -69,9 +72,9 @@ export interface Update {
 }
 
 /** Returns whether a fault is still that of its Incident, and not just a victim that is recovering. */
-const continues = ({ incident, diagnosis }: Tracked, found: Fault): boolean => {
-  const { disturbance, symptoms } = found;
-  if (namespaceOf(found) !== incident.metadata.namespace) return false;
+const continues = ({ incident, diagnosis }: Tracked, fault: Fault): boolean => {
+  const { disturbance, symptoms } = fault;
+  if (namespaceOf(fault) !== incident.metadata.namespace) return false;
   if (symptoms.some((each) => subjectKey(each) === symptomUidOf(incident) || isNodeLoss(each)))
     return true;
   const cause = diagnosis?.cause?.name;
@@ -82,7 +85,7 @@ const continues = ({ incident, diagnosis }: Tracked, found: Fault): boolean => {
 };
 
 /** Finds a node that was lost as an Incident began, while the trigger `unavailable` has yet to report it. */
-const lostNodeOf = (cause: Cause, seen: Observations): string | null | undefined =>
+const lostNodeOf = (cause: CauseLifetime, seen: Observations): string | null | undefined =>
   seen
     .evidenceIn(cause.incident.metadata.namespace)
     .filter((each) => each.detector === UNAVAILABLE && isBeingConfirmed(each))
@@ -99,7 +102,7 @@ const lostNodeOf = (cause: Cause, seen: Observations): string | null | undefined
     )[0]?.facts.nodeName;
 
 /** Finds failures that have begun where requests were slow, and are too new for an Incident. */
-const maskingFailureOf = (cause: Cause, seen: Observations): Evidence | undefined =>
+const maskingFailureOf = (cause: CauseLifetime, seen: Observations): Evidence | undefined =>
   isOnlySlow(cause) && seen.nowMs - recoveredAtMs(cause) < RECOVERY_LAG_MS
     ? seen
         .evidenceIn(cause.incident.metadata.namespace)
@@ -112,7 +115,7 @@ const maskingFailureOf = (cause: Cause, seen: Observations): Evidence | undefine
     : undefined;
 
 const recoveryOf = (
-  cause: Cause,
+  cause: CauseLifetime,
   problems: readonly IncidentProblem[],
   read: (key: string) => Reading,
   seen: Observations,
@@ -156,13 +159,13 @@ const unlessActive = (recovery: Recovery, symptoms: readonly Evidence[]): Recove
 
 /** The case of each firing symptom, and the cases with a symptom in one workload. */
 interface Cases {
-  readonly cases: ReadonlyMap<string, FaultCase>;
-  readonly casesAt: (workloadUid: string) => readonly FaultCase[];
+  readonly cases: ReadonlyMap<string, IncidentCase>;
+  readonly casesAt: (workloadUid: string) => readonly IncidentCase[];
 }
 
 /** Harm that a cause no longer explains stays listed until it has an Incident of its own, so that it is never out of sight. */
 const awaitingIncident = (
-  { incident: { metadata }, listed }: Cause,
+  { incident: { metadata }, listed }: CauseLifetime,
   { casesAt }: Cases,
 ): readonly Evidence[] =>
   listed
@@ -175,7 +178,7 @@ const awaitingIncident = (
     );
 
 /** Lists the later faults that hide whether the problem of an Incident stays away. */
-const laterFaultsAt = (cause: Cause, { casesAt }: Cases, seen: Observations) => {
+const laterFaultsAt = (cause: CauseLifetime, { casesAt }: Cases, seen: Observations) => {
   const { incident, fix } = cause;
   const isMaskable = isOnlySlow(cause) && fix === undefined;
   const victims = isMaskable ? (cause.diagnosis?.chain ?? []) : [];
@@ -187,7 +190,7 @@ const laterFaultsAt = (cause: Cause, { casesAt }: Cases, seen: Observations) => 
 
 /** Ends an Incident with its problems as they were when the later fault took over. */
 const superseded = (
-  before: Cause,
+  before: CauseLifetime,
   supersededBy: string,
   problems: readonly IncidentProblem[],
   seen: Observations,
@@ -200,7 +203,7 @@ const superseded = (
     incident,
     before,
     supersededBy,
-    found: null,
+    incidentCase: null,
     coinciding: [],
     problems: problems.filter(({ state }) => state !== 'Firing' || !isFixed),
     clearedMs: Math.min(clearedMs, seen.nowMs),
@@ -209,18 +212,22 @@ const superseded = (
 };
 
 /** The worst harm names an Incident. Then a confirmed cause in the workload says most, and an outage more than a doubt. */
-const weightIn = (incident: Incident, found: Fault): number => {
-  const isOwn = workloadUidOf(found) === subjectOf(incident);
+const weightIn = (incident: Incident, fault: Fault): number => {
+  const isOwn = workloadUidOf(fault) === subjectOf(incident);
   return (
-    8 * Number(!isFading(found.symptoms.filter(isOfFailures))) +
-    4 * Number(isOwn && isAtCause(found) && !found.symptoms.every(isOutage)) +
-    2 * Number(found.symptoms.some(isOutage)) +
+    8 * Number(!isFading(fault.symptoms.filter(isOfFailures))) +
+    4 * Number(isOwn && isAtCause(fault) && !fault.symptoms.every(isOutage)) +
+    2 * Number(fault.symptoms.some(isOutage)) +
     Number(isOwn)
   );
 };
 
 /** A kill silences the detector too, so the end of a leak needs a proof of its own. */
-const ofLeak = (cause: Cause, symptoms: readonly Evidence[], seen: Observations): Update => {
+const ofLeak = (
+  cause: CauseLifetime,
+  symptoms: readonly Evidence[],
+  seen: Observations,
+): Update => {
   const { incident } = cause;
   const leak = leakOf(incident, seen.leakFactsOf(incident), seen.nowMs);
   const same = openedFor(seen.incidents, incident.metadata.namespace, firstKeyOf(incident));
@@ -242,7 +249,7 @@ const ofLeak = (cause: Cause, symptoms: readonly Evidence[], seen: Observations)
     before: cause,
     leak,
     duplicateOf: ongoing === incident ? undefined : ongoing,
-    found: null,
+    incidentCase: null,
     coinciding: [],
     problems,
     clearedMs: Date.parse(leak.status.occurrences.lastSeenAt),
@@ -251,15 +258,15 @@ const ofLeak = (cause: Cause, symptoms: readonly Evidence[], seen: Observations)
 };
 
 export const update = (
-  cause: Cause,
-  members: readonly FaultCase[],
+  cause: CauseLifetime,
+  members: readonly IncidentCase[],
   all: Cases,
   seen: Observations,
 ): Update => {
   const { incident, fix, supersededBy } = cause;
   const { namespace } = incident.metadata;
   const symptoms = members
-    .flatMap((found) => symptomsIn(namespace, found))
+    .flatMap((fault) => symptomsIn(namespace, fault))
     .filter(({ symptom }) => symptom);
   if (isLeak(incident)) return ofLeak(cause, symptoms, seen);
   if (supersededBy !== undefined) return superseded(cause, supersededBy, cause.listed, seen);
@@ -306,7 +313,8 @@ export const update = (
   return {
     incident,
     before: cause,
-    found: own ?? (isLater(firstKeyOf(incident)) ? null : caseOf(firstKeyOf(incident))) ?? null,
+    incidentCase:
+      own ?? (isLater(firstKeyOf(incident)) ? null : caseOf(firstKeyOf(incident))) ?? null,
     isCauseOutdated:
       own !== undefined &&
       members.some(
@@ -322,4 +330,25 @@ export const update = (
     clearedMs: Math.max(0, ...times) || seen.nowMs,
     recovery: unlessActive(recoveryOf(cause, problems, read, seen), [...symptoms, ...leaving]),
   };
+};
+
+/** Returns the fault of an Incident, unless that belongs to another one. Only its own fault gets a fix. */
+export const ownCaseOf = ({ incident, incidentCase }: Update): IncidentCase | undefined =>
+  incidentCase?.incident === incident ? incidentCase : undefined;
+
+/** Returns the fault with which an escalated Incident begins a new occurrence, if there is one. */
+export const newOccurrenceOf = (current: Update): IncidentCase | undefined => {
+  const { incident } = current;
+  const ownCase = ownCaseOf(current);
+  if (ownCase === undefined || !incident.status?.occurrences) return undefined;
+  return supersedesEscalation(incident, ownCase) ? ownCase : undefined;
+};
+
+/** Returns whether an Incident has recovered, and none of its actions still runs or keeps deploys suspended. */
+export const isAboutToResolve = (
+  { incident, incidentCase, recovery }: Update,
+  state: ClusterState,
+): boolean => {
+  if (incidentCase !== null || recovery.state !== 'Clear') return false;
+  return !actionsFor(state, incident).some((each) => isOpen(each) || isSuspending(each));
 };

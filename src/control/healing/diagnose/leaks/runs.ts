@@ -11,6 +11,7 @@ import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts
 import type { WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';
 import type { EvidenceStore } from '../../detect/evidence-store.ts';
 import { hasTriggerFor } from '../../detect/triggers.ts';
+import { problemKey } from '../faults/problems.ts';
 import { actionsOn, containersOf } from '../faults/workload-history.ts';
 import type { LeakFacts } from './recovery.ts';
 
@@ -60,6 +61,11 @@ export const leakingRuns = (
   return runs;
 };
 
+/** Groups runs by the leak that they show. Each leak has one Incident. */
+export const groupByLeak = (runs: readonly LeakingRun[]): readonly (readonly LeakingRun[])[] => [
+  ...Map.groupBy(runs, ({ evidence }) => problemKey(evidence)).values(),
+];
+
 const containerKeys = oncePer((keys: readonly string[]) => new Set(keys));
 
 /** Those that may act come first: their decisions are the ones to show. */
@@ -86,14 +92,14 @@ export const leakFactsOf = (
     .filter(({ container }) => container.name === spec.subject.container)
     .map(({ pod, container }) => {
       const key = containerKey(pod.uid, container.name);
-      const found = triggers
+      const ofRun = triggers
         .flatMap(({ policy, name }) => store.get(policy.metadata.uid, name, key) ?? [])
         .filter((each) => isOfRun(each, container.restartCount));
       return {
         pod,
         container,
         key,
-        evidence: found.find((each) => each.firing) ?? found[0] ?? null,
+        evidence: ofRun.find((each) => each.firing) ?? ofRun[0] ?? null,
       };
     });
   const selects = ({ targets }: WatchedPolicy): boolean =>

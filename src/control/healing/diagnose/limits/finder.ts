@@ -24,7 +24,8 @@ import { isKedasOwn, SCALERS } from '../../../../kubernetes/objects/replica-owne
 import { type Place, readIfPermitted, readList, readObject } from '../../../gather/reads.ts';
 import type { HealingPorts } from '../../ports.ts';
 import { errorsIn } from '../changes/fault.ts';
-import { type FaultCase, isFinding } from '../faults/cases.ts';
+import { isFinding } from '../faults/cases.ts';
+import type { IncidentCase } from '../model.ts';
 import { limitAdvice } from './advice.ts';
 import { autoscalerLimit, autoscalerOf } from './autoscaler.ts';
 import { containerLimit, rolloutWarning, templateOf } from './edit.ts';
@@ -90,7 +91,7 @@ export class LimitFinder {
     return this.#cpuShortage(workload, sinceMs, [])?.observed;
   }
 
-  async find(incident: Incident, found: FaultCase): Promise<Limits> {
+  async find(incident: Incident, found: IncidentCase): Promise<Limits> {
     return {
       ...(await this.#observed(incident, found)),
       suspected:
@@ -101,7 +102,7 @@ export class LimitFinder {
   }
 
   /** The reason Crashing means that the Events were read, and name no probe. */
-  #ofKills({ spec }: Incident, { symptoms, disturbance }: FaultCase) {
+  #ofKills({ spec }: Incident, { symptoms, disturbance }: IncidentCase) {
     const { uid } = spec.subject.workload;
     if (disturbance && isSure(disturbance) && !isRootOf(disturbance, uid)) return undefined;
     const crash = symptoms.find(
@@ -111,7 +112,7 @@ export class LimitFinder {
   }
 
   /** The cause is slow, which perhaps only its callers report, and uses much of its CPU limit. */
-  #ofBursts({ metadata }: Incident, { disturbance, symptoms }: FaultCase) {
+  #ofBursts({ metadata }: Incident, { disturbance, symptoms }: IncidentCase) {
     if (disturbance === null || !symptoms.some(isDelay)) return undefined;
     const [{ kind, party, podUid }] = disturbance.suspects;
     if (!OF_SLOWNESS.includes(kind) || party.workload?.namespace !== metadata.namespace)
@@ -125,7 +126,7 @@ export class LimitFinder {
   }
 
   /** A server accepts connections and drops them without a response. */
-  #ofWorkers({ metadata: { namespace } }: Incident, { disturbance }: FaultCase) {
+  #ofWorkers({ metadata: { namespace } }: Incident, { disturbance }: IncidentCase) {
     if (disturbance === null) return undefined;
     const [
       { state, metrics },
@@ -149,7 +150,7 @@ export class LimitFinder {
   }
 
   /** A victim reaches its limits too, but raising them would only put more load on the cause. */
-  async #observed({ metadata, spec, status }: Incident, found: FaultCase): Promise<Limits> {
+  async #observed({ metadata, spec, status }: Incident, found: IncidentCase): Promise<Limits> {
     const ref = { ...spec.subject.workload, namespace: metadata.namespace };
     const symptoms = found.symptoms.filter((each) => subjectKey(each) === ref.uid);
     const sure = found.disturbance && isSure(found.disturbance) ? found.disturbance : undefined;

@@ -5,6 +5,7 @@
  * client's recovery measures each of these trials. Pure.
  */
 
+import { restsOnLead } from '../../../../base/domain/cause.ts';
 import type { WorkloadRef } from '../../../../base/domain/entity.ts';
 import { type Evidence, subjectKey } from '../../../../base/domain/evidence.ts';
 import type { ErrorClass } from '../../../../base/domain/fault.ts';
@@ -12,10 +13,10 @@ import { RESPONSES_STOPPED } from '../../../../base/domain/outage.ts';
 import { FAILS_ALL } from '../../../../base/domain/trial.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import { fitsLabels } from '../../detect/availability/services.ts';
-import { isOfLead } from '../causes/checks.ts';
 import { originOf } from '../causes/error-meanings.ts';
-import { type Backend, isStore } from '../causes/surroundings.ts';
+import { isStore } from '../causes/surroundings.ts';
 import { calledServices, errorsIn } from '../changes/fault.ts';
+import type { Backend } from '../model.ts';
 import { DOUBT_MS, hasError, type Input } from './neighbors.ts';
 import { errorOf, hadUselessTrial, hangs, hasNewProcessFailed } from './new-process.ts';
 import { inOrder } from './pods.ts';
@@ -52,9 +53,9 @@ const subjectsOf = (input: Input, refs: readonly WorkloadRef[]): readonly TrialS
 
 /** The class of the error that the diagnosis rests on, or else of the client's. */
 const classOf = (input: Input, client: TrialSubject): ErrorClass | undefined => {
-  const { check, found } = input.decision ?? {};
-  const named = found?.suspects[0].errorClass;
-  if (isOfLead(check)) return named;
+  const { check, fault } = input.decision ?? {};
+  const named = fault?.suspects[0].errorClass;
+  if (restsOnLead(check)) return named;
   return named ?? errorOf(input, client)?.classes[0] ?? errorsIn(input.disturbance)[0];
 };
 
@@ -69,9 +70,9 @@ const namedByTraces = (input: Input, client: TrialSubject): TrialSubject | undef
 };
 
 const namedBackend = (input: Input, client: TrialSubject): TrialSubject | undefined => {
-  const { check, found, leads } = input.decision ?? {};
-  if (!leads || !isOfLead(check)) return namedByTraces(input, client);
-  const place = found?.suspects[0].party.workload;
+  const { check, fault, leads } = input.decision ?? {};
+  if (!leads || !restsOnLead(check)) return namedByTraces(input, client);
+  const place = fault?.suspects[0].party.workload;
   if (!place || place.uid === leads.client.uid) return undefined;
   const stale = leads.errors
     .filter(({ classes: [first] }) => first === classOf(input, client) && first !== 'PoolExhausted')
@@ -150,7 +151,7 @@ const mayHelp = (input: Input, client: TrialSubject, server: TrialSubject, isNam
   const [errorClass, named] = [classOf(input, client), isNamed ? input.decision : undefined];
   if (named?.check === 'Frozen') return true;
   // A statement that keeps its server busy would be sent again.
-  if (named?.found?.suspects[0].kind === 'SlowQuery') return false;
+  if (named?.fault?.suspects[0].kind === 'SlowQuery') return false;
   if (errorClass === 'ProgramBug' || hasError(input, 'BadStatement', 'ProgramBug')) return false;
   // Pods that answer the kubelet can be reached, so the address or the network is wrong.
   const isMissed =
@@ -178,7 +179,7 @@ const turnOf = (
   isNamed: boolean,
 ): Turn | undefined => {
   const [{ workload, pods }, evidence] = [server, symptomOf(client)];
-  const { podUid } = (isNamed && input.decision?.found?.suspects[0]) || {};
+  const { podUid } = (isNamed && input.decision?.fault?.suspects[0]) || {};
   const only = pods.length > 1 ? pods.find(({ uid }) => uid === podUid) : undefined;
   const pod = only ?? pods.toSorted(inOrder)[0];
   // A backend that is not Ready has a symptom, and with it a trial, of its own.
@@ -225,13 +226,13 @@ const inTurn = (
   named: TrialSubject | undefined,
   isClientSuspect: boolean,
 ): readonly TrialSubject[] => {
-  if (!named && isOfLead(input.decision?.check)) return [];
+  if (!named && restsOnLead(input.decision?.check)) return [];
   const possible = possibleBackends(input, client);
   if (hadUselessTrial(input, client.workload.ref.uid) || hasNewProcessFailed(input, client))
     return named ? [named, ...possible] : possible;
   // Traces show calls that do not arrive, so the client may be keeping an old address.
   const mayMiss =
-    !isOfLead(input.decision?.check) && hasError(input, 'Unreachable', 'StoppedListening');
+    !restsOnLead(input.decision?.check) && hasError(input, 'Unreachable', 'StoppedListening');
   if (isClientSuspect || mayMiss) return [];
   return named ? [named] : possible.filter((each) => isSuspected(input, client, each));
 };

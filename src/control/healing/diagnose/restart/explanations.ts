@@ -4,7 +4,7 @@
  * One that is only likely delays it, until it has had the time to show or to be fixed. Pure.
  */
 
-import type { RestartCheck } from '../../../../base/domain/cause.ts';
+import { type RestartCheck, restsOnLead } from '../../../../base/domain/cause.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { isSure } from '../../../../base/domain/disturbance.ts';
 import {
@@ -17,7 +17,6 @@ import {
 import { type ErrorClass, isOfChange, isShared } from '../../../../base/domain/fault.ts';
 import { FAILS_ALL, FAILS_ALONE, isByRequests, NOT_BY_POD } from '../../../../base/domain/trial.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
-import { isOfLead } from '../causes/checks.ts';
 import { isStore } from '../causes/surroundings.ts';
 import { RESOURCES } from '../limits/resources.ts';
 import { holdsData, OF_STATE } from './backends.ts';
@@ -109,7 +108,7 @@ const OUTSIDE_OF_PODS: readonly unknown[] = [
 /** One log is not enough to withhold a restart. The server must say the same, or a new process must have failed alike. */
 const isOutsideOfPods: Test = (input) => {
   const { decision, state } = input;
-  const { errorClass, party } = decision?.found?.suspects[0] ?? {};
+  const { errorClass, party } = decision?.fault?.suspects[0] ?? {};
   const { own, client } = decision?.leads ?? {};
   if (!errorClass || !OUTSIDE_OF_PODS.includes(errorClass)) return false;
   // A new pod gets new local files, and may reach another member of a database.
@@ -139,7 +138,7 @@ const hasFailingCallee: Test = (input) =>
   (!isConfirmed(input) || isSilent(input)) &&
   simultaneousIncidents(input)
     .flatMap(({ status }) =>
-      isOfLead(status?.diagnosis?.check) && status?.diagnosis?.doubt
+      restsOnLead(status?.diagnosis?.check) && status?.diagnosis?.doubt
         ? []
         : (status?.diagnosis?.cause?.kind ?? []),
     )
@@ -148,9 +147,9 @@ const hasFailingCallee: Test = (input) =>
 /** What is left where no log points to the process: the patterns after which a restart seldom helps. */
 const lacksLead: Test = (input, lead) => {
   const { disturbance, decision, symptoms, pods } = input;
-  const place = decision?.found?.suspects[0].party.workload;
+  const place = decision?.fault?.suspects[0].party.workload;
   const isOfProcess =
-    isOfLead(decision?.check) &&
+    restsOnLead(decision?.check) &&
     decision?.check !== 'NoSpace' &&
     place?.uid === lead.subject.workload.ref.uid;
   if (isOfProcess || decision?.leads?.own?.classes.some((each) => OF_STATE.includes(each)))
@@ -177,7 +176,7 @@ const isInvestigating: Test = ({ decision }) => {
   if (leads === undefined) return false;
   return (
     leads.around.investigationOf(leads.client.uid).isPending ||
-    (leads.awaitsCpu && !isOfLead(check))
+    (leads.awaitsCpu && !restsOnLead(check))
   );
 };
 
@@ -263,7 +262,7 @@ const CHECKS = {
   RecentEdit: [
     REPAIR_MS,
     (input, lead) => plain(input, lead) || lead.isNamed === false,
-    (input) => !isConfirmed(input) && input.followsEdit && !isOfLead(input.decision?.check),
+    (input) => !isConfirmed(input) && input.followsEdit && !restsOnLead(input.decision?.check),
   ],
   SharedInput: [
     REPAIR_MS,

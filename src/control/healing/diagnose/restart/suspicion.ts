@@ -5,6 +5,7 @@ import {
   RESTART_CHECKS,
   type RestartCheck,
   type RestartVerdict,
+  restsOnLead,
 } from '../../../../base/domain/cause.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { isSure } from '../../../../base/domain/disturbance.ts';
@@ -23,7 +24,6 @@ import {
   replacesOnePod,
 } from '../../../../base/domain/trial.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
-import { isOfLead } from '../causes/checks.ts';
 import { originOf } from '../causes/error-meanings.ts';
 import { cluesAt, only } from '../causes/leads.ts';
 import { callersIn } from '../changes/fault.ts';
@@ -93,13 +93,13 @@ const badReplica = (
   { pods }: TrialSubject,
   { measures }: Evidence,
 ): string | undefined => {
-  const { podUid } = decision?.found?.suspects[0] ?? {};
+  const { podUid } = decision?.fault?.suspects[0] ?? {};
   // Pods are sampled at different times, so the first to show no CPU time need not be the only one.
   const isOfSeveral =
     decision?.check === 'Frozen' &&
     NOT_BY_POD in measures &&
     failsMoreThanOnePod(measures['errorShare'] ?? 0, pods.length);
-  return isOfLead(decision?.check) && pods.length > 1 && !isOfSeveral
+  return restsOnLead(decision?.check) && pods.length > 1 && !isOfSeveral
     ? pods.find(({ uid }) => uid === podUid)?.uid
     : undefined;
 };

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads from the watches what the remedies that are tried on one pod need to know about a fault. */
 
+import { restsOnLead } from '../../../../base/domain/cause.ts';
 import { isEdit, isRestartOnly } from '../../../../base/domain/change.ts';
 import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
 import { type Disturbance, type Suspect, visibleIn } from '../../../../base/domain/disturbance.ts';
@@ -13,11 +14,11 @@ import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts
 import { healableIn, type WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';
 import { isTrial, summarise } from '../../../../kubernetes/objects/healing-action.ts';
 import { isLiving } from '../../../gather/population.ts';
-import { type AssessedCase, suspectRows } from '../assessment/assessment.ts';
-import { type Decision, isOfLead } from '../causes/checks.ts';
+import { suspectRows } from '../assessment/assessment.ts';
 import { withFirst } from '../causes/surroundings.ts';
 import { isFinding, workloadUidOf } from '../faults/cases.ts';
 import type { Shortages } from '../limits/shortage.ts';
+import type { AssessedCase, Decision } from '../model.ts';
 
 /** A workload that the policy can heal. */
 export interface TrialSubject {
@@ -100,9 +101,9 @@ const followsOnset = (
 
 /** A restart loads new credentials, but explains no other error of a backend. */
 const isOfBackend = (decision: Decision | undefined, { workload }: TrialSubject): boolean => {
-  const { party, errorClass } = decision?.found?.suspects[0] ?? {};
+  const { party, errorClass } = decision?.fault?.suspects[0] ?? {};
   return (
-    isOfLead(decision?.check) &&
+    restsOnLead(decision?.check) &&
     party?.workload?.uid !== workload.ref.uid &&
     errorClass !== 'LoginRefused' &&
     errorClass !== 'CertificateExpired'
@@ -134,7 +135,7 @@ const isOfChange = (
 
 /** The ranking blames any recent deploy of a failing workload. If the checks do not, their kind of fault counts. */
 const withDecidedKind = (ranked: Disturbance, decision: Decision | undefined): Disturbance => {
-  const [[first], decided] = [ranked.suspects, decision?.found?.suspects[0]];
+  const [[first], decided] = [ranked.suspects, decision?.fault?.suspects[0]];
   return isKindOfChange(first.kind) &&
     decided &&
     decided.party.workload?.uid === first.party.workload?.uid
@@ -153,7 +154,7 @@ export const trialContextOf = (
   const cause = disturbance?.suspects[0];
   const all = found.symptoms.filter(({ trigger }) => trigger.policyUid === metadata.uid);
   const byWorkload = Map.groupBy(all, subjectKey);
-  const shown = found.assessment.diagnosis;
+  const shown = found.assessment.reportedCause;
   const healable = healableIn(targets);
   const subjectOf = (uid = ''): TrialSubject | undefined => {
     const workload = healable.find(({ ref }) => ref.uid === uid);

@@ -430,7 +430,8 @@ const gatherOne = async (
     ...(ports.isDeadlockVictim?.(plan.target.workload.uid) && { isDeadlockVictim: true }),
     restartCheck:
       plan.trial &&
-      ports.findingsOf?.(plan.target.workload.namespace, plan.incident)?.diagnosis?.restart?.check,
+      ports.findingsOf?.(plan.target.workload.namespace, plan.incident)?.reportedCause?.restart
+        ?.check,
     platformCause: ports.platformCause?.(plan.target.workload.uid),
     predicted: preview.predicted,
     objection: mapFact(preview.objection, (own) => own ?? wait),

@@ -15,13 +15,11 @@ import { outlastsDeploy } from '../../../../../../src/control/healing/diagnose/c
 import {
   awaitsCpu,
   checkBackends,
-  decide,
 } from '../../../../../../src/control/healing/diagnose/causes/checks.ts';
-import { separated } from '../../../../../../src/control/healing/diagnose/causes/ranking.ts';
-import {
-  NO_CLUES,
-  type Surroundings,
-} from '../../../../../../src/control/healing/diagnose/causes/surroundings.ts';
+import { NO_CLUES } from '../../../../../../src/control/healing/diagnose/causes/surroundings.ts';
+import { separateUnlinked } from '../../../../../../src/control/healing/diagnose/causes/unlinked.ts';
+import type { Surroundings } from '../../../../../../src/control/healing/diagnose/model.ts';
+import { decideCause } from '../../../../../../src/control/healing/diagnose/pass.ts';
 import {
   checkLines,
   whyRestartWaits,
@@ -90,7 +88,7 @@ const decided = (
   errors: readonly ErrorClue[],
   cause: Partial<Suspect> = { kind: 'Code', probability: 0.5 },
 ) =>
-  decide(
+  decideCause(
     'shop',
     { symptoms: [failing('web')], disturbance: disturbanceAt([partyOf('web')], cause, 500_000) },
     { around: aroundWith(errors) },
@@ -127,10 +125,10 @@ it.each([
   ['NotKnown web', [logs('web', LOGIN, { continues: false, lastMs: 510_000 })]],
   ['NotKnown web', [logs('web', LOGIN, { perMinute: { before: null, after: 5 } })]],
 ])('finds %s, but confirms and quotes nothing (%#)', (expected, errors) => {
-  const { check, found } = decided(errors);
-  expect(`${check} ${found?.suspects[0].party.name}`).toBe(expected);
-  expect(isSure(found!)).toBe(false);
-  expect(JSON.stringify(found)).not.toContain(errors[0]?.quote);
+  const { check, fault } = decided(errors);
+  expect(`${check} ${fault?.suspects[0].party.name}`).toBe(expected);
+  expect(isSure(fault!)).toBe(false);
+  expect(JSON.stringify(fault)).not.toContain(errors[0]?.quote);
   expect(decided(errors, { kind: 'Rollout' })).toEqual(decided([], { kind: 'Rollout' }));
 });
 
@@ -152,7 +150,7 @@ it.each([
     probability: 0.3,
     isUnlinked: true,
   };
-  const all = separated(
+  const all = separateUnlinked(
     { ...rest, suspects: [first, web], victims: [{ ...victim!, isUnlinked: true }] },
     names.map(failing),
     aroundWith([]),
@@ -185,8 +183,12 @@ it.each([
   const clues = [{ ...link('web', 'db', 1), sources, state: 'Down', unreadySinceMs }] as never;
   const around = { ...aroundWith([]), investigationOf: () => ({ ...NO_CLUES, clues }) };
   const disturbance = disturbanceAt([partyOf('web')], { kind: 'Code', probability: 0.5 }, 500_000);
-  const { check, found } = decide('shop', { symptoms: [failing('web')], disturbance }, { around });
-  expect(`${check} ${found?.suspects[0].party.name}`).toBe(expected);
+  const { check, fault } = decideCause(
+    'shop',
+    { symptoms: [failing('web')], disturbance },
+    { around },
+  );
+  expect(`${check} ${fault?.suspects[0].party.name}`).toBe(expected);
 });
 
 it.each([
@@ -256,7 +258,7 @@ it.each([
   ['NotCompared', 'Release'],
 ])('follows a log beside a release with the verdict %s', (check, expected) => {
   const cause = { kind: 'Rollout', release: { template: 'b' } } as Partial<Suspect>;
-  const decision = decide(
+  const decision = decideCause(
     'shop',
     { symptoms: [failing('web')], disturbance: disturbanceAt([partyOf('web')], cause, 500_000) },
     {
@@ -272,7 +274,7 @@ it.each([
   [false, 'Rollout'],
 ])('blames a restart for a crash unless memory ran out (%s)', (isOutOfMemory, kind) => {
   const cause = { kind: 'Rollout', ownKind: 'Crash', release: {} } as Partial<Suspect>;
-  const { found } = decide(
+  const { fault } = decideCause(
     'shop',
     { symptoms: [failing('web')], disturbance: disturbanceAt([partyOf('web')], cause, 500_000) },
     {
@@ -280,7 +282,7 @@ it.each([
       weighing: { conclusion: {}, suspects: [], fault: { isOutOfMemory } } as never,
     },
   );
-  expect(found?.suspects[0].kind).toBe(kind);
+  expect(fault?.suspects[0].kind).toBe(kind);
 });
 
 it('prefers a new error to a usual one that has risen less', () => {

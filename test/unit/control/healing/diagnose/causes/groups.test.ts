@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
 import type { Violation } from '../../../../../../src/api/incident.ts';
-import type { FaultCase } from '../../../../../../src/control/healing/diagnose/faults/cases.ts';
 import { explain } from '../../../../../../src/control/healing/diagnose/grouping/explain.ts';
+import type { IncidentCase } from '../../../../../../src/control/healing/diagnose/model.ts';
 
 const NOW_MS = Date.parse('2026-03-01T12:00:00Z');
 
@@ -35,7 +35,7 @@ it.each([
   const found = {
     symptoms: [symptom],
     disturbance: { doubt: null, suspects: [{ probability: 1, party: { name, workload: null } }] },
-  } as unknown as FaultCase;
+  } as unknown as IncidentCase;
   const { rule } = explain(
     found,
     { groups: [incident], findings: [], ofIncidents: [] },

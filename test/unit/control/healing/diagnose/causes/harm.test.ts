@@ -2,8 +2,10 @@
 import { expect, it } from 'vitest';
 import type { Disturbance } from '../../../../../../src/base/domain/disturbance.ts';
 import type { Evidence } from '../../../../../../src/base/domain/evidence.ts';
-import { checkObjects } from '../../../../../../src/control/healing/diagnose/causes/checks.ts';
-import { faultsOf } from '../../../../../../src/control/healing/diagnose/faults/cases.ts';
+import {
+  doubtSlightDelay,
+  groupSymptoms,
+} from '../../../../../../src/control/healing/diagnose/faults/group-symptoms.ts';
 import { problemOf } from '../../../../../../src/control/healing/diagnose/faults/problems.ts';
 import { disturbanceAt, errorsIn } from '../../../../../model/disturbances.ts';
 import { Watched } from '../../../../analysis/watched.ts';
@@ -40,12 +42,12 @@ const refusal = disturbanceAt([db, web], { kind: 'Database', probability: 0.6 },
 /** The diagnosis of an Incident that began with jitter, once another symptom has joined. */
 const afterJitter = (next: Evidence, disturbances: readonly Disturbance[]) => {
   const before = nextDiagnosis('shop', { symptoms: [slow], disturbance: jitter, incident: null });
-  const fault = faultsOf([slow, next], disturbances).find(({ symptoms }) =>
+  const fault = groupSymptoms([slow, next], disturbances).find(({ symptoms }) =>
     symptoms.includes(next),
   )!;
   const { cause, doubt } = nextDiagnosis(
     'shop',
-    checkObjects('shop', { ...fault, incident: null }),
+    { ...doubtSlightDelay(fault), incident: null },
     before,
   );
   return `${cause?.kind}${doubt ? ' in doubt' : ''}`;
@@ -63,12 +65,12 @@ it.each([
 it('lets a later outage replace the confirmed cause of errors', () => {
   const disturbance = disturbanceAt([web], { kind: 'Configuration' });
   const before = nextDiagnosis('shop', { symptoms: [failing], disturbance, incident: null });
-  const [stopped] = faultsOf(
+  const [stopped] = groupSymptoms(
     [{ ...symptom('Unavailable', 100_000), outage: { ...outage, reason: 'ScaledToZero' } }],
     [],
   );
-  const found = checkObjects('shop', { ...stopped!, incident: null });
-  expect(nextDiagnosis('shop', found, before).cause?.kind).toBe('Unavailable');
+  const outageCase = { ...stopped!, incident: null };
+  expect(nextDiagnosis('shop', outageCase, before).cause?.kind).toBe('Unavailable');
 });
 
 it('keeps a diagnosis while only the alarm is left', () => {

@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { IncidentDiagnosis } from '../../../../../../src/api/incident-diagnosis.ts';
-import {
-  type AssessmentInput,
-  assess,
-} from '../../../../../../src/control/healing/diagnose/assessment/assessment.ts';
-import type { FaultCase } from '../../../../../../src/control/healing/diagnose/faults/cases.ts';
+import type { AssessmentInput } from '../../../../../../src/control/healing/diagnose/assessment/assessment.ts';
+import { checkObjects } from '../../../../../../src/control/healing/diagnose/causes/checks.ts';
+import type { IncidentCase } from '../../../../../../src/control/healing/diagnose/model.ts';
+import { assess } from '../../../../../../src/control/healing/diagnose/pass.ts';
 
 /** The next diagnosis of an Incident without actions or changes. */
 export const nextDiagnosis = (
   namespace: string,
-  found: FaultCase,
+  incidentCase: IncidentCase,
   diagnosis?: IncidentDiagnosis,
 ): IncidentDiagnosis => {
   const input = {
-    update: { incident: { metadata: { namespace } }, found },
+    update: { incident: { metadata: { namespace } } },
+    reportedCase: checkObjects(namespace, incidentCase),
     weighing: { fault: {}, conclusion: {}, weighed: [], leads: [], rows: [], unknown: [] },
     actions: [],
     podsOf: () => null,
   } as unknown as AssessmentInput;
-  return assess(input, { diagnosis, leads: [] }).diagnosis!;
+  return assess(input, { reportedCause: diagnosis, leads: [] }).reportedCause!;
 };

@@ -10,7 +10,7 @@ import {
   subjectKey,
 } from '../../../../../../src/base/domain/evidence.ts';
 import { NO_CLUES } from '../../../../../../src/control/healing/diagnose/causes/surroundings.ts';
-import { faultsOf } from '../../../../../../src/control/healing/diagnose/faults/cases.ts';
+import { groupSymptoms } from '../../../../../../src/control/healing/diagnose/faults/group-symptoms.ts';
 import {
   firstKeyOf,
   problemKey,
@@ -20,12 +20,10 @@ import {
   trackedFromStatus,
 } from '../../../../../../src/control/healing/diagnose/faults/tracked.ts';
 import type { Observations } from '../../../../../../src/control/healing/diagnose/grouping/observations.ts';
-import {
-  NO_MEMORY,
-  type Opening,
-  reconcile,
-} from '../../../../../../src/control/healing/diagnose/grouping/reconcile.ts';
+import { NO_MEMORY } from '../../../../../../src/control/healing/diagnose/grouping/reconcile.ts';
 import type { Update } from '../../../../../../src/control/healing/diagnose/grouping/update.ts';
+import type { Opening } from '../../../../../../src/control/healing/diagnose/model.ts';
+import { groupIntoIncidents } from '../../../../../../src/control/healing/diagnose/pass.ts';
 import { nextStatus } from '../../../../../../src/control/incidents/status.ts';
 import { disturbanceAt, errorsIn } from '../../../../../model/disturbances.ts';
 import { Dice } from '../../../../../soak/dice.ts';
@@ -94,8 +92,8 @@ const historyOf = (namespace: string, seed: number) => {
   });
 };
 
-const isEnding = ({ found, recovery }: Update): boolean =>
-  found === null && ['Clear', 'Gone'].includes(recovery.state);
+const isEnding = ({ incidentCase, recovery }: Update): boolean =>
+  incidentCase === null && ['Clear', 'Gone'].includes(recovery.state);
 
 const created = ({ symptoms: [first] }: Opening, nowMs: number) =>
   ({
@@ -114,11 +112,12 @@ const created = ({ symptoms: [first] }: Opening, nowMs: number) =>
   }) as unknown as Incident;
 
 const written = (update: Update, nowMs: number): Incident => {
-  const { incident, found, problems } = update;
+  const { incident, incidentCase, problems } = update;
   const { metadata, status } = incident;
-  const ofFault = found && {
-    diagnosis: nextDiagnosis(metadata.namespace, found, status?.diagnosis),
-    foldedInto: found.incident === incident ? undefined : found.incident?.metadata.uid,
+  const ofFault = incidentCase && {
+    diagnosis: nextDiagnosis(metadata.namespace, incidentCase, status?.diagnosis),
+    foldedInto:
+      incidentCase.incident === incident ? undefined : incidentCase.incident?.metadata.uid,
   };
   const state = isEnding(update) || update.supersededBy ? 'Resolved' : 'Open';
   return { ...incident, status: nextStatus(incident, { state, problems, ...ofFault }, nowMs) };
@@ -156,7 +155,7 @@ const play = (seed: number, namespaces = ['shop']) => {
       nowMs,
       monoMs: nowMs,
     };
-    const result = reconcile(seen, step === 3 * seed ? NO_MEMORY : memory);
+    const result = groupIntoIncidents(seen, step === 3 * seed ? NO_MEMORY : memory);
     const updated = new Map(result.updates.map((each) => [each.incident, written(each, nowMs)]));
     incidents = [
       ...incidents.map((each) => updated.get(each) ?? each),
@@ -191,7 +190,7 @@ it('never drops a firing problem that has no other Incident yet', () => {
       .flatMap((each) => (each.incident ? [] : each.symptoms))
       .map(problemKey);
     for (const { before, problems } of updates.filter(
-      (each) => !isOnlySlow(each.before) && each.found,
+      (each) => !isOnlySlow(each.before) && each.incidentCase,
     )) {
       const due = before.listed
         .filter(({ state }) => state === 'Firing')
@@ -241,7 +240,7 @@ it('opens no Incident for an alarm that has outlasted its harm', () => {
       ...each,
       symptom: { ...each.symptom!, harmSeenMs: each.newestSampleMs - 30_000 },
     }));
-    expect(reconcile({ ...seen, firing }, memory).openings, where).toEqual([]);
+    expect(groupIntoIncidents({ ...seen, firing }, memory).openings, where).toEqual([]);
   }
 });
 
@@ -267,7 +266,9 @@ it('leaves no problem without an open Incident for five minutes', () => {
 
 it('never folds two Incidents into each other', () => {
   for (const { updates, where } of RUNS.flat()) {
-    const into = new Map(updates.map(({ incident, found }) => [incident, found?.incident]));
+    const into = new Map(
+      updates.map(({ incident, incidentCase }) => [incident, incidentCase?.incident]),
+    );
     expect(
       [...into].filter(([one, other]) => other && other !== one && into.get(other) === one),
       where,
@@ -310,15 +311,15 @@ const playScript = (
       const { subject, trigger } = all.find(
         (each) => each.subject.workload?.name === name && each.detector === detector,
       )!;
-      const found = errorsIn(subject, trigger, since && since * STEP_MS, nowMs);
+      const errors = errorsIn(subject, trigger, since && since * STEP_MS, nowMs);
       return {
-        ...found,
+        ...errors,
         detector,
         ...(isSuspect && { firing: false, measures: { confirmations: 1 } }),
       };
     });
     const firing = evidence.filter((each) => each.firing);
-    const result = reconcile(
+    const result = groupIntoIncidents(
       {
         ...calm,
         incidents,
@@ -369,7 +370,7 @@ it.each([
     suspecting,
   );
   for (const updates of passes.slice(-3))
-    expect(new Set(updates.map(({ found }) => found?.incident)).size).toBe(count);
+    expect(new Set(updates.map(({ incidentCase }) => incidentCase?.incident)).size).toBe(count);
 });
 
 it.each([
@@ -392,5 +393,7 @@ it.each([
     nodes: [],
   } as const;
   const suspects = [caller.suspects[0], callee.suspects[0]] as const;
-  expect(faultsOf([cart, { ...stock, outage }], [{ ...caller, suspects }])).toHaveLength(count);
+  expect(groupSymptoms([cart, { ...stock, outage }], [{ ...caller, suspects }])).toHaveLength(
+    count,
+  );
 });

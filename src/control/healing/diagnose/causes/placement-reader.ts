@@ -1,11 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
+/**
+ * Reads on which nodes and in which zones the pods of a namespace run. pass.ts hands the result to `checkPlaces`. Nodes
+ * are not watched, so they are listed only when a zone is in question.
+ */
+
 import type { Disturbance } from '../../../../base/domain/disturbance.ts';
+import type { Evidence } from '../../../../base/domain/evidence.ts';
 import { ReadCache } from '../../../../base/domain/read-cache.ts';
 import { readNodes } from '../../../gather/invariants.ts';
 import { ZONE } from '../../../safety/invariants/no-single-zone.ts';
 import type { HealingPorts } from '../../ports.ts';
-import { checkPlaces } from './checks.ts';
-import type { PlacedWorkload } from './shared-places.ts';
+import { isNodeLoss } from '../faults/outages.ts';
+import type { PlacedWorkload, Placements } from './shared-places.ts';
 
 /** Nodes seldom change their zone, and the list may be long. */
 const ZONES_MS = 300_000;
@@ -17,18 +23,25 @@ const namespaceOf = ({ suspects: [{ party }] }: Disturbance): string | undefined
 
 /** A zone is a suspect only with two lost nodes, or two workloads with faulty pods. */
 const maySpanNodes = (
-  found: readonly Disturbance[],
+  faults: readonly Disturbance[],
   workloads: readonly PlacedWorkload[],
 ): boolean => {
   const lost = workloads
     .flatMap(({ pods }) => pods)
     .filter(({ trouble }) => trouble?.state === 'NodeLost');
-  const faulty = found.flatMap(({ suspects }) => suspects).filter(({ pods }) => pods !== undefined);
+  const faulty = faults
+    .flatMap(({ suspects }) => suspects)
+    .filter(({ pods }) => pods !== undefined);
   return new Set(lost.map(({ facts }) => facts.nodeName)).size > 1 || faulty.length > 1;
 };
 
-/** Finds the nodes and zones behind the faults of each namespace. Nodes are not watched, but read when a zone is in question. */
-export class SharedCauses {
+/** The ranked faults of one namespace, and where its pods run. */
+export interface PlacedFaults {
+  readonly faults: readonly Disturbance[];
+  readonly placements: Placements;
+}
+
+export class PlacementReader {
   readonly #ports: HealingPorts;
   readonly #zones: ReadCache<Zones>;
 
@@ -37,32 +50,32 @@ export class SharedCauses {
     this.#zones = new ReadCache(ports.clock);
   }
 
-  /**
-   * Keeps the order of the faults that share nothing.
-   * @param withOutage namespaces in which a lost node is a fault even if no telemetry shows one
-   */
-  async join(
-    disturbances: readonly Disturbance[],
-    withOutage: ReadonlySet<string>,
-  ): Promise<readonly Disturbance[]> {
+  async read(
+    ranked: readonly Disturbance[],
+    symptoms: readonly Evidence[],
+  ): Promise<readonly PlacedFaults[]> {
     const { state } = this.#ports;
-    const all = new Set<Disturbance>();
-    const byNamespace = Map.groupBy(disturbances, (each) => namespaceOf(each) ?? '');
-    for (const namespace of new Set([...byNamespace.keys(), ...withOutage])) {
-      const own = byNamespace.get(namespace) ?? [];
+    const byNamespace = Map.groupBy(ranked, (each) => namespaceOf(each) ?? '');
+    // A lost node is a fault even if no telemetry shows one.
+    const withLostNode = new Set(
+      symptoms.filter(isNodeLoss).map(({ subject }) => subject.pod.namespace),
+    );
+    const placed: PlacedFaults[] = [];
+    for (const namespace of new Set([...byNamespace.keys(), ...withLostNode])) {
+      const faults = byNamespace.get(namespace) ?? [];
       const workloads = state
         .workloads(namespace)
         .map(({ ref }) => ({ workload: ref, pods: state.podsOf(ref.uid) }));
-      const zones = maySpanNodes(own, workloads) ? await this.#readZones() : undefined;
+      const zones = maySpanNodes(faults, workloads) ? await this.#readZones() : undefined;
       const placements = {
         namespace,
-        hasOutage: withOutage.has(namespace),
+        hasOutage: withLostNode.has(namespace),
         workloads,
         zoneOf: (node: string) => zones?.get(node),
       };
-      for (const each of checkPlaces(own, placements)) all.add(each);
+      placed.push({ faults, placements });
     }
-    return [...disturbances.filter((each) => all.delete(each)), ...all];
+    return placed;
   }
 
   /** Without the permission to list nodes, no zone is known, and the nodes are named. */

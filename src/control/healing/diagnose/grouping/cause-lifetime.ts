@@ -31,8 +31,8 @@ export interface Fix {
   readonly removesCause: boolean;
 }
 
-/** The cause of one Incident, in one pass. */
-export interface Cause extends Tracked {
+/** Whether the cause of one Incident still does harm, as of one pass. */
+export interface CauseLifetime extends Tracked {
   /** The problems that the Incident lists, as they are now. */
   readonly problems: readonly Problem[];
   /** Those in the workload that was fixed or is blamed. */
@@ -87,7 +87,13 @@ const endOfKills = (incident: Incident, { podsOf }: Observations): UnixMs => {
 
 /** Returns whether the pods, an outage or the analysis show the cause that the diagnosis names. */
 const isObserved = (
-  { incident, diagnosis, changes = [], atRoot, fix }: Tracked & Pick<Cause, 'atRoot' | 'fix'>,
+  {
+    incident,
+    diagnosis,
+    changes = [],
+    atRoot,
+    fix,
+  }: Tracked & Pick<CauseLifetime, 'atRoot' | 'fix'>,
   seen: Observations,
 ): boolean => {
   const { cause, release } = diagnosis ?? {};
@@ -130,11 +136,11 @@ export const causeKey = ({ incident: { metadata, status }, diagnosis }: Tracked)
 };
 
 /** @param observedBeforeMs `observedMs` of the last pass */
-export const causeOf = (
+export const lifetimeOf = (
   tracked: Tracked,
   seen: Observations,
   observedBeforeMs = Infinity,
-): Cause => {
+): CauseLifetime => {
   const { incident, listed, diagnosis } = tracked;
   const problems = listed.map((row) =>
     currentProblem(row, evidenceFor(incident, problemKey(row), seen), seen.nowMs),

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What the verdict on a release means for the diagnosis that an Incident stores. Pure. */
+/**
+ * The last step of pass.ts that changes the reported cause. A release that was only suspected becomes the confirmed
+ * cause once its rollback has helped. Pure.
+ */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
@@ -8,8 +11,7 @@ import { actionIdOf, phaseOf } from '../../../../kubernetes/objects/healing-acti
 import { adviceFields } from '../../../incidents/text/advice.ts';
 import { REVERT } from './advice.ts';
 
-/** A rollback that helped settles the question. */
-export const withRollbacks = (
+export const confirmByRollback = (
   diagnosis: IncidentDiagnosis,
   actions: readonly HealingAction[],
 ): IncidentDiagnosis => {

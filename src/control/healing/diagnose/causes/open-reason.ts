@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Decides whether the leads of a fault are followed. Clients can write into logs, so leads count only where the earlier
+ * steps have found where a workload fails, but not why. pass.ts calls `leadsToFollow` just before `checkLeads`. Pure.
+ */
+
+import type { HealingAction } from '../../../../api/healing-action.ts';
+import { beganWithPods, cameWith } from '../../../../base/domain/changes/timing.ts';
+import { isSure } from '../../../../base/domain/disturbance.ts';
+import { isOfChange } from '../../../../base/domain/fault.ts';
+import type { CauseVerdict } from '../../../../base/domain/release.ts';
+import type { Weighing } from '../changes/weighing.ts';
+import { isOfFailures } from '../faults/cases.ts';
+import { hasOwnReason } from '../faults/outages.ts';
+import type { Fault, Leads, Surroundings } from '../model.ts';
+import { leadsOf } from './leads.ts';
+import { clientOf, isWithoutReason } from './surroundings.ts';
+
+/** What the steps `changes` and `leads` read about one Incident. */
+export interface DecisionFacts {
+  /** The verdicts on the recent changes. */
+  readonly weighing?: Weighing | undefined;
+  /** The verdict on the last release, if that is a suspect. */
+  readonly verdict?: CauseVerdict | undefined;
+  /** Without it, no lead is followed. */
+  readonly around?: Surroundings | undefined;
+  readonly actions?: readonly HealingAction[];
+}
+
+/** Such changes are suspected only for lack of anything better. */
+const noSuspectCameWithFault = ({ suspects, fault }: Weighing): boolean =>
+  suspects.length > 0 &&
+  suspects.every((each) => !cameWith(each.change, fault) && !beganWithPods(each, fault));
+
+export const isReasonOpen = (fault: Fault, { weighing, verdict }: DecisionFacts): boolean => {
+  const { disturbance, symptoms } = fault;
+  if (symptoms.every(({ outage }) => outage?.isUnexplained)) return true;
+  if (hasOwnReason(fault)) return false;
+  const isOnlyRestarted = weighing?.isOnlyRestarted || verdict?.check === 'SameContainers';
+  if (isOnlyRestarted && !weighing?.conclusion.cause) return true;
+  if (disturbance === null) return true;
+  const [{ kind, isSlightDelay }] = disturbance.suspects;
+  if (isWithoutReason(kind)) return true;
+  if (!isOfChange(kind)) return isSlightDelay === true && symptoms.some(isOfFailures);
+  if (isSure(disturbance) || verdict !== undefined) return false;
+  return weighing !== undefined && noSuspectCameWithFault(weighing);
+};
+
+/** Returns `undefined` if the reason is known, or if the failing workload is in another namespace. */
+export const leadsToFollow = (
+  namespace: string,
+  fault: Fault,
+  facts: DecisionFacts,
+): Leads | undefined => {
+  const { around, actions = [] } = facts;
+  const client = clientOf(fault);
+  if (!around || client?.namespace !== namespace || !isReasonOpen(fault, facts)) return undefined;
+  const wasTried = actions.some(
+    ({ spec, status }) =>
+      spec.workload.uid === client.uid &&
+      !spec.raisedLimit &&
+      status?.trial?.verdict === 'NotBetter',
+  );
+  return leadsOf(fault, client, around, wasTried);
+};

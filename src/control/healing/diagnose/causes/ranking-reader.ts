@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Queries the analysis for its ranking of suspects. pass.ts calls it once in each pass in which a symptom fires. It also
+ * brings the change log up to date, because the ranking depends on what was edited.
+ */
+
+import type { Disturbance } from '../../../../base/domain/disturbance.ts';
+import {
+  beganAtMs,
+  type Evidence,
+  isReportedByCallers,
+  subjectKey,
+} from '../../../../base/domain/evidence.ts';
+import type { HealingPorts } from '../../ports.ts';
+import type { ChangeTracker } from '../changes/tracker.ts';
+import { isOutage } from '../faults/outages.ts';
+
+const MAX_CALLERS = 48;
+
+export class RankingReader {
+  readonly #ports: HealingPorts;
+  readonly #changes: ChangeTracker;
+
+  constructor(ports: HealingPorts, changes: ChangeTracker) {
+    this.#ports = ports;
+    this.#changes = changes;
+  }
+
+  async read(symptoms: readonly Evidence[]): Promise<readonly Disturbance[]> {
+    const { analysis, clock } = this.#ports;
+    await this.#readCallees(symptoms);
+    const nowMs = clock.wallMs();
+    const query = async () => (await analysis.query({ kind: 'disturbances', nowMs })).disturbances;
+    const ranking = symptoms.every(isOutage) ? [] : await query();
+    const hasSentChanges = await this.#changes.sendToAnalysis(ranking);
+    return hasSentChanges ? await query() : ranking;
+  }
+
+  /** Several workloads that do not respond may share one caller, which must be known before their Incidents open. */
+  async #readCallees(symptoms: readonly Evidence[]): Promise<void> {
+    const unresponsive = symptoms.filter(isReportedByCallers);
+    const byNamespace = Map.groupBy(unresponsive, ({ subject }) => subject.pod.namespace);
+    for (const [namespace, own] of byNamespace) {
+      if (new Set(own.map(subjectKey)).size < 2) continue;
+      const callers = this.#ports.state.workloads(namespace).slice(0, MAX_CALLERS);
+      await this.#changes.refresh(
+        callers.map(({ ref }) => ({ workload: ref, role: 'other' })),
+        Math.min(...own.map(beganAtMs)),
+      );
+    }
+  }
+}

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * A step of pass.ts. Without traces, the analysis lists all workloads that began to fail together under the one with the
+ * largest rise. This step splits off those that nothing but the time links to that suspect. Pure.
+ */
+
+import type { Disturbance, Suspect, Victim } from '../../../../base/domain/disturbance.ts';
+import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence.ts';
+import { isOfFailures } from '../faults/cases.ts';
+import type { RankedFault, Surroundings } from '../model.ts';
+import { areLinked } from './surroundings.ts';
+
+/** A lack of rivals confirms nothing, so it raises a probability to this at most. */
+const MAX_UNCONFIRMED = 0.6;
+
+const uidOf = ({ party }: Suspect | Victim): string => party.workload?.uid ?? '';
+
+const symptomsOf = (firing: readonly Evidence[], at: Suspect | Victim): readonly Evidence[] =>
+  firing.filter((each) => subjectKey(each) === uidOf(at));
+
+/** Drops the rivals that only the time links to the first suspect. Those without a symptom give up their share. */
+const dropUnlinkedRivals = (
+  fault: RankedFault,
+  firing: readonly Evidence[],
+  around: Surroundings,
+): RankedFault => {
+  const [first, ...rivals] = fault.suspects;
+  const dropped = rivals.filter(
+    (each) => each.isUnlinked && !areLinked(around, uidOf(first), uidOf(each)),
+  );
+  if (dropped.length === 0) return fault;
+  const freedShare = dropped
+    .filter((each) => symptomsOf(firing, each).length === 0)
+    .reduce((sum, { probability }) => sum + probability, 0);
+  const rescaled = first.probability / (1 - freedShare) || 0;
+  const probability = Math.max(first.probability, Math.min(MAX_UNCONFIRMED, rescaled));
+  const kept = rivals.filter((each) => !dropped.includes(each));
+  return { ...fault, suspects: [{ ...first, probability }, ...kept] };
+};
+
+/** Makes a victim the first suspect of a fault of its own, if it is a suspect and has a symptom. */
+const ownFaultOf = (
+  victim: Victim,
+  { suspects }: Disturbance,
+  firing: readonly Evidence[],
+): Disturbance | undefined => {
+  const suspect = suspects.find((each) => uidOf(each) === uidOf(victim));
+  const symptoms = symptomsOf(firing, victim);
+  if (suspect === undefined || symptoms.length === 0) return undefined;
+  const rivals = suspects
+    .filter((each) => each !== suspect)
+    .map((each): Suspect => ({ ...each, isUnlinked: true }));
+  return {
+    onsetMs: Math.min(...symptoms.map(beganAtMs)),
+    suspects: [suspect, ...rivals],
+    doubt: 'no conclusive evidence shows that the fault originates here',
+    victims: [],
+  };
+};
+
+export const separateUnlinked = (
+  fault: RankedFault,
+  firing: readonly Evidence[],
+  around: Surroundings,
+): readonly RankedFault[] => {
+  const [root] = fault.suspects;
+  const isSeparate = (victim: Victim): boolean => {
+    if (!victim.isUnlinked) return false;
+    if (!areLinked(around, uidOf(root), uidOf(victim))) return true;
+    // A rise in a workload without a symptom explains no failed request.
+    return symptomsOf(firing, root).length === 0 && symptomsOf(firing, victim).some(isOfFailures);
+  };
+  const separate = fault.victims.filter(isSeparate);
+  const remaining = { ...fault, victims: fault.victims.filter((each) => !separate.includes(each)) };
+  const splitOff = separate.flatMap((victim) => ownFaultOf(victim, fault, firing) ?? []);
+  return [remaining, ...splitOff].map((each) => dropUnlinkedRivals(each, firing, around));
+};

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Two steps of pass.ts. `groupSymptoms` puts each firing symptom into exactly one fault, by the ranking and by the
+ * outages that Kubernetes reports. `doubtSlightDelay` then withdraws a delay that cannot explain failures. Pure.
+ */
+
+import { isConcurrencyDetector } from '../../../../base/domain/deadlock.ts';
+import {
+  type Disturbance,
+  disturbanceOf,
+  isRootOf,
+  isSure,
+} from '../../../../base/domain/disturbance.ts';
+import {
+  AFTERMATH_MS,
+  beganAtMs,
+  type Evidence,
+  subjectKey,
+} from '../../../../base/domain/evidence.ts';
+import { isOfChange } from '../../../../base/domain/fault.ts';
+import type { Fault } from '../model.ts';
+import { blockersOf, isFinding, isOfFailures } from './cases.ts';
+import { isOutage, placeOf, withOutages } from './outages.ts';
+
+/** A slight delay that had lasted without failures does not explain those that begin later. */
+const isTooSlight = ({ onsetMs, suspects: [first] }: Disturbance, symptom: Evidence): boolean =>
+  first.isSlightDelay === true &&
+  !isOfChange(first.kind) &&
+  isOfFailures(symptom) &&
+  beganAtMs(symptom) > onsetMs + AFTERMATH_MS;
+
+/** Returns the ranked fault that explains a symptom, or else a key that it shares with the symptoms of the same fault. */
+const groupOf = (symptom: Evidence, ranked: readonly Disturbance[]): Disturbance | string => {
+  const { detector, subject } = symptom;
+  const isLeak = symptom.symptom === undefined;
+  if (isLeak) return [detector, subject.workload?.uid, subject.container].join('/');
+  if (isConcurrencyDetector(detector))
+    return [subject.pod.namespace, detector, ...blockersOf(symptom)].join('/');
+
+  const uid = subjectKey(symptom);
+  const sinceMs = beganAtMs(symptom);
+  // The failures of a workload that also leaks belong to the fault of its callee.
+  const calleeFaults = ranked.filter(({ victims }) =>
+    victims.some(({ party, hasLatentFault }) => hasLatentFault && party.workload?.uid === uid),
+  );
+  const laterCutOff = ranked.find(
+    (each) =>
+      detector === 'ErrorRate' &&
+      each.onsetMs > sinceMs &&
+      isSure(each) &&
+      each.victims.some(({ party, isCutOff }) => isCutOff && party.workload?.uid === uid),
+  );
+  const severeEnough = ranked.filter((each) => !isTooSlight(each, symptom));
+  return (
+    placeOf(symptom, ranked) ??
+    disturbanceOf(calleeFaults, uid, sinceMs) ??
+    laterCutOff ??
+    disturbanceOf(severeEnough, uid, sinceMs) ??
+    disturbanceOf(ranked, uid, sinceMs) ??
+    uid
+  );
+};
+
+/** Makes a fault of a group, with the symptoms that are nearest to the root cause first. */
+const faultOf = (disturbance: Disturbance | null, symptoms: readonly Evidence[]): Fault => {
+  const distance = (each: Evidence): number => {
+    if (disturbance === null) return blockersOf(each).includes(subjectKey(each)) ? 0 : 1;
+    if (isRootOf(disturbance, subjectKey(each))) return -1;
+    return disturbance.victims.findIndex(({ party }) => party.workload?.uid === subjectKey(each));
+  };
+  // The sides of a call cycle begin together, and must keep their order.
+  const side = (each: Evidence): string => (disturbance === null ? subjectKey(each) : '');
+  const sorted = symptoms.toSorted(
+    (a, b) =>
+      distance(a) - distance(b) || side(a).localeCompare(side(b)) || beganAtMs(a) - beganAtMs(b),
+  );
+  return { disturbance, symptoms: sorted as [Evidence, ...Evidence[]] };
+};
+
+export const groupSymptoms = (
+  firing: readonly Evidence[],
+  ranked: readonly Disturbance[],
+): readonly Fault[] => {
+  // An outage joins a fault afterwards, unless a lost node or zone explains it.
+  const { outages = [], others = [] } = Object.groupBy(firing, (each) =>
+    isOutage(each) && placeOf(each, ranked) === undefined ? 'outages' : 'others',
+  );
+  const groups = Map.groupBy(others, (each) => groupOf(each, ranked));
+  const faults = [...groups].map(([group, symptoms]) =>
+    faultOf(typeof group === 'string' ? null : group, symptoms),
+  );
+  const findings = faults.filter(isFinding);
+  const toDiagnose = faults.filter((each) => !isFinding(each));
+  return [...findings, ...withOutages(toDiagnose, outages)];
+};
+
+export const doubtSlightDelay = (fault: Fault): Fault => {
+  const { disturbance, symptoms } = fault;
+  if (disturbance === null) return fault;
+  const [{ kind, isSlightDelay }] = disturbance.suspects;
+  // A few milliseconds in transit fail no request, whenever they began.
+  const isJitter = isSlightDelay && kind === 'Network' && symptoms.some(isOfFailures);
+  if (!isJitter && !symptoms.some((each) => isTooSlight(disturbance, each))) return fault;
+  const doubt = 'the delay is too short to explain the failures';
+  return { symptoms, disturbance: { ...disturbance, doubt } };
+};
