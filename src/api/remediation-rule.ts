@@ -2,6 +2,7 @@
 /** A rule is a step that names its triggers. Its author's word takes the place of the diagnosis, and of nothing else. */
 
 import { z } from 'zod';
+import { UNEVALUATED } from '../base/domain/alert.ts';
 import type { ErrorClass, FaultKind } from '../base/domain/fault.ts';
 import type { OutageReason } from '../base/domain/outage.ts';
 import { MAX_RUNBOOK_URL } from '../base/domain/polled.ts';
@@ -192,6 +193,12 @@ export const ruleSchema = z
           .max(1024)
           .optional()
           .describe('Why its labels alone do not show that it is about this workload.'),
+        unevaluated: z
+          .enum(UNEVALUATED)
+          .optional()
+          .describe(
+            'Set if Grafana reported that its query has no data or fails, and not that it is true. `name` is then that of the alerting rule.',
+          ),
         returnsAfter: z
           .string()
           .max(32)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../base/domain/clock.ts';
-import type { AlertReading } from '../../base/domain/polled.ts';
+import type { Alert, AlertReading } from '../../base/domain/polled.ts';
 import type { PlacedAlert } from './placement.ts';
 
 /** Alerts become unknown after this many intervals without a successful poll, but not before `leastMs`. */
@@ -9,6 +9,8 @@ const STALE = { intervals: 3, leastMs: 30_000 } as const;
 interface Poll extends Omit<AlertReading, 'byNamespace'> {
   /** The names of the alerts that belong to no namespace. */
   readonly unplaced: ReadonlySet<string>;
+  /** Those of them whose query has no result, by the name of their alerting rule. */
+  readonly unevaluated: ReadonlyMap<string, Alert>;
 }
 
 /** The alerts of one namespace. */

@@ -6,6 +6,7 @@ import {
   MAX_LISTED_ALERTS,
   QUIET_MS,
   type SeenAlert,
+  UNEVALUATED_TEXTS,
 } from '../../base/domain/alert.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { Alert } from '../../base/domain/polled.ts';
@@ -31,8 +32,18 @@ interface Counted {
 const stateOf = ({ isPending, isSuppressed }: Alert): keyof typeof STATES =>
   isPending ? 'Pending' : isSuppressed ? 'Suppressed' : 'Firing';
 
-const rankOf = ({ seen: { state, doubt } }: Counted): number =>
-  2 * Object.keys(STATES).indexOf(state) + Number(doubt !== undefined);
+const rankOf = ({ seen: { state, unevaluated, doubt } }: Counted): number =>
+  4 * Object.keys(STATES).indexOf(state) +
+  2 * Number(unevaluated !== undefined) +
+  Number(doubt !== undefined);
+
+const descriptionOf = ({ name, summary, unevaluated }: Alert, state: keyof typeof STATES) => {
+  const start = `the alert ${name} ${STATES[state]}`;
+  // Its own summary describes the condition, which may be false.
+  if (unevaluated)
+    return `${start}, but ${unevaluated.rule === name ? 'it' : unevaluated.rule} ${UNEVALUATED_TEXTS[unevaluated.why]}`;
+  return summary ? `${start}: ${summary}` : start;
+};
 
 const present = (
   { alert, seen: { state } }: Counted,
@@ -43,7 +54,7 @@ const present = (
   classification: 'alert',
   wording: { type: 'Alert', topic: `alert ${alert.name} ${state}` },
   key: alert.name,
-  summary: `the alert ${alert.name} ${STATES[state]}${alert.summary && `: ${alert.summary}`}`,
+  summary: descriptionOf(alert, state),
   sinceMs: Math.min(alert.sinceMs, nowMs),
   runbookUrl: alert.runbookUrl,
   measures: { alerts: all.length },
@@ -61,9 +72,10 @@ const seenIn = (
   const { container } = at;
   const isLeftOut = container && containers.every(({ ref }) => ref.container !== container);
   return {
-    name: alert.name,
+    name: alert.unevaluated?.rule ?? alert.name,
     sinceMs: alert.sinceMs,
     state: stateOf(alert),
+    ...(alert.unevaluated && { unevaluated: alert.unevaluated.why }),
     ...(isLeftOut && {
       doubt: `names container ${container}, which is not in \`targets[].containers\``,
     }),
@@ -115,9 +127,11 @@ class AlertWatch implements Watch {
     ];
     const open = ignored.find(({ isOpen }) => isOpen);
     const fromMs = Math.max(known.sinceMs, readMs - WINDOW_MS);
-    const alerts = this.#remember(counted, readMs);
+    const unknown = this.#unknownAlerts(known, view);
+    const alerts = this.#remember([...counted.map(({ seen }) => seen), ...unknown], readMs);
     return {
       ...(this.#ifPresent(counted, readMs, nowMs) ??
+        this.#ifUnknown(unknown, readMs) ??
         (open
           ? { state: 'unknown', summary: `the alert ${open.name} is active, but ${open.why}` }
           : this.#absent(known))),
@@ -130,10 +144,37 @@ class AlertWatch implements Watch {
   #ifPresent(counted: readonly Counted[], readMs: UnixMs, nowMs: UnixMs): Finding | undefined {
     const own = counted.filter(({ alert }) => !alert.isPending || this.#fired.has(alert.name));
     if (own[0] === undefined) return undefined;
-    for (const { alert } of own)
-      if (this.#fired.size < MAX_LISTED_ALERTS) this.#fired.add(alert.name);
+    for (const { seen } of own)
+      if (this.#fired.size < MAX_LISTED_ALERTS) this.#fired.add(seen.name);
     this.#presentMs = readMs;
     return present(own[0], own, nowMs);
+  }
+
+  /**
+   * When its query has no result, an alert is replaced by one that has another name, or lacks the labels of the series.
+   * That one may not count for the workload, but the end of the first is no all-clear.
+   */
+  #unknownAlerts(known: KnownAlerts, { workload }: WorkloadView): readonly SeenAlert[] {
+    const followed = new Set([...(this.#params.names ?? []), ...this.#fired]);
+    if (followed.size === 0) return [];
+    const inNamespace = known.alerts.filter(
+      (each) =>
+        each.unevaluated &&
+        (each.owners.length === 0 || matchAlert(each, this.#params, workload).counts),
+    );
+    const unplaced = [...followed].flatMap((name) => known.unevaluated.get(name) ?? []);
+    return [...inNamespace, ...unplaced].flatMap(({ unevaluated, sinceMs }) =>
+      unevaluated && followed.has(unevaluated.rule)
+        ? { name: unevaluated.rule, state: 'Unknown', unevaluated: unevaluated.why, sinceMs }
+        : [],
+    );
+  }
+
+  #ifUnknown([first]: readonly SeenAlert[], readMs: UnixMs): Finding | undefined {
+    if (first?.unevaluated === undefined) return undefined;
+    this.#presentMs = readMs;
+    const summary = `the alert ${first.name} ${UNEVALUATED_TEXTS[first.unevaluated]}`;
+    return { state: 'unknown', summary };
   }
 
   #absent({ mayLackAlerts, readMs, sinceMs }: KnownAlerts): Finding {
@@ -145,12 +186,12 @@ class AlertWatch implements Watch {
     return { state: 'fine', summary: 'no alert is firing' };
   }
 
-  #remember(counted: readonly Counted[], readMs: UnixMs): readonly SeenAlert[] {
+  #remember(active: readonly SeenAlert[], readMs: UnixMs): readonly SeenAlert[] {
     const ending = [...this.#recent.values()]
       .filter(({ atMs }) => readMs - atMs < QUIET_MS)
       .map(({ seen, atMs }) => ({ seen: { ...seen, state: 'Ending' } as const, atMs }));
     const recent = new Map<string, { seen: SeenAlert; atMs: UnixMs }>();
-    for (const each of [...counted.map(({ seen }) => ({ seen, atMs: readMs })), ...ending]) {
+    for (const each of [...active.map((seen) => ({ seen, atMs: readMs })), ...ending]) {
       const key = alertKey(each.seen) + (each.seen.container ?? '');
       if (!recent.has(key) && recent.size < MAX_LISTED_ALERTS) recent.set(key, each);
     }

@@ -32,14 +32,15 @@ export const alerts: Module = {
                 .map((each) => placeProxyAlert(each, namespace, use)),
             ].filter(({ labels }) => use(ClusterFilter).admitsAlert(namespace, labels, nowMs));
           const all = [...byNamespace].filter(([name]) => name !== OF_PROXIES);
-          const unplaced = ofProxies
-            .get(undefined)
-            ?.flatMap(({ name, labels, isPending }) =>
-              labels['namespace'] || isPending ? [] : name,
-            );
+          const unplaced = (ofProxies.get(undefined) ?? []).filter(
+            ({ labels, isPending }) => !labels['namespace'] && !isPending,
+          );
+          const unevaluated = new Map(
+            unplaced.flatMap((each) => (each.unevaluated ? [[each.unevaluated.rule, each]] : [])),
+          );
           store.replace(
             all.map(([name, own]) => [name, placed(name, own)]),
-            { ...poll, unplaced: new Set(unplaced) },
+            { ...poll, unplaced: new Set(unplaced.map(({ name }) => name)), unevaluated },
             nowMs,
           );
           return { kind };

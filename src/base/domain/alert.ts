@@ -8,6 +8,17 @@ export const QUIET_MS = 90_000;
 /** A list of this length may be incomplete. */
 export const MAX_LISTED_ALERTS = 64;
 
+/** Why an alert is active although its condition is not known to be true. `Other`: Grafana gives another reason. */
+export const UNEVALUATED = ['NoData', 'Error', 'Other'] as const;
+export type Unevaluated = (typeof UNEVALUATED)[number];
+
+/** Each is the end of a sentence about the alert. */
+export const UNEVALUATED_TEXTS: Readonly<Record<Unevaluated, string>> = {
+  NoData: 'is not known to be true, because its query returns no data',
+  Error: 'is not known to be true, because its query fails',
+  Other: 'is not known to be true, because Grafana has not evaluated its query',
+};
+
 export interface AlertObject {
   readonly kind: string;
   readonly name: string;
@@ -24,8 +35,13 @@ export const alertKey = ({ name, object }: AlertIdentity): string =>
   JSON.stringify([name, object?.kind, object?.name]);
 
 export interface SeenAlert extends AlertIdentity {
-  /** `Ending`: it has been gone for less than {@link QUIET_MS}. */
-  readonly state: 'Firing' | 'Suppressed' | 'Pending' | 'Ending';
+  /**
+   * `Ending`: it has been gone for less than {@link QUIET_MS}.
+   * `Unknown`: its query has no result, and the alert that reports this does not count for the workload.
+   */
+  readonly state: 'Firing' | 'Suppressed' | 'Pending' | 'Ending' | 'Unknown';
+  /** If set, `name` is that of the alerting rule, also where Grafana has renamed the alert. */
+  readonly unevaluated?: Unevaluated | undefined;
   readonly sinceMs: UnixMs;
   /** The pod of the workload that it names, or one that mounts its claim. */
   readonly podUid?: string | undefined;
@@ -42,8 +58,16 @@ export interface IgnoredAlert {
   readonly why: string;
 }
 
+/** A rule acts without approval only on an alert that is true. */
+export const unknownAlertText = ({
+  name,
+  unevaluated,
+}: Partial<Pick<SeenAlert, 'name' | 'unevaluated'>> = {}): string | undefined =>
+  unevaluated &&
+  `the alert ${name} ${UNEVALUATED_TEXTS[unevaluated]}, so the workload may be healthy: check the data source in Grafana`;
+
 /** The alert that started a rule. */
-export interface RuleAlert extends AlertIdentity, Pick<SeenAlert, 'doubt'> {
+export interface RuleAlert extends AlertIdentity, Pick<SeenAlert, 'doubt' | 'unevaluated'> {
   /** It has twice come back this long after the same step. */
   readonly returnsAfter?: string | undefined;
 }

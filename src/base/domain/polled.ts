@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the operator reads from Prometheus and Alertmanager, and how that goes. */
 
+import type { Unevaluated } from './alert.ts';
 import type { UnixMs } from './clock.ts';
 import type { ClusterLabels } from './cluster-labels.ts';
 import type { WorkloadRef } from './entity.ts';
@@ -80,6 +81,8 @@ export interface Alert {
   readonly isSuppressed: boolean;
   /** Its condition holds in Prometheus, but not yet for as long as its `for` requires. */
   readonly isPending?: true;
+  /** It reports that the query of this alerting rule has no result, and not that its condition is true. */
+  readonly unevaluated?: { readonly rule: string; readonly why: Unevaluated };
   readonly runbookUrl?: string;
 }
 

@@ -9,7 +9,7 @@ export const ignoredAlertConditions = (
   const counted = new Set(
     decisions
       .flatMap(({ evidence }) => evidence.symptom?.alerts ?? [])
-      .flatMap(({ name, state }) => (state === 'Suppressed' ? [] : name)),
+      .flatMap(({ name, state }) => (state === 'Suppressed' || state === 'Unknown' ? [] : name)),
   );
   const messages = decisions.flatMap(({ evidence: { symptom, trigger } }) =>
     (symptom?.ignoredAlerts ?? [])

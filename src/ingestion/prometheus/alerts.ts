@@ -2,6 +2,7 @@
 /** Reads the alerts that fire, from Alertmanager. Polling survives a restart of the operator, and opens no port. */
 
 import { z } from 'zod';
+import type { Unevaluated } from '../../base/domain/alert.ts';
 import {
   type Alert,
   backendLabelOf,
@@ -49,6 +50,34 @@ const runbookOf = (text = ''): Pick<Alert, 'runbookUrl'> => {
     : { runbookUrl: url.href };
 };
 
+/** Grafana gives these names to an alert whose query has no result, and moves its own name to the label `rulename`. */
+const GRAFANA_NAMES: ReadonlyMap<string, Unevaluated> = new Map([
+  ['DatasourceNoData', 'NoData'],
+  ['DatasourceError', 'Error'],
+]);
+const STATE_REASON = 'grafana_state_reason';
+
+/**
+ * An alerting rule can also be set to fire under its own name then, or to keep its last state. Grafana gives a reason,
+ * such as `NoData, KeepLast`, only if the state does not follow from the query, so any reason counts.
+ */
+const whyUnevaluated = ({ labels, annotations }: ReadAlert): Unevaluated | undefined => {
+  const reason = annotations?.[STATE_REASON] || labels[STATE_REASON];
+  if (reason?.includes('NoData')) return 'NoData';
+  if (reason?.includes('Error')) return 'Error';
+  // Versions without the reason still label the alert with the query that had no result.
+  const namesQuery = labels['datasource_uid'] && labels['ref_id'];
+  return reason || namesQuery ? 'Other' : undefined;
+};
+
+const unevaluatedOf = (read: ReadAlert): Pick<Alert, 'unevaluated'> => {
+  const { alertname = '', rulename } = read.labels;
+  const byName = GRAFANA_NAMES.get(alertname);
+  if (byName) return { unevaluated: { rule: line(rulename || alertname), why: byName } };
+  const why = whyUnevaluated(read);
+  return why ? { unevaluated: { rule: line(alertname), why } } : {};
+};
+
 const alertOf = (read: ReadAlert): Alert => ({
   name: line(read.labels['alertname']),
   labels: Object.fromEntries(
@@ -60,6 +89,7 @@ const alertOf = (read: ReadAlert): Alert => ({
   sinceMs: Date.parse(read.startsAt),
   isSuppressed: read.status.state === 'suppressed',
   ...(read.status.state === 'pending' && { isPending: true }),
+  ...unevaluatedOf(read),
   ...runbookOf(read.annotations?.['runbook_url']),
 });
 

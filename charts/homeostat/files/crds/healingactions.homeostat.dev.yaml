@@ -1029,6 +1029,13 @@ spec:
                           type: string
                           maxLength: 1024
                           description: Why its labels alone do not show that it is about this workload.
+                        unevaluated:
+                          type: string
+                          enum:
+                            - NoData
+                            - Error
+                            - Other
+                          description: Set if Grafana reported that its query has no data or fails, and not that it is true. `name` is then that of the alerting rule.
                         returnsAfter:
                           type: string
                           maxLength: 32

@@ -7,6 +7,7 @@ import {
   MAX_LISTED_ALERTS,
   QUIET_MS,
   type SeenAlert,
+  UNEVALUATED_TEXTS,
 } from '../../../base/domain/alert.ts';
 import type { Evidence } from '../../../base/domain/evidence.ts';
 import { actionIdOf, isOpen, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
@@ -24,6 +25,8 @@ const isFor = (record: HealingAction, alert: Omit<SeenAlert, 'state' | 'sinceMs'
   const { rule, peersBefore } = record.spec;
   if (rule?.alert === undefined) return true;
   if (rule.alert.name !== alert.name) return false;
+  // A query without a result says nothing about any pod.
+  if (alert.unevaluated && alert.podUid === undefined) return true;
   const isForContainer = traitsOf(actionIdOf(record)).effect === 'LimitRaised';
   if (isForContainer && rule.container && (alert.container ?? rule.container) !== rule.container)
     return false;
@@ -37,24 +40,30 @@ const isFor = (record: HealingAction, alert: Omit<SeenAlert, 'state' | 'sinceMs'
 const isComplete = (alerts: readonly SeenAlert[]): boolean =>
   alerts.length > 0 && alerts.length < MAX_LISTED_ALERTS;
 
+const whyNotEnded = (alert: SeenAlert | undefined): string => {
+  if (alert?.unevaluated) return UNEVALUATED_TEXTS[alert.unevaluated];
+  return alert?.state === 'Pending' ? 'is pending again' : 'has not clearly ended';
+};
+
 /** Returns the evidence as it would be without the alerts that an action is not for. */
 export const asFollowedBy = (record: HealingAction, evidence: Evidence): Evidence => {
   const [{ symptom, window, measures }, { rule, workload }] = [evidence, record.spec];
   if (!symptom?.alerts || !rule?.alert || !isComplete(symptom.alerts)) return evidence;
   const alerts = symptom.alerts.filter((each) => isFor(record, each));
   const own = { ...evidence, symptom: { ...symptom, alerts } };
-  if (
-    alerts.some(({ state }) => state === 'Firing' || (state === 'Suppressed' && !evidence.firing))
-  )
-    return own;
+  // A query without a result confirms no true alert. But an action may have been approved for just that.
+  const wasTrue = rule.alert.unevaluated === undefined;
+  const goesOn = ({ state, unevaluated }: SeenAlert): boolean =>
+    !(unevaluated && wasTrue) &&
+    (state === 'Firing' || (state === 'Suppressed' && !evidence.firing));
+  if (alerts.some(goesOn)) return own;
   const hasEnded = alerts.length === 0 && window.toMs - window.fromMs >= QUIET_MS;
   const { name, object } = rule.alert;
-  const state = alerts[0]?.state === 'Pending' ? 'is pending again' : 'has not clearly ended';
   return {
     ...own,
     firing: false,
     classification: hasEnded ? 'healthy' : 'unknown',
-    summary: `${workload.name}: the alert ${name}${object ? ` about ${object.kind} ${object.name}` : ''} ${hasEnded ? 'has ended' : state}`,
+    summary: `${workload.name}: the alert ${name}${object ? ` about ${object.kind} ${object.name}` : ''} ${hasEnded ? 'has ended' : whyNotEnded(alerts[0])}`,
     measures: { ...measures, confirmations: 0 },
   };
 };

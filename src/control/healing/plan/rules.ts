@@ -79,12 +79,13 @@ const stepsLeft = (
 };
 
 const ruleAlertOf = (
-  { name, object, doubt }: SeenAlert,
+  { name, object, doubt, unevaluated }: SeenAlert,
   afterMs: number | undefined,
 ): RuleAlert => ({
   name,
   ...(object && { object }),
   ...(doubt && { doubt }),
+  ...(unevaluated && { unevaluated }),
   ...(afterMs !== undefined && { returnsAfter: humanDuration(afterMs) }),
 });
 

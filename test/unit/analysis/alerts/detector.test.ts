@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { isSure } from '../../../../src/base/domain/disturbance.ts';
 import { readAlerts, withPendingAlerts } from '../../../../src/ingestion/prometheus/alerts.ts';
 import { ApiFailure } from '../../../../src/ingestion/prometheus/http-api.ts';
+import { ALL_FORMS, servedAlert } from '../../../fixtures/grafana-alerts.ts';
 import { Watched } from '../watched.ts';
 
 type Labels = Readonly<Record<string, string>>;
@@ -142,6 +143,36 @@ describe('Alert', () => {
     expect(await poll(web, 60, [])).toBe('unknown');
     expect(await poll(web, 60, [])).toBe('fine');
     expect(web.run(60, { perSecond: 0 }).state).toBe('unknown');
+  });
+});
+
+describe.each(ALL_FORMS)("Grafana's alert %s", (form) => {
+  const STUCK = { names: ['Stuck'] };
+
+  it('fires, and is not known to be true', async () => {
+    const web = watched();
+    const alert = servedAlert(form, { namespace: 'shop', deployment: 'web' });
+    expect(await poll(web, 60, [alert])).toBe('firing');
+    expect(web.evidence?.symptom?.alerts).toMatchObject([
+      { name: 'Stuck', unevaluated: expect.any(String) },
+    ]);
+  });
+
+  it.each<[object, Labels]>([
+    [STUCK, {}],
+    [STUCK, { namespace: 'shop' }],
+    [{}, {}],
+    [{}, { namespace: 'shop' }],
+  ])('is no all-clear for the trigger %j, with only the labels %j', async (params, labels) => {
+    const web = watched(params);
+    await poll(web, 60, [firing({ alertname: 'Stuck', pod: 'a' })]);
+    expect(await poll(web, 180, [servedAlert(form, labels)])).not.toBe('fine');
+    expect(await poll(web, 120, [])).toBe('fine');
+  });
+
+  it('does not concern a trigger for another alert', async () => {
+    const alert = servedAlert(form, { namespace: 'shop', deployment: 'web' });
+    expect(await poll(watched(LISTED), 120, [alert])).toBe('fine');
   });
 });
 

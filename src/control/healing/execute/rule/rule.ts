@@ -2,7 +2,7 @@
 /** Turns an action into what it is when a rule takes it: when it asks, which limits apply, and when it has helped. */
 
 import { ASKS_BY_DEFAULT } from '../../../../api/step-mode.ts';
-import { ALERT } from '../../../../base/domain/alert.ts';
+import { ALERT, unknownAlertText } from '../../../../base/domain/alert.ts';
 import { because, hasReason, named } from '../../../../base/domain/approval-case.ts';
 import { type Evidence, LOG_TEXT } from '../../../../base/domain/evidence.ts';
 import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
@@ -63,6 +63,14 @@ export const verifyTrigger = (check: VerifyInput): VerifyResult => {
     : unlessSuperseded(check, result);
 };
 
+/** An alert about missing data or a failed query ends when its data source is back, whatever the action has done. */
+const unlessNeverTrue = ({ record }: VerifyInput, result: VerifyResult): VerifyResult => {
+  const alert = record.spec.rule?.alert;
+  if (!alert?.unevaluated || result.kind !== 'end' || result.phase !== 'Succeeded') return result;
+  const message = `the alert ${alert.name} has ended, but it was never known to be true, so the action does not count as having helped`;
+  return { ...result, phase: 'Inconclusive', reason: 'SignalCleared', message };
+};
+
 /** `undefined`: no rule can take this action. */
 export const takenByRule = (action: Action | undefined): Action | undefined => {
   if (action?.asRule === undefined) return undefined;
@@ -74,6 +82,7 @@ export const takenByRule = (action: Action | undefined): Action | undefined => {
     dependencies: (facts) => ({ ...action.dependencies?.(facts), ...subjectReads(facts) }),
     whyAsk: (facts) => {
       const doubts = [
+        because('UnknownAlert', unknownAlertText(facts.rule?.alert)),
         ...alertDoubts(facts).map((text) => because('UnclearTarget', text)),
         because(
           'LogEvidence',
@@ -94,6 +103,6 @@ export const takenByRule = (action: Action | undefined): Action | undefined => {
     // No diagnosis has shown it to be harmless.
     predict: (facts) =>
       action.predict(facts).map((state) => ({ ...state, countsAsDisruptive: true })),
-    verify,
+    verify: (check) => unlessNeverTrue(check, verify(check)),
   };
 };
