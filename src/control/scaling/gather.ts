@@ -27,6 +27,7 @@ import {
 import type { ScalingFacts } from './decide/facts.ts';
 import { areIdle } from './decide/idle-pods.ts';
 import { goalOf } from './decide/rules.ts';
+import { readNewestPod } from './newest-pod.ts';
 import {
   type DiscoveryCache,
   readCoresByPod,
@@ -163,6 +164,16 @@ export class NamespaceReader {
       rivals,
     });
     if (snapshot.namespace.kind === 'unknown') return snapshot.namespace;
+    const pods = runningPods(workloadWithPods);
+    const triggers =
+      step.rule &&
+      triggerState(
+        step.rule,
+        this.#evidence(policy.metadata.uid, ref.uid),
+        this.#options,
+        snapshot.nowMs,
+      );
+    const newestPod = triggers?.firing && (await readNewestPod(this.#ports, pods));
     return mapFact(resolved, (owner) => ({
       hold,
       policy,
@@ -172,20 +183,14 @@ export class NamespaceReader {
       livelocks,
       mode,
       snapshot: inStepMode(snapshot, scalingStepRef(policy)),
-      triggers:
-        step.rule &&
-        triggerState(
-          step.rule,
-          this.#evidence(policy.metadata.uid, ref.uid),
-          this.#options,
-          snapshot.nowMs,
-        ),
+      triggers,
+      newestPod,
       nowMs: snapshot.nowMs,
       workload:
         owner.bounds === null
           ? { ...workloadWithPods.workload, desiredReplicas: owner.value }
           : workloadWithPods.workload,
-      pods: runningPods(workloadWithPods),
+      pods,
       otherOwners: otherOwners.map(({ text }) => text),
       group: this.#ports.group(ref.uid),
     }));

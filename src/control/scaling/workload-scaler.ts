@@ -260,8 +260,9 @@ export class WorkloadScaler {
     const { rule } = facts.step;
     const request = rule ? ruleRequest(rule, facts, status) : settingsRequest(facts);
     if (request === null) return { approval: undefined, refusal: null };
+    const asksAgain = 'asksAgain' in request && request.asksAgain;
     return requestApproval(this.#ports, facts.snapshot, {
-      record,
+      record: asksAgain ? { metadata: record.metadata } : record,
       kind: 'replicahold',
       ...request,
     });

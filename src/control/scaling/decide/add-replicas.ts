@@ -5,20 +5,23 @@ import type { ScalingStep } from '../../../api/autoscale.ts';
 import { isActingMode, type PolicyActionStep } from '../../../api/healing-policy.ts';
 import type { ReplicaHoldStatus } from '../../../api/replica-hold.ts';
 import { ASKS_BY_DEFAULT, asksByDefault } from '../../../api/step-mode.ts';
+import { unknownAlertText } from '../../../base/domain/alert.ts';
 import { durationMs } from '../../../base/domain/duration.ts';
 import { type Evidence, hasCleared, isReportedByCallers } from '../../../base/domain/evidence.ts';
 import type { Why } from '../../../base/domain/reasons/controllers.ts';
-import { hasOrdinals } from '../../../base/domain/workload-kinds.ts';
 import { maxStalenessMs } from '../../safety/evidence-age.ts';
 import { OF_KUBERNETES, type SignalTrust, signalDoubts } from '../../safety/signal-trust.ts';
 import type { ScalingFacts, TriggerState } from './facts.ts';
 import {
   currentOf,
   howOf,
+  isWritten,
   type ProposalMemory,
   type ScalingProposal,
   shortSince,
 } from './propose.ts';
+import { areStarting, secondPodRisk, unreadyRisk } from './replica-risks.ts';
+import { podsPending } from './workload-checks.ts';
 
 type Rule = NonNullable<ScalingStep['rule']>;
 
@@ -49,35 +52,65 @@ export const triggerState = (
         nowMs - each.newestSampleMs <= maxStalenessMs(each),
     )
     .map((each) => {
-      const { name, doubt } = each.symptom?.alerts?.[0] ?? {};
+      const alert = each.symptom?.alerts?.[0];
+      const { name, doubt } = alert ?? {};
       const doubts = [
         ...(doubt ? [`the alert ${name} ${doubt}`] : []),
         ...signalDoubts(each, trust).map(({ text }) => text),
       ];
-      return { cause: name ? `alert ${name}` : `trigger ${each.trigger.trigger}`, doubts };
+      const cause = name ? `alert ${name}` : `trigger ${each.trigger.trigger}`;
+      return { cause, doubts, unknownAlert: unknownAlertText(alert) };
     })
-    .sort((a, b) => a.doubts.length - b.doubts.length);
+    .sort(
+      (a, b) =>
+        Number(a.unknownAlert !== undefined) - Number(b.unknownAlert !== undefined) ||
+        a.doubts.length - b.doubts.length,
+    );
   return { firing, hasEnded: own.length === triggers.length && own.every(hasCleared) };
 };
 
-/** An approval, or a rejection, lasts until the triggers have ended. `null`: there is nothing to approve. */
-export const ruleRequest = (
-  rule: Rule,
-  { triggers, workload: { ref }, mode, pods, policy, step }: ScalingFacts,
-  { approval }: ReplicaHoldStatus,
-) => {
-  const { firing, hasEnded } = triggers ?? {};
+/** The replicas without those that the rule has added. */
+const ownReplicas = (facts: ScalingFacts, status: ReplicaHoldStatus): number => {
+  const { bounds, value } = facts.owner;
+  return Math.min(currentOf(facts, status), bounds?.min ?? status.held?.before ?? value);
+};
+
+const changedAtMs = ({ changes }: ReplicaHoldStatus): number =>
+  Date.parse(changes?.at(-1)?.time ?? '') || 0;
+
+/** The risks of the increase that is due, if one is. `areNew`: an approval of an earlier increase does not cover them. */
+const risksOfIncrease = (rule: Rule, facts: ScalingFacts, status: ReplicaHoldStatus) => {
+  const [from, own] = [currentOf(facts, status), ownReplicas(facts, status)];
+  if (wanted(rule, facts, status, from).to <= from) return { all: [], areNew: false };
+  const { unknownAlert } = facts.triggers?.firing ?? {};
+  // A guard refuses while pods cannot be scheduled, and no approval would change that.
+  const hasAdded = from > own && isWritten(howOf(facts)) && podsPending(facts) === null;
+  const replicas = Math.max(from, facts.workload.desiredReplicas);
+  const unready = hasAdded && unreadyRisk(facts, { replicas, increasedAtMs: changedAtMs(status) });
+  const all = [unknownAlert && `UnknownAlert: ${unknownAlert}`, unready, secondPodRisk(facts, own)];
+  return { all: all.flatMap((risk) => risk || []), areNew: Boolean(unknownAlert || unready) };
+};
+
+/**
+ * An approval, or a rejection, lasts until the triggers have ended. But an increase on pods that do not work, or on an
+ * alert that is not known to be true, needs an approval of its own. `null`: there is nothing to approve.
+ */
+export const ruleRequest = (rule: Rule, facts: ScalingFacts, status: ReplicaHoldStatus) => {
+  const { triggers: { firing, hasEnded } = {}, workload, mode, policy, step } = facts;
+  const { approval } = status;
   if (!firing && (hasEnded || !approval)) return null;
-  const { cause = 'trigger', doubts: ofSignal = [] } = firing ?? {};
-  const holdsData = hasOrdinals(ref.kind) && pods.some(({ writableVolume }) => writableVolume);
-  const doubts = holdsData
-    ? ['the added pods may take over data, and are removed without handing it back', ...ofSignal]
-    : ofSignal;
+  const risks = risksOfIncrease(rule, facts, status);
+  const doubts = [...risks.all, ...(firing?.doubts ?? [])];
   const why = doubts.join('; ') || (asksByDefault(policy, step) && ASKS_BY_DEFAULT);
+  const { kind, name } = workload.ref;
+  const isUsed =
+    approval?.decision === 'Approve' && Date.parse(approval.since) <= changedAtMs(status);
   return {
-    what: `scaling of ${ref.kind} ${ref.name} to at most ${rule.maxReplicas} replicas until the ${cause} ends${why ? ` (${why})` : ''}`,
+    what: `scaling of ${kind} ${name} to at most ${rule.maxReplicas} replicas until the ${firing?.cause ?? 'trigger'} ends${why ? ` (${why})` : ''}`,
     terms: JSON.stringify(rule),
-    isAlwaysNeeded: isActingMode(mode) && (!firing || doubts.length > 0),
+    isAlwaysNeeded:
+      isActingMode(mode) && (!firing || doubts.length > 0 || approval?.decision !== undefined),
+    asksAgain: isUsed && risks.areNew,
   };
 };
 
@@ -100,7 +133,7 @@ const wanted = (
   from: number,
 ): Why & { to: number } => {
   const { owner, workload, nowMs, triggers: { firing, hasEnded } = {} } = facts;
-  const usual = Math.min(from, owner.bounds?.min ?? status.held?.before ?? owner.value);
+  const usual = ownReplicas(facts, status);
   if (!firing)
     return hasEnded || from === usual
       ? { to: usual, reason: 'NotTriggered', message: 'no trigger of the rule fires' }
@@ -115,7 +148,7 @@ const wanted = (
   ];
   const isEarly =
     from > usual &&
-    nowMs - Date.parse(status.changes?.at(-1)?.time ?? '') < durationMs(rule.every ?? '2m');
+    (nowMs - changedAtMs(status) < durationMs(rule.every ?? '2m') || areStarting(facts));
   const more = Math.min(max, present + (rule.by ?? present));
   const to = isEarly || more <= present ? Math.max(usual, Math.min(from, max)) : more;
   return {

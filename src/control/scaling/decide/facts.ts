@@ -5,7 +5,7 @@ import type { HealingPolicy, Mode } from '../../../api/healing-policy.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { Fact } from '../../../base/domain/fact.ts';
 import type { GroupStanding } from '../../../base/domain/group-standing.ts';
-import type { PodFacts, WorkloadFacts } from '../../../base/domain/healing.ts';
+import type { PodFacts, Surroundings, WorkloadFacts } from '../../../base/domain/healing.ts';
 import type { Livelock } from '../../../base/domain/livelock.ts';
 import type { DemandFigure, ReplicaOwner } from '../../../base/domain/scaling.ts';
 import type { QueueState } from '../../../theory/control/surge.ts';
@@ -13,8 +13,21 @@ import type { WorkloadSnapshot } from '../../safety/change-facts.ts';
 
 export interface TriggerState {
   /** What fires, and the reasons to ask before acting on it. */
-  readonly firing?: { readonly cause: string; readonly doubts: readonly string[] } | undefined;
+  readonly firing?:
+    | {
+        readonly cause: string;
+        readonly doubts: readonly string[];
+        /** Why its alert is not known to be true. */
+        readonly unknownAlert?: string | undefined;
+      }
+    | undefined;
   readonly hasEnded?: boolean;
+}
+
+export interface NewestPod {
+  readonly pod: PodFacts;
+  readonly raw: unknown;
+  readonly accessModes: Surroundings['claims'];
 }
 
 /** Everything that one decision about the replicas of a workload is made from. */
@@ -40,6 +53,8 @@ export interface ScalingFacts {
   readonly demand: Fact<DemandFigure>;
   /** Only for a rule. */
   readonly triggers?: TriggerState | undefined;
+  /** Only while the trigger of a rule fires. */
+  readonly newestPod?: Fact<NewestPod> | undefined;
   /** What has been seen of its queue. Nothing, unless the policy sets `surge`. */
   readonly queue?: QueueState;
 }

@@ -13,7 +13,7 @@ const STUCK_MS = 30_000;
 /** @param shortForMs how long the workload has had fewer pods than it asks for */
 type WorkloadCheck = (facts: ScalingFacts, shortForMs: number) => Why | null;
 
-const podsPending: WorkloadCheck = ({ pods, nowMs }) => {
+export const podsPending = ({ pods, nowMs }: ScalingFacts): Why | null => {
   const stuck = pods.find(
     ({ nodeName, createdAtMs }) => nodeName === null && nowMs - createdAtMs > STUCK_MS,
   );
@@ -87,7 +87,7 @@ export const problemElsewhere: Rule = (facts) =>
 
 /** Refuses every change while pods cannot be scheduled or created. */
 export const podsStuck = unlessSurgeEnds(
-  onChange((...args) => podsPending(...args) ?? podsMissing(...args)),
+  onChange((facts, shortForMs) => podsPending(facts) ?? podsMissing(facts, shortForMs)),
 );
 
 /** Refuses a scale-down while the pods of the workload are changing. */

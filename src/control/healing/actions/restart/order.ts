@@ -7,9 +7,10 @@
 import { z } from 'zod';
 import { blocksReplacement } from '../../../../base/domain/deadlock.ts';
 import type { Objection } from '../../../safety/gathered-facts.ts';
+import { isZero } from '../../../safety/second-pod.ts';
 import type { ActionFacts, ActionVariant } from '../../execute/action.ts';
 import { criticalDaemonSets } from '../../execute/shared/node-at-risk.ts';
-import { isZero, surgeBlocker } from '../../execute/shared/replacement/surge.ts';
+import { surgeBlocker } from '../../execute/shared/replacement/surge.ts';
 import { exceededBudget } from './deadlock.ts';
 
 /** Schema of `restart` in a policy's step. */

@@ -9,10 +9,10 @@ import { hasOrdinals } from '../../../../base/domain/workload-kinds.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { SeenWorkload } from '../../../gather/workloads.ts';
 import { startingWithData } from '../../../safety/pod-data.ts';
+import { isZero } from '../../../safety/second-pod.ts';
 import type { SettleInput, SettleResult } from '../../execute/action.ts';
 import { releaseAnnotationOf } from '../../execute/shared/replacement/release.ts';
 import { beganAtMs } from '../../execute/shared/replacement/replace.ts';
-import { isZero } from '../../execute/shared/replacement/surge.ts';
 import { measure } from './verify.ts';
 
 /**

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { runsDataStore } from '../../../../kubernetes/objects/store-image.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import type { ActionFacts } from '../action.ts';
 
@@ -15,12 +16,9 @@ const localData = ({ rawTarget, container }: ActionFacts): string | undefined =>
     .find((name) => ['emptyDir', 'hostPath'].some((type) => at(named('volumes', name), type)));
 };
 
-const STORE_IMAGE =
-  /(?:^|\/)(?:redis(?:-stack(?:-server)?)?|valkey|keydb|dragonfly|postgres(?:ql)?|mysql|mariadb|mongo(?:db)?|etcd|rabbitmq|kafka)(?:[:@][^/]*)?$/;
-
 /** Without a volume, a new pod of a data store is empty. It would answer without errors, and so pass its trial. */
 export const emptiedStore = ({ rawTarget, target }: ActionFacts): string | null =>
-  listAt(rawTarget, 'spec', 'containers').some((each) => STORE_IMAGE.test(textAt(each, 'image')))
+  runsDataStore(rawTarget)
     ? `pod ${target.name} runs a data store, so a restart may lose data`
     : null;
 

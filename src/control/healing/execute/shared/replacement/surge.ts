@@ -4,6 +4,11 @@ import type { Fact } from '../../../../../base/domain/fact.ts';
 import type { Surroundings } from '../../../../../base/domain/healing.ts';
 import { selectorMatches } from '../../../../../base/domain/label-selector.ts';
 import { ARGO_HASH } from '../../../../../kubernetes/objects/argo-rollout.ts';
+import {
+  exclusiveResource,
+  singleNodeClaim,
+  strategyWithoutSurge,
+} from '../../../../safety/second-pod.ts';
 import type { ActionFacts } from '../../action.ts';
 
 /** Label that ties a pod to its ReplicaSet. */
@@ -12,11 +17,6 @@ export const HASH = 'pod-template-hash';
 /** How long ReplacementFirst is avoided after a replacement did not become Ready, in ms. */
 const SURGE_BACKOFF_MS = 15 * 60_000;
 
-/** Access modes that let several nodes mount a volume. */
-const SHARED: ReadonlySet<string> = new Set(['ReadWriteMany', 'ReadOnlyMany']);
-
-export const isZero = (share: string): boolean => /^0+%?$/.test(share);
-
 const rollout = ({ workload }: ActionFacts): string | null => {
   const { ref, rollout: strategy, update, updatedReplicas, desiredReplicas } = workload;
   if (strategy === null) return `a ${ref.kind} cannot run a replacement next to the pod`;
@@ -24,13 +24,7 @@ const rollout = ({ workload }: ActionFacts): string | null => {
   if (update.mode === 'Paused' && updatedReplicas !== desiredReplicas) {
     return `${ref.kind} ${ref.name} is paused in the middle of a rollout`;
   }
-  if (strategy.strategy !== 'RollingUpdate' && workload.argo === undefined) {
-    return `\`spec.strategy.type\` of Deployment ${ref.name} is ${strategy.strategy}`;
-  }
-  const section = workload.argo ? 'canary' : 'rollingUpdate';
-  return isZero(strategy.maxSurge)
-    ? `\`spec.strategy.${section}.maxSurge\` of ${ref.kind} ${ref.name} is ${strategy.maxSurge}`
-    : null;
+  return strategyWithoutSurge(workload);
 };
 
 const identity = ({ target, workload }: ActionFacts): string | null =>
@@ -39,19 +33,10 @@ const identity = ({ target, workload }: ActionFacts): string | null =>
     ? null
     : `pod ${target.name} is not owned by a ReplicaSet of a ${workload.ref.kind}`;
 
-const exclusive = ({ target }: ActionFacts): string | null =>
-  target.exclusive[0] === undefined
-    ? null
-    : `only one pod at a time can have ${target.exclusive[0]}`;
+const exclusive = ({ target }: ActionFacts): string | null => exclusiveResource(target);
 
-const claims = ({ target }: ActionFacts, known: Surroundings): string | null => {
-  const single = target.claims.find(
-    (name) => known.claims[name]?.some((mode) => SHARED.has(mode)) !== true,
-  );
-  return single === undefined
-    ? null
-    : `only one node at a time can mount PersistentVolumeClaim ${single}: its access mode is neither ReadWriteMany nor ReadOnlyMany`;
-};
+const claims = ({ target }: ActionFacts, known: Surroundings): string | null =>
+  singleNodeClaim(target, known.claims);
 
 /** Kubernetes would add the replicas of the Rollout to those of its ReplicaSet, and then refuse the eviction. */
 const relativeBudget = ({ target, workload }: ActionFacts, known: Surroundings): string | null => {
