@@ -52,6 +52,7 @@ import type { GuardInput } from '../../safety/guard.ts';
 import type { GuardedAction, Refusal } from '../../safety/guard-table.ts';
 import type { SignalTrust } from '../../safety/signal-trust.ts';
 import type { Reversal, RevertFacts } from '../actions/revert/edits.ts';
+import type { OomKill } from '../diagnose/limits/oom-kills.ts';
 import type { MigrationLogs } from '../diagnose/release/migration-logs.ts';
 import type { DeployFacts } from '../diagnose/release/undo.ts';
 import type { Remedy } from '../plan/remedy.ts';
@@ -88,6 +89,8 @@ export interface ActionFacts<Params = unknown> extends SignalTrust {
   readonly rawTarget: unknown;
   /** The last readings of its containers from metrics.k8s.io, if it is not Ready or they have a CPU limit. */
   readonly cpu?: readonly CpuReading[];
+  /** The recent OOM kills of the affected container, in any pod of the workload. */
+  readonly oomKills?: readonly OomKill[];
   /** Name of the affected container. */
   readonly container: string;
   readonly workload: WorkloadFacts;

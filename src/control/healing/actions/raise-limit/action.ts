@@ -16,6 +16,7 @@ import { whyAsk, whyNotAlone } from './approval.ts';
 import { firstResize } from './in-place.ts';
 import { resolve } from './method.ts';
 import { settle, trial, verify } from './outcome.ts';
+import { nodeEventReads } from './own-limit.ts';
 import { type Params, raiseLimitParams } from './params.ts';
 import { preconditions } from './preconditions.ts';
 import { proposal } from './propose.ts';
@@ -45,7 +46,7 @@ export const raiseLimit: Action<'raiseLimit', Params> = {
   ],
   grantedBy: '`--reuse-values --set rbac.rollback=true`',
   reads,
-  dependencies,
+  dependencies: (facts) => ({ ...dependencies(facts), ...nodeEventReads(facts) }),
   claims: (facts) => {
     const raw = facts.read?.['workload'];
     return isOfTemplate(facts)

@@ -9,6 +9,7 @@ import { isOfTemplate, raisesRequest, resourceOf } from '../../diagnose/limits/t
 import { actedRecently, rolloutRisks } from '../../execute/shared/alone.ts';
 import { workAtRisk } from '../../execute/shared/busy-worker.ts';
 import { OUTGROWN } from '../../plan/trials.ts';
+import { otherExplanations, whyLimitUnproven } from './own-limit.ts';
 import type { Facts } from './params.ts';
 import { raisedLimit } from './size.ts';
 import { predictRollout } from './template.ts';
@@ -22,8 +23,9 @@ const WHY: Readonly<Record<string, string>> = {
   WorkersKilled: 'keeps running but drops connections, as when its worker processes are OOM-killed',
 };
 
-/** What the new limit may do to the process and its node. */
+/** Why the limit may not be the cause, and what the new one may do to the process and its node. */
 export const memoryRisks = (facts: Facts): Clauses => [
+  ...otherExplanations(facts),
   because('UnboundedLimit', heapDoubt(facts, raisedLimit(facts).proposed)?.text),
   because(
     'NodeMemoryUnknown',
@@ -56,11 +58,13 @@ export const whyAsk = (facts: Facts): Clauses => {
 /** Only the kubelet's own report of OOM kills is enough, and no sender can forge that. */
 export const whyNotAlone = (facts: Facts): Clauses => {
   const { suspicion } = facts.trial ?? {};
+  const isKillReported = suspicion === RESOURCES.memory.type && Boolean(facts.oomKills?.length);
   const raise = actedRecently(facts).findLast(({ action }) => action === 'raiseLimit');
   return [
     suspicion === OUTGROWN
       ? because('OtherCause', 'a changed setting may be the cause')
-      : because('NoContrast', suspicion !== RESOURCES.memory.type && 'no OOM kill is reported'),
+      : because('NoContrast', !isKillReported && 'no OOM kill is reported'),
+    because('OtherCause', whyLimitUnproven(facts)),
     because('EarlierFix', raise && `HealingAction ${raise.name} has raised a limit before`),
     ...(isOfTemplate(facts)
       ? [...rolloutRisks(facts, predictRollout(facts)), because('DataAtRisk', workAtRisk(facts))]

@@ -9,6 +9,7 @@ import type { Action } from '../../execute/action.ts';
 import { verifyTrigger } from '../../execute/rule/rule.ts';
 import { memoryRisks } from './approval.ts';
 import { resolve } from './method.ts';
+import { whyLimitUnproven } from './own-limit.ts';
 import { CEILINGS, type Facts, type Params } from './params.ts';
 import { raisedLimit } from './size.ts';
 
@@ -43,6 +44,7 @@ const risks = (facts: Facts): Clauses => {
         `the step sets no ceiling in \`raiseLimit.${field}\``,
     ),
     ...memoryRisks(facts),
+    because('OtherCause', whyLimitUnproven(facts)),
   ];
 };
 

@@ -23,7 +23,7 @@ interface Bound {
 }
 
 /** The kubelet evicts pods as its node fills up. */
-const NODE_SHARE = 0.9;
+export const NODE_SHARE = 0.9;
 
 /** The pods that still have to grow. */
 const waiting = (facts: LimitFacts) =>

@@ -44,6 +44,7 @@ import {
 } from '../../../gather/workloads.ts';
 import type { GatheredFacts } from '../../../safety/gathered-facts.ts';
 import { causeFor } from '../../diagnose/causes/ranking.ts';
+import { oomKillsOf } from '../../diagnose/limits/oom-kills.ts';
 import { changesAround } from '../../diagnose/release/changes.ts';
 import type { ActionFacts } from '../action.ts';
 import type { ExecutionOptions, ExecutionPorts } from '../executor-ports.ts';
@@ -396,6 +397,7 @@ const gatherOne = async (
         cpu: facts.target.containers.flatMap(
           ({ name }) => ports.metrics.cpu?.(facts.target.uid, name) ?? [],
         ),
+        oomKills: oomKillsOf(facts, ports.metrics),
         configMapReads: ports.changes?.configMapReads(facts.workload.ref),
         ...more,
         changes: changesAround(ports.changes, facts),

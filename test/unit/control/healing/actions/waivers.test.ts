@@ -160,9 +160,13 @@ const CASES: readonly { action: Json; own: string; facts: () => Json; risks: rea
     action: raiseLimit,
     own: 'RaisesMemory',
     // Its kubelet cannot resize, which only the chosen variant shows.
-    facts: () => ({ trial: { measure: 'Survival', suspicion: 'Memory' } }),
+    facts: () => ({
+      trial: { measure: 'Survival', suspicion: 'Memory' },
+      oomKills: [{ nodeName: 'a', atMs: NOW, samples: [{ timeMs: NOW, bytes: 500 * 2 ** 20 }] }],
+    }),
     risks: [
       ['OtherCause', ({ facts }) => (facts.trial.suspicion = 'Outgrown')],
+      ['OtherCause', ({ facts }) => (facts.oomKills[0].samples = [])],
       ['NodeMemoryUnknown', ({ facts }) => delete facts.dependencies.usage],
       [
         'EarlierFix',

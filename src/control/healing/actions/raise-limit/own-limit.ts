@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The kubelet reports `OOMKilled` also when the node has run out of memory, or when files in memory fill the limit. A
+ * higher limit makes the first worse and only delays the second, so it runs alone only if both are ruled out. Pure.
+ */
+import { because, type Clauses } from '../../../../base/domain/approval-case.ts';
+import { at, listAt, textAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { bestEffort } from '../../../gather/reads.ts';
+import { NODE_SHARE, nodeUsage } from '../../diagnose/limits/bounds.ts';
+import type { OomKill } from '../../diagnose/limits/oom-kills.ts';
+import { amountAt, CORE, inPod, presentLimit, resourceOf } from '../../diagnose/limits/target.ts';
+import type { Facts } from './params.ts';
+
+const SYSTEM_OOM = 'SystemOOM';
+/** The kubelet limits how often it repeats an Event, so the one for a kill may be missing. */
+const EVENT_LEAD_MS = 900_000;
+/** Samples miss the peak, so this share of the limit counts as having reached it. */
+const NEAR_LIMIT = 0.8;
+/** metrics-server has seldom measured a container that ends so soon. */
+const SHORT_RUN_MS = 60_000;
+/** A volume of up to this share of the limit cannot be what fills it. */
+const SMALL_VOLUME = 0.1;
+
+const killsOf = (facts: Facts): readonly OomKill[] =>
+  resourceOf(facts) === 'memory' ? (facts.oomKills ?? []) : [];
+
+/** The Events of a Node are in the namespace `default`. */
+export const nodeEventReads = (facts: Facts) => {
+  const fieldSelector = `involvedObject.kind=Node,reason=${SYSTEM_OOM}`;
+  const nodeEvents = { ...CORE, resource: 'events', namespace: 'default', fieldSelector };
+  return bestEffort(killsOf(facts).length > 0 ? { nodeEvents } : {});
+};
+
+const lastSeenMs = (event: unknown): number =>
+  timeAt(event, 'series', 'lastObservedTime') ?? timeAt(event, 'lastTimestamp') ?? Infinity;
+
+const exhaustedNode = (facts: Facts): string | undefined => {
+  const events = listAt(facts.dependencies, 'nodeEvents', 'items').filter(
+    (each) => at(each, 'reason') === SYSTEM_OOM && at(each, 'involvedObject', 'kind') === 'Node',
+  );
+  const kill = killsOf(facts).find(({ nodeName, atMs }) =>
+    events.some(
+      (each) =>
+        at(each, 'involvedObject', 'name') === nodeName && lastSeenMs(each) > atMs - EVENT_LEAD_MS,
+    ),
+  );
+  return (
+    kill &&
+    `node ${kill.nodeName} has run out of memory (Event ${SYSTEM_OOM}), so the container may have been killed below its limit, and a higher one would take more from the node`
+  );
+};
+
+const mayFillLimit = (volume: unknown, limit: number): boolean => {
+  if (/^\/dev\/shm(\/|$)/.test(textAt(volume, 'hostPath', 'path'))) return true;
+  if (at(volume, 'emptyDir', 'medium') !== 'Memory') return false;
+  // A `sizeLimit` of 0 is none.
+  return (amountAt(volume, 'emptyDir', 'sizeLimit') || Infinity) > SMALL_VOLUME * limit;
+};
+
+const volumeInMemory = (facts: Facts): string | undefined => {
+  const written = listAt(inPod(facts)?.spec, 'volumeMounts')
+    .filter((mount) => at(mount, 'readOnly') !== true)
+    .map((mount) => textAt(mount, 'name'));
+  const volume = listAt(facts.rawTarget, 'spec', 'volumes').find(
+    (each) => written.includes(textAt(each, 'name')) && mayFillLimit(each, presentLimit(facts)),
+  );
+  return volume === undefined
+    ? undefined
+    : `the files in volume ${textAt(volume, 'name')} are in memory, count against the limit and outlast a restart of the container: check their size first`;
+};
+
+/** What is known to offer another explanation. Every request says it. */
+export const otherExplanations = (facts: Facts): Clauses =>
+  resourceOf(facts) === 'memory'
+    ? [because('OtherCause', exhaustedNode(facts)), because('OtherCause', volumeInMemory(facts))]
+    : [];
+
+/** Continues the growth between the last two readings until the kill. */
+const bytesAtKill = ({ samples, atMs }: OomKill): number => {
+  const [first, last = first] = samples;
+  if (first === undefined || last === undefined) return 0;
+  if (last.bytes <= first.bytes) return last.bytes;
+  const bytesPerMs = (last.bytes - first.bytes) / (last.timeMs - first.timeMs);
+  return last.bytes + bytesPerMs * (atMs - last.timeMs);
+};
+
+const nodeHasRoom = (facts: Facts): boolean => {
+  const allocatable = amountAt(facts.dependencies?.['node'], 'status', 'allocatable', 'memory');
+  return (nodeUsage(facts) ?? Infinity) + presentLimit(facts) <= NODE_SHARE * (allocatable ?? 0);
+};
+
+/** The readings do not show the container at its limit, as after a sudden peak. So its node has to be ruled out. */
+const whyNodeMayBeCause = (facts: Facts, kills: readonly OomKill[]): string | null => {
+  if (!facts.dependencies?.['nodeEvents'])
+    return 'the Events of its node, in the namespace default, could not be read';
+  if (!nodeHasRoom(facts))
+    return `node ${facts.target.nodeName} is not known to have that much free`;
+  // The Event can be lost, and a node has room again right after a kill. But it is not full at each start, or with others.
+  const isKilledAtStart = kills.every(({ ranMs = Infinity }) => ranMs < SHORT_RUN_MS);
+  const isOnSeveralNodes = new Set(kills.map(({ nodeName }) => nodeName)).size > 1;
+  return isKilledAtStart || isOnSeveralNodes
+    ? null
+    : `it was killed only on node ${kills[0]?.nodeName}, which may have run out of memory`;
+};
+
+/** Says why the kills are not known to be at the container's own limit; `null`: they are, or there are none. */
+export const whyLimitUnproven = (facts: Facts): string | null => {
+  const kills = killsOf(facts);
+  const nearLimit = NEAR_LIMIT * presentLimit(facts);
+  if (kills.length === 0 || kills.some((kill) => bytesAtKill(kill) >= nearLimit)) return null;
+  const why = whyNodeMayBeCause(facts, kills);
+  return why && `container ${facts.container} was not measured near its limit, and ${why}`;
+};
