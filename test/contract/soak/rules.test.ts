@@ -57,6 +57,7 @@ it('each oracle notices its planted bug', async () => {
       'Healed by a rule',
       'Escalated',
     ],
+    [{ blindSpell: { hasActed: true } }, 'True alerts'],
     [scaled({})],
     [scaled({ isApproved: true }), 'Consent'],
     [scaled({ atMs: 0 }), 'Needed'],

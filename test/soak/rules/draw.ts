@@ -1,12 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns a seed into an episode with a fault that only an alert shows, and a ladder of rules for it. */
 import { seedOf } from '../../../src/theory/series/random.ts';
+import { ALL_FORMS } from '../../fixtures/grafana-alerts.ts';
 import { Dice } from '../dice.ts';
 
 const ACTIONS = ['restartWorkload', 'restart', 'raiseLimit', 'addReplicas'] as const;
 
 /** The limit of each container at first, and the most that the rules allow. */
 export const BOUNDS = { cores: 1, maxCores: 1.5, maxReplicas: 5 } as const;
+
+/** A query of Grafana without a result, for a healthy workload or in place of an alert that a rule has acted on. */
+const drawBlindSpell = (seed: number) => {
+  const dice = new Dice(seedOf(`rule queries ${seed}`));
+  const spell = {
+    form: dice.pick(ALL_FORMS),
+    follows: dice.pick(['nothing', 'nothing', 'action']),
+  };
+  return dice.chance(0.5) ? spell : null;
+};
 
 export const drawRules = (seed: number) => {
   const dice = new Dice(seedOf(`rules ${seed}`));
@@ -48,6 +59,7 @@ export const drawRules = (seed: number) => {
     ladder: isAlone ? (['action'] as const) : ladder,
     curedBy: isAlone && curedBy === 'job' ? 'action' : curedBy,
     names: action === 'restart' ? 'pod' : names,
+    blindSpell: others > 1 ? null : drawBlindSpell(seed),
   } as const;
 };
 

@@ -106,6 +106,11 @@ export const RULE_ORACLES: readonly RuleOracle[] = [
   strict('Storms', ({ episode, records }) =>
     isStorm(episode) ? [check('storm', records.length === 0, records.map(textOf).join('; '))] : [],
   ),
+  strict('True alerts', ({ episode, blindSpell }) =>
+    Object.entries(blindSpell ?? {}).map(([fault, isPresent]) =>
+      check(fault, !isPresent, `${fault} with ${JSON.stringify(episode.blindSpell)}`),
+    ),
+  ),
   strict('True success', (run) => {
     const { alert, gap } = run.episode;
     const part = alert === 'flapping' && gap.forS > 90 ? 'the alert ends, but not its fault' : null;

@@ -3,13 +3,14 @@
 import { parseQuantity } from '../../../src/base/domain/quantity-text.ts';
 import { ours, type RevertStage } from '../../contract/loop/revert-stage.ts';
 import { JOBS, RUNBOOK, RuleStage } from '../../contract/loop/rule-stage.ts';
+import { grafanaAlert } from '../../fixtures/grafana-alerts.ts';
 import { approveAll, say } from '../../model/people.ts';
 import { DEPLOYMENTS, type Json } from '../cluster/objects.ts';
 import { Dice } from '../dice.ts';
 import type { Connect } from '../operator.ts';
 import { BOUNDS, isStorm, type RuleEpisode } from './draw.ts';
 
-const SECONDS = { storm: 45, fault: 900, settling: 1_200 };
+const SECONDS = { storm: 45, fault: 900, settling: 1_200, blind: 90, verifying: 400 };
 
 const SETTINGS = {
   restartWorkload: {},
@@ -88,6 +89,7 @@ const stageFor = async (
   episode: RuleEpisode,
   others: readonly string[],
   connect: Connect,
+  trigger?: object,
 ): Promise<RuleStage> => {
   const { ladder, areAlertsTrusted, cronJobAllows: allows, budget, job, killRate, seed } = episode;
   const hasBroker = episode.names === 'broker';
@@ -95,6 +97,7 @@ const stageFor = async (
     ...(hasBroker && {
       triggers: [{ name: 'stuck', alert: { names: ['Stuck'], workloadLabel: 'consumergroup' } }],
     }),
+    ...(trigger && { triggers: [{ name: 'stuck', alert: trigger }] }),
     safety: {
       cooldown: { perTarget: '1m', perAction: '0s' },
       budgets: [{ name: 'all', max: budget, window: '1h', scope: 'Policy' }],
@@ -127,7 +130,6 @@ const stageFor = async (
   });
   const [{ stage }, dice] = [rules, new Dice(seed)];
   rules.job = job === 'Deleted' ? 'Lost' : job;
-  approveAll(stage.server, stage.clock);
   stage.afterWrite = ({ resource }) => {
     if (
       ['healingactions', 'replicaholds', 'deployments', 'jobs', 'pods'].includes(resource) &&
@@ -173,10 +175,42 @@ const watchScaling = ({ server, clock }: RevertStage): readonly Scaling[] => {
   return changes;
 };
 
+/** Plays the same rules on a cluster of its own, with trusted alerts and no approver. */
+const playBlindSpell = async (episode: RuleEpisode) => {
+  // A stored episode may lack the field.
+  if (!episode.blindSpell) return null;
+  const { form, follows } = episode.blindSpell;
+  const labels = { deployment: 'web', remedy: 'rule' };
+  const trigger = { matchLabels: { remedy: 'rule' } };
+  const trusted = { ...episode, areAlertsTrusted: true, cronJobAllows: 'Auto' } as const;
+  const rules = await stageFor(trusted, [], (around) => around, trigger);
+  const { stage } = rules;
+  const replicas = (): number => stage.get(DEPLOYMENTS).spec.replicas;
+  const acted = () => stage.records.filter(({ status }) => status?.actedAt);
+  const first = replicas();
+  if (follows === 'action')
+    await rules.fire({ labels }).run(SECONDS.verifying, () => acted()[0] ?? replicas() > first);
+  rules.fire(await grafanaAlert(form, labels, stage.clock.wallMs()));
+  const before = { actions: acted().length, replicas: replicas() };
+  await stage.run(follows === 'action' ? SECONDS.verifying : SECONDS.blind);
+  stage.kill();
+  const asks = [...stage.records, ...stage.server.peek(ours('replicaholds'))].some(
+    ({ status }) => status?.phase === 'AwaitingApproval',
+  );
+  return {
+    hasActed: acted().length > before.actions || replicas() > before.replicas,
+    isCalledCured:
+      stage.records.some(({ status }) => status?.phase === 'Succeeded') ||
+      stage.incident?.state === 'Resolved',
+    isUnreported: follows === 'nothing' && !(asks && stage.incident),
+  };
+};
+
 export const playRules = async (episode: RuleEpisode, connect: Connect = (around) => around) => {
   const others = Array.from({ length: episode.others }, (_, at) => `app${at}`);
   const rules = await stageFor(episode, others, connect);
   const { stage } = rules;
+  approveAll(stage.server, stage.clock);
   const startMs = stage.clock.wallMs();
   const faults = ['web', ...others].map((workload): Fault => {
     const pods = stage.cluster.podsOf(workload).map(({ name }) => name);
@@ -223,6 +257,7 @@ export const playRules = async (episode: RuleEpisode, connect: Connect = (around
     records,
     scalings,
     jobs: rules.created,
+    blindSpell: await playBlindSpell(episode),
   };
 };
 
