@@ -7,7 +7,12 @@ export const crashLogSchema = z
     pod: objectNameSchema.describe('The pod that crashed.'),
     container: z.string().max(63).describe('Its container.'),
     time: timeSchema.describe('When the container terminated.'),
-    line: z.string().max(512).describe('The last error of its log, or else the last line; masked.'),
+    line: z
+      .string()
+      .max(512)
+      .describe(
+        'The last error of its log, or else the last line, without its data. Only its class with `homeostat.dev/no-log-quotes`.',
+      ),
   })
   .describe('What a container logged before it crashed. Needs the chart value `quoteCrashLogs`.');
 

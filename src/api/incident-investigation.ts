@@ -29,7 +29,9 @@ const errorSchema = z.object({
     .string()
     .max(MAX.line)
     .optional()
-    .describe('The error; masked. Clients can influence it.'),
+    .describe(
+      'The error, without its data. Missing with `homeostat.dev/no-log-quotes`. Clients can influence it.',
+    ),
   history: word.describe(
     '`New`, `MoreFrequent`, or `Unknown` if the logs do not reach back far enough.',
   ),

@@ -18,6 +18,7 @@ import { createGitHosts } from '../control/gitops/hosts/listed-hosts.ts';
 import { actions as remedies } from '../control/healing/actions/index.ts';
 import { ValueStore } from '../control/healing/actions/revert/value-store.ts';
 import { MigrationLogReader } from '../control/healing/diagnose/release/migration-logs.ts';
+import { withholdsIn } from '../control/healing/detect/investigate/withheld.ts';
 import { Executor } from '../control/healing/execute/executor.ts';
 import { createDatabases } from '../control/quorum/adapters/databases.ts';
 import { RequestedPermissions } from '../control/status/requested-permissions.ts';
@@ -183,6 +184,7 @@ const createLoop = (
       ...loopLookups(() => loop),
       changes: watches.state.changes,
       migrationLogs: logs.readPodLog && new MigrationLogReader(clock, logs.readPodLog),
+      withholds: withholdsIn(watches.state),
       inGit: (namespace, incident) => loop.inGit(namespace, incident),
     },
     {

@@ -8,6 +8,7 @@ import { lookupOf } from '../../base/domain/logs/lookup-errors.ts';
 import type { ObservationType } from '../../base/domain/observation.ts';
 import { hasCeased, SLOT_MS } from '../../theory/inference/shift.ts';
 import { evidenceOfRun, isRunOngoing, type ServiceLogs } from '../signals/logs/log-patterns.ts';
+import { shownTemplate } from '../signals/logs/template.ts';
 import {
   HARMLESS_ADOPT_MS,
   type Measure,
@@ -203,6 +204,7 @@ export const logFindings = (at: Party, logs: ServiceLogs, nowMs: UnixMs): readon
     const { onsetMs = fromMs } = run;
     if (level === 'info' || nowMs - onsetMs > HARMLESS_ADOPT_MS || hasCeased(run, nowMs)) return [];
     if (!isRunOngoing(run, logs)) return [];
+    const template = shownTemplate(words);
     return {
       at,
       family: 'logs',
@@ -211,8 +213,8 @@ export const logFindings = (at: Party, logs: ServiceLogs, nowMs: UnixMs): readon
       isFading: nowMs - run.toMs > 2 * SLOT_MS + (run.toMs - fromMs) / run.times,
       among: level === 'error' ? 1 : WARNINGS,
       onsetMs,
-      text: `it has begun to log the ${level} "${words.join(' ')}", ${lines} so far`,
-      wording: { type: 'Error', brief: words.join(' '), topic: `log ${words.join(' ')}` },
+      text: `it has begun to log the ${level} "${template}", ${lines} so far`,
+      wording: { type: 'Error', brief: template, topic: `log ${template}` },
       namespace: at.workload?.namespace,
       traceIds: traceIdsOf(witnesses),
       podUids: podsOf(witnesses),

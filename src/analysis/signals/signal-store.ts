@@ -25,7 +25,7 @@ import type { TraceSpan } from './held-spans.ts';
 import { Levels } from './levels.ts';
 import { LogOrder } from './logs/log-order.ts';
 import type { LogPatterns } from './logs/log-patterns.ts';
-import { classifyRun } from './logs/log-patterns.ts';
+import { classifyRun, shownName } from './logs/log-patterns.ts';
 import { placeOf } from './logs/template.ts';
 import {
   type CountedCalls,
@@ -344,7 +344,7 @@ export class SignalStore {
     const traceId = ids === null ? null : traceWordsOf(ids);
     const pattern = this.logs.add(service, level, text, { timeMs, podUid, traceId });
     if (pattern !== null) classifyRun(pattern, line);
-    const name = placeOf(text) ?? pattern?.name;
+    const name = placeOf(text) ?? (pattern === null ? undefined : shownName(pattern));
     if (ids === null || trace === null || name === undefined) return;
     open.addLine(trace, {
       spanId: ids.id,

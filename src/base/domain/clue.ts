@@ -29,8 +29,10 @@ export interface ErrorClue {
   readonly container: string;
   /** The most specific first; may be empty. */
   readonly classes: readonly ErrorClass[];
-  /** Masked and short. Empty with `quoteCrashLogs` alone, whose line stays in `status.crashLog`. */
+  /** Short, and without credentials or data. Empty with `quoteCrashLogs` alone, whose line stays in `status.crashLog`. */
   readonly quote: string;
+  /** The quote before its data was dropped. It is for decisions, and is never stored or shown. */
+  readonly textWithData?: string | undefined;
   readonly host?: string | undefined;
   readonly port?: number | undefined;
   readonly path?: string | undefined;
@@ -50,6 +52,10 @@ export interface ErrorClue {
   /** A container that started after the onset has it too, so a restart has been tried. */
   readonly survivesRestart: boolean;
 }
+
+/** What decisions read of an error. */
+export const textOfError = ({ textWithData, quote }: Pick<ErrorClue, 'textWithData' | 'quote'>) =>
+  textWithData ?? quote;
 
 /** Access lines with a status from 500 up have become frequent. Nothing else of them is read: clients choose the rest. */
 export interface ResponseClue

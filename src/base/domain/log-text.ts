@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Makes the log of a container fit to be shown. */
 
+import type { ErrorClass } from './fault.ts';
 import { isAccessLine } from './logs/line.ts';
 import { isFrame, type ParsedError, parseLog } from './logs/parse.ts';
+import { withoutData } from './logs/quote/without-data.ts';
 import { beginningOf, redact } from './redact.ts';
 import { MASK } from './redaction/rule.ts';
 
@@ -63,14 +65,28 @@ const rankedErrors = (lines: readonly string[]): readonly string[] => {
   ].flatMap(({ line }) => lines[line] ?? []);
 };
 
-/** Picks the lines that most likely say why a program has ended, in their order: the last errors, else the end. */
+/** Dropping data can make a line a little longer. */
+export const quoteOf = (maskedLine: string): string => shown(withoutData(maskedLine), MAX_LINE + 1);
+
+/** Quotes the lines that most likely say why a program has ended, in their order: the last errors, else the end. */
 export const tellingLines = (lines: readonly string[], count: number): readonly string[] => {
   const errors = rankedErrors(lines);
-  if (errors.length === 0) return lines.slice(-count);
+  if (errors.length === 0) return lines.slice(-count).map(quoteOf);
   const last = lines.findLast((line) => !isFrame(line) && !isAccessLine(line));
   const chosen = [...new Set([errors[0], last, ...errors])].slice(0, count);
-  return lines.filter((line, at) => chosen.includes(line) && lines.lastIndexOf(line) === at);
+  return lines
+    .filter((line, at) => chosen.includes(line) && lines.lastIndexOf(line) === at)
+    .map(quoteOf);
 };
 
-/** Picks the line that most likely says why a program has ended; `undefined` if none reports an error. */
-export const errorLine = (lines: readonly string[]): string | undefined => rankedErrors(lines)[0];
+/** Quotes the line that most likely says why a program has ended; `undefined` if none reports an error. */
+export const errorLine = (lines: readonly string[]): string | undefined =>
+  rankedErrors(lines).slice(0, 1).map(quoteOf)[0];
+
+/** Picks that line, or else the last one. It still has its data, so it must not be stored or shown. */
+export const endingLine = (lines: readonly string[]): string | undefined =>
+  rankedErrors(lines)[0] ?? lines.at(-1);
+
+/** What is shown in place of a quote where a mark forbids one; `undefined`: the line has no class. */
+export const classOfLine = (maskedLine: string): ErrorClass | undefined =>
+  parseLog([maskedLine], 'error').errors[0]?.classes[0];

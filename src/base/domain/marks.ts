@@ -18,6 +18,8 @@ export const PROTECTED = 'homeostat.dev/protected';
 export const HEAL = 'homeostat.dev/heal';
 /** Annotation of a workload or its template: this release is never rolled back. Any value but `false` counts. */
 export const NO_ROLLBACK = 'homeostat.dev/no-rollback';
+/** Label or annotation of a pod, workload or namespace: its errors are shown by class alone. Any value but `false` counts. */
+export const NO_LOG_QUOTES = 'homeostat.dev/no-log-quotes';
 /** Annotation of a pod: growth of its containers up to this amount of memory is no leak. */
 export const EXPECTED_MEMORY = 'homeostat.dev/expected-memory' as const;
 /** Annotation of a ConfigMap: with exactly `true`, `revert.automatic` applies to it. */
@@ -113,6 +115,12 @@ export const protectingMark = (object: {
     ? `the annotation \`${HEAL}\` with a value other than \`enabled\``
     : null;
 };
+
+export const forbidsLogQuotes = (object: {
+  readonly labels: Marks;
+  readonly annotations: Marks;
+}): boolean =>
+  isMarked(object.labels, NO_LOG_QUOTES) || isMarked(object.annotations, NO_LOG_QUOTES);
 
 /** Label of a runbook's Job, with the name of its HealingAction. */
 export const STARTED_BY = 'homeostat.dev/started-by';

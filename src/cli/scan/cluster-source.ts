@@ -82,6 +82,7 @@ export const clusterSource = (cluster: Cluster, progress: Asked['progress']): So
           : whyUnread(error);
       }
     },
+    namespace: (name) => cluster.get(BUILT_IN.namespaces, { name }).catch(() => undefined),
     customKinds: () => customKinds(cluster, whyUnread),
     logPart: (of) =>
       readLogPart(cluster, of).then(

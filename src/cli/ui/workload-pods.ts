@@ -2,7 +2,7 @@
 /** Reads the pods, Events and log of a workload with the user's credentials. Each needs its own permission, and may be missing alone. */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { selectorText } from '../../base/domain/label-selector.ts';
-import { errorLine, tellingLines } from '../../base/domain/log-text.ts';
+import { errorLine, quoteOf, tellingLines } from '../../base/domain/log-text.ts';
 import { shellQuoted } from '../../base/domain/shell-quote.ts';
 import type { Part, Rows, WorkloadId } from '../../console/model/parts.ts';
 import type { EventRow, LogSource, PodsView } from '../../console/model/pods.ts';
@@ -61,7 +61,7 @@ const firstOf = async <Row>(
 
 /** A stack trace may have pushed its error out of the last lines. */
 const shownLines = (lines: readonly string[]): readonly string[] => {
-  const end = lines.slice(-SHOWN.lines);
+  const end = lines.slice(-SHOWN.lines).map(quoteOf);
   const earlier = tellingLines(lines, SHOWN.earlierLines).filter((line) => !end.includes(line));
   return earlier.length === 0 ? end : [...earlier, '…', ...end];
 };

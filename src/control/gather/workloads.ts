@@ -238,6 +238,8 @@ const currentHash = (
 export interface SeenWorkload {
   /** The further lists that an action follows, by name. */
   readonly followed?: Readonly<Record<string, readonly unknown[]>>;
+  /** A mark forbids quoting what its pods, or those that an action follows, have printed. */
+  readonly isTextWithheld?: boolean;
   /** The workload now; `null`: it is gone. */
   readonly workload: WorkloadFacts | null;
   /** Its pods now. */

@@ -59,7 +59,7 @@ export class RootCauseController {
     this.#writer = new IncidentWriter(ports);
     this.#queue = namespaceQueue(ports, 'the root cause analysis failed');
     const crashLogs = new CrashLogs(ports);
-    this.#investigator = new Investigator(ports);
+    this.#investigator = new Investigator(ports, (uid) => crashLogs.lineWithData(uid));
     const { cluesOf } = this.#investigator;
     this.#diagnosis = new DiagnosisPass(ports, options, { ...parts, cluesOf });
     this.#proposals = new Proposals(ports, options, parts.versions);

@@ -15,6 +15,7 @@ import { leftOnStoppedNodes } from '../../control/healing/detect/availability/po
 import { NEWS_MS } from '../../control/healing/detect/availability/runs.ts';
 import { isGated } from '../../control/healing/detect/availability/scheduling.ts';
 import { WorkloadWatch } from '../../control/healing/detect/availability/workload-watch.ts';
+import { withQuotedOutput } from '../../control/healing/detect/investigate/probes.ts';
 import { slowCrashLoop } from '../../control/healing/detect/platform/slow-crashes.ts';
 import { containerFacts } from '../../operator/manager/object-deltas.ts';
 import { type Inventory, keyOf } from './inventory.ts';
@@ -246,7 +247,10 @@ const finderOf = (
       {
         ...when,
         nodeWithinMs: NODE_WITHIN_MS,
-        eventsOf: ({ uid }) => inventory.events.get(uid) ?? [],
+        eventsOf: ({ uid }) =>
+          (inventory.events.get(uid) ?? []).map((each) =>
+            withQuotedOutput(each, () => inventory.quoteMarks.withholds(workload.ref)),
+          ),
         nodes: () => inventory.nodes,
         past,
       },

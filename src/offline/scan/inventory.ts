@@ -23,6 +23,7 @@ import { type ObservedPod, observedPod } from '../../kubernetes/objects/pod-fact
 import { podCondition } from '../../kubernetes/objects/pod-trouble.ts';
 import { at, listAt, textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';
 import { bulkOf, watchedForm } from '../../kubernetes/objects/trimmed.ts';
+import { QuoteMarks } from './quote-marks.ts';
 import type { Source } from './source.ts';
 import { changedAtMs, deletedAtMs } from './timestamps.ts';
 
@@ -76,6 +77,7 @@ export class Inventory {
   readonly source: Source;
   readonly nowMs: UnixMs;
   readonly state: ClusterIndex;
+  readonly quoteMarks: QuoteMarks;
   readonly namespaces = new Set<string>();
   readonly namespaceLabels = new Map<string, Readonly<Record<string, string>>>();
   readonly nodes: (NodeFacts & { readonly isLost: boolean })[] = [];
@@ -104,6 +106,7 @@ export class Inventory {
       nowMs: () => nowMs,
       watchedSince: (resource) => (this.unseen.has(resource) ? null : 0),
     });
+    this.quoteMarks = new QuoteMarks(this.state, this.unseen);
   }
 
   /** Pods come first, so that the owner of each is known, and a change in between shows in the owner's timestamps. */
@@ -159,8 +162,10 @@ export class Inventory {
   #keep(type: ResourceType, raw: object): void {
     const object = platformObject(type, raw);
     if (isTelling(object)) this.objects.push(object);
-    if (type.group === '' && type.kind === 'Namespace')
+    if (type.group === '' && type.kind === 'Namespace') {
       this.namespaceLabels.set(object.ref.name, textsAt(raw, 'metadata', 'labels'));
+      this.quoteMarks.addNamespace(raw);
+    }
     if (type.kind !== 'Pod' && !WATCHED_KINDS.some(({ kind }) => kind === type.kind))
       this.otherCount += 1;
   }

@@ -11,6 +11,7 @@ import { Peers } from '../../control/healing/detect/investigate/peers.ts';
 import type { Read, Reader } from '../../control/healing/detect/investigate/reader.ts';
 import { configMapHosts, podSettings } from '../../control/healing/detect/investigate/settings.ts';
 import { investigationRows } from '../../control/healing/detect/investigate/status.ts';
+import { withoutWithheldText } from '../../control/healing/detect/investigate/withheld.ts';
 import { volumeLimit } from '../../control/healing/diagnose/limits/volume.ts';
 import { BUILT_IN, type ResourceType } from '../../kubernetes/client/resource.ts';
 import type { Inventory } from './inventory.ts';
@@ -73,7 +74,12 @@ export const readInvestigation = async (
   const inquiry = { state, peers: new Peers(state, namespace), reader, onsetMs };
   for (let round = 0; ; round += 1) {
     const found = investigate(inquiry, workload);
-    if (due.size === 0 || round === MAX_ROUNDS) return investigationRows(found, onsetMs);
+    if (due.size === 0 || round === MAX_ROUNDS)
+      return withoutWithheldText(
+        investigationRows(found, onsetMs),
+        workload,
+        inventory.quoteMarks.withholds,
+      );
     await Promise.all(
       [...due].map(async ([key, read]) => {
         const result = reads.get(key) ?? read();

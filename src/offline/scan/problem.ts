@@ -3,7 +3,7 @@
 import { changeText } from '../../base/domain/change.ts';
 import { counted, wholeMib } from '../../base/domain/format.ts';
 import { outageLevel } from '../../base/domain/impact-level.ts';
-import { maskedLines, tellingLines } from '../../base/domain/log-text.ts';
+import { classOfLine, endingLine, maskedLines, tellingLines } from '../../base/domain/log-text.ts';
 import { isOfProgram, OUTAGE_TITLES } from '../../base/domain/outage.ts';
 import { isBatch, JOBS } from '../../base/domain/workloads/batch.ts';
 import { type Finding, quoted } from '../../control/healing/detect/availability/finding.ts';
@@ -110,8 +110,16 @@ const readLog = async ({ source, runs, unseen }: Inventory, finding: Finding) =>
   if (typeof log === 'string') unseen.set('logs', log);
   // The termination message has the runtime's error if the program never ran.
   const last = run && !isQuotedIn(finding.message, run.message) ? maskedLines(run.message) : [];
-  const lines = [...(typeof log === 'string' ? [] : log), ...last];
-  return tellingLines(lines, MAX.logLines);
+  return [...(typeof log === 'string' ? [] : log), ...last];
+};
+
+const quoteLog = async (inventory: Inventory, { workload, finding }: Broken) => {
+  const lines = await readLog(inventory, finding);
+  const ending = endingLine(lines);
+  if (ending === undefined) return [];
+  if (!inventory.quoteMarks.withholds(workload.ref)) return tellingLines(lines, MAX.logLines);
+  const errorClass = classOfLine(ending);
+  return errorClass === undefined ? [] : [errorClass];
 };
 
 /** @param mayRead false: without the change and the log, which cost requests */
@@ -128,7 +136,7 @@ export const problemOf = async (
   const [last, log = [], memoryFix] = mayRead
     ? await Promise.all([
         readLastChange(inventory, broken, finding),
-        readLog(inventory, finding),
+        quoteLog(inventory, broken),
         readMemoryFix(inventory, broken, finding),
       ])
     : [];

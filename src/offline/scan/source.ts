@@ -15,6 +15,8 @@ export interface Source {
     readonly kinds: readonly ResourceType[];
     readonly unread: ReadonlyMap<string, string>;
   }>;
+  /** Gets one Namespace, which a user may be allowed to do without listing them. `undefined`: it cannot be read. */
+  namespace?(name: string): Promise<object | null | undefined>;
   /** It may lack whole namespaces. */
   readonly isPartial?: boolean;
   /** Returns a part of a log, with timestamps and not masked. Files have none. It is used only together with `log`. */

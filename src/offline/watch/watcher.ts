@@ -5,6 +5,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { setNewest } from '../../base/domain/bounded-cache.ts';
+import { NO_LOG_QUOTES } from '../../base/domain/marks.ts';
 import { ApiError } from '../../kubernetes/client/api-error.ts';
 import {
   BUILT_IN,
@@ -39,6 +40,7 @@ export class Watcher {
   readonly #listed = Promise.withResolvers<void>();
   readonly #scaling = new ScalingHistory();
   #session: Session | undefined;
+  #readsLogs = false;
 
   constructor(parts: Connection) {
     this.#parts = parts;
@@ -100,6 +102,7 @@ export class Watcher {
   /** Runs until the signal aborts. */
   async run(policies: readonly Manifest[], settings: Settings, signal: AbortSignal): Promise<void> {
     const { clock, transport } = this.#parts;
+    this.#readsLogs = settings.readsLogs;
     for (const each of policies) transport.memory.put(placeOf(each), each);
     while (!signal.aborted) {
       if (await this.#isReachable(signal)) await this.#runSession(settings, signal);
@@ -161,7 +164,7 @@ export class Watcher {
   }
 
   async #realNamespaces(signal: AbortSignal | undefined): Promise<readonly KubeObject[]> {
-    const { transport, namespace: name } = this.#parts;
+    const { transport, log, namespace: name } = this.#parts;
     const type = BUILT_IN.namespaces;
     // While a credential plugin waits for the user, what is known gets old.
     const limits = { signal, deadlineMs: PROBE.deadlineMs, waitsForLogin: false };
@@ -177,8 +180,12 @@ export class Watcher {
       return [body as KubeObject];
     } catch (error) {
       // Who may read a workload need not be allowed to read its namespace.
-      if (error instanceof ApiError && error.code === 403) return [{ metadata: { name } }];
-      throw error;
+      if (!(error instanceof ApiError) || error.code !== 403) throw error;
+      if (this.#readsLogs)
+        log.error(`Namespace ${name} cannot be read`, {
+          detail: `errors are quoted even if it has ${NO_LOG_QUOTES}`,
+        });
+      return [{ metadata: { name } }];
     }
   }
 }

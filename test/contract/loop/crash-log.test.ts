@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { NO_LOG_QUOTES } from '../../../src/base/domain/marks.ts';
 import { withLog } from '../../../src/cli/summary.ts';
 import { factsOf } from '../../../src/control/incidents/text/facts.ts';
 import { shortFormOf } from '../../../src/control/incidents/text/short-form.ts';
@@ -18,9 +19,12 @@ const formsOf = ({ server, records, clock }: RevertStage) => {
   );
 };
 
-const crashed = async (request?: (sent: Json) => Promise<string>) => {
+const crashed = async (request?: (sent: Json) => Promise<string>, annotations?: Json) => {
   const output: unknown[] = [];
   const stage = await RevertStage.healthy({
+    adjust: ({ metadata }: Json) => {
+      metadata.annotations = { ...metadata.annotations, ...annotations };
+    },
     prepare: (own: RevertStage) => {
       own.surroundings = {
         onOutput: (...more) => output.push(more),
@@ -74,6 +78,19 @@ it.each([
   expect(stage.incident.crashLog.line).toBe(line);
   const [error] = stage.incident.investigation.errors;
   expect([error.errorClass, error.line]).toEqual(['PermissionDenied', undefined]);
+});
+
+it.each([
+  [{}, 'ERROR cannot save "*": Permission denied'],
+  [{ [NO_LOG_QUOTES]: 'ture' }, 'PermissionDenied'],
+])('stores no data of a crash with %j, and still uses its class', async (annotations, line) => {
+  const log = async () => 'ERROR cannot save "Chidi Okafor": Permission denied';
+  const { stage, output } = await crashed(log, annotations);
+  expect(stage.incident).toMatchObject({
+    crashLog: { line },
+    investigation: { errors: [{ errorClass: 'PermissionDenied' }] },
+  });
+  expect(JSON.stringify([stage.incident, stage.messages, output])).not.toContain('Okafor');
 });
 
 it("advises Helm's command for a Helm upgrade of one image", async () => {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A database fills its claim and crashes, and its client stops responding. There is no telemetry.
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { NO_LOG_QUOTES } from '../../../src/base/domain/marks.ts';
 import { Cluster } from '../../../src/cli/cluster.ts';
 import { Call } from '../../../src/cli/mcp/call.ts';
 import { TOOLS } from '../../../src/cli/mcp/tools.ts';
@@ -117,4 +118,15 @@ it('is found by `scan`, and the dependency also with --no-logs', async () => {
     { fix: { commands: [] } },
     { investigation: { dependencies, errors: [] } },
   ]);
+});
+
+// It changes the cluster, so it comes last.
+it('shows only the class of a backend that asks for it, also to its client and in `scan`', async () => {
+  const type = { group: 'apps', resource: 'deployments' };
+  const db = stage.server.all(type).find(({ metadata }: Json) => metadata.name === 'db') as Json;
+  const annotations = { ...db.metadata.annotations, [NO_LOG_QUOTES]: 'true' };
+  stage.server.put(type, { ...db, metadata: { ...db.metadata, annotations } });
+  await stage.run(20);
+  for (const shown of [JSON.stringify(incidents()), await run('scan', '-o', 'json')])
+    expect(['NoSpace', 'postmaster'].map((each) => shown.includes(each))).toEqual([true, false]);
 });

@@ -410,7 +410,7 @@ spec:
                     line:
                       type: string
                       maxLength: 512
-                      description: The last error of its log, or else the last line; masked.
+                      description: The last error of its log, or else the last line, without its data. Only its class with `homeostat.dev/no-log-quotes`.
                   required:
                     - pod
                     - container
@@ -446,7 +446,7 @@ spec:
                           line:
                             type: string
                             maxLength: 400
-                            description: The error; masked. Clients can influence it.
+                            description: The error, without its data. Missing with `homeostat.dev/no-log-quotes`. Clients can influence it.
                           history:
                             type: string
                             maxLength: 63

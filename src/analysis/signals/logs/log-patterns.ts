@@ -15,7 +15,14 @@ import {
 import { Quota, withReserve } from '../../core/quota.ts';
 import { IDLE_MS, type KnownService } from '../services.ts';
 import type { ObservationSource } from '../signals.ts';
-import { isAlike, merged, withoutSavedCredentials, wordsOf, wordsOfFields } from './template.ts';
+import {
+  isAlike,
+  merged,
+  shownTemplate,
+  withoutSavedCredentials,
+  wordsOf,
+  wordsOfFields,
+} from './template.ts';
 
 const LIMITS = { all: withReserve(8_192), ofLevel: 64 };
 /** A run ends when its service is active without it for this many mean gaps; a run of one slot, after `slots`. */
@@ -136,6 +143,18 @@ export const classifyRun = (
   const { classes, host } = all.findLast((each) => each.classes.length > 0) ?? {};
   const fields = { ...(classes && { errors: classes }), ...(host && { hosts: [host] }) };
   run.error = { slot: run.toSlot, fields };
+};
+
+const SHOWN_NAMES = new WeakMap<LogPattern, { readonly name: string; readonly shown: string }>();
+
+/** The name of a pattern without data. Every traced line needs it, so it is remembered. */
+export const shownName = (pattern: LogPattern): string => {
+  const { name } = pattern;
+  const known = SHOWN_NAMES.get(pattern);
+  if (known?.name === name) return known.shown;
+  const shown = shownTemplate(name.split(' '));
+  SHOWN_NAMES.set(pattern, { name, shown });
+  return shown;
 };
 
 export class LogPatterns {

@@ -5,6 +5,7 @@
  */
 
 import { fieldsOf } from '../../../base/domain/logs/fields.ts';
+import { withoutData } from '../../../base/domain/logs/quote/without-data.ts';
 import { hasCredential, redact } from '../../../base/domain/redact.ts';
 import { MASK } from '../../../base/domain/redaction/rule.ts';
 
@@ -43,6 +44,9 @@ const wordsIn = (message: string): string[] =>
     .map((word) => (VALUE.test(word) ? ANY : word))
     .filter((word, at, all) => word !== ANY || all[at - 1] !== ANY)
     .slice(0, MAX_WORDS);
+
+/** A template as it is shown. Its own words stay as they are, since saved templates must go on matching their lines. */
+export const shownTemplate = (words: readonly string[]): string => withoutData(words.join(' '));
 
 /** The source location that a line names. */
 export const placeOf = (line: string): string | undefined => {

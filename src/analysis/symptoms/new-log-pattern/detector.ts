@@ -12,7 +12,7 @@ import {
   type LogRun,
   type ServiceLogs,
 } from '../../signals/logs/log-patterns.ts';
-import { isAlike } from '../../signals/logs/template.ts';
+import { isAlike, shownTemplate } from '../../signals/logs/template.ts';
 import { traceIdsOf } from '../../signals/signals.ts';
 import {
   defineSymptom,
@@ -69,7 +69,7 @@ class PatternWatch implements Watch {
     const isRecorded = (each: LogPattern): boolean =>
       this.#levels.includes(each.level) &&
       (words === undefined ||
-        faultKey(each.words.join(' ')) === key ||
+        faultKey(shownTemplate(each.words)) === key ||
         isAlike(words, each.words) ||
         isAlike(each.words, words));
     const quiet = (): Recheck => observedFor(Math.max(TWO_EXPORTS_MS, MIN_SLOTS * pauseMs));
@@ -112,12 +112,13 @@ class PatternWatch implements Watch {
         : { state: 'fine', summary: 'no new pattern recurs in its logs', seen };
     }
     const { level, words, run } = most;
+    const template = shownTemplate(words);
     return {
       state: 'firing',
       classification: 'new-pattern',
-      summary: `it has logged the new ${level} "${words.join(' ')}" at least ${run.lines} times`,
-      wording: { type: 'Error', brief: words.join(' ') },
-      key: words.join(' '),
+      summary: `it has logged the new ${level} "${template}" at least ${run.lines} times`,
+      wording: { type: 'Error', brief: template },
+      key: template,
       seen,
       sinceMs: run.fromMs,
       traceIds: traceIdsOf(run.witnesses),

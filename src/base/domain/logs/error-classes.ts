@@ -175,6 +175,8 @@ const ROWS = Object.entries(TABLE).map(([name, forms]) => ({
   pattern: new RegExp(forms.map(({ source }) => source).join('|'), 'i'),
 }));
 
+export const isErrorClass = (name: string): name is ErrorClass => Object.hasOwn(TABLE, name);
+
 /** Lower for a class that says more. */
 export const rankOfClass = (errorClass: ErrorClass): number =>
   ROWS.findIndex(({ name }) => name === errorClass);

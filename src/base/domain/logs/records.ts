@@ -7,6 +7,7 @@ import { errorPhrases } from './error-classes.ts';
 import { pathIn, serverIn } from './error-place.ts';
 import type { Level } from './line.ts';
 import { type ParsedError, parseLog } from './parse.ts';
+import { withoutData } from './quote/without-data.ts';
 import { lastingStates } from './server-states.ts';
 
 export interface LoggedError {
@@ -14,8 +15,10 @@ export interface LoggedError {
   readonly atMs?: UnixMs;
   /** Equal for errors that differ only in their values. */
   readonly key: string;
-  /** Masked and short. */
+  /** Short, and without credentials or data. */
   readonly quote: string;
+  /** Short, and without credentials. It is for decisions, and is never stored or shown. */
+  readonly textWithData?: string | undefined;
   /** The most specific first. Many errors have none. */
   readonly classes: readonly ErrorClass[];
   readonly host?: string;
@@ -76,7 +79,8 @@ const described = ({
   const path = classes.some((each) => OF_FILES.includes(each)) ? pathIn(all) : undefined;
   return {
     key: [classes[0], server.host, constantWords(text).join(' ')].join('|'),
-    quote: shortened(text).toWellFormed(),
+    quote: shortened(withoutData(text)).toWellFormed(),
+    textWithData: shortened(text),
     classes,
     ...server,
     ...(path !== undefined && { path }),

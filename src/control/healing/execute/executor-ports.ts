@@ -20,6 +20,7 @@ import type { GatheredFacts } from '../../safety/gathered-facts.ts';
 import type { GuardInput } from '../../safety/guard.ts';
 import type { Refusal } from '../../safety/guard-table.ts';
 import type { StoreOptions } from '../actions/revert/value-store.ts';
+import type { Withholds } from '../detect/investigate/withheld.ts';
 import type { Ranking } from '../diagnose/causes/ranking.ts';
 import type { Findings } from '../diagnose/model.ts';
 import type { JobReader } from '../diagnose/release/jobs.ts';
@@ -48,6 +49,8 @@ export interface ExecutionPorts {
   /** Replaces the evaluation of the guards; see `Change.evaluate`. */
   readonly evaluate?: (action: Action, facts: GuardInput) => Refusal | null;
   readonly observer?: ExecutionObserver;
+  /** Whether a mark forbids quoting a runbook's termination message. */
+  readonly withholds?: Withholds;
   /** Set if nothing may be sent, not even a dry run. */
   readonly readOnly?: {
     readonly missingPermission: string;

@@ -174,6 +174,7 @@ export class Executor {
       observer,
       epoch,
       changes,
+      withholdsText: () => this.#ports.withholds?.({ ...record.spec.workload, namespace }) === true,
       action: {
         ...action,
         verify: (check) =>

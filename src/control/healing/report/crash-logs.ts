@@ -7,10 +7,13 @@ import type { Incident } from '../../../api/incident.ts';
 import type { CrashLog } from '../../../api/incident-crash.ts';
 import { FairMap } from '../../../base/domain/bounded-cache.ts';
 import { type MonoMs, timeText, type UnixMs } from '../../../base/domain/clock.ts';
-import { errorLine } from '../../../base/domain/log-text.ts';
+import { classOfLine, endingLine, quoteOf } from '../../../base/domain/log-text.ts';
+import { isErrorClass } from '../../../base/domain/logs/error-classes.ts';
+import { oncePer } from '../../../base/domain/once-per.ts';
 import { onsetOf } from '../../../kubernetes/objects/plot-query.ts';
 import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
 import { crashingContainers } from '../detect/availability/crashing-containers.ts';
+import { withholdsIn } from '../detect/investigate/withheld.ts';
 import type { HealingPorts } from '../ports.ts';
 
 const MAX_INCIDENTS = 1_024;
@@ -35,8 +38,19 @@ const crashesOf = (pod: ObservedPod, sinceMs: UnixMs) =>
 
 interface Entry {
   readonly dueMs: MonoMs;
+  /** The line still has its data, and stays in memory. */
   readonly found: CrashLog | undefined;
+  /** Remembered, because the mark goes with its workload. */
+  isWithheld: boolean;
 }
+
+const quoted = oncePer((crash: CrashLog): CrashLog => ({ ...crash, line: quoteOf(crash.line) }));
+
+/** A stored line may be a class already. */
+const classAlone = (crash: CrashLog): CrashLog | undefined => {
+  const line = isErrorClass(crash.line) ? crash.line : classOfLine(crash.line);
+  return line && { ...crash, line };
+};
 
 export class CrashLogs {
   readonly #ports: HealingPorts;
@@ -49,8 +63,26 @@ export class CrashLogs {
     this.#ports = ports;
   }
 
-  /** Returns the newest line that is known, and starts to read that of a newer crash. */
+  lineWithData(incidentUid: string): CrashLog | undefined {
+    return this.#entries.get(incidentUid)?.found;
+  }
+
+  /** Quotes the newest line that is known, and starts to read that of a newer crash. */
   of(incident: Incident): CrashLog | undefined {
+    const found = this.#newest(incident);
+    if (found === undefined) return undefined;
+    const entry = this.#entries.get(incident.metadata.uid);
+    const isWithheld = entry?.isWithheld || this.#withholds(incident);
+    if (entry) entry.isWithheld = isWithheld;
+    if (isWithheld) return classAlone(found);
+    return found === entry?.found ? quoted(found) : found;
+  }
+
+  #withholds({ metadata: { namespace }, spec }: Incident): boolean {
+    return withholdsIn(this.#ports.state)({ ...spec.subject.workload, namespace });
+  }
+
+  #newest(incident: Incident): CrashLog | undefined {
     const { state, clock, readLog } = this.#ports;
     if (readLog === undefined) return undefined;
     const [{ namespace, uid }, { spec, status }] = [incident.metadata, incident];
@@ -63,7 +95,9 @@ export class CrashLogs {
       .filter(({ facts }) => facts.namespace === namespace && !facts.deleting)
       .flatMap((pod) => crashesOf(pod, sinceMs))
       .sort((a, b) => b.time.localeCompare(a.time));
-    if (crash === undefined || (found && crash.time <= found.time)) return found;
+    // After a restart of the operator the log is read again, as the stored quote may lack what decisions need.
+    if (crash === undefined || (entry && found && crash.time <= found.time)) return found;
+    const isWithheld = this.#withholds(incident);
     const { pod, container, time, previous } = crash;
     this.#reading.add(namespace);
     void readLog({ namespace, pod, container, previous })
@@ -75,11 +109,12 @@ export class CrashLogs {
         return [];
       })
       .then((lines) => {
-        const line = errorLine(lines) ?? lines.at(-1);
+        const line = endingLine(lines);
         this.#reading.delete(namespace);
         this.#entries.set(namespace, uid, {
           dueMs: clock.monoMs() + (line || entry ? INTERVAL_MS : FIRST_RETRY_MS),
-          found: line ? { pod, container, time, line } : found,
+          found: line ? { pod, container, time, line } : entry?.found,
+          isWithheld,
         });
       });
     return found;

@@ -151,7 +151,7 @@ export class IncidentReporter {
       ...actionNames(actionsFor(state, incident)),
       harm: harmStatus(state, input.update, clock.wallMs()),
       crashLog: this.#parts.crashLogs.of(incident),
-      investigation: investigationStatus(this.#parts.cluesOf, incident, incidentCase),
+      investigation: investigationStatus(this.#parts.cluesOf, incident, incidentCase, state),
       reachedLimits: reached?.length ? [...reached] : undefined,
     };
   }

@@ -4,10 +4,11 @@
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import { JOB_LIMITS, type JobResult } from '../../../../api/remediation-rule.ts';
 import { durationMs } from '../../../../base/domain/duration.ts';
-import { maskedLines } from '../../../../base/domain/log-text.ts';
+import { classOfLine, endingLine, maskedLines, quoteOf } from '../../../../base/domain/log-text.ts';
+import { forbidsLogQuotes } from '../../../../base/domain/marks.ts';
 import { JOBS } from '../../../../base/domain/workloads/batch.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
-import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { Place } from '../../../gather/reads.ts';
 import type { SettleInput, SettleResult } from '../../execute/action.ts';
 import { hasWorkEnded, workersOf } from './sidecars.ts';
@@ -56,11 +57,19 @@ const endsOf = (job: unknown, pod: unknown): readonly unknown[] => {
     .flatMap((each) => at(each, 'state', 'terminated') ?? []);
 };
 
-const resultOf = (job: unknown, pods: readonly unknown[]): JobResult => {
+const hasMark = (object: unknown): boolean =>
+  forbidsLogQuotes({
+    labels: textsAt(object, 'metadata', 'labels'),
+    annotations: textsAt(object, 'metadata', 'annotations'),
+  });
+
+const resultOf = (job: unknown, pods: readonly unknown[], isTextWithheld: boolean): JobResult => {
   const ends = pods.flatMap((pod) => endsOf(job, pod));
   const end = ends.find((each) => at(each, 'exitCode') !== 0) ?? ends[0];
   // With FallbackToLogsOnError, the message is the end of the Job's log.
-  const message = maskedLines(textAt(end, 'message'))
+  const lines = maskedLines(textAt(end, 'message'));
+  const isWithheld = isTextWithheld || [job, ...pods].some(hasMark);
+  const message = (isWithheld ? [classOfLine(endingLine(lines) ?? '')] : lines.map(quoteOf))
     .join(' ')
     .replace(/[\p{C}\s]+/gu, ' ')
     .trim()
@@ -73,7 +82,12 @@ const resultOf = (job: unknown, pods: readonly unknown[]): JobResult => {
   };
 };
 
-export const settle = ({ record, followed, nowMs }: SettleInput): SettleResult => {
+export const settle = ({
+  record,
+  followed,
+  nowMs,
+  isTextWithheld = false,
+}: SettleInput): SettleResult => {
   const { name, namespace } = record.metadata;
   const found = named(listAt(followed, 'jobs'), name);
   if (found === undefined) {
@@ -83,7 +97,7 @@ export const settle = ({ record, followed, nowMs }: SettleInput): SettleResult =
   const pods = listAt(followed, 'pods').filter(
     (pod) => controllerOf(pod)?.uid === at(found, 'metadata', 'uid'),
   );
-  const job = resultOf(found, pods);
+  const job = resultOf(found, pods, isTextWithheld);
   // A program that is being stopped may exit with 0 too.
   const hasEnded = pods.some(
     (pod) => !at(pod, 'metadata', 'deletionTimestamp') && hasWorkEnded(found, pod, nowMs),

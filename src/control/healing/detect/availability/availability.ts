@@ -23,10 +23,12 @@ import { isUnresolved } from '../../../incidents/status.ts';
 import { nextStepOf } from '../../../incidents/text/advice.ts';
 import type { HealingPorts } from '../../ports.ts';
 import type { EvidenceStore } from '../evidence-store.ts';
+import { withQuotedOutput } from '../investigate/probes.ts';
+import { withholdsIn } from '../investigate/withheld.ts';
 import type { PlatformWatch } from '../platform/platform-watch.ts';
 import { StopWatch } from '../stopped-responses/stop-watch.ts';
 import { foldAlikeJobs } from './alike-jobs.ts';
-import type { Finding } from './finding.ts';
+import type { EventsOf, Finding } from './finding.ts';
 import { Lookups } from './lookups.ts';
 import { withCount } from './replica-history.ts';
 import { type Recalled, type Verdict, WorkloadWatch } from './workload-watch.ts';
@@ -274,7 +276,10 @@ export class Availability {
     symptoms: readonly Evidence[] = [],
   ): Verdict {
     const { state } = this.#ports;
-    const { eventsOf, nodes, failuresAt } = this.#lookups;
+    const { nodes, failuresAt } = this.#lookups;
+    const isWithheld = () => withholdsIn(state)(workload.ref);
+    const eventsOf: EventsOf = (object) =>
+      this.#lookups.eventsOf(object)?.map((each) => withQuotedOutput(each, isWithheld)) ?? null;
     const key = `${workload.ref.uid} ${limits.afterMs} ${limits.afterChangeMs} ${limits.nodeWithinMs} ${limits.platform}`;
     const recalled = this.#recalled(workload);
     const known = this.#watches.get(key);

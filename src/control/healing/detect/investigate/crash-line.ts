@@ -11,15 +11,14 @@ import { podRefOf } from './pod-logs.ts';
 const errorsIn = oncePer(({ line }: { readonly line: string }) => loggedErrors(line));
 
 export const crashLineClues = (
-  { state, peers, onsetMs }: Inquiry,
+  { state, peers, onsetMs, crashLineOf }: Inquiry,
   { workload: { ref }, pods }: Consumer,
   sinceMs: UnixMs,
 ): readonly ErrorClue[] => {
   const crash = state
     .incidents(ref.namespace)
-    .flatMap(
-      ({ spec, status }) => (spec.subject.workload.uid === ref.uid && status?.crashLog) || [],
-    )
+    .filter(({ spec }) => spec.subject.workload.uid === ref.uid)
+    .flatMap(({ metadata, status }) => crashLineOf?.(metadata.uid) ?? status?.crashLog ?? [])
     .findLast(({ time }) => Date.parse(time) >= sinceMs);
   const pod = pods.find(({ facts }) => facts.name === crash?.pod);
   const [error] = crash ? errorsIn(crash) : [];

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the backends of a workload without traces, and what the API server says about each. No I/O. */
+import type { CrashLog } from '../../../../api/incident-crash.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import type { DependencyClue, ErrorClue } from '../../../../base/domain/clue.ts';
 import type { Consumer } from '../../../../kubernetes/cache/changes/reach.ts';
@@ -11,12 +12,16 @@ import { isRead, type Reader } from './reader.ts';
 const MAX = { backends: 8, configMaps: 4 } as const;
 const BEFORE_MS = { change: 1_800_000, restart: 120_000 } as const;
 
+/** Returns the line of an Incident's crash log before its data was dropped; `undefined`: it has not been read. */
+export type CrashLineOf = (incidentUid: string) => CrashLog | undefined;
+
 /** What one investigation works with. */
 export interface Inquiry {
   readonly state: ClusterState;
   readonly peers: Peers;
   readonly reader: Reader;
   readonly onsetMs: UnixMs;
+  readonly crashLineOf?: CrashLineOf | undefined;
 }
 
 const settingLinks = (

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The kubelet stops reporting the usage of a claim when its pod crashes. The error and the mounts still name it. Pure. */
-import type { ErrorClue, VolumeClue } from '../../../../base/domain/clue.ts';
+import { type ErrorClue, textOfError, type VolumeClue } from '../../../../base/domain/clue.ts';
 import type { Mount } from './settings.ts';
 
 /** The kernel gives the same error number for these limits. */
@@ -14,8 +14,9 @@ export const fullClaim = (
   all: readonly Mount[],
   isStore: boolean,
 ): readonly VolumeClue[] => {
-  const { workload, container, path, host, quote } = error;
-  if (host !== undefined || NO_DISK.test(quote)) return [];
+  const { workload, container, path, host } = error;
+  const text = textOfError(error);
+  if (host !== undefined || NO_DISK.test(text)) return [];
   const mounts = all.filter((each) => each.container === container);
   const clueOf = (mount: Mount | undefined, match: VolumeClue['match']): readonly VolumeClue[] =>
     mount?.claim
@@ -25,7 +26,7 @@ export const fullClaim = (
     const above = mounts.filter((each) => `${path}/`.startsWith(`${each.path}/`));
     return clueOf(above.sort((a, b) => b.path.length - a.path.length)[0], 'Path');
   }
-  if (!isStore && OF_SERVER.test(quote)) return [];
+  if (!isStore && OF_SERVER.test(text)) return [];
   const claims = mounts.filter(({ claim }) => claim !== '');
   return new Set(claims.map(({ claim }) => claim)).size === 1 ? clueOf(claims[0], 'OnlyClaim') : [];
 };

@@ -9,6 +9,7 @@ import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { type Place, readIfPermitted } from '../../../gather/reads.ts';
 import type { HealingPorts } from '../../ports.ts';
 import { eventOf } from '../availability/lookups.ts';
+import type { CrashLineOf } from './dependencies.ts';
 import { type Baselines, investigate } from './investigate.ts';
 import { type LogSample, sampleOf } from './log-sample.ts';
 import { Peers } from './peers.ts';
@@ -50,14 +51,16 @@ interface Tenant {
 
 export class Investigator {
   readonly #ports: Ports;
+  readonly #crashLineOf: CrashLineOf | undefined;
   readonly #logs: ReadQueue;
   readonly #objects: ReadQueue;
   readonly #metrics: ReadQueue;
   readonly #tenants = new Map<string, Tenant>();
   #parsing: Promise<unknown> = Promise.resolve();
 
-  constructor(ports: Ports) {
+  constructor(ports: Ports, crashLineOf?: CrashLineOf) {
     this.#ports = ports;
+    this.#crashLineOf = crashLineOf;
     const queue = () => new ReadQueue(ports.clock, LIMITS, (namespace) => this.#goOn(namespace));
     [this.#logs, this.#objects, this.#metrics] = [queue(), queue(), queue()];
   }
@@ -125,7 +128,8 @@ export class Investigator {
       if (read === 'Pending' && nowMs - own.firstMs < PENDING_MS) own.pendingOnsetMs = onsetMs;
       return read;
     });
-    const found = investigate({ state, peers, reader, onsetMs }, workload, own.baselines);
+    const inquiry = { state, peers, reader, onsetMs, crashLineOf: this.#crashLineOf };
+    const found = investigate(inquiry, workload, own.baselines);
     this.#start();
     return { ...found, isPending: own.pendingOnsetMs !== undefined };
   }

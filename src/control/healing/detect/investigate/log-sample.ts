@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reduces a part of a log to its distinct errors and their times. The text itself is not kept. Pure. */
 import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { LOG_PART, type LogRequest } from '../../../../base/domain/clue.ts';
+import { LOG_PART, type LogRequest, textOfError } from '../../../../base/domain/clue.ts';
 import { type LoggedError, readLog } from '../../../../base/domain/logs/records.ts';
 
 /** Of the most frequent errors, and again of the newest. */
@@ -38,7 +38,7 @@ const timeOf = (line = ''): UnixMs | undefined =>
 /** Records of one kind may differ in a name, as refused logins do. The oldest may then be a usual one. */
 const typicalOf = (newestFirst: readonly LoggedError[]): LoggedError => {
   const [commonest = []] = [
-    ...Map.groupBy(newestFirst.slice(0, RECENT_RECORDS), ({ quote }) => quote).values(),
+    ...Map.groupBy(newestFirst.slice(0, RECENT_RECORDS), textOfError).values(),
   ].sort((a, b) => b.length - a.length);
   return (commonest.length > 1 ? commonest : newestFirst).at(-1) as LoggedError;
 };

@@ -127,7 +127,7 @@ const clueOf = (same: readonly Seen[], compared: Compared): ErrorClue | undefine
     error,
     log: { container },
   } = same[0] as Seen;
-  const { key, classes, quote, host, port, path } = error;
+  const { key, classes, quote, textWithData, host, port, path } = error;
   const baselines = compared.baselines.filter((each) => each.container === container);
   // One record in a run of a second is not sixty a minute.
   const rateOf = ({ log, times: { length } }: Seen): number =>
@@ -154,6 +154,7 @@ const clueOf = (same: readonly Seen[], compared: Compared): ErrorClue | undefine
     container,
     classes,
     quote,
+    textWithData,
     host,
     port,
     path,

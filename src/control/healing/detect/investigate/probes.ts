@@ -3,6 +3,7 @@
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import type { ProbeClue } from '../../../../base/domain/clue.ts';
 import type { WorkloadRef } from '../../../../base/domain/entity.ts';
+import { maskedLines, quoteOf } from '../../../../base/domain/log-text.ts';
 import { classifyError } from '../../../../base/domain/logs/error-classes.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { ObjectEvent } from '../availability/finding.ts';
@@ -26,6 +27,23 @@ const RESULTS: readonly (readonly [ProbeClue['result'], RegExp])[] = [
 export const isOfProbe = ({ reason }: ObjectEvent): boolean =>
   reason === 'Unhealthy' || reason === 'ProbeWarning';
 
+const quoteOfOutput = (output: string): string =>
+  maskedLines(output).map(quoteOf).join(' ').replace(/\s+/g, ' ').trim();
+
+/** Drops the data from what the command of a probe has printed, or all but its class. The kubelet's own words stay. */
+export const withQuotedOutput = <Event extends ObjectEvent>(
+  event: Event,
+  isWithheld: () => boolean,
+): Event => {
+  const [, , how, output = ''] = (isOfProbe(event) && MESSAGE.exec(event.message)) || [];
+  const isFromKubelet =
+    how === 'errored' ||
+    RESULTS.some(([result, form]) => result !== 'Redirect' && form.test(output));
+  if (output === '' || isFromKubelet) return event;
+  const shown = isWithheld() ? (classifyError(output)[0] ?? '') : quoteOfOutput(output);
+  return { ...event, message: event.message.slice(0, -output.length) + shown };
+};
+
 const resultOf = ({ message, lastMs }: ObjectEvent) => {
   const [, probe, how, output = ''] = MESSAGE.exec(message) ?? [];
   const [result = 'Failed'] = RESULTS.find(([, pattern]) => pattern.test(output)) ?? [];
@@ -36,11 +54,7 @@ const resultOf = ({ message, lastMs }: ObjectEvent) => {
       result,
       status: Number(STATUS.exec(output)?.[1]) || undefined,
       classes: result === 'Failed' || result === 'Redirect' ? classifyError(output) : [],
-      quote: output
-        .replace(/[\s\p{C}]+/gu, ' ')
-        .trim()
-        .slice(0, MAX.quote)
-        .toWellFormed(),
+      quote: quoteOfOutput(output).slice(0, MAX.quote).toWellFormed(),
       lastMs,
     },
   ];

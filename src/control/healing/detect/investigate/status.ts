@@ -16,6 +16,8 @@ import type {
 } from '../../../../base/domain/clue.ts';
 import type { WorkloadRef } from '../../../../base/domain/entity.ts';
 import { beganAtMs, type Evidence } from '../../../../base/domain/evidence.ts';
+import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
+import { withholdsIn, withoutWithheldText } from './withheld.ts';
 
 /** Onsets that are closer than this are estimates for the same fault. */
 const SAME_FAULT_MS = 120_000;
@@ -126,7 +128,7 @@ const withEarlierState = (
 };
 
 /** What was seen outlasts the pods and the symptoms. Those of other namespaces are left out. */
-export const investigationStatus = (
+const newestRows = (
   cluesOf: CluesOf,
   { metadata, spec, status }: Incident,
   fault: { readonly symptoms: readonly Evidence[] } | null,
@@ -161,4 +163,16 @@ export const investigationStatus = (
     probes: rows.probes.length > 0 ? rows.probes : before.probes,
     ...(weightOf(rows.errors) < weightOf(errors) && { errors, fullClaims }),
   };
+};
+
+/** A mark that is set during the fault also removes the lines that were stored before it. */
+export const investigationStatus = (
+  cluesOf: CluesOf,
+  incident: Incident,
+  fault: { readonly symptoms: readonly Evidence[] } | null,
+  state: ClusterState,
+): IncidentInvestigation | undefined => {
+  const rows = newestRows(cluesOf, incident, fault);
+  const subject = { ...incident.spec.subject.workload, namespace: incident.metadata.namespace };
+  return rows && withoutWithheldText(rows, subject, withholdsIn(state));
 };

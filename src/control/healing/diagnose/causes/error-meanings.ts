@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What each class of errors says about where a fault is, and what to do about it. */
 
-import type { ErrorClue } from '../../../../base/domain/clue.ts';
+import { type ErrorClue, textOfError } from '../../../../base/domain/clue.ts';
 import type { ErrorClass } from '../../../../base/domain/fault.ts';
 
 /** `Either`: a file and a server can both give it. `Call`: it only says that a call got no response. */
@@ -78,19 +78,16 @@ const OF_DRIVERS =
   /SQL ?STATE|psycopg|asyncpg|\bpq:|PG::|PSQL|mysql|mariadb|redis|mongo|ReplyError|\bER_[A-Z]|ORA-\d|\b(?:NOPERM|WRONGTYPE|MISCONF|OOM command)|denied (?:for|to) |no permissions? to|must be owner|row-level|could not extend|wrong kind of value|lock (?:wait )?timeout|deadlock/i;
 
 /** `undefined`: the error has no class. */
-export const originOf = ({
-  classes,
-  quote,
-  server,
-  source,
-}: ErrorClue): Exclude<Origin, 'Either'> | undefined => {
+export const originOf = (error: ErrorClue): Exclude<Origin, 'Either'> | undefined => {
+  const { classes, server, source } = error;
+  const logLine = textOfError(error);
   const origin = classes[0] && MEANINGS[classes[0]][0];
   if (source === 'State' && origin !== 'Call') return 'Process';
   if (origin !== 'Either') return origin;
-  if (EMBEDDED.test(quote)) return 'Process';
+  if (EMBEDDED.test(logLine)) return 'Process';
   const isResponse =
     server !== undefined ||
-    OF_DRIVERS.test(quote) ||
+    OF_DRIVERS.test(logLine) ||
     classes.includes('ServerState') ||
     classes.includes('BadStatement');
   return isResponse ? 'Server' : 'Process';
@@ -100,15 +97,18 @@ const OF_STATEMENT =
   /canceling statement due to (?:user|statement)|execution was interrupted|(?:statement|execution)[ _]time\b.{0,20} exceeded|exceeded time limit/i;
 
 /** Returns whether a database has ended a statement that took too long, for its own limit or for its client. */
-export const isOfStatement = ({ classes, quote }: ErrorClue): boolean =>
-  classes[0] === 'Timeout' && OF_STATEMENT.test(quote);
+export const isOfStatement = (error: ErrorClue): boolean =>
+  error.classes[0] === 'Timeout' && OF_STATEMENT.test(textOfError(error));
 
 /** The client has waited for it in vain. A limit of the server may just be too low. */
-export const wasGivenUp = ({ quote }: ErrorClue): boolean => /due to user request/.test(quote);
+export const wasGivenUp = (error: ErrorClue): boolean =>
+  /due to user request/.test(textOfError(error));
 
 const REPEATED_WORDS = 4;
-const wordsOf = ({ quote }: ErrorClue): readonly string[] =>
-  quote.toLowerCase().match(/\p{L}{2,}/gu) ?? [];
+const wordsOf = (error: ErrorClue): readonly string[] =>
+  textOfError(error)
+    .toLowerCase()
+    .match(/\p{L}{2,}/gu) ?? [];
 
 /** A driver wraps the words of its server, whatever they are. */
 export const repeats = (ofClient: ErrorClue, ofServer: ErrorClue): boolean => {

@@ -52,6 +52,8 @@ export interface DriverPorts extends Pick<OverwritePorts, 'changes'> {
   readonly clock: Clock;
   readonly leadership: Leadership;
   readonly epoch: number;
+  /** Whether a mark forbids quoting what the pods of the record's workload or namespace print. */
+  readonly withholdsText?: () => boolean;
   /** The record's action. */
   readonly action: Action;
   /** Gathers the facts and evaluates the guards again; never rejects. */
@@ -158,6 +160,7 @@ class ChangeListener {
         (own, items) => ({
           ...own,
           followed: { ...own.followed, [name]: items },
+          isTextWithheld: this.#ports.withholdsText?.() === true,
         }),
       );
     }

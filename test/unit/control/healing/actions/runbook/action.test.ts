@@ -2,6 +2,7 @@
 
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { NO_LOG_QUOTES } from '../../../../../../src/base/domain/marks.ts';
 import { runbook } from '../../../../../../src/control/healing/actions/runbook/action.ts';
 import {
   jobFrom,
@@ -95,7 +96,7 @@ it.each([
   [
     { terminated: { exitCode: 1, message: 'duplicate\nann@example.com' } },
     RUNS,
-    { job: { message: 'duplicate REDACTED@example.com' } },
+    { job: { message: 'duplicate *' } },
   ],
   [exits(0), exits(143), { kind: 'settled', job: { exitCode: 0 } }],
   [exits(3), exits(0), { phase: 'Failed', job: { exitCode: 3 } }],
@@ -116,6 +117,27 @@ it.each([
     nowMs: 0,
   };
   expect(runbook.settle(input)).toMatchObject(result);
+});
+
+it.each([
+  [{}, false, "disk full at '*'"],
+  [{}, true, 'NoSpace'],
+  [{ [NO_LOG_QUOTES]: 'true' }, false, 'NoSpace'],
+])('quotes the termination message, with %j on its pod', (annotations, isTextWithheld, message) => {
+  const metadata = { name: 'a', uid: 'u' };
+  const ownerReferences = [{ ...metadata, apiVersion: 'batch/v1', kind: 'Job', controller: true }];
+  const state = { terminated: { exitCode: 0, message: "disk full at 'Okafor'" } };
+  const status = { containerStatuses: [{ name: 'fix', state }] };
+  const input: Json = {
+    record: { metadata },
+    followed: {
+      jobs: [{ metadata, spec: jobFor('') }],
+      pods: [{ metadata: { ownerReferences, annotations }, status }],
+    },
+    nowMs: 0,
+    isTextWithheld,
+  };
+  expect(runbook.settle(input)).toMatchObject({ job: { message } });
 });
 
 it.each([

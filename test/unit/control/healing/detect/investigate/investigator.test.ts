@@ -229,6 +229,7 @@ describe('dependencies', () => {
         own.investigator.cluesOf,
         incident,
         fault,
+        own.state,
       );
     }
     expect(incident.status.investigation.dependencies).toMatchObject([

@@ -37,6 +37,12 @@ export class Namespaces {
     const error = (_: string, keys: Json) => {
       throw new Error(keys.error);
     };
+    this.state.apply({
+      resource: 'namespaces',
+      namespace: '',
+      name: 'shop',
+      object: { metadata: { name: 'shop' } },
+    });
     this.investigator = new Investigator({
       state: this.state,
       clock: this.clock,

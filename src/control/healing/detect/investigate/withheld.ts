@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Applies the mark with which a namespace or a workload asks for the class of its errors, and none of their text. */
+import type { IncidentInvestigation } from '../../../../api/incident-investigation.ts';
+import type { WorkloadRef } from '../../../../base/domain/entity.ts';
+import { forbidsLogQuotes, type Marks } from '../../../../base/domain/marks.ts';
+import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
+
+type State = Pick<ClusterState, 'allWorkloads' | 'podsOf'> & {
+  namespace(name: string): { readonly labels: Marks; readonly annotations: Marks } | undefined;
+};
+
+/** Whether the text that the pods of a workload print is withheld. */
+export type Withholds = (workload: Pick<WorkloadRef, 'kind' | 'namespace' | 'name'>) => boolean;
+
+/** A namespace that has not been seen may have the mark. The pods count, since a Job's annotations are not watched. */
+export const withholdsIn =
+  (state: State): Withholds =>
+  ({ kind, namespace, name }) => {
+    const namespaceFacts = state.namespace(namespace);
+    if (namespaceFacts === undefined || forbidsLogQuotes(namespaceFacts)) return true;
+    const workload = state
+      .allWorkloads(namespace)
+      .find(({ ref }) => ref.kind === kind && ref.name === name);
+    if (workload === undefined) return false;
+    const pods = state.podsOf(workload.ref.uid).map(({ facts }) => facts);
+    return [workload, ...pods].some(forbidsLogQuotes);
+  };
+
+/** A backend's log repeats what its client has sent, so the mark of either one withholds it. */
+export const withoutWithheldText = (
+  found: IncidentInvestigation,
+  subject: WorkloadRef,
+  withholds: Withholds,
+): IncidentInvestigation => {
+  const isWithheld = (workload: string): boolean => {
+    const [kind = '', name = ''] = workload.split('/');
+    return withholds(subject) || withholds({ kind, namespace: subject.namespace, name });
+  };
+  return {
+    ...found,
+    errors: found.errors.map((row) => {
+      const { line, ...rest } = row;
+      return line !== undefined && isWithheld(row.workload) ? rest : row;
+    }),
+    probes: found.probes.map((row) => {
+      const { output, ...rest } = row;
+      return output !== undefined && isWithheld(row.workload) ? rest : row;
+    }),
+  };
+};

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Finds the workloads of which a scan shows only the classes of errors, and says so in the report. */
+import { type Marks, NO_LOG_QUOTES } from '../../base/domain/marks.ts';
+import { type Withholds, withholdsIn } from '../../control/healing/detect/investigate/withheld.ts';
+import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
+import { BUILT_IN } from '../../kubernetes/client/resource.ts';
+import { textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';
+import type { Source } from './source.ts';
+
+const UNMARKED = { labels: {}, annotations: {} };
+
+export class QuoteMarks {
+  readonly #namespaces = new Map<string, { labels: Marks; annotations: Marks }>();
+  readonly #withholds: Withholds;
+  readonly #unseen: Map<string, string>;
+
+  constructor(state: ClusterState, unseen: Map<string, string>) {
+    this.#unseen = unseen;
+    this.#withholds = withholdsIn({
+      // Whoever scans may read the logs anyway, and saved files often have no Namespaces.
+      namespace: (name) => this.#namespaces.get(name) ?? UNMARKED,
+      allWorkloads: (namespace) => state.allWorkloads(namespace),
+      podsOf: (uid) => state.podsOf(uid),
+    });
+  }
+
+  addNamespace(raw: object): void {
+    this.#namespaces.set(textAt(raw, 'metadata', 'name'), {
+      labels: textsAt(raw, 'metadata', 'labels'),
+      annotations: textsAt(raw, 'metadata', 'annotations'),
+    });
+  }
+
+  /** Reads the Namespaces that no list has returned. */
+  async readNamespaces(source: Source, names: Iterable<string>): Promise<void> {
+    for (const name of names) {
+      if (this.#namespaces.has(name)) continue;
+      if (source.namespace === undefined) {
+        await source.list({ type: BUILT_IN.namespaces, name }, (raw) => this.addNamespace(raw));
+        continue;
+      }
+      const raw = await source.namespace(name);
+      if (raw) this.addNamespace(raw);
+    }
+  }
+
+  /** Call it only for a text that would be shown. */
+  readonly withholds: Withholds = (workload) => {
+    const isWithheld = this.#withholds(workload);
+    if (isWithheld) this.#unseen.set('the text of errors', `withheld by ${NO_LOG_QUOTES}`);
+    else if (!this.#namespaces.has(workload.namespace))
+      this.#unseen.set(`${NO_LOG_QUOTES} on Namespaces`, 'not read, so logs are quoted');
+    return isWithheld;
+  };
+}
