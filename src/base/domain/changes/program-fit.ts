@@ -11,6 +11,7 @@ import {
   type ObservedChange,
 } from '../change.ts';
 import { DEPLOY_MS, isSameDeploy } from '../deploy.ts';
+import { errorHas } from '../logs/error-traits.ts';
 import { migrationAmong, type SeenJob } from '../migration.ts';
 import {
   competes,
@@ -188,22 +189,12 @@ export const cameWithMigration = (asked: Question): boolean =>
   hasBadStatements(asked.fault) &&
   migrationOf(asked, asked.fault) !== undefined;
 
-const OF_MIGRATIONS: readonly string[] = [
-  'BadStatement',
-  'ProgramBug',
-  'DamagedData',
-  'Locked',
-  'MissingFile',
-  'PermissionDenied',
-  'UnknownDatabase',
-];
-
 /** Migrated data can break the previous pods too, or new ones that had served well, so comparing them clears nothing. */
 export const failsSinceMigration = (asked: Question): boolean => {
   const { change, fault } = asked;
   if (!isOwnTemplate(asked) || !isKind(fault, 'Code') || !fault.isConfirmed) return false;
   if (fault.isOfOnePod || fault.release !== undefined || asked.undoneMs !== undefined) return false;
-  if (fault.errors?.some((each) => !OF_MIGRATIONS.includes(each))) return false;
+  if (fault.errors?.some((each) => !errorHas(each, 'mayFollowMigration'))) return false;
   const job = migrationOf(asked, fault);
   if (job === undefined) return false;
   const { endedMs = Infinity } = job;

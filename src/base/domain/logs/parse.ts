@@ -4,6 +4,7 @@
 import type { ErrorClass } from '../fault.ts';
 import { beginningOf } from '../redact.ts';
 import { classifyError } from './error-classes.ts';
+import { errorHas } from './error-traits.ts';
 import { fieldsOf } from './fields.ts';
 import {
   isAccessLine,
@@ -45,8 +46,6 @@ const FATAL = /^(?:PHP )?(?:fatal|panic)\b|\b(?:panicked at|out of memory|segmen
 const FAILURE =
   /(?<![\w/.=-]|\b(?:0|no|without) )(?:errors?|err=|exception|fail(?:ed|ure|ing|s)|cannot|can't|could not|couldn't|unable|denied|refused|invalid|not found|no such|missing|timed out|exceeded|panic|fatal|5\d\d:)(?![\w/-]|[=:] ?(?:0|<?nil|null|none|false)\b)/i;
 const ERROR_TYPE = /(?<![\w/])[A-Z]\w{1,64}(?:Error|Exception)\b/;
-/** Ordinary lines have their words too: `timeout=5s`, `connection closed`. */
-const AMBIGUOUS: readonly ErrorClass[] = ['Timeout', 'ConnectionLost'];
 const MAX_PARTS = 12;
 
 export const isFrame = (line: string): boolean => FRAME.test(line);
@@ -158,7 +157,9 @@ const errorOf = ({ level, parts, hasError }: LogRecord): ParsedError | undefined
     .filter(({ text }) => text !== '')
     .map((part) => ({ ...part, classes: classifyError(part.text) }));
   const classes = all.flatMap((each) => each.classes);
-  const hasClass = classes.some((each) => level === 'warning' || !AMBIGUOUS.includes(each));
+  const hasClass = classes.some(
+    (each) => level === 'warning' || !errorHas(each, 'appearsInOrdinaryLines'),
+  );
   if (!isCertain && !hasClass && (level === 'info' || !saysSo)) return undefined;
   const told = all.filter(({ role }) => role !== 'detail');
   // .NET writes only the category beside the level, and Rust only the place of a panic.

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns a raw log into typed errors. Each is classified first, then masked, then shortened. */
+
 import type { UnixMs } from '../clock.ts';
 import type { ErrorClass } from '../fault.ts';
 import { maskedLines } from '../log-text.ts';
 import { errorPhrases } from './error-classes.ts';
 import { pathIn, serverIn } from './error-place.ts';
+import { errorHas } from './error-traits.ts';
 import type { Level } from './line.ts';
 import { type ParsedError, parseLog } from './parse.ts';
 import { withoutData } from './quote/without-data.ts';
@@ -35,14 +37,6 @@ const INVISIBLE = /\x1b\[[\d;]*[a-zA-Z]|[\r\ufeff]/g;
 const MAX_QUOTE = 240;
 const AFTER_PHRASE = 60;
 const MAX_KEY_WORDS = 24;
-const OF_FILES: readonly ErrorClass[] = [
-  'NoSpace',
-  'ReadOnly',
-  'PermissionDenied',
-  'MissingFile',
-  'DamagedData',
-  'Locked',
-];
 
 /** Wrapped errors have their reason last, so the middle goes first. */
 const shortened = (text: string): string => {
@@ -76,7 +70,7 @@ const described = ({
   const text = masked(reason);
   const all = [text, ...context.map(masked)].join('\n');
   const server = serverIn(all);
-  const path = classes.some((each) => OF_FILES.includes(each)) ? pathIn(all) : undefined;
+  const path = classes.some((each) => errorHas(each, 'isAboutFile')) ? pathIn(all) : undefined;
   return {
     key: [classes[0], server.host, constantWords(text).join(' ')].join('|'),
     quote: shortened(withoutData(text)).toWellFormed(),

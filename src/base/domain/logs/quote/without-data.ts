@@ -3,9 +3,11 @@
  * Makes a quote of a log line: it keeps an error's words, and drops its data. The line is split into tokens, and a token
  * stays only if it is known to be harmless. Everything else becomes `*`. Clients can write into logs, so the time is linear.
  */
+
 import { MASK } from '../../redaction/rule.ts';
 import { classifyError, errorPhrases } from '../error-classes.ts';
 import { serverIn } from '../error-place.ts';
+import { errorHas } from '../error-traits.ts';
 import { fieldsOf } from '../fields.ts';
 import {
   CONTEXT_CHARS,
@@ -209,15 +211,13 @@ const flattened = (line: string): string => {
   return [...level, ...said].join(': ').replace(/\p{C}/gu, ' ');
 };
 
-const FILE_CLASSES = ['NoSpace', 'PermissionDenied', 'MissingFile', 'ReadOnly', 'DamagedData'];
-
 /** @param masked one line that has passed `redact` */
 export const withoutData = (masked: string): string => {
   const text = flattened(masked);
   const [errorClass, phrase = ''] = errorPhrases(text)[0] ?? [];
   const line = {
     server: serverIn(text).host,
-    isAboutFile: FILE_CLASSES.some((each) => each === errorClass),
+    isAboutFile: errorHas(errorClass, 'isAboutFile'),
   };
   const quoteOf = (part: string): string =>
     scanned(withoutEcho(part), line, 0).replace(/\*(?: \*)+/g, DROPPED);

@@ -5,6 +5,7 @@ import { DEFAULT_MIN_HEALTHY } from '../../../../api/safety.ts';
 import { because, type Clauses } from '../../../../base/domain/approval-case.ts';
 import type { ErrorClass } from '../../../../base/domain/fault.ts';
 import { serves } from '../../../../base/domain/healing.ts';
+import { ERROR_TRAITS } from '../../../../base/domain/logs/error-traits.ts';
 import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
 import {
   comparesAfterwards,
@@ -16,7 +17,6 @@ import { at, listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { refusalOf } from '../../../safety/guard-table.ts';
 import { minHealthy } from '../../../safety/guards/min-healthy.ts';
 import { signalDoubts } from '../../../safety/signal-trust.ts';
-import { MEANINGS } from '../../diagnose/causes/error-meanings.ts';
 import type { Suspicion } from '../../diagnose/restart/suspicion.ts';
 import type { Action, ActionFacts } from '../../execute/action.ts';
 import { isServer, unreadyActivity, workAtRisk } from '../../execute/shared/busy-worker.ts';
@@ -86,7 +86,7 @@ const whyAsk = (facts: ActionFacts): Clauses => {
   const risk =
     because('NodeAgent', nodeAtRisk(facts)) ??
     because('DataAtRisk', costOfRestart(facts) ?? dataAtRisk(facts) ?? workAtRisk(facts));
-  const logged = MEANINGS[trial?.errorClass as ErrorClass]?.[1];
+  const logged = ERROR_TRAITS[trial?.errorClass as ErrorClass]?.description;
   const isAllowed =
     at(policyParams, 'automatic') === 'WhenNotReady' && trial?.suspicion === 'NotReady';
   if (isAllowed && risk === null && isReplacementFirst(facts)) return [];

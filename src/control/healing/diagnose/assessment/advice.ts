@@ -12,9 +12,9 @@ import {
   subjectKey,
 } from '../../../../base/domain/evidence.ts';
 import type { FaultKind } from '../../../../base/domain/fault.ts';
+import { ERROR_TRAITS } from '../../../../base/domain/logs/error-traits.ts';
 import { usesOf } from '../../../../kubernetes/objects/configuration.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
-import { MEANINGS } from '../causes/error-meanings.ts';
 import { failsSoundProbe, podOfLead } from '../causes/leads.ts';
 import type { Decision } from '../model.ts';
 
@@ -284,11 +284,11 @@ const stepOnLead = ({ check, fault }: Decision): string => {
     return 'check whether its process is stopped or blocked on its disk, and restart it if that is safe';
   if (check === 'Maintenance')
     return 'check whether a setting or a flag file has put it into maintenance';
-  if (errorClass !== undefined) return MEANINGS[errorClass][2];
+  if (errorClass !== undefined) return ERROR_TRAITS[errorClass].nextStep;
   if (kind === 'SlowQuery')
     return 'find the statements that run longest, and look at their query plans';
   return kind === 'Silent'
-    ? MEANINGS.Timeout[2]
+    ? ERROR_TRAITS.Timeout.nextStep
     : STEPS[kind === 'Unavailable' ? kind : 'Code'].check;
 };
 

@@ -13,11 +13,12 @@ import type { WorkloadRef } from '../../../../base/domain/entity.ts';
 import { subjectKey } from '../../../../base/domain/evidence.ts';
 import type { FaultKind } from '../../../../base/domain/fault.ts';
 import { rankOfClass } from '../../../../base/domain/logs/error-classes.ts';
+import { ERROR_TRAITS } from '../../../../base/domain/logs/error-traits.ts';
 import { isLeftOver } from '../../../incidents/text/diagnosis.ts';
 import { isOfDelay } from '../faults/cases.ts';
 import type { Decision, Fault, Leads, Surroundings } from '../model.ts';
 import { failsBeyondMs } from './backends.ts';
-import { MEANINGS, originOf } from './error-meanings.ts';
+import { originOf } from './error-meanings.ts';
 import {
   backendsOf,
   isStore,
@@ -138,7 +139,7 @@ export const only = <T>(all: readonly T[]): T | undefined =>
   all.length === 1 ? all[0] : undefined;
 
 export const whatOf = ({ classes: [first] }: ErrorClue): string =>
-  first ? MEANINGS[first][1] : 'a new error';
+  first ? ERROR_TRAITS[first].description : 'a new error';
 
 /** The kubelet kills a container some time before that is reported as an outage. */
 const isKilledByProbe = ({ fault, client, clues }: Leads): boolean =>

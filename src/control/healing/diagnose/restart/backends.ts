@@ -9,6 +9,7 @@ import { restsOnLead } from '../../../../base/domain/cause.ts';
 import type { WorkloadRef } from '../../../../base/domain/entity.ts';
 import { type Evidence, subjectKey } from '../../../../base/domain/evidence.ts';
 import type { ErrorClass } from '../../../../base/domain/fault.ts';
+import { errorHas } from '../../../../base/domain/logs/error-traits.ts';
 import { RESPONSES_STOPPED } from '../../../../base/domain/outage.ts';
 import { FAILS_ALL } from '../../../../base/domain/trial.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
@@ -21,27 +22,6 @@ import { DOUBT_MS, hasError, type Input } from './neighbors.ts';
 import { errorOf, hadUselessTrial, hangs, hasNewProcessFailed } from './new-process.ts';
 import { inOrder } from './pods.ts';
 import type { TrialProposal, TrialSubject } from './trial-context.ts';
-
-/** What ends with the process of a store. Any other error is in its data, its settings or its client. */
-const OF_A_STUCK_STORE: readonly ErrorClass[] = [
-  'Locked',
-  'TooManyConnections',
-  'TooManyFiles',
-  'CertificateExpired',
-  'PoolExhausted',
-  'Unreachable',
-  'StoppedListening',
-  'ConnectionLost',
-  'Timeout',
-];
-
-/** Errors that a client may have because of what it has kept. A pooler is such a client too. */
-export const OF_STATE: readonly ErrorClass[] = [
-  'LoginRefused',
-  'ConnectionLost',
-  'PoolExhausted',
-  'CertificateExpired',
-];
 
 const OF_PODS = ['NotReady', 'KilledByProbe', 'Crashing'];
 
@@ -76,7 +56,7 @@ const namedBackend = (input: Input, client: TrialSubject): TrialSubject | undefi
   if (!place || place.uid === leads.client.uid) return undefined;
   const stale = leads.errors
     .filter(({ classes: [first] }) => first === classOf(input, client) && first !== 'PoolExhausted')
-    .filter(({ classes }) => classes.some((each) => OF_STATE.includes(each)))
+    .filter(({ classes }) => classes.some((each) => errorHas(each, 'mayComeFromClientState')))
     .map(({ workload }) => workload)
     .filter((each) => each.uid !== leads.client.uid && !isStore(leads.around, each));
   return subjectsOf(input, isStore(leads.around, place) ? [...stale, place] : [place])[0];
@@ -160,7 +140,7 @@ const mayHelp = (input: Input, client: TrialSubject, server: TrialSubject, isNam
     input.state.podsOf(server.workload.ref.uid).every(({ probes }) => probes);
   if (isMissed) return false;
   const isPlain = !holdsData(input, server);
-  if (errorClass) return (isPlain && isNamed) || OF_A_STUCK_STORE.includes(errorClass);
+  if (errorClass) return (isPlain && isNamed) || errorHas(errorClass, 'endsWithStoreProcess');
   return isPlain || failsAll(client) || hangs(input, client);
 };
 

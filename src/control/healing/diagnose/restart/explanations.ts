@@ -14,12 +14,13 @@ import {
   outlastedMs,
   subjectKey,
 } from '../../../../base/domain/evidence.ts';
-import { type ErrorClass, isOfChange, isShared } from '../../../../base/domain/fault.ts';
+import { isOfChange, isShared } from '../../../../base/domain/fault.ts';
+import { errorHas } from '../../../../base/domain/logs/error-traits.ts';
 import { FAILS_ALL, FAILS_ALONE, isByRequests, NOT_BY_POD } from '../../../../base/domain/trial.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import { isStore } from '../causes/surroundings.ts';
 import { RESOURCES } from '../limits/resources.ts';
-import { holdsData, OF_STATE } from './backends.ts';
+import { holdsData } from './backends.ts';
 import {
   DOUBT_MS,
   followsOutage,
@@ -96,21 +97,12 @@ const plain: Test = (_, { proposal }) => ['Failing', 'OwnError'].includes(propos
 
 const ofBackend: Test = (_, { proposal }) => proposal.client !== undefined;
 
-const OUTSIDE_OF_PODS: readonly unknown[] = [
-  'NoSpace',
-  'BadStatement',
-  'ReadOnly',
-  'LoginDisabled',
-  'PermissionDenied',
-  'UnknownDatabase',
-] satisfies ErrorClass[];
-
 /** One log is not enough to withhold a restart. The server must say the same, or a new process must have failed alike. */
 const isOutsideOfPods: Test = (input) => {
   const { decision, state } = input;
   const { errorClass, party } = decision?.fault?.suspects[0] ?? {};
   const { own, client } = decision?.leads ?? {};
-  if (!errorClass || !OUTSIDE_OF_PODS.includes(errorClass)) return false;
+  if (!errorClass || !errorHas(errorClass, 'isOutsideOfPods')) return false;
   // A new pod gets new local files, and may reach another member of a database.
   if (party?.workload?.uid === client?.uid)
     return decision?.check === 'NoSpace' && own?.survivesRestart === true;
@@ -152,7 +144,10 @@ const lacksLead: Test = (input, lead) => {
     restsOnLead(decision?.check) &&
     decision?.check !== 'NoSpace' &&
     place?.uid === lead.subject.workload.ref.uid;
-  if (isOfProcess || decision?.leads?.own?.classes.some((each) => OF_STATE.includes(each)))
+  if (
+    isOfProcess ||
+    decision?.leads?.own?.classes.some((each) => errorHas(each, 'mayComeFromClientState'))
+  )
     return false;
   const { probability = 1, kind, podUid } = disturbance?.suspects[0] ?? {};
   const mayNotBeReached = disturbance === null && symptoms.every(isRefusedToCallers);

@@ -17,6 +17,7 @@ import {
 } from '../../../../base/domain/evidence.ts';
 import type { FaultKind } from '../../../../base/domain/fault.ts';
 import { isOnlyUnready, type PodFacts } from '../../../../base/domain/healing.ts';
+import { errorHas } from '../../../../base/domain/logs/error-traits.ts';
 import {
   FAILS_ALONE,
   failsMoreThanOnePod,
@@ -27,7 +28,7 @@ import { whyStateful } from '../../../safety/pod-data.ts';
 import { originOf } from '../causes/error-meanings.ts';
 import { cluesAt, only } from '../causes/leads.ts';
 import { callersIn } from '../changes/fault.ts';
-import { backendTurn, OF_STATE } from './backends.ts';
+import { backendTurn } from './backends.ts';
 import { isOfEnvironment, isOfLimit, type Lead, objectionTo } from './explanations.ts';
 import { DOUBT_MS, hasError, type Input, serverOf } from './neighbors.ts';
 import { errorOf, hadUselessTrial, hasNewProcessFailed, keepsFiles } from './new-process.ts';
@@ -163,7 +164,7 @@ const checked = (input: Input, lead: Omit<Lead, 'proposal'>, proposals: Proposal
   // One log does not withhold the restart, but the approver should know of it.
   const isDoubtful =
     input.decision?.check === 'NoSpace' ||
-    (error && originOf(error) === 'Server' && !OF_STATE.some((each) => each === errorClass));
+    (error && originOf(error) === 'Server' && !errorHas(errorClass, 'mayComeFromClientState'));
   return proposals.map((proposal) => ({
     ...proposal,
     ...(isDoubtful && { errorClass }),
