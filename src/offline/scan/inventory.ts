@@ -106,7 +106,7 @@ export class Inventory {
       nowMs: () => nowMs,
       watchedSince: (resource) => (this.unseen.has(resource) ? null : 0),
     });
-    this.quoteMarks = new QuoteMarks(this.state, this.unseen);
+    this.quoteMarks = new QuoteMarks(this.unseen);
   }
 
   /** Pods come first, so that the owner of each is known, and a change in between shows in the owner's timestamps. */

@@ -2,26 +2,36 @@
 /** Finds the workloads of which a scan shows only the classes of errors, and says so in the report. */
 import { type Marks, NO_LOG_QUOTES } from '../../base/domain/marks.ts';
 import { type Withholds, withholdsIn } from '../../control/healing/detect/investigate/withheld.ts';
-import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
 import { BUILT_IN } from '../../kubernetes/client/resource.ts';
 import { textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Source } from './source.ts';
+import type { Subject } from './subjects.ts';
 
 const UNMARKED = { labels: {}, annotations: {} };
 
 export class QuoteMarks {
   readonly #namespaces = new Map<string, { labels: Marks; annotations: Marks }>();
+  readonly #subjects = new Map<string, Subject>();
   readonly #withholds: Withholds;
   readonly #unseen: Map<string, string>;
 
-  constructor(state: ClusterState, unseen: Map<string, string>) {
+  constructor(unseen: Map<string, string>) {
     this.#unseen = unseen;
     this.#withholds = withholdsIn({
       // Whoever scans may read the logs anyway, and saved files often have no Namespaces.
       namespace: (name) => this.#namespaces.get(name) ?? UNMARKED,
-      allWorkloads: (namespace) => state.allWorkloads(namespace),
-      podsOf: (uid) => state.podsOf(uid),
+      allWorkloads: (namespace) =>
+        [...this.#subjects.values()]
+          .map(({ workload }) => workload)
+          .filter(({ ref }) => ref.namespace === namespace),
+      podsOf: (uid) => this.#subjects.get(uid)?.pods ?? [],
+      runsOf: () => null,
     });
+  }
+
+  /** They include pods without an owner, and workloads that are known only by their pods. */
+  addSubjects(subjects: readonly Subject[]): void {
+    for (const each of subjects) this.#subjects.set(each.workload.ref.uid, each);
   }
 
   addNamespace(raw: object): void {

@@ -73,6 +73,7 @@ const evaluateAll = async (inventory: Inventory, timing: Timing): Promise<readon
     if (pending && ref.kind !== 'Ingress')
       wanted.set(ref.namespace, (wanted.get(ref.namespace) ?? new Set<string>()).add(ref.uid));
   await inventory.readEvents(wanted);
+  inventory.quoteMarks.addSubjects(subjects);
   await inventory.quoteMarks.readNamespaces(inventory.source, wanted.keys());
   return subjects.map((each) => evaluate(inventory, each, timing));
 };

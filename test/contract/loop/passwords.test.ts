@@ -107,7 +107,7 @@ const ofMessages = async () => {
   };
   await stage.workload('refused', 1, { status: { conditions: [refusal] } }).run(180);
   const quoting = stage.incidents.filter(({ status }) =>
-    status?.outage?.message.includes('REDACTED'),
+    /REDACTED|\*/.test(status?.outage?.message ?? ''),
   );
   expect(quoting.length).toBeGreaterThanOrEqual(11);
   const pods = server.all(PODS).map(({ metadata }): Json => ({ ...metadata, claims: [] }));

@@ -10,7 +10,7 @@ const WORDS = new Set(
   boot broker buffer build call cancel card cart caught cause channel checkout checksum class clause close cluster code command commit
   configure conflict connect console constraint consumer container content core critical current customer date deadline
   deadlock debug default delete deploy detail device directory disk domain down driver drop duplicate emerg engine entity
-  event exec execute exit export fatal fault flush foreign full gateway go group head health healthz heap hint import index
+  event exec execute exit export failing fatal fault flush foreign full gateway go group head health healthz heap hint import index
   info init insert integer integrity inventory invoice io item job kernel kill level line list listen live liveness local lock
   lost main many master max maximum memory metric migrate min model module near new node note notice number object offset
   operator order out package panic parser patch payment peer permission ping pipe pod pool port primary process product

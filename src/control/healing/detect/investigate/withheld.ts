@@ -3,9 +3,10 @@
 import type { IncidentInvestigation } from '../../../../api/incident-investigation.ts';
 import type { WorkloadRef } from '../../../../base/domain/entity.ts';
 import { forbidsLogQuotes, type Marks } from '../../../../base/domain/marks.ts';
+import { isBatch } from '../../../../base/domain/workloads/batch.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 
-type State = Pick<ClusterState, 'allWorkloads' | 'podsOf'> & {
+type State = Pick<ClusterState, 'allWorkloads' | 'podsOf' | 'runsOf'> & {
   namespace(name: string): { readonly labels: Marks; readonly annotations: Marks } | undefined;
 };
 
@@ -22,7 +23,10 @@ export const withholdsIn =
       .allWorkloads(namespace)
       .find(({ ref }) => ref.kind === kind && ref.name === name);
     if (workload === undefined) return false;
-    const pods = state.podsOf(workload.ref.uid).map(({ facts }) => facts);
+    const jobs = isBatch(workload.ref) ? (state.runsOf(workload.ref) ?? []) : [];
+    const pods = [workload.ref, ...jobs]
+      .flatMap(({ uid }) => state.podsOf(uid))
+      .map(({ facts }) => facts);
     return [workload, ...pods].some(forbidsLogQuotes);
   };
 

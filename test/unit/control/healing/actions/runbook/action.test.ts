@@ -131,7 +131,13 @@ it.each([
   const input: Json = {
     record: { metadata },
     followed: {
-      jobs: [{ metadata, spec: jobFor('') }],
+      jobs: [
+        {
+          metadata,
+          spec: jobFor(''),
+          status: { conditions: [{ type: 'Complete', status: 'True' }] },
+        },
+      ],
       pods: [{ metadata: { ownerReferences, annotations }, status }],
     },
     nowMs: 0,

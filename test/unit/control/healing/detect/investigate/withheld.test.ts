@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
 import { NO_LOG_QUOTES } from '../../../../../../src/base/domain/marks.ts';
+import { SavedObjects } from '../../../../../../src/cli/scan/saved-objects.ts';
 import { withQuotedOutput } from '../../../../../../src/control/healing/detect/investigate/probes.ts';
 import { investigationStatus } from '../../../../../../src/control/healing/detect/investigate/status.ts';
 import { withholdsIn } from '../../../../../../src/control/healing/detect/investigate/withheld.ts';
 import { QuoteMarks } from '../../../../../../src/offline/scan/quote-marks.ts';
+import { scan } from '../../../../../../src/offline/scan/scan.ts';
 import type { Json } from '../../../../../soak/cluster/objects.ts';
-import { Namespaces, ONSET_MS } from './namespace.ts';
+import { Namespaces, ONSET_MS, timeOf } from './namespace.ts';
 
 const WEB = { kind: 'StatefulSet', namespace: 'shop', name: 'web', uid: 'web' };
 const marked = (value: string) => ({ [NO_LOG_QUOTES]: value });
@@ -41,11 +43,27 @@ it.each([
   [undefined, false, 1],
 ])('a scan that gets the Namespace %j withholds: %s', async (namespace, isWithheld, remarks) => {
   const unseen = new Map<string, string>();
-  const marks = new QuoteMarks(new Namespaces().add('web').state, unseen);
+  const marks = new QuoteMarks(unseen);
   await marks.readNamespaces({ list: async () => null, namespace: async () => namespace }, [
     'shop',
   ]);
   expect([marks.withholds(WEB), unseen.size]).toEqual([isWithheld, remarks]);
+});
+
+it('a scan withholds the log of a marked pod that has no owner', async () => {
+  const terminated = { exitCode: 1, reason: 'Error', finishedAt: timeOf(-600) };
+  const saved = new SavedObjects();
+  saved.add({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { ...WEB, creationTimestamp: timeOf(-900), annotations: marked('true') },
+    spec: { nodeName: 'node', restartPolicy: 'Never', containers: [{ name: 'app' }] },
+    status: { phase: 'Failed', containerStatuses: [{ name: 'app', state: { terminated } }] },
+  });
+  saved.logs.set('shop/web/app', async () => 'ERROR okafor: disk is full');
+  const report = await scan(saved, { nowMs: ONSET_MS, afterMs: 60_000, needs: [] });
+  expect(report.problems).toMatchObject([{ log: ['NoSpace'] }]);
+  expect(JSON.stringify(report)).not.toContain('okafor');
 });
 
 it.each([
