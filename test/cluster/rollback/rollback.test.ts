@@ -102,7 +102,8 @@ const bad = (name: string) =>
     name,
     'bad',
     { env: [{ name: 'KEPT', value: 'bad' }], livenessProbe: { tcpSocket: { port: 81 } } },
-    NOWHERE,
+    // With another ServiceAccount, the rollback would ask.
+    { ...NOWHERE, serviceAccountName: 'previous' },
   );
 /** Changes some fields that the rollback restored, and leaves out the others. */
 const fixed = (name: string) =>

@@ -9,10 +9,19 @@ import { trialStage } from './trial-stage.ts';
 
 const EXPORT_MS = 5_000;
 const NEW_IMAGE = 'web:2';
+const TRIGGERS = [
+  { name: 'errors', errorRate: {} },
+  { name: 'release', rolloutRegression: {} },
+];
 const RULE = { name: 'back', triggers: ['errors'], mode: 'Auto', rollback: {} };
 
 /** The only new pod fails every request for its first seconds of being Ready. */
-const isRolledBackAlone = async (failingS: number, perSecond: number, policy?: Json) => {
+const isRolledBackAlone = async ({
+  failingS,
+  perSecond = 10,
+  offsetS = 0,
+  policy = { triggers: TRIGGERS },
+}: Json) => {
   const stage = await trialStage({ replicas: 1, policy });
   const { cluster, clock } = stage;
   const spans: ReturnType<typeof span>[] = [];
@@ -37,7 +46,7 @@ const isRolledBackAlone = async (failingS: number, perSecond: number, policy?: J
     const body = bodyOf('traces', spans.splice(0), WEB.namespace);
     return [{ signal: 'traces', contentType: 'json', body }] as Json;
   };
-  await stage.run(150);
+  await stage.run(150 + offsetS);
   const template = structuredClone(cluster.templateOf('web'));
   template.spec.containers[0].image = NEW_IMAGE;
   cluster.edit('web', { template }, 'kubectl');
@@ -45,13 +54,21 @@ const isRolledBackAlone = async (failingS: number, perSecond: number, policy?: J
   return stage.changed.length > 0;
 };
 
-it.each([2, 10, 40])('leaves a warm-up alone at %i requests a second', async (perSecond) => {
-  for (const failingS of [12, 16, 18, 19])
-    expect(await isRolledBackAlone(failingS, perSecond), `${failingS} s`).toBe(false);
-  expect(await isRolledBackAlone(Infinity, perSecond)).toBe(true);
+// `offsetS` moves the deploy against the exports. The warm-ups were left alone before the alarm fired early.
+it.each([
+  { offsetS: 0, perSecond: 10, warmUpsS: [12, 17, 19] },
+  { offsetS: 2, perSecond: 10, warmUpsS: [17] },
+  { offsetS: 4, perSecond: 10, warmUpsS: [19, 21] },
+  { offsetS: 0, perSecond: 3, warmUpsS: [15, 19] },
+  { offsetS: 0, perSecond: 40, warmUpsS: [19] },
+])('leaves a warm-up alone, but no lasting failure: %j', async ({ warmUpsS, ...traffic }) => {
+  for (const failingS of warmUpsS)
+    expect(await isRolledBackAlone({ ...traffic, failingS }), `${failingS} s`).toBe(false);
+  expect(await isRolledBackAlone({ ...traffic, failingS: Infinity })).toBe(true);
 });
 
-it('lets a rule wait for the usual alarm too', async () => {
-  expect(await isRolledBackAlone(14, 10, { actions: [RULE] })).toBe(false);
-  expect(await isRolledBackAlone(Infinity, 10, { actions: [RULE] })).toBe(true);
+it('does the same for a rule', async () => {
+  const policy = { actions: [RULE] };
+  expect(await isRolledBackAlone({ failingS: 14, policy })).toBe(false);
+  expect(await isRolledBackAlone({ failingS: Infinity, policy })).toBe(true);
 });

@@ -7,6 +7,7 @@ import { rollback } from '../../../../../src/control/healing/actions/rollback/ac
 import { sensitiveSettings } from '../../../../../src/control/healing/execute/shared/deploy/sensitive-settings.ts';
 import { changedInKey } from '../../../../../src/control/healing/execute/shared/deploy/settings.ts';
 import { listAt } from '../../../../../src/kubernetes/objects/raw-json.ts';
+import { serviceObjects } from '../../../../rig/cascade/manifests.ts';
 import type { Json } from '../../../../soak/cluster/objects.ts';
 import { released } from './rollback/released.ts';
 
@@ -127,6 +128,20 @@ it.each<[string, Json, Json]>([
       isNew && Object.assign(spec.containers[0], container) && Object.assign(spec, pod),
   );
   expect(reasons).toEqual([reason]);
+});
+
+it.each([{ failing: 0.3 }, { workMs: 2_000 }])("does not ask for the demo's release %j", (bad) => {
+  const { reasons } = rollbackAfter((spec, isNew) => {
+    const [deployment]: Json = serviceObjects({
+      namespace: 'shop',
+      name: 'checkout',
+      endpoint: 'http://10.0.0.1:4318',
+      version: isNew ? '1.1.0' : '1.0.0',
+      defect: isNew ? bad : {},
+    });
+    Object.assign(spec, deployment.spec.template.spec);
+  });
+  expect(reasons).toEqual([]);
 });
 
 it('asks after a logged migration', () => {
