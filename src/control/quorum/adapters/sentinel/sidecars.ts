@@ -49,5 +49,5 @@ export const helloObstacleOf = ({
 
 export const withoutHelloRisk = (obstacle: string): DataRisk => ({
   setting: 'containers',
-  message: `${obstacle}. So Homeostat disconnects the clients of a replaced primary, but does not tell a cut-off Sentinel about the new one. Clients that ask that Sentinel return to the replaced primary: connect them through a proxy that follows the majority of the Sentinels.`,
+  message: `${obstacle}. So Homeostat disconnects the clients of a replaced primary, but does not tell a cut-off Sentinel about the new one. If clients keep asking that Sentinel, they return to the replaced primary: connect those through a proxy that follows the majority of the Sentinels.`,
 });
