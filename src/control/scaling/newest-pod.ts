@@ -1,11 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads what the watch cache does not keep of a pod: its images, its mounts, and the access modes of its claims. */
 import { type Fact, known, unknown } from '../../base/domain/fact.ts';
-import { listAt } from '../../kubernetes/objects/raw-json.ts';
+import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
+import { runsDataStore } from '../../kubernetes/objects/store-image.ts';
 import { type ReadPorts, readObject } from '../gather/reads.ts';
 import type { NewestPod, ScalingFacts } from './decide/facts.ts';
 
 const CORE = { group: '', version: 'v1' } as const;
+
+const writableHostPathOf = (pod: unknown): string | undefined => {
+  const written = ['containers', 'initContainers']
+    .flatMap((list) => listAt(pod, 'spec', list))
+    .flatMap((container) => listAt(container, 'volumeMounts'))
+    .filter((mount) => at(mount, 'readOnly') !== true)
+    .map((mount) => textAt(mount, 'name'));
+  return listAt(pod, 'spec', 'volumes')
+    .filter((volume) => at(volume, 'hostPath') !== undefined)
+    .map((volume) => textAt(volume, 'name'))
+    .find((name) => written.includes(name));
+};
 
 /** An added pod will be like the newest one. */
 export const readNewestPod = async (
@@ -25,5 +38,7 @@ export const readNewestPod = async (
     if (claim.kind === 'unknown') return claim;
     accessModes[name] = listAt(claim.value, 'spec', 'accessModes').map(String);
   }
-  return known({ pod, raw: raw.value, accessModes }, raw.observedAtMs, raw.source);
+  const writableHostPath = writableHostPathOf(raw.value);
+  const isDataStore = runsDataStore(raw.value);
+  return known({ pod, accessModes, writableHostPath, isDataStore }, raw.observedAtMs, raw.source);
 };

@@ -26,7 +26,9 @@ export interface TriggerState {
 
 export interface NewestPod {
   readonly pod: PodFacts;
-  readonly raw: unknown;
+  /** Name of such a volume. Pods on one node would write the same files, and the others would not have them. */
+  readonly writableHostPath: string | undefined;
+  readonly isDataStore: boolean;
   readonly accessModes: Surroundings['claims'];
 }
 

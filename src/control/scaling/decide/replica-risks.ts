@@ -5,8 +5,6 @@
  */
 import { isNotReadyYet } from '../../../base/domain/healing.ts';
 import { hasOrdinals } from '../../../base/domain/workload-kinds.ts';
-import { at, listAt, textAt } from '../../../kubernetes/objects/raw-json.ts';
-import { runsDataStore } from '../../../kubernetes/objects/store-image.ts';
 import {
   exclusiveResource,
   singleNodeClaim,
@@ -18,21 +16,6 @@ type Pod = ScalingFacts['pods'][number];
 
 /** Longer than the kubelet's longest back-off, so that a pod in a crash loop always has a crash within it. */
 const CRASH_MEMORY_MS = 600_000;
-
-/** Pods on one node would write the same files, and pods on other nodes would not have them. */
-const writableHostPath = (pod: unknown): string | null => {
-  const written = ['containers', 'initContainers']
-    .flatMap((list) => listAt(pod, 'spec', list))
-    .flatMap((container) => listAt(container, 'volumeMounts'))
-    .filter((mount) => at(mount, 'readOnly') !== true)
-    .map((mount) => textAt(mount, 'name'));
-  const volume = listAt(pod, 'spec', 'volumes').find(
-    (each) => at(each, 'hostPath') !== undefined && written.includes(textAt(each, 'name')),
-  );
-  return volume === undefined
-    ? null
-    : `the pods can write to their node through volume ${textAt(volume, 'name')}`;
-};
 
 /** A workload to which its owner has given several replicas shows that they can run together, whatever its strategy. */
 const singleton = ({ workload }: ScalingFacts, ownReplicas: number): string | null => {
@@ -47,12 +30,12 @@ const secondPodBlocker = (facts: ScalingFacts, ownReplicas: number): string | nu
   const { newestPod } = facts;
   if (newestPod?.kind !== 'known')
     return `the pod or its claims could not be read: ${newestPod?.missing}`;
-  const { pod, raw, accessModes } = newestPod.value;
+  const { pod, accessModes, writableHostPath, isDataStore } = newestPod.value;
   return (
     exclusiveResource(pod) ??
     singleNodeClaim(pod, accessModes) ??
-    writableHostPath(raw) ??
-    (runsDataStore(raw) ? 'each pod runs a data store, and would have other data' : null) ??
+    (writableHostPath && `the pods can write to their node through volume ${writableHostPath}`) ??
+    (isDataStore ? 'each pod runs a data store, and would have other data' : null) ??
     singleton(facts, ownReplicas)
   );
 };
