@@ -36,11 +36,10 @@ export const installWaivers = (server: ModelApiServer): void => {
     [ADMISSION, specs.policy],
     [BINDINGS, specs.binding],
   ] as const) {
-    const stored = server.put(kind, { metadata: { name: place.name }, spec });
-    server.update(kind, stored.metadata, ({ metadata }) => {
-      const createdMs = Date.parse(metadata.creationTimestamp) - PROPAGATION_MS;
-      Object.assign(metadata, { creationTimestamp: new Date(createdMs).toISOString() });
-    });
+    // Changed in place: a second write would shift every later resource version.
+    const { metadata } = server.put(kind, { metadata: { name: place.name }, spec });
+    const createdMs = Date.parse(metadata.creationTimestamp) - PROPAGATION_MS;
+    Object.assign(metadata, { creationTimestamp: new Date(createdMs).toISOString() });
   }
 };
 
