@@ -1,17 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the workloads of which a scan shows only the classes of errors, and says so in the report. */
+import type { WorkloadFacts } from '../../base/domain/healing.ts';
 import { type Marks, NO_LOG_QUOTES } from '../../base/domain/marks.ts';
 import { type Withholds, withholdsIn } from '../../control/healing/detect/investigate/withheld.ts';
 import { BUILT_IN } from '../../kubernetes/client/resource.ts';
+import type { ObservedPod } from '../../kubernetes/objects/pod-facts.ts';
 import { textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Source } from './source.ts';
-import type { Subject } from './subjects.ts';
+
+interface WorkloadWithPods {
+  readonly workload: WorkloadFacts;
+  readonly pods: readonly ObservedPod[];
+}
 
 const UNMARKED = { labels: {}, annotations: {} };
 
 export class QuoteMarks {
   readonly #namespaces = new Map<string, { labels: Marks; annotations: Marks }>();
-  readonly #subjects = new Map<string, Subject>();
+  readonly #subjects = new Map<string, WorkloadWithPods>();
   readonly #withholds: Withholds;
   readonly #unseen: Map<string, string>;
 
@@ -30,7 +36,7 @@ export class QuoteMarks {
   }
 
   /** They include pods without an owner, and workloads that are known only by their pods. */
-  addSubjects(subjects: readonly Subject[]): void {
+  addSubjects(subjects: readonly WorkloadWithPods[]): void {
     for (const each of subjects) this.#subjects.set(each.workload.ref.uid, each);
   }
 
