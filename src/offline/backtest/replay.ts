@@ -147,6 +147,7 @@ export class Replay {
         platformCause: (uid) => this.#loop.platformCause(uid),
         isDeadlockVictim: (uid) => this.#loop.isDeadlockVictim(uid),
         evidenceOf: (trigger) => this.#loop.evidenceOf(trigger),
+        diagnosesIn: (namespace) => this.#loop.diagnosesIn(namespace),
         causeOf: (ranking, plan) => this.#loop.causeOf(ranking, plan),
       },
       OPTIONS,

@@ -11,5 +11,6 @@ export const loopLookups = (loop: () => Loop) =>
     evidenceOf: (trigger) => loop().evidenceOf(trigger),
     causeOf: (ranking, plan) => loop().causeOf(ranking, plan),
     findingsOf: (namespace, incident) => loop().findingsOf(namespace, incident),
+    diagnosesIn: (namespace) => loop().diagnosesIn(namespace),
     failingIn: (namespace, incident) => loop().failingIn(namespace, incident),
   }) satisfies Partial<ExecutionPorts>;

@@ -43,6 +43,7 @@ import { SuspensionController } from '../../control/healing/suspension/controlle
 import { HistoryCleaner } from '../../control/incidents/expiry.ts';
 import { missingOutcomes } from '../../control/incidents/missing-outcomes.ts';
 import { IncidentPlots } from '../../control/incidents/plots.ts';
+import { isUnresolved } from '../../control/incidents/status.ts';
 import { unwatchedTasks } from '../../control/incidents/unwatched.ts';
 import { NotificationController } from '../../control/notifications/controller.ts';
 import { QuorumController } from '../../control/quorum/controller.ts';
@@ -160,6 +161,12 @@ export class Loop {
 
   readonly findingsOf = (namespace: string, name: string) =>
     this.#causes.findingsOf(namespace, name);
+
+  readonly diagnosesIn = (namespace: string) =>
+    this.#ports.state
+      .incidents(namespace)
+      .filter(isUnresolved)
+      .flatMap(({ metadata }) => this.findingsOf(namespace, metadata.name)?.reportedCause ?? []);
 
   readonly failingIn = (namespace: string, name: string): readonly string[] =>
     this.#ports.state

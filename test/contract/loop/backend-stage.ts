@@ -78,12 +78,15 @@ export const backendStage = async ({
   policy,
   replicas = 3,
   strategy,
+  kind,
 }: Json = {}) => {
   const logs = new PodLogs();
   /** What a pod logs with each request; `undefined`: it works. */
   const faults: Record<string, (pod: RunningPod) => string | undefined> = {};
   /** The CPU use of each workload's pods. Without an entry, it is not measured. */
   const cores: Record<string, (pod: RunningPod) => number> = { ...usualCores };
+  /** The share of a workload's requests that fail, where that is not the share of its pods with a fault. */
+  const shares: Record<string, () => number> = {};
   const failed = new Map<string, number>();
   const countOf = (name: string, nowMs: number): number | undefined => {
     if (nowMs % 30_000 !== 0 || !['web', 'docs'].includes(name)) return undefined;
@@ -99,7 +102,8 @@ export const backendStage = async ({
       logs.write(pod, nowMs, line || 'INFO done');
     }
     const failing = pods.filter((pod) => faults[name]?.(pod) !== undefined);
-    failed.set(name, (failed.get(name) ?? 0) + (2 * failing.length) / (pods.length || 1));
+    const share = shares[name]?.() ?? failing.length / (pods.length || 1);
+    failed.set(name, (failed.get(name) ?? 0) + 2 * share);
     const count = countOf(name, nowMs);
     return nowMs % 10_000 === 0
       ? pods.map((pod) => metricsOf(pod, nowMs, count, cores[name]?.(pod)))
@@ -108,6 +112,7 @@ export const backendStage = async ({
   const stage = await trialStage({
     replicas,
     strategy,
+    kind,
     policy: { verify: { initialDelay: '30s', window: '90s' }, ...policy },
     adjust: (web: Json, server: RevertStage['server']) => {
       install(web, server, hasPooler);
@@ -139,5 +144,5 @@ export const backendStage = async ({
     stage.records.map(
       ({ spec, status }) => `${spec.step.name} ${spec.workload.name} ${status.phase}`,
     );
-  return { stage, faults, cores, logs, release, diagnoses, requests };
+  return { stage, faults, shares, cores, logs, release, diagnoses, requests };
 };

@@ -34,7 +34,7 @@ it.each([
   expect(recorder.actions).toMatchObject([{ type: 'restartWorkload', isAutomatic: false }]);
 });
 
-it('does not single out the first replica that is seen frozen while all requests fail', async () => {
+it('tries the only frozen replica while all requests fail, but takes that for no contrast', async () => {
   const drawn = backendEpisode(9, [badReplica, 'frozen', 'web']);
   const frozen = { ...drawn.events[0]!, size: 1 };
   const { recorder } = await play({
@@ -46,7 +46,7 @@ it('does not single out the first replica that is seen frozen while all requests
   const { workload, trial } = recorder.records[0]!.object.spec;
   expect([workload.name, trial?.suspicion, trial?.singledOutBy]).toEqual([
     'web',
-    'Failing',
+    'OneReplica',
     undefined,
   ]);
 });

@@ -11,6 +11,7 @@ import {
   badData,
   badReplica,
   badReplicas,
+  lostMember,
   stuckPooler,
   stuckStore,
 } from './events.ts';
@@ -118,10 +119,30 @@ export const afterSoundDeploy = (episode: Episode, variant: 'setting' | 'upgrade
   ],
 });
 
+/** The application is a StatefulSet of four, whose probes do not notice a frozen member. */
+export const lostMemberEpisode = (seed: number): Episode => {
+  const episode = backendEpisode(seed, [lostMember, 'frozen', APP]);
+  const size = new Dice(seedOf(`member ${seed}`)).between(0.1, 1);
+  const members = {
+    replicas: 4,
+    probes: 'none',
+    probesBackend: false,
+    timeoutMs: 5_000,
+    store: { kind: 'StatefulSet', hasClaim: true },
+  } as const;
+  return {
+    ...episode,
+    services: episode.services.map((each) => (each.name === APP ? { ...each, ...members } : each)),
+    events: episode.events.map((each) => ({ ...each, size })),
+  };
+};
+
 /** Consecutive seeds go through all events. */
 export const drawBackends = (seed: number): Episode => {
   const choice = BACKEND_EVENTS[seed % BACKEND_EVENTS.length]!;
   const [episode, dice] = [backendEpisode(seed, choice), new Dice(seedOf(`earlier ${seed}`))];
+  if (choice[0] === badReplica && new Dice(seedOf(`lost ${seed}`)).chance(0.3))
+    return lostMemberEpisode(seed);
   return PLACES.has(choice[0]) && dice.chance(0.2)
     ? afterSoundDeploy(episode, dice.pick(['setting', 'upgrade'] as const))
     : episode;

@@ -69,6 +69,23 @@ export const badReplica = faultKind('bad-replica', 4, {
   'no-files': inPods(fails('accept: too many open files', undefined), { count: 1 }),
 });
 
+/**
+ * One member of a clustered store freezes, and the requests that its peers pass on to it hang too. The second of the
+ * event chooses the member.
+ */
+export const lostMember = faultKind('lost-member', 4, {
+  frozen: (world, event) => {
+    const pods = () => world.cluster.podsOf(event.service);
+    const lost = pods().find(({ name }) => name.endsWith(`-${event.atS % pods().length}`))!;
+    const { process } = lost;
+    const isPresent = (): boolean => pods().some((pod) => pod.process === process);
+    process!.frozenMs = world.clock.wallMs();
+    world.live(event.service).defects.add({ kind: 'hang', size: event.size, isIn: isPresent });
+    world.at(event.atS + event.forS, () => isPresent() && rolloutRestart.happen(world, event, 0));
+    return { cures: ['restartWorkload', 'restart'], pods: [lost.name], isPresent };
+  },
+});
+
 /** Without these, an operator that always suspects the backend would pass. */
 export const badReplicas = faultKind('bad-replicas', 2, {
   frozen: inPods('frozen'),

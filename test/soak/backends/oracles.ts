@@ -31,7 +31,7 @@ const workingPodsStay: Oracle = {
   share: 0.9,
   check: (run) =>
     injectedIn(run)
-      .filter(({ kind }) => kind === 'bad-replica')
+      .filter(({ kind }) => kind === 'bad-replica' || kind === 'lost-member')
       .map(({ kind, variant, pods }) => {
         const wrong = run.recorder.actions.filter(({ pod }) => !pods?.includes(pod));
         return {

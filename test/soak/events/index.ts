@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { BACKEND_KINDS } from '../backends/events.ts';
+import { BACKEND_KINDS, lostMember } from '../backends/events.ts';
 import { denial } from '../edge/denials.ts';
 import { EDGE_KINDS } from '../edge/events.ts';
 import type { Event } from '../episode.ts';
@@ -110,6 +110,7 @@ export const kindOf = ({ kind }: Event): EventKind => {
     ...EDGE_KINDS,
     intended,
     ...BACKEND_KINDS,
+    lostMember,
     denial,
   ].find(({ name }) => name === kind);
   if (found === undefined) throw new Error(`there is no kind of event named ${kind}`);

@@ -96,6 +96,8 @@ export interface ActionFacts<Params = unknown> extends SignalTrust {
   readonly workload: WorkloadFacts;
   /** All pods of the workload, the target among them. */
   readonly peers: readonly PodFacts[];
+  /** The one of them that the cause of a fault names. */
+  readonly faultyPod?: PodFacts | undefined;
   /** Related objects in the namespace: what selects pods, and the target's volume claims. */
   readonly surroundings: Fact<Surroundings>;
   /** Earlier records about the workload. */

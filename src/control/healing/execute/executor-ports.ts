@@ -81,6 +81,8 @@ export interface ExecutionPorts {
   /** What an Incident has recorded about its release in Git. Without it, reconciliation is never suspended. */
   readonly inGit?: (namespace: string, incident: string) => ActionFacts['inGit'];
   readonly findingsOf?: (namespace: string, incident: string) => Findings | undefined;
+  /** Those of the unresolved Incidents of a namespace. */
+  readonly diagnosesIn?: (namespace: string) => readonly NonNullable<Findings['reportedCause']>[];
   /** The uids of the workloads whose problems an Incident lists. */
   readonly failingIn?: (namespace: string, incident: string) => readonly string[];
   /** The fault of the platform that explains the symptoms of a workload. */

@@ -2,7 +2,7 @@
 /** Chooses the pod and the container that a rule acts on. Pure. */
 import type { SeenAlert } from '../../../base/domain/alert.ts';
 import { containerKey } from '../../../base/domain/entity.ts';
-import type { Evidence } from '../../../base/domain/evidence.ts';
+import { type Evidence, LOG_TEXT } from '../../../base/domain/evidence.ts';
 import type { PodFacts, WorkloadFacts } from '../../../base/domain/healing.ts';
 import { RELEASED } from '../../../base/domain/marks.ts';
 import { isBatch } from '../../../base/domain/workloads/batch.ts';
@@ -16,6 +16,16 @@ interface RuleTarget {
   /** The container that is known to be meant. Without it, `container` is a guess. */
   readonly meant?: string | undefined;
 }
+
+/** Returns whether a trigger says itself which pod it is about. */
+export const namesPod = (
+  { detector, deadlock }: Evidence,
+  alert: Pick<SeenAlert, 'podUid'> | undefined,
+): boolean =>
+  alert
+    ? alert.podUid !== undefined
+    : deadlock !== undefined ||
+      [...OF_KUBERNETES, LOG_TEXT, 'MemoryLeak', 'VolumeFilling'].includes(detector);
 
 /**
  * Prefers the pod where the trigger shows most. A Job or CronJob may have none left, and stands for itself.

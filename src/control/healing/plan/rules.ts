@@ -18,6 +18,7 @@ import {
   isUndo,
   restoresTemplate,
   runsJob,
+  traitsOf,
 } from '../../../base/domain/action-traits.ts';
 import type { RuleAlert, SeenAlert } from '../../../base/domain/alert.ts';
 import { humanDuration } from '../../../base/domain/duration.ts';
@@ -39,10 +40,11 @@ import {
   summarise,
 } from '../../../kubernetes/objects/healing-action.ts';
 import type { AssessedCase } from '../diagnose/model.ts';
+import { namedPodUid } from '../diagnose/restart/named-pod.ts';
 import type { PlanInput, Remedy } from './remedy.ts';
 import { nextAlert, onlyDelayedBy } from './rule-alerts.ts';
 import { fullClaim, matchCauses } from './rule-causes.ts';
-import { ruleTargetOf } from './rule-target.ts';
+import { namesPod, ruleTargetOf } from './rule-target.ts';
 
 interface RuleInput {
   readonly found: AssessedCase;
@@ -133,11 +135,17 @@ export const ladderFor = (
   const modeOf = (step: PlanStep) => stepMode(input.modeOf(watched.policy), watched.policy, step);
   const live = steps.map(modeOf).some(isActingMode);
   const { uid, templateHash } = target.pod;
+  // Failed or slow requests name no pod, but their cause may.
+  const podUid = namedPodUid(input.found?.assessment.decision, workload.ref);
+  const followsCause = !namesPod(evidence, alert) && pods.some((pod) => pod.uid === podUid);
+  const faulty = followsCause && ruleTargetOf(evidence, watched, { workload, pods }, { podUid });
   const targetOf = ({ action }: PlanStep): Plan['target'] => {
     // A release is judged by its pods that are not Ready, wherever the trigger shows.
     const isOfRelease = restoresTemplate(action) && evidence.symptom !== undefined;
     const { pod, container } =
-      (isOfRelease && ruleTargetOf(evidence, watched, { workload, pods }, {})) || target;
+      (isOfRelease && ruleTargetOf(evidence, watched, { workload, pods }, {})) ||
+      (traitsOf(action).effect === 'Replaced' && faulty) ||
+      target;
     const { namespace, name } = pod;
     return { pod: { namespace, name, uid: pod.uid }, container, workload: workload.ref };
   };

@@ -21,6 +21,7 @@ import type { Suspicion } from '../../diagnose/restart/suspicion.ts';
 import type { Action, ActionFacts } from '../../execute/action.ts';
 import { isServer, unreadyActivity, workAtRisk } from '../../execute/shared/busy-worker.ts';
 import { dataAtRisk, emptiedStore } from '../../execute/shared/data-at-risk.ts';
+import { jobsAtRisk } from '../../execute/shared/data-jobs.ts';
 import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
 import { release } from '../../execute/shared/replacement/release.ts';
 import { predictReplacement, replacesPods } from '../../execute/shared/replacement/replace.ts';
@@ -89,7 +90,8 @@ const whyAsk = (facts: ActionFacts): Clauses => {
   const logged = ERROR_TRAITS[trial?.errorClass as ErrorClass]?.description;
   const isAllowed =
     at(policyParams, 'automatic') === 'WhenNotReady' && trial?.suspicion === 'NotReady';
-  if (isAllowed && risk === null && isReplacementFirst(facts)) return [];
+  const jobs = jobsAtRisk(facts);
+  if (isAllowed && risk === null && !jobs?.reason && isReplacementFirst(facts)) return [];
   const isAlone = evidence !== undefined && replacesOnePod(trial, evidence);
   const client = trial?.client
     ? `, on which the failing ${trial.client.name} seems to depend,`
@@ -107,6 +109,7 @@ const whyAsk = (facts: ActionFacts): Clauses => {
         `but it logs ${logged}, which a restart seldom ends, although nothing else confirms that`,
     ),
     { text: plan, isPlan: true, effect: `tries a restart of ${name}: ${plan}` },
+    jobs,
     risk,
     because(
       'DataAtRisk',
@@ -184,6 +187,7 @@ export const restartWorkload: Action<'restartWorkload', z.output<typeof params>>
     effect: (facts) =>
       `replaces all pods of ${facts.workload.ref.name} one by one, each ${isReplacementFirst(facts) ? 'after its replacement is Ready' : 'before its replacement starts'}`,
     risks: (facts) => [
+      jobsAtRisk(facts),
       because('NodeAgent', nodeAtRisk(facts)) ??
         because('DataAtRisk', dataAtRisk(facts) ?? emptiedStore(facts) ?? workAtRisk(facts)),
     ],

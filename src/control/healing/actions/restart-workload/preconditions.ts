@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { isNotReadyYet } from '../../../../base/domain/healing.ts';
-import { FAILS_ALL, isByRequests } from '../../../../base/domain/trial.ts';
+import { comparesAfterwards, FAILS_ALL, isByRequests } from '../../../../base/domain/trial.ts';
 import { hasStoppedServing, isCrashing } from '../../diagnose/restart/pods.ts';
-import type { Precondition } from '../../execute/action.ts';
+import type { ActionFacts, Precondition } from '../../execute/action.ts';
 import { noFailedImage } from '../../execute/images/known.ts';
 import { mayBeWorking, notBusyWorker } from '../../execute/shared/busy-worker.ts';
 import { dataAtRisk } from '../../execute/shared/data-at-risk.ts';
+import { jobPreconditions } from '../../execute/shared/data-jobs.ts';
 import { dataPreconditions } from '../../execute/shared/data-safety.ts';
+import { isNamedPod, noOtherMemberOut } from '../../execute/shared/replacement/choice.ts';
 import {
   blockingBudget,
   blockingRollout,
@@ -17,6 +19,12 @@ import {
 import { surgeBlocker } from '../../execute/shared/replacement/surge.ts';
 import { isReplacementFirst, startsReplacementFirst } from './remedy.ts';
 import { storePreconditions } from './store.ts';
+
+/** The other pods follow the first under a rule for all pods, and once a new pod has done clearly better than they do. */
+const followsFirstPod = ({ trial, target, record }: ActionFacts): boolean =>
+  record.spec !== undefined &&
+  record.spec.target.uid !== target.uid &&
+  (trial === undefined || !comparesAfterwards(trial));
 
 /** What must hold before each pod is replaced. */
 export const preconditions: readonly Precondition[] = [
@@ -66,6 +74,7 @@ export const preconditions: readonly Precondition[] = [
     reason: 'NotConfident',
     objection: (facts) => (facts.trial?.suspicion === 'LeftoverFiles' ? dataAtRisk(facts) : null),
   },
+  isNamedPod((facts) => facts.trial?.suspicion === 'StuckUpdate' || followsFirstPod(facts)),
   ...storePreconditions,
   {
     title: 'If a pod that still serves would stop first: has no new process failed to start?',
@@ -104,6 +113,8 @@ export const preconditions: readonly Precondition[] = [
       facts.trial?.suspicion === 'StuckUpdate' ? null : blockingRollout(facts),
   },
   withinMaxUnavailable,
+  noOtherMemberOut,
+  ...jobPreconditions,
   {
     title: 'Do the PodDisruptionBudgets allow the eviction once the replacement is Ready?',
     reason: 'PDBBlocked',

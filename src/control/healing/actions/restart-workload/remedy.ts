@@ -3,6 +3,7 @@
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import { durationMs } from '../../../../base/domain/duration.ts';
+import type { PodFacts } from '../../../../base/domain/healing.ts';
 import { comparesAfterwards, isByRequests, replacesOnePod } from '../../../../base/domain/trial.ts';
 import { hasOrdinals } from '../../../../base/domain/workload-kinds.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
@@ -10,6 +11,7 @@ import { isLiving } from '../../../gather/population.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import { blockingPods, inOrder } from '../../diagnose/restart/pods.ts';
 import type { ActionFacts } from '../../execute/action.ts';
+import { whyMemberStays } from '../../execute/shared/replacement/choice.ts';
 import {
   giveBack,
   release,
@@ -18,7 +20,7 @@ import {
 import { beganAtMs } from '../../execute/shared/replacement/replace.ts';
 import { surgeBlocker } from '../../execute/shared/replacement/surge.ts';
 import { evict } from '../../execute/shared/writes.ts';
-import type { TrialInput, TrialRemedy } from '../../execute/trial/remedy.ts';
+import type { TrialInput, TrialRemedy, TrialStep } from '../../execute/trial/remedy.ts';
 
 /** Without a readiness probe, a pod that cannot start is Ready until it exits. */
 const STARTED_MS = 10_000;
@@ -82,6 +84,19 @@ const replacementOf = (input: TrialInput): ObservedPod | undefined => {
     )[0];
 };
 
+/** Another member can go out between the guards and the eviction. The pod in which the fault was found goes even then. */
+const evictUnlessNeeded = (input: TrialInput, target: PodFacts): TrialStep => {
+  const { record, pods, workload, nowMs } = input;
+  const { trial, cause } = record.spec;
+  const members = {
+    peers: pods.map(({ facts }) => facts),
+    desiredReplicas: workload?.desiredReplicas ?? 0,
+    nowMs,
+  };
+  const what = replacesOnePod(trial, cause) ? null : whyMemberStays(target, members);
+  return what === null ? { kind: 'write', intent: evict({ target }, 0) } : { kind: 'wait', what };
+};
+
 const apply: TrialRemedy['apply'] = (input) => {
   const {
     record: { spec, metadata },
@@ -92,10 +107,9 @@ const apply: TrialRemedy['apply'] = (input) => {
   const target = currentPod(input);
   if (target && workload && releaseAnnotationOf(target) === null) {
     const record = { name: metadata.name, untilMs: nowMs + durationMs(spec.limits.timeout) };
-    const intent = startsReplacementFirst(spec)
-      ? release({ target, workload, record, trial: spec.trial })
-      : evict({ target }, 0);
-    return { kind: 'write', intent };
+    return startsReplacementFirst(spec)
+      ? { kind: 'write', intent: release({ target, workload, record, trial: spec.trial }) }
+      : evictUnlessNeeded(input, target);
   }
   const pod = replacementOf(input);
   if (pod === undefined)
@@ -162,7 +176,7 @@ export const restartRemedy: TrialRemedy = {
           kind: 'wait',
           what: `the replacement of pod ${target.name} has not stayed Ready`,
         }
-      : { kind: 'write', intent: evict({ target }, 0) };
+      : evictUnlessNeeded(input, target);
   },
   // The ReplicaSet then has one pod too many, and deletes one: first what is not Ready, and usually the newest.
   putBack: (input) => {

@@ -10,12 +10,10 @@ import { runsToCompletion } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { Place } from '../../../gather/reads.ts';
 import type { ActionFacts, Precondition } from '../../execute/action.ts';
-import { dataAtRisk, emptiedStore } from '../../execute/shared/data-at-risk.ts';
+import { dataAtRisk, emptiedStore, holdsNoData } from '../../execute/shared/data-at-risk.ts';
+import { jobReads } from '../../execute/shared/data-jobs.ts';
 import { migrates } from '../../execute/shared/deploy/migration.ts';
 
-/** Programs that keep nothing worth saving, although charts give them writable volumes or a StatefulSet. */
-const WITHOUT_DATA =
-  /(?:^|[/-])(?:pgbouncer|pgpool|pgcat|odyssey|maxscale|mysql-router|haproxy|envoy|twemproxy|cloud-sql-proxy|memcached)(?:[:@][^/]*)?$/;
 const DATA_PATH =
   /\/(?:data|db|pgdata)\/?$|^\/(?:var\/lib|bitnami)\/(?:postgres|mysql|maria|mongo)/;
 const NO_SNAPSHOTS = /--save(?:","| )(?:"|''|\\"\\")/;
@@ -25,7 +23,7 @@ const containersOf = ({ rawTarget }: ActionFacts) => listAt(rawTarget, 'spec', '
 const isStore = (facts: ActionFacts): boolean => {
   if (facts.trial?.client === undefined) return false;
   if (emptiedStore(facts) !== null) return true;
-  if (WITHOUT_DATA.test(textAt(containersOf(facts)[0], 'image'))) return false;
+  if (holdsNoData(facts.rawTarget)) return false;
   return facts.trial.suspicion === 'StuckStore' || dataAtRisk(facts) !== null;
 };
 
@@ -61,10 +59,12 @@ const whyDataIsLost = (facts: ActionFacts): string | null => {
     : null;
 };
 
-export const storeReads = (facts: ActionFacts): Readonly<Record<string, Place>> =>
-  isStore(facts)
-    ? { pods: { group: '', version: 'v1', resource: 'pods', namespace: facts.target.namespace } }
-    : {};
+/** A migration shows in commands and init containers, which a list of pods usually leaves out. */
+export const storeReads = (facts: ActionFacts): Readonly<Record<string, Place>> => {
+  const { namespace } = facts.target;
+  const pods = { group: '', version: 'v1', resource: 'pods', namespace, isWhole: true };
+  return { ...jobReads(facts), ...(isStore(facts) && { pods }) };
+};
 
 /** A migration holds locks, and looks just like a store that is stuck. Nothing shows which store it writes to. */
 const runningMigration = ({ dependencies }: ActionFacts): string | undefined =>

@@ -8,6 +8,7 @@ import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
 import type { SeenWorkload } from '../../../gather/workloads.ts';
 import type { Action, ActionFacts, Intent } from '../../execute/action.ts';
 import { ALL_GUARDS } from '../../execute/shared/all-guards.ts';
+import { jobReads, jobsAtRisk } from '../../execute/shared/data-jobs.ts';
 import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
 import {
   giveBack,
@@ -75,6 +76,8 @@ export const restart: Action<'restart', RestartParams> = {
   params: restartParams,
   ...replacesPods,
   guards: ALL_GUARDS,
+  reads: () => ({}),
+  dependencies: jobReads,
   preconditions,
   whyAsk: (facts) => [
     because('SingleSource', unconfirmedDeadlock(facts)),
@@ -85,6 +88,7 @@ export const restart: Action<'restart', RestartParams> = {
     because('ServiceGap', plannedGap(facts)),
     because('ServiceGap', exceptionReason(facts)),
     because('DataAtRisk', stateAtRisk(facts)),
+    jobsAtRisk(facts),
     because('NodeAgent', nodeAtRisk(facts)),
     because('ArgoRollout', argoNotAllowed(facts)),
   ],

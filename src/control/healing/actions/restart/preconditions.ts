@@ -2,7 +2,9 @@
 
 import type { Precondition } from '../../execute/action.ts';
 import { noFailedImage } from '../../execute/images/known.ts';
+import { jobPreconditions } from '../../execute/shared/data-jobs.ts';
 import { dataPreconditions } from '../../execute/shared/data-safety.ts';
+import { isNamedPod, noOtherMemberOut } from '../../execute/shared/replacement/choice.ts';
 import {
   blockingBudget,
   supportedOwner,
@@ -19,6 +21,7 @@ export const preconditions: readonly Precondition<RestartParams>[] = [
   supportedOwner,
   noFailedImage,
   stillUnready,
+  isNamedPod(),
   notBusy,
   {
     // A process that grows into its new limit looks like a leak at first.
@@ -42,6 +45,8 @@ export const preconditions: readonly Precondition<RestartParams>[] = [
     objection: rolloutObjection,
   },
   withinMaxUnavailable,
+  noOtherMemberOut,
+  ...jobPreconditions,
   {
     title: 'Do the PodDisruptionBudgets allow the eviction once the replacement is Ready?',
     reason: 'PDBBlocked',

@@ -1,29 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The restart of the one pod that a rule's trigger names. */
 import { because } from '../../../../base/domain/approval-case.ts';
-import { LOG_TEXT } from '../../../../base/domain/evidence.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import { isLiving } from '../../../gather/population.ts';
 import type { Action, ActionFacts } from '../../execute/action.ts';
 import { workAtRisk } from '../../execute/shared/busy-worker.ts';
 import { dataAtRisk, emptiedStore } from '../../execute/shared/data-at-risk.ts';
+import { jobsAtRisk } from '../../execute/shared/data-jobs.ts';
 import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
+import { isNamedByTrigger } from '../../execute/shared/replacement/choice.ts';
 import { type RestartParams, resolveOrder } from './order.ts';
 import { argoNotAllowed } from './rollout.ts';
 
 type Facts = ActionFacts<RestartParams>;
 
-const guessedPod = ({ rule, evidence, target, peers }: Facts): string | null => {
-  const { kind, name = '' } = rule?.alert?.object ?? {};
-  const isNamed = rule?.alert
-    ? (kind === 'Pod' && name === target.name) || target.claims.includes(name)
-    : !target.ready ||
-      (['CrashLoop', LOG_TEXT].includes(evidence?.detector ?? '') &&
-        evidence?.subject?.pod.uid === target.uid);
-  return isNamed || peers.filter(isLiving).length <= 1
+const guessedPod = (facts: Facts): string | null =>
+  isNamedByTrigger(facts) || facts.peers.filter(isLiving).length <= 1
     ? null
-    : `the trigger does not single out pod ${target.name}: use an alert with the label \`pod\`, or \`restartWorkload\``;
-};
+    : `the trigger does not single out pod ${facts.target.name}: use an alert with the label \`pod\`, or \`restartWorkload\``;
 
 const stateAtRisk = (facts: Facts): string | null => {
   const why = dataAtRisk(facts) ?? emptiedStore(facts);
@@ -40,6 +34,7 @@ export const asRule: NonNullable<Action<'restart', RestartParams>['asRule']> = {
   risks: (facts) => [
     because('UnclearTarget', guessedPod(facts)),
     because('DataAtRisk', stateAtRisk(facts)),
+    jobsAtRisk(facts),
     because('NodeAgent', nodeAtRisk(facts)),
     because('DataAtRisk', workAtRisk(facts)),
     because('ArgoRollout', argoNotAllowed(facts)),

@@ -11,6 +11,7 @@ import type { SeenWorkload } from '../../../gather/workloads.ts';
 import { startingWithData } from '../../../safety/pod-data.ts';
 import { isZero } from '../../../safety/second-pod.ts';
 import type { SettleInput, SettleResult } from '../../execute/action.ts';
+import { whyMemberStays } from '../../execute/shared/replacement/choice.ts';
 import { releaseAnnotationOf } from '../../execute/shared/replacement/release.ts';
 import { beganAtMs } from '../../execute/shared/replacement/replace.ts';
 import { measure } from './verify.ts';
@@ -84,8 +85,12 @@ export const settleRelease = (
       (availableMs === 0 || nowMs - readySinceMs >= availableMs),
   );
   const wanted = Math.min(workload.desiredReplicas, Math.max(1, servedBefore));
-  if (serving.length >= wanted) return { kind: 'settled' };
-  const what = `${serving.length} of ${wanted} replicas are Ready beside ${released.facts.name}`;
+  const peers = pods.map(({ facts }) => facts);
+  const what =
+    serving.length >= wanted
+      ? whyMemberStays(released.facts, { peers, desiredReplicas: workload.desiredReplicas, nowMs })
+      : `${serving.length} of ${wanted} replicas are Ready beside ${released.facts.name}`;
+  if (what === null) return { kind: 'settled' };
   const hash = releaseAnnotationOf(released.facts)?.hash;
   // In a rollout that was stuck before the restart, the old ReplicaSet keeps its size, and deletes the unready pod.
   const isKept = pods.some(

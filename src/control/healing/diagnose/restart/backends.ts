@@ -18,6 +18,7 @@ import { originOf } from '../causes/error-meanings.ts';
 import { isStore } from '../causes/surroundings.ts';
 import { calledServices, errorsIn } from '../changes/fault.ts';
 import type { Backend } from '../model.ts';
+import { namedPodUid } from './named-pod.ts';
 import { DOUBT_MS, hasError, type Input } from './neighbors.ts';
 import { errorOf, hadUselessTrial, hangs, hasNewProcessFailed } from './new-process.ts';
 import { inOrder } from './pods.ts';
@@ -159,9 +160,8 @@ const turnOf = (
   isNamed: boolean,
 ): Turn | undefined => {
   const [{ workload, pods }, evidence] = [server, symptomOf(client)];
-  const { podUid } = (isNamed && input.decision?.fault?.suspects[0]) || {};
-  const only = pods.length > 1 ? pods.find(({ uid }) => uid === podUid) : undefined;
-  const pod = only ?? pods.toSorted(inOrder)[0];
+  const named = workload.desiredReplicas > 1 && namedPodUid(input.decision, workload.ref);
+  const pod = named ? pods.find(({ uid }) => uid === named) : pods.toSorted(inOrder)[0];
   // A backend that is not Ready has a symptom, and with it a trial, of its own.
   if (!evidence || !pod || pods.some(({ ready }) => !ready)) return undefined;
   const isStop = evidence.outage?.reason === RESPONSES_STOPPED;
@@ -177,7 +177,7 @@ const turnOf = (
       evidence,
       pod,
       client: client.workload.ref,
-      suspicion: only && ofAll === 'FailsCallers' ? 'OneReplica' : ofAll,
+      suspicion: named && ofAll === 'FailsCallers' ? 'OneReplica' : ofAll,
       measure: isDown ? 'Readiness' : 'Errors',
       // A liveness probe takes its time to kill a container again.
       ...(isDown && evidence.outage?.reason !== 'NotReady' && { minSeconds: 60 }),

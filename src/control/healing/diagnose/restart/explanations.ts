@@ -18,9 +18,11 @@ import { isOfChange, isShared } from '../../../../base/domain/fault.ts';
 import { errorHas } from '../../../../base/domain/logs/error-traits.ts';
 import { FAILS_ALL, FAILS_ALONE, isByRequests, NOT_BY_POD } from '../../../../base/domain/trial.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
+import { cluesAt } from '../causes/leads.ts';
 import { isStore } from '../causes/surroundings.ts';
 import { RESOURCES } from '../limits/resources.ts';
 import { holdsData } from './backends.ts';
+import { failsBeyondOnePod, namedPodUid } from './named-pod.ts';
 import {
   DOUBT_MS,
   followsOutage,
@@ -166,12 +168,26 @@ const lacksLead: Test = (input, lead) => {
   );
 };
 
-const isInvestigating: Test = ({ decision }) => {
-  const { leads, check } = decision ?? {};
+/** Pods are sampled at different times, so the first to show no CPU time need not be the only one. */
+const mayFindMoreFrozen: Test = ({ decision, onsetMs, nowMs }, { subject, proposal }) => {
+  const { ref } = subject.workload;
+  if (decision?.check !== 'Frozen' || namedPodUid(decision, ref) === undefined) return false;
+  return (
+    failsBeyondOnePod(proposal.evidence, subject.pods.length) &&
+    nowMs < onsetMs + 3 * DOUBT_MS &&
+    cluesAt(decision.leads?.clues ?? [], 'Cpu', ref).some(
+      ({ seenMs }) => seenMs < onsetMs + DOUBT_MS,
+    )
+  );
+};
+
+const isInvestigating: Test = (input, lead) => {
+  const { leads, check } = input.decision ?? {};
   if (leads === undefined) return false;
   return (
     leads.around.investigationOf(leads.client.uid).isPending ||
-    (leads.awaitsCpu && !restsOnLead(check))
+    (leads.awaitsCpu && !restsOnLead(check)) ||
+    mayFindMoreFrozen(input, lead)
   );
 };
 

@@ -18,18 +18,14 @@ import {
 import type { FaultKind } from '../../../../base/domain/fault.ts';
 import { isOnlyUnready, type PodFacts } from '../../../../base/domain/healing.ts';
 import { errorHas } from '../../../../base/domain/logs/error-traits.ts';
-import {
-  FAILS_ALONE,
-  failsMoreThanOnePod,
-  NOT_BY_POD,
-  replacesOnePod,
-} from '../../../../base/domain/trial.ts';
+import { FAILS_ALONE, replacesOnePod } from '../../../../base/domain/trial.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import { originOf } from '../causes/error-meanings.ts';
 import { cluesAt, only } from '../causes/leads.ts';
 import { callersIn } from '../changes/fault.ts';
 import { backendTurn } from './backends.ts';
 import { isOfEnvironment, isOfLimit, type Lead, objectionTo } from './explanations.ts';
+import { failsBeyondOnePod, namedPodUid } from './named-pod.ts';
 import { DOUBT_MS, hasError, type Input, serverOf } from './neighbors.ts';
 import { errorOf, hadUselessTrial, hasNewProcessFailed, keepsFiles } from './new-process.ts';
 import { hasStoppedServing, inOrder, isCrashing, podBeforeCorrection } from './pods.ts';
@@ -60,13 +56,26 @@ const OF_A_PROCESS: readonly FaultKind[] = ['Code', 'PoolExhausted', 'Silent', '
 /** What a server looks like to a client that calls its old address. */
 const OF_CALLS: readonly FaultKind[] = ['Database', 'Network', 'Silent', 'SlowQuery', 'Upstream'];
 
-const forUnready = (subject: TrialSubject): Proposals => {
+/** The one replica that the cause names. A workload with one pod leaves no choice. */
+const namedReplica = ({ decision }: Input, { workload, pods }: TrialSubject): string | undefined =>
+  pods.length > 1 || workload.desiredReplicas > 1 ? namedPodUid(decision, workload.ref) : undefined;
+
+const namedOrFirst = (
+  input: Input,
+  subject: TrialSubject,
+  candidates: readonly PodFacts[],
+): PodFacts | undefined => {
+  const named = namedReplica(input, subject);
+  return candidates.find(({ uid }) => named === undefined || uid === named);
+};
+
+const forUnready = (input: Input, subject: TrialSubject): Proposals => {
   const { workload, pods, symptoms } = subject;
   const evidence = symptoms.find(
     (each) => each.outage?.reason === 'NotReady' && subjectKey(each) === workload.ref.uid,
   );
   const unready = pods.filter(({ ready }) => !ready).sort(inOrder);
-  const [pod] = unready;
+  const pod = namedOrFirst(input, subject, unready);
   if (!evidence || !pod || !unready.every(hasStoppedServing) || isOnlyUnready(pod, pods)) return [];
   return [{ workload, evidence, pod, measure: 'Readiness', suspicion: 'NotReady' }];
 };
@@ -80,7 +89,7 @@ const forCrashes = (input: Input): Proposals => {
       subjectKey(each) === workload.ref.uid,
   );
   const crashing = pods.filter((each) => isCrashing(each, nowMs)).sort(inOrder);
-  const [pod] = crashing;
+  const pod = namedOrFirst(input, input, crashing);
   const hasServed = crashing.every(({ createdAtMs }) => createdAtMs < onsetMs - DOUBT_MS);
   const suspicion = evidence?.outage?.reason === 'Crashing' ? 'LeftoverFiles' : 'FailsProbe';
   return evidence && pod?.hasEmptyDir && hasServed && !whyStateful(pod)
@@ -88,31 +97,16 @@ const forCrashes = (input: Input): Proposals => {
     : [];
 };
 
-/** The one replica that the logs or its CPU usage single out. */
-const badReplica = (
-  { decision }: Input,
-  { pods }: TrialSubject,
-  { measures }: Evidence,
-): string | undefined => {
-  const { podUid } = decision?.fault?.suspects[0] ?? {};
-  // Pods are sampled at different times, so the first to show no CPU time need not be the only one.
-  const isOfSeveral =
-    decision?.check === 'Frozen' &&
-    NOT_BY_POD in measures &&
-    failsMoreThanOnePod(measures['errorShare'] ?? 0, pods.length);
-  return restsOnLead(decision?.check) && pods.length > 1 && !isOfSeveral
-    ? pods.find(({ uid }) => uid === podUid)?.uid
-    : undefined;
-};
-
 /** A log that agrees takes nothing from this evidence, and one alone gives none. */
 const singledOutBy = (
   { decision }: Input,
   { workload, pods }: TrialSubject,
-  { uid }: PodFacts,
+  { pod: { uid }, evidence }: Pick<TrialProposal, 'pod' | 'evidence'>,
   failsAlone: boolean,
 ): string | undefined => {
   if (failsAlone) return 'Requests';
+  // The other replicas fail too, so they do not show that a new pod would work.
+  if (failsBeyondOnePod(evidence, pods.length)) return undefined;
   const stopped = cluesAt(decision?.leads?.clues ?? [], 'Cpu', workload.ref).flatMap(
     (each) => each.stopped,
   );
@@ -122,17 +116,22 @@ const singledOutBy = (
 
 const trialOf = (input: Input, subject: TrialSubject, suspicion: Suspicion): Proposals => {
   const { workload, pods, symptoms } = subject;
-  if (pods.some(({ ready }) => !ready)) return forUnready(subject);
+  if (pods.some(({ ready }) => !ready)) return forUnready(input, subject);
   const errors = symptoms.find(({ detector }) => detector === 'ErrorRate');
   const evidence =
     errors ??
     symptoms.find(({ detector, measures }) => detector === 'Latency' && 'boundMs' in measures);
   if (evidence === undefined) return [];
+  const named = namedReplica(input, subject);
+  const failing = evidence.subject.pod.uid;
   const isAlone =
-    subjectKey(evidence) === workload.ref.uid && replacesOnePod({ suspicion }, evidence);
-  const single = isAlone ? evidence.subject.pod.uid : badReplica(input, subject, evidence);
+    subjectKey(evidence) === workload.ref.uid &&
+    replacesOnePod({ suspicion }, evidence) &&
+    (named === undefined || named === failing);
+  const single = isAlone ? failing : named;
   const logging = errorOf(input, subject)?.pods ?? [];
   const isKnownToFail = ({ uid }: PodFacts): number =>
+    4 * Number(uid === input.disturbance?.suspects[0].podUid) +
     2 * Number(logging.some((each) => each.uid === uid)) +
     Number(workload.rollout !== null && uid === evidence.subject.pod.uid);
   // A process that started after the fault began has been tried already.
@@ -145,6 +144,9 @@ const trialOf = (input: Input, subject: TrialSubject, suspicion: Suspicion): Pro
     .toSorted((a, b) => isKnownToFail(b) - isKnownToFail(a) || inOrder(a, b))
     .find(isUntried);
   const measure = errors ? 'Errors' : 'Latency';
+  // A login or a connection that fails in one pod may fail in the others later.
+  const isOneReplica =
+    single && !isAlone && (suspicion === 'Failing' || restsOnLead(input.decision?.check));
   if (pod === undefined) return [];
   return [
     {
@@ -152,8 +154,8 @@ const trialOf = (input: Input, subject: TrialSubject, suspicion: Suspicion): Pro
       evidence,
       pod,
       measure,
-      suspicion: single && !isAlone ? 'OneReplica' : suspicion,
-      singledOutBy: single && singledOutBy(input, subject, pod, isAlone),
+      suspicion: isOneReplica ? 'OneReplica' : suspicion,
+      singledOutBy: single && singledOutBy(input, subject, { pod, evidence }, isAlone),
     },
   ];
 };
@@ -235,7 +237,7 @@ const ofOwnFault = (input: Input): Proposals => {
     return [];
   const lead = { subject: input };
   if (pods.some(({ ready }) => !ready))
-    return checked(input, lead, [...forUnready(input), ...forCrashes(input)]);
+    return checked(input, lead, [...forUnready(input, input), ...forCrashes(input)]);
   const isConfirmed = disturbance !== null && isSure(disturbance);
   // That is left to a `restart` step, which may need no approval.
   const isOfOnePod = isConfirmed && Boolean(podUid) && pods.length > 1;

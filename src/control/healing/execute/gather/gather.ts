@@ -53,6 +53,7 @@ import { gatherApproval } from './approval.ts';
 import { withClaimUsers } from './claim-users.ts';
 import { gatherCorroboration } from './corroboration.ts';
 import { deployFacts } from './deploy.ts';
+import { faultyPodOf } from './faulty-pod.ts';
 import { type ActionPreview, previewAction, resolveAndPreview } from './preview.ts';
 import { readRevertFacts, withOtherWorkloads } from './revert.ts';
 import { gatherSurroundings } from './surroundings.ts';
@@ -398,6 +399,7 @@ const gatherOne = async (
           ({ name }) => ports.metrics.cpu?.(facts.target.uid, name) ?? [],
         ),
         oomKills: oomKillsOf(facts, ports.metrics),
+        faultyPod: faultyPodOf(ports, facts, read.cause),
         configMapReads: ports.changes?.configMapReads(facts.workload.ref),
         ...more,
         changes: changesAround(ports.changes, facts),

@@ -28,3 +28,11 @@ export const dataAtRisk = (facts: ActionFacts): string | null => {
   const why = whyStateful(target) ?? (volume ? `can write to volume ${volume}` : null);
   return why && `pod ${target.name} ${why}, so a restart may lose data or interrupt writes`;
 };
+
+/** Programs that keep nothing worth saving, although charts give them writable volumes or a StatefulSet. */
+const WITHOUT_DATA =
+  /(?:^|[/-])(?:pgbouncer|pgpool|pgcat|odyssey|maxscale|mysql-router|haproxy|envoy|twemproxy|cloud-sql-proxy|memcached)(?:[:@][^/]*)?$/;
+
+/** Returns whether a pod runs a known proxy or cache. */
+export const holdsNoData = (rawPod: unknown): boolean =>
+  WITHOUT_DATA.test(textAt(listAt(rawPod, 'spec', 'containers')[0], 'image'));

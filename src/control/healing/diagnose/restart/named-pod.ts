@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+/** A restart goes to the pod that the cause names, or to none. Pure. */
+
+import { restsOnLead } from '../../../../base/domain/cause.ts';
+import { isSure } from '../../../../base/domain/disturbance.ts';
+import type { WorkloadRef } from '../../../../base/domain/entity.ts';
+import type { Evidence } from '../../../../base/domain/evidence.ts';
+import { failsMoreThanOnePod, NOT_BY_POD } from '../../../../base/domain/trial.ts';
+import type { Decision } from '../model.ts';
+
+/** Returns the uid of the one replica of a workload that a lead, or a confirmed cause, names. That pod may be gone. */
+export const namedPodUid = (
+  decision: Decision | undefined,
+  workload: WorkloadRef,
+): string | undefined => {
+  if (!decision?.fault || !(restsOnLead(decision.check) || isSure(decision.fault)))
+    return undefined;
+  const [{ party, podUid }] = decision.fault.suspects;
+  return party.workload?.uid === workload.uid ? (podUid ?? undefined) : undefined;
+};
+
+/** Either one replica makes its peers fail, or several have the fault. */
+export const failsBeyondOnePod = ({ measures }: Evidence, podCount: number): boolean =>
+  NOT_BY_POD in measures && failsMoreThanOnePod(measures['errorShare'] ?? 0, podCount);

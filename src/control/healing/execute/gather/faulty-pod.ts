@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { Cause } from '../../../../base/domain/cause.ts';
+import type { Fact } from '../../../../base/domain/fact.ts';
+import type { PodFacts } from '../../../../base/domain/healing.ts';
+import { isLiving } from '../../../gather/population.ts';
+import type { ActionFacts } from '../action.ts';
+import type { ExecutionPorts } from '../executor-ports.ts';
+
+/** Finds the one replica that an open Incident names as its cause, or else that the newest telemetry confirms. */
+export const faultyPodOf = (
+  { diagnosesIn }: Pick<ExecutionPorts, 'diagnosesIn'>,
+  { workload: { ref }, peers }: Pick<ActionFacts, 'workload' | 'peers'>,
+  newest: Fact<Cause | null>,
+): PodFacts | undefined => {
+  const diagnoses = diagnosesIn?.(ref.namespace) ?? [];
+  const living = peers.filter(isLiving);
+  // The replacement of a StatefulSet's pod has the same name, and is younger than the fault.
+  const named = living.find(({ name, createdAtMs }) =>
+    diagnoses.some(({ cause, since }) => cause?.pod === name && createdAtMs <= Date.parse(since)),
+  );
+  const confirmed = newest.kind === 'known' && newest.value?.isConfirmed ? newest.value : undefined;
+  return named ?? living.find(({ uid }) => uid === confirmed?.podUid);
+};

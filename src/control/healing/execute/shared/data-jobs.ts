@@ -1,0 +1,238 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Which running Jobs the restart of a store would cut off. A backup also holds locks, so it may be the reason why the
+ * store looks stuck. Pure.
+ */
+import { because, type Clause, note } from '../../../../base/domain/approval-case.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { type Selector, selectorMatches } from '../../../../base/domain/label-selector.ts';
+import { claimsOfPod } from '../../../../kubernetes/objects/claims.ts';
+import {
+  configMapsOf,
+  configurationOf,
+  settingsOf,
+  usesOf,
+} from '../../../../kubernetes/objects/configuration.ts';
+import { controllerOf, runsToCompletion } from '../../../../kubernetes/objects/pod-facts.ts';
+import { listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { bestEffort, type Place } from '../../../gather/reads.ts';
+import { whyStateful } from '../../../safety/pod-data.ts';
+import { configMapHosts, podSettings } from '../../detect/investigate/settings.ts';
+import type { ActionFacts, Precondition } from '../action.ts';
+import { emptiedStore, holdsNoData } from './data-at-risk.ts';
+
+/** Further pods and ConfigMaps count as unreadable. */
+const MAX_READS = 20;
+/** The text of a request is limited, and must keep room for its other warnings. */
+const MAX_NAMES_LENGTH = 350;
+/** A Job that is younger than this may end by itself soon. */
+const SHORT_JOB_MS = 30_000;
+
+interface JobUsingStore {
+  /** Such as `Job db-backup`. */
+  readonly name: string;
+  /** It names the store's address or mounts its claim. Otherwise that cannot be ruled out. */
+  readonly isCertain: boolean;
+  readonly createdAtMs: UnixMs;
+}
+
+const isStoreOrBackend = (facts: ActionFacts): boolean =>
+  facts.trial?.client !== undefined ||
+  whyStateful(facts.target) !== null ||
+  emptiedStore(facts) !== null;
+
+const nameOf = (object: unknown): string => textAt(object, 'metadata', 'name');
+
+const containersOf = (pod: unknown): readonly unknown[] => [
+  ...listAt(pod, 'spec', 'initContainers'),
+  ...listAt(pod, 'spec', 'containers'),
+];
+
+const listedPods = ({ dependencies }: ActionFacts) => listAt(dependencies, 'pods', 'items');
+
+const runningTasks = (facts: ActionFacts): readonly unknown[] =>
+  listedPods(facts).filter(
+    (pod) =>
+      runsToCompletion(pod) && !['Succeeded', 'Failed'].includes(textAt(pod, 'status', 'phase')),
+  );
+
+/** A list leaves out the settings of its pods. Returns `undefined` if the pod was not read, and `null` if it is gone. */
+const wholePod = ({ dependencies }: ActionFacts, listed: unknown): unknown =>
+  dependencies?.[`pods/${nameOf(listed)}`];
+
+const configMapNames = (pod: unknown): readonly string[] => configMapsOf([configurationOf(pod)]);
+
+interface Settings {
+  readonly hosts: readonly string[];
+  /** Also catches an address in a form that is not recognized as one. */
+  readonly words: ReadonlySet<string>;
+  /** It has no Secret, and all its ConfigMaps were read. */
+  readonly isComplete: boolean;
+}
+
+const settingsOfPod = ({ dependencies }: ActionFacts, pod: unknown): Settings => {
+  const maps = configMapNames(pod).map((name) => dependencies?.[`configmaps/${name}`]);
+  const hasSecret = usesOf([configurationOf(pod)]).some(({ kind }) => kind === 'Secret');
+  const values = [
+    ...containersOf(pod).flatMap(settingsOf),
+    ...maps.flatMap((map) => Object.values(textsAt(map, 'data'))),
+  ];
+  const text = values.join(' ').toLowerCase();
+  return {
+    hosts: [...podSettings(pod).hosts, ...maps.flatMap(configMapHosts)].map(({ host }) => host),
+    // MySQL's clients take a host as `-hdb`.
+    words: new Set(text.replaceAll(/(^|\s)-h/g, ' ').split(/[^a-z\d_-]+/)),
+    isComplete: pod !== undefined && !hasSecret && !maps.includes(undefined),
+  };
+};
+
+interface Service {
+  readonly name: string;
+  readonly selector: Selector;
+}
+
+const servicesOf = ({ surroundings, peers }: ActionFacts) => {
+  const selecting = surroundings.kind === 'known' ? surroundings.value.selecting : [];
+  const all = selecting.filter(({ kind }) => kind === 'Service');
+  const own = all.filter(({ selector }) =>
+    peers.some(({ labels }) => selectorMatches(selector, labels)),
+  );
+  return { own, others: all.filter((each) => !own.includes(each)) };
+};
+
+/** Matches `db`, `db.shop.svc` and `db-0.db`, but not the `db` of another namespace or domain. */
+const isHostOf = ({ name }: Service, host: string, { target, peers }: ActionFacts): boolean => {
+  const labels = host.split('.');
+  const startsWithPod = labels.length > 1 && peers.some((pod) => pod.name === labels[0]);
+  const [service, namespace = target.namespace] = labels.slice(startsWithPod ? 1 : 0);
+  return service === name && namespace === target.namespace;
+};
+
+/** One pod behind each other Service that a Job names. It may pass the Job's calls on to the store. */
+const calledPods = (facts: ActionFacts, { words }: Settings): readonly unknown[] =>
+  servicesOf(facts)
+    .others.filter(({ name }) => words.has(name))
+    .flatMap(
+      ({ selector }) =>
+        listedPods(facts).find((pod) =>
+          selectorMatches(selector, textsAt(pod, 'metadata', 'labels')),
+        ) ?? [],
+    );
+
+const mentionsStore = (facts: ActionFacts, { words }: Settings): boolean =>
+  servicesOf(facts).own.some(({ name }) => words.has(name));
+
+const mayPassOn = (facts: ActionFacts, listed: unknown): boolean => {
+  const pod = wholePod(facts, listed);
+  return pod === undefined || holdsNoData(pod) || mentionsStore(facts, settingsOfPod(facts, pod));
+};
+
+const usesStore = (facts: ActionFacts, listed: unknown, { hosts }: Settings): boolean =>
+  claimsOfPod(listed).some(({ name }) => facts.peers.some(({ claims }) => claims.includes(name))) ||
+  servicesOf(facts).own.some((service) => hosts.some((host) => isHostOf(service, host, facts)));
+
+/** A Job that names no host may have the address in its image. */
+const mayUseStore = (facts: ActionFacts, pod: unknown, settings: Settings): boolean => {
+  const storeImages = containersOf(facts.rawTarget).map((each) => textAt(each, 'image'));
+  const hasStoreImage = containersOf(pod).some((each) =>
+    storeImages.includes(textAt(each, 'image')),
+  );
+  return (
+    !settings.isComplete ||
+    facts.surroundings.kind === 'unknown' ||
+    mentionsStore(facts, settings) ||
+    calledPods(facts, settings).some((each) => mayPassOn(facts, each)) ||
+    (hasStoreImage && settings.hosts.length === 0)
+  );
+};
+
+const jobsUsingStore = (facts: ActionFacts): readonly JobUsingStore[] =>
+  runningTasks(facts).flatMap((listed) => {
+    const pod = wholePod(facts, listed);
+    if (pod === null) return [];
+    const settings = settingsOfPod(facts, pod);
+    const isCertain = usesStore(facts, listed, settings);
+    if (!isCertain && !mayUseStore(facts, pod, settings)) return [];
+    const owner = controllerOf(listed);
+    return {
+      name: owner ? `${owner.kind} ${owner.name}` : `pod ${nameOf(listed)}`,
+      isCertain,
+      createdAtMs: Date.parse(textAt(listed, 'metadata', 'creationTimestamp')),
+    };
+  });
+
+/** It is called again with what has been read: the pods of the namespace, then those of Jobs, then their settings. */
+export const jobReads = (facts: ActionFacts): Readonly<Record<string, Place>> => {
+  if (!isStoreOrBackend(facts)) return {};
+  const inNamespace = { group: '', version: 'v1', namespace: facts.target.namespace };
+  const placesOf = (resource: string, names: readonly string[]) =>
+    [...new Set(names)]
+      .slice(0, MAX_READS)
+      .map((name) => [`${resource}/${name}`, { ...inNamespace, resource, name }] as const);
+  const tasks = runningTasks(facts);
+  const called = tasks.flatMap((each) =>
+    calledPods(facts, settingsOfPod(facts, wholePod(facts, each))),
+  );
+  const pods = [...tasks, ...called];
+  const maps = pods.flatMap((each) => configMapNames(wholePod(facts, each)));
+  const details = [...placesOf('pods', pods.map(nameOf)), ...placesOf('configmaps', maps)];
+  return { pods: { ...inNamespace, resource: 'pods' }, ...bestEffort(Object.fromEntries(details)) };
+};
+
+const listText = (names: readonly string[], room: number): string => {
+  const shown = names.filter((_, index) => names.slice(0, index + 1).join(', ').length <= room);
+  const more = names.length - shown.length;
+  return [...shown, ...(more > 0 ? [`${more} more (see \`kubectl get jobs\`)`] : [])].join(', ');
+};
+
+/** A Job that certainly uses the store is a reason to ask. The others are named in a request that is made anyway. */
+export const jobsAtRisk = (facts: ActionFacts): Clause | null => {
+  if (!isStoreOrBackend(facts)) return null;
+  const jobs = jobsUsingStore(facts);
+  const certain = new Set(jobs.filter((job) => job.isCertain).map(({ name }) => name));
+  const possible = new Set(jobs.map(({ name }) => name).filter((name) => !certain.has(name)));
+  const using = listText([...certain], MAX_NAMES_LENGTH);
+  const maybeUsing = listText([...possible], MAX_NAMES_LENGTH - using.length);
+  const running = [
+    using && `${using}, which ${certain.size === 1 ? 'uses' : 'use'} it`,
+    maybeUsing && `${maybeUsing}, which may use it`,
+  ].filter(Boolean);
+  if (running.length === 0) return null;
+  const text = `a restart of ${facts.workload.ref.name} would cut off the running ${running.join(', and ')}; a Job can also hold locks that end with it`;
+  return certain.size > 0 || facts.needsApproval ? because('DataAtRisk', text) : note(text);
+};
+
+/** The Jobs of a CronJob differ in the scheduled time that ends their names. */
+const seriesOf = ({ name }: JobUsingStore): string => name.replace(/-\d{8,}$/, '');
+
+/** The Jobs that have begun to use the store since the request was made. */
+const unnamedJobs = (facts: ActionFacts): readonly JobUsingStore[] => {
+  const { record, history } = facts;
+  const askedAtMs = history.find(({ name }) => name === record.name)?.createdAtMs;
+  if (record.spec?.mode !== 'Approve' || askedAtMs === undefined) return [];
+  if (record.spec.target.uid !== facts.target.uid || !isStoreOrBackend(facts)) return [];
+  const jobs = jobsUsingStore(facts);
+  // Runs of a CronJob pile up behind a stuck store, and must not end one request after the other.
+  const named = new Set(jobs.filter((job) => job.createdAtMs <= askedAtMs).map(seriesOf));
+  return jobs.filter((job) => job.isCertain && !named.has(seriesOf(job)));
+};
+
+const unnamedText = (job: JobUsingStore | undefined, { workload }: ActionFacts): string | null =>
+  job ? `${job.name} has begun to use ${workload.ref.name} since the request was made` : null;
+
+/** An approval covers only the Jobs that its request has named. */
+export const jobPreconditions: readonly Precondition[] = [
+  {
+    title: 'For a store: does the request name each Job that has used it for 30 s or more?',
+    reason: 'TargetChanged',
+    objection: (facts) => {
+      const job = unnamedJobs(facts).find((each) => facts.nowMs - each.createdAtMs >= SHORT_JOB_MS);
+      return unnamedText(job, facts);
+    },
+  },
+  {
+    title: 'For a store: have the shorter Jobs ended that began to use it after the request?',
+    reason: 'TargetBusy',
+    objection: (facts) => unnamedText(unnamedJobs(facts)[0], facts),
+  },
+];

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Which pod of a workload may be stopped while another has the fault or is out. No approval overrides this. Pure. */
+import type { UnixMs } from '../../../../../base/domain/clock.ts';
+import { isBlocker } from '../../../../../base/domain/deadlock.ts';
+import { LOG_TEXT } from '../../../../../base/domain/evidence.ts';
+import type { PodFacts } from '../../../../../base/domain/healing.ts';
+import { isLiving } from '../../../../gather/population.ts';
+import { nameList } from '../../../../safety/object-names.ts';
+import { whyStateful } from '../../../../safety/pod-data.ts';
+import { isCrashing } from '../../../diagnose/restart/pods.ts';
+import type { ActionFacts, Precondition } from '../../action.ts';
+import { emptiedStore } from '../data-at-risk.ts';
+
+interface Members {
+  /** All pods of the workload. */
+  readonly peers: readonly PodFacts[];
+  readonly desiredReplicas: number;
+  readonly faultyPod?: PodFacts | undefined;
+  readonly nowMs: UnixMs;
+}
+
+const isUp = (pod: PodFacts, nowMs: UnixMs): boolean => pod.ready && !isCrashing(pod, nowMs);
+
+const whoIsOut = (pod: PodFacts, members: Members): string | null => {
+  const { peers, desiredReplicas, faultyPod, nowMs } = members;
+  if (faultyPod !== undefined) return `pod ${faultyPod.name} has the fault`;
+  const others = peers.filter((each) => each.uid !== pod.uid && isLiving(each));
+  const down = others.filter((each) => !isUp(each, nowMs)).map(({ name }) => name);
+  if (down.length > 0) return `these pods are not Ready or keep crashing: ${nameList(down)}`;
+  const missing = desiredReplicas - 1 - others.length;
+  return missing > 0 ? `${missing} of its ${desiredReplicas} replicas are missing` : null;
+};
+
+/** Two members that are out can cost a store its quorum or its data. */
+const whyHealthyPodStays = (pod: PodFacts, members: Members): string | null => {
+  const isHealthy = isUp(pod, members.nowMs) && pod.uid !== members.faultyPod?.uid;
+  const out = isHealthy ? whoIsOut(pod, members) : null;
+  return out && `pod ${pod.name} works and may hold data, so it is not stopped while ${out}`;
+};
+
+/** For the last look before an eviction, when only the pods are read. `null`: it may be stopped. */
+export const whyMemberStays = (pod: PodFacts, members: Members): string | null =>
+  whyStateful(pod) === null ? null : whyHealthyPodStays(pod, members);
+
+export const noOtherMemberOut: Precondition = {
+  title:
+    'If the pod works and may hold data: is every other replica present and Ready, and not named as the cause?',
+  reason: 'TargetBusy',
+  objection: (facts) => {
+    const { target, peers, workload, faultyPod, evidence, nowMs } = facts;
+    const mayHoldData = whyStateful(target) !== null || emptiedStore(facts) !== null;
+    // It is Ready, but the others wait for it.
+    const blocksOthers = evidence?.deadlock && isBlocker(evidence.deadlock, target.uid);
+    if (!mayHoldData || blocksOthers) return null;
+    const { desiredReplicas } = workload;
+    return whyHealthyPodStays(target, { peers, desiredReplicas, faultyPod, nowMs });
+  },
+};
+
+/** Returns whether the trigger of a rule names the pod. */
+export const isNamedByTrigger = ({ rule, evidence, target }: ActionFacts): boolean => {
+  const { kind, name = '' } = rule?.alert?.object ?? {};
+  return rule?.alert
+    ? (kind === 'Pod' && name === target.name) || target.claims.includes(name)
+    : !target.ready ||
+        (['CrashLoop', LOG_TEXT].includes(evidence?.detector ?? '') &&
+          evidence?.subject?.pod.uid === target.uid);
+};
+
+/** A leak, a deadlock and some triggers of rules name their own pod. */
+const hasOwnFault = (facts: ActionFacts): boolean =>
+  ['MemoryLeak', 'VolumeFilling'].includes(facts.evidence?.detector ?? '') ||
+  facts.evidence?.deadlock !== undefined ||
+  (facts.rule !== undefined && isNamedByTrigger(facts));
+
+/** @param isExempt the action has another reason to replace this pod */
+export const isNamedPod = (isExempt?: (facts: ActionFacts) => boolean): Precondition => ({
+  title: 'If the cause names one pod of the workload: is it this pod?',
+  reason: 'TargetChanged',
+  objection: (facts) => {
+    const { target, faultyPod } = facts;
+    if (faultyPod === undefined || faultyPod.uid === target.uid) return null;
+    if (hasOwnFault(facts) || isExempt?.(facts)) return null;
+    return `the fault is in pod ${faultyPod.name}, so pod ${target.name} is not restarted`;
+  },
+});
