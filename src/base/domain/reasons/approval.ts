@@ -158,7 +158,7 @@ export const APPROVAL_REASONS = {
     example: '`prometheus.trusted` is not set.',
   },
   WaiverUnchecked: {
-    when: 'The admission policy that checks who sets `waive` is missing, changed or unreadable.',
+    when: 'The admission policy that checks who sets `waive` is missing, changed or unreadable, or the policy is older than it and not confirmed.',
     example: 'Only the CRDs were upgraded.',
   },
 } as const satisfies Readonly<Record<string, Row>>;
