@@ -31,7 +31,7 @@ const BEFORE_PAGE = 4;
 const REPEAT = { share: 0.05, leastMs: 30_000 } as const;
 const NO_WAIT = { retryAfterMs: null, againInMs: null } as const;
 
-interface Checked {
+interface EarlyCheckResult {
   readonly untilMs: MonoMs;
   readonly needsApproval: boolean;
   readonly disrupts: boolean;
@@ -75,7 +75,7 @@ const tooManyAtOnce = (
 export class EarlyChecks {
   readonly #ports: HealingPorts;
   readonly #refusals: Refusals;
-  readonly #checked = new Map<string, Checked>();
+  readonly #checked = new Map<string, EarlyCheckResult>();
 
   constructor(ports: HealingPorts, refusals: Refusals) {
     [this.#ports, this.#refusals] = [ports, refusals];

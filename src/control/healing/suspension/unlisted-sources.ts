@@ -6,8 +6,7 @@ import { actionOf } from '../../../api/healing-policy.ts';
 import type { MonoMs } from '../../../base/domain/clock.ts';
 import type { WorkloadFacts } from '../../../base/domain/healing.ts';
 import { isSuspendable } from '../../../base/domain/workload-kinds.ts';
-import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
-import { healableIn } from '../../../kubernetes/cache/targets.ts';
+import { healableIn, type WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import { at } from '../../../kubernetes/objects/raw-json.ts';
 import { readIfPermitted } from '../../gather/reads.ts';
 import {
@@ -28,13 +27,13 @@ const MAX_AGE_MS = 60_000;
 /** The status waits for these reads. Further applications follow at its next refresh. */
 const APPLICATIONS_AT_ONCE = 10;
 
-interface Checked {
+interface SourceCheckResult {
   readonly atMs: MonoMs;
   readonly problems: readonly string[];
   readonly parents: readonly string[];
 }
 
-const UNCHECKED: Checked = { atMs: -Number.MAX_SAFE_INTEGER, problems: [], parents: [] };
+const UNCHECKED: SourceCheckResult = { atMs: -Number.MAX_SAFE_INTEGER, problems: [], parents: [] };
 
 const objectOf = ({ ref, labels, annotations }: WorkloadFacts) => ({
   ...ref,
@@ -77,7 +76,7 @@ export class UnlistedSources {
   readonly #argocdNamespace: string;
   readonly #suspendable: readonly string[];
   /** By uid of the policy, and by the applications that a workload names. */
-  readonly #checked = new Map<string, ReadonlyMap<string, Checked>>();
+  readonly #checked = new Map<string, ReadonlyMap<string, SourceCheckResult>>();
 
   constructor(
     ports: SourcePorts,
@@ -123,7 +122,7 @@ export class UnlistedSources {
   }
 
   /** What cannot be read now keeps its last result. */
-  async #check(workload: WorkloadFacts, last: Checked): Promise<Checked> {
+  async #check(workload: WorkloadFacts, last: SourceCheckResult): Promise<SourceCheckResult> {
     const found = await readApplication(this.#ports, objectOf(workload), this.#argocdNamespace);
     if (found.kind === 'unknown') return last;
     if (typeof found.value === 'string') return { ...UNCHECKED, atMs: last.atMs };

@@ -24,7 +24,7 @@ const NO_VERSION = { manifest: '{}', sinceMs: 0, isLoaded: true } as const;
 type Changes = readonly ObservedChange[];
 
 /** Without any field, the object is left as it is. */
-export interface Decision {
+export interface RevertDecision {
   readonly changed?: ChangedObject;
   readonly doubts?: Clauses;
   /** Why there is no way back. */
@@ -56,7 +56,7 @@ const laterThan = ({ log, changes }: Scope, own: Changes): Changes =>
   });
 
 /** @param own the changes of one object that go back */
-const restoring = (scope: Scope, own: Changes): Decision => {
+const restoring = (scope: Scope, own: Changes): RevertDecision => {
   const [first, last] = [own[0], own.at(-1)];
   if (first === undefined || last === undefined) return {};
   const [{ object, atMs, earliestMs = atMs }, { state, versions }] = [first, scope.context];
@@ -125,7 +125,7 @@ const earlierEdits = (scope: Scope, changed: ChangedObject, own: Changes) => {
   };
 };
 
-const ofConfigMap = (scope: Scope, own: Changes): Decision => {
+const ofConfigMap = (scope: Scope, own: Changes): RevertDecision => {
   const [{ object }] = own as [ObservedChange];
   const readers = [...scope.workloads].filter((each) => own.some((one) => scope.uses(each, one)));
   // One with a hash in its name may have come with one bad deploy, and gone with the next.
@@ -198,7 +198,7 @@ const checksumsOf = (scope: Scope, workload: WorkloadFacts, own: Changes) => {
     : { restored: known, kept: unknown, unknown };
 };
 
-const ofWorkload = (scope: Scope, workload: WorkloadFacts, own: Changes): Decision => {
+const ofWorkload = (scope: Scope, workload: WorkloadFacts, own: Changes): RevertDecision => {
   const { Template: templates = [], Replicas: scalings = [] } = Object.groupBy(
     own,
     ({ kind }) => kind,
@@ -266,7 +266,7 @@ export const changesAddress = (change: ObservedChange): boolean =>
   pathsOf([change]).some((path) => /\]\.ports$|metadata\.labels(?!.*(chart|version)$)/.test(path));
 
 /** A route, policy or quota is never written. It may stay if it came with the deploy, and fits the previous pods too. */
-const ofControl = (scope: Scope, change: ObservedChange): Decision =>
+const ofControl = (scope: Scope, change: ObservedChange): RevertDecision =>
   scope.isDeployed(change) &&
   !scope.isSuspect(change) &&
   !scope.changes.some((each) => (each.kind === 'Service' ? matters(each) : changesAddress(each)))
@@ -279,7 +279,7 @@ const prunedBy = (
   { kinds, checksums, atMs }: ChangedObject,
 ) =>
   (kinds.includes('Template') && !checksums ? scope.needs(workload).configMaps : []).flatMap(
-    (name): Decision[] => {
+    (name): RevertDecision[] => {
       const object = { kind: 'ConfigMap', namespace: workload.ref.namespace, name };
       const healthy = scope.context.versions.before(object, atMs);
       const isInUse = scope
@@ -293,7 +293,7 @@ const prunedBy = (
     },
   );
 
-export const decisionsIn = (scope: Scope): readonly Decision[] => {
+export const decisionsIn = (scope: Scope): readonly RevertDecision[] => {
   const decisions = [...Map.groupBy(scope.changes, ({ object }) => keyOf(object)).values()].flatMap(
     (all) => {
       const workload = [...scope.workloads].find((each) => all.some((one) => isOf(one, each)));

@@ -59,7 +59,7 @@ const isReplaced = (incident: Incident): boolean =>
 /** Returns the Resolved Incident of a workload that a case reopens. */
 export const recurringOf = (
   incidents: readonly Incident[],
-  found: Fault,
+  fault: Fault,
   templateOf: (symptom: Evidence) => string,
   nowMs: UnixMs,
 ): Incident | undefined =>
@@ -68,9 +68,9 @@ export const recurringOf = (
       (each) =>
         each.status?.state === 'Resolved' &&
         !isReplaced(each) &&
-        found.symptoms.some((symptom) => isBack(each, symptom, templateOf(symptom))) &&
+        fault.symptoms.some((symptom) => isBack(each, symptom, templateOf(symptom))) &&
         isRecent(each, nowMs, isLeak(each) ? fillingMs(each.status.evidence?.[0]) : 0) &&
-        hasSameCause(each, found),
+        hasSameCause(each, fault),
     )
     .sort((a, b) => closedAtMs(b) - closedAtMs(a))[0];
 

@@ -142,17 +142,19 @@ export const containerLimit = (
   edit: Edit & { readonly container: string },
   others: readonly string[] = [],
 ): ReachedLimit => {
-  const found = containerIn(templateOf(workload), edit.container);
-  const owner = found ? editorOf(workload, 'template') : INJECTED;
+  const inTemplate = containerIn(templateOf(workload), edit.container);
+  const owner = inTemplate ? editorOf(workload, 'template') : INJECTED;
   const fields = [edit.field, ...others];
   // Custom resources take no strategic merge patch.
-  if (found && ref.apiVersion !== 'apps/v1') {
-    const place = { ...found, pointer: `/spec/template${found.pointer}` };
+  if (inTemplate && ref.apiVersion !== 'apps/v1') {
+    const place = { ...inTemplate, pointer: `/spec/template${inTemplate.pointer}` };
     const body = settingFields(place, fields, edit.proposed);
     return reachedLimit(ref, owner, edit, { type: 'json', body });
   }
   const paths = fields.map((field) => field.split('.'));
   const container = { name: edit.container, ...Object(nested(paths, edit.proposed)) };
-  const body = { spec: { template: { spec: { [found?.list ?? 'containers']: [container] } } } };
+  const body = {
+    spec: { template: { spec: { [inTemplate?.list ?? 'containers']: [container] } } },
+  };
   return reachedLimit(ref, owner, edit, { type: 'strategic', body });
 };

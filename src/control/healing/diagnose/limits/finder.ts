@@ -91,13 +91,13 @@ export class LimitFinder {
     return this.#cpuShortage(workload, sinceMs, [])?.observed;
   }
 
-  async find(incident: Incident, found: IncidentCase): Promise<Limits> {
+  async find(incident: Incident, incidentCase: IncidentCase): Promise<Limits> {
     return {
-      ...(await this.#observed(incident, found)),
+      ...(await this.#observed(incident, incidentCase)),
       suspected:
-        this.#ofKills(incident, found) ??
-        this.#ofWorkers(incident, found) ??
-        this.#ofBursts(incident, found),
+        this.#ofKills(incident, incidentCase) ??
+        this.#ofWorkers(incident, incidentCase) ??
+        this.#ofBursts(incident, incidentCase),
     };
   }
 
@@ -139,25 +139,30 @@ export class LimitFinder {
     const errors = errorsIn(visibleIn(namespace, disturbance));
     if (!errors.includes('ConnectionLost') || errors.includes('Unreachable')) return undefined;
     const range = { fromMs: onsetMs - SAMPLE_MS, toMs: Infinity };
-    const found = workerShortage(state.podsOf(party.workload.uid), onsetMs, (uid, container) =>
+    const shortage = workerShortage(state.podsOf(party.workload.uid), onsetMs, (uid, container) =>
       Math.max(0, ...metrics.series(uid, container, range).map(({ bytes }) => bytes)),
     );
     // With cgroup v2, the kernel kills all processes of a container unless the kubelet sets singleProcessOOMKill.
-    if (found === undefined || this.#singleProcessOomKill) return found;
+    if (shortage === undefined || this.#singleProcessOomKill) return shortage;
     return this.#ports.clock.wallMs() - onsetMs < RESTART_DUE_MS
       ? undefined
-      : { ...found, isUnlikely: true };
+      : { ...shortage, isUnlikely: true };
   }
 
   /** A victim reaches its limits too, but raising them would only put more load on the cause. */
-  async #observed({ metadata, spec, status }: Incident, found: IncidentCase): Promise<Limits> {
+  async #observed(
+    { metadata, spec, status }: Incident,
+    incidentCase: IncidentCase,
+  ): Promise<Limits> {
     const ref = { ...spec.subject.workload, namespace: metadata.namespace };
-    const symptoms = found.symptoms.filter((each) => subjectKey(each) === ref.uid);
-    const sure = found.disturbance && isSure(found.disturbance) ? found.disturbance : undefined;
+    const symptoms = incidentCase.symptoms.filter((each) => subjectKey(each) === ref.uid);
+    const { disturbance } = incidentCase;
+    const sure = disturbance && isSure(disturbance) ? disturbance : undefined;
     const full = status?.investigation?.fullClaims.find(
       ({ workload }) => workload === `${ref.kind}/${ref.name}`,
     )?.name;
-    if (!(symptoms[0] ?? full) || isFinding(found) || isVictim(sure, ref)) return { reached: [] };
+    if (!(symptoms[0] ?? full) || isFinding(incidentCase) || isVictim(sure, ref))
+      return { reached: [] };
     const kind = sure?.suspects[0].kind;
     const shortage = await this.#shortage(ref, symptoms, kind === 'Cpu' || kind === 'Surge');
     const slow = shortage ? undefined : symptoms.find(({ detector }) => detector === 'Latency');

@@ -61,7 +61,7 @@ const runsSince = ({ peers, read }: Subject, sinceMs: UnixMs): readonly Run[] =>
 export class MigrationLogReader {
   readonly #readLog: (from: LogRequest) => Promise<string>;
   readonly #reads: ReadCache;
-  readonly #found = new FairMap<{ readonly pod: string; readonly createdMs: UnixMs }>(
+  readonly #migrations = new FairMap<{ readonly pod: string; readonly createdMs: UnixMs }>(
     MAX.workloads,
   );
 
@@ -73,14 +73,14 @@ export class MigrationLogReader {
   /** Never rejects. @param sinceMs when the deploy began */
   async read(subject: Subject, sinceMs: UnixMs): Promise<MigrationLogs> {
     const { namespace, uid } = subject.workload.ref;
-    const known = this.#found.get(uid);
+    const known = this.#migrations.get(uid);
     if (known && known.createdMs > sinceMs - CLOCK_SLACK_MS) return { migratedBy: known.pod };
     const runs = runsSince(subject, sinceMs);
     const results = await Promise.all(runs.map(({ request }) => this.#search(request)));
     const migrating = runs.find((_, index) => results[index] === 'migration')?.request.pod;
     const pod = subject.peers.find(({ name }) => name === migrating);
     if (pod !== undefined) {
-      this.#found.set(namespace, uid, { pod: pod.name, createdMs: pod.createdAtMs });
+      this.#migrations.set(namespace, uid, { pod: pod.name, createdMs: pod.createdAtMs });
       return { migratedBy: pod.name };
     }
     const unread = runs.find(({ isRunning }, index) => isRunning && results[index] === 'unread');

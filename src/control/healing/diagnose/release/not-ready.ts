@@ -16,7 +16,7 @@ import type { RollbackPlan } from './revisions.ts';
 import { failedVolume, podEvents } from './surroundings.ts';
 
 /** What to do about a release, and why, in a clause. */
-export interface Decision {
+export interface ReleaseDecision {
   readonly kind: 'act' | 'wait' | 'ask';
   readonly text: string;
   /** The kubelet itself names what is wrong with the template, so no other change competes. */
@@ -61,7 +61,7 @@ const isPulling = (facts: VerdictFacts): boolean =>
   podEvents(facts).some(({ reason }) => reason === 'Pulling');
 
 /** A container that the kubelet cannot create. */
-const ofStuck = (plan: RollbackPlan, status: unknown, facts: VerdictFacts): Decision => {
+const ofStuck = (plan: RollbackPlan, status: unknown, facts: VerdictFacts): ReleaseDecision => {
   const name = textAt(status, 'name');
   const [reason = '', message = ''] = ['reason', 'message'].map((field) =>
     textAt(status, 'state', 'waiting', field),
@@ -152,7 +152,7 @@ export const unrelatedWait = (plan: RollbackPlan, facts: VerdictFacts): string |
 };
 
 /** Decides on a release of which no pod has been Ready. */
-export const whyNotReady = (plan: RollbackPlan, facts: VerdictFacts): Decision => {
+export const whyNotReady = (plan: RollbackPlan, facts: VerdictFacts): ReleaseDecision => {
   const { rawTarget, target, peers, workload, nowMs } = facts;
   if (target?.templateHash !== plan.from.hash)
     return { kind: 'wait', text: 'its new pods are starting' };

@@ -98,9 +98,9 @@ const attemptUntilMs = (
 
 /** Returns why the exits of the new pods may still be a slow start, as a clause; `null`: they are not. */
 export const slowStart = (facts: Facts): string | null => {
-  const found = harmlessExits(facts);
-  if (found === null) return null;
-  const { plan, exits } = found;
+  const harmless = harmlessExits(facts);
+  if (harmless === null) return null;
+  const { plan, exits } = harmless;
   const { jobs = [], workload, params, nowMs } = facts;
   const deadlineMs = plan.from.createdAtMs + (workload.progressDeadlineMs ?? PROGRESS_DEADLINE_MS);
   const running = jobs.find(({ endMs }) => endMs > nowMs);

@@ -11,7 +11,7 @@ import type { ReleaseEvidence } from '../../../../base/domain/fault.ts';
 import type { CauseVerdict } from '../../../../base/domain/release.ts';
 import type { VerdictFacts } from './facts.ts';
 import { lostLimit } from './lost-limit.ts';
-import { type Decision, unrelatedWait, whyNotReady } from './not-ready.ts';
+import { type ReleaseDecision, unrelatedWait, whyNotReady } from './not-ready.ts';
 import { afterRestart, couldBeCause } from './relevance.ts';
 import { planRollback, type RollbackPlan, undoOf } from './revisions.ts';
 import { jobAfterLastAttempt, slowStart } from './slow-start.ts';
@@ -24,7 +24,7 @@ interface Input {
   readonly plan: RollbackPlan | null;
   readonly release: Omit<ReleaseEvidence, 'template'>;
   /** What its own pods show. */
-  readonly own: Decision;
+  readonly own: ReleaseDecision;
   /** Of the release, for a message. */
   readonly name: string;
 }
@@ -167,12 +167,12 @@ const evidenceOf = (
     : NO_EVIDENCE;
 };
 
-const DECISIONS: Partial<Record<ReleaseEvidence['kind'], Decision['kind']>> = {
+const DECISIONS: Partial<Record<ReleaseEvidence['kind'], ReleaseDecision['kind']>> = {
   Contrast: 'act',
   Pending: 'wait',
 };
 
-const decisionOn = ({ kind, text, followsGap }: Input['release']): Decision =>
+const decisionOn = ({ kind, text, followsGap }: Input['release']): ReleaseDecision =>
   kind === 'Contrast' && followsGap
     ? { kind: 'ask', text: `${text}, but no previous pod ran beside them` }
     : { kind: DECISIONS[kind] ?? 'ask', text };

@@ -36,7 +36,7 @@ import { errorOf, hasNewProcessFailed } from './new-process.ts';
 import type { TrialProposal, TrialSubject } from './trial-context.ts';
 
 /** What points to the state of a workload's pods. */
-export interface Lead {
+export interface RestartLead {
   readonly subject: TrialSubject;
   readonly proposal: TrialProposal;
   /** Present if nothing but failed connections to this server does. */
@@ -68,7 +68,7 @@ const isUnobserved = ({ symptoms, workload }: Input): boolean =>
 const answersOnlyProbes = (input: Input): boolean =>
   isSilent(input) && input.state.podsOf(input.workload.ref.uid).every(({ probes }) => probes);
 
-const failsLessThan = (share: number, { proposal }: Lead): boolean =>
+const failsLessThan = (share: number, { proposal }: RestartLead): boolean =>
   (proposal.evidence.measures['errorShare'] ?? 1) < share;
 
 const coincides = (input: Input): boolean => simultaneousIncidents(input).length > 0;
@@ -89,7 +89,7 @@ export const isOfLimit = ({ shortage, history, workload, onsetMs }: Input): bool
 const downSinceMs = (input: Input, { measure, evidence }: TrialProposal): UnixMs =>
   measure === 'Survival' ? input.onsetMs : beganAtMs(evidence);
 
-type Test = (input: Input, lead: Lead) => boolean;
+type Test = (input: Input, lead: RestartLead) => boolean;
 
 const any: Test = () => true;
 const byRequests: Test = (_, { proposal }) => isByRequests(proposal);
@@ -294,7 +294,7 @@ const CHECKS = {
   Record<RestartCheck, readonly [forMs: number, isFor: Test, applies: Test]>
 >;
 
-export const objectionTo = (input: Input, lead: Lead): RestartCheck | undefined =>
+export const objectionTo = (input: Input, lead: RestartLead): RestartCheck | undefined =>
   (Object.keys(CHECKS) as (keyof typeof CHECKS)[]).find((name) => {
     const [forMs, isFor, applies]: readonly [number, Test, Test] = CHECKS[name];
     return input.nowMs - input.onsetMs < forMs && isFor(input, lead) && applies(input, lead);

@@ -24,7 +24,7 @@ import { originOf } from '../causes/error-meanings.ts';
 import { cluesAt, only } from '../causes/leads.ts';
 import { callersIn } from '../changes/fault.ts';
 import { backendTurn } from './backends.ts';
-import { isOfEnvironment, isOfLimit, type Lead, objectionTo } from './explanations.ts';
+import { isOfEnvironment, isOfLimit, objectionTo, type RestartLead } from './explanations.ts';
 import { failsBeyondOnePod, namedPodUid } from './named-pod.ts';
 import { DOUBT_MS, hasError, type Input, serverOf } from './neighbors.ts';
 import { errorOf, hadUselessTrial, hasNewProcessFailed, keepsFiles } from './new-process.ts';
@@ -160,7 +160,11 @@ const trialOf = (input: Input, subject: TrialSubject, suspicion: Suspicion): Pro
   ];
 };
 
-const checked = (input: Input, lead: Omit<Lead, 'proposal'>, proposals: Proposals): Proposals => {
+const checked = (
+  input: Input,
+  lead: Omit<RestartLead, 'proposal'>,
+  proposals: Proposals,
+): Proposals => {
   const error = errorOf(input, lead.subject);
   const [errorClass] = error?.classes ?? [];
   // One log does not withhold the restart, but the approver should know of it.

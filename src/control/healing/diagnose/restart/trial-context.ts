@@ -146,15 +146,16 @@ const withDecidedKind = (ranked: Disturbance, decision: Decision | undefined): D
 export const trialContextOf = (
   state: ClusterState,
   { policy: { metadata }, targets }: WatchedPolicy,
-  found: AssessedCase,
+  assessedCase: AssessedCase,
 ): TrialContext | undefined => {
-  if (isFinding(found) || found.incident?.metadata.namespace !== metadata.namespace)
+  if (isFinding(assessedCase) || assessedCase.incident?.metadata.namespace !== metadata.namespace)
     return undefined;
-  const disturbance = found.disturbance && visibleIn(metadata.namespace, found.disturbance);
+  const disturbance =
+    assessedCase.disturbance && visibleIn(metadata.namespace, assessedCase.disturbance);
   const cause = disturbance?.suspects[0];
-  const all = found.symptoms.filter(({ trigger }) => trigger.policyUid === metadata.uid);
+  const all = assessedCase.symptoms.filter(({ trigger }) => trigger.policyUid === metadata.uid);
   const byWorkload = Map.groupBy(all, subjectKey);
-  const shown = found.assessment.reportedCause;
+  const shown = assessedCase.assessment.reportedCause;
   const healable = healableIn(targets);
   const subjectOf = (uid = ''): TrialSubject | undefined => {
     const workload = healable.find(({ ref }) => ref.uid === uid);
@@ -164,21 +165,21 @@ export const trialContextOf = (
       .filter(isLiving);
     return workload && { workload, pods, symptoms: byWorkload.get(uid) ?? all };
   };
-  const subject = subjectOf(cause?.party.workload?.uid) ?? subjectOf(workloadUidOf(found));
+  const subject = subjectOf(cause?.party.workload?.uid) ?? subjectOf(workloadUidOf(assessedCase));
   return (
     subject && {
       ...subject,
-      disturbance: disturbance && withDecidedKind(disturbance, found.assessment.decision),
-      decision: found.assessment.decision,
-      shortage: found.assessment.shortages.shortage,
-      suspected: found.assessment.shortages.suspected,
-      awaitsCpu: found.assessment.shortages.awaitsCpu === true,
+      disturbance: disturbance && withDecidedKind(disturbance, assessedCase.assessment.decision),
+      decision: assessedCase.assessment.decision,
+      shortage: assessedCase.assessment.shortages.shortage,
+      suspected: assessedCase.assessment.shortages.suspected,
+      awaitsCpu: assessedCase.assessment.shortages.awaitsCpu === true,
       affected: [...byWorkload.keys()].flatMap((uid) => subjectOf(uid) ?? []),
-      isOfChange: isOfChange(state, found, subject, { cause, symptoms: all }),
-      followsEdit: followsEdit(found, subject),
+      isOfChange: isOfChange(state, assessedCase, subject, { cause, symptoms: all }),
+      followsEdit: followsEdit(assessedCase, subject),
       isShownAsVictim:
         shown?.cause !== undefined &&
-        found.assessment.doubt === undefined &&
+        assessedCase.assessment.doubt === undefined &&
         shown.cause.workloadUid !== subject.workload.ref.uid,
       history: state.actions(metadata.namespace).filter(isTrial).map(summarise),
       state,
