@@ -25,7 +25,7 @@ import {
 } from '../kubernetes/client/transport/transport.ts';
 import { type ListQuery, listPages } from '../kubernetes/client/watch/list.ts';
 import { at, textAt } from '../kubernetes/objects/raw-json.ts';
-import { EXIT, Failure } from './exit.ts';
+import { EXIT, Failure, NamespaceFailure } from './exit.ts';
 
 /** A person waits: an API server that has not answered by then is away, in ms. */
 const DEADLINE_MS = 15_000;
@@ -108,7 +108,10 @@ export const expectNamespace = async (cluster: Cluster): Promise<void> => {
     throw error;
   });
   if (found === null) {
-    throw new Failure(EXIT.finding, `namespace ${name} not found; use -n to choose another`);
+    throw new NamespaceFailure(
+      EXIT.finding,
+      (option) => `namespace ${name} not found; use ${option} to choose another`,
+    );
   }
 };
 

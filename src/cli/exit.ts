@@ -29,3 +29,14 @@ export class Failure extends Error {
     this.code = code;
   }
 }
+
+/** A failure that asks the user to choose another namespace. An MCP tool has an argument for that in place of `-n`. */
+export class NamespaceFailure extends Failure {
+  /** Words the message, given what the option that chooses a namespace is called. */
+  readonly messageWith: (option: string) => string;
+
+  constructor(code: ExitCode, messageWith: (option: string) => string) {
+    super(code, messageWith('-n'));
+    this.messageWith = messageWith;
+  }
+}

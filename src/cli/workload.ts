@@ -7,7 +7,7 @@ import { BUILT_IN } from '../kubernetes/client/resource.ts';
 import { controllerOf } from '../kubernetes/objects/pod-facts.ts';
 import { textAt } from '../kubernetes/objects/raw-json.ts';
 import { type Cluster, expectNamespace } from './cluster.ts';
-import { EXIT, Failure } from './exit.ts';
+import { EXIT, Failure, NamespaceFailure } from './exit.ts';
 import { BATCH, type FoundWorkload, findOnlyWatched, withNames } from './only-watched.ts';
 
 const WORKLOADS = WORKLOAD_KINDS.map(withNames);
@@ -96,9 +96,10 @@ export const findWorkload = async (cluster: Cluster, said: string): Promise<Foun
   const names = await workloadNames(cluster);
   const there =
     names.length === 0 ? 'it has no workloads' : `it has ${names.slice(0, 10).join(', ')}`;
-  throw new Failure(
+  throw new NamespaceFailure(
     EXIT.finding,
-    `${said} not found in namespace ${namespace}: ${there}. Use -n to choose another namespace`,
+    (option) =>
+      `${said} not found in namespace ${namespace}: ${there}. Use ${option} to choose another namespace`,
   );
 };
 

@@ -7,7 +7,7 @@ import type { Missing, Part } from '../../console/model/parts.ts';
 import type { ConsoleSettings, Reader } from '../../console/reader.ts';
 import { ApiError } from '../../kubernetes/client/api-error.ts';
 import { type Cluster, isAllowed } from '../cluster.ts';
-import { EXIT, Failure } from '../exit.ts';
+import { EXIT, Failure, NamespaceFailure } from '../exit.ts';
 import { KINDS } from '../kinds.ts';
 import type { Asked } from '../subcommand.ts';
 import { liveBackend } from '../ui/live.ts';
@@ -114,8 +114,8 @@ export class Call {
       return { reason: 'NoCluster', message, command: 'kubectl config get-contexts' };
     }
     if (error instanceof Failure || error instanceof HomeostatError) {
-      // A tool has an argument where the subcommand has a flag.
-      const message = error.message.replace(/\b(use) -n\b/gi, '$1 `namespace`');
+      const message =
+        error instanceof NamespaceFailure ? error.messageWith('`namespace`') : error.message;
       return { reason: 'InvalidCall', message: redact(message) };
     }
     const message = `Internal error: ${redact(String(error))}. Ask the user to try the command line.`;

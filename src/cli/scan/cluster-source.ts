@@ -14,7 +14,7 @@ import { listPages } from '../../kubernetes/client/watch/list.ts';
 import { SCANNED } from '../../offline/scan/inventory.ts';
 import type { Source } from '../../offline/scan/source.ts';
 import type { Cluster } from '../cluster.ts';
-import { EXIT, Failure } from '../exit.ts';
+import { EXIT, NamespaceFailure } from '../exit.ts';
 import type { Asked } from '../subcommand.ts';
 import { customKinds } from './custom-kinds.ts';
 
@@ -47,7 +47,10 @@ export const scopeOf = async (cluster: Cluster, asked: Asked) => {
   });
   // Who may read pods need not be allowed to read their namespace.
   if (named && (await cluster.get(BUILT_IN.namespaces, { name: named }).catch(whyUnread)) === null)
-    throw new Failure(EXIT.usage, `namespace ${named} not found; use -n to choose another`);
+    throw new NamespaceFailure(
+      EXIT.usage,
+      (option) => `namespace ${named} not found; use ${option} to choose another`,
+    );
   return { ...scope, isNarrowed: scope.namespace !== named };
 };
 

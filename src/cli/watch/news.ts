@@ -8,6 +8,7 @@ import { readView } from '../../console/screens.ts';
 import type { Backend } from '../../console/server.ts';
 import type { AnyIncident } from '../../console/views/objects.ts';
 import { isFailure } from '../../control/incidents/text/facts.ts';
+import { splitFixNow } from '../../control/incidents/text/fix-now.ts';
 import type { Page } from '../page.ts';
 import type { Answer } from '../subcommand.ts';
 
@@ -42,8 +43,7 @@ interface Wait {
 /** In the message, the command would be wrapped as prose, and lack the flags that choose the cluster. */
 const waitOf = ({ reason, message }: IncidentDetail, { settings }: Source): Wait | undefined => {
   if (reason !== WAITS) return undefined;
-  const [, text = message, command] =
-    /^(.*To (?:roll back|abort) now[^`]*) `((?:kubectl|helm) [^`]+)`\.?$/.exec(message) ?? [];
+  const { text, command } = splitFixNow(message);
   return { text, commands: command === undefined ? [] : runnable(command, settings) };
 };
 

@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Cluster } from '../../../src/cli/cluster.ts';
+import { EXIT, NamespaceFailure } from '../../../src/cli/exit.ts';
 import { answerText } from '../../../src/cli/mcp/answer.ts';
 import { Call } from '../../../src/cli/mcp/call.ts';
 import { readOnly } from '../../../src/cli/mcp/read-only.ts';
@@ -95,6 +96,15 @@ it('sends no write, whatever a tool asks for', async () => {
   for (const method of ['POST', 'PUT', 'PATCH', 'DELETE'] as const)
     for (const path of paths) await cluster.request({ method, path, body: {} }).catch(() => null);
   expect(transport.written).toMatchObject([{ method: 'POST', path: review }]);
+});
+
+it('names the argument of a tool where the command line names -n', async () => {
+  const failure = new NamespaceFailure(EXIT.usage, (option) => `set ${option}`);
+  const operator = { operatorNamespace: 'homeostat-system', operatorUrl: null };
+  const call = new Call({} as Asked, operator, new AbortController().signal);
+  const { data } = await call.resultOf(() => Promise.reject(failure));
+  expect(failure.message).toBe('set -n');
+  expect(data).toMatchObject({ error: { reason: 'InvalidCall', message: 'set `namespace`' } });
 });
 
 describe.each(TOOLS)('the tool $name', ({ name, input, run }) => {

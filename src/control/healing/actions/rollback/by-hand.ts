@@ -5,6 +5,7 @@ import type { WorkloadRef } from '../../../../base/domain/entity.ts';
 import { templateCommand } from '../../../../kubernetes/objects/helm-fields.ts';
 import { originOf } from '../../../../kubernetes/objects/origin.ts';
 import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
+import { FIX_NOW } from '../../../incidents/text/fix-now.ts';
 import { ownerStep, undoWhole } from '../../diagnose/changes/owner-command.ts';
 import { type RollbackPlan, undoCommand } from '../../diagnose/release/revisions.ts';
 import { lastManagerOf } from './other-half.ts';
@@ -20,9 +21,9 @@ export const helmRollback = (plan: RollbackPlan): ManualStep | undefined => {
 export const manualRollback = (plan: RollbackPlan, ref: WorkloadRef): string => {
   const [{ holder, to, isAbort }, helm] = [plan, helmRollback(plan)];
   if (isAbort)
-    return `To abort now: \`kubectl argo rollouts abort ${ref.name} -n ${ref.namespace}\``;
-  if (helm) return `To roll back now, ${undoWhole(helm)}`;
+    return `${FIX_NOW.abort}: \`kubectl argo rollouts abort ${ref.name} -n ${ref.namespace}\``;
+  if (helm) return `${FIX_NOW.rollBack}, ${undoWhole(helm)}`;
   const tool = gitToolOf(holder, 'template');
   const lead = tool === null ? '' : `, revert the commit, or until ${tool} syncs again`;
-  return `To roll back now${lead}: ${templateCommand(undoCommand(ref, to), holder)}`;
+  return `${FIX_NOW.rollBack}${lead}: ${templateCommand(undoCommand(ref, to), holder)}`;
 };
