@@ -147,10 +147,11 @@ export const bindingSchema = (taken: readonly string[]) => {
       cel: `!has(self.metric) && !has(self.requests) || !has(self.selector) && has(self.kind) == has(self.resourceName) && (!has(self.kind) || self.kind in [${quoted(WORKLOADS)}])`,
       holds: (binding) => {
         const { kind, resourceName, selector } = binding;
-        const isOfOne =
+        const namesOneTarget =
           selector === undefined && (kind === undefined) === (resourceName === undefined);
         return (
-          !isTelemetry(binding) || (isOfOne && (kind === undefined || WORKLOADS.includes(kind)))
+          !isTelemetry(binding) ||
+          (namesOneTarget && (kind === undefined || WORKLOADS.includes(kind)))
         );
       },
       message:

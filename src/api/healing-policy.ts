@@ -186,7 +186,7 @@ const approvalSchema = z.object({
     ),
 });
 
-const OF_GROUP = GROUP_TRIGGERS.map(({ id }) => `has(t.${fieldOf(id)})`).join(' || ');
+const HAS_GROUP_TRIGGER = GROUP_TRIGGERS.map(({ id }) => `has(t.${fieldOf(id)})`).join(' || ');
 
 /** Tells whether a trigger is about a quorum: its keeper judges it, and no healing follows. */
 export const isGroupTrigger = (trigger: PolicyTrigger): boolean =>
@@ -264,7 +264,7 @@ const specSchema = (trigger: z.ZodType<PolicyTrigger>, steps: z.ZodType<PolicyAc
         '`settle` + `verify.initialDelay` must be less than `timeout` of every action: lengthen the timeout or shorten the others',
     },
     {
-      cel: `self.triggers.all(t, ${OF_GROUP}) == self.actions.all(step, has(step.autoscale) || ${ON_GROUP})`,
+      cel: `self.triggers.all(t, ${HAS_GROUP_TRIGGER}) == self.actions.all(step, has(step.autoscale) || ${ON_GROUP})`,
       holds: ({ triggers, actions }) =>
         triggers.every(isGroupTrigger) ===
         actions.every((step) => autoscale.id in step || isGroupStep(step)),
@@ -288,7 +288,7 @@ const specSchema = (trigger: z.ZodType<PolicyTrigger>, steps: z.ZodType<PolicyAc
       message: `must have a target with \`quorum.system: ${system}\` for \`${ids.join('` or `')}\`: remove the action, which no other database has`,
     })),
     {
-      cel: `!self.triggers.exists(t, ${OF_GROUP}) || self.targets.exists(target, has(target.quorum))`,
+      cel: `!self.triggers.exists(t, ${HAS_GROUP_TRIGGER}) || self.targets.exists(target, has(target.quorum))`,
       holds: ({ triggers, targets }) =>
         !triggers.some(isGroupTrigger) || targets.some(({ quorum }) => quorum !== undefined),
       message:

@@ -6,7 +6,7 @@ import type { HealingAction } from '../api/healing-action.ts';
 import type { Incident } from '../api/incident.ts';
 import { decodePlot } from '../api/incident-plot.ts';
 import { fillFrom, MAX_POINTS, REQUEST_STEP_MS, type Series } from '../base/domain/series.ts';
-import { isFailure, isOfTrigger } from '../control/incidents/text/facts.ts';
+import { isFailure, isOpenedByTrigger } from '../control/incidents/text/facts.ts';
 import { BUILT_IN, type KubeObject } from '../kubernetes/client/resource.ts';
 import { linesAbout, PLOT_TAIL_MS, plotQuery } from '../kubernetes/objects/plot-query.ts';
 import type { Missing, Part, PauseState, PauseTarget, WorkloadId } from './model/parts.ts';
@@ -222,7 +222,7 @@ const incident: Screen<'incident'> = async (data, { namespace, name, ...params }
   }
   const actions = mapPart(all, (each) => actionsByIncident(each)(found));
   const [series, coverage, { pending, outcomes }, live, fix] = await Promise.all([
-    isOfTrigger(found) ? seriesOf(data, found, actions.value ?? []) : null,
+    isOpenedByTrigger(found) ? seriesOf(data, found, actions.value ?? []) : null,
     found.status?.diagnosis?.chain.length ? reader.coverage() : null,
     incidentRequests(data, params, found, actions.value ?? []),
     podsOf(data, found),
@@ -371,7 +371,7 @@ const policies: Screen<'policies'> = async (data) => {
   ]);
   data.note(...missingIn(incidents, actions, holds, groups));
   const byPolicy = Map.groupBy(
-    (incidents.value ?? []).filter(isOfTrigger),
+    (incidents.value ?? []).filter(isOpenedByTrigger),
     ({ spec }) => spec.policyRef.uid,
   );
   const incidentsOf = ({ metadata }: KubeObject) => byPolicy.get(metadata.uid ?? '') ?? [];

@@ -101,7 +101,7 @@ describe('the registry of detectors', () => {
 
 // Those of workloads: symptoms.test.ts.
 describe.each(
-  DETECTORS.filter((each) => !each.isOfWorkloads).map(
+  DETECTORS.filter((each) => !each.evaluatesWorkloads).map(
     (detector) => [detector.id, detector] as const,
   ),
 )('%s', (_, detector) => {

@@ -61,7 +61,7 @@ const PARAMETERS: Readonly<Record<string, readonly [unknown, Story?]>> = {
   'VolumeFilling.fullPercent': [99],
 };
 
-const OF_WORKLOADS = DETECTORS.filter(({ isOfWorkloads }) => isOfWorkloads);
+const OF_WORKLOADS = DETECTORS.filter(({ evaluatesWorkloads }) => evaluatesWorkloads);
 const TIMED = OF_WORKLOADS.filter(({ id }) => id in FAULTS);
 
 // Not all fire and clear in 30 s: a livelock is known only by lasting, and a race is reported for a while after the last one.

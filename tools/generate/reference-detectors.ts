@@ -50,7 +50,7 @@ const section = (detector: Detector): string =>
     `## ${detector.id}`,
     `${detector.title}. Reads ${detector.needs.join(' or ') || 'object state from the API server'}.`,
     params(detector),
-    detector.isOfWorkloads
+    detector.evaluatesWorkloads
       ? 'It evaluates whole workloads: see [detect symptoms](../howto/detect-symptoms.md).'
       : defaults(detector),
     `Source of the algorithm: ${detector.reference}.`,

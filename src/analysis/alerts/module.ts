@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { type Alert, backendLabelOf, OF_PROXIES } from '../../base/domain/polled.ts';
+import { type Alert, backendLabelOf, PROXY_ALERTS_NAMESPACE } from '../../base/domain/polled.ts';
 import { ClusterFilter } from '../clusters/cluster-filter.ts';
 import type { Module } from '../core/module.ts';
 import { RouteTable } from '../proxies/route-table.ts';
@@ -21,7 +21,7 @@ export const alerts: Module = {
       queries: {
         alerts: ({ kind, reading: { byNamespace, ...poll }, nowMs }) => {
           const ofProxies = Map.groupBy(
-            byNamespace.get(OF_PROXIES) ?? [],
+            byNamespace.get(PROXY_ALERTS_NAMESPACE) ?? [],
             ({ labels }) => use(RouteTable).named(backendLabelOf(labels) ?? '')?.namespace,
           );
           const placed = (namespace: string, own: readonly Alert[]) =>
@@ -31,7 +31,7 @@ export const alerts: Module = {
                 .filter(({ labels }) => labels['namespace'] !== namespace)
                 .map((each) => placeProxyAlert(each, namespace, use)),
             ].filter(({ labels }) => use(ClusterFilter).admitsAlert(namespace, labels, nowMs));
-          const all = [...byNamespace].filter(([name]) => name !== OF_PROXIES);
+          const all = [...byNamespace].filter(([name]) => name !== PROXY_ALERTS_NAMESPACE);
           const unplaced = (ofProxies.get(undefined) ?? []).filter(
             ({ labels, isPending }) => !labels['namespace'] && !isPending,
           );

@@ -70,7 +70,7 @@ const NAMES_OF_KIND: Readonly<Record<string, RegExp>> = {
 };
 
 /** On their series, `pod` is the pod that was measured. */
-const OF_KUBERNETES = /kube-state-metrics|kubelet|cadvisor/;
+const KUBERNETES_EXPORTERS = /kube-state-metrics|kubelet|cadvisor/;
 /** Programs that report on other objects than themselves. */
 const EXPORTER = /kube-state-metrics|kubelet|cadvisor|exporter|pushgateway/;
 /** Labels with which brokers, probers, proxies and controllers say what they report on. */
@@ -162,7 +162,7 @@ class AlertLabels {
       pod === undefined
         ? service === (exported_service ?? (ingress && service))
         : pod === exported_pod;
-    if (isExported || OF_KUBERNETES.test(job)) return { ...found, basis: 'Object' };
+    if (isExported || KUBERNETES_EXPORTERS.test(job)) return { ...found, basis: 'Object' };
     return { ...found, basis: this.#namesMoreThan(workload) ? 'Reporter' : 'Series' };
   }
 
@@ -237,7 +237,7 @@ class AlertLabels {
   /** On a pod's own series, `container` is the one that was scraped, which may only export the metrics of another. */
   #containerIn(podUid: string): Pick<Owner, 'container'> {
     const { container = '', job } = this.#labels;
-    const isScraped = job !== undefined && !OF_KUBERNETES.test(job);
+    const isScraped = job !== undefined && !KUBERNETES_EXPORTERS.test(job);
     const exists = this.#use(PodDirectory)
       .containersOf(podUid)
       .some(({ ref }) => ref.container === container);

@@ -50,7 +50,7 @@ export interface Detector<Id extends string = string> {
   /** Empty: the facts of the API server are enough. */
   readonly needs: readonly SignalKind[];
   /** The detector evaluates whole workloads (`symptom.ts`), and its state outlives their pods. */
-  readonly isOfWorkloads?: boolean;
+  readonly evaluatesWorkloads?: boolean;
   /** Attributes of spans and log records that it reads; others may not be decoded. */
   readonly wantedAttributes?: readonly string[];
   /**

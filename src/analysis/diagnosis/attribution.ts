@@ -21,7 +21,7 @@ export type Rule = (findings: readonly Finding[], situation: Situation) => reado
 
 type CallFinding = Finding & Required<Pick<Finding, 'call'>>;
 
-const isOfCallee = (finding: Finding): finding is CallFinding =>
+const blamesCallee = (finding: Finding): finding is CallFinding =>
   finding.call?.callee === finding.at && finding.family !== 'lastCall';
 
 const byService = (findings: readonly Finding[]) =>
@@ -47,7 +47,7 @@ const toCaller =
     ) => boolean,
   ): Rule =>
   (findings, situation) => {
-    const ofCalls = Map.groupBy(findings.filter(isOfCallee), ({ call }) => call.caller);
+    const ofCalls = Map.groupBy(findings.filter(blamesCallee), ({ call }) => call.caller);
     const context = { ...situation, at: byService(findings), ofCalls };
     const moved = new Set<Finding>();
     for (const [caller, all] of ofCalls) {
@@ -57,13 +57,13 @@ const toCaller =
           .get(callee)
           ?.some(
             (each) =>
-              natureOf(each) === 'state' || (isOfCallee(each) && each.call.caller !== caller),
+              natureOf(each) === 'state' || (blamesCallee(each) && each.call.caller !== caller),
           );
         if (!isConfirmed && isCallers(ofCall, { caller, callee }, context))
           for (const each of ofCall) moved.add(each);
       }
     }
-    return findings.map((each) => (moved.has(each) && isOfCallee(each) ? atCaller(each) : each));
+    return findings.map((each) => (moved.has(each) && blamesCallee(each) ? atCaller(each) : each));
   };
 
 interface RuleContext extends Situation {

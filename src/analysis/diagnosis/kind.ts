@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Determines a candidate's kind of fault, which decides the actions that may be taken. */
 
-import { type FaultKind, FROM_OUTSIDE, OF_LOAD } from '../../base/domain/fault.ts';
+import { type FaultKind, FROM_OUTSIDE, LOAD_FAULT_KINDS } from '../../base/domain/fault.ts';
 import type { Change } from '../signals/changes.ts';
 import type { ServiceInGraph } from './affected-service.ts';
 import { FAMILIES, type Family, type Finding } from './finding.ts';
 import { changesBehind, isBehind } from './pod-contrast.ts';
 
 /** Families that belong to the callee, unless attribution has moved them to the caller. */
-const OF_CALLEES: readonly Family[] = ['silence', 'refused', 'lookup', 'query', 'remote'];
+const CALLEE_FAMILIES: readonly Family[] = ['silence', 'refused', 'lookup', 'query', 'remote'];
 /** A rise in load must be large to be detected, so its onset appears this much later. */
 const LOAD_LAG_MS = 45_000;
 
@@ -39,7 +39,7 @@ const ownKind = (candidate: ServiceInGraph): FaultKind => {
   if (first === undefined) return kind;
   if (
     first.family === 'unreachable' ||
-    (first.call?.caller === party && OF_CALLEES.includes(first.family))
+    (first.call?.caller === party && CALLEE_FAMILIES.includes(first.family))
   )
     return kindOfCalls(first, candidate);
   if (first.call === undefined) return kind;
@@ -57,7 +57,7 @@ const surgeOf = (
     leading[0]?.family === 'ownErrors' &&
     !isBehind(leading, situation.changes.get(party)) &&
     above.every((caller) => caller.findings.some(({ family }) => family === 'surge'));
-  if (!isShed && !OF_LOAD.includes(kind)) return undefined;
+  if (!isShed && !LOAD_FAULT_KINDS.includes(kind)) return undefined;
   return findings.find(
     (each) => each.family === 'surge' && !each.isFiring && each.onsetMs <= onsetMs + LOAD_LAG_MS,
   );

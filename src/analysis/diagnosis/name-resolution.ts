@@ -28,11 +28,11 @@ const ofDns = (lookups: readonly Finding[]): readonly Finding[] => {
     .filter(isEstablished)
     .find(
       (one) =>
-        one.lookup?.isOfResolver ||
+        one.lookup?.hasResolverFailed ||
         lookups.some((other) => isTogether(one, other) && isOtherName(one, other)),
     );
   return lookups.filter(
-    (each) => proof !== undefined && (each.lookup?.isOfResolver || isTogether(each, proof)),
+    (each) => proof !== undefined && (each.lookup?.hasResolverFailed || isTogether(each, proof)),
   );
 };
 

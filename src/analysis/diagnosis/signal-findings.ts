@@ -106,7 +106,7 @@ const DESCRIPTIONS: Readonly<Record<Measure, Description>> = {
 };
 
 /** These measures are attributed to the callee, until an attribution rule moves them. */
-const OF_CALLEE: readonly Measure[] = ['gap', 'unanswered', 'remote', 'query', 'lastCall'];
+const CALLEE_MEASURES: readonly Measure[] = ['gap', 'unanswered', 'remote', 'query', 'lastCall'];
 const COUNTED: readonly Measure[] = ['meanLatency', 'countedErrors', 'meanWait', 'countedCalls'];
 const IN_MS: readonly Measure[] = [
   'latency',
@@ -131,7 +131,7 @@ const familyOf = ({ measure, callee }: ShiftedSignal, isLookup: boolean): Family
 };
 
 /** The detail of any other measure is a statement. */
-const OF_ERRORS: readonly Measure[] = ['errors', 'ownErrors', 'failedCalls', 'unanswered'];
+const ERROR_MEASURES: readonly Measure[] = ['errors', 'ownErrors', 'failedCalls', 'unanswered'];
 
 const hostOf = ({ party, callee }: ShiftedSignal): string | undefined =>
   callee?.workload && callee.workload.namespace !== party.workload?.namespace
@@ -139,7 +139,7 @@ const hostOf = ({ party, callee }: ShiftedSignal): string | undefined =>
     : callee?.name;
 
 const typeOf = (signal: ShiftedSignal): ObservationType => {
-  const error = OF_ERRORS.includes(signal.measure) ? detailOf(signal) : undefined;
+  const error = ERROR_MEASURES.includes(signal.measure) ? detailOf(signal) : undefined;
   if (error !== undefined) return /^HTTP \d+$/.test(error) ? 'Status' : 'Error';
   return signal.measure === 'countedErrors' ? 'Measurement' : 'Other';
 };
@@ -162,7 +162,7 @@ export const signalFinding = (signal: ShiftedSignal): Finding => {
   const family = familyOf(signal, lookup !== undefined);
   return {
     ...errorFieldsOf(
-      OF_ERRORS.includes(measure) ? detailOf(signal) : '',
+      ERROR_MEASURES.includes(measure) ? detailOf(signal) : '',
       hostOf(signal),
       family === 'refused' && !signal.isFromStart,
     ),
@@ -176,7 +176,7 @@ export const signalFinding = (signal: ShiftedSignal): Finding => {
     usualShare,
     isFading,
     goodStart,
-    at: OF_CALLEE.includes(measure) ? (callee ?? party) : party,
+    at: CALLEE_MEASURES.includes(measure) ? (callee ?? party) : party,
     family,
     ...worded(signal),
     namespace: party.workload?.namespace,

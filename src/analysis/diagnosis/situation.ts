@@ -46,7 +46,7 @@ const FAMILY_OF_DETECTOR: Readonly<Record<string, Family>> = {
   RequestRate: 'idle',
 };
 /** These detectors find wrong data while requests succeed, or a text that any client can cause, so they explain no failure. */
-const OF_DATA: ReadonlySet<string> = new Set(['Race', 'StaleRead', 'LogText']);
+const NON_FAILURE_DETECTORS: ReadonlySet<string> = new Set(['Race', 'StaleRead', 'LogText']);
 /** Classifications that are more specific than their detector. */
 const FAMILY_OF_CLASS: Readonly<Record<string, Family>> = {
   surge: 'surge',
@@ -141,7 +141,7 @@ const firingFindings = (firing: readonly Evidence[], use: Use): readonly Finding
   // Controllers can conflict for weeks while every request succeeds.
   const failures = firing.filter(
     ({ detector, classification }) =>
-      !OF_DATA.has(detector) && classification !== 'controller-fight',
+      !NON_FAILURE_DETECTORS.has(detector) && classification !== 'controller-fight',
   );
   return failures.flatMap((each) => {
     const { detector, classification, subject, symptom, window } = each;

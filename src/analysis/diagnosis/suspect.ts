@@ -28,7 +28,7 @@ import { isClear, type Rise } from './rises.ts';
 
 const MAX_SIGNS = 4;
 /** What the API server reports. */
-const OF_PODS: readonly Family[] = ['unavailable', 'crash', 'unready'];
+const POD_STATE_FAMILIES: readonly Family[] = ['unavailable', 'crash', 'unready'];
 /** Symptoms that merely restate evidence of the given nature. */
 const RESTATES: Partial<Record<Family, Nature>> = {
   failing: 'failure',
@@ -63,7 +63,7 @@ const onlyPod = (findings: readonly Finding[]): string | null => {
 };
 
 /** What a bad node does to the pods on it. */
-const OF_NODES: readonly Family[] = ['ownErrors', 'selfTime', 'network', 'unready'];
+const BAD_NODE_FAMILIES: readonly Family[] = ['ownErrors', 'selfTime', 'network', 'unready'];
 const MAX_OBSERVATIONS = 64;
 
 /** A finding that a callee explains is not the node's doing. */
@@ -72,7 +72,7 @@ const faultyPods = ({ leading, left }: Candidate): Suspect['pods'] => {
     (each) =>
       isEstablished(each) &&
       each.podUids.length > 0 &&
-      (OF_NODES.includes(each.family)
+      (BAD_NODE_FAMILIES.includes(each.family)
         ? (left.get(each) ?? 0) >= SIGNIFICANT_PART
         : each.isCounted && each.call === undefined),
   );
@@ -198,7 +198,7 @@ export const suspectOf = (candidate: Candidate): Omit<Suspect, 'probability'> =>
   const isFact =
     family === 'regression'
       ? release?.fault === 'crashes' || release?.fault === 'readiness'
-      : OF_PODS.some((each) => each === family);
+      : POD_STATE_FAMILIES.some((each) => each === family);
   return {
     ...(isFact && { isFact }),
     ...(leading.every(isSlightDelay) && { isSlightDelay: true }),

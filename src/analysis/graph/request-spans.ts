@@ -23,7 +23,7 @@ import { type SpanRing, WORD } from './span-ring.ts';
 
 /** How many spans, such as the proxy's client span, may lie between two spans of one request. */
 const MAX_BETWEEN = 4;
-const OF_REQUEST = FLAG.request | FLAG.requestBelow;
+const REQUEST_FLAGS = FLAG.request | FLAG.requestBelow;
 
 /** Receives calls between pods while it is active. */
 export interface CallListener {
@@ -109,7 +109,7 @@ export class RequestSpans {
   /** Called when a child and its parent are both in the ring; one of them is the arriving span. */
   readonly meet = (child: number, parent: number): void => {
     const ring = this.#ring;
-    if (!ring.has(child, OF_REQUEST)) return;
+    if (!ring.has(child, REQUEST_FLAGS)) return;
     if (ring.has(parent, FLAG.unanswered)) this.#giveUp(child, parent);
     let [below, above] = [child, parent];
     for (let between = 0; between <= MAX_BETWEEN && this.#mayJoin(below, above); between += 1) {

@@ -9,7 +9,7 @@ import type { Use } from '../core/stores.ts';
 import { GraphStore } from '../graph/graph-store.ts';
 import { RequestLedger } from '../requests/ledger.ts';
 import { WORKLOAD_KINDS } from '../signals/services.ts';
-import { isOfTwoReleases } from './service-requests.ts';
+import { spansTwoReleases } from './service-requests.ts';
 
 const calleeOf = (series: MetricSeries, use: Use): WorkloadRef | null => {
   const pods = use(PodDirectory);
@@ -44,7 +44,7 @@ export const countForCallees = (
       ? calleeOf(point.series, use)
       : (graph.workloadOfService(namespace, serviceName) ??
         graph.workloadOfDeleted(namespace, serviceName));
-    const isUncounted = () => !isCall && isSplit && isOfTwoReleases(point, use, nowMs);
+    const isUncounted = () => !isCall && isSplit && spansTwoReleases(point, use, nowMs);
     // An ingress controller in the workload's own namespace reports the same requests in both forms.
     if (workload !== null)
       ledger.callers.takePoint(

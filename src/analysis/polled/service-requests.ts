@@ -54,15 +54,15 @@ const isMixed = (point: MetricPoint, pods: readonly ContainerFacts[], use: Use):
   // A pod that a restart has detached has lost its hash.
   const releases = new Set(pods.map(({ templateHash }) => templateHash).filter(Boolean));
   // A Recreate removes the previous pods before any shows that they are the previous ones.
-  const isOfFormerPods =
+  const predatesCurrentPods =
     point.series.isOfProxy &&
     pods.length > 0 &&
     pods.every(({ podCreatedAtMs }) => fromMs < podCreatedAtMs);
-  return isOfFormerPods || releases.size > 1 || fromMs < (history?.previousServedMs ?? 0);
+  return predatesCurrentPods || releases.size > 1 || fromMs < (history?.previousServedMs ?? 0);
 };
 
 /** Returns whether two releases served the requests of a point, so that they are counted for no pod. */
-export const isOfTwoReleases = (point: MetricPoint, use: Use, nowMs: UnixMs): boolean =>
+export const spansTwoReleases = (point: MetricPoint, use: Use, nowMs: UnixMs): boolean =>
   isMixed(point, podsBehind(point.series, use, nowMs), use);
 
 /** Turns the points of Services into points of their pods. */

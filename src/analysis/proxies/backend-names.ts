@@ -24,7 +24,7 @@ const SEPARATED = [
 ];
 
 /** Traefik's name for a rule of an HTTPRoute: route, gateway, entry point, position, hash, and perhaps a backend. */
-const OF_GATEWAY =
+const GATEWAY_BACKEND_NAME =
   /^(httproute-.+)-(\d+)-[0-9a-f]{20}-(?:(?:err-)?wrr|(svc-.+)-\d+)@kubernetesgateway$/;
 
 /** Traefik turns punctuation into one hyphen, except with `safeNaming`. */
@@ -102,7 +102,7 @@ export const keysOfRoute = (route: Route, siblings: readonly RouteRule[]): reado
 /** The keys of the routes that a name may mean. The first list that finds any counts. */
 export const keysOfName = (backend: string): readonly (readonly string[])[] => {
   const name = normalized(backend);
-  const [, start, rule, service = 'rule'] = OF_GATEWAY.exec(name) ?? [];
+  const [, start, rule, service = 'rule'] = GATEWAY_BACKEND_NAME.exec(name) ?? [];
   if (start === undefined) return [[name]];
   const routes = [...start.matchAll(/-gw(?=-)/g)].map(({ index }) => start.slice(0, index));
   return [service, 'foreign'].map((end) =>

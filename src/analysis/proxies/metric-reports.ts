@@ -93,7 +93,7 @@ export class MetricReports {
     const first = points[0] as Measured;
     const { claim, sender, via = 'a proxy' } = first.series;
     const backend = backendOf(service, this.#use);
-    const { kept, isOfStart } = withoutExpected(points, backend);
+    const { kept, isBackendStarting } = withoutExpected(points, backend);
     if (kept.length === 0) return;
     const counted = kept.map((each) => ({
       status: statusOf(each),
@@ -113,7 +113,7 @@ export class MetricReports {
         counted,
         fromMs: startOf(points),
         toMs: first.timeMs,
-        isSplit: !isOfStart,
+        isSplit: !isBackendStarting,
         sender: `${sender} ${serviceKey(service)}`,
         reporterUid: this.#use(PodDirectory).podUid(claim),
         isPolled: this.#use(OtlpSenders).isBatchPolled,

@@ -26,7 +26,7 @@ export interface SourceOptions {
   readonly actsOnAllSources?: boolean;
 }
 
-const isOfProxy = ({ series }: MetricPoint): boolean => series.quantity === PROXY_METRIC;
+const isProxyMetric = ({ series }: MetricPoint): boolean => series.quantity === PROXY_METRIC;
 
 const sourceOf = ({ via, isPolled }: Report): string => `${via} ${isPolled}`;
 
@@ -58,11 +58,11 @@ export const proxies: Module<SourceOptions> = {
       admitNginx(marked(points, nowMs), use, nowMs);
     const admitPoints = (all: readonly MetricPoint[], nowMs: UnixMs): readonly MetricPoint[] => {
       let metrics = all;
-      if (metrics.some(isOfProxy)) {
-        const points = metrics.filter(isOfProxy);
+      if (metrics.some(isProxyMetric)) {
+        const points = metrics.filter(isProxyMetric);
         for (const each of points) stops.addPoint(each, nowMs);
         ofMetrics.add(points, nowMs);
-        metrics = metrics.filter((each) => !isOfProxy(each));
+        metrics = metrics.filter((each) => !isProxyMetric(each));
       }
       return marked(metrics, nowMs);
     };

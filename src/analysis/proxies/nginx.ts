@@ -34,10 +34,10 @@ export const admitNginx = (
     const proxy = { namespace, workload: undefined, isTrusted: true };
     const origin = { proxy, via: 'ingress-nginx', to: toService(service) };
     for (const each of scraped) use(RouteFailures).add(origin, responsesOf(each, nowMs));
-    const { kept, isOfStart } = withoutExpected(scraped, backendOf(service, use));
+    const { kept, isBackendStarting } = withoutExpected(scraped, backendOf(service, use));
     const claim = { ...series.claim, serviceName: service.name };
     const named = kept.map((each) => ({ ...each, series: { ...each.series, claim } }));
-    if (!isOfStart) return named;
+    if (!isBackendStarting) return named;
     countForCallees(named, use, nowMs);
     return [];
   });

@@ -52,11 +52,11 @@ export const byScrape = (points: readonly MetricPoint[]): readonly (readonly Mea
 export const startOf = (points: readonly Measured[]): UnixMs | null =>
   Math.max(...points.map((each) => each.fromMs ?? 0)) || null;
 
-/** @returns `isOfStart`: they count for the Service, but for none of its pods */
+/** @returns `isBackendStarting`: they count for the Service, but for none of its pods */
 export const withoutExpected = (
   points: readonly Measured[],
   backend: Backend,
-): { readonly kept: readonly Measured[]; readonly isOfStart: boolean } => {
+): { readonly kept: readonly Measured[]; readonly isBackendStarting: boolean } => {
   const { series, timeMs } = points[0] as Measured;
   const atMs = startOf(points) ?? timeMs;
   const refusals = refusalsOf(proxyExporter(series.via ?? '').program);
@@ -73,10 +73,10 @@ export const withoutExpected = (
     .map(codeOf)
     .filter(isServerError);
   // The successes alone would look like a good start.
-  if (failed.length > 0 && failed.every(isExpected)) return { kept: [], isOfStart: false };
+  if (failed.length > 0 && failed.every(isExpected)) return { kept: [], isBackendStarting: false };
   return {
     kept: points.filter((each) => each.distribution.count === 0 || !isExpected(codeOf(each))),
-    isOfStart:
+    isBackendStarting:
       starting.length > 0 && failed.some((each) => refusals.includes(each) && !isExpected(each)),
   };
 };

@@ -76,11 +76,11 @@ export class SpanReports {
     const slice = Math.max(this.#oldest, Math.floor(Math.min(endMs, nowMs) / SLICE_MS));
     const seconds = (durationNs - request.ownNs) / 1e9;
     const service = this.#open(request, undefined, slice);
-    const isOfStart = this.#refusingPods(request).some((pod) => mayStartSlowly(pod, endMs));
-    if (isOfStart) service.startingUntil = slice;
+    const isBackendStarting = this.#refusingPods(request).some((pod) => mayStartSlowly(pod, endMs));
+    if (isBackendStarting) service.startingUntil = slice;
     service.isSplit = servedBy === 'unknown';
     this.#count(service, slice, status, seconds);
-    if (typeof servedBy !== 'string' && !isOfStart)
+    if (typeof servedBy !== 'string' && !isBackendStarting)
       this.#count(this.#open(request, servedBy.ref.pod.uid, slice), slice, status, seconds);
   }
 

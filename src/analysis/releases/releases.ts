@@ -5,7 +5,7 @@ import type { UnixMs } from '../../base/domain/clock.ts';
 import { isRootOf } from '../../base/domain/disturbance.ts';
 import { type Evidence, subjectKey } from '../../base/domain/evidence.ts';
 import type { ComparedRelease, WatchedRelease } from '../../base/domain/release.ts';
-import { type Suspicion, suspicionOf } from '../../base/domain/release.ts';
+import { type ReleaseSuspicion, suspicionOf } from '../../base/domain/release.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { DiagnosisCache } from '../diagnosis/diagnosis.ts';
@@ -43,7 +43,7 @@ const suspicionAbout = (
   { workload }: WatchedRelease,
   { result, fault }: NonNullable<ReleaseWatch['attempt']>,
   { firing, nowMs }: { readonly firing: readonly Evidence[]; readonly nowMs: UnixMs },
-): Suspicion | undefined => {
+): ReleaseSuspicion | undefined => {
   const diagnosis = use(DiagnosisCache);
   const all = firing.length === 0 ? [] : diagnosis.at(nowMs);
   const diagnosed = suspicionOf(

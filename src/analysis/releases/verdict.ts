@@ -8,7 +8,7 @@ import type { ReleaseReason } from '../../base/domain/reasons/releases.ts';
 import type { ReleaseResult } from '../../base/domain/release.ts';
 import { WARM_UP } from '../../base/domain/warm-up.ts';
 import type { Tally } from '../histograms/tally.ts';
-import { isOfRequests } from '../triggers/advisory.ts';
+import { showsInRequests } from '../triggers/advisory.ts';
 import type { Finding } from '../triggers/symptom.ts';
 import type { TemplateComparison } from './regression/template-comparison.ts';
 
@@ -72,7 +72,7 @@ const noWorseText = ({ trial, after }: ComparisonState): string | null => {
 };
 
 const isIgnored = ({ isAdvisory = false, finding }: ComparisonState): boolean =>
-  isAdvisory && isOfRequests(finding.classification);
+  isAdvisory && showsInRequests(finding.classification);
 
 const blockerOf = (state: ComparisonState): Blocker | null => {
   const { finding, trial, after, isServing } = state;

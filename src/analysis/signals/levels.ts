@@ -27,7 +27,7 @@ const FLOORS = {
 export type Gauge = keyof typeof FLOORS;
 
 /** More requests use more of these. */
-const OF_LOAD: readonly Gauge[] = ['cpu', 'throttled', 'disk', 'retransmits'];
+const LOAD_GAUGES: readonly Gauge[] = ['cpu', 'throttled', 'disk', 'retransmits'];
 /** A mean of this many requests, or a share of this many failures, is as likely chance as not. */
 const FEW_REQUESTS = 30;
 
@@ -40,7 +40,7 @@ export interface RisenLevel extends Step {
 }
 
 const adjusted = (gauge: Gauge, step: Step, requests: Iterable<Level>): Step => {
-  if (OF_LOAD.includes(gauge)) {
+  if (LOAD_GAUGES.includes(gauge)) {
     const growth = Math.max(0, ...[...requests].map((each) => each.growthAt(step.onsetMs)));
     return { ...step, height: step.height - growth };
   }

@@ -7,7 +7,7 @@ import type { Levels } from './levels.ts';
 import type { KnownService } from './services.ts';
 import type { Measure, ShiftedSignal } from './signals.ts';
 
-const OF_FAILURES: readonly Measure[] = ['errors', 'ownErrors', 'failedCalls', 'unanswered'];
+const FAILURE_MEASURES: readonly Measure[] = ['errors', 'ownErrors', 'failedCalls', 'unanswered'];
 /** Smaller differences between traces and metrics are chance, or the lag of an export. */
 const DISTORTED = 2;
 
@@ -39,7 +39,7 @@ export const withTrueShares = (
   );
   return signals.map((signal) => {
     const bias = biases.get(signal.party) ?? 1;
-    if (bias === 1 || !OF_FAILURES.includes(signal.measure)) return signal;
+    if (bias === 1 || !FAILURE_MEASURES.includes(signal.measure)) return signal;
     const [share = 0, usualShare = 0] = [signal.share, signal.usualShare].map(
       (each) => each / (each + bias * (1 - each)),
     );

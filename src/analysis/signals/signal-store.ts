@@ -299,12 +299,12 @@ export class SignalStore {
 
   #takePoint(point: MetricPoint): void {
     const { quantity, claim } = point.series;
-    const isOfRequests = REQUEST_METRICS.has(quantity);
-    const isWatched = isOfRequests || WATCHED.has(quantity);
+    const isRequestMetric = REQUEST_METRICS.has(quantity);
+    const isWatched = isRequestMetric || WATCHED.has(quantity);
     const origin = isWatched || GAUGES.has(quantity) ? this.#originOf(claim) : null;
     if (origin === null) return;
     const { service, podUid } = origin;
-    const measured = isOfRequests ? this.#options.requests.kindOfPoint(point, podUid) : null;
+    const measured = isRequestMetric ? this.#options.requests.kindOfPoint(point, podUid) : null;
     const timeMs = Math.min(point.timeMs, this.#nowMs);
     if (measured === null ? !this.#isStarting(podUid, timeMs) : isRequest(measured.kind))
       observeLevels(point, measured, { levels: this.levels, service, timeMs });

@@ -43,7 +43,12 @@ export interface RecordedShare {
 
 /** The test that ends an alarm, against the recorded limit instead of a learned one. */
 export const shareFalls = (recorded: RecordedShare): Recheck | null => {
-  const { limit, boundMs, statistic = P95, share = statistic.isOfSlice ? 1 : limit } = recorded;
+  const {
+    limit,
+    boundMs,
+    statistic = P95,
+    share = statistic.judgesWholeSlice ? 1 : limit,
+  } = recorded;
   const {
     slices = (view, nowMs) => view.use(TrafficStore).served(view.workload, nowMs),
     calls = ({ whole }) => whole,

@@ -25,7 +25,7 @@ export interface Statistic {
   /** The share of the requests that may be slow. */
   readonly limit: number;
   /** All requests of a slice count as slow if its value is, so their share says nothing. */
-  readonly isOfSlice: boolean;
+  readonly judgesWholeSlice: boolean;
   /** The series of Prometheus' history that fills its baseline. */
   readonly history?: 'p95Ms' | 'p50Ms';
   /** `null`: it is not tested. @param isCoarse the histograms have been too coarse for percentiles */
@@ -50,7 +50,7 @@ const allowedMs = ({ usualMs, boundMs }: LatencyBounds): number =>
 const percentile = (name: 'p95' | 'p50', share: number, limit: number): Statistic => ({
   name,
   limit,
-  isOfSlice: false,
+  judgesWholeSlice: false,
   history: `${name}Ms`,
   // Wide buckets say more about the median than about the tail.
   role: (isCoarse) => ({ rank: isCoarse ? share : 1 - share }),
@@ -75,7 +75,7 @@ const MEAN_SAMPLES = 10;
 export const MEAN: Statistic = {
   name: 'mean',
   limit: 0.75,
-  isOfSlice: true,
+  judgesWholeSlice: true,
   role: (isCoarse) => (isCoarse ? { rank: 0 } : null),
   samples: ({ meanMs, samples }) => (meanMs === null ? 0 : Math.min(MEAN_SAMPLES, samples)),
   levelMs: ({ meanMs }) => meanMs ?? 0,
@@ -101,7 +101,7 @@ const P90_SAMPLE_MS = 3_000;
 const P90: Statistic = {
   name: 'p90',
   limit: MEAN.limit,
-  isOfSlice: true,
+  judgesWholeSlice: true,
   role: () => ({
     rank: 1,
     confirmation: (requests, usualMs) =>

@@ -5,7 +5,7 @@ import type { RequestLedger } from '../requests/ledger.ts';
 import { KEPT_MS } from '../requests/request-counts.ts';
 
 /** The classes of a regression that only requests show. */
-export const isOfRequests = (classification = ''): boolean =>
+export const showsInRequests = (classification = ''): boolean =>
   ['errors', 'slow'].includes(classification);
 
 const isAdvisory = (evidence: Evidence, ledger: RequestLedger, nowMs: UnixMs): boolean => {
@@ -14,7 +14,9 @@ const isAdvisory = (evidence: Evidence, ledger: RequestLedger, nowMs: UnixMs): b
   // After a new log pattern, it is the requests that prove a release bad.
   if (ledger.isAdvisory(uid))
     return (
-      quantity.startsWith('request.') || quantity === 'log.records' || isOfRequests(classification)
+      quantity.startsWith('request.') ||
+      quantity === 'log.records' ||
+      showsInRequests(classification)
     );
   const failures = (withAdvisory: boolean): number => {
     const totals = ledger.callers.totalsOf(

@@ -307,7 +307,8 @@ export class BoundTrigger {
     for (const [workload, { evaluatedAtMs }] of this.#instances) {
       if (this.#targets.has(workload)) continue;
       this.#newest.delete(workload);
-      const waits = this.#detector?.isOfWorkloads === true && nowMs - evaluatedAtMs < ABSENCE_MS;
+      const waits =
+        this.#detector?.evaluatesWorkloads === true && nowMs - evaluatedAtMs < ABSENCE_MS;
       if (!waits) this.#leave(workload);
     }
   }

@@ -31,7 +31,7 @@ const AFTER_FIRING_MS = 900_000;
 /** Unchanged evidence is reported again after this time. */
 const RENEWAL_MS = 60_000;
 /** The quantities that Prometheus can provide. */
-const OF_METRICS = /^(?:request|k8s\.pod\.volume)\./;
+const PROMETHEUS_QUANTITIES = /^(?:request|k8s\.pod\.volume)\./;
 const CONFIRMED = { unknown: 0, fine: 0, suspect: 1, firing: CONFIRMATIONS } as const;
 
 export interface WorkloadView {
@@ -265,7 +265,7 @@ class BoundWatch implements BoundDetector {
     const { quantity } = this.#source;
     const isPolled =
       finding.state === 'firing' &&
-      OF_METRICS.test(quantity) &&
+      PROMETHEUS_QUANTITIES.test(quantity) &&
       view.use(OtlpSenders).isOnlyPolled(
         quantity,
         all.map(({ ref }) => ref.pod.uid),
@@ -335,5 +335,5 @@ export const defineSymptom = <Id extends string, P extends z.ZodObject>({
     bind: (params, trigger: TriggerRef) =>
       new BoundWatch(watch(params), { detector: described.id, trigger, quantity }),
   }),
-  isOfWorkloads: true,
+  evaluatesWorkloads: true,
 });

@@ -63,7 +63,7 @@ export const isDeployedAfter = (changes: readonly ObservedChange[], endMs: UnixM
       !isRestartOnly(each),
   );
 
-export const isOfSamePart = (a: ObservedChange, b: ObservedChange): boolean =>
+export const changesSamePart = (a: ObservedChange, b: ObservedChange): boolean =>
   a.kind === b.kind && a.object.kind === b.object.kind && a.object.name === b.object.name;
 
 /** Joins each to the last one of its deployer, unless they write the same object, which a deploy does only once. */
@@ -75,7 +75,7 @@ const joined = (parts: readonly Deploy[], pauseMs: (a: Deploy, b: Deploy) => num
     const continues =
       last !== undefined &&
       part.fromMs - last.toMs <= pauseMs(last, part) &&
-      !last.changes.some((each) => part.changes.some((one) => isOfSamePart(each, one)));
+      !last.changes.some((each) => part.changes.some((one) => changesSamePart(each, one)));
     if (continues)
       deploys[index] = {
         ...last,

@@ -76,11 +76,11 @@ const SHARED: readonly FaultKind[] = ['Dns', 'Node', 'Zone'];
 export const isShared = (kind: string | undefined): boolean => SHARED.some((each) => each === kind);
 
 /** Returns whether a kind of fault came with a release or a setting. */
-export const isOfChange = (kind: string | undefined): boolean =>
+export const isCausedByChange = (kind: string | undefined): boolean =>
   kind === 'Rollout' || kind === 'Configuration';
 
 /** Kinds that more load or fewer pods can cause. */
-export const OF_LOAD: readonly FaultKind[] = [
+export const LOAD_FAULT_KINDS: readonly FaultKind[] = [
   'Slow',
   'Cpu',
   'PoolExhausted',

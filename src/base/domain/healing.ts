@@ -310,7 +310,7 @@ export const getsTraffic = ({ argo }: WorkloadFacts, { templateHash }: PodFacts)
   (argo?.active ?? templateHash) === templateHash;
 
 /** What else in the namespace goes by the labels of pods, and the volume claims of one of them. */
-export interface Surroundings {
+export interface PodSurroundings {
   /** Services, NetworkPolicies and PodDisruptionBudgets. */
   readonly selecting: readonly {
     readonly kind: string;

@@ -46,7 +46,7 @@ export const maskedLines = (log: string, maxLength = MAX_LINE): readonly string[
     .filter((line) => line !== '');
 
 /** A supervisor or a package manager says only that its child has ended. */
-const OF_WRAPPER =
+const WRAPPER_EXIT_LINE =
   /failed to boot|startup failed|command failed|exit(?:ed|ing)?(?: with)? (?:code|status)|non-zero exit|^npm (?:ERR!|error)|ELIFECYCLE|app crashed|^(?:aborting|exiting|shutting down)\b|entered FATAL state|^make\S*: \*\*\*/i;
 /** An exception further above is from a request that the program has survived. */
 const LAST_ERRORS = 3;
@@ -55,7 +55,7 @@ const LAST_ERRORS = 3;
 const rankedErrors = (lines: readonly string[]): readonly string[] => {
   const all = parseLog(lines).errors.toReversed();
   const isOwn = ({ reason, classes }: ParsedError) =>
-    classes.length > 0 || !OF_WRAPPER.test(reason);
+    classes.length > 0 || !WRAPPER_EXIT_LINE.test(reason);
   const own = all.filter(isOwn);
   return [
     ...own.filter(({ isFatal }) => isFatal),

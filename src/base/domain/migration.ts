@@ -50,11 +50,14 @@ export const migrationAmong = (
   return jobs.findLast((job) => {
     const { name, images, releases } = job;
     const isNamed = isNamedMigration([name, ...images].join());
-    const isOfBuild = (others: readonly string[]): boolean =>
+    const sharesBuildWith = (others: readonly string[]): boolean =>
       images.some((each) => others.map(buildOf).includes(buildOf(each)));
     if (!isNamed && /(^|-)(smoke|tests?|e2e)(-|$)/.test(name)) return false;
-    if (isOfBuild(newImages)) return isNamed || isRecentAt(job, beganMs);
-    const isOfOther = release !== undefined && releases.length > 0 && !releases.includes(release);
-    return isNamed && isRecentAt(job, beganMs) && !isOfOther && !isOfBuild(oldImages);
+    if (sharesBuildWith(newImages)) return isNamed || isRecentAt(job, beganMs);
+    const belongsToOtherRelease =
+      release !== undefined && releases.length > 0 && !releases.includes(release);
+    return (
+      isNamed && isRecentAt(job, beganMs) && !belongsToOtherRelease && !sharesBuildWith(oldImages)
+    );
   });
 };

@@ -74,7 +74,7 @@ export interface Outage {
 }
 
 /** Returns whether a reason only says how the program behaves, which a release, a leak or a callee may explain. */
-export const isOfProgram = (reason: string): boolean =>
+export const isProgramFailure = (reason: string): boolean =>
   ['OOMKilled', 'KilledByProbe', 'Crashing', 'NotReady'].includes(reason);
 
 export const isRedirect = (status = 0): boolean => status >= 300 && status < 400;

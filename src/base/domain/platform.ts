@@ -5,7 +5,7 @@ import type { ObjectName } from './change.ts';
 /** `spec.detector` of their Incidents, whose names begin with it. */
 export const PLATFORM = 'Platform';
 
-export const isOfPlatform = (incident: string): boolean => incident.startsWith('platform-');
+export const isPlatformIncident = (incident: string): boolean => incident.startsWith('platform-');
 
 /** Each reason, with the words that precede the object in a title. */
 export const PLATFORM_TITLES = {

@@ -87,7 +87,7 @@ export interface Alert {
 }
 
 /** Stands for a namespace in a reading: the alerts of trusted proxies, which may be about any, and those without one. */
-export const OF_PROXIES = '';
+export const PROXY_ALERTS_NAMESPACE = '';
 
 /** What Traefik, Envoy or HAProxy calls the backend of a series. */
 export const backendLabelOf = (labels: Alert['labels']): string | undefined =>

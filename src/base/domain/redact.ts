@@ -8,12 +8,15 @@ import { CREDENTIALS } from './redaction/credentials.ts';
 import { hintSearch, NOT_ASCII } from './redaction/hint-search.ts';
 import { withoutKnown } from './redaction/known-secrets.ts';
 import { MISREAD_VALUES } from './redaction/misread-values.ts';
-import type { Rule } from './redaction/rule.ts';
+import type { RedactionRule } from './redaction/rule.ts';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: these are a terminal's CSI and OSC sequences
 const ESCAPES = /(?:\x1b\[|\x9b)[0-?]*[ -/]*[@-~]|\x1b\][^\x07\x1b\n]*(?:\x07|\x1b\\)|\u200b/g;
 /** Colors and spaces without width could split a name. */
-const INVISIBLE: Rule = { hints: ['\x1b', NOT_ASCII], apply: (text) => text.replace(ESCAPES, '') };
+const INVISIBLE: RedactionRule = {
+  hints: ['\x1b', NOT_ASCII],
+  apply: (text) => text.replace(ESCAPES, ''),
+};
 
 const RULES = [INVISIBLE, ...ARGUMENTS, ...CREDENTIALS, ...MISREAD_VALUES];
 const hintsIn = hintSearch(RULES.map(({ hints }) => hints));

@@ -63,7 +63,7 @@ export interface CauseVerdict<Check extends string = string> {
 }
 
 /** What the analysis has against a release, and the symptom that it may have caused. */
-export interface Suspicion extends Pick<Evidence, 'measures'> {
+export interface ReleaseSuspicion extends Pick<Evidence, 'measures'> {
   readonly workload: WorkloadRef;
   readonly release: ReleaseEvidence;
   readonly sinceMs: UnixMs;
@@ -74,7 +74,7 @@ export interface Suspicion extends Pick<Evidence, 'measures'> {
 export const suspicionOf = (
   found: Disturbance | null | undefined,
   firing: readonly Evidence[],
-): Suspicion | undefined => {
+): ReleaseSuspicion | undefined => {
   if (!found || !isSure(found)) return undefined;
   const [{ party, release, podUid }] = found.suspects;
   const { workload } = party;
@@ -118,7 +118,7 @@ export interface WatchedRelease {
 export interface ComparedRelease extends ReleaseId, ReleaseResult {
   readonly workloadUid: string;
   readonly startedAtMs: UnixMs;
-  readonly suspicion?: Suspicion;
+  readonly suspicion?: ReleaseSuspicion;
 }
 
 /** Returns whether there was too little traffic, before or after the release, to say anything. */

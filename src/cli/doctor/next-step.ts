@@ -3,7 +3,7 @@
 import { UNDO_OF } from '../../base/domain/action-traits.ts';
 import { chartUpgrade } from '../../console/views/policy-state.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
-import { isOfChart } from '../../kubernetes/objects/chart-policy.ts';
+import { isRenderedByChart } from '../../kubernetes/objects/chart-policy.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Check } from './check.ts';
 import { installationOf } from './installation.ts';
@@ -14,7 +14,7 @@ const NEWEST = `recommendedPolicy.version=${RECOMMENDED_VERSION}`;
 
 /** Returns whether the next step for a policy is `offerFixes`, which also grants the permissions for its fixes. */
 export const awaitsOfferFixes = (policy: KubeObject): boolean =>
-  isOfChart(policy) && textAt(policy, 'spec', 'mode') === 'DryRun';
+  isRenderedByChart(policy) && textAt(policy, 'spec', 'mode') === 'DryRun';
 
 /** In Auto, `offerFixes` would make more automatic, while a revert always asks. */
 const stepFor = (policy: KubeObject, hasReverts: boolean) => {
@@ -40,7 +40,7 @@ export const nextStep: Check = async (patient) => {
     const says = `next step: nothing is watched without a policy. For a dry run, set recommendedPolicy.enabled=true,${NEWEST} in the chart, or apply ${RECOMMENDED_EXAMPLE}`;
     return [{ state: 'warning', says }];
   }
-  const policy = policies.find(isOfChart);
+  const policy = policies.find(isRenderedByChart);
   const step = policy && stepFor(policy, (await installationOf(patient)).revertSecret !== '');
   if (!policy || !step) return [];
   const command = chartUpgrade(policy, step.values);

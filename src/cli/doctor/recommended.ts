@@ -3,7 +3,7 @@
 import { parse } from 'yaml';
 import { chartCommand } from '../../console/views/policy-state.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
-import { isOfChart } from '../../kubernetes/objects/chart-policy.ts';
+import { isRenderedByChart } from '../../kubernetes/objects/chart-policy.ts';
 import { at } from '../../kubernetes/objects/raw-json.ts';
 import type { Check } from './check.ts';
 import { allPolicies, policyFindings } from './policies.ts';
@@ -32,8 +32,8 @@ const lacks = (policy: KubeObject, { path, value }: Change): boolean => {
   const present = valueAt(policy, path);
   const parent = valueAt(policy, path.slice(0, -1));
   if (present === undefined)
-    return Array.isArray(parent) ? isOfChart(policy) : parent !== undefined;
-  return isOfChart(policy) && typeof value !== 'object' && present !== value;
+    return Array.isArray(parent) ? isRenderedByChart(policy) : parent !== undefined;
+  return isRenderedByChart(policy) && typeof value !== 'object' && present !== value;
 };
 
 const describe = ({ path, value, comment }: Change): string =>
@@ -44,7 +44,7 @@ export const recommended: Check = async (patient) => {
   const messageOf = (policy: KubeObject): string => {
     const lacking = changes.filter((each) => lacks(policy, each)).map(describe);
     if (lacking.length === 0) return '';
-    const remedy = isOfChart(policy)
+    const remedy = isRenderedByChart(policy)
       ? `Set the chart value recommendedPolicy.version=${RECOMMENDED_VERSION}`
       : `Copy that from ${RECOMMENDED_EXAMPLE}`;
     return `version ${RECOMMENDED_VERSION} of the recommended policy would add ${lacking.join(', ')}. ${remedy}`;

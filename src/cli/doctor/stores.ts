@@ -2,14 +2,14 @@
 /** Names the data stores that policies restart without approval, as their statuses do. */
 import { chartCommand, conditionOf } from '../../console/views/policy-state.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
-import { isOfChart } from '../../kubernetes/objects/chart-policy.ts';
+import { isRenderedByChart } from '../../kubernetes/objects/chart-policy.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Check } from './check.ts';
 import { allPolicies, policyFindings } from './policies.ts';
 import { RECOMMENDED_VERSION } from './recommended-changes.ts';
 
 const commandOf = (policy: KubeObject): string | null => {
-  if (isOfChart(policy)) return chartCommand(policy, `version=${RECOMMENDED_VERSION}`);
+  if (isRenderedByChart(policy)) return chartCommand(policy, `version=${RECOMMENDED_VERSION}`);
   const patch = listAt(policy, 'spec', 'actions').flatMap((step, index) =>
     at(step, 'restart') === undefined ||
     at(step, 'triggers') ||

@@ -3,7 +3,7 @@
 import { type Selector, selectorText } from '../../base/domain/label-selector.ts';
 import { selectsNothing } from '../../console/views/policy-state.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
-import { isOfChart } from '../../kubernetes/objects/chart-policy.ts';
+import { isRenderedByChart } from '../../kubernetes/objects/chart-policy.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Check } from './check.ts';
 import { allPolicies, policyFindings } from './policies.ts';
@@ -17,7 +17,7 @@ const targetText = (target: unknown): string => {
 
 const messageOf = (policy: KubeObject): string => {
   // The chart's policy has no selector to mistype.
-  if (!selectsNothing(policy) || isOfChart(policy)) return '';
+  if (!selectsNothing(policy) || isRenderedByChart(policy)) return '';
   const wanted = listAt(policy, 'spec', 'targets').map(targetText).join(', or ');
   return `it selects no workload, so it does nothing. It looks for ${wanted}. Compare \`spec.targets\` with the names and labels of the workloads, not those of their pods`;
 };

@@ -25,7 +25,7 @@ import {
   TRUSTED_NAMESPACES,
 } from '../../ingestion/prometheus/settings.ts';
 import type { SeriesFilter } from '../../ingestion/prometheus/source.ts';
-import { isOfProxy } from '../../ingestion/prometheus/source.ts';
+import { isProxySource } from '../../ingestion/prometheus/source.ts';
 import { sourcesWith } from '../../ingestion/prometheus/sources.ts';
 import { EXIT, Failure } from '../exit.ts';
 import type { Asked } from '../subcommand.ts';
@@ -127,7 +127,7 @@ const record = (asked: Asked, namespaces: readonly string[], folder: string) => 
     const files: string[] = [];
     for (const source of sourcesWith(await declaredMetricsOf(asked))) {
       // Only the objects say which workload is behind a route.
-      if (isOfProxy(source) && asked.options['objects'] === undefined) continue;
+      if (isProxySource(source) && asked.options['objects'] === undefined) continue;
       const file = join(
         folder,
         `${source.declaration ? 'declared-' : ''}${encodeURIComponent(source.id)}.jsonl.gz`,

@@ -27,7 +27,8 @@ const LINE = new RegExp(
   'gm',
 );
 /** kubectl goes on with the other kinds after these. */
-const OF_ONE_KIND = /\((?:Forbidden|NotFound|MethodNotAllowed)\)|doesn't have a resource type/;
+const SINGLE_KIND_ERROR =
+  /\((?:Forbidden|NotFound|MethodNotAllowed)\)|doesn't have a resource type/;
 const MAX = { errors: 16, length: 300 } as const;
 
 export interface KubectlError {
@@ -40,14 +41,14 @@ export interface KubectlError {
 export const withoutKubectlLines = (saved: string) => {
   const lines = new Set<string>();
   const text = saved.replace(LINE, (line: string, brace: string, error?: string) => {
-    if (error !== undefined && lines.size < MAX.errors * (OF_ONE_KIND.test(line) ? 1 : 2))
+    if (error !== undefined && lines.size < MAX.errors * (SINGLE_KIND_ERROR.test(line) ? 1 : 2))
       lines.add(line.slice(brace.length));
     return brace;
   });
   const errors = [...lines].map(
     (line): KubectlError => ({
       text: redact(line).slice(0, MAX.length),
-      isFatal: !OF_ONE_KIND.test(line),
+      isFatal: !SINGLE_KIND_ERROR.test(line),
     }),
   );
   return { text, errors };

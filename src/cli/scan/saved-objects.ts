@@ -10,7 +10,7 @@ import { WATCHED_KINDS } from '../../base/domain/workload-kinds.ts';
 import type { ResourceType } from '../../kubernetes/client/resource.ts';
 import { isCustomGroup } from '../../kubernetes/objects/platform/kinds.ts';
 import { at, listAt, textAt, timeAt } from '../../kubernetes/objects/raw-json.ts';
-import { keyOf, nameIn, OF_PLATFORM, SCANNED } from '../../offline/scan/inventory.ts';
+import { keyOf, nameIn, SCANNED, SCANNED_PLATFORM_KINDS } from '../../offline/scan/inventory.ts';
 import type { Source } from '../../offline/scan/source.ts';
 import { newestTimeMs } from '../../offline/scan/timestamps.ts';
 import { kindByFields, presentForm } from './present-form.ts';
@@ -90,7 +90,10 @@ export class SavedObjects implements Source {
   readonly #objects = new Map<string, Map<string, object>>();
   readonly #namespace: string;
   /** Also the kinds of the owners that objects name, and of those whose pods are refused. */
-  readonly #expected = new Set([...IN_EVERY_CLUSTER, ...OF_PLATFORM.map(({ kind }) => kind)]);
+  readonly #expected = new Set([
+    ...IN_EVERY_CLUSTER,
+    ...SCANNED_PLATFORM_KINDS.map(({ kind }) => kind),
+  ]);
 
   /** @param namespace of objects that name none */
   constructor(namespace = 'default') {

@@ -14,7 +14,7 @@ const MAX_CANDIDATES = 5;
 const TIMEOUT_MS = 15_000;
 const UNSEEN =
   'Without Prometheus, errors and latency of Ready pods are not seen. Outages, crashes and leaks are.';
-const OF_URL = ['prometheusAccess', 'prometheusTenant'];
+const OPTIONS_NEEDING_URL = ['prometheusAccess', 'prometheusTenant'];
 
 const untrustedNote = (what: string, namespace: string): string =>
   `Not used: ${what}, since any tenant could have created it. If only administrators can deploy there, add --trust ${namespace}.`;
@@ -64,7 +64,10 @@ const proxyNotes = ({ proxies }: Discovery, trusted: readonly string[]): readonl
 /** @param wantsAlerts a policy has an `alert` trigger @throws Failure, ApiError */
 export const chooseSources = async (cluster: Cluster, asked: Asked, wantsAlerts: boolean) => {
   const { prometheus } = asked.options;
-  if (typeof prometheus !== 'string' && OF_URL.some((each) => asked.options[each] !== undefined))
+  if (
+    typeof prometheus !== 'string' &&
+    OPTIONS_NEEDING_URL.some((each) => asked.options[each] !== undefined)
+  )
     throw new Failure(EXIT.usage, '--prometheus-access and --prometheus-tenant need --prometheus');
   const trustedNamespaces = trustedBy(asked);
   const declaredMetrics = await declaredMetricsOf(asked);

@@ -70,7 +70,7 @@ export const accountOf = ({ claims }: IdToken): string =>
 
 /** Adds the account to its refusal, and what its token shows of the cause: the API server says only "Unauthorized". */
 export const withAccount = (error: unknown, token: IdToken): unknown => {
-  if (!(error instanceof LoginFailure && error.isOfAccount)) return error;
+  if (!(error instanceof LoginFailure && error.blamesAccount)) return error;
   const { reason, message, detail } = error;
   const isUnverified = reason === 'NotAccepted' && token.claims['email_verified'] === false;
   const facts = [

@@ -16,7 +16,7 @@ export class LoginFailure extends Refused {
   readonly reason: keyof typeof FAILURES;
   readonly title: string;
   /** Another account may be accepted. */
-  readonly isOfAccount: boolean;
+  readonly blamesAccount: boolean;
   /** For the console's log only. */
   readonly detail: string;
 
@@ -24,7 +24,7 @@ export class LoginFailure extends Refused {
     super(FAILURES[reason][0], message);
     this.reason = reason;
     this.title = FAILURES[reason][1];
-    this.isOfAccount = FAILURES[reason][0] === 403;
+    this.blamesAccount = FAILURES[reason][0] === 403;
     this.detail = detail;
   }
 }

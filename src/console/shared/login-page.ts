@@ -16,7 +16,7 @@ const escaped = (text: string): string =>
   text.replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);
 
 interface Notice extends Readonly<Record<'reason' | 'title' | 'message', string>> {
-  readonly isOfAccount?: boolean;
+  readonly blamesAccount?: boolean;
   readonly isLoggedIn?: boolean;
 }
 
@@ -24,7 +24,7 @@ const link = (href: string, text: string): string => `<a href="${escaped(href)}"
 
 /** @param next the fragment to which its link leads after a new login */
 export const loginPage = (
-  { reason, title, message, isOfAccount, isLoggedIn }: Notice,
+  { reason, title, message, blamesAccount, isLoggedIn }: Notice,
   next: string,
 ): string => `<!doctype html>
 <html lang="en">
@@ -41,7 +41,7 @@ export const loginPage = (
 <h1>${escaped(title)}</h1>
 <p>${escaped(message)}</p>
 ${isLoggedIn ? link(`/${next}`, 'Continue') : link(loginHref(next), 'Log in again')}
-${isOfAccount ? link(`${loginHref(next || '#/')}&account=other`, 'Use another account') : ''}
+${blamesAccount ? link(`${loginHref(next || '#/')}&account=other`, 'Use another account') : ''}
 </main>
 </body>
 </html>

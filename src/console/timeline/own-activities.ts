@@ -92,8 +92,8 @@ const whatOf = (record: KubeObject): string => {
   const action = actionOf(record);
   const { words, ruleWords } = traitsOf(action);
   const isRule = at(record, 'spec', 'rule') !== undefined;
-  const isOfWorkload = changesWorkload(action) || (isRule && !isReplacement(action));
-  const target = at(record, 'spec', isOfWorkload ? 'workload' : 'target');
+  const targetsWorkload = changesWorkload(action) || (isRule && !isReplacement(action));
+  const target = at(record, 'spec', targetsWorkload ? 'workload' : 'target');
   const others = listAt(record, 'spec', 'together').map((each) =>
     changesWorkload(action) ? at(each, 'workload') : each,
   );

@@ -76,7 +76,7 @@ const rolledBackAtMs = ({ number }: Revision, { actions, workload }: WhyFacts): 
 };
 
 /** A revert names no revision, and gives its fields back to their manager. So only the time tells that it made one. */
-const isOfRevert = (
+const wasMadeByRevert = (
   { isBack }: Revision,
   atMs: number,
   { actions, workload, kind }: WhyFacts,
@@ -132,7 +132,7 @@ export const rollouts = (facts: WhyFacts): readonly Activity[] => {
     if (ownMs !== null) return [];
     const recorded = recordedRollout(facts, atMs);
     // A return may be a rollback by Homeostat whose HealingAction was deleted.
-    const manager = isOfRevert(revision, atMs, facts)
+    const manager = wasMadeByRevert(revision, atMs, facts)
       ? 'homeostat'
       : changedBy(facts.workload, { field: 'template', atMs, isLast: false });
     return [

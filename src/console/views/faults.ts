@@ -3,7 +3,12 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { counted } from '../../base/domain/format.ts';
 import { endOfHarm } from '../../control/incidents/harm-end.ts';
-import { factsOf, isFailure, isLeak, isOfTrigger } from '../../control/incidents/text/facts.ts';
+import {
+  factsOf,
+  isFailure,
+  isLeak,
+  isOpenedByTrigger,
+} from '../../control/incidents/text/facts.ts';
 import { harmOnsetOf } from '../../control/incidents/text/harm.ts';
 import { lengthText } from '../../control/incidents/text/time.ts';
 import { endingOf } from '../../control/incidents/track-record/results.ts';
@@ -22,7 +27,7 @@ const resolvedMs = ({ status }: AnyIncident): UnixMs =>
 /** When the failure began, which may be long before it was detected. */
 export const beganMs = (incident: AnyIncident): UnixMs => {
   if (incident.status?.diagnosis && !isLeak(incident)) return harmOnsetOf(factsOf(incident, []));
-  return isOfTrigger(incident)
+  return isOpenedByTrigger(incident)
     ? onsetOf(incident)
     : Date.parse(incident.status?.platform?.since ?? '') || openedMs(incident);
 };

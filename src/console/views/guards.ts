@@ -76,7 +76,7 @@ const NAMES: Readonly<Record<GuardId, string>> = {
 };
 
 /** The diagnosis gives these reasons too, without proposing an action, so they prove nothing about earlier guards. */
-const OF_DIAGNOSIS: ReadonlySet<string> = new Set(['Inhibited', 'NotConfident']);
+const DIAGNOSIS_REASONS: ReadonlySet<string> = new Set(['Inhibited', 'NotConfident']);
 const LACKS_DATA: ReadonlySet<string> = new Set(['FactMissing', 'InvariantUnknown']);
 
 /** What the verdicts are derived from. */
@@ -119,7 +119,7 @@ const refusedRows = (passed: readonly GuardRow[], { reason, message }: Refused):
     row.verdict === 'passed' ? { ...row, verdict: 'notEvaluated' } : row;
   const earlier = passed.slice(0, position);
   return [
-    ...(OF_DIAGNOSIS.has(reason) ? earlier.map(notEvaluated) : earlier),
+    ...(DIAGNOSIS_REASONS.has(reason) ? earlier.map(notEvaluated) : earlier),
     {
       id: candidates.map(({ id }) => id).join(' or ') || 'any guard',
       name: candidates.map(({ name }) => name).join(' / ') || 'The data can be read',

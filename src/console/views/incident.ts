@@ -19,7 +19,7 @@ import {
 } from '../../control/gitops/source-text.ts';
 import { endOfHarm } from '../../control/incidents/harm-end.ts';
 import { faultLabel, kindText, shownCause } from '../../control/incidents/text/diagnosis.ts';
-import { factsOf, isOfTrigger, placeOf } from '../../control/incidents/text/facts.ts';
+import { factsOf, isOpenedByTrigger, placeOf } from '../../control/incidents/text/facts.ts';
 import { furtherEvidence } from '../../control/incidents/text/further-evidence.ts';
 import { mainLogLine } from '../../control/incidents/text/investigation.ts';
 import { logLineOf } from '../../control/incidents/text/log-line.ts';
@@ -122,7 +122,7 @@ const noPlot = (reason: Missing['reason'], message: string, command: string | nu
 
 const plotsOf = (facts: IncidentFacts, settings: ConsoleSettings): IncidentDetail['plots'] => {
   const { incident, actions, series, reading } = facts;
-  if (series === null || !isOfTrigger(incident))
+  if (series === null || !isOpenedByTrigger(incident))
     return noPlot('NotRecorded', 'Incidents of quorum groups and invariants have no plot.', null);
   const plots = mapPart(series, (each) =>
     incidentPlots(incident, actions.value ?? [], each, reading.nowMs),
@@ -148,7 +148,7 @@ const plotsOf = (facts: IncidentFacts, settings: ConsoleSettings): IncidentDetai
 };
 
 const subjectOf = (incident: AnyIncident) => {
-  if (!isOfTrigger(incident))
+  if (!isOpenedByTrigger(incident))
     return {
       sinceMs: beganMs(incident),
       pod: null,
@@ -193,7 +193,7 @@ export const sourceView = (source: IncidentSource): SourceView => {
 export const incidentDetail = (facts: IncidentFacts, settings: ConsoleSettings): IncidentDetail => {
   const actions = facts.actions.value ?? [];
   const { incident, reading } = facts;
-  const plotted = isOfTrigger(incident) ? asActedOn(incident, actions) : incident;
+  const plotted = isOpenedByTrigger(incident) ? asActedOn(incident, actions) : incident;
   const textFacts = factsOf(incident, actions);
   const summary = summaryOf(textFacts, reading, settings.program);
   const { cause, impact } = summary;
@@ -221,7 +221,7 @@ export const incidentDetail = (facts: IncidentFacts, settings: ConsoleSettings):
       traces: traceIds.map(trace),
     })),
     // Without its HealingActions, an earlier refusal would look like the last word.
-    guards: isOfTrigger(incident) && facts.actions.value ? guardVerdicts(guardFacts) : null,
+    guards: isOpenedByTrigger(incident) && facts.actions.value ? guardVerdicts(guardFacts) : null,
     actions: mapPart(facts.actions, (all) => all.map(actionRow)),
     approvals: facts.approvals,
     outcomes: facts.outcomes,

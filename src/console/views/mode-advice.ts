@@ -8,7 +8,7 @@ import { lowerMode } from '../../api/step-mode.ts';
 import { counted } from '../../base/domain/format.ts';
 import { type RemedyCounter, sumOf } from '../../base/domain/track-record.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
-import { isOfChart } from '../../kubernetes/objects/chart-policy.ts';
+import { isRenderedByChart } from '../../kubernetes/objects/chart-policy.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { ModeAdvice, PolicyEdit, WaiverAdvice } from '../model/track-record.ts';
 import { modeOf } from './policy-state.ts';
@@ -36,7 +36,7 @@ const nameOf = (policy: KubeObject): string => `${kindOf(policy)}/${policy.metad
 
 /** The chart has one set of values for its policies in all namespaces. */
 const namespaceOf = (policy: KubeObject): string | null =>
-  isOfChart(policy) ? null : (policy.metadata.namespace ?? null);
+  isRenderedByChart(policy) ? null : (policy.metadata.namespace ?? null);
 
 const modeIn = (fields: unknown): Mode =>
   MODES.find((each) => each === at(fields, 'mode')) ?? 'Auto';
@@ -139,7 +139,7 @@ const editOf = (
     };
   });
   const aim = aimOf(policy, ready, earned);
-  if (isOfChart(policy)) {
+  if (isRenderedByChart(policy)) {
     const stepModes = Object.fromEntries(actions.map((step) => [step.name, step.mode]));
     // Helm replaces a list, so it has the present waivers too.
     const waive = [...new Set(actions.flatMap(waivedBy))];
@@ -164,7 +164,7 @@ const editOf = (
 
 /** The chart has one list of waivers for all steps. */
 const scopesOf = (policy: KubeObject, steps: readonly Step[]): readonly WaiverScope[] =>
-  isOfChart(policy)
+  isRenderedByChart(policy)
     ? [{ steps, waived: steps.flatMap(({ waived }) => waived) }]
     : steps.map((step) => ({ steps: [step], waived: step.waived }));
 

@@ -145,13 +145,13 @@ export const eventOf = (
 ): readonly EventRow[] => {
   const about = at(event, 'involvedObject');
   const [kind, name] = [textAt(about, 'kind'), textAt(about, 'name')];
-  const isOfPod = pods.some(
+  const concernsPod = pods.some(
     ({ uid, claims }) =>
       uid === textAt(about, 'uid') || (kind === 'PersistentVolumeClaim' && claims.includes(name)),
   );
   // The rest of the screen says what Homeostat has found.
   const isOwn = textAt(event, 'reportingComponent').includes('homeostat');
-  if (isOwn || !(isOfPod || refersTo(workload, about))) return [];
+  if (isOwn || !(concernsPod || refersTo(workload, about))) return [];
   return [
     {
       reason: textAt(event, 'reason'),

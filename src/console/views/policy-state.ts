@@ -2,7 +2,7 @@
 /** How a policy is doing, for `kubectl homeostat status` and the console alike. Raw JSON, so any version can be read. */
 import { FREEZE } from '../../base/domain/marks.ts';
 import { BUILT_IN, type KubeObject, type ResourceType } from '../../kubernetes/client/resource.ts';
-import { isOfChart } from '../../kubernetes/objects/chart-policy.ts';
+import { isRenderedByChart } from '../../kubernetes/objects/chart-policy.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 
 /** Finds a condition of an object. */
@@ -96,7 +96,8 @@ export const chartUpgrade = (policy: KubeObject, values: string): string | null 
   const [release, place] = ['name', 'namespace'].map(
     (each) => policy.metadata.annotations?.[`meta.helm.sh/release-${each}`],
   );
-  return isOfChart(policy) && [release, place].every((each) => /^[a-z0-9.-]+$/.test(each ?? ''))
+  return isRenderedByChart(policy) &&
+    [release, place].every((each) => /^[a-z0-9.-]+$/.test(each ?? ''))
     ? `helm upgrade ${release} charts/homeostat -n ${place} --reuse-values --set ${values}`
     : null;
 };

@@ -13,7 +13,7 @@ import {
   typeOf,
 } from '../../base/domain/workload-kinds.ts';
 import { CRON_JOBS, JOBS } from '../../base/domain/workloads/batch.ts';
-import { inferredWorkloads, isOfOtherOwner } from '../../kubernetes/objects/other-owners.ts';
+import { hasWatchOnlyOwner, inferredWorkloads } from '../../kubernetes/objects/other-owners.ts';
 import {
   observedPods,
   replicaSetOwners,
@@ -103,7 +103,7 @@ export const readInferredWorkload = async (
 ): Promise<Fact<WorkloadFacts | null>> =>
   mapFact(await readPods(ports, owner.namespace), ({ pods }) => {
     const own = pods.filter(
-      ({ workloadUid, pod }) => workloadUid === owner.uid && isOfOtherOwner(pod, owner),
+      ({ workloadUid, pod }) => workloadUid === owner.uid && hasWatchOnlyOwner(pod, owner),
     );
     return inferredWorkloads(own.map(({ pod }) => ({ pod, owner })))[0] ?? null;
   });

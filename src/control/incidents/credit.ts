@@ -30,11 +30,11 @@ const SLACK_MS = 10_000;
 /** A change that is followed by the recovery within this time explains it too. */
 const PROMPT_MS = 60_000;
 
-const OF_PODS = [UNAVAILABLE, 'CrashLoop'];
-export const OF_DELAY = ['Latency', 'SlowQuery'];
-export const OF_FAILURES = [...OF_PODS, 'ErrorRate'];
+const POD_DETECTORS = [UNAVAILABLE, 'CrashLoop'];
+export const DELAY_DETECTORS = ['Latency', 'SlowQuery'];
+export const FAILURE_DETECTORS = [...POD_DETECTORS, 'ErrorRate'];
 /** The other detectors, such as that of alerts, may fire for any time after a fault. */
-const TIMELY = [...OF_FAILURES, ...OF_DELAY, 'Deadlock', 'Livelock'];
+const TIMELY = [...FAILURE_DETECTORS, ...DELAY_DETECTORS, 'Deadlock', 'Livelock'];
 
 export interface CreditFacts {
   /** The detector that found the symptom. */
@@ -65,11 +65,11 @@ export const keepsPods = ({ spec: { revert, intents, workload } }: HealingAction
 
 /** How much longer than a restart an action may take to end a problem. */
 const extraMs = (action: HealingAction, { detector }: IncidentProblem): number => {
-  const warmUpMs = OF_DELAY.includes(detector) ? WARM_UP.ms : 0;
+  const warmUpMs = DELAY_DETECTORS.includes(detector) ? WARM_UP.ms : 0;
   if (action.spec.revert === undefined && !keepsPods(action)) return warmUpMs;
   // Pods that were not replaced wait for a mounted file, or for their next start.
   const mountMs = waitsForMount(action) ? MOUNT_DELAY_MS : 0;
-  return warmUpMs + mountMs + (OF_PODS.includes(detector) ? BACK_OFF_MS : 0);
+  return warmUpMs + mountMs + (POD_DETECTORS.includes(detector) ? BACK_OFF_MS : 0);
 };
 
 /** Most of the proof of its end is older than the action. A container that has not crashed again yet proves nothing. */
@@ -86,7 +86,7 @@ const decidingIn = ({ detector, problems }: CreditFacts): readonly IncidentProbl
     (each) => each.state !== 'Firing' && TIMELY.includes(each.detector),
   );
   const own = ended.filter((each) => each.detector === detector);
-  const failures = ended.filter((each) => OF_FAILURES.includes(each.detector));
+  const failures = ended.filter((each) => FAILURE_DETECTORS.includes(each.detector));
   return [own, failures].find(({ length }) => length > 0) ?? ended;
 };
 

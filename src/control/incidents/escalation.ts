@@ -11,7 +11,7 @@ import { beganAtMs, type Evidence } from '../../base/domain/evidence.ts';
 import { isAtLeast } from '../../base/domain/impact-level.ts';
 import { isRefusalReason } from '../../base/domain/verdict.ts';
 import { isAwaitingApproval, isOpen, phaseOf } from '../../kubernetes/objects/healing-action.ts';
-import { OF_DELAY } from './credit.ts';
+import { DELAY_DETECTORS } from './credit.ts';
 import { impactLevelOf } from './impact-level.ts';
 import { hasNotHelped } from './no-recovery.ts';
 import { occurredAtMs } from './occurrences.ts';
@@ -69,7 +69,7 @@ const isPromising = (
   return isOpen(record) && !(nowMs - Date.parse(doneAt?.at(-1) ?? actedAt) >= allowedMs);
 };
 
-const isOfPlatform = ({ incident, ofPlatform }: EscalationFacts): boolean =>
+const isExplainedByPlatform = ({ incident, ofPlatform }: EscalationFacts): boolean =>
   ofPlatform
     .filter(isUnresolved)
     .flatMap(({ status }) => status?.platform?.workloads ?? [])
@@ -109,7 +109,7 @@ export const withEscalation = (report: IncidentReport, facts: EscalationFacts): 
   const isAttended =
     // One fault of the platform, or of a shared dependency, must not page every team.
     (status.foldedInto ?? status.supersededBy ?? status.outage?.causedBy) !== undefined ||
-    isOfPlatform(facts) ||
+    isExplainedByPlatform(facts) ||
     ['Observed', 'DryRunPassed', 'AwaitingRevert', 'Overloaded'].includes(status.reason ?? '') ||
     status.source?.pullRequest?.state === 'Open' ||
     actions.some((each) => isPromising(each, facts));
@@ -117,7 +117,7 @@ export const withEscalation = (report: IncidentReport, facts: EscalationFacts): 
   const level = impactLevelOf({ ...incident, status }, nowMs);
   const useless = actions.findLast((each) => hasNotHelped(each, symptoms, nowMs));
   const failures = [...symptoms, ...facts.coinciding].filter(
-    ({ detector }) => !OF_DELAY.includes(detector),
+    ({ detector }) => !DELAY_DETECTORS.includes(detector),
   );
   // Slowness alone calls nobody, unless a fix for it has failed.
   const begins =

@@ -8,7 +8,7 @@ import {
 import { API_VERSION } from '../../api/scalars.ts';
 import type { EventSink } from '../../base/domain/cluster.ts';
 import type { EventReason } from '../../base/domain/reasons/events.ts';
-import { isOfTrigger } from './text/facts.ts';
+import { isOpenedByTrigger } from './text/facts.ts';
 
 type Event = Parameters<EventSink['emit']>[0];
 
@@ -53,6 +53,6 @@ const onWorkload = (
 
 /** Returns the Event for a new status; `null`: the change is too small for one. */
 export const eventFor = (incident: Incident | Violation, status: IncidentStatus): Event | null =>
-  isOfTrigger(incident) || 'objectRef' in incident.spec
+  isOpenedByTrigger(incident) || 'objectRef' in incident.spec
     ? onIncident(incident, status)
     : onWorkload(incident, status);

@@ -14,7 +14,7 @@ import { detectorOf } from './text/facts.ts';
 /** Longer than the kubelet's longest backoff and a short run, so that a crash loop keeps its level. */
 const AFTER_KILL_MS = 15 * 60_000;
 
-const OF_VERDICT: Readonly<Record<QuorumVerdict, ImpactLevel>> = {
+const IMPACT_BY_VERDICT: Readonly<Record<QuorumVerdict, ImpactLevel>> = {
   NoMajority: 'Outage',
   Stalled: 'Outage',
   NoPrimary: 'Outage',
@@ -34,7 +34,7 @@ const OF_VERDICT: Readonly<Record<QuorumVerdict, ImpactLevel>> = {
   CannotFailOver: 'AtRisk',
   Healthy: 'None',
 };
-const OF_GROUP = { ...OF_VERDICT, member: 'Degraded', group: 'Outage' } as const;
+const GROUP_IMPACT = { ...IMPACT_BY_VERDICT, member: 'Degraded', group: 'Outage' } as const;
 
 type Rating = (status: Partial<IncidentStatus>, nowMs: UnixMs) => ImpactLevel;
 
@@ -49,7 +49,7 @@ const ofLeak: Rating = ({ occurrences, openedAt }, nowMs) => {
 };
 
 /** A detector that is not listed means Degraded. */
-const OF_DETECTOR: ReadonlyMap<string, Rating> = new Map(
+const RATING_BY_DETECTOR: ReadonlyMap<string, Rating> = new Map(
   Object.entries<Rating>({
     [UNAVAILABLE]: ({ outage, diagnosis }) =>
       outage === undefined ? 'Unknown' : outageLevel({ ...outage, doubt: diagnosis?.doubt }),
@@ -73,7 +73,8 @@ export const triggeredLevelOf = (incident: Incident | Violation, nowMs: UnixMs):
   const status: Partial<IncidentStatus> = incident.status ?? {};
   const { state, reason, problems = [], quorum, diagnosis } = status;
   if (state === 'Resolved') return 'None';
-  const rate = (detector: string) => OF_DETECTOR.get(detector)?.(status, nowMs) ?? 'Degraded';
+  const rate = (detector: string) =>
+    RATING_BY_DETECTOR.get(detector)?.(status, nowMs) ?? 'Degraded';
   // `status.outage` is about one workload, and the cause may suffer less than its callers.
   if (problems.some((each) => each.state === 'Firing' && each.down)) return 'Outage';
   if (problems.length > 0)
@@ -85,7 +86,7 @@ export const triggeredLevelOf = (incident: Incident | Violation, nowMs: UnixMs):
   const own =
     quorum === undefined
       ? rate(detectorOf(incident))
-      : OF_GROUP[notServingIn(status) ?? quorum.verdict];
+      : GROUP_IMPACT[notServingIn(status) ?? quorum.verdict];
   if (reason === 'NoData' && diagnosis !== undefined) return 'Unknown';
   const symptoms = (diagnosis?.symptoms ?? []).filter(({ workload }) =>
     workload.startsWith(`${incident.metadata.namespace}/`),

@@ -8,10 +8,10 @@ import { beganAtMs, type Evidence, subjectKey } from '../../base/domain/evidence
 import { WARM_UP } from '../../base/domain/warm-up.ts';
 import {
   BACK_OFF_MS,
+  DELAY_DETECTORS,
   DRAIN_MS,
+  FAILURE_DETECTORS,
   keepsPods,
-  OF_DELAY,
-  OF_FAILURES,
   waitsForMount,
 } from './credit.ts';
 
@@ -49,11 +49,13 @@ export const hasNotHelped = (
       DRAIN_MS,
       durationMs(initialDelay),
       waitsForMount(record) ? MOUNT_DELAY_MS - settlingMs : 0,
-      OF_DELAY.includes(evidence.detector) ? WARM_UP.ms : 0,
+      DELAY_DETECTORS.includes(evidence.detector) ? WARM_UP.ms : 0,
       [evidence, ...own].some((each) => isBackingOff(record, each)) ? BACK_OFF_MS - settlingMs : 0,
     );
   return symptoms
-    .filter(({ detector }) => OF_FAILURES.includes(detector) || OF_DELAY.includes(detector))
+    .filter(
+      ({ detector }) => FAILURE_DETECTORS.includes(detector) || DELAY_DETECTORS.includes(detector),
+    )
     .some(
       (each) =>
         harmSeenMs(each, nowMs) >= Math.max(appliedMs + delayMs(each), beganAtMs(each)) + MARGIN_MS,

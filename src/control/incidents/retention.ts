@@ -149,13 +149,13 @@ export const expiredViolations = (
   violations: readonly Violation[],
   nowMs: UnixMs,
 ): readonly Expired[] => {
-  const isOfInvariant = ({ spec }: Violation): boolean => 'invariantRef' in spec;
+  const violatesInvariant = ({ spec }: Violation): boolean => 'invariantRef' in spec;
   const closedMs = ({ metadata, status }: Violation): UnixMs => endMs(metadata, status?.closedAt);
   const resolved = violations
     .filter(({ status }) => status?.state === 'Resolved')
     .sort((a, b) => closedMs(a) - closedMs(b));
-  const excess = Math.max(0, violations.filter(isOfInvariant).length - MAX_VIOLATIONS / 2);
-  const displaced = new Set(resolved.filter(isOfInvariant).slice(0, excess));
+  const excess = Math.max(0, violations.filter(violatesInvariant).length - MAX_VIOLATIONS / 2);
+  const displaced = new Set(resolved.filter(violatesInvariant).slice(0, excess));
   return resolved
     .filter((each) => displaced.has(each) || nowMs - closedMs(each) > ORPHAN_TTL_MS)
     .map(({ metadata }) => reference(metadata));

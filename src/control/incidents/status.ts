@@ -65,7 +65,7 @@ export const isHandedOver = (status: Partial<IncidentStatus> | undefined): boole
   status?.state === 'Escalated' && status.closedAt !== undefined;
 
 /** The suspension controller makes and ends these escalations. */
-export const isOfSuspension = (reason: string | undefined): boolean =>
+export const isSuspensionReason = (reason: string | undefined): boolean =>
   reason === 'SuspensionOverdue' || reason === 'RestoredByParent';
 
 /** Returns whether an escalation outlasts the refusal that caused it. One that asks for a manual fix ends with that. */

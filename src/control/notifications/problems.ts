@@ -36,7 +36,7 @@ import { hashName } from '../../base/domain/hash-name.ts';
 import type { ImpactLevel } from '../../base/domain/impact-level.ts';
 import { occurredAtMs } from '../incidents/occurrences.ts';
 import { certainOutcome } from '../incidents/outcome.ts';
-import { isOfTrigger } from '../incidents/text/facts.ts';
+import { isOpenedByTrigger } from '../incidents/text/facts.ts';
 import { worthNaming } from './affected.ts';
 import type { DecidedRequest, DecisionLookup } from './decisions.ts';
 import { type Escalating, expectsKill, isEscalated } from './escalations.ts';
@@ -198,7 +198,7 @@ export const episodeOf = (
   const fromMs = lastSent === null ? newMs : Date.parse(lastSent.since) - 1;
   // An earlier release announced the end of an Escalated Incident without resolving it.
   const isToldOf = ({ spec, status }: TrackedIncident): boolean =>
-    isOfTrigger({ spec }) &&
+    isOpenedByTrigger({ spec }) &&
     status.closedAt !== undefined &&
     Date.parse(status.occurrences?.lastSeenAt ?? status.openedAt) < (resolvedMs ?? 0);
   const recent = incidents.filter((each) => closedMs(each) > fromMs && !isToldOf(each));

@@ -45,13 +45,13 @@ const BY_VERDICT: Readonly<Record<QuorumGroupStatus['verdict'], Readonly<Record<
   Unknown: BLIND,
 };
 
-const OF_UNEXPLAINED = { member: 'NetworkPartition', group: 'QuorumLoss' } as const;
+const TRIGGER_BY_UNEXPLAINED = { member: 'NetworkPartition', group: 'QuorumLoss' } as const;
 
 /** Evaluates one trigger on one group. */
 export const stateOf = (cause: Cause, status: Group | undefined): State => {
   if (status === undefined) return 'Unknown';
   const { verdict, members, unexplained } = status;
-  if (unexplained && cause === OF_UNEXPLAINED[unexplained]) return 'Firing';
+  if (unexplained && cause === TRIGGER_BY_UNEXPLAINED[unexplained]) return 'Firing';
   const isSplit = verdict === 'TwoPrimaries' && members.some(({ misses }) => misses.length > 0);
   if (isSplit && cause === 'NetworkPartition') return 'Firing';
   // A partition or a stopped replica has an Incident of its own, but must not resolve the one about writes.

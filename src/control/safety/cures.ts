@@ -14,7 +14,7 @@ import {
 type DiagnosedFault = NonNullable<Diagnosis['fault']>;
 
 /** Faults that may be the state of one process, and end with it. */
-const OF_A_PROCESS: ReadonlySet<FaultKind> = new Set([
+const PROCESS_FAULT_KINDS: ReadonlySet<FaultKind> = new Set([
   'Code',
   'Cpu',
   'Memory',
@@ -29,7 +29,7 @@ export const cures = (action: string, fault: DiagnosedFault, targetUid: string):
   restoresTemplate(action)
     ? fault.kind === 'Rollout' || fault.release !== undefined
     : isReplacement(action) &&
-      OF_A_PROCESS.has(fault.kind) &&
+      PROCESS_FAULT_KINDS.has(fault.kind) &&
       fault.podUid === targetUid &&
       !fault.isProcessNew;
 

@@ -20,10 +20,10 @@ export const servesBadly = (
 ): boolean => {
   const templates = new Set(pods.filter(({ ready }) => ready).map((pod) => pod.templateHash));
   // The share of a release leaves out the previous pods.
-  const isOfAll = detector === 'ErrorRate' || templates.size === 1;
+  const coversAllPods = detector === 'ErrorRate' || templates.size === 1;
   return (
     minHealthy === DEFAULT_MIN_HEALTHY &&
-    isOfAll &&
+    coversAllPods &&
     ((measures['errorShare'] ?? 0) >= leastShare || hasLostPages(outage))
   );
 };

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What keeps a second pod from running beside a first. Each check returns a clause, or `null`. Pure. */
-import type { PodFacts, Surroundings, WorkloadFacts } from '../../base/domain/healing.ts';
+import type { PodFacts, PodSurroundings, WorkloadFacts } from '../../base/domain/healing.ts';
 
 /** Access modes that let several nodes mount a volume. */
 const SHARED: ReadonlySet<string> = new Set(['ReadWriteMany', 'ReadOnlyMany']);
@@ -23,7 +23,7 @@ export const exclusiveResource = ({ exclusive: [first] }: PodFacts): string | nu
 
 export const singleNodeClaim = (
   { claims }: PodFacts,
-  accessModes: Surroundings['claims'],
+  accessModes: PodSurroundings['claims'],
 ): string | null => {
   const single = claims.find((name) => !accessModes[name]?.some((mode) => SHARED.has(mode)));
   return single === undefined

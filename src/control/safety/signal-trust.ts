@@ -7,7 +7,7 @@ import { ADVISORY_TEXT, type Evidence, LOG_TEXT } from '../../base/domain/eviden
 import { RESPONSES_STOPPED, UNAVAILABLE } from '../../base/domain/outage.ts';
 
 /** These detectors read the API server. */
-export const OF_KUBERNETES = [UNAVAILABLE, 'CrashLoop'];
+export const API_SERVER_DETECTORS = [UNAVAILABLE, 'CrashLoop'];
 
 /** The administrator's settings. */
 export interface SignalTrust {
@@ -47,7 +47,7 @@ const whyUntrusted = (signal: Signal, trust: TrustFacts): Clause | null => {
     return because('MayBeIntended', 'the responses may have been stopped on purpose');
   if (
     trust.isTelemetryAuthenticated ||
-    (OF_KUBERNETES.includes(detector) && outage?.reason !== 'RouteBackend')
+    (API_SERVER_DETECTORS.includes(detector) && outage?.reason !== 'RouteBackend')
   )
     return null;
   return because(

@@ -6,7 +6,7 @@ import type { CoverageSignal, CoverageState } from '../../base/domain/coverage.t
 import type { TriggerRef } from '../../base/domain/evidence.ts';
 import type { GroupLookup } from '../../base/domain/group-standing.ts';
 import type { ControllerPorts } from '../../kubernetes/cache/ports.ts';
-import type { SourcePorts } from '../healing/suspension/unlisted-sources.ts';
+import type { UnlistedSourcePorts } from '../healing/suspension/unlisted-sources.ts';
 import type { IncidentObserver } from '../incidents/ports.ts';
 import type { VerifyRequest, VerifyResponse } from '../verify/condition.ts';
 import type { RequestedPermissions } from './requested-permissions.ts';
@@ -27,7 +27,7 @@ export interface StatusObserver extends IncidentObserver {
 }
 
 /** What writing the statuses of policies and InvariantSpecs uses. */
-export interface StatusPorts extends ControllerPorts, Pick<SourcePorts, 'git'> {
+export interface StatusPorts extends ControllerPorts, Pick<UnlistedSourcePorts, 'git'> {
   readonly analysis: Analysis;
   readonly group: GroupLookup;
   /** One message for each call that was recently refused with 403, in a namespace or cluster-wide. */

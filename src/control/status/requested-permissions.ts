@@ -11,7 +11,7 @@ import {
   isOptionalKind,
   isUndoneByAbort,
 } from '../../base/domain/workload-kinds.ts';
-import { isOfChart } from '../../kubernetes/objects/chart-policy.ts';
+import { isRenderedByChart } from '../../kubernetes/objects/chart-policy.ts';
 import { at } from '../../kubernetes/objects/raw-json.ts';
 
 /** A user waits for the end of a denial, but a permission is seldom taken away. */
@@ -19,7 +19,7 @@ const TTL_MS = { denied: 60_000, allowed: 600_000 } as const;
 
 /** The next step for the chart's policy in a dry run is the one that `doctor` and the README give. */
 const remedyFor = (policy: HealingPolicy): string =>
-  isOfChart(policy) && policy.spec.mode === 'DryRun'
+  isRenderedByChart(policy) && policy.spec.mode === 'DryRun'
     ? 'upgrade the chart with `--reuse-values --set offerFixes=true`, which proposes fixes for approval and includes `rbac.rollback=true`'
     : 'upgrade the chart with `--reuse-values --set rbac.rollback=true`';
 

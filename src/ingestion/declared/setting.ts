@@ -11,7 +11,7 @@ import { type Declaration, exportedOr, type Matcher, namesOf } from './declarati
 const MAX_DECLARED = 50;
 const MAX_LABELS = 8;
 const METRIC = /^[a-zA-Z_][\w:]{0,119}$/;
-const OF_CLIENT =
+const CLIENT_METRIC_NAME =
   /(?:http|rpc|rest)_?client|client_(?:http|api|request|response|handl|call)|(?:^|_)(?:outbound|outgoing|egress|upstream)_/i;
 
 const label = z.string().regex(/^(?!__|le$)[a-zA-Z_]\w{0,62}$/, 'must be the name of a label');
@@ -83,7 +83,7 @@ const nameRules = (name: string, fields: Fields): readonly Rule[] => {
     ...[name, durations].filter(Boolean).flatMap((each): Rule[] => [
       [metricName(each) || isFixedMetric(each), `${each} is already read: remove the declaration`],
       [
-        isOwn && OF_CLIENT.test(each),
+        isOwn && CLIENT_METRIC_NAME.test(each),
         `${each} counts requests that a pod sends, not those that it serves: set serviceLabel to the label that names the callee`,
       ],
     ]),
@@ -93,7 +93,7 @@ const nameRules = (name: string, fields: Fields): readonly Rule[] => {
 const declarationOf = (name: string, fields: Fields): Declaration => {
   const { type, unit, durations, labels, statusLabel, routeLabel, podLabel, serviceLabel } = fields;
   const { protocol = 'http', namespaceLabel = 'namespace', matchLabels = {} } = fields;
-  const isOfOther = (podLabel ?? serviceLabel) !== undefined;
+  const describesOtherPods = (podLabel ?? serviceLabel) !== undefined;
   const usualRoute = protocol === 'grpc' ? ['grpc_method'] : ROUTE_LABELS;
   return {
     name,
@@ -105,7 +105,7 @@ const declarationOf = (name: string, fields: Fields): Declaration => {
     where: Object.entries(matchLabels).map(
       ([key, value]): Matcher => [key, '=~', literally(value)],
     ),
-    ...(isOfOther && { namespace: exportedOr(namespaceLabel) }),
+    ...(describesOtherPods && { namespace: exportedOr(namespaceLabel) }),
     ...(podLabel && { pod: exportedOr(podLabel) }),
     ...(statusLabel && {
       requests: {

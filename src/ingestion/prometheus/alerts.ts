@@ -7,7 +7,7 @@ import {
   type Alert,
   backendLabelOf,
   MAX_RUNBOOK_URL,
-  OF_PROXIES,
+  PROXY_ALERTS_NAMESPACE,
 } from '../../base/domain/polled.ts';
 import { beginningOf, hasCredential, redact } from '../../base/domain/redact.ts';
 import { ApiFailure, halvesOf, type JsonApi, nullIfTooLarge } from './http-api.ts';
@@ -234,7 +234,8 @@ const readAll = async (
     }
   }
   const ofProxies = await requestOfProxies(request, filter);
-  if (ofProxies.length > 0) found.set(OF_PROXIES, ofProxies.slice(0, MAX_ALERTS).map(alertOf));
+  if (ofProxies.length > 0)
+    found.set(PROXY_ALERTS_NAMESPACE, ofProxies.slice(0, MAX_ALERTS).map(alertOf));
   return found;
 };
 
@@ -257,7 +258,7 @@ export const withPendingAlerts = async (
   prometheus: JsonApi,
   filter: SeriesFilter,
 ): Promise<ByNamespace> => {
-  const namespaces = [...active.keys()].filter((name) => name !== OF_PROXIES);
+  const namespaces = [...active.keys()].filter((name) => name !== PROXY_ALERTS_NAMESPACE);
   try {
     const all = new Map(active);
     for (const [name, pending] of await readAll(pendingIn(prometheus), namespaces, filter))

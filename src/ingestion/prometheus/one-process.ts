@@ -99,8 +99,8 @@ export class OneProcess {
     // One worker may be ahead in one counter, and behind in another.
     if (this.isShared(timeMs) || this.#isReturn(interval)) this.#noteReturn(timeMs, false);
     const total = countOf(after);
-    const isOfOneInterval = this.#usual.size === 0 || !exceeds(total, this.#usualOfAll, interval);
-    this.#fall = { ...interval, mayBeRestart: total < countOf(before) / 2 && isOfOneInterval };
+    const fitsOneInterval = this.#usual.size === 0 || !exceeds(total, this.#usualOfAll, interval);
+    this.#fall = { ...interval, mayBeRestart: total < countOf(before) / 2 && fitsOneInterval };
     this.#probation = PROBATION;
   }
 

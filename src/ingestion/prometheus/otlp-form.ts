@@ -16,7 +16,7 @@ import type { Series } from './growth.ts';
 import type { Scrape } from './scrapes.ts';
 import {
   type DeclaredRequests,
-  isOfProxy,
+  isProxySource,
   type Labels,
   type Named,
   namedBy,
@@ -220,7 +220,7 @@ const numbers = (source: Exclude<Source, Durations>, scrape: Scrape): object[] =
 const resourcesOf = (source: Source, scrape: Scrape): readonly Resource[] => {
   if (scrape.fault !== undefined) {
     // The fault of one backend says nothing about the proxy's workload, or about its other backends.
-    if (isOfProxy(source)) return [];
+    if (isProxySource(source)) return [];
     const point = pointOf(scrape, { fault: scrape.fault, counts: source.kind }, { asDouble: 1 });
     const metric = { name: IGNORED_METRIC, gauge: { dataPoints: [point] } };
     return [resourceOf(source, scrape, scrape.subject, [metric])];

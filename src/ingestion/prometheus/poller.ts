@@ -8,7 +8,7 @@ import { ApiFailure, type JsonApi } from './http-api.ts';
 import { bucketsPart, PART, surveysOf } from './promql.ts';
 import { queryAt, type Row } from './query-api.ts';
 import { RowMeter } from './row-meter.ts';
-import { isOfProxy, type SeriesFilter, type Source } from './source.ts';
+import { isProxySource, type SeriesFilter, type Source } from './source.ts';
 import { SourceReader } from './source-reader.ts';
 import { sourcesWith } from './sources.ts';
 
@@ -65,7 +65,7 @@ export class PrometheusPoller {
   async pollRequests(deployed: readonly string[], nowMs: UnixMs): Promise<void> {
     if (deployed.length === 0) return;
     const reads = this.#readers
-      .filter(({ source }) => isOfProxy(source) && this.#readings.get(source.id)?.series)
+      .filter(({ source }) => isProxySource(source) && this.#readings.get(source.id)?.series)
       .filter((reader) => !this.#running.has(reader) && !this.#between.has(reader))
       .map((reader) => {
         const read = reader

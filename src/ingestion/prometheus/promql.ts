@@ -13,7 +13,7 @@ import {
 import type { Matcher } from '../declared/declaration.ts';
 import { backendLabels } from '../declared/labels.ts';
 import {
-  isOfProxy,
+  isProxySource,
   type Labels,
   type Place,
   type Selector,
@@ -209,7 +209,7 @@ export const queryOf = (
   // A proxy in any namespace may count for these.
   const anywhere = { matchers: [source.where, ...equalTo(matchLabels)], open: [...ORIGINS] };
   const foreign = ORIGINS.flatMap((label) => {
-    const series = (isOfProxy(source) ? [anywhere] : ways)
+    const series = (isProxySource(source) ? [anywhere] : ways)
       .filter(({ open }) => open.includes(label))
       .map(({ matchers }) => select(first, [...matchers, `${label}!~${absentOrAnyOf(origins)}`]))
       .join(' or ');

@@ -13,7 +13,7 @@ import { queryAt } from './query-api.ts';
 import { QueryPlan } from './query-plan.ts';
 import { RECALLED_MS, Scrapes } from './scrapes.ts';
 import {
-  isOfProxy,
+  isProxySource,
   namedBy,
   namespacesFor,
   type SeriesFilter,
@@ -223,7 +223,7 @@ export class SourceReader {
       if (source === this.source && !this.#slices.has(name)) this.#plan.noteRows(name, count);
     }
     const rows = namespaces.flatMap((name) => byNamespace.get(name) ?? []);
-    if (isOfProxy(source))
+    if (isProxySource(source))
       for (const { labels } of rows)
         proxies.add(`${namedBy(source.subject, labels)?.name} ${labels['instance']}`);
     const foreign = all.filter(({ labels }) => labels[PART] === FOREIGN);

@@ -91,7 +91,7 @@ interface Calls extends Durations {
 export type Source = Values | Share | Requests | DeclaredRequests | Calls;
 
 /** Returns whether the subject of a source is a proxy that counts for its backends. */
-export const isOfProxy = ({ declaration }: Source): boolean =>
+export const isProxySource = ({ declaration }: Source): boolean =>
   declaration?.requests?.backend !== undefined;
 
 /** The namespaces in which a source is read. A proxy's own may have no policy. */
@@ -100,7 +100,7 @@ export const namespacesFor = (
   watched: readonly string[],
   { trustedNamespaces }: SeriesFilter,
 ): readonly string[] =>
-  isOfProxy(source) && watched.length > 0
+  isProxySource(source) && watched.length > 0
     ? [...new Set([...watched, ...trustedNamespaces])]
     : watched;
 

@@ -4,7 +4,7 @@ import type { Controller, WorkloadFacts } from '../../base/domain/healing.ts';
 import { RELEASED, SERVING, WITHDRAWN } from '../../base/domain/marks.ts';
 import { FORCE } from '../../base/domain/repair-site.ts';
 import { sharingParts } from '../../base/domain/shared-parts.ts';
-import { inferredWorkloads, isOfOtherOwner, type OtherPod } from '../objects/other-owners.ts';
+import { hasWatchOnlyOwner, inferredWorkloads, type OtherPod } from '../objects/other-owners.ts';
 import type { ObservedPod } from '../objects/pod-facts.ts';
 import { ObjectStore } from './object-store.ts';
 
@@ -85,7 +85,7 @@ export class PodIndex {
   readonly #released = new Set<string>();
   readonly #withdrawn = new Set<string>();
   readonly #forced = new Set<string>();
-  /** Pods that {@link isOfOtherOwner}, by namespace and uid. */
+  /** Pods that {@link hasWatchOnlyOwner}, by namespace and uid. */
   readonly #others = new ObjectStore<OtherPod>();
   #changed = new Set<string>();
   #owners = new Set<string>();
@@ -187,7 +187,11 @@ export class PodIndex {
   #classify(pod: ObservedPod): void {
     const owner = this.#ownerOf(pod);
     const { namespace, uid } = pod.facts;
-    this.#others.set(namespace, uid, owner && isOfOtherOwner(pod, owner) ? { pod, owner } : null);
+    this.#others.set(
+      namespace,
+      uid,
+      owner && hasWatchOnlyOwner(pod, owner) ? { pod, owner } : null,
+    );
   }
 
   /** What changed since the last call. */

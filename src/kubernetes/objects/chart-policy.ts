@@ -5,5 +5,5 @@ interface Labelled {
 }
 
 /** Returns whether the chart has rendered a policy. Its next upgrade would undo a patch, or conflict with it. */
-export const isOfChart = ({ metadata }: Labelled): boolean =>
+export const isRenderedByChart = ({ metadata }: Labelled): boolean =>
   metadata.labels?.['app.kubernetes.io/name'] === 'homeostat';

@@ -13,7 +13,7 @@ export interface OtherPod {
 }
 
 /** Pods of CI runners and workflows end, and may fail, by design. */
-export const isOfOtherOwner = (pod: ObservedPod, owner: WorkloadRef): boolean =>
+export const hasWatchOnlyOwner = (pod: ObservedPod, owner: WorkloadRef): boolean =>
   !pod.runsToCompletion && !pod.facts.isStatic && isOnlyWatched(owner) && !isBatch(owner);
 
 /** It has the labels that all its pods share, and wants as many pods as it has. */

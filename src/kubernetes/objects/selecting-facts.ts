@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Objects that select pods by their labels, reduced to that. */
-import type { Surroundings } from '../../base/domain/healing.ts';
+import type { PodSurroundings } from '../../base/domain/healing.ts';
 import type { Selector } from '../../base/domain/label-selector.ts';
 import { at, countAt, listAt, textAt, textsAt } from './raw-json.ts';
 
-type Selecting = Surroundings['selecting'][number];
+type Selecting = PodSurroundings['selecting'][number];
 type Requirement = NonNullable<Selector['matchExpressions']>[number];
 
 /** Reads the label selector in a field of `spec`. */

@@ -24,12 +24,12 @@ export interface History {
 }
 
 /** What an operator did at the time, and by which policies, is not what is asked. */
-const isOfOperator = ({ first: { object } }: Life): boolean =>
+const isOperatorObject = ({ first: { object } }: Life): boolean =>
   object.apiVersion?.startsWith('homeostat.dev/') === true && object.kind !== 'InvariantSpec';
 
 /** Puts together what listed objects and telemetry tell of the past. */
 export const historyOf = (all: readonly Life[], recording: Recording): History => {
-  const listed = all.filter((life) => !isOfOperator(life));
+  const listed = all.filter((life) => !isOperatorObject(life));
   const hasTelemetry = recording.files.length > 0;
   const { lives: known, rebuilt, strangers } = withHeardPods(listed, recording);
   const lives = hasTelemetry || recording.pods.length > 0 ? known : withStandIns(known, recording);

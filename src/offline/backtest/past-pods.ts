@@ -98,9 +98,9 @@ export const isNamedAfter = (
 const lifetimeOf = (pod: Heard, ownerMs: UnixMs, recording: Recording) => {
   const { firstMs, lastMs, requests } = pod;
   const pausesMs = BATCH_MS + (2 * (lastMs - firstMs)) / requests;
-  const isOfTheFirst = firstMs - pausesMs <= recording.fromMs || firstMs - ownerMs <= START_MS;
+  const isInitialPod = firstMs - pausesMs <= recording.fromMs || firstMs - ownerMs <= START_MS;
   return {
-    fromMs: isOfTheFirst ? ownerMs : firstMs - BATCH_MS,
+    fromMs: isInitialPod ? ownerMs : firstMs - BATCH_MS,
     untilMs: lastMs + pausesMs >= recording.toMs ? Number.POSITIVE_INFINITY : lastMs + 1,
   };
 };

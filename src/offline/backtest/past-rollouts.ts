@@ -21,7 +21,10 @@ interface Rollout {
   readonly to: Life;
 }
 
-const isOf = ({ first: { object: pod } }: Life, { first: { object } }: Life): boolean =>
+const belongsToRevision = (
+  { first: { object: pod } }: Life,
+  { first: { object } }: Life,
+): boolean =>
   controllerOf(pod)?.uid === object.metadata.uid ||
   pod.metadata.labels?.[REVISION_LABEL] === revisionLabelOf(object);
 
@@ -40,7 +43,7 @@ const rolloutsOf = (revisions: readonly Life[], pods: readonly Life[]): readonly
     .sort((a, b) => a.number - b.number)
     .map(({ to, number }) => {
       const againMs = pods
-        .filter((pod) => isOf(pod, to) && pod.fromMs > beforeMs)
+        .filter((pod) => belongsToRevision(pod, to) && pod.fromMs > beforeMs)
         .reduce((least, { fromMs }) => Math.min(least, fromMs), to.first.atMs);
       beforeMs = to.fromMs >= beforeMs ? to.fromMs : Math.max(beforeMs, againMs);
       return { to, number, atMs: beforeMs };
@@ -76,7 +79,8 @@ const sized = (object: ModelObject, rollout: Rollout | undefined, present: numbe
 const argoStatus = (begun: readonly Rollout[], pods: readonly Life[]): object => {
   const current = begun.at(-1);
   const stable =
-    begun.find(({ to }) => to !== current?.to && pods.some((pod) => isOf(pod, to))) ?? current;
+    begun.find(({ to }) => to !== current?.to && pods.some((pod) => belongsToRevision(pod, to))) ??
+    current;
   const [currentPodHash, stableRS] = [current, stable].map(
     (each) => each?.to.first.object.metadata.labels?.[ARGO_HASH],
   );
@@ -113,7 +117,9 @@ export const earlierWorkload = (
   const itself = earlier(workload, (begun, present) => {
     const rollout = begun.at(-1);
     const others = revisions.filter((each) => rollout !== undefined && each !== rollout.to);
-    const updated = present.filter((pod) => !others.some((each) => isOf(pod, each))).length;
+    const updated = present.filter(
+      (pod) => !others.some((each) => belongsToRevision(pod, each)),
+    ).length;
     // The surge of a rollout is no scaling.
     if (updated === present.length && updated > 0) desired = updated;
     const object = sized(workload.first.object, rollout, present.length);
@@ -144,7 +150,11 @@ export const earlierWorkload = (
     .map((set) =>
       earlier(set, (begun, present) => {
         const rollout = begun.findLast(({ to }) => to === set);
-        return sized(set.first.object, rollout, present.filter((pod) => isOf(pod, set)).length);
+        return sized(
+          set.first.object,
+          rollout,
+          present.filter((pod) => belongsToRevision(pod, set)).length,
+        );
       }),
     );
   return new Map([itself, ...replicaSets]);

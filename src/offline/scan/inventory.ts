@@ -40,7 +40,10 @@ const AROUND_PODS: readonly ResourceType[] = [
   ...LOGGED.filter(({ kind }) => kind !== 'IngressRoute'),
 ];
 
-export const OF_PLATFORM: readonly ResourceType[] = [...PLATFORM_KINDS, ...SCAN_ONLY_KINDS];
+export const SCANNED_PLATFORM_KINDS: readonly ResourceType[] = [
+  ...PLATFORM_KINDS,
+  ...SCAN_ONLY_KINDS,
+];
 /** The watches leave out their status. */
 const WITH_STATUS = ['Service', 'Ingress', 'HTTPRoute'];
 /** Each list has a deadline, which must not pass while it waits for its turn. */
@@ -50,7 +53,7 @@ const LISTS_AT_ONCE = 16;
 export const SCANNED: readonly ResourceType[] = [
   BUILT_IN.pods,
   ...AROUND_PODS,
-  ...OF_PLATFORM,
+  ...SCANNED_PLATFORM_KINDS,
   EVENTS,
   BUILT_IN.configMaps,
   { ...BUILT_IN.replicaSets, resource: 'controllerrevisions', kind: 'ControllerRevision' },
@@ -130,14 +133,16 @@ export class Inventory {
     const others = kinds.filter(
       ({ group, kind }) => !SCANNED.some((each) => each.group === group && each.kind === kind),
     );
-    const queue = [...OF_PLATFORM, ...others].values();
+    const queue = [...SCANNED_PLATFORM_KINDS, ...others].values();
     const work = async (): Promise<void> => {
       for (const type of queue) {
         const query = { type, namespace: type.namespaced ? namespace : undefined };
         const why = await this.source.list(query, (raw) => this.#keep(type, raw));
         if (why !== null)
           this.unseen.set(
-            OF_PLATFORM.includes(type) ? type.resource : `${type.resource}.${type.group}`,
+            SCANNED_PLATFORM_KINDS.includes(type)
+              ? type.resource
+              : `${type.resource}.${type.group}`,
             why,
           );
       }

@@ -5,7 +5,7 @@ import { isRestartOnly, type WorkloadChange } from '../../base/domain/change.ts'
 import type { FaultFacts } from '../../base/domain/changes/facts.ts';
 import { suspectsAmong, verdictsOn } from '../../base/domain/changes/verdict.ts';
 import { DEPLOY_MS, isSameDeploy } from '../../base/domain/deploy.ts';
-import { isOfProgram } from '../../base/domain/outage.ts';
+import { isProgramFailure } from '../../base/domain/outage.ts';
 import { sharedWaitOf } from '../../base/domain/pod-wait.ts';
 import { isHealable } from '../../base/domain/workload-kinds.ts';
 import {
@@ -80,7 +80,7 @@ const otherHalfOf = (
   changes: readonly WorkloadChange[],
 ): string | undefined => {
   // An abort leaves the template to its owner, and a container that never ran has read no setting.
-  if (plan.isAbort || !isOfProgram(reason)) return undefined;
+  if (plan.isAbort || !isProgramFailure(reason)) return undefined;
   const release = { manager: lastManagerOf(plan), atMs: plan.from.createdAtMs };
   const edit = changes.find(
     (each) =>
@@ -147,7 +147,7 @@ export const readLastChange = async (
   const fault: FaultFacts = {
     onsetMs: finding.sinceMs,
     untilMs: finding.sinceMs + SLACK_MS,
-    kind: isStuckRelease && isOfProgram(finding.reason) ? 'Rollout' : 'Unavailable',
+    kind: isStuckRelease && isProgramFailure(finding.reason) ? 'Rollout' : 'Unavailable',
     isConfirmed: true,
     outage: finding,
     waitsFor: sharedWaitOf(finding.pods ?? [])?.for,

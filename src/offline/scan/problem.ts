@@ -4,7 +4,7 @@ import { changeText } from '../../base/domain/change.ts';
 import { counted, wholeMib } from '../../base/domain/format.ts';
 import { outageLevel } from '../../base/domain/impact-level.ts';
 import { classOfLine, endingLine, maskedLines, tellingLines } from '../../base/domain/log-text.ts';
-import { isOfProgram, OUTAGE_TITLES } from '../../base/domain/outage.ts';
+import { isProgramFailure, OUTAGE_TITLES } from '../../base/domain/outage.ts';
 import { isBatch, JOBS } from '../../base/domain/workloads/batch.ts';
 import { type Finding, quoted } from '../../control/healing/detect/availability/finding.ts';
 import type { Evaluated } from './evaluate.ts';
@@ -100,7 +100,7 @@ const readLog = async ({ source, runs, unseen }: Inventory, finding: Finding) =>
     finding.container === undefined || finding.reason === 'NotReady'
       ? undefined
       : runs.get(`${pod?.uid}/${container}`);
-  if (!source.log || !pod || !container || !(run || isOfProgram(finding.reason))) return [];
+  if (!source.log || !pod || !container || !(run || isProgramFailure(finding.reason))) return [];
   const log = await source.log({
     namespace: pod.namespace,
     pod: pod.name,

@@ -43,7 +43,7 @@ export const kubectl = (words: Words, namespace: string): string =>
 const targetOf = ({ workload: { ref } }: Case): string => `${ref.kind.toLowerCase()}/${ref.name}`;
 
 /** `kubectl set` and `kubectl rollout` are for the built-in workloads. */
-const isOfApps = ({ workload }: Case): boolean =>
+const isBuiltInWorkload = ({ workload }: Case): boolean =>
   workload.ref.apiVersion === 'apps/v1' && !isOnlyWatched(workload.ref);
 
 const ofOnlyPort = (
@@ -107,7 +107,7 @@ const undo = (of: Case, { to, isAbort }: RollbackPlan): readonly Words[] => {
         '{"status":{"abort":true,"promoteFull":null}}',
       ],
     ];
-  if (!isOfApps(of)) return [['argo', 'rollouts', 'undo', ref.name, revision]];
+  if (!isBuiltInWorkload(of)) return [['argo', 'rollouts', 'undo', ref.name, revision]];
   // A StatefulSet does not replace a pod that is not Ready.
   const stuck =
     hasOrdinals(ref.kind) || update.mode === 'OnDelete'
@@ -176,7 +176,7 @@ const plainFix = (of: Case, inventory: Inventory): ScanProblem['fix'] => {
   // A controller waits up to 17 minutes before it tries a refused pod again. A restart would stop those that run.
   const retry =
     finding.reason === 'ServiceAccountMissing' &&
-    isOfApps(of) &&
+    isBuiltInWorkload(of) &&
     !of.pods.some(({ facts }) => facts.ready)
       ? [['rollout', 'restart', targetOf(of)]]
       : [];

@@ -3,7 +3,7 @@
 
 import type { ObjectName } from '../../base/domain/change.ts';
 import { worstImpactFirst } from '../../base/domain/impact-level.ts';
-import { isOfProgram } from '../../base/domain/outage.ts';
+import { isProgramFailure } from '../../base/domain/outage.ts';
 import { objectText } from '../../base/domain/platform.ts';
 import { redact } from '../../base/domain/redact.ts';
 import { foldAlikeJobs } from '../../control/healing/detect/availability/alike-jobs.ts';
@@ -41,7 +41,7 @@ const MAX_INVESTIGATED = 10;
 const worstFirst = (a: Broken, b: Broken): number =>
   worstImpactFirst(impactOf(a).level, impactOf(b).level) ||
   Number(a.isLone) - Number(b.isLone) ||
-  Number(isOfProgram(a.finding.reason)) - Number(isOfProgram(b.finding.reason)) ||
+  Number(isProgramFailure(a.finding.reason)) - Number(isProgramFailure(b.finding.reason)) ||
   a.finding.sinceMs - b.finding.sinceMs;
 
 /** Events are read only for workloads that are not plainly well. */
@@ -131,7 +131,7 @@ const waitingIn = (all: readonly Evaluated[]): ScanReport['waiting'] =>
 
 const describer = (inventory: Inventory, broken: readonly Broken[]) => {
   const programs = broken.filter(
-    ({ finding: { reason } }) => isOfProgram(reason) || reason === 'JobFailed',
+    ({ finding: { reason } }) => isProgramFailure(reason) || reason === 'JobFailed',
   );
   if (programs.splice(MAX_INVESTIGATED).length > 0)
     inventory.unseen.set(

@@ -12,10 +12,10 @@ import type { ManualFix, ObjectDifference } from '../../base/domain/revert.ts';
 import { shellQuoted } from '../../base/domain/shell-quote.ts';
 import { changeIn } from '../../control/healing/actions/resize/size.ts';
 import { differencesOf } from '../../control/healing/actions/revert/difference.ts';
-import { type Edit, isDeleted, patchOf } from '../../control/healing/actions/revert/edits.ts';
+import { isDeleted, type ObjectEdit, patchOf } from '../../control/healing/actions/revert/edits.ts';
 import {
   editsOf,
-  type Facts,
+  type RevertInput,
   restarts,
   workloadsOf,
 } from '../../control/healing/actions/revert/pods.ts';
@@ -28,13 +28,13 @@ import { textAt } from '../../kubernetes/objects/raw-json.ts';
 
 type Step = ManualFix[number];
 
-const target = ({ kind, name, namespace }: Edit['object']): string =>
+const target = ({ kind, name, namespace }: ObjectEdit['object']): string =>
   `${kind.toLowerCase()}/${name} -n ${namespace}`;
 
 /** A list is patched whole, so a patch would show the variables that did not change, and any password among them. */
 const hasSettings = (patch: string): boolean => /"(env|args|command|httpHeaders)":/.test(patch);
 
-const ofEdit = (edit: Edit, { fields = [] }: Partial<ObjectDifference> = {}): Step => {
+const ofEdit = (edit: ObjectEdit, { fields = [] }: Partial<ObjectDifference> = {}): Step => {
   const { kind, name, namespace } = edit.object;
   if (isDeleted(edit))
     return {
@@ -55,7 +55,7 @@ const ofEdit = (edit: Edit, { fields = [] }: Partial<ObjectDifference> = {}): St
       };
 };
 
-const ofRevert = (facts: Facts, values: readonly ObjectDifference[]): ManualFix => {
+const ofRevert = (facts: RevertInput, values: readonly ObjectDifference[]): ManualFix => {
   const owner = facts.revert?.deploy?.origin && stepOfOwner(facts);
   if (owner) return [owner];
   return [
@@ -113,7 +113,7 @@ const stepsOf = (action: HealingAction, facts: ActionFacts): ManualFix => {
 };
 
 /** The action has only its patch, which lacks the present values. */
-const templateEdits = (facts: ActionFacts): readonly Edit[] => {
+const templateEdits = (facts: ActionFacts): readonly ObjectEdit[] => {
   const [plan, { ref }] = [planRollback(facts), facts.workload];
   if (typeof plan === 'string') return [];
   const { from, to } = plan;
@@ -133,11 +133,11 @@ export const simulatedFix = async (
   facts: ActionFacts,
 ): Promise<SimulatedFix> => {
   const id = actionIdOf(action);
-  const valuesOf = (edits: readonly Edit[]) => differencesOf(edits, async () => true);
+  const valuesOf = (edits: readonly ObjectEdit[]) => differencesOf(edits, async () => true);
   if (!restoresObjects(id)) {
     const values = restoresTemplate(id) ? await valuesOf(templateEdits(facts)) : [];
     return { steps: stepsOf(action, facts), values };
   }
   const values = await valuesOf(editsOf(facts));
-  return { steps: ofRevert(facts as Facts, values), values };
+  return { steps: ofRevert(facts as RevertInput, values), values };
 };

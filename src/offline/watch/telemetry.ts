@@ -27,7 +27,7 @@ const HISTORY = { ms: 20 * 60_000, deadlineMs: 45_000 } as const;
 const stepFor = (pods: number): number => POLL_MS * (pods > 500 ? 4 : pods > 250 ? 2 : 1);
 
 /** Pods are known only as they are now, so these would date a crash back to the start of the history. */
-const OF_POD_STATE = ['CrashLoop', 'RolloutRegression'];
+const POD_STATE_DETECTORS = ['CrashLoop', 'RolloutRegression'];
 
 export interface Sources {
   readonly prometheus: JsonApi | undefined;
@@ -68,7 +68,7 @@ export class Telemetry {
     this.analysis = {
       ...this.direct,
       bind: (bindings, faults) => {
-        const early = bindings.filter(({ detector }) => !OF_POD_STATE.includes(detector));
+        const early = bindings.filter(({ detector }) => !POD_STATE_DETECTORS.includes(detector));
         if (this.#pastMs === null) return this.direct.bind(bindings, faults);
         this.direct.bind(early, faults);
         void this.#present.promise.then(() => this.direct.bind(bindings, faults));

@@ -439,7 +439,9 @@ describe('every field of a HealingPolicy changes what happens', () => {
     );
     expect(leaves.length).toBeGreaterThan(35);
     // Those of detectors of workloads have theirs in ../symptoms.test.ts.
-    const symptoms = DETECTORS.filter((each) => each.isOfWorkloads).map(({ id }) => fieldOf(id));
+    const symptoms = DETECTORS.filter((each) => each.evaluatesWorkloads).map(({ id }) =>
+      fieldOf(id),
+    );
     const told = ROWS.map(({ field }) => field);
     // Those of `autoscale` have theirs in ../scaling/fields.test.ts, those of a quorum in ../quorum and ../replication,
     // those for GitOps in ../gitops, those of `unavailable` in ../loop/outages.test.ts,

@@ -149,21 +149,22 @@ export const stoppedByRollout = ({
   comparison,
 }: Pick<SuspectedRelease, 'facts' | 'comparison'>): readonly Loss[] => {
   const { history, rollout } = facts;
-  if (history.recoveredMs < rollout.sinceMs || !isOfRequests(comparison)) return [];
+  if (history.recoveredMs < rollout.sinceMs || !showsInRequests(comparison)) return [];
   return lossesNear(facts, comparison).filter(
     ({ how, template }) => how === 'Removed' && template !== rollout.template,
   );
 };
 
-const isOfRequests = ({ fault }: Comparison): boolean => fault === 'errors' || fault === 'latency';
+const showsInRequests = ({ fault }: Comparison): boolean =>
+  fault === 'errors' || fault === 'latency';
 
 /** The same release has run before, and was rolled back. */
-const isOfEarlierUndo = ({ how, template, atMs }: Loss, { rollout }: ReleaseFacts): boolean =>
+const wasRolledBackBefore = ({ how, template, atMs }: Loss, { rollout }: ReleaseFacts): boolean =>
   how === 'Removed' && template === rollout.template && atMs < rollout.sinceMs;
 
 /** Fewer pods get more load each. Unready pods do not count, because the release may be the reason. */
 const ownCapacity: Check = ({ facts, comparison }) =>
-  !isOfRequests(comparison)
+  !showsInRequests(comparison)
     ? []
     : [
         ...lossesNear(facts, comparison)
@@ -171,7 +172,7 @@ const ownCapacity: Check = ({ facts, comparison }) =>
             (loss) =>
               loss.how !== 'NotReady' && !stoppedByRollout({ facts, comparison }).includes(loss),
           )
-          .filter((loss) => !isOfEarlierUndo(loss, facts))
+          .filter((loss) => !wasRolledBackBefore(loss, facts))
           .map((loss) => ofLoss(loss, facts.workload.name)),
         ...facts.containers
           .filter(({ podTrouble }) => podTrouble?.state === 'Unschedulable')
@@ -334,9 +335,9 @@ const releasedCallers: Check = ({ facts, comparison, neighbors, findings }) => {
 };
 
 /** Causes that affect only the new pods. */
-const OF_NEW_PODS: readonly Check[] = [ownSettings, ownNodes];
+const NEW_POD_CHECKS: readonly Check[] = [ownSettings, ownNodes];
 /** Causes that also affect the previous pods, whose health therefore rules them out. */
-const OF_ALL_PODS: readonly Check[] = [
+const ALL_POD_CHECKS: readonly Check[] = [
   ownCapacity,
   load,
   dependencies,
@@ -350,7 +351,7 @@ export const alternativesTo = (suspected: SuspectedRelease): readonly Alternativ
   const { kind, fault } = suspected.comparison;
   // A cold pod can be slow under a load that a warm one handles.
   const ofLoad = fault === 'latency' ? [load] : [];
-  const checks = [...OF_NEW_PODS, ...(kind === 'sideBySide' ? ofLoad : OF_ALL_PODS)];
+  const checks = [...NEW_POD_CHECKS, ...(kind === 'sideBySide' ? ofLoad : ALL_POD_CHECKS)];
   // Slow new pods may at first only be cold, so the fault may also have begun at any time until they were warm.
   const { facts, comparison } = suspected;
   const warmMs =

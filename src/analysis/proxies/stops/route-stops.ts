@@ -158,7 +158,7 @@ export class RouteStops {
     this.#routes.get(group)?.get(key)?.add(counted);
   }
 
-  #assess(route: FollowedRoute, isOfMetrics: boolean, nowMs: UnixMs): void {
+  #assess(route: FollowedRoute, usesProxyMetrics: boolean, nowMs: UnixMs): void {
     const { stop, serving } = route;
     // A Service gets no requests if its route now prefers another, as after a canary.
     const isReplaced = (): boolean =>
@@ -172,7 +172,7 @@ export class RouteStops {
     if (stop && (stop.sign === 'totals' || stop.sign === 'none') && isReplaced())
       route.stop = undefined;
     route.assess(nowMs, () =>
-      isOfMetrics && !isReplaced() ? this.#metrics.get(serving.proxy) : undefined,
+      usesProxyMetrics && !isReplaced() ? this.#metrics.get(serving.proxy) : undefined,
     );
     if (stop && !route.stop) this.#servedMs.set(stop.workload.uid, nowMs);
     if (route.isServing(nowMs)) this.#noteServed(route, nowMs);

@@ -24,7 +24,7 @@ const PROOF_MS = 15_000;
 /** Requests this many times faster than the slow ones do not have their fault, though they may be cold. */
 const TIMES_QUICKER = 3;
 
-const isOfRelease = (origin: Origin): boolean => origin === 'release' || origin === 'buildsUp';
+const pointsToRelease = (origin: Origin): boolean => origin === 'release' || origin === 'buildsUp';
 
 /** Compares one template with its baseline template. */
 export class TemplateComparison {
@@ -159,12 +159,12 @@ export class TemplateComparison {
     const hasPreviousPods = this.#previous.containers.some(({ podReady }) => podReady);
     const origin = this.#timeline.originOf({ ...kind, sinceMs, share }, hasPreviousPods);
     this.#origins.set(excess, origin);
-    if (isOfRelease(origin) && state === 'firing') this.#blamed.add(excess);
+    if (pointsToRelease(origin) && state === 'firing') this.#blamed.add(excess);
   }
 
   #found(excess: Excess): Excess['found'] {
     const origin = this.#origins.get(excess) ?? 'release';
-    if (isOfRelease(origin)) return excess.found;
+    if (pointsToRelease(origin)) return excess.found;
     return { ...excess.found, state: origin === 'open' ? 'suspect' : 'fine' };
   }
 

@@ -69,7 +69,7 @@ export class DurationTest {
       brief: `${name} is ${value}`,
       past: `${name} was ${value}`,
     } as const;
-    if (statistic.isOfSlice) return { summary: level.brief, wording: level, measures };
+    if (statistic.judgesWholeSlice) return { summary: level.brief, wording: level, measures };
     const bound = latencyText(boundMs);
     const slow = harmWording(excess.share, [`take over ${bound}`, `took over ${bound}`]);
     const [wording, second] = latencyMs === null ? [slow, level] : [level, slow];

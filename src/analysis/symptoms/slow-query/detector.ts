@@ -29,7 +29,7 @@ const NEWCOMER_MS = 250;
 /** Causes come before effects: slow or repeated statements exhaust a pool. */
 const CLASSES = ['slow-query', 'n-plus-one', 'pool-exhausted'];
 /** A new pod must still open connections and prepare statements, but that causes no repeats. */
-const OF_WARM_UP = ['slow-query', 'pool-exhausted'];
+const WARM_UP_CLASSES = ['slow-query', 'pool-exhausted'];
 
 const NO_STATEMENTS: Finding = {
   state: 'unknown',
@@ -135,7 +135,7 @@ class QueryWatch implements Watch {
 
   look(view: WorkloadView, nowMs: UnixMs): Finding {
     const finding = this.#find(view, nowMs);
-    const isSlow = OF_WARM_UP.includes(finding.classification ?? '');
+    const isSlow = WARM_UP_CLASSES.includes(finding.classification ?? '');
     return isSlow ? withWarmUp(finding, view, nowMs) : finding;
   }
 

@@ -13,11 +13,11 @@ export const hasError = ({ errors = [] }: FaultFacts, error: ErrorClass): boolea
   errors.includes(error);
 
 /** The cause is known only by the calls to it. */
-export const isOfServer = (fault: FaultFacts): boolean =>
+export const isKnownOnlyByCalls = (fault: FaultFacts): boolean =>
   isKind(fault, 'Database', 'Upstream', 'Silent');
 
 /** Calls do not arrive, though nothing says that the callee is down. */
-export const isOfConnections = (fault: FaultFacts): boolean => {
+export const failsToConnect = (fault: FaultFacts): boolean => {
   const { outage, detectors = [] } = fault;
   if (outage !== undefined) return false;
   if (isKind(fault, 'Database')) return hasError(fault, 'Unreachable');
@@ -42,7 +42,7 @@ const mayBeAnywhere = ({ isConfirmed, outage }: FaultFacts): boolean =>
 
 /** A caller with a wrong address or password makes its callee look broken. */
 export const mayMisdial = ({ role, fault }: Question): boolean =>
-  role === 'caller' && (isOfConnections(fault) || hasError(fault, 'LoginRefused'));
+  role === 'caller' && (failsToConnect(fault) || hasError(fault, 'LoginRefused'));
 
 /** A workload may have several Services, and calls to it do not say which one they used. */
 const isCalled = ({
@@ -63,13 +63,13 @@ const lacksPods = ({ change, role, fault }: Question): boolean =>
     (isKind(fault, 'Rollout') && change.kind === 'Replicas'));
 
 /** The analysis blames a caller's recent setting for calls that do not arrive. */
-const isOfCallersSetting = (fault: FaultFacts): boolean =>
+const blamesCallerSetting = (fault: FaultFacts): boolean =>
   isKind(fault, 'Configuration') && hasError(fault, 'Unreachable');
 
 const isUnanswered = (asked: Question): boolean =>
-  isOfConnections(asked.fault) ||
+  failsToConnect(asked.fault) ||
   lacksPods(asked) ||
-  (asked.role !== 'cause' && isOfCallersSetting(asked.fault));
+  (asked.role !== 'cause' && blamesCallerSetting(asked.fault));
 
 const reroutes = ({ change }: Question): boolean =>
   isRemoval(change) ||
@@ -118,7 +118,7 @@ export const precedesCutOff = (asked: Question): boolean => {
   if (
     role !== 'cause' ||
     !['ConfigMap', 'Flag'].includes(change.kind) ||
-    !isOfCallersSetting(fault)
+    !blamesCallerSetting(fault)
   )
     return false;
   return recent
@@ -146,20 +146,20 @@ export const mayCutOffCalls = (asked: Question): boolean => {
 export const blocksCalls = ({ change, role, fault }: Question): boolean =>
   change.kind === 'NetworkPolicy' &&
   (role === 'cause' || role === 'caller') &&
-  isOfConnections(fault) &&
+  failsToConnect(fault) &&
   change.atMs >= fault.onsetMs - BEFORE_MS.usual;
 
 export const mayBlockCalls = ({ change, role, fault }: Question): boolean => {
-  const isOfCalls =
-    isOfConnections(fault) ||
+  const showsInCalls =
+    failsToConnect(fault) ||
     hasError(fault, 'Unreachable') ||
     isKind(fault, 'Database', 'Slow', 'PoolExhausted');
   const isNear = role !== 'other' && role !== 'affected';
-  return change.kind === 'NetworkPolicy' && (mayBeAnywhere(fault) || (isNear && isOfCalls));
+  return change.kind === 'NetworkPolicy' && (mayBeAnywhere(fault) || (isNear && showsInCalls));
 };
 
 export const mayMisroute = ({ change, role, fault }: Question): boolean => {
   if (change.kind !== 'Route' || !isEdit(change) || fault.outage !== undefined) return false;
-  const hasLostRequests = fault.detectors?.includes('RequestRate') || isOfConnections(fault);
+  const hasLostRequests = fault.detectors?.includes('RequestRate') || failsToConnect(fault);
   return !fault.isConfirmed || (role !== 'other' && hasLostRequests);
 };

@@ -30,7 +30,7 @@ export interface FaultFacts {
   /** That release is a suspect, and no previous pod is left. */
   readonly isRolledOut?: boolean;
   /** It shows in one of several replicas. */
-  readonly isOfOnePod?: boolean;
+  readonly affectsOnePod?: boolean;
   /** A pod of its cause is on a node that is not Ready. */
   readonly hasLostPod?: boolean;
   /** Nothing is wrong with the pods of its cause but that they wait for this. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which changes lead to which of the reasons that Kubernetes gives for an outage. Pure. */
 import { isEdit, isRemoval, type WorkloadChange } from '../change.ts';
-import { isOfProgram, type OutageReason } from '../outage.ts';
+import { isProgramFailure, type OutageReason } from '../outage.ts';
 import type { FaultFacts, Question } from './facts.ts';
 
 export const touches = ({ fields }: WorkloadChange, paths: RegExp): boolean =>
@@ -49,7 +49,7 @@ const placement = template(
 );
 
 /** What can lead to each reason that Kubernetes gives for an outage. */
-const OF_OUTAGES: Readonly<Record<string, readonly Explains[]>> = {
+const EXPLANATIONS_BY_OUTAGE: Readonly<Record<string, readonly Explains[]>> = {
   QuotaExceeded: [quota, template(/resources/), scaledUp],
   ServiceAccountMissing: [template(/serviceAccount/)],
   PodsNotCreated: [quota, template(/template\.spec|labels/)],
@@ -77,11 +77,11 @@ const OF_OUTAGES: Readonly<Record<string, readonly Explains[]>> = {
 
 /** Kubernetes says more than that the program fails. */
 export const hasExactReason = ({ outage }: FaultFacts): boolean =>
-  outage !== undefined && !isOfProgram(outage.reason) && !outage.isUnexplained;
+  outage !== undefined && !isProgramFailure(outage.reason) && !outage.isUnexplained;
 
 export const leadsToReason = ({ change, role, fault }: Question): boolean =>
   role === 'cause' &&
-  (OF_OUTAGES[fault.outage?.reason ?? ''] ?? []).some((each) => each(change, fault));
+  (EXPLANATIONS_BY_OUTAGE[fault.outage?.reason ?? ''] ?? []).some((each) => each(change, fault));
 
 /** Any field could lead to these, so none stands out. */
 const UNSPECIFIC: readonly string[] = ['PodsNotCreated', 'ContainerNotCreated', 'JobFailed'];
@@ -89,6 +89,6 @@ const UNSPECIFIC: readonly string[] = ['PodsNotCreated', 'ContainerNotCreated', 
 /** Returns whether a field of a pod template is among the few that can lead to a reason. */
 export const isFieldOfReason = (path: string, reason = ''): boolean =>
   path.startsWith('spec.template.') &&
-  Object.hasOwn(OF_OUTAGES, reason) &&
+  Object.hasOwn(EXPLANATIONS_BY_OUTAGE, reason) &&
   !UNSPECIFIC.includes(reason) &&
-  (OF_OUTAGES[reason] ?? []).some(({ paths }) => paths?.test(path));
+  (EXPLANATIONS_BY_OUTAGE[reason] ?? []).some(({ paths }) => paths?.test(path));

@@ -15,11 +15,11 @@ import { errorHas } from '../logs/error-traits.ts';
 import { migrationAmong, type SeenJob } from '../migration.ts';
 import {
   competes,
+  failsToConnect,
   hasError,
   isClearedByPods,
   isKind,
-  isOfConnections,
-  isOfServer,
+  isKnownOnlyByCalls,
   isUnexplained,
   mayMisdial,
 } from './call-fit.ts';
@@ -103,7 +103,7 @@ export const isOneOfReleases = (asked: Question): boolean => {
   if (!isOwnTemplate(asked) || !isRelease(asked) || change.operation !== 'Updated') return false;
   // A rollout whose first pod crashes gets no further.
   const isCrash = isKind(fault, 'Crash');
-  if (!fault.isConfirmed || !(isCrash || (isKind(fault, 'Code', 'Slow') && !fault.isOfOnePod)))
+  if (!fault.isConfirmed || !(isCrash || (isKind(fault, 'Code', 'Slow') && !fault.affectsOnePod)))
     return false;
   return templatesWithin(BEFORE_MS.usual, asked)
     .filter((each) => each !== change && each.operation === 'Updated')
@@ -149,7 +149,7 @@ export const mayChangeResponses = (asked: Question): boolean => {
     (role === 'callee' || isUntraced) &&
     (isRelease(asked) || isConfigMapEdit(asked)) &&
     (isKind(fault, 'Code') || (isUntraced && mayBeOfBackend(fault))) &&
-    !fault.isOfOnePod &&
+    !fault.affectsOnePod &&
     (beganWithPods(asked, fault) || beganInRollout) &&
     !recent.some(
       (each) =>
@@ -193,7 +193,8 @@ export const cameWithMigration = (asked: Question): boolean =>
 export const failsSinceMigration = (asked: Question): boolean => {
   const { change, fault } = asked;
   if (!isOwnTemplate(asked) || !isKind(fault, 'Code') || !fault.isConfirmed) return false;
-  if (fault.isOfOnePod || fault.release !== undefined || asked.undoneMs !== undefined) return false;
+  if (fault.affectsOnePod || fault.release !== undefined || asked.undoneMs !== undefined)
+    return false;
   if (fault.errors?.some((each) => !errorHas(each, 'mayFollowMigration'))) return false;
   const job = migrationOf(asked, fault);
   if (job === undefined) return false;
@@ -221,7 +222,7 @@ export const mayBeBadRelease = (asked: Question): boolean => {
   return (
     (!fault.isConfirmed && (!isKind(fault, 'Slow') || touches(change, /resources|\.env/))) ||
     change.operation === 'Recreated' ||
-    (isOfConnections(fault) && touches(change, /\.env|args|dns|host|ports/))
+    (failsToConnect(fault) && touches(change, /\.env|args|dns|host|ports/))
   );
 };
 
@@ -235,7 +236,7 @@ export const isExplainedByServer = ({ change, role, pods, fault }: Question): bo
     (hasError(fault, 'StoppedListening') &&
       change.kind === 'ConfigMap' &&
       change.loadedMs === undefined)) &&
-  (isOfServer(fault) ? role === 'caller' : role === 'cause') &&
+  (isKnownOnlyByCalls(fault) ? role === 'caller' : role === 'cause') &&
   pods !== 'FailedAtOnce' &&
   !isKind(fault, 'Rollout', 'Configuration');
 

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which kinds of changes can cause which symptoms at all. Pure. */
 import { type ChangeKind, isRemoval } from '../change.ts';
-import { FROM_OUTSIDE, OF_LOAD } from '../fault.ts';
+import { FROM_OUTSIDE, LOAD_FAULT_KINDS } from '../fault.ts';
 import type { Question } from './facts.ts';
 
-const OF_PROGRAM: readonly ChangeKind[] = ['Template', 'ConfigMap', 'Flag'];
+const PROGRAM_CHANGE_KINDS: readonly ChangeKind[] = ['Template', 'ConfigMap', 'Flag'];
 /** These decide whether a call arrives. */
-const OF_CALLS: readonly ChangeKind[] = ['Service', 'NetworkPolicy'];
+const NETWORK_CHANGE_KINDS: readonly ChangeKind[] = ['Service', 'NetworkPolicy'];
 
 /** What else of a workload can give its pods a symptom. */
-const OF_PODS: Readonly<Record<string, readonly ChangeKind[]>> = {
+const CHANGE_KINDS_BY_SYMPTOM: Readonly<Record<string, readonly ChangeKind[]>> = {
   deadlock: [],
   crashes: ['NetworkPolicy'],
   readiness: ['NetworkPolicy', 'Node'],
-  errors: [...OF_CALLS, 'Route'],
-  latency: [...OF_CALLS, 'Route'],
+  errors: [...NETWORK_CHANGE_KINDS, 'Route'],
+  latency: [...NETWORK_CHANGE_KINDS, 'Route'],
 };
 
 export const canCauseSymptom = ({ change, role, fault: { symptom } }: Question): boolean => {
@@ -24,8 +24,8 @@ export const canCauseSymptom = ({ change, role, fault: { symptom } }: Question):
   if ((operation === 'Created' && kind !== 'NetworkPolicy') || manager === 'rollouts-controller')
     return false;
   // Too few pods make requests queue, but no release increases the transit time.
-  if (OF_PROGRAM.includes(kind)) return ![...FROM_OUTSIDE, 'transit'].includes(symptom);
-  if (role !== 'cause') return OF_CALLS.includes(kind) || isRemoval(change);
-  if (kind === 'Replicas') return [...OF_LOAD, 'Unavailable', 'transit'].includes(symptom);
-  return OF_PODS[symptom]?.includes(kind) ?? true;
+  if (PROGRAM_CHANGE_KINDS.includes(kind)) return ![...FROM_OUTSIDE, 'transit'].includes(symptom);
+  if (role !== 'cause') return NETWORK_CHANGE_KINDS.includes(kind) || isRemoval(change);
+  if (kind === 'Replicas') return [...LOAD_FAULT_KINDS, 'Unavailable', 'transit'].includes(symptom);
+  return CHANGE_KINDS_BY_SYMPTOM[symptom]?.includes(kind) ?? true;
 };

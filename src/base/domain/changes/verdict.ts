@@ -47,9 +47,9 @@ import { BEFORE_MS, earliestOf, isAfterOnset, isJustBefore, isSuperseded } from 
  * - `Unproven`: nothing points to it but the time, which is enough to keep a rollback from being automatic.
  * - `Cleared`: it is ruled out.
  */
-type Verdict = (typeof OF_SUSPECTS)[number] | 'Unproven' | 'Cleared';
+type Verdict = (typeof SUSPECT_VERDICTS)[number] | 'Unproven' | 'Cleared';
 
-const OF_SUSPECTS = ['Certain', 'Likely', 'Possible'] as const;
+const SUSPECT_VERDICTS = ['Certain', 'Likely', 'Possible'] as const;
 const MAX_SUSPECTS = 3;
 
 /** A release during a stop often comes with a migration, and no previous pod has run since to compare with. */
@@ -214,7 +214,7 @@ export const suspectsAmong = <Own extends Candidate & ChangeVerdict>(
   weighed: readonly Own[],
   { onsetMs }: FaultFacts,
 ): readonly Own[] => {
-  const best = OF_SUSPECTS.find((each) => weighed.some(({ verdict }) => verdict === each));
+  const best = SUSPECT_VERDICTS.find((each) => weighed.some(({ verdict }) => verdict === each));
   const distance = ({ change }: Candidate): number =>
     Math.abs(change.atMs - onsetMs) + (change.atMs > onsetMs ? BEFORE_MS.usual : 0);
   const fitting = weighed

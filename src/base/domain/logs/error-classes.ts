@@ -182,7 +182,7 @@ export const rankOfClass = (errorClass: ErrorClass): number =>
   ROWS.findIndex(({ name }) => name === errorClass);
 
 /** Linux reports the limit of file watchers as a full disk. */
-const OF_WATCHERS = /inotify|file watchers|\bwatch /i;
+const FILE_WATCHER_LIMIT = /inotify|file watchers|\bwatch /i;
 /** A parser repeats its input, which a client chose. */
 const ECHO =
   /\b(invalid input (?:syntax|value)|invalid literal|incorrect \w+ value|for input string|duplicate entry|failing row|at or near|to use near|strconv\.\w+:|Key \().*/gi;
@@ -196,7 +196,9 @@ export const errorPhrases = (text: string): readonly (readonly [ErrorClass, stri
   const found = ROWS.flatMap(({ name, pattern }) => {
     const phrase = pattern.exec(own)?.[0];
     if (phrase === undefined) return [];
-    return [[name === 'NoSpace' && OF_WATCHERS.test(own) ? 'TooManyFiles' : name, phrase] as const];
+    return [
+      [name === 'NoSpace' && FILE_WATCHER_LIMIT.test(own) ? 'TooManyFiles' : name, phrase] as const,
+    ];
   });
   const vague = found.length === 0 ? NOT_CONNECTED.exec(own)?.[0] : undefined;
   return vague === undefined ? found : [['Unreachable', vague]];

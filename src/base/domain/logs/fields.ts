@@ -50,7 +50,7 @@ const ERROR =
 const STATUS =
   /^(?:(?:http|res(?:ponse)?|downstream)[._]?){0,2}(?:status(?:_?code)?|response_code)$/i;
 /** What a client has sent. */
-const OF_REQUEST = /(?:^|\.)(?:req|request|headers?|query|params|body|args|command)\./i;
+const CLIENT_INPUT_FIELD = /(?:^|\.)(?:req|request|headers?|query|params|body|args|command)\./i;
 const NO_ERROR = /^(?:|<?nil>?|null|none|false|-|\d{1,4})$/i;
 /** Many programs also give the reason of what they do when nothing has failed. */
 const REASON = /^(?:reason|cause|details?)$/i;
@@ -59,7 +59,9 @@ const summaryOf = (fields: readonly Field[]): LogFields => {
   const level = fields.findLast(([key]) => LEVEL.test(key))?.[1];
   const isInfo = /^(?:i|d|[123]0$)/i.test(level ?? 'info');
   const errors = fields
-    .filter(([key, value]) => ERROR.test(key) && !OF_REQUEST.test(key) && !NO_ERROR.test(value))
+    .filter(
+      ([key, value]) => ERROR.test(key) && !CLIENT_INPUT_FIELD.test(key) && !NO_ERROR.test(value),
+    )
     // The detail of a database's error may be a row.
     .filter(
       ([key, value]) => !/details?$/i.test(key) || classifyError(beginningOf(value)).length > 0,

@@ -21,12 +21,12 @@ export const NOT_RESOLVED =
 export interface Lookup {
   /** Missing: the message does not have it. */
   readonly host?: string | undefined;
-  readonly isOfResolver: boolean;
+  readonly hasResolverFailed: boolean;
 }
 
 /** @param error the text of a span's error, in which a host is in brackets */
 export const lookupOf = (error = ''): Lookup | undefined => {
-  const isOfResolver = RESOLVER_FAILED.test(error);
-  if (!isOfResolver && !NAME_UNKNOWN.test(error)) return undefined;
-  return { host: /\(([\w.-]+)(?::\d+)?\)/.exec(error)?.[1], isOfResolver };
+  const hasResolverFailed = RESOLVER_FAILED.test(error);
+  if (!hasResolverFailed && !NAME_UNKNOWN.test(error)) return undefined;
+  return { host: /\(([\w.-]+)(?::\d+)?\)/.exec(error)?.[1], hasResolverFailed };
 };

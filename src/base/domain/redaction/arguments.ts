@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds quoted arguments, queries and variables. Nothing shows which of them is a credential, so all are masked. */
-import { pattern, Q, QUOTED, type Rule, rule } from './rule.ts';
+import { pattern, Q, QUOTED, type RedactionRule, rule } from './rule.ts';
 
 /** Keeps the program of a command, and masks its arguments. The end is missing if the message was cut. */
 const command = (start: string, end: string): RegExp =>
@@ -11,7 +11,7 @@ const command = (start: string, end: string): RegExp =>
 
 const QUOTE = String.raw`\\{0,7}"`;
 
-export const ARGUMENTS: readonly Rule[] = [
+export const ARGUMENTS: readonly RedactionRule[] = [
   // As the kubelet, runc and crun quote the command of a probe, a hook or a container.
   rule(
     ['command ', 'hook (', 'exec: ', '": stat ', 'file `'],

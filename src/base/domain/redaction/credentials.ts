@@ -2,7 +2,7 @@
 /** Finds credentials that Homeostat does not know, by their places, names and shapes. */
 import { NAME, NAMED_VALUES } from './named-values.ts';
 import { isOrdinary } from './ordinary-words.ts';
-import { MASK, pattern, Q, QUOTED, type Rule, rule, VALUE } from './rule.ts';
+import { MASK, pattern, Q, QUOTED, type RedactionRule, rule, VALUE } from './rule.ts';
 
 const THEN = String.raw`(?: {1,8}|\\?["'], ?)`;
 
@@ -28,7 +28,7 @@ const POSITIONAL = [
 ].join('|');
 
 /** For patterns whose second group may also be the next word of a sentence. */
-const unlessProse = (hints: Rule['hints'], found: RegExp): Rule => ({
+const unlessProse = (hints: RedactionRule['hints'], found: RegExp): RedactionRule => ({
   hints,
   apply: (text) =>
     text.replace(found, (all, kept: string, value: string) =>
@@ -53,7 +53,7 @@ const hasLongWord = (text: string): boolean => {
 const isRandom = (word: string): boolean =>
   /[A-Z]/.test(word) && /[a-z]/.test(word) && word.split(/\d+/, 4).length > 3;
 
-export const CREDENTIALS: readonly Rule[] = [
+export const CREDENTIALS: readonly RedactionRule[] = [
   rule(['-----begin'], /()-----BEGIN [A-Z ]{0,32}PRIVATE KEY.*?(?:-----END [A-Z ]{0,64}-----|$)/gs),
   rule(
     ['@'],

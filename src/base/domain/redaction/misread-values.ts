@@ -4,7 +4,7 @@
  * in the place of a host, a port or a number, and nothing names it as one.
  */
 import { isListed } from './ordinary-words.ts';
-import { MASK, MASKED, pattern, Q, QUOTED, type Rule, rule, VALUE } from './rule.ts';
+import { MASK, MASKED, pattern, Q, QUOTED, type RedactionRule, rule, VALUE } from './rule.ts';
 
 /** Nothing, a quantity, a variable that was not expanded, or the address that Kubernetes puts into `NAME_PORT`. */
 const HARMLESS = /^(?:|-?\d{1,5}(?:[.,]\d{1,3})? ?[a-z%]{0,3}|\$[({]\w+[)}]|tcp:\/\/[\d.:]+)$/i;
@@ -35,7 +35,7 @@ const unlessHarmless = (all: string, kept: string, value: string): string => {
   return HARMLESS.test(bare) || isListed(bare) ? all : kept + MASK;
 };
 
-export const MISREAD_VALUES: readonly Rule[] = [
+export const MISREAD_VALUES: readonly RedactionRule[] = [
   rule(
     ['@'],
     // No host has an `@`: what precedes it is the end of a password that had one.

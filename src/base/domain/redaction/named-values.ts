@@ -4,7 +4,7 @@
  * and occur in every error about a login, so what stands around the name decides.
  */
 import { isListed, isOrdinary } from './ordinary-words.ts';
-import { BARE, MASK, MASKED, Q, QUOTED, type Rule } from './rule.ts';
+import { BARE, MASK, MASKED, Q, QUOTED, type RedactionRule } from './rule.ts';
 
 const PASSWORD = 'pass(?:w(?:or)?d|wort|[ _-]?phrase|code)|pwd|psw(?:rd|d)?';
 const KEY =
@@ -198,7 +198,7 @@ const candidateAt = (text: string, name: string, nameEnd: number): Candidate | u
 /** A value may end with the next name, as in `token=a,password: b`, so this much of it is searched too. */
 const OVERLAP = 32;
 
-export const NAMED_VALUES: Rule = {
+export const NAMED_VALUES: RedactionRule = {
   hints: 'pass pw psw psk pin key auth sig jwt secret token cred sess cookie'.split(' '),
   apply: (text) => {
     let [result, copied] = ['', 0];

@@ -6,14 +6,17 @@
 
 export const MASK = 'REDACTED';
 
-export interface Rule {
+export interface RedactionRule {
   /** Every text that the rule would change contains one of these, in any case. They are in lower case. */
   readonly hints: readonly string[];
   readonly apply: (text: string) => string;
 }
 
 /** Of each pattern the first group stays, and the rest of the match is masked. */
-export const rule = (hints: Rule['hints'], ...patterns: readonly RegExp[]): Rule => ({
+export const rule = (
+  hints: RedactionRule['hints'],
+  ...patterns: readonly RegExp[]
+): RedactionRule => ({
   hints,
   apply: (text) => patterns.reduce((rest, each) => rest.replace(each, `$1${MASK}`), text),
 });

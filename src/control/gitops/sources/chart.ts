@@ -32,9 +32,10 @@ export const ownValues = (
   values: unknown,
   { name, neighbours, objects }: ChartSubject,
 ): unknown => {
-  const isOf = (workload: string, key: string): boolean => `-${workload}`.endsWith(`-${key}`);
+  const isNamedAfter = (workload: string, key: string): boolean =>
+    `-${workload}`.endsWith(`-${key}`);
   const own = Object.entries(isMap(values) ? values : {}).filter(
-    ([key]) => name.includes(key) || !neighbours.some((each) => isOf(each, key)),
+    ([key]) => name.includes(key) || !neighbours.some((each) => isNamedAfter(each, key)),
   );
   const kept = Object.fromEntries(own);
   return objects?.some(({ replicas }) => replicas) ? kept : withoutReplicas(kept);

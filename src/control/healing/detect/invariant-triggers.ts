@@ -50,7 +50,7 @@ const triggersOf = oncePer(({ metadata, spec, cluster }: HealingPolicy) =>
   }),
 );
 
-const OF_VERDICT = {
+const WORDING_BY_VERDICT = {
   True: ['healthy', 'holds'],
   False: ['violated', 'does not hold'],
   Unknown: ['unknown', 'cannot be evaluated'],
@@ -70,7 +70,7 @@ const evidenceOf = (
   workload: WorkloadRef,
   { verdict, values, atMs, sinceMs, samples, firing, isPolled }: Reading,
 ): Evidence => {
-  const [classification, text] = OF_VERDICT[verdict];
+  const [classification, text] = WORDING_BY_VERDICT[verdict];
   return {
     detector: invariantTrigger.id,
     trigger,

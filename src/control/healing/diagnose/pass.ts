@@ -24,7 +24,7 @@ import { suspicionOf } from '../../../base/domain/release.ts';
 import type { Versions } from '../../../base/domain/revert.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import type { IncidentReport } from '../../incidents/status.ts';
-import { isOfTrigger } from '../../incidents/text/facts.ts';
+import { isOpenedByTrigger } from '../../incidents/text/facts.ts';
 import type { EvidenceStore } from '../detect/evidence-store.ts';
 import type { HealingOptions, HealingPorts } from '../ports.ts';
 import {
@@ -51,10 +51,10 @@ import {
   checkPlaces,
   checkSlowness,
 } from './causes/checks.ts';
-import type { Measured } from './causes/measured.ts';
+import type { MeasuredInput } from './causes/measured.ts';
 import { type DecisionFacts, leadsToFollow } from './causes/open-reason.ts';
 import { PlacementReader } from './causes/placement-reader.ts';
-import { causeFor, causeIn, causeOutsideWorkload, type Ranking } from './causes/ranking.ts';
+import { causeFor, causeIn, causeOutsideWorkload, type FaultRanking } from './causes/ranking.ts';
 import { RankingReader } from './causes/ranking-reader.ts';
 import { backendsOf, clientOf, investigationsOf, NO_CLUES } from './causes/surroundings.ts';
 import { separateUnlinked } from './causes/unlinked.ts';
@@ -177,7 +177,7 @@ export class DiagnosisPass {
   /** The analysis knows only telemetry. These steps add what the cluster's objects and metrics-server show. */
   #correctRanking(ranking: readonly Disturbance[]): readonly RankedFault[] {
     const around = this.#surroundings();
-    const measured: Measured = {
+    const measured: MeasuredInput = {
       state: this.#ports.state,
       throttlingOf: (workload, sinceMs) => this.#limits.throttlingOf(workload, sinceMs),
       hasUnreadSettings: (uid) => this.#parts.changes.hasUnreadSettings(uid),
@@ -257,7 +257,7 @@ export class DiagnosisPass {
   }
 
   /** Returns the actionable cause again, for the guards of a plan, from a ranking that they have just queried. */
-  causeForGuards({ disturbances }: Ranking, plan: Plan): Cause | null {
+  causeForGuards({ disturbances }: FaultRanking, plan: Plan): Cause | null {
     const rankedCause = causeFor({ disturbances: this.#correctRanking(disturbances) }, plan);
     const lastFaults = [...this.#cases.values()];
     return causeOutsideWorkload(plan, rankedCause, lastFaults, this.#surroundings()) ?? rankedCause;
@@ -274,7 +274,8 @@ export class DiagnosisPass {
 
   isDeadlockVictim(workloadUid: string): boolean {
     return [...this.#cases.values()].some(
-      (each) => each.causedBy && isOfTrigger(each.causedBy) && workloadUidOf(each) === workloadUid,
+      (each) =>
+        each.causedBy && isOpenedByTrigger(each.causedBy) && workloadUidOf(each) === workloadUid,
     );
   }
 

@@ -35,8 +35,8 @@ import type { ErrorClass, FaultKind, ReleaseEvidence } from '../../../base/domai
 import type {
   ActionSummary,
   PodFacts,
+  PodSurroundings,
   PredictedState,
-  Surroundings,
   WorkloadFacts,
 } from '../../../base/domain/healing.ts';
 import type { CpuReading } from '../../../base/domain/telemetry.ts';
@@ -99,7 +99,7 @@ export interface ActionFacts<Params = unknown> extends SignalTrust {
   /** The one of them that the cause of a fault names. */
   readonly faultyPod?: PodFacts | undefined;
   /** Related objects in the namespace: what selects pods, and the target's volume claims. */
-  readonly surroundings: Fact<Surroundings>;
+  readonly surroundings: Fact<PodSurroundings>;
   /** Earlier records about the workload. */
   readonly history: readonly ActionSummary[];
   /** The action's parameters from the policy, or, for an existing record, the result of {@link Action.resolve}. */

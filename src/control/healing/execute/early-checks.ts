@@ -21,7 +21,7 @@ import { fixesInProgress, fixKey } from '../plan/decisions.ts';
 import { choosesTime } from '../plan/leak-queue.ts';
 import { leaksFor } from '../plan/leaks.ts';
 import { aheadKey, type Refusals, runKey } from '../plan/refusals.ts';
-import type { Leak, PlanInput } from '../plan/remedy.ts';
+import type { PlanInput, PlannedLeak } from '../plan/remedy.ts';
 import type { HealingPorts } from '../ports.ts';
 import { refusalOf } from './submissions.ts';
 
@@ -51,7 +51,7 @@ const takesReadyPod = ({ predicted, objection }: GatheredFacts): boolean =>
 
 /** Pods are replaced one at a time, and the horizon allows for only a few. @param leaks the most urgent first */
 const tooManyAtOnce = (
-  leaks: readonly Leak[],
+  leaks: readonly PlannedLeak[],
   pods: readonly ObservedPod[],
   cooldownMs: number,
 ): Refusal | null => {
@@ -143,8 +143,8 @@ export class EarlyChecks {
 
   async #check(
     { policy }: PlanInput,
-    { plan, timeToOomMs }: Leak,
-    ofWorkload: readonly Leak[],
+    { plan, timeToOomMs }: PlannedLeak,
+    ofWorkload: readonly PlannedLeak[],
   ): Promise<Refusal | null> {
     const result = await this.#ports.execution.check?.(plan);
     const repeatMs = result?.kind === 'refused' ? 0 : REPEAT.share * timeToOomMs;

@@ -21,7 +21,7 @@ import type { GuardInput } from '../../safety/guard.ts';
 import type { Refusal } from '../../safety/guard-table.ts';
 import type { StoreOptions } from '../actions/revert/value-store.ts';
 import type { Withholds } from '../detect/investigate/withheld.ts';
-import type { Ranking } from '../diagnose/causes/ranking.ts';
+import type { FaultRanking } from '../diagnose/causes/ranking.ts';
 import type { Findings } from '../diagnose/model.ts';
 import type { JobReader } from '../diagnose/release/jobs.ts';
 import type { MigrationLogReader } from '../diagnose/release/migration-logs.ts';
@@ -88,7 +88,7 @@ export interface ExecutionPorts {
   /** The fault of the platform that explains the symptoms of a workload. */
   readonly platformCause?: (workloadUid: string) => string | undefined;
   /** Decides the cause of a plan's problem. Without it, the ranking alone does. */
-  readonly causeOf?: (ranking: Ranking, plan: Plan) => Cause | null;
+  readonly causeOf?: (ranking: FaultRanking, plan: Plan) => Cause | null;
   /** What a trigger has last found in each workload. Without it, no rule runs. */
   readonly evidenceOf?: (trigger: TriggerRef) => readonly Evidence[];
   /** Whether a deadlock explains the symptoms of a workload. */

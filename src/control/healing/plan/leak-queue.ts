@@ -7,7 +7,7 @@ import type { ActionSummary, Plan } from '../../../base/domain/healing.ts';
 import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
 import { at } from '../../../kubernetes/objects/raw-json.ts';
 import { allowedAtMs, isExcepted } from '../../safety/leak-exceptions.ts';
-import type { Leak, Pace, PlanInput } from './remedy.ts';
+import type { Pace, PlanInput, PlannedLeak } from './remedy.ts';
 
 /** For the guards and the writes of one restart. */
 const OVERHEAD_MS = 5_000;
@@ -78,14 +78,14 @@ export const paceOf = (
 
 export interface Schedule {
   /** It has to go now for the sake of later pods. */
-  readonly early?: Leak | undefined;
+  readonly early?: PlannedLeak | undefined;
   /** The first that the default limits would leave to be killed. */
-  readonly late?: Leak | undefined;
+  readonly late?: PlannedLeak | undefined;
 }
 
 /** @param queue the leaking pods of one workload that are not being replaced, in the order of their turns */
 export const scheduleOf = (
-  queue: readonly Leak[],
+  queue: readonly PlannedLeak[],
   { policy, nowMs, paceOf: readPace }: PlanInput,
 ): Schedule => {
   const [first] = queue;
@@ -97,7 +97,7 @@ export const scheduleOf = (
     plan: {
       diagnosis: { evidence },
     },
-  }: Leak): number =>
+  }: PlannedLeak): number =>
     timeToOomMs -
     Math.max(0, nowMs - evidence.newestSampleMs - 2 * (evidence.sampleIntervalMs || 0));
   /** How long the first can wait, if each later pod is to begin with this much time left. */

@@ -7,7 +7,7 @@ import type { Diagnosis, Plan, PlanStep } from '../../../base/domain/healing.ts'
 import { stopgapOn } from '../../safety/counted-records.ts';
 import { hasTriggerFor } from '../detect/triggers.ts';
 import { scheduleOf } from './leak-queue.ts';
-import type { Leak, PlanInput } from './remedy.ts';
+import type { PlanInput, PlannedLeak } from './remedy.ts';
 
 const ownedBy = (subject: ContainerRef, workload: WorkloadRef): Plan['target'] => ({
   ...subject,
@@ -20,14 +20,14 @@ const isLeakOf = (policy: HealingPolicy, { cause, evidence }: Diagnosis): boolea
   evidence.trigger.policyUid === policy.metadata.uid &&
   hasTriggerFor(policy, evidence);
 
-const byUrgency = (a: Leak, b: Leak): number =>
+const byUrgency = (a: PlannedLeak, b: PlannedLeak): number =>
   a.timeToOomMs - b.timeToOomMs || (a.plan.target.pod.uid < b.plan.target.pod.uid ? -1 : 1);
 
 /** Lists the leaks, the most urgent first. */
 export const leaksFor = (
   { policy, mode, diagnoses }: PlanInput,
   step: PlanStep,
-): readonly Leak[] => {
+): readonly PlannedLeak[] => {
   const common = { policyUid: policy.metadata.uid, step, live: isActingMode(mode) };
   return diagnoses
     .filter((each) => isLeakOf(policy, each))
@@ -65,7 +65,7 @@ const wasJustSimulated = (
  * waits until it would last to the OOM kill.
  */
 const isTimeToAsk = (
-  { plan, timeToOomMs }: Leak,
+  { plan, timeToOomMs }: PlannedLeak,
   { mode, policy, records = [], willNeedApproval }: PlanInput,
 ): boolean =>
   (mode === 'Approve' ||
@@ -83,8 +83,8 @@ const ALIKE = 0.8;
  * nobody approves the restart of every copy at once. A pod that is clearly more urgent gets its own.
  */
 const waitsForPeer = (
-  { plan, timeToOomMs }: Leak,
-  all: readonly Leak[],
+  { plan, timeToOomMs }: PlannedLeak,
+  all: readonly PlannedLeak[],
   { records = [], risksData }: PlanInput,
 ): boolean =>
   risksData?.(plan) === true &&
@@ -104,7 +104,7 @@ const RESIZE_MS = 20_000;
 
 /** A higher limit shows whether the memory levels off. The restart waits for that only while it would still be in time. */
 export const isTestedByResize = (
-  { plan, timeToOomMs }: Leak,
+  { plan, timeToOomMs }: PlannedLeak,
   { mayResize, records = [], nowMs }: PlanInput,
 ): boolean => {
   const { untested, replacementMs = Infinity } = plan.diagnosis.evidence.measures;
@@ -118,23 +118,29 @@ export const isTestedByResize = (
   );
 };
 
-const isWaiting = ({ plan: { target, step } }: Leak, { records = [] }: PlanInput): boolean =>
+const isWaiting = ({ plan: { target, step } }: PlannedLeak, { records = [] }: PlanInput): boolean =>
   !records.some(
     ({ open, action, targetUid }) => open && action === step.action && targetUid === target.pod.uid,
   );
 
-const isRequested = ({ plan: { target, step } }: Leak, { records = [] }: PlanInput): boolean =>
+const isRequested = (
+  { plan: { target, step } }: PlannedLeak,
+  { records = [] }: PlanInput,
+): boolean =>
   records.some(
     ({ phase, action, targetUid }) =>
       phase === 'AwaitingApproval' && action === step.action && targetUid === target.pod.uid,
   );
 
 /** A request cannot get an exception afterwards, so its pod goes first, and one of the others asks for that. */
-const inTurn = (queue: readonly Leak[], input: PlanInput): readonly Leak[] =>
+const inTurn = (queue: readonly PlannedLeak[], input: PlanInput): readonly PlannedLeak[] =>
   queue.toSorted((a, b) => Number(isRequested(b, input)) - Number(isRequested(a, input)));
 
 /** A resize outlasts a cooldown without waking anybody. Copies of data go in quick succession only as a last resort. */
-const asksForException = ({ plan, timeToOomMs, horizonMs }: Leak, input: PlanInput): boolean =>
+const asksForException = (
+  { plan, timeToOomMs, horizonMs }: PlannedLeak,
+  input: PlanInput,
+): boolean =>
   timeToOomMs < (input.risksData?.(plan) ? 2 * horizonMs : Infinity) &&
   !(input.mayResize?.(plan) && stopgapOn(plan.target, input.records ?? []) === undefined);
 

@@ -5,10 +5,10 @@ import { actionOf, isActingMode } from '../../../api/healing-policy.ts';
 import { stepMode } from '../../../api/step-mode.ts';
 import { isStopgap } from '../../../base/domain/action-traits.ts';
 import type { Plan } from '../../../base/domain/healing.ts';
-import type { PlanInput, Ranking, Remedy } from './remedy.ts';
+import type { PlanInput, Remedy, RemedyRank } from './remedy.ts';
 import { defersUndo } from './trials.ts';
 
-interface Entry extends Ranking {
+interface Entry extends RemedyRank {
   readonly plan: Plan;
   readonly treats: Remedy['treats'];
 }

@@ -27,7 +27,7 @@ import {
   summarise,
 } from '../../../kubernetes/objects/healing-action.ts';
 import { modeOf } from '../../change/watched-facts.ts';
-import { OF_DELAY } from '../../incidents/credit.ts';
+import { DELAY_DETECTORS } from '../../incidents/credit.ts';
 import { hasNotHelped } from '../../incidents/no-recovery.ts';
 import { occurredAtMs } from '../../incidents/occurrences.ts';
 import { located } from '../../safety/cures.ts';
@@ -91,7 +91,9 @@ const FAILED = { open: false, phase: 'Failed', reason: 'Ineffective' } as const;
 
 /** A denial may be meant, so every fix needs approval. Unless other requests fail too, the only ones are to undo a deploy that has lost its pages, and to restart a stuck backend. */
 const forStoppedResponses = (offer: Offer, { symptoms }: AssessedCase): Offer => {
-  const hasFailures = symptoms.some((each) => !isStop(each) && !OF_DELAY.includes(each.detector));
+  const hasFailures = symptoms.some(
+    (each) => !isStop(each) && !DELAY_DETECTORS.includes(each.detector),
+  );
   const mayRevert = symptoms.filter(isStop).every(({ outage }) => hasLostPages(outage));
   const plans = offer.plans.filter(
     ({ revert, trial }) => hasFailures || (revert && mayRevert) || trial?.client,
@@ -190,7 +192,7 @@ export class Proposals {
       ? []
       : all.filter((each) => isDoubtedRestart(each) || isOvertaken(each, found));
     const actions = all.filter(
-      (each) => !pending.includes(each) && !isTrial(each) && !this.#isOfEarlierDeploy(each),
+      (each) => !pending.includes(each) && !isTrial(each) && !this.#belongsToEarlierDeploy(each),
     );
     const trials = all.filter(isTrial).map(summarise);
     const symptoms = found.symptoms.filter((each) => subjectKey(each) === workloadUid);
@@ -257,7 +259,7 @@ export class Proposals {
   }
 
   /** An undo that was overwritten, or cut short by the return of its release, has tried nothing, so that deploy gets its own. */
-  #isOfEarlierDeploy(record: HealingAction): boolean {
+  #belongsToEarlierDeploy(record: HealingAction): boolean {
     const { action, reason, overwritten, actedAtMs, finishedAtMs } = summarise(record);
     if (finishedAtMs === null || actedAtMs === null) return false;
     const workload = { ...record.spec.workload, namespace: record.metadata.namespace };
@@ -348,10 +350,10 @@ export class Proposals {
       state.podsOf(workloadUidOf(found)).map(({ facts }) => facts),
     );
     // The only pod does worse than the previous release did, and so would its replacement.
-    const isOfRelease =
+    const isOnlyPodRegressed =
       state.podsOf(workloadUidOf(found)).length === 1 &&
       symptoms.some(({ detector }) => detector === 'RolloutRegression');
-    if (fault.kind === 'Code' && isOfRelease) return plain;
+    if (fault.kind === 'Code' && isOnlyPodRegressed) return plain;
     // The detector reports the pod with the strongest symptom, but the diagnosis knows which replica is at fault.
     const faulty = state.pod(fault.podUid ?? '')?.facts;
     const pod = faulty && {

@@ -26,8 +26,8 @@ const BACKOFF = { firstMs: 1_000, maxMs: 15_000 };
 /** The verdict on a release is usually due within a minute, and requests may fail until the rollback. */
 const FOR_VERDICT = { maxMs: 3_000, forMs: 90_000 };
 
-const OF_STOPGAP = '/stopgap';
-const OF_RULE = '/#rule';
+const STOPGAP_SUFFIX = '/stopgap';
+const RULE_SUFFIX = '/#rule';
 const AHEAD = '/ahead';
 
 /** Names the container run that evidence of one policy is about. The pods of a leak share an Incident, but not a refusal. */
@@ -35,10 +35,10 @@ export const runKey = ({ trigger, subject, measures }: Evidence): string =>
   [trigger.policyUid, subject.pod.uid, subject.container, measures['restartCount']].join('/');
 
 /** Returns the key for the refusal of a stopgap, which is stored separately from that of the fix. */
-export const stopgapKey = (key: string): string => `${key}${OF_STOPGAP}`;
+export const stopgapKey = (key: string): string => `${key}${STOPGAP_SUFFIX}`;
 
 /** Returns the key for the refusal of a rule on a leak, which must neither delay the restart nor page. */
-export const ruleKey = (key: string): string => `${key}${OF_RULE}`;
+export const ruleKey = (key: string): string => `${key}${RULE_SUFFIX}`;
 
 /** Returns the key for the refusal that a restart would get, which is not due yet. */
 export const aheadKey = (key: string): string => `${key}${AHEAD}`;
@@ -167,7 +167,7 @@ export class Refusals {
   /** Forgets every refusal whose key is not among `keys`. */
   retain(keys: ReadonlySet<string>): void {
     for (const name of this.#byKey.keys())
-      if (!keys.has(name.replace(OF_STOPGAP, '').replace(AHEAD, '').replace(OF_RULE, '')))
+      if (!keys.has(name.replace(STOPGAP_SUFFIX, '').replace(AHEAD, '').replace(RULE_SUFFIX, '')))
         this.#byKey.delete(name);
     for (const name of this.reverts.keys()) if (!keys.has(name)) this.reverts.delete(name);
   }

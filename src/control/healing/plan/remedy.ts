@@ -24,7 +24,7 @@ export interface Blocker {
 }
 
 /** A firing leak, with the plan that one step of the policy would make for it. */
-export interface Leak {
+export interface PlannedLeak {
   readonly plan: Plan;
   /** The lower end of the 80 % interval; finite. */
   readonly timeToOomMs: number;
@@ -90,7 +90,7 @@ export interface PlanInput {
 }
 
 /** What a remedy says about its place among the others. */
-export interface Ranking {
+export interface RemedyRank {
   /** It is offered after all others, in case they are refused. */
   readonly isLastResort?: boolean;
   /** It does not wait for the verdict on a release, because no rollback would follow, or only minutes later. */
@@ -107,8 +107,8 @@ export interface Ranking {
   readonly precedesUndo?: boolean;
 }
 
-export interface Candidate extends Plan {
-  readonly ranking?: Ranking;
+export interface CandidatePlan extends Plan {
+  readonly ranking?: RemedyRank;
 }
 
 /** The steps of a policy that name one remedy, in order. */
@@ -122,7 +122,7 @@ export interface Remedy {
   /** What it takes for the cause: the state of a pod, a release, or another change. A trial assumes none. Remedies are ranked by this. */
   readonly treats: 'Pod' | 'Release' | 'Change' | 'Trial';
   /** The most urgent first. It need not consider other remedies. */
-  propose(problem: PlanInput, steps: Steps): readonly Candidate[];
+  propose(problem: PlanInput, steps: Steps): readonly CandidatePlan[];
   /** For a rule whose plan needs more than its trigger, which is the only symptom in `problem.changes`. */
-  proposeForRule?(problem: PlanInput, step: PlanStep): readonly Candidate[];
+  proposeForRule?(problem: PlanInput, step: PlanStep): readonly CandidatePlan[];
 }

@@ -8,7 +8,7 @@ import { RELEASED } from '../../../base/domain/marks.ts';
 import { isBatch } from '../../../base/domain/workloads/batch.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import { isLiving } from '../../gather/population.ts';
-import { OF_KUBERNETES } from '../../safety/signal-trust.ts';
+import { API_SERVER_DETECTORS } from '../../safety/signal-trust.ts';
 
 interface RuleTarget {
   readonly pod: Pick<PodFacts, 'namespace' | 'name' | 'uid' | 'templateHash'>;
@@ -25,7 +25,7 @@ export const namesPod = (
   alert
     ? alert.podUid !== undefined
     : deadlock !== undefined ||
-      [...OF_KUBERNETES, LOG_TEXT, 'MemoryLeak', 'VolumeFilling'].includes(detector);
+      [...API_SERVER_DETECTORS, LOG_TEXT, 'MemoryLeak', 'VolumeFilling'].includes(detector);
 
 /**
  * Prefers the pod where the trigger shows most. A Job or CronJob may have none left, and stands for itself.
@@ -53,6 +53,7 @@ export const ruleTargetOf = (
   const container =
     [named, subject.container, ...names].find((each) => each && names.includes(each)) ?? '';
   const isShown =
-    names.length === 1 || (OF_KUBERNETES.includes(detector) && container === subject.container);
+    names.length === 1 ||
+    (API_SERVER_DETECTORS.includes(detector) && container === subject.container);
   return { pod, container, meant: named ?? (isShown ? container : undefined) };
 };

@@ -91,12 +91,12 @@ const ruleAlertOf = (
   ...(afterMs !== undefined && { returnsAfter: humanDuration(afterMs) }),
 });
 
-const isOfTrigger = (record: HealingAction, { trigger }: Evidence): boolean =>
+const hasSameTrigger = (record: HealingAction, { trigger }: Evidence): boolean =>
   policyUidOf(record) === trigger.policyUid && record.spec.cause.trigger === trigger.trigger;
 
 /** The alert to act on, if the trigger is one for alerts, and the actions that it has to consider. */
 const occurrenceOf = ({ actions, history }: Omit<RuleInput, 'found'>, evidence: Evidence) => {
-  const isOwn = (record: HealingAction) => isOfTrigger(record, evidence);
+  const isOwn = (record: HealingAction) => hasSameTrigger(record, evidence);
   const { alert, actions: own } = nextAlert(evidence, actions.filter(isOwn));
   return {
     alert,
@@ -141,9 +141,9 @@ export const ladderFor = (
   const faulty = followsCause && ruleTargetOf(evidence, watched, { workload, pods }, { podUid });
   const targetOf = ({ action }: PlanStep): Plan['target'] => {
     // A release is judged by its pods that are not Ready, wherever the trigger shows.
-    const isOfRelease = restoresTemplate(action) && evidence.symptom !== undefined;
+    const undoesRelease = restoresTemplate(action) && evidence.symptom !== undefined;
     const { pod, container } =
-      (isOfRelease && ruleTargetOf(evidence, watched, { workload, pods }, {})) ||
+      (undoesRelease && ruleTargetOf(evidence, watched, { workload, pods }, {})) ||
       (traitsOf(action).effect === 'Replaced' && faulty) ||
       target;
     const { namespace, name } = pod;

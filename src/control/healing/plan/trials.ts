@@ -18,7 +18,7 @@ import { occurredAtMs } from '../../incidents/occurrences.ts';
 import type { Shortages } from '../diagnose/limits/shortage.ts';
 import type { TrialProposal } from '../diagnose/restart/trial-context.ts';
 import { attemptsOf, planOn } from './candidates.ts';
-import type { Candidate, PlanInput } from './remedy.ts';
+import type { CandidatePlan, PlanInput } from './remedy.ts';
 import { hadTrial, helpedBefore, isAttempt, isRecovering } from './trial-history.ts';
 
 /** The suspicion that the pods ran well with a suspect setting, and have needed more since. It is tried before the undo. */
@@ -55,7 +55,7 @@ export const planTrial = (
   problem: PlanInput,
   step: PlanStep,
   proposal: TrialProposal,
-): readonly Candidate[] => {
+): readonly CandidatePlan[] => {
   const { trial: context, incident, mode } = problem;
   if (context === undefined || context.awaitsCpu || incident === undefined) return [];
   const { evidence, pod, suspicion, workload = context.workload } = proposal;
@@ -63,7 +63,7 @@ export const planTrial = (
     (each) => (isUndo(each.action) && each.reason === 'Ineffective') || isOutlasted(each, context),
   );
   const isDespiteChange = hasUndoFailed || proposal.followsFix || suspicion === OUTGROWN;
-  if (context.isOfChange && !isDespiteChange) return [];
+  if (context.isExplainedByChange && !isDespiteChange) return [];
   const history = context.history.filter(
     ({ workloadUid, live }) => workloadUid === workload.ref.uid && live === isActingMode(mode),
   );

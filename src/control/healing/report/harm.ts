@@ -16,9 +16,9 @@ import { downSinceMs, STEADY_MS } from './down-since.ts';
 
 const ECHO_MS = 90_000;
 /** These detectors have nothing to say for a while once the pods that they found are gone. */
-const OF_PODS = ['CrashLoop', 'RolloutRegression'];
+const POD_DETECTORS = ['CrashLoop', 'RolloutRegression'];
 /** Beside any other problem, such as a race, a gap between pods is an ordinary restart. */
-const OF_FAILURES = [...OF_PODS, UNAVAILABLE, 'ErrorRate'];
+const FAILURE_DETECTORS = [...POD_DETECTORS, UNAVAILABLE, 'ErrorRate'];
 
 type State = Pick<ClusterState, 'workloads' | 'podsOf' | 'releasedPods' | 'isCurrent'>;
 type Input = Pick<
@@ -106,7 +106,7 @@ const podsOf = (
 };
 
 /** The comparison of a release is about its pods or about its requests. Ready pods say nothing of the latter. */
-const isOfPods = ({ incident }: Input, { detector, workload }: IncidentProblem): boolean =>
+const isAboutPods = ({ incident }: Input, { detector, workload }: IncidentProblem): boolean =>
   detector === 'CrashLoop' ||
   (detector === 'RolloutRegression' &&
     (incident.status?.evidence ?? []).some(
@@ -128,10 +128,10 @@ const recoveryTime = (input: Input, replicas: Lookup, pods: IncidentHarm['pods']
     if (state === 'Clear') return true;
     const own = replicas(uid);
     return (
-      OF_PODS.includes(detector) &&
+      POD_DETECTORS.includes(detector) &&
       own?.isSteady === true &&
       own.serving.length === own.pods.length &&
-      (isOfPods(input, problem) ||
+      (isAboutPods(input, problem) ||
         problems.some((each) => each.workloadUid === uid && each.state === 'Clear'))
     );
   };
@@ -162,7 +162,8 @@ export const harmStatus = (state: State, input: Input, nowMs: UnixMs): IncidentH
     (before?.pods !== undefined && !before.recoveredAt) ||
     lasting.some(
       (each) =>
-        OF_FAILURES.includes(each.detector) && (each.state === 'Firing' || !before?.recoveredAt),
+        FAILURE_DETECTORS.includes(each.detector) &&
+        (each.state === 'Firing' || !before?.recoveredAt),
     );
   const own = replicas(
     problems.find(({ workload }) => workload === outage?.workload)?.workloadUid ??
@@ -170,7 +171,7 @@ export const harmStatus = (state: State, input: Input, nowMs: UnixMs): IncidentH
   );
   const pods = isFollowed ? own && podsOf(input, own, nowMs) : before?.pods;
   const isSpared = (problem: IncidentProblem): boolean => {
-    const its = isOfPods(input, problem) ? replicas(problem.workloadUid) : undefined;
+    const its = isAboutPods(input, problem) ? replicas(problem.workloadUid) : undefined;
     return its?.isSteady === true && (its.pods.length > its.desired || before?.contained === true);
   };
   const contained = lasting.length > 0 && lasting.every(isSpared);

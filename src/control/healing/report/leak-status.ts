@@ -27,12 +27,17 @@ import {
 import { type Ending, resolutionOf } from '../diagnose/faults/ending.ts';
 import type { Recovery } from '../diagnose/faults/problems.ts';
 import { type ExpectedRefusal, expectedKillOf } from '../diagnose/leaks/expected-kill.ts';
-import { type FiringRun, isLiveFix, type Leak, lastTried } from '../diagnose/leaks/recovery.ts';
+import {
+  type FiringRun,
+  isLiveFix,
+  type LeakState,
+  lastTried,
+} from '../diagnose/leaks/recovery.ts';
 
 /** Everything that the status is computed from. */
 export interface LeakInput {
   readonly incident: Incident;
-  readonly leak: Leak;
+  readonly leak: LeakState;
   readonly recovery: Recovery;
   /** What its kills or its full memory cause now. */
   readonly problems?: IncidentStatus['problems'];
@@ -68,7 +73,7 @@ const resultOf = (record: HealingAction): Omit<Standing, 'state'> => {
 };
 
 /** Returns the state while a pod is being replaced, or its replacement waits for approval. */
-const inProgress = ({ actions, firing }: Leak, counts = isLiveFix): Standing | null => {
+const inProgress = ({ actions, firing }: LeakState, counts = isLiveFix): Standing | null => {
   const open = actions.filter(
     (record) => counts(record) && isOpen(record) && !isAboutToAsk(record),
   );
@@ -153,7 +158,7 @@ const escalation = ({ leak, refusalOf }: LeakInput): Standing | null => {
 /** Appends the result of the stopgap, which on its own neither mitigates nor resolves the Incident. */
 const withStopgap = (
   { isStored, ...standing }: Standing,
-  { actions, status, runs }: Leak,
+  { actions, status, runs }: LeakState,
 ): Standing => {
   const stopgap = actions.findLast(
     (record) => isStopgapRecord(record) && record.spec.target.uid === status.current?.pod.uid,
@@ -193,7 +198,11 @@ const leaderToMoveOf = ({ leak: { firing, actions }, refusalOf }: LeakInput): st
     .find(Boolean);
 
 /** Stored details are refreshed only occasionally, to limit writes to etcd. */
-const isCurrent = (before: IncidentStatus, message: string, { firing, nowMs }: Leak): boolean => {
+const isCurrent = (
+  before: IncidentStatus,
+  message: string,
+  { firing, nowMs }: LeakState,
+): boolean => {
   const [stored, present] = [before.message ?? '', message.slice(0, MAX_MESSAGE)];
   const isSameWording = withoutNumbers(stored) === withoutNumbers(present);
   if (firing.length === 0) return isSameWording;

@@ -26,7 +26,7 @@ import {
   historiesIn,
 } from '../diagnose/faults/workload-history.ts';
 import { ownCaseOf, type Update } from '../diagnose/grouping/update.ts';
-import type { Leak } from '../diagnose/leaks/recovery.ts';
+import type { LeakState } from '../diagnose/leaks/recovery.ts';
 import type { Assessment } from '../diagnose/model.ts';
 import type { Offer } from '../plan/proposals.ts';
 import { type Refusals, ruleKey, runKey } from '../plan/refusals.ts';
@@ -93,7 +93,7 @@ export class IncidentReporter {
   }
 
   /** Builds the status for a leak. Returns `null` if nothing is worth a write. */
-  reportOnLeak(update: Update, leak: Leak): IncidentReport | null {
+  reportOnLeak(update: Update, leak: LeakState): IncidentReport | null {
     const { clock } = this.#ports;
     const { refusals } = this.#parts;
     return leakReport({

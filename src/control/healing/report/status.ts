@@ -45,7 +45,7 @@ import {
 import {
   type IncidentReport,
   isGivenUp,
-  isOfSuspension,
+  isSuspensionReason,
   MAX_MESSAGE,
   mergedInto,
   refused,
@@ -242,9 +242,11 @@ const whyNoUndo = (
   if (shown === null) return undefined;
   if (doubt === 'Change') return open('NotConfident', unconfirmedText(shown.doubt));
   if (!blamesEdit(shown)) return undefined;
-  const isOfAnalysis =
+  const matchesWeighedFault =
     weighing?.place === shown.cause?.name && weighing?.fault.kind === shown.cause?.kind;
-  return isOfAnalysis ? undefined : open('NoRemedy', 'no action of the policy undoes this change');
+  return matchesWeighedFault
+    ? undefined
+    : open('NoRemedy', 'no action of the policy undoes this change');
 };
 
 const UNSUCCESSFUL: ReadonlySet<string> = new Set(['Failed', 'Undone', 'Inconclusive']);
@@ -358,12 +360,12 @@ const causeOf = (diagnosis: IncidentDiagnosis) => {
 const withMistake = (
   message: string,
   rollback: HealingAction | undefined,
-  isOfHelm: boolean,
+  isHelmRelease: boolean,
 ): string => {
   if (rollback === undefined) return message.slice(0, MAX_MESSAGE);
   const { undoCommand } = rollback.spec;
   const advice =
-    undoCommand === undefined || (isOfHelm && takesFields(undoCommand))
+    undoCommand === undefined || (isHelmRelease && takesFields(undoCommand))
       ? 'deploy it again'
       : `run: ${undoCommand}`;
   const admission = `; the rollback did not help, so the release was not the cause. To bring it back, ${advice}`;
@@ -373,7 +375,7 @@ const withMistake = (
 /** An escalation lasts until the fault is over. That of an overdue suspension is ended by the suspension controller. */
 const withHistory = (standing: Standing, before: Partial<IncidentStatus>): Standing => {
   const { reason = standing.reason, message = '', occurrences } = before;
-  if (isGivenUp(before) && (standing.state !== 'Resolved' || isOfSuspension(reason)))
+  if (isGivenUp(before) && (standing.state !== 'Resolved' || isSuspensionReason(reason)))
     return { state: 'Escalated', reason, message };
   const hasReturned = (occurrences?.count ?? 1) > 1;
   return standing.state === 'Open' && hasReturned ? { ...standing, state: 'Flapping' } : standing;

@@ -47,9 +47,9 @@ import {
   isBeingUndone,
   isLiveRollback,
   objectionToOpening,
+  type PullRequestSubject,
   pullRequestSteps,
   type SourcePorts,
-  type Subject,
 } from './pull-request-checks.ts';
 import { readCommits } from './read-commits.ts';
 
@@ -303,7 +303,7 @@ export class SourceController {
     return !isSameStatus(source, next) && this.#store(incident, source, next);
   }
 
-  #checks(incident: Incident, source: IncidentSource, subject: Subject | undefined) {
+  #checks(incident: Incident, source: IncidentSource, subject: PullRequestSubject | undefined) {
     const { metadata, spec } = incident;
     const { clock, leadership } = this.#ports;
     const workload = { ...spec.subject.workload, namespace: metadata.namespace };

@@ -35,7 +35,7 @@ export type SourcePorts = Pick<
 > & { readonly leadership: Leadership };
 
 /** A workload, and the policy that asks for a pull request for it. */
-export interface Subject {
+export interface PullRequestSubject {
   readonly policy: HealingPolicy;
   readonly workload: WorkloadFacts;
 }
@@ -81,7 +81,7 @@ const marksOf = (object: unknown) => ({
 export const objectionToOpening = async (
   ports: SourcePorts,
   options: OperatorSettings,
-  { policy, workload }: Subject,
+  { policy, workload }: PullRequestSubject,
   {
     source,
     actions,

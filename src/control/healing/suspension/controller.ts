@@ -29,7 +29,7 @@ import { readObject } from '../../gather/reads.ts';
 import { type BadTemplateAnswer, holdsBadTemplate } from '../../gitops/bad-template.ts';
 import { asSuspended } from '../../gitops/read-release.ts';
 import { holdOf, partsOf, placeOf, recordedHolds } from '../../gitops/suspension.ts';
-import { isHandedOver, isOfSuspension } from '../../incidents/status.ts';
+import { isHandedOver, isSuspensionReason } from '../../incidents/status.ts';
 import { IncidentWriter } from '../../incidents/writer.ts';
 import type { HealingPorts } from '../ports.ts';
 import { baselineTasks } from './baselines.ts';
@@ -101,7 +101,7 @@ export class SuspensionController {
     const { state, message, error, reason } = record.status?.suspension ?? {};
     const incident = state === undefined || isOpen(record) ? undefined : this.#incidentOf(record);
     if (incident?.status === undefined) return;
-    const isOurs = isOfSuspension(incident.status.reason);
+    const isOurs = isSuspensionReason(incident.status.reason);
     const isLate =
       state === 'Overdue' || (error !== undefined && isOverdue(record, this.#ports.clock.wallMs()));
     const { late, ended } = reportsFor(reason);

@@ -21,7 +21,7 @@ import { parentPlaces, tolerantParent } from '../../gitops/parent.ts';
 import { noteFor } from '../../gitops/suspension.ts';
 import type { HealingOptions, HealingPorts } from '../ports.ts';
 
-export type SourcePorts = Pick<HealingPorts, 'clock' | 'cluster' | 'git'>;
+export type UnlistedSourcePorts = Pick<HealingPorts, 'clock' | 'cluster' | 'git'>;
 
 const MAX_AGE_MS = 60_000;
 /** The status waits for these reads. Further applications follow at its next refresh. */
@@ -72,14 +72,14 @@ export type ArgoOptions = Pick<HealingOptions, 'argocdNamespace' | 'argocdSuspen
 
 /** Reads each application of such a policy at most once a minute. */
 export class UnlistedSources {
-  readonly #ports: SourcePorts;
+  readonly #ports: UnlistedSourcePorts;
   readonly #argocdNamespace: string;
   readonly #suspendable: readonly string[];
   /** By uid of the policy, and by the applications that a workload names. */
   readonly #checked = new Map<string, ReadonlyMap<string, SourceCheckResult>>();
 
   constructor(
-    ports: SourcePorts,
+    ports: UnlistedSourcePorts,
     { argocdNamespace = 'argocd', argocdSuspendable = [] }: ArgoOptions,
   ) {
     this.#suspendable = argocdSuspendable;

@@ -3,7 +3,7 @@
 
 import type { IncidentDiagnosis } from '../../../api/incident-diagnosis.ts';
 import { CAUSE_CHECKS, RESTART_CHECKS, type RestartVerdict } from '../../../base/domain/cause.ts';
-import { isOfChange } from '../../../base/domain/fault.ts';
+import { isCausedByChange } from '../../../base/domain/fault.ts';
 
 export type EvidenceRow = IncidentDiagnosis['evidence'][number];
 type Suspect = Pick<
@@ -51,7 +51,7 @@ export const shownCause = ({
   release,
   doubt,
 }: Pick<IncidentDiagnosis, 'cause' | 'release' | 'doubt'>): Suspect | undefined =>
-  cause && (release || isOfChange(cause.kind)) && doubt !== undefined
+  cause && (release || isCausedByChange(cause.kind)) && doubt !== undefined
     ? { ...cause, fact: true }
     : cause;
 

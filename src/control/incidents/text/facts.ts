@@ -55,7 +55,7 @@ export const placeOf = ({
 };
 
 /** Returns whether a trigger opened an Incident, for a container or a workload. */
-export const isOfTrigger = (incident: Pick<IncidentFacts, 'spec'>): incident is Incident =>
+export const isOpenedByTrigger = (incident: Pick<IncidentFacts, 'spec'>): incident is Incident =>
   !['invariantRef', 'groupRef', 'holdRef', 'objectRef'].some((field) => field in incident.spec);
 
 /** Returns the object whose fault explains an outage. The diagnosis has more to say about a lost node. */

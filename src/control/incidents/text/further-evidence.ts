@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { causeOf } from './cause.ts';
 import { type EvidenceRow, factAbout } from './diagnosis.ts';
-import { type IncidentFacts, isLeak, isOfTrigger, isOwnFault } from './facts.ts';
+import { type IncidentFacts, isLeak, isOpenedByTrigger, isOwnFault } from './facts.ts';
 import { exhaustionIn } from './problem.ts';
 import type { Reading } from './time.ts';
 import { sentence } from './words.ts';
@@ -49,7 +49,7 @@ const rowsOf = (facts: IncidentFacts): readonly EvidenceRow[] => {
   return (
     diagnosis?.evidence ??
     evidence
-      .slice(isOfTrigger(facts) && cause ? 1 : 0)
+      .slice(isOpenedByTrigger(facts) && cause ? 1 : 0)
       .filter(({ summary }) => summary !== cause?.summary)
       .map(({ summary, workload, type }) => ({
         text: summary,

@@ -11,14 +11,16 @@ import { clockText, lengthText, periodText, type Reading } from './time.ts';
 /** A slow request counts as at most half a failed one. */
 const SLOW_SEVERITY = 500;
 
-const OF_FAILURES = ['ErrorRate', 'Unavailable', 'CrashLoop'];
-const OF_REQUESTS = ['ErrorRate', 'Latency', 'SlowQuery'];
+const FAILURE_DETECTORS = ['ErrorRate', 'Unavailable', 'CrashLoop'];
+const REQUEST_DETECTORS = ['ErrorRate', 'Latency', 'SlowQuery'];
 
 /** A later diagnosis may rest on a later symptom. The harm began with the failure that opened the Incident, or when the last pod went down. */
 export const harmOnsetOf = ({ spec, status }: IncidentFacts): UnixMs => {
   const isFirst = (status.occurrences?.count ?? 1) === 1;
   const first =
-    isFirst && 'since' in spec && OF_FAILURES.includes(spec.detector) ? spec.since : undefined;
+    isFirst && 'since' in spec && FAILURE_DETECTORS.includes(spec.detector)
+      ? spec.since
+      : undefined;
   return Math.min(
     Date.parse(status.diagnosis?.since ?? status.openedAt),
     Date.parse(first ?? '') || Infinity,
@@ -177,7 +179,7 @@ export const requestsText = (facts: IncidentFacts, reading: Reading): HarmText |
     );
   const state = isFailing ? 'failing' : 'slow';
   const own = (facts.status.problems ?? []).filter(
-    (each) => each.workload === workload && OF_REQUESTS.includes(each.detector),
+    (each) => each.workload === workload && REQUEST_DETECTORS.includes(each.detector),
   );
   const isKnown = own.every((each) => each.state !== 'Unknown');
   const { isPast, period } = periodOf(facts, reading, undefined, isKnown ? endOf(own) : undefined);

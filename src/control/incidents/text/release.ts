@@ -5,13 +5,13 @@ import { isRestartField, parseField } from '../../../base/domain/change.ts';
 import { checksumOf } from '../../../base/domain/deploy.ts';
 
 const METADATA = /^(?:spec\.template\.)?metadata\.(?:labels|annotations)\.(.+)$/;
-const OF_EVERY_DEPLOY =
+const KEYS_SET_BY_EVERY_DEPLOY =
   /^(?:(?:helm\.sh\/)?chart|app\.kubernetes\.io\/version|kubectl\.kubernetes\.io\/(?:restartedAt|last-applied-configuration))$/;
 
 /** Checksums and chart labels change with every deploy, and explain nothing. */
 export const isMinorField = (path: string): boolean => {
   const [, key] = METADATA.exec(path) ?? [];
-  return key !== undefined && (OF_EVERY_DEPLOY.test(key) || checksumOf(key) !== undefined);
+  return key !== undefined && (KEYS_SET_BY_EVERY_DEPLOY.test(key) || checksumOf(key) !== undefined);
 };
 
 /** `spec.template.spec.containers[web].env[URL].value` becomes `env.URL`. */

@@ -6,7 +6,7 @@ import type { IncidentChange } from '../../../api/incident-changes.ts';
 import { type ChangedField, fieldText, parseField } from '../../../base/domain/change.ts';
 import { isFieldOfReason } from '../../../base/domain/changes/outage-fit.ts';
 import { deployName } from '../../../base/domain/deploy.ts';
-import { isOfChange } from '../../../base/domain/fault.ts';
+import { isCausedByChange } from '../../../base/domain/fault.ts';
 import { originKindOf } from '../../../kubernetes/objects/origin.ts';
 import { isLeftOver } from './diagnosis.ts';
 import { isMinorField, replacedImages, shortField, shortImage } from './release.ts';
@@ -105,7 +105,7 @@ const authorOf = (status: IncidentStatus): string => {
 /** `undefined`: no change is a suspect, or the diagnosis has found something else. */
 export const blamedChange = (status: IncidentStatus): string | undefined => {
   const { cause: { kind = 'Code' } = {}, doubt } = status.diagnosis ?? {};
-  const isBlamed = isOfChange(kind) || kind === 'Scaling';
+  const isBlamed = isCausedByChange(kind) || kind === 'Scaling';
   // Kubernetes or the telemetry says what fails, and a change before that is only a suspect.
   const isOpen =
     status.outage !== undefined || (doubt !== undefined && kind !== 'Volume') || isLeftOver(kind);
@@ -123,7 +123,7 @@ export const isWholeDeploy = (status: IncidentStatus): boolean => {
   const { diagnosis: { cause } = {}, deploy, changes = [], outage } = status;
   const suspects = suspectsIn(status);
   return (
-    isOfChange(cause?.kind) &&
+    isCausedByChange(cause?.kind) &&
     !outage?.causedBy &&
     suspects.every((each) => isPartOf(deploy, each)) &&
     suspects.some(({ type }) => type === 'ConfigMap') &&

@@ -5,7 +5,7 @@ import type { ReachedLimit } from '../../../api/reached-limit.ts';
 import type { ManualStep } from '../../../api/replication.ts';
 import { isUndo } from '../../../base/domain/action-traits.ts';
 import type { Advice } from '../../../base/domain/advice.ts';
-import { isOfChange } from '../../../base/domain/fault.ts';
+import { isCausedByChange } from '../../../base/domain/fault.ts';
 import { counted } from '../../../base/domain/format.ts';
 import { EXPECTED_MEMORY } from '../../../base/domain/marks.ts';
 import { decisionArguments, requestOf } from '../../../kubernetes/objects/approval-request.ts';
@@ -142,8 +142,9 @@ const undoStep = (facts: IncidentFacts): Step | null => {
   const change = status.changes?.find(({ suspect }) => suspect);
   // The advice undoes the whole deploy with its owner's tool, and a patch would take the field from that.
   const { command: advised = 'kubectl' } = status.diagnosis?.nextStep ?? {};
-  const isOfOwner = status.outage?.reason === 'ResponsesStopped' && !advised.startsWith('kubectl');
-  if (change?.undoCommand === undefined || isOfOwner || isUndoneInVain(facts)) return null;
+  const advisesOtherTool =
+    status.outage?.reason === 'ResponsesStopped' && !advised.startsWith('kubectl');
+  if (change?.undoCommand === undefined || advisesOtherTool || isUndoneInVain(facts)) return null;
   const { kind, name, undoCommand } = change;
   const { origin, undo } = status.deploy ?? {};
   if (origin?.kind !== 'Helm' || !undo || !isPartOf(status.deploy, change))
@@ -290,7 +291,8 @@ const afterUndo = (facts: IncidentFacts): Step | null => {
       facts,
       'the change stays, so deploy a fix, unless the failures are intended',
     );
-  const isStillBlamed = isOfChange(facts.status.diagnosis?.cause?.kind) && !facts.status.suspension;
+  const isStillBlamed =
+    isCausedByChange(facts.status.diagnosis?.cause?.kind) && !facts.status.suspension;
   return (action.status?.reason === 'Ineffective' || isUndoneInVain(facts)) && isStillBlamed
     ? investigation(facts, 'look for another cause, beginning with the logs')
     : null;
@@ -360,10 +362,10 @@ const stepsOf = (facts: IncidentFacts, reading: Reading, program: string) => {
 /** `kubectl rollout` does not know Helm's revisions. This only reads too: a rollback may have been refused for good reason. */
 const ownersCommand = (command: string, { status: { deploy } }: IncidentFacts): string => {
   const { origin, objects = [] } = deploy ?? {};
-  const isOfDeploy = objects.some(({ kind, name }) =>
+  const namesDeployedObject = objects.some(({ kind, name }) =>
     command.startsWith(`kubectl rollout history ${kind.toLowerCase()}/${name} `),
   );
-  return isOfDeploy && origin?.kind === 'Helm'
+  return namesDeployedObject && origin?.kind === 'Helm'
     ? `helm history ${origin.name} -n ${origin.namespace}`
     : command;
 };

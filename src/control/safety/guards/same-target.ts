@@ -99,22 +99,22 @@ const containerIsNotTheOneSeen = (plan: Plan, live: Live): string | null => {
   return null;
 };
 
-const OF_WORKLOAD = [workloadWasReplaced, isNoLongerSelected, isNoLongerRequested] as const;
+const WORKLOAD_CHECKS = [workloadWasReplaced, isNoLongerSelected, isNoLongerRequested] as const;
 
-const OF_POD = [podWasReplaced, podIsDeleting, podDoesNotRun, ...OF_WORKLOAD] as const;
+const POD_CHECKS = [podWasReplaced, podIsDeleting, podDoesNotRun, ...WORKLOAD_CHECKS] as const;
 
 /** Its evidence is about all pods, which may be crashing. */
-const OF_TRIAL = [podWasReplaced, podIsDeleting, ...OF_WORKLOAD] as const;
+const TRIAL_CHECKS = [podWasReplaced, podIsDeleting, ...WORKLOAD_CHECKS] as const;
 
 const verdictOn = (plan: Plan, live: Live, isRecorded: boolean): Verdict => {
-  const isOfWorkload = changesWorkload(plan.step.action);
-  const isOfAllPods = (plan.trial ?? plan.rule) !== undefined;
-  const ofPod = isOfAllPods ? OF_TRIAL : OF_POD;
-  for (const check of isOfWorkload ? OF_WORKLOAD : ofPod) {
+  const targetsWorkload = changesWorkload(plan.step.action);
+  const restsOnAllPods = (plan.trial ?? plan.rule) !== undefined;
+  const ofPod = restsOnAllPods ? TRIAL_CHECKS : POD_CHECKS;
+  for (const check of targetsWorkload ? WORKLOAD_CHECKS : ofPod) {
     const message = check(plan, live);
     if (message !== null) return { kind: 'Refuse', reason: 'TargetChanged', message };
   }
-  const message = isOfWorkload || isOfAllPods ? null : containerIsNotTheOneSeen(plan, live);
+  const message = targetsWorkload || restsOnAllPods ? null : containerIsNotTheOneSeen(plan, live);
   if (message === null) return PASS;
   // The approver is asked about the pod, whose leak outlives a container run. Only the evidence is outdated.
   const isRequest = isRecorded && plan.needsApproval === true && isLeakPlan(plan);

@@ -10,7 +10,7 @@ import { durationMs } from '../../../base/domain/duration.ts';
 import { type Evidence, hasCleared, isReportedByCallers } from '../../../base/domain/evidence.ts';
 import type { Why } from '../../../base/domain/reasons/controllers.ts';
 import { maxStalenessMs } from '../../safety/evidence-age.ts';
-import { OF_KUBERNETES, type SignalTrust, signalDoubts } from '../../safety/signal-trust.ts';
+import { API_SERVER_DETECTORS, type SignalTrust, signalDoubts } from '../../safety/signal-trust.ts';
 import type { ScalingFacts, TriggerState } from './facts.ts';
 import {
   currentOf,
@@ -48,7 +48,7 @@ export const triggerState = (
     .filter((each) => each.firing && !isReportedByCallers(each))
     .filter(
       (each) =>
-        OF_KUBERNETES.includes(each.detector) ||
+        API_SERVER_DETECTORS.includes(each.detector) ||
         nowMs - each.newestSampleMs <= maxStalenessMs(each),
     )
     .map((each) => {

@@ -5,7 +5,7 @@ import type { HealingPolicy, Mode } from '../../../api/healing-policy.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { Fact } from '../../../base/domain/fact.ts';
 import type { GroupStanding } from '../../../base/domain/group-standing.ts';
-import type { PodFacts, Surroundings, WorkloadFacts } from '../../../base/domain/healing.ts';
+import type { PodFacts, PodSurroundings, WorkloadFacts } from '../../../base/domain/healing.ts';
 import type { Livelock } from '../../../base/domain/livelock.ts';
 import type { DemandFigure, ReplicaOwner } from '../../../base/domain/scaling.ts';
 import type { QueueState } from '../../../theory/control/surge.ts';
@@ -29,7 +29,7 @@ export interface NewestPod {
   /** Name of such a volume. Pods on one node would write the same files, and the others would not have them. */
   readonly writableHostPath: string | undefined;
   readonly isDataStore: boolean;
-  readonly accessModes: Surroundings['claims'];
+  readonly accessModes: PodSurroundings['claims'];
 }
 
 /** Everything that one decision about the replicas of a workload is made from. */

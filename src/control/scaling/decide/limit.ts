@@ -9,7 +9,7 @@ import { autoscaleAction } from './guards.ts';
 import type { ScalingProposal } from './propose.ts';
 
 /** Guards that refuse a direction, whatever the size of the change; the most informative first. */
-const OF_DIRECTION: readonly GuardId[] = [
+const DIRECTION_GUARDS: readonly GuardId[] = [
   'notInhibited',
   'noStorm',
   'cooldown',
@@ -17,7 +17,7 @@ const OF_DIRECTION: readonly GuardId[] = [
   'confident',
 ];
 /** Guards that may accept a smaller change. They need live reads. */
-const OF_SIZE: readonly GuardId[] = ['quorum', 'invariants', 'minHealthy', 'corroborated'];
+const SIZE_GUARDS: readonly GuardId[] = ['quorum', 'invariants', 'minHealthy', 'corroborated'];
 /** Shared guards whose refusal means that a floor of ours must not stay. */
 const RELEASING: ReadonlySet<GuardId> = new Set(['protected', 'conflict']);
 
@@ -39,7 +39,7 @@ export const limitDirection = (
   facts: AutoscaleFacts,
 ): LimitedProposal => {
   const { from, to } = proposal;
-  const refusal = firstRefusal(autoscaleAction, facts, OF_DIRECTION);
+  const refusal = firstRefusal(autoscaleAction, facts, DIRECTION_GUARDS);
   if (refusal !== null) {
     const message = `not scaling from ${from} to ${to}: ${refusal.message}`;
     return { ...proposal, to: from, reason: refusal.reason, message, refusal };
@@ -53,7 +53,8 @@ export const limitDirection = (
 /** Finds the largest part of a change that the guards accept, by bisection. */
 export const limitSize = (proposal: ScalingProposal, facts: AutoscaleFacts): LimitedProposal => {
   const steps = StepBudget.forDecision();
-  const refusalAt = (to: number) => firstRefusal(autoscaleAction, { ...facts, to, steps }, OF_SIZE);
+  const refusalAt = (to: number) =>
+    firstRefusal(autoscaleAction, { ...facts, to, steps }, SIZE_GUARDS);
   const { from, to } = proposal;
   let refusal = refusalAt(to);
   if (refusal === null) return proposal;

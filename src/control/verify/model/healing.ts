@@ -36,7 +36,7 @@ const ASSUMED: ReadonlySet<GuardId> = new Set([
 
 const EXPLORED = guards.map(({ id }) => id).filter((id) => !ASSUMED.has(id));
 /** These read only the policy, so they also apply to a workload that is not in the input. */
-const OF_POLICY: readonly GuardId[] = ['maintenanceWindow', 'budget'];
+const POLICY_ONLY_GUARDS: readonly GuardId[] = ['maintenanceWindow', 'budget'];
 
 /** The guards' decision about one plan. */
 export interface Admission {
@@ -104,7 +104,7 @@ const admit = (
     invariantInputs: snapshots.seen(snapshots.invariantInputs(state, gates)),
     dryRun: snapshots.seen(dryRunOf(world, plan, facts, states)),
   };
-  const ids = world.inventory.isAssumed ? OF_POLICY : EXPLORED;
+  const ids = world.inventory.isAssumed ? POLICY_ONLY_GUARDS : EXPLORED;
   const risksState =
     stateAtRisk({ ...input, policyParams: input.params, isQuorumGroup: world.isQuorum }) !== null;
   return {

@@ -14,7 +14,7 @@ const MAX_REPLICAS_WHERE_IT_MATTERS = 10_000;
 
 /** They only ask for enough pods. Any type that is not listed may depend on the size, also one that is added later. */
 const LOWER_BOUNDS = ['MinReady', 'NoSingleNode', 'NoSingleZone'];
-const OF_TELEMETRY = ['MaxErrorRate', 'LatencySLO'];
+const TELEMETRY_INVARIANTS = ['MaxErrorRate', 'LatencySLO'];
 
 export interface ReplicaLimit {
   readonly replicas: number;
@@ -26,7 +26,7 @@ export interface ReplicaLimit {
 
 const dependsOnSize = (world: World, invariant: InvariantSpec, reachable: number): boolean => {
   const { type, params } = invariantOf(invariant.spec);
-  if (isTemporal(invariant) || OF_TELEMETRY.includes(type)) return false;
+  if (isTemporal(invariant) || TELEMETRY_INVARIANTS.includes(type)) return false;
   if (type === 'ReplicasWithin') return countAt(params, reachable, 'max') < reachable;
   // A VPA evicts more pods of a larger workload, and may begin only at some size.
   return !LOWER_BOUNDS.includes(type) || verticalsOf(world).some(({ evicts }) => evicts);

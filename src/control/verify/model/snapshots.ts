@@ -10,9 +10,9 @@ import type { GroupStanding } from '../../../base/domain/group-standing.ts';
 import {
   type Plan,
   type PodFacts,
+  type PodSurroundings,
   type PredictedState,
   readyReplicasIn,
-  type Surroundings,
   type WorkloadFacts,
 } from '../../../base/domain/healing.ts';
 import { oncePer } from '../../../base/domain/once-per.ts';
@@ -223,7 +223,7 @@ export class Snapshots {
   }
 
   /** A claim that the input lacks is taken to be shared, so that its absence causes no finding. */
-  #surroundings(state: State): Surroundings {
+  #surroundings(state: State): PodSurroundings {
     const { selecting, budgets, claims } = this.world.inventory;
     const ready = readyReplicasIn(this.podsIn(state));
     const modesOf = (name: string): readonly string[] => {

@@ -198,8 +198,8 @@ export class Columns {
 
   /** The keys that become rows of a table in this request; `null`: all. */
   wantedIn(table: AttributeTable): WantedKeys | null {
-    const isOfItems = table === this.attributes || table === this.detailAttributes;
-    return isOfItems && this.signal !== 'metrics' ? this.#wanted : null;
+    const isItemTable = table === this.attributes || table === this.detailAttributes;
+    return isItemTable && this.signal !== 'metrics' ? this.#wanted : null;
   }
 
   /**

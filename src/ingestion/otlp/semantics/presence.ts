@@ -54,7 +54,7 @@ const markSpans = (spans: SpanRows, mark: Mark): void => {
 };
 
 /** A heap from Prometheus must not hide that the memory of its container is missing there. */
-const isOfResources = ({ quantity, claim }: BatchDraft['metrics'][number]['series']): boolean =>
+const isResourceMetric = ({ quantity, claim }: BatchDraft['metrics'][number]['series']): boolean =>
   RESOURCE_QUANTITIES.test(quantity) &&
   (claim.polled === undefined || !/^(?:jvm|v8js)\./.test(quantity));
 
@@ -63,6 +63,6 @@ const markMetrics = ({ metrics }: BatchDraft, mark: Mark): void => {
     // A sender that says that it has no value says nothing about the rest.
     if (kind === 'closed') continue;
     if (REQUEST_METRICS.has(series.quantity)) mark(series.claim, BIT.red);
-    else if (isOfResources(series)) mark(series.claim, BIT.resources);
+    else if (isResourceMetric(series)) mark(series.claim, BIT.resources);
   }
 };

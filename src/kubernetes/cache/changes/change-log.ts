@@ -264,10 +264,12 @@ export class ChangeLog {
       const namespace = kind === 'Node' ? '' : workload.namespace;
       if (this.#entries.droppedMs(namespace, kind) >= fromMs) return true;
       if (kind === 'ConfigMap') return !this.#wereRead(workload, fromMs, toMs);
-      const isOfWorkload = kind === 'Template' || kind === 'Replicas';
+      const isWorkloadChange = kind === 'Template' || kind === 'Replicas';
       const resources = [...ADAPTERS]
         .filter(([, [, ...adapters]]) => adapters.some((each) => each.kind === kind))
-        .flatMap(([resource, [own]]) => (!isOfWorkload || own === workload.kind ? resource : []));
+        .flatMap(([resource, [own]]) =>
+          !isWorkloadChange || own === workload.kind ? resource : [],
+        );
       // Flags are seen in telemetry, which is attributed from the time that pods are known.
       if (kind === 'Flag') resources.push('pods');
       const since = resources.map((each) => this.#observation.watchedSince(each, namespace));

@@ -2,7 +2,7 @@
 /** The reflectors of everything that the loop watches, and what the loop reads of them. */
 
 import type { Clock } from '../../../base/domain/clock.ts';
-import { isOfPlatform } from '../../../base/domain/platform.ts';
+import { isPlatformIncident } from '../../../base/domain/platform.ts';
 import { type ShardIdentity, shardFor } from '../../../base/domain/shards.ts';
 import type { Log } from '../../../base/instrumentation/log.ts';
 import { hasResource } from '../../client/discovery.ts';
@@ -113,7 +113,7 @@ export class Watches {
       this.#shared !== undefined &&
       resource === 'incidents' &&
       namespace === this.#options.operatorNamespace &&
-      isOfPlatform(name)
+      isPlatformIncident(name)
     );
   }
 

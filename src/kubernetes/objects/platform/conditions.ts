@@ -46,7 +46,7 @@ const ofPhase = (failed: RegExp, field = 'phase'): Pick<Dialect, 'read'> => ({
 });
 
 /** The record of one run stays failed, long after a later run has succeeded. */
-const OF_ONE_RUN =
+const SINGLE_RUN_KIND =
   /(?:Run|Job|Task|Build|Test|Scan|Experiment|Backup|Restore|Snapshot|Migration|Request|Plan|Revision|^Workflow)$/;
 const END_TIME = /^(?:complet|finish|stop|end)\w*(?:At|Time|Timestamp)$/;
 const FAILURE = /^(?!Not?[A-Z])(?:\w*(?:Failed|Failure|Error)|ErrorPresent|Invalid|failed|error)$/;
@@ -129,7 +129,7 @@ export const dialectOf = (kind: string, group: string): Dialect => ({
   ...USUAL,
   ...(DIALECTS.get(`${kind}.${group}`) ??
     DIALECTS.get(group) ??
-    (isCustomGroup(group) && !OF_ONE_RUN.test(kind) && { read: ofUnknownKind })),
+    (isCustomGroup(group) && !SINGLE_RUN_KIND.test(kind) && { read: ofUnknownKind })),
 });
 
 export const conditionsOf = (object: object, read = own): readonly Condition[] =>

@@ -93,9 +93,9 @@ export const claimChanges = (
   let free = MAX_SHARD_NAMESPACES;
   for (const [namespace, claim] of claims) {
     const isOwn = claim.shard === shard.name;
-    const isOfRemovedShard = shard.name === shard.all[0] && !shard.all.includes(claim.shard);
+    const inheritsRemovedShard = shard.name === shard.all[0] && !shard.all.includes(claim.shard);
     if (isOwn) free -= 1;
-    if (!wanted.has(namespace) && (isOwn || isOfRemovedShard)) writes.set(namespace, null);
+    if (!wanted.has(namespace) && (isOwn || inheritsRemovedShard)) writes.set(namespace, null);
     else if (isOwn && claim.phase === 'Moving' && hasWaited(namespace))
       writes.set(namespace, { ...claim, phase: 'Owned' });
   }

@@ -3,7 +3,7 @@
 
 import { TRACK_RECORDS } from '../../../api/track-record.ts';
 import type { ApiRequest, EventSink, Leadership } from '../../../base/domain/cluster.ts';
-import { isOfPlatform } from '../../../base/domain/platform.ts';
+import { isPlatformIncident } from '../../../base/domain/platform.ts';
 import type { Shard } from '../../../base/domain/shards.ts';
 import { textAt } from '../../../kubernetes/objects/raw-json.ts';
 import type { ShardOwnership } from './ownership.ts';
@@ -11,11 +11,11 @@ import type { ShardOwnership } from './ownership.ts';
 type Ownership = Pick<ShardOwnership, 'mayAct' | 'epoch' | 'enter'>;
 
 /** The object of a GitOps tool is in the tool's namespace, and serves workloads of any shard. */
-const isOfGitOpsTool = ({ group, resource }: ApiRequest): boolean =>
+const targetsGitOpsTool = ({ group, resource }: ApiRequest): boolean =>
   group.endsWith('.toolkit.fluxcd.io') || (group === 'argoproj.io' && resource === 'applications');
 
 const isSharedIncident = ({ resource, name, body }: ApiRequest): boolean =>
-  resource === 'incidents' && isOfPlatform(name ?? textAt(body, 'metadata', 'name'));
+  resource === 'incidents' && isPlatformIncident(name ?? textAt(body, 'metadata', 'name'));
 
 /** Returns the namespace that a shard must own to send a write; `undefined`: holding the Lease is enough. */
 export const namespaceToOwn = (
@@ -27,7 +27,7 @@ export const namespaceToOwn = (
     (request.group === '' ||
       isSharedIncident(request) ||
       request.resource === TRACK_RECORDS.resource);
-  return isOwnState || isOfGitOpsTool(request) ? undefined : request.namespace;
+  return isOwnState || targetsGitOpsTool(request) ? undefined : request.namespace;
 };
 
 /** Adds the claims to the Lease, for every question that names a namespace. */

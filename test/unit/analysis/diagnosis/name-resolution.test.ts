@@ -76,7 +76,7 @@ describe('failed lookups', () => {
     traced(caller, 'failing'),
     traced(callee, 'lookup', {
       call: { caller, callee },
-      lookup: { host: callee.name, isOfResolver: false },
+      lookup: { host: callee.name, hasResolverFailed: false },
     }),
   ];
   const causesOf = (...args: Parameters<typeof situationWith>) =>

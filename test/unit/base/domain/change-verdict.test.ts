@@ -145,7 +145,7 @@ it.each<[string, Partial<FaultFacts>, Candidate]>([
     { ...ofCallee, role: 'caller' },
   ],
   ['OnlyTime', { kind: 'Database', errors: ['ServerState'] }, { ...ofCallee, role: 'caller' }],
-  ['OnlyTime', { isOfOnePod: true }, ofCallee],
+  ['OnlyTime', { affectsOnePod: true }, ofCallee],
   ['OnlyTime', { onsetMs: 120_000 }, ofCallee],
   ['MayCutOffCalls', { isConfirmed: false }, deletion],
   ['NotCalled', { isConfirmed: false }, { ...deletion, isUnrelated: true }],
@@ -157,7 +157,7 @@ it.each<[string, Partial<FaultFacts>, Candidate]>([
 it.each<[boolean, number, Partial<FaultFacts>]>([
   [true, 0, {}],
   [false, -60_000, {}],
-  [false, 0, { isOfOnePod: true }],
+  [false, 0, { affectsOnePod: true }],
   [false, 0, { errors: ['LoginRefused'] }],
   [false, 0, { kind: 'Slow' }],
 ])(

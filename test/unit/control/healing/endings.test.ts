@@ -5,18 +5,18 @@ import type { Incident } from '../../../../src/api/incident.ts';
 import { timeText } from '../../../../src/base/domain/clock.ts';
 import {
   endingOf as faultEndingOf,
+  type RecoveryHistory,
   resolutionOf,
-  type WorkloadHistory,
 } from '../../../../src/control/healing/diagnose/faults/ending.ts';
 import { trackedFromStatus } from '../../../../src/control/healing/diagnose/faults/tracked.ts';
 import {
-  type Leak,
+  type LeakState,
   recoveryOfLeak,
 } from '../../../../src/control/healing/diagnose/leaks/recovery.ts';
 import { outcomeOf } from '../../../../src/control/incidents/outcome.ts';
 
 const leakEndingOf = (given: object, history: object = {}) => {
-  const leak = { firing: [], ...given } as unknown as Leak;
+  const leak = { firing: [], ...given } as unknown as LeakState;
   const spec = { detector: 'MemoryLeak', subject: { workload: { uid: 'web' } } };
   const incident = { metadata: {}, spec, status: leak.status } as unknown as Incident;
   const pods = leak.runs.map((each) => each.pod);
@@ -201,7 +201,7 @@ describe('a fault of web from minute 29 to 40', () => {
       },
     } as unknown as Incident;
     const quiet = { pods: [pod('first', 0)], actions: [], changes: [], unknownSince: () => [] };
-    const histories: WorkloadHistory[] = [
+    const histories: RecoveryHistory[] = [
       { uid: 'web', ...quiet, ...own },
       { uid: 'cart', ...quiet, ...other },
     ];

@@ -8,7 +8,7 @@ import {
 import { claimsOfWorkload } from '../../../../kubernetes/objects/claims.ts';
 import { eviction } from '../../../change/eviction.ts';
 import { templateOf } from '../../diagnose/limits/edit.ts';
-import { CORE, dependencies, isOfTemplate, reads } from '../../diagnose/limits/target.ts';
+import { CORE, changesTemplate, dependencies, reads } from '../../diagnose/limits/target.ts';
 import type { Action } from '../../execute/action.ts';
 import { handBackRequest, probeHandBack } from '../../execute/shared/rollout/hand-back.ts';
 import { evictedBy, guardedPatch, probeEviction } from '../../execute/shared/writes.ts';
@@ -49,11 +49,11 @@ export const raiseLimit: Action<'raiseLimit', Params> = {
   dependencies: (facts) => ({ ...dependencies(facts), ...nodeEventReads(facts) }),
   claims: (facts) => {
     const raw = facts.read?.['workload'];
-    return isOfTemplate(facts)
+    return changesTemplate(facts)
       ? claimsOfWorkload(raw, templateOf(raw), facts.workload.desiredReplicas)
       : [];
   },
-  replaces: (facts) => (isOfTemplate(facts) ? 'ByRollout' : null),
+  replaces: (facts) => (changesTemplate(facts) ? 'ByRollout' : null),
   whyAsk,
   whyNotAlone,
   asRule,
@@ -69,9 +69,9 @@ export const raiseLimit: Action<'raiseLimit', Params> = {
   resolve,
   predict: (facts) => {
     const present = { pods: facts.peers, desiredReplicas: facts.workload.desiredReplicas };
-    return isOfTemplate(facts) ? predictRollout(facts) : [present, present];
+    return changesTemplate(facts) ? predictRollout(facts) : [present, present];
   },
-  intents: (facts) => (isOfTemplate(facts) ? templateIntents(facts) : firstResize(facts)),
+  intents: (facts) => (changesTemplate(facts) ? templateIntents(facts) : firstResize(facts)),
   ownSpec: (facts) => ({ raisedLimit: raisedLimit(facts) }),
   request: (intent, { namespace, workload }, sending) => {
     const pod = { namespace, name: evictedBy(intent) };
@@ -97,6 +97,6 @@ export const raiseLimit: Action<'raiseLimit', Params> = {
   verify,
   undo: {
     reason: 'A limit that has helped stays. One that has not is set back.',
-    intents: (facts) => (isOfTemplate(facts) ? templateUndo(facts) : []),
+    intents: (facts) => (changesTemplate(facts) ? templateUndo(facts) : []),
   },
 };

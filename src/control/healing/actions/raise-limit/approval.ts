@@ -5,12 +5,12 @@ import { whyStateful } from '../../../safety/pod-data.ts';
 import { nodeUsage } from '../../diagnose/limits/bounds.ts';
 import { heapDoubt } from '../../diagnose/limits/objections.ts';
 import { RESOURCES } from '../../diagnose/limits/resources.ts';
-import { isOfTemplate, raisesRequest, resourceOf } from '../../diagnose/limits/target.ts';
+import { changesTemplate, raisesRequest, resourceOf } from '../../diagnose/limits/target.ts';
 import { actedRecently, rolloutRisks } from '../../execute/shared/alone.ts';
 import { workAtRisk } from '../../execute/shared/busy-worker.ts';
 import { OUTGROWN } from '../../plan/trials.ts';
 import { otherExplanations, whyLimitUnproven } from './own-limit.ts';
-import type { Facts } from './params.ts';
+import type { RaiseLimitFacts } from './params.ts';
 import { raisedLimit } from './size.ts';
 import { predictRollout } from './template.ts';
 
@@ -24,7 +24,7 @@ const WHY: Readonly<Record<string, string>> = {
 };
 
 /** Why the limit may not be the cause, and what the new one may do to the process and its node. */
-export const memoryRisks = (facts: Facts): Clauses => [
+export const memoryRisks = (facts: RaiseLimitFacts): Clauses => [
   ...otherExplanations(facts),
   because('UnboundedLimit', heapDoubt(facts, raisedLimit(facts).proposed)?.text),
   because(
@@ -35,12 +35,12 @@ export const memoryRisks = (facts: Facts): Clauses => [
   ),
 ];
 
-export const whyAsk = (facts: Facts): Clauses => {
+export const whyAsk = (facts: RaiseLimitFacts): Clauses => {
   const { container, target } = facts;
   const [resource, { current, proposed }] = [resourceOf(facts), raisedLimit(facts)];
   const what = `${RESOURCES[resource].noun} limit${raisesRequest(facts) ? ' and request' : ''}`;
   const change = `${what} from ${current} to ${proposed} ${
-    isOfTemplate(facts)
+    changesTemplate(facts)
       ? 'in the pod template, which replaces every pod, and sets it back in the same way if that does not help'
       : `in pod ${target.name}, then in any other pods if that helps, and otherwise sets it back`
   }`;
@@ -50,13 +50,16 @@ export const whyAsk = (facts: Facts): Clauses => {
       `container ${container} ${WHY[facts.trial?.suspicion ?? RESOURCES[resource].type]}`,
     ),
     { text: `this raises its ${change}`, isPlan: true, effect: `raises the ${change}` },
-    because('DataAtRisk', isOfTemplate(facts) && whyStateful(target) && 'the pods may hold data'),
+    because(
+      'DataAtRisk',
+      changesTemplate(facts) && whyStateful(target) && 'the pods may hold data',
+    ),
     ...memoryRisks(facts),
   ];
 };
 
 /** Only the kubelet's own report of OOM kills is enough, and no sender can forge that. */
-export const whyNotAlone = (facts: Facts): Clauses => {
+export const whyNotAlone = (facts: RaiseLimitFacts): Clauses => {
   const { suspicion } = facts.trial ?? {};
   const isKillReported = suspicion === RESOURCES.memory.type && Boolean(facts.oomKills?.length);
   const raise = actedRecently(facts).findLast(({ action }) => action === 'raiseLimit');
@@ -66,7 +69,7 @@ export const whyNotAlone = (facts: Facts): Clauses => {
       : because('NoContrast', !isKillReported && 'no OOM kill is reported'),
     because('OtherCause', whyLimitUnproven(facts)),
     because('EarlierFix', raise && `HealingAction ${raise.name} has raised a limit before`),
-    ...(isOfTemplate(facts)
+    ...(changesTemplate(facts)
       ? [...rolloutRisks(facts, predictRollout(facts)), because('DataAtRisk', workAtRisk(facts))]
       : []),
   ];

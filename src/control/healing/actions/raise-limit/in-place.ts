@@ -20,7 +20,7 @@ import {
 import { inPod, isGuaranteed, oomRunMs, resourceOf } from '../../diagnose/limits/target.ts';
 import type { Intent } from '../../execute/action.ts';
 import type { TrialInput, TrialRemedy } from '../../execute/trial/remedy.ts';
-import type { Facts } from './params.ts';
+import type { RaiseLimitFacts } from './params.ts';
 import { raisedLimit } from './size.ts';
 
 type Operations = ReturnType<typeof settingFields>;
@@ -47,7 +47,7 @@ const justBelow = (resource: Resource, amount: string): string =>
   amountText(resource, (parseQuantity(amount) ?? 0) - RESOURCES[resource].step);
 
 /** Nobody knows whether a container that keeps being killed will run when the approval comes. */
-export const firstResize = (facts: Facts): readonly Intent[] => {
+export const firstResize = (facts: RaiseLimitFacts): readonly Intent[] => {
   const [resource, container, { proposed }] = [resourceOf(facts), inPod(facts), raisedLimit(facts)];
   const fields = ['limits', ...(isGuaranteed(facts) ? ['requests'] : [])].map(
     (amounts) => `resources.${amounts}.${resource}`,

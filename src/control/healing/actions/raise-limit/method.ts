@@ -12,12 +12,12 @@ import {
   resourceOf,
 } from '../../diagnose/limits/target.ts';
 import type { ActionVariant } from '../../execute/action.ts';
-import type { Facts, Params } from './params.ts';
+import type { Params, RaiseLimitFacts } from './params.ts';
 
 /** A resize has to reach the container while it runs. */
 const BRIEF_RUN_MS = 30_000;
 
-export const whyNotInPlace = (facts: Facts): string | null => {
+export const whyNotInPlace = (facts: RaiseLimitFacts): string | null => {
   const { rawTarget, container, history, sinceMs = 0 } = facts;
   const status = ['containerStatuses', 'initContainerStatuses']
     .flatMap((list) => listAt(rawTarget, 'status', list))
@@ -40,7 +40,7 @@ export const whyNotInPlace = (facts: Facts): string | null => {
   return refused ? `a resize has been refused, see HealingAction ${refused.name}` : null;
 };
 
-export const whyNotTemplate = (facts: Facts): string | null => {
+export const whyNotTemplate = (facts: RaiseLimitFacts): string | null => {
   const { ref, update } = facts.workload;
   if (facts.trial?.suspicion === 'WorkersKilled' || facts.trial?.suspicion === 'Killed')
     return 'OOM kills that are only suspected do not justify a new template';
@@ -56,7 +56,10 @@ export const whyNotTemplate = (facts: Facts): string | null => {
     : 'a new template would not reach all pods, because updates are paused, partitioned or `OnDelete`';
 };
 
-export const resolve = (facts: Facts, denied: string | null): ActionVariant<Params> | Objection => {
+export const resolve = (
+  facts: RaiseLimitFacts,
+  denied: string | null,
+): ActionVariant<Params> | Objection => {
   const variant = (method: Params['method'], fallbackReason: string | null = null) => ({
     params: { ...facts.params, resource: resourceOf(facts), method },
     fallbackReason: fallbackReason && `the pods are not resized in place: ${fallbackReason}`,

@@ -9,7 +9,7 @@ import { bestEffort } from '../../../gather/reads.ts';
 import { NODE_SHARE, nodeUsage } from '../../diagnose/limits/bounds.ts';
 import type { OomKill } from '../../diagnose/limits/oom-kills.ts';
 import { amountAt, CORE, inPod, presentLimit, resourceOf } from '../../diagnose/limits/target.ts';
-import type { Facts } from './params.ts';
+import type { RaiseLimitFacts } from './params.ts';
 
 const SYSTEM_OOM = 'SystemOOM';
 /** The kubelet limits how often it repeats an Event, so the one for a kill may be missing. */
@@ -21,11 +21,11 @@ const SHORT_RUN_MS = 60_000;
 /** A volume of up to this share of the limit cannot be what fills it. */
 const SMALL_VOLUME = 0.1;
 
-const killsOf = (facts: Facts): readonly OomKill[] =>
+const killsOf = (facts: RaiseLimitFacts): readonly OomKill[] =>
   resourceOf(facts) === 'memory' ? (facts.oomKills ?? []) : [];
 
 /** The Events of a Node are in the namespace `default`. */
-export const nodeEventReads = (facts: Facts) => {
+export const nodeEventReads = (facts: RaiseLimitFacts) => {
   const fieldSelector = `involvedObject.kind=Node,reason=${SYSTEM_OOM}`;
   const nodeEvents = { ...CORE, resource: 'events', namespace: 'default', fieldSelector };
   return bestEffort(killsOf(facts).length > 0 ? { nodeEvents } : {});
@@ -34,7 +34,7 @@ export const nodeEventReads = (facts: Facts) => {
 const lastSeenMs = (event: unknown): number =>
   timeAt(event, 'series', 'lastObservedTime') ?? timeAt(event, 'lastTimestamp') ?? Infinity;
 
-const exhaustedNode = (facts: Facts): string | undefined => {
+const exhaustedNode = (facts: RaiseLimitFacts): string | undefined => {
   const events = listAt(facts.dependencies, 'nodeEvents', 'items').filter(
     (each) => at(each, 'reason') === SYSTEM_OOM && at(each, 'involvedObject', 'kind') === 'Node',
   );
@@ -57,7 +57,7 @@ const mayFillLimit = (volume: unknown, limit: number): boolean => {
   return (amountAt(volume, 'emptyDir', 'sizeLimit') || Infinity) > SMALL_VOLUME * limit;
 };
 
-const volumeInMemory = (facts: Facts): string | undefined => {
+const volumeInMemory = (facts: RaiseLimitFacts): string | undefined => {
   const written = listAt(inPod(facts)?.spec, 'volumeMounts')
     .filter((mount) => at(mount, 'readOnly') !== true)
     .map((mount) => textAt(mount, 'name'));
@@ -70,7 +70,7 @@ const volumeInMemory = (facts: Facts): string | undefined => {
 };
 
 /** What is known to offer another explanation. Every request says it. */
-export const otherExplanations = (facts: Facts): Clauses =>
+export const otherExplanations = (facts: RaiseLimitFacts): Clauses =>
   resourceOf(facts) === 'memory'
     ? [because('OtherCause', exhaustedNode(facts)), because('OtherCause', volumeInMemory(facts))]
     : [];
@@ -84,13 +84,13 @@ const bytesAtKill = ({ samples, atMs }: OomKill): number => {
   return last.bytes + bytesPerMs * (atMs - last.timeMs);
 };
 
-const nodeHasRoom = (facts: Facts): boolean => {
+const nodeHasRoom = (facts: RaiseLimitFacts): boolean => {
   const allocatable = amountAt(facts.dependencies?.['node'], 'status', 'allocatable', 'memory');
   return (nodeUsage(facts) ?? Infinity) + presentLimit(facts) <= NODE_SHARE * (allocatable ?? 0);
 };
 
 /** The readings do not show the container at its limit, as after a sudden peak. So its node has to be ruled out. */
-const whyNodeMayBeCause = (facts: Facts, kills: readonly OomKill[]): string | null => {
+const whyNodeMayBeCause = (facts: RaiseLimitFacts, kills: readonly OomKill[]): string | null => {
   if (!facts.dependencies?.['nodeEvents'])
     return 'the Events of its node, in the namespace default, could not be read';
   if (!nodeHasRoom(facts))
@@ -104,7 +104,7 @@ const whyNodeMayBeCause = (facts: Facts, kills: readonly OomKill[]): string | nu
 };
 
 /** Says why the kills are not known to be at the container's own limit; `null`: they are, or there are none. */
-export const whyLimitUnproven = (facts: Facts): string | null => {
+export const whyLimitUnproven = (facts: RaiseLimitFacts): string | null => {
   const kills = killsOf(facts);
   const nearLimit = NEAR_LIMIT * presentLimit(facts);
   if (kills.length === 0 || kills.some((kill) => bytesAtKill(kill) >= nearLimit)) return null;

@@ -52,4 +52,4 @@ export const raiseLimitParams = z
   );
 
 export type Params = z.output<typeof raiseLimitParams>;
-export type Facts = ActionFacts<Params>;
+export type RaiseLimitFacts = ActionFacts<Params>;

@@ -13,9 +13,9 @@ import {
 import { RESOURCES } from '../../diagnose/limits/resources.ts';
 import {
   amountAt,
+  changesTemplate,
   containerText,
   inTemplate,
-  isOfTemplate,
   presentLimit,
   resourceOf,
 } from '../../diagnose/limits/target.ts';
@@ -23,10 +23,10 @@ import type { Precondition } from '../../execute/action.ts';
 import { notBusyWorker } from '../../execute/shared/busy-worker.ts';
 import { dataPreconditions } from '../../execute/shared/data-safety.ts';
 import { whyNotInPlace, whyNotTemplate } from './method.ts';
-import type { Facts, Params } from './params.ts';
+import type { Params, RaiseLimitFacts } from './params.ts';
 import { ceilingOf, raisedLimit } from './size.ts';
 
-const busy = (facts: Facts): string | null => {
+const busy = (facts: RaiseLimitFacts): string | null => {
   const { workload, peers, target, rawTarget } = facts;
   const living = peers.filter(
     ({ deleting, phase }) => !deleting && ['Running', 'Pending'].includes(phase),
@@ -40,17 +40,17 @@ const busy = (facts: Facts): string | null => {
     workload.argo?.isUpdating ||
     (!isStuck && living.some(({ templateHash }) => templateHash !== target.templateHash));
   if (isUpdating) return 'a rollout is in progress';
-  return observedPod(rawTarget)?.resizeObstacle && !isOfTemplate(facts)
+  return observedPod(rawTarget)?.resizeObstacle && !changesTemplate(facts)
     ? `pod ${target.name} has a resize that its kubelet has not applied`
     : null;
 };
 
-const changed = (facts: Facts): string | null => {
+const changed = (facts: RaiseLimitFacts): string | null => {
   const { current } = raisedLimit(facts);
   const ofTemplate = amountAt(inTemplate(facts)?.spec, 'resources', 'limits', resourceOf(facts));
   const isSame =
     parseQuantity(current) === presentLimit(facts) &&
-    !(isOfTemplate(facts) && (ofTemplate ?? 0) > presentLimit(facts));
+    !(changesTemplate(facts) && (ofTemplate ?? 0) > presentLimit(facts));
   return isSame ? null : `it is no longer ${current}`;
 };
 
@@ -64,7 +64,7 @@ const recovered = ({
   history,
   record,
   rule,
-}: Facts): string | null => {
+}: RaiseLimitFacts): string | null => {
   // A rule goes by its trigger, which knows that a crashing pod is Ready now and then.
   if (rule) return null;
   const isWaiting = history.some(
@@ -80,7 +80,7 @@ const recovered = ({
 const check = (
   title: string,
   reason: Precondition['reason'],
-  why: (facts: Facts) => string | null,
+  why: (facts: RaiseLimitFacts) => string | null,
 ): Precondition<Params> => ({
   title,
   reason,
@@ -104,7 +104,7 @@ export const preconditions: readonly Precondition<Params>[] = [
   check(
     'In place: can the kubelet resize the container? For the template: is it free of Argo CD, Flux and an owning controller, and would it reach all pods?',
     'NotResizable',
-    (facts) => (isOfTemplate(facts) ? whyNotTemplate : whyNotInPlace)(facts),
+    (facts) => (changesTemplate(facts) ? whyNotTemplate : whyNotInPlace)(facts),
   ),
   check('Is the workload free of a rollout, and the pod of another resize?', 'TargetBusy', busy),
   check(
@@ -122,6 +122,6 @@ export const preconditions: readonly Precondition<Params>[] = [
     'NotResizable',
     mayNotBeScheduled,
   ),
-  notBusyWorker((facts: Facts) => isOfTemplate(facts) && resourceOf(facts) === 'cpu'),
-  ...dataPreconditions((facts: Facts) => (isOfTemplate(facts) ? facts.peers : [])),
+  notBusyWorker((facts: RaiseLimitFacts) => changesTemplate(facts) && resourceOf(facts) === 'cpu'),
+  ...dataPreconditions((facts: RaiseLimitFacts) => (changesTemplate(facts) ? facts.peers : [])),
 ];

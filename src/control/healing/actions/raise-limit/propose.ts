@@ -8,7 +8,7 @@ import { RESOURCES } from '../../diagnose/limits/resources.ts';
 import type { Shortage } from '../../diagnose/limits/shortage.ts';
 import type { TrialFacts } from '../../diagnose/restart/suspicion.ts';
 import type { TrialProposal, TrialSubject } from '../../diagnose/restart/trial-context.ts';
-import type { Candidate, PlanInput, Remedy } from '../../plan/remedy.ts';
+import type { CandidatePlan, PlanInput, Remedy } from '../../plan/remedy.ts';
 import { OUTGROWN, planTrial } from '../../plan/trials.ts';
 import { type Params, raiseLimitParams } from './params.ts';
 
@@ -78,7 +78,7 @@ const isLeaking = ({ state }: TrialFacts, { workload: { ref } }: TrialSubject): 
         each.spec.subject.workload.uid === ref.uid,
     );
 
-const planFor = (problem: PlanInput, step: PlanStep): readonly Candidate[] => {
+const planFor = (problem: PlanInput, step: PlanStep): readonly CandidatePlan[] => {
   const { trial, policy, incident } = problem;
   const [shortage, stated] = [trial?.shortage ?? trial?.suspected, policy.spec.actions[step.index]];
   const params = stated && raiseLimitParams.safeParse(actionOf(stated).params).data;

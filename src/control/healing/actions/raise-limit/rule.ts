@@ -4,33 +4,33 @@
 import { because, type Clauses } from '../../../../base/domain/approval-case.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import { RESOURCES } from '../../diagnose/limits/resources.ts';
-import { isOfTemplate, raisesRequest, resourceOf } from '../../diagnose/limits/target.ts';
+import { changesTemplate, raisesRequest, resourceOf } from '../../diagnose/limits/target.ts';
 import type { Action } from '../../execute/action.ts';
 import { verifyTrigger } from '../../execute/rule/rule.ts';
 import { memoryRisks } from './approval.ts';
 import { resolve } from './method.ts';
 import { whyLimitUnproven } from './own-limit.ts';
-import { CEILINGS, type Facts, type Params } from './params.ts';
+import { CEILINGS, type Params, type RaiseLimitFacts } from './params.ts';
 import { raisedLimit } from './size.ts';
 
 /** Whether to ask is decided before the method is, and depends on it. */
-const withMethod = (facts: Facts): Facts => {
+const withMethod = (facts: RaiseLimitFacts): RaiseLimitFacts => {
   const variant = resolve(facts, null);
   return 'params' in variant ? { ...facts, params: variant.params } : facts;
 };
 
-const effect = (facts: Facts): string => {
+const effect = (facts: RaiseLimitFacts): string => {
   const { current, proposed } = raisedLimit(facts);
   const what = `${RESOURCES[resourceOf(facts)].noun} limit${raisesRequest(facts) ? ' and request' : ''}`;
-  return `raises the ${what} of container ${facts.container} from ${current} to ${proposed} in ${isOfTemplate(facts) ? 'the pod template' : 'every running pod'}`;
+  return `raises the ${what} of container ${facts.container} from ${current} to ${proposed} in ${changesTemplate(facts) ? 'the pod template' : 'every running pod'}`;
 };
 
-const risks = (facts: Facts): Clauses => {
+const risks = (facts: RaiseLimitFacts): Clauses => {
   const { field } = CEILINGS[resourceOf(facts)];
   return [
     because(
       'NoContrast',
-      isOfTemplate(facts) &&
+      changesTemplate(facts) &&
         'a new template replaces every pod, so only a resize in place runs without approval',
     ),
     because(

@@ -5,11 +5,11 @@ import { parseQuantity } from '../../../../base/domain/quantity-text.ts';
 import { templateEdit } from '../../diagnose/limits/advice.ts';
 import { highestLimit } from '../../diagnose/limits/bounds.ts';
 import { RESOURCES } from '../../diagnose/limits/resources.ts';
-import { isOfTemplate, resourceOf } from '../../diagnose/limits/target.ts';
-import { CEILINGS, type Facts, raiseLimitParams } from './params.ts';
+import { changesTemplate, resourceOf } from '../../diagnose/limits/target.ts';
+import { CEILINGS, type RaiseLimitFacts, raiseLimitParams } from './params.ts';
 
 /** The ceiling is that of the policy as it is now, which may be lower than when approval was requested. */
-export const ceilingOf = (facts: Facts) => {
+export const ceilingOf = (facts: RaiseLimitFacts) => {
   const resource = resourceOf(facts);
   const { field, usual } = CEILINGS[resource];
   const ceiling =
@@ -18,12 +18,12 @@ export const ceilingOf = (facts: Facts) => {
 };
 
 /** Once it is recorded, it stays what the approver saw. */
-export const raisedLimit = (facts: Facts): ReachedLimit => {
+export const raisedLimit = (facts: RaiseLimitFacts): ReachedLimit => {
   if (facts.record.spec?.raisedLimit) return facts.record.spec.raisedLimit;
   const percent = facts.params.byPercent ?? RESOURCES[resourceOf(facts)].percent;
   return templateEdit(facts, {
     proposed: highestLimit(facts, percent, ceilingOf(facts)),
-    observed: isOfTemplate(facts)
+    observed: changesTemplate(facts)
       ? 'the next deploy may bring the old limit back'
       : 'a resize ends with the pod, and a new pod gets the old limit',
   });

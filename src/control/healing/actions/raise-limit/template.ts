@@ -11,10 +11,10 @@ import type { Intent, ProbeResult } from '../../execute/action.ts';
 import { handBack } from '../../execute/shared/rollout/hand-back.ts';
 import { replacementOf } from '../../execute/shared/writes.ts';
 import { operationsOf } from './in-place.ts';
-import type { Facts } from './params.ts';
+import type { RaiseLimitFacts } from './params.ts';
 import { raisedLimit } from './size.ts';
 
-export const templateIntents = (facts: Facts): readonly Intent[] => {
+export const templateIntents = (facts: RaiseLimitFacts): readonly Intent[] => {
   const [container, raw] = [inTemplate(facts), facts.read?.['workload']];
   if (container === undefined) return [];
   const { kind, namespace, name, uid } = facts.workload.ref;
@@ -43,7 +43,7 @@ const valueAt = (object: unknown, pointer: string): unknown =>
     .reduce((parent, key) => Object(parent)[key], object);
 
 /** Sets the old limit, and hands the fields back again. The tests keep it away from what someone has deployed since. */
-export const templateUndo = (facts: Facts): readonly Intent[] => {
+export const templateUndo = (facts: RaiseLimitFacts): readonly Intent[] => {
   const [[patch, back], container] = [templateIntents(facts), inTemplate(facts)];
   if (patch === undefined || container === undefined) return [];
   const written = operationsOf(patch);
@@ -88,7 +88,7 @@ export const predictRollout = ({
   workload,
   target,
   read,
-}: Facts): readonly PredictedState[] => {
+}: RaiseLimitFacts): readonly PredictedState[] => {
   const { desiredReplicas } = workload;
   const serving = peers.filter(serves);
   const spare = serving.length - desiredReplicas + unavailable(workload, read?.['workload']);

@@ -3,7 +3,7 @@ import { isStopgap } from '../../../../base/domain/action-traits.ts';
 import type { ActionSummary } from '../../../../base/domain/healing.ts';
 import { isDisturbing, stopgapOn } from '../../../safety/counted-records.ts';
 import { isTestedByResize, leaksFor } from '../../plan/leaks.ts';
-import type { Leak, PlanInput, Remedy } from '../../plan/remedy.ts';
+import type { PlanInput, PlannedLeak, Remedy } from '../../plan/remedy.ts';
 
 /** The first half of the horizon is left to the fix, because most refusals clear on their own. */
 const HORIZON_SHARE = 0.5;
@@ -16,7 +16,7 @@ const BLOCKS_BOTH: ReadonlySet<string> = new Set(['Paused', 'StaleData', 'NotCor
 const claimsPod = ({ open, phase, actedAtMs }: ActionSummary): boolean =>
   (open && actedAtMs === null) || phase === 'Executing' || phase === 'Simulated';
 
-const isDue = (leak: Leak, problem: PlanInput): boolean => {
+const isDue = (leak: PlannedLeak, problem: PlanInput): boolean => {
   const [{ plan, timeToOomMs, horizonMs }, { records = [], blockers }] = [leak, problem];
   const { target, diagnosis } = plan;
   // A higher limit does not enlarge a heap that has its own ceiling.

@@ -17,7 +17,7 @@ import { at, listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { refusalOf } from '../../../safety/guard-table.ts';
 import { minHealthy } from '../../../safety/guards/min-healthy.ts';
 import { signalDoubts } from '../../../safety/signal-trust.ts';
-import type { Suspicion } from '../../diagnose/restart/suspicion.ts';
+import type { RestartSuspicion } from '../../diagnose/restart/suspicion.ts';
 import type { Action, ActionFacts } from '../../execute/action.ts';
 import { isServer, unreadyActivity, workAtRisk } from '../../execute/shared/busy-worker.ts';
 import { dataAtRisk, emptiedStore } from '../../execute/shared/data-at-risk.ts';
@@ -66,7 +66,7 @@ const WHY: Readonly<Record<string, string>> = {
   OneReplica: 'fails while its other replicas work',
   OwnError: 'logs a new error about its own process or files',
   Failing: 'fails, and no change or dependency is known to explain it',
-} satisfies Record<Suspicion, string>;
+} satisfies Record<RestartSuspicion, string>;
 
 const planText = (facts: ActionFacts, isAlone: boolean): string => {
   const pod = `pod ${facts.target.name}`;

@@ -3,7 +3,7 @@ import { verifiedPhase } from '../../../../base/domain/action-result.ts';
 import type { Plan, PlanStep } from '../../../../base/domain/healing.ts';
 import { attemptsOf, deadlockIn, planForCause, planOn } from '../../plan/candidates.ts';
 import { planForLeaks } from '../../plan/leaks.ts';
-import type { Candidate, PlanInput, Remedy, Steps } from '../../plan/remedy.ts';
+import type { CandidatePlan, PlanInput, Remedy, Steps } from '../../plan/remedy.ts';
 import { isGuess, isLeftToTrial } from '../../plan/trials.ts';
 
 /** After these phases nobody knows that another restart would help. A rejection is left to the guard `notRejected`. */
@@ -30,7 +30,7 @@ const forDeadlock = (problem: PlanInput, step: PlanStep): readonly Plan[] => {
     );
 };
 
-const forSymptom = (problem: PlanInput, steps: Steps): readonly Candidate[] => {
+const forSymptom = (problem: PlanInput, steps: Steps): readonly CandidatePlan[] => {
   // The kubelet has already restarted a crashing container, without success.
   const isCrashing = problem.diagnoses.some(({ cause }) => cause === 'CrashLoop');
   const plans = steps

@@ -15,14 +15,14 @@ import { signalDoubts } from '../../../safety/signal-trust.ts';
 import { whyMistimedSince } from '../../diagnose/release/timing.ts';
 import { isCompeting, verdictOn } from '../../diagnose/release/verdict.ts';
 import { actedRecently, rolloutRisks } from '../../execute/shared/alone.ts';
-import { type Edit, isDeleted } from './edits.ts';
+import { isDeleted, type ObjectEdit } from './edits.ts';
 import { isFromGit } from './git.ts';
 import { AT_START_MS, settingsInUse } from './in-use.ts';
 import {
   editsOf,
-  type Facts,
   needsRestart,
   predict,
+  type RevertInput,
   replacesPods,
   restarts,
   restoresTemplate,
@@ -33,11 +33,11 @@ import {
 /** As `rollback.startupGrace` in the recommended policy. */
 const STARTUP_GRACE_MS = 300_000;
 
-const editsTo = (facts: Facts, kind: string): readonly Edit[] =>
+const editsTo = (facts: RevertInput, kind: string): readonly ObjectEdit[] =>
   editsOf(facts).filter(({ object }) => object.kind === kind);
 
 /** The compared pods must differ from the previous ones in nothing that stays. */
-const isOfDeploy = (facts: Facts, { template }: ReleaseEvidence): boolean => {
+const comparesOnlyUndoneChanges = (facts: RevertInput, { template }: ReleaseEvidence): boolean => {
   const { fromMs } = undoOf(facts);
   const compared = facts.peers.filter(({ templateHash }) => templateHash === template);
   const keepsRelease =
@@ -57,7 +57,7 @@ const isOfDeploy = (facts: Facts, { template }: ReleaseEvidence): boolean => {
 };
 
 /** The verdict of a rollback, in which what goes back with the template is no other change. */
-const verdictOnDeploy = (facts: Facts, release: ReleaseEvidence) => {
+const verdictOnDeploy = (facts: RevertInput, release: ReleaseEvidence) => {
   const restored = editsOf(facts).map(({ object }) => keyOf(object));
   const { own = [], ofDependencies = [] } = facts.changes ?? {};
   const stays = ({ object }: (typeof own)[number]): boolean =>
@@ -76,7 +76,7 @@ const verdictOnDeploy = (facts: Facts, release: ReleaseEvidence) => {
 
 /** What passes for a contrast, although a fault that merely came soon after the deploy looks the same. */
 const mayBeCoincidence = (
-  { evidence, peers }: Facts,
+  { evidence, peers }: RevertInput,
   { fault, longestRunMs = 0, startupExits, failsDuringStartup }: ReleaseEvidence,
 ): string | false => {
   if (fault === 'crashes')
@@ -95,9 +95,9 @@ const mayBeCoincidence = (
   );
 };
 
-const whyNoContrast = (facts: Facts): Clause | null => {
+const whyNoContrast = (facts: RevertInput): Clause | null => {
   const { release, isUnconfirmed, peers, nowMs, workload } = facts;
-  if (!release || isUnconfirmed || !isOfDeploy(facts, release))
+  if (!release || isUnconfirmed || !comparesOnlyUndoneChanges(facts, release))
     return because('NoContrast', 'no comparison of pods shows that the change is the cause');
   const { verdict, check, text } = verdictOnDeploy(facts, release);
   if (verdict === 'Pending') return { reason: 'NoContrast', text, isDue: true };
@@ -116,18 +116,18 @@ const whyNoContrast = (facts: Facts): Clause | null => {
 };
 
 /** Any fault that begins within seconds of the new pods' first requests looks like one that they have had from the start. */
-const isOnlyBeforeAndAfter = ({ release }: Facts): boolean =>
+const isOnlyBeforeAndAfter = ({ release }: RevertInput): boolean =>
   (release?.fault === 'errors' || release?.fault === 'latency') && !release.isSideBySide;
 
 /** A selector that matches nothing is how a workload is quarantined, and a port that is gone may have been withdrawn. */
-const isOnlyWrongPort = ({ fields }: Edit): boolean =>
+const isOnlyWrongPort = ({ fields }: ObjectEdit): boolean =>
   fields.every(
     ({ path, healthy, changed }) =>
       path[0] === 'metadata' ||
       (path.join('.') === 'spec.ports' && listAt(healthy).length === listAt(changed).length),
   );
 
-const whyIntended = (facts: Facts, isSeenByKubernetes: boolean): string | false => {
+const whyIntended = (facts: RevertInput, isSeenByKubernetes: boolean): string | false => {
   const maps = editsTo(facts, 'ConfigMap');
   if (scalingOf(facts)?.changed === 0) return 'a scaling to zero is seldom a mistake';
   if (editsOf(facts).some(isDeleted)) return 'a deletion is seldom a mistake';
@@ -141,7 +141,7 @@ const whyIntended = (facts: Facts, isSeenByKubernetes: boolean): string | false 
   return isByHand && 'an edit by hand may be a kill switch';
 };
 
-export const whyNotAlone = (facts: Facts): Clauses => {
+export const whyNotAlone = (facts: RevertInput): Clauses => {
   const { revert, release, evidence, workload, configMapReads, migrationLogs } = facts;
   const isNamed = revert?.isNamedByKubernetes === true;
   const isSeenByKubernetes = isNamed || release?.fault === 'crashes';

@@ -23,11 +23,11 @@ import { fieldsText, writtenFields } from './fields.ts';
 import { gitNote } from './git.ts';
 import {
   editsOf,
-  type Facts,
   hasStartedSince,
   neededByPrevious,
   needsRestart,
   predict,
+  type RevertInput,
   replacesPods,
   restarts,
   scalingOf,
@@ -42,7 +42,7 @@ export const MIN_CRASHES = 2;
 const MAX_LENGTH = { reason: 960, fields: 200 } as const;
 
 /** The pods that have not read the ConfigMap show that nothing else is wrong. */
-const isAutomatic = (facts: Facts): boolean => {
+const isAutomatic = (facts: RevertInput): boolean => {
   const { revert, peers, policyParams, workload } = facts;
   const [edit, ...others] = editsOf(facts).filter(({ checksums }) => !checksums);
   if (edit?.object.kind !== 'ConfigMap' || others.length > 0) return false;
@@ -68,11 +68,11 @@ const isAutomatic = (facts: Facts): boolean => {
 };
 
 /** The earlier HealingActions for the same values. */
-export const earlierReverts = ({ history, record, revert }: Facts) =>
+export const earlierReverts = ({ history, record, revert }: RevertInput) =>
   history.filter(({ name, digest }) => name !== record.name && digest === revert?.digest);
 
 /** Helm waits only for readiness, so after a revert it records a failing upgrade as deployed. */
-const helmNote = (facts: Facts, isRepeat: boolean): string | undefined => {
+const helmNote = (facts: RevertInput, isRepeat: boolean): string | undefined => {
   const { deploy } = facts.revert ?? {};
   if (deploy?.origin?.kind !== 'Helm') return undefined;
   const command = `\`${undoStep(deploy, facts.workload.ref.namespace, isRepeat || deploy.count > 1)?.command}\``;
@@ -93,19 +93,23 @@ const helmNote = (facts: Facts, isRepeat: boolean): string | undefined => {
 };
 
 /** Returns a clause about the workloads that pass a test. */
-const about = (facts: Facts, test: (each: Facts) => boolean, text: (names: string) => string) => {
+const about = (
+  facts: RevertInput,
+  test: (each: RevertInput) => boolean,
+  text: (names: string) => string,
+) => {
   const names = workloadsOf(facts)
     .filter(test)
     .map(({ workload }) => workload.ref.name);
   return names.length > 0 && text(nameList(names));
 };
 
-const isInterrupted = (facts: Facts): boolean => {
+const isInterrupted = (facts: RevertInput): boolean => {
   const [now, worst] = predict(facts).map(readyReplicasIn);
   return now !== 0 && worst === 0;
 };
 
-const consequencesOf = (facts: Facts) => [
+const consequencesOf = (facts: RevertInput) => [
   about(
     facts,
     restarts,
@@ -123,7 +127,7 @@ const consequencesOf = (facts: Facts) => [
   ),
 ];
 
-const doubtsOf = (facts: Facts, earlier: string | undefined): readonly Clause[] => {
+const doubtsOf = (facts: RevertInput, earlier: string | undefined): readonly Clause[] => {
   const proposed = present(
     (facts.revert?.doubts ?? []).map((each) =>
       typeof each === 'string' ? because('PartialUndo', each) : each,
@@ -155,7 +159,7 @@ const doubtsOf = (facts: Facts, earlier: string | undefined): readonly Clause[] 
   return [...new Map(all.map((each) => [each.text, each])).values()];
 };
 
-const leadOf = ({ revert }: Facts): Clause =>
+const leadOf = ({ revert }: RevertInput): Clause =>
   revert?.takesBack
     ? { reason: 'EarlierFix', text: `${revert.summary}, so this takes it back` }
     : {
@@ -164,7 +168,7 @@ const leadOf = ({ revert }: Facts): Clause =>
         brief: 'the change may have been intended',
       };
 
-export const whyAsk = (facts: Facts): Clauses => {
+export const whyAsk = (facts: RevertInput): Clauses => {
   const { revert } = facts;
   const earlier = earlierReverts(facts).findLast(
     ({ actedAtMs, phase }) => actedAtMs !== null && phase !== 'Blocked',

@@ -4,7 +4,7 @@
 import { because, type Clauses } from '../../../../base/domain/approval-case.ts';
 import { isOwnChange, isRestartOnly, type ObservedChange } from '../../../../base/domain/change.ts';
 import { addedReplicas } from '../../../../base/domain/changes/outage-fit.ts';
-import { DEPLOY_MS, isOfSamePart } from '../../../../base/domain/deploy.ts';
+import { changesSamePart, DEPLOY_MS } from '../../../../base/domain/deploy.ts';
 import { serves, type WorkloadFacts } from '../../../../base/domain/healing.ts';
 import type { ChangedObject } from '../../../../base/domain/revert.ts';
 import { hasOrdinals } from '../../../../base/domain/workload-kinds.ts';
@@ -13,7 +13,7 @@ import { configMapsOf } from '../../../../kubernetes/objects/configuration.ts';
 import { nameList } from '../../../safety/object-names.ts';
 import { ADAPTERS } from './adapters.ts';
 import { checksumAt } from './fields.ts';
-import { IN_A_ROW_MS, isOf, matters, type Scope } from './scope.ts';
+import { changesOwnWorkload, IN_A_ROW_MS, matters, type Scope } from './scope.ts';
 
 const CREDENTIAL = /passw|pass$|pwd|secret|token|credential|key$/i;
 const SECURITY =
@@ -40,7 +40,7 @@ export const pathsOf = (changes: Changes): readonly string[] =>
   changes.flatMap(({ fields }) => fields.map(({ path }) => path));
 
 /** Of a large ConfigMap the log knows only that `data` has changed. */
-const isOfSingleKeys = ({ kind, operation, fields }: ObservedChange): boolean =>
+const changesSingleKeys = ({ kind, operation, fields }: ObservedChange): boolean =>
   kind === 'ConfigMap' &&
   operation === 'Updated' &&
   fields.length > 0 &&
@@ -49,7 +49,7 @@ const isOfSingleKeys = ({ kind, operation, fields }: ObservedChange): boolean =>
 /** The changes to the same parts since, which are not undone. */
 const laterThan = ({ log, changes }: Scope, own: Changes): Changes =>
   log.filter((each) => {
-    const same = own.filter((one) => isOfSamePart(one, each));
+    const same = own.filter((one) => changesSamePart(one, each));
     // An undo that a deploy has overwritten leaves nothing to keep.
     const sinceMs = same.at(isOwnChange(each) || each.isUndo ? -1 : 0)?.atMs ?? Infinity;
     return each.atMs > sinceMs && !changes.includes(each) && !isRestartOnly(each);
@@ -66,7 +66,7 @@ const restoring = (scope: Scope, own: Changes): RevertDecision => {
   const keptPaths = pathsOf(later);
   const isUntouched =
     later.length === 0 ||
-    ([...own, ...later].every(isOfSingleKeys) &&
+    ([...own, ...later].every(changesSingleKeys) &&
       !pathsOf(own).some((path) => keptPaths.includes(path)));
   if (!isUntouched)
     return {
@@ -104,10 +104,12 @@ const earlierEdits = (scope: Scope, changed: ChangedObject, own: Changes) => {
   const starts = scope
     .podsOf(scope.first)
     .flatMap(({ facts }) => (facts.ready ? facts.createdAtMs : []));
-  const edits = (own.every(isOfSingleKeys) ? scope.log : [])
+  const edits = (own.every(changesSingleKeys) ? scope.log : [])
     .filter(
       (each) =>
-        keyOf(each.object) === keyOf(changed.object) && isOfSingleKeys(each) && !isOwnChange(each),
+        keyOf(each.object) === keyOf(changed.object) &&
+        changesSingleKeys(each) &&
+        !isOwnChange(each),
     )
     .filter(({ atMs }) => atMs >= changed.healthy.sinceMs && atMs < fromMs);
   const lastEdits = new Map(
@@ -132,7 +134,7 @@ const ofConfigMap = (scope: Scope, own: Changes): RevertDecision => {
   const staysInUse = readers.some(
     (each) =>
       scope.needs(each).configMaps.includes(object.name) ||
-      !scope.changes.some((one) => isOf(one, each) && matters(one)),
+      !scope.changes.some((one) => changesOwnWorkload(one, each) && matters(one)),
   );
   const { changed, ...rest } = restoring(scope, own);
   if (changed === undefined) return staysInUse ? rest : {};
@@ -220,7 +222,7 @@ const ofWorkload = (scope: Scope, workload: WorkloadFacts, own: Changes): Revert
   const { name } = workload.ref;
   const earlier = (isRelease ? scope.log : []).find(
     (each) =>
-      isOf(each, workload) &&
+      changesOwnWorkload(each, workload) &&
       each.kind === 'Template' &&
       each.operation === 'Updated' &&
       each.atMs < (changed?.atMs ?? 0) &&
@@ -296,7 +298,9 @@ const prunedBy = (
 export const decisionsIn = (scope: Scope): readonly RevertDecision[] => {
   const decisions = [...Map.groupBy(scope.changes, ({ object }) => keyOf(object)).values()].flatMap(
     (all) => {
-      const workload = [...scope.workloads].find((each) => all.some((one) => isOf(one, each)));
+      const workload = [...scope.workloads].find((each) =>
+        all.some((one) => changesOwnWorkload(one, each)),
+      );
       if (workload !== undefined) {
         const decision = ofWorkload(scope, workload, all);
         return [decision, ...(decision.changed ? prunedBy(scope, workload, decision.changed) : [])];

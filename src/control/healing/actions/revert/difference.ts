@@ -9,13 +9,13 @@ import type { FieldDifference, ObjectDifference } from '../../../../base/domain/
 import { shellQuoted } from '../../../../base/domain/shell-quote.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { placeOf } from './adapters.ts';
-import { type Edit, isDeleted, patchOf, type Side } from './edits.ts';
+import { isDeleted, type ObjectEdit, patchOf, type Side } from './edits.ts';
 import { checksumAt, entriesOf } from './fields.ts';
 
 /** The cost of a comparison grows with the square of this. */
 const MAX_CHANGED_LINES = 400;
 
-const textOf = (edit: Edit, side: Side): string => {
+const textOf = (edit: ObjectEdit, side: Side): string => {
   const { metadata: _, ...content } = Object(edit.manifest);
   const value =
     isDeleted(edit) && side === 'healthy'
@@ -29,7 +29,7 @@ const textOf = (edit: Edit, side: Side): string => {
     : stringify(value, { lineWidth: 0, sortMapEntries: true });
 };
 
-const linesOf = (edit: Edit): readonly string[] => {
+const linesOf = (edit: ObjectEdit): readonly string[] => {
   const [now, then] = [textOf(edit, 'changed'), textOf(edit, 'healthy')];
   const patch = structuredPatch('', '', now, then, '', '', {
     context: 4,
@@ -118,7 +118,7 @@ const harmlessLines = (path: string, now: string, after: string) => {
     : {};
 };
 
-const fieldsOf = (edit: Edit): readonly FieldDifference[] =>
+const fieldsOf = (edit: ObjectEdit): readonly FieldDifference[] =>
   entriesOf(edit).map(([path, changed, healthy]) => {
     const [now, after] = [valueText(changed), valueText(healthy)];
     if (isDeleted(edit) || [now, after].some((each) => each && isConfidential(path, each)))
@@ -131,7 +131,7 @@ const fieldsOf = (edit: Edit): readonly FieldDifference[] =>
   });
 
 export const differencesOf = (
-  edits: readonly Edit[],
+  edits: readonly ObjectEdit[],
   mayGet: (place: ReturnType<typeof placeOf>) => Promise<boolean>,
 ): Promise<readonly ObjectDifference[]> =>
   Promise.all(

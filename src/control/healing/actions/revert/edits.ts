@@ -21,7 +21,7 @@ export type Side = 'healthy' | 'changed';
 /** A side is missing where the field is. */
 type Field = { readonly path: readonly string[] } & Readonly<Partial<Record<Side, unknown>>>;
 
-export interface Edit
+export interface ObjectEdit
   extends Pick<ChangedObject, 'object' | 'kinds' | 'manager' | 'atMs' | 'checksums' | 'readers'> {
   /** Empty if the object was deleted. */
   readonly uid: string;
@@ -38,7 +38,7 @@ export interface Edit
 
 /** What is stored before a revert is recorded. */
 export interface Reversal extends Omit<RevertProposal, 'objects'> {
-  readonly edits: readonly Edit[];
+  readonly edits: readonly ObjectEdit[];
 }
 
 export interface RevertFacts extends Reversal {
@@ -77,7 +77,7 @@ const lastWriteBy = (manager: string, object: unknown): number =>
 
 /** A corrected deploy has some of the restored values too, so taking the revert back would break it. */
 export const isRedeployed = (
-  { manager, writtenMs = Infinity }: Edit,
+  { manager, writtenMs = Infinity }: ObjectEdit,
   object: unknown,
   sinceMs = 0,
 ): boolean => isDeployTool(manager) && lastWriteBy(manager, object) > Math.max(writtenMs, sinceMs);
@@ -124,7 +124,7 @@ const lastApplied = (live: unknown, manifest: unknown, fields: readonly Field[])
   return [{ path, changed, healthy: `${JSON.stringify(withValues(now, applied, 'healthy'))}\n` }];
 };
 
-export const editOf = (changed: ChangedObject, live: unknown): Edit => {
+export const editOf = (changed: ChangedObject, live: unknown): ObjectEdit => {
   const { object, kinds, manager, atMs, keptPaths, checksums, readers, replicas } = changed;
   const manifest: unknown = JSON.parse(changed.healthy.manifest);
   const uid = textAt(live, 'metadata', 'uid');
@@ -162,7 +162,7 @@ export const editOf = (changed: ChangedObject, live: unknown): Edit => {
     })
     .filter((field) => {
       const path = field.path.join('.');
-      return checksums && isOfTemplate(field)
+      return checksums && isTemplateField(field)
         ? checksums.includes(path)
         : !keptPaths.includes(path);
     });
@@ -176,13 +176,13 @@ export const editOf = (changed: ChangedObject, live: unknown): Edit => {
   };
 };
 
-export const isOfTemplate = ({ path }: Field): boolean =>
+export const isTemplateField = ({ path }: Field): boolean =>
   path[0] === 'spec' && path[1] === 'template';
 
-export const isDeleted = ({ manifest }: Edit): boolean => manifest !== undefined;
+export const isDeleted = ({ manifest }: ObjectEdit): boolean => manifest !== undefined;
 
 /** Returns whether an object has all the values of one side. */
-export const hasValues = (edit: Edit, side: Side, object: unknown): boolean =>
+export const hasValues = (edit: ObjectEdit, side: Side, object: unknown): boolean =>
   isDeleted(edit)
     ? (object === null) === (side === 'changed')
     : textAt(object, 'metadata', 'uid') === edit.uid &&

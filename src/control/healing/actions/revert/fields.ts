@@ -7,7 +7,7 @@ import { checksumOf } from '../../../../base/domain/deploy.ts';
 import { digestWith } from '../../../../base/domain/hash-name.ts';
 import { isRecord } from '../../../../base/domain/json.ts';
 import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
-import { type Edit, isDeleted } from './edits.ts';
+import { isDeleted, type ObjectEdit } from './edits.ts';
 
 const WHOLE = '*';
 const POD_ANNOTATION = 'spec.template.metadata.annotations.';
@@ -45,14 +45,15 @@ const partsOf = (path: string, changed: unknown, healthy: unknown): readonly Par
   return parts.length > 0 ? parts : [[path, changed, healthy]];
 };
 
-export const entriesOf = (edit: Edit): readonly Part[] =>
+export const entriesOf = (edit: ObjectEdit): readonly Part[] =>
   isDeleted(edit)
     ? [[WHOLE, null]]
     : edit.fields.flatMap(({ path, changed, healthy }) =>
         partsOf(path.join('.'), changed, healthy),
       );
 
-export const pathsIn = (edit: Edit): readonly string[] => entriesOf(edit).map(([path]) => path);
+export const pathsIn = (edit: ObjectEdit): readonly string[] =>
+  entriesOf(edit).map(([path]) => path);
 
 const digestOf = (
   key: string,
@@ -60,7 +61,7 @@ const digestOf = (
   [path, value]: Part,
 ): string => digestWith(key, [kind, namespace, name, path, value ?? null]);
 
-export const writtenFields = (edits: readonly Edit[], key: string): WrittenField[] =>
+export const writtenFields = (edits: readonly ObjectEdit[], key: string): WrittenField[] =>
   edits.flatMap((edit) =>
     entriesOf(edit).map((entry) => ({
       kind: edit.object.kind,

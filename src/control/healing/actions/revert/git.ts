@@ -30,9 +30,9 @@ import {
   whyNotSuspended,
   whyUnrecognizable,
 } from '../../execute/shared/suspend.ts';
-import { type Edit, isDeleted, patchOf } from './edits.ts';
+import { isDeleted, type ObjectEdit, patchOf } from './edits.ts';
 import type { RevertParams } from './params.ts';
-import { editsOf, type Facts, liveOf } from './pods.ts';
+import { editsOf, liveOf, type RevertInput } from './pods.ts';
 
 /** Replicas see a change at slightly different times. */
 const SLACK_MS = 2_000;
@@ -43,7 +43,7 @@ type Revert = Action<'revert', RevertParams>;
 type Requests = Pick<Action, 'request' | 'probe'>;
 
 /** Undoing an edit by hand agrees with Git. But nothing records who has deleted an object or a field. */
-const editsFromGit = (facts: Facts) =>
+const editsFromGit = (facts: RevertInput) =>
   editsOf(facts).flatMap((edit) => {
     const raw = liveOf(facts, edit);
     const all = listAt(raw ?? edit.manifest, 'metadata', 'managedFields').map((each) =>
@@ -55,11 +55,11 @@ const editsFromGit = (facts: Facts) =>
     return tool === undefined ? [] : { ...edit, tool, raw };
   });
 
-export const isFromGit = (facts: Facts): boolean => editsFromGit(facts).length > 0;
+export const isFromGit = (facts: RevertInput): boolean => editsFromGit(facts).length > 0;
 
 const baselineFor = (
-  { inGit, history, record }: Facts,
-  edits: readonly Edit[],
+  { inGit, history, record }: RevertInput,
+  edits: readonly ObjectEdit[],
 ): GitBaseline | undefined => {
   const deploy = inGit?.source?.deploy;
   if (deploy === undefined || inGit?.gitBaseline?.deployHash !== deployHashOf(deploy))
@@ -68,14 +68,14 @@ const baselineFor = (
   const isHeld = history.some(
     (each) => each.name !== record.name && each.resumedFor === null && each.actedAtMs !== null,
   );
-  const isCovered = ({ object, atMs }: Edit): boolean =>
+  const isCovered = ({ object, atMs }: ObjectEdit): boolean =>
     deploy.objects.some((each) => keyOf(each) === keyOf(object)) &&
     (isHeld || atMs <= Date.parse(deploy.time) + SLACK_MS);
   return edits.every(isCovered) ? inGit?.gitBaseline : undefined;
 };
 
 /** Flux prunes only what is in its inventory, so an object that is created again needs no label. */
-const suspendable = (facts: Facts): Suspendable => {
+const suspendable = (facts: RevertInput): Suspendable => {
   const edits = facts.params.git === 'Suspend' ? editsFromGit(facts) : [];
   const objects = edits
     .filter((each) => !isDeleted(each))
@@ -84,13 +84,13 @@ const suspendable = (facts: Facts): Suspendable => {
   return { facts, member, objects, badTemplate: '', baseline: baselineFor(facts, edits) };
 };
 
-const sentence = (edit: Edit | undefined, clause: string | null): string | null =>
+const sentence = (edit: ObjectEdit | undefined, clause: string | null): string | null =>
   edit && clause
     ? `${edit.object.kind} ${edit.object.namespace}/${edit.object.name} ${clause}`
     : null;
 
 /** One application, and one range of its commits, must account for all that is restored. */
-const outsideApplication = (subject: Suspendable, edits: readonly Edit[]): string | null => {
+const outsideApplication = (subject: Suspendable, edits: readonly ObjectEdit[]): string | null => {
   const application = applicationFor(subject);
   if (application === null || typeof application === 'string') return null;
   const stray = edits.find(
@@ -106,7 +106,7 @@ const outsideApplication = (subject: Suspendable, edits: readonly Edit[]): strin
   );
 };
 
-export const ownedByGit = (facts: Facts): string | null => {
+export const ownedByGit = (facts: RevertInput): string | null => {
   const edits = editsFromGit(facts);
   const [first] = edits;
   if (first === undefined || facts.params.git === 'Override') return null;
@@ -132,7 +132,7 @@ export const ownedByGit = (facts: Facts): string | null => {
 };
 
 /** Says which commit a revert undoes, and what happens to the next ones. */
-export const gitNote = (facts: Facts): string | undefined => {
+export const gitNote = (facts: RevertInput): string | undefined => {
   const [first] = editsFromGit(facts);
   if (first === undefined) return undefined;
   if (facts.params.git === 'Override') return `${first.tool} undoes the revert at its next sync`;
@@ -157,7 +157,7 @@ const after = (first: Intent | null, intents: readonly Intent[]): readonly Inten
   first === null ? intents : [first, ...intents.map((each) => ({ ...each, seq: each.seq + 1 }))];
 
 /** Adds the suspension to the writes of a revert. */
-export const suspending = (facts: Facts, intents: readonly Intent[]): readonly Intent[] => {
+export const suspending = (facts: RevertInput, intents: readonly Intent[]): readonly Intent[] => {
   const subject = suspendable(facts);
   return after(suspendIntent(subject), withLabels(subject, intents));
 };

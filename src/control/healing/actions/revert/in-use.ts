@@ -10,9 +10,9 @@ import type { ReleaseEvidence } from '../../../../base/domain/fault.ts';
 import type { PodFacts } from '../../../../base/domain/healing.ts';
 import { listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { isBookkeeping } from '../../execute/shared/deploy/settings.ts';
-import { type Edit, isDeleted } from './edits.ts';
+import { isDeleted, type ObjectEdit } from './edits.ts';
 import { pathsIn } from './fields.ts';
-import { editsOf, type Facts, hasStartedSince, templatesOf, undoOf } from './pods.ts';
+import { editsOf, hasStartedSince, type RevertInput, templatesOf, undoOf } from './pods.ts';
 
 /** Without a readiness probe, a program that exits on its settings is Ready until then. */
 export const AT_START_MS = 10_000;
@@ -32,20 +32,20 @@ const isReversibleField = (path: string): boolean => {
   return REVERSIBLE_CONTAINER_FIELD.test(path) || SERVICE_PORTS.test(path);
 };
 
-const isReversibleEdit = (edit: Edit): boolean =>
+const isReversibleEdit = (edit: ObjectEdit): boolean =>
   !isDeleted(edit) && pathsIn(edit).every(isReversibleField);
 
-const onlyImagesProbesResourcesOrPortsGoBack = (facts: Facts): boolean =>
+const onlyImagesProbesResourcesOrPortsGoBack = (facts: RevertInput): boolean =>
   editsOf(facts).every(isReversibleEdit);
 
 /** With a previous pod whose container has restarted, and so has read the changed ConfigMaps. */
-const podsWithChange = (facts: Facts): readonly PodFacts[] => {
+const podsWithChange = (facts: RevertInput): readonly PodFacts[] => {
   const { fromMs } = undoOf(facts);
   return facts.peers.filter((pod) => hasStartedSince(pod, fromMs));
 };
 
 /** The evidence covers only the last template. The pods of one in between may have worked, and be gone. */
-const hadOneRollout = (facts: Facts): boolean => {
+const hadOneRollout = (facts: RevertInput): boolean => {
   const { fromMs } = undoOf(facts);
   const rollouts = facts.deploy?.changes.filter(
     (each) => each.kind === 'Template' && each.atMs > fromMs - 1_000 && !isOwnChange(each),
@@ -59,7 +59,7 @@ const hasNeverRun = ({ containers }: PodFacts): boolean =>
       startedAtMs === null && lastTermination === null && restartCount === 0,
   );
 
-const exitsAtStart = (facts: Facts, release: ReleaseEvidence): boolean => {
+const exitsAtStart = (facts: RevertInput, release: ReleaseEvidence): boolean => {
   const { fault, startupExits, failsDuringStartup, longestRunMs = Infinity } = release;
   const wasNeverReady = (startupExits || failsDuringStartup) && !release.hasBeenReady;
   const allowedMs = wasNeverReady ? MAX_STARTUP_MS : AT_START_MS;
@@ -73,7 +73,7 @@ const exitsAtStart = (facts: Facts, release: ReleaseEvidence): boolean => {
   return fault === 'crashes' && longestRunMs <= allowedMs && !keepsRunning;
 };
 
-const newPodsNeverStarted = (facts: Facts): boolean => {
+const newPodsNeverStarted = (facts: RevertInput): boolean => {
   const { release } = facts;
   const pods = podsWithChange(facts);
   if (pods.length === 0 || !hadOneRollout(facts) || release?.requests === 'SomeSucceeded')
@@ -82,18 +82,18 @@ const newPodsNeverStarted = (facts: Facts): boolean => {
   return release !== undefined && exitsAtStart(facts, release);
 };
 
-const newPodsFailedEveryRequest = (facts: Facts): boolean =>
+const newPodsFailedEveryRequest = (facts: RevertInput): boolean =>
   facts.release?.requests === 'AllFailed' &&
   hadOneRollout(facts) &&
   podsWithChange(facts).every(({ templateHash }) => templateHash === facts.release?.template);
 
-const TAKES_BACK_NOTHING_IN_USE: readonly ((facts: Facts) => boolean)[] = [
+const TAKES_BACK_NOTHING_IN_USE: readonly ((facts: RevertInput) => boolean)[] = [
   onlyImagesProbesResourcesOrPortsGoBack,
   newPodsNeverStarted,
   newPodsFailedEveryRequest,
 ];
 
-export const settingsInUse = (facts: Facts): Clause | null => {
+export const settingsInUse = (facts: RevertInput): Clause | null => {
   if (TAKES_BACK_NOTHING_IN_USE.some((isSafe) => isSafe(facts))) return null;
   const served = facts.release?.requests === 'SomeSucceeded' ? 'have served' : 'may have worked';
   return because(

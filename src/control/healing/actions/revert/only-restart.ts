@@ -7,7 +7,14 @@ import { afterRestart, couldBeCause } from '../../diagnose/release/relevance.ts'
 import type { Templates } from '../../diagnose/release/undo.ts';
 import type { Precondition } from '../../execute/action.ts';
 import type { RevertParams } from './params.ts';
-import { editsOf, type Facts, restoresTemplate, templatesOf, undoOf, workloadsOf } from './pods.ts';
+import {
+  editsOf,
+  type RevertInput,
+  restoresTemplate,
+  templatesOf,
+  undoOf,
+  workloadsOf,
+} from './pods.ts';
 
 /** Meshes, network plugins, runtimes and cloud agents act on these, often without a trace in the pod's spec. */
 const ACTED_ON =
@@ -60,7 +67,7 @@ const isSamePod = (templates: Templates, pod: unknown): boolean => {
 };
 
 /** While previous pods serve, a revert keeps them, and ends a rollout that would replace them. */
-const onlyRestarts = (facts: Facts): boolean => {
+const onlyRestarts = (facts: RevertInput): boolean => {
   const undo = undoOf(facts);
   return facts.peers.filter(serves).every(undo.isNew) && isSamePod(undo, facts.rawTarget);
 };

@@ -18,19 +18,19 @@ import type { Templates, Undo } from '../../diagnose/release/undo.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 import { onlyOfPrevious } from '../../execute/shared/deploy/dependencies.ts';
 import { replacementOf } from '../../execute/shared/writes.ts';
-import { type Edit, isOfTemplate, withValues } from './edits.ts';
+import { isTemplateField, type ObjectEdit, withValues } from './edits.ts';
 import type { RevertParams } from './params.ts';
 import { IN_A_ROW_MS } from './scope.ts';
 
-export type Facts = ActionFacts<RevertParams>;
+export type RevertInput = ActionFacts<RevertParams>;
 
 /** The facts of each of its workloads. The first has chosen the variant. */
-export const workloadsOf = (facts: Facts): readonly Facts[] => [
+export const workloadsOf = (facts: RevertInput): readonly RevertInput[] => [
   facts,
   ...(facts.others ?? []).map((each) => ({ ...each, params: facts.params })),
 ];
 
-const isAbout = ({ object }: Edit, { workload }: ActionFacts): boolean =>
+const isAbout = ({ object }: ObjectEdit, { workload }: ActionFacts): boolean =>
   keyOf(object) === keyOf(workload.ref);
 
 const mayReplace = ({ params, isQuorumGroup, workload, read }: ActionFacts): boolean =>
@@ -44,11 +44,11 @@ const mayReplace = ({ params, isQuorumGroup, workload, read }: ActionFacts): boo
 export const mayPromote = (facts: ActionFacts): boolean =>
   !(facts.workload.argo?.isUpdating || facts.workload.update.isAborted) ||
   editsOf(facts).some(
-    (each) => isAbout(each, facts) && !each.checksums && each.fields.some(isOfTemplate),
+    (each) => isAbout(each, facts) && !each.checksums && each.fields.some(isTemplateField),
   );
 
 /** Restoring a checksum replaces pods, so it is left out where a restart is. */
-export const editsOf = (facts: ActionFacts): readonly Edit[] =>
+export const editsOf = (facts: ActionFacts): readonly ObjectEdit[] =>
   (facts.revert?.edits ?? []).flatMap((edit) => {
     const own =
       edit.checksums && [facts, ...(facts.others ?? [])].find((each) => isAbout(edit, each));
@@ -58,15 +58,16 @@ export const editsOf = (facts: ActionFacts): readonly Edit[] =>
   });
 
 /** The object of an edit as it is now; `null` if it does not exist. */
-export const liveOf = ({ revert }: ActionFacts, { object }: Edit): unknown =>
+export const liveOf = ({ revert }: ActionFacts, { object }: ObjectEdit): unknown =>
   revert?.live[revert.edits.findIndex((each) => keyOf(each.object) === keyOf(object))];
 
 const ownFields = (facts: ActionFacts) =>
   editsOf(facts).find((each) => isAbout(each, facts))?.fields ?? [];
 
-export const restoresTemplate = (facts: Facts): boolean => ownFields(facts).some(isOfTemplate);
+export const restoresTemplate = (facts: RevertInput): boolean =>
+  ownFields(facts).some(isTemplateField);
 
-export const templatesOf = (facts: Facts): Templates => {
+export const templatesOf = (facts: RevertInput): Templates => {
   const raw = at(facts.read, 'workload');
   return {
     from: at(raw, 'spec', 'template'),
@@ -90,7 +91,7 @@ const withPreviousImages = (template: unknown, { fields }: ObservedChange): unkn
 };
 
 /** The templates since the healthy one. Of their values, the change log has only the images. */
-const skippedOf = (facts: Facts): NonNullable<Undo['skipped']> => {
+const skippedOf = (facts: RevertInput): NonNullable<Undo['skipped']> => {
   const changes = (facts.deploy?.changes ?? [])
     .filter(({ kind }) => kind === 'Template')
     .toReversed();
@@ -109,7 +110,7 @@ const skippedOf = (facts: Facts): NonNullable<Undo['skipped']> => {
   return skipped;
 };
 
-export const undoOf = (facts: Facts): Undo => {
+export const undoOf = (facts: RevertInput): Undo => {
   const fromMs = Math.min(...editsOf(facts).map(({ atMs }) => atMs));
   const previous = facts.deploy?.changes.findLast(
     ({ kind, atMs }) => kind === 'Template' && atMs < fromMs - 1_000,
@@ -129,7 +130,7 @@ export const undoOf = (facts: Facts): Undo => {
 };
 
 /** What only the previous template needs, and the revert does not restore. */
-export const neededByPrevious = (facts: Facts) =>
+export const neededByPrevious = (facts: RevertInput) =>
   onlyOfPrevious(templatesOf(facts)).filter((each) =>
     editsOf(facts).every(({ object }) => keyOf(object) !== keyOf(each)),
   );
@@ -139,7 +140,7 @@ export const hasStartedSince = ({ containers }: PodFacts, ms: number): boolean =
   containers.some(({ startedAtMs }) => (startedAtMs ?? Infinity) > ms - 1_000);
 
 /** A program that has noticed an edit without a restart also notices its revert. */
-export const needsRestart = (facts: Facts): boolean =>
+export const needsRestart = (facts: RevertInput): boolean =>
   editsOf(facts).some(({ object, atMs, readers }) => {
     if (readers?.includes(keyOf(facts.workload.ref)) === false) return false;
     const pods = facts.peers.filter(({ deleting }) => !deleting);
@@ -155,12 +156,13 @@ export const needsRestart = (facts: Facts): boolean =>
     );
   });
 
-export const restarts = (facts: Facts): boolean =>
+export const restarts = (facts: RevertInput): boolean =>
   needsRestart(facts) && mayReplace(facts) && mayPromote(facts);
 
-export const replacesPods = (facts: Facts): boolean => restarts(facts) || restoresTemplate(facts);
+export const replacesPods = (facts: RevertInput): boolean =>
+  restarts(facts) || restoresTemplate(facts);
 
-export const pullsSameTags = (facts: Facts): boolean => {
+export const pullsSameTags = (facts: RevertInput): boolean => {
   const { from, to } = templatesOf(facts);
   return (
     replacesPods(facts) &&
@@ -168,11 +170,11 @@ export const pullsSameTags = (facts: Facts): boolean => {
   );
 };
 
-export const scalingOf = (facts: Facts) =>
+export const scalingOf = (facts: RevertInput) =>
   ownFields(facts).find(({ path }) => path[1] === 'replicas');
 
 /** A restored ConfigMap also lets a container start that cannot at the moment. */
-export const claims = (facts: Facts) => {
+export const claims = (facts: RevertInput) => {
   const scaled = scalingOf(facts);
   if (scaled === undefined && !needsRestart(facts) && !restoresTemplate(facts)) return [];
   const replicas = Number(scaled?.healthy ?? facts.workload.desiredReplicas);
@@ -180,7 +182,7 @@ export const claims = (facts: Facts) => {
 };
 
 /** Predicts the current state, the worst state that the update strategy allows, and the final state. */
-export const predict = (facts: Facts): readonly PredictedState[] => {
+export const predict = (facts: RevertInput): readonly PredictedState[] => {
   const { peers, workload, target } = facts;
   const present = { pods: peers, desiredReplicas: workload.desiredReplicas };
   const scaled = scalingOf(facts);

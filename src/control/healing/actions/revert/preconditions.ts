@@ -22,14 +22,14 @@ import { withTimeToUpgrade } from '../../execute/shared/deploy/data-upgrade.ts';
 import { notOverwritten } from '../../execute/shared/deploy/overwritten.ts';
 import { autoscalerOf } from './adapters.ts';
 import { earlierReverts } from './approval.ts';
-import { type Edit, hasValues, isDeleted } from './edits.ts';
+import { hasValues, isDeleted, type ObjectEdit } from './edits.ts';
 import { pathsIn } from './fields.ts';
 import { ownedByGit, suspending } from './git.ts';
 import type { RevertParams } from './params.ts';
 import {
   editsOf,
-  type Facts,
   liveOf,
+  type RevertInput,
   replacesPods,
   restoresTemplate,
   scalingOf,
@@ -49,15 +49,15 @@ const annotationsOf = (raw: unknown) => textsAt(raw, 'metadata', 'annotations');
 
 /** Asks about each object as it is now or, if it was deleted, as it was. */
 const ofEach =
-  (ask: (edit: Edit, raw: unknown) => string | null) =>
-  (facts: Facts): string | null =>
+  (ask: (edit: ObjectEdit, raw: unknown) => string | null) =>
+  (facts: RevertInput): string | null =>
     editsOf(facts).flatMap((edit) => {
       const { kind, namespace, name } = edit.object;
       const clause = ask(edit, liveOf(facts, edit) ?? edit.manifest);
       return clause === null ? [] : `${kind} ${namespace}/${name} ${clause}`;
     })[0] ?? null;
 
-const protectedBy = ({ kinds, checksums }: Edit, raw: unknown): string | null => {
+const protectedBy = ({ kinds, checksums }: ObjectEdit, raw: unknown): string | null => {
   const isFinal = [raw, at(raw, 'spec', 'template')].some((each) =>
     isMarked(annotationsOf(each), NO_ROLLBACK),
   );
@@ -68,7 +68,7 @@ const protectedBy = ({ kinds, checksums }: Edit, raw: unknown): string | null =>
   return mark && `has ${mark}`;
 };
 
-const controlled = ({ manager, kinds, fields }: Edit, raw: unknown): string | null => {
+const controlled = ({ manager, kinds, fields }: ObjectEdit, raw: unknown): string | null => {
   const owner = controllerOf(raw);
   if (owner !== null)
     return `is controlled by ${owner.kind} ${owner.name}, which would overwrite a revert: correct it there`;
@@ -87,7 +87,7 @@ const controlled = ({ manager, kinds, fields }: Edit, raw: unknown): string | nu
 };
 
 /** A scaling to zero leaves no field manager. KEDA keeps an HPA for each of its targets. */
-const autoscaled = (facts: Facts): string | null => {
+const autoscaled = (facts: RevertInput): string | null => {
   const { kind, namespace, name } = facts.workload.ref;
   const scaler = autoscalerOf(facts.workload.ref, listAt(facts.read, 'autoscalers'));
   return scaler !== undefined && scalingOf(facts) !== undefined
@@ -95,7 +95,7 @@ const autoscaled = (facts: Facts): string | null => {
     : null;
 };
 
-const changedSince = (facts: Facts): string | null => {
+const changedSince = (facts: RevertInput): string | null => {
   const { revert, record } = facts;
   const stale = editsOf(facts).find((edit) => !hasValues(edit, 'changed', liveOf(facts, edit)));
   if (stale !== undefined)
@@ -111,7 +111,7 @@ const changedSince = (facts: Facts): string | null => {
 };
 
 /** The new image may need the changed values. */
-const releasedSince = (facts: Facts): string | null => {
+const releasedSince = (facts: RevertInput): string | null => {
   const plannedMs =
     facts.history.find(({ name }) => name === facts.record.name)?.createdAtMs ?? Infinity;
   const released = workloadsOf(facts).find(({ deploy }) =>
@@ -128,7 +128,7 @@ const releasedSince = (facts: Facts): string | null => {
     : null;
 };
 
-const newSuspect = ({ revert, deploy }: Facts): string | null => {
+const newSuspect = ({ revert, deploy }: RevertInput): string | null => {
   const row = deploy?.suspects.find(
     (each) =>
       each.operation !== 'Created' &&
@@ -142,7 +142,7 @@ const newSuspect = ({ revert, deploy }: Facts): string | null => {
 };
 
 /** One deploy may cause an Incident for each of its workloads, and gets one request. */
-const alreadyRequested = ({ history, record, workload }: Facts): string | null => {
+const alreadyRequested = ({ history, record, workload }: RevertInput): string | null => {
   const other = history.find(
     ({ digest, phase, open }) =>
       digest !== undefined && (phase === 'AwaitingApproval' || (open && phase !== 'Verifying')),
@@ -153,7 +153,7 @@ const alreadyRequested = ({ history, record, workload }: Facts): string | null =
 };
 
 /** A change that merely comes back is no decision: deploy tools write their stored values again. */
-const repeated = (facts: Facts): string | null => {
+const repeated = (facts: RevertInput): string | null => {
   const earlier = earlierReverts(facts).find(
     ({ phase }) => phase === 'Rejected' || phase === 'Undone',
   );
@@ -163,7 +163,7 @@ const repeated = (facts: Facts): string | null => {
     : `a revert of the same change had to be taken back; see HealingAction ${earlier.name}`;
 };
 
-const halfRestored = (facts: Facts): string | null => {
+const halfRestored = (facts: RevertInput): string | null => {
   const stoppedMs =
     editsOf(facts).find(
       ({ object }) =>
@@ -181,7 +181,7 @@ const halfRestored = (facts: Facts): string | null => {
     : `${last.user} has failed or is suspended, and may have left PersistentVolumeClaim ${last.claim} half written: check the data, then scale ${facts.workload.ref.name} up yourself`;
 };
 
-const hasProblem = ({ revert }: Facts, state: string): boolean =>
+const hasProblem = ({ revert }: RevertInput, state: string): boolean =>
   revert?.problems.some((each) => each.state === state) === true;
 
 /** What must hold before a change is reverted. */
@@ -222,7 +222,7 @@ export const preconditions: readonly Precondition<RevertParams>[] = [
     objection: ofEach(protectedBy),
   },
   // The owner's command for the whole deploy would stop pods too.
-  ...dataPreconditions((facts: Facts) =>
+  ...dataPreconditions((facts: RevertInput) =>
     replacesPods(facts) || facts.revert?.refusal ? withTimeToUpgrade(undoOf(facts)) : [],
   ).map(ofEachWorkload),
   ofEachWorkload({

@@ -35,7 +35,7 @@ import {
 import { isMaintenanceSwitch } from '../../execute/shared/deploy/maintenance.ts';
 import { ADAPTERS } from './adapters.ts';
 import { changesAddress, decisionsIn, nameOf, pathsOf } from './changed-objects.ts';
-import { hasNewImage, isOf, isSame, matters, type Scope } from './scope.ts';
+import { changesOwnWorkload, hasNewImage, isSame, matters, type Scope } from './scope.ts';
 
 const MAX_SUMMARY = 400;
 
@@ -173,7 +173,7 @@ const obstacleIn = (
   const database = workloads.find(
     (each) =>
       each !== scope.first &&
-      scope.changes.some((one) => isOf(one, each) && hasNewImage(one)) &&
+      scope.changes.some((one) => changesOwnWorkload(one, each) && hasNewImage(one)) &&
       scope
         .podsOf(each)
         .some(
@@ -214,7 +214,7 @@ const inOrder = (scope: Scope, objects: readonly ChangedObject[]): readonly Chan
   const followsPods = scope.suspect.change.kind !== 'Service' && scope.changes.some(changesAddress);
   const rankOf = ({ object }: ChangedObject): number => {
     if (object.kind !== 'ConfigMap' && object.kind !== 'Service')
-      return isOf({ object }, scope.first) ? 2 : 3;
+      return changesOwnWorkload({ object }, scope.first) ? 2 : 3;
     if (keyOf(object) === keyOf(scope.suspect.change.object)) return 0;
     return object.kind === 'Service' && followsPods ? 4 : 1;
   };
@@ -252,7 +252,7 @@ export const proposalFor = (
   if (causes.length === 0 || decisions.some(({ isOutdated }) => isOutdated)) return undefined;
   const found = decisions.flatMap(({ changed }) => changed ?? []);
   const workloads = [...scope.workloads].filter((each) => {
-    const own = found.find((one) => isOf(one, each));
+    const own = found.find((one) => changesOwnWorkload(one, each));
     if (each === scope.first || (own && !own.checksums)) return true;
     return (
       isTarget(scope, each) &&
@@ -261,7 +261,7 @@ export const proposalFor = (
     );
   });
   const objects = found.filter(
-    (each) => !each.checksums || workloads.some((one) => isOf(each, one)),
+    (each) => !each.checksums || workloads.some((one) => changesOwnWorkload(each, one)),
   );
   const keys = new Set(objects.map(({ object }) => keyOf(object)));
   const left = scope.deploys

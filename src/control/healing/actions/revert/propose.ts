@@ -16,7 +16,7 @@ import { isWarmingUp } from '../../../../base/domain/warm-up.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { healableIn } from '../../../../kubernetes/cache/targets.ts';
 import { planOn, wasTried } from '../../plan/candidates.ts';
-import type { Candidate, ChangeContext, PlanInput, Remedy } from '../../plan/remedy.ts';
+import type { CandidatePlan, ChangeContext, PlanInput, Remedy } from '../../plan/remedy.ts';
 import { proposalFor } from './proposal.ts';
 import { matters, Scope } from './scope.ts';
 import { takeBackFor } from './take-back.ts';
@@ -97,7 +97,7 @@ const candidatesFor = (
   step: PlanStep,
   scope: Scope,
   isRule = false,
-): readonly Candidate[] => {
+): readonly CandidatePlan[] => {
   const { nowMs } = problem;
   const rows = scope.context.suspectRows.filter(({ type }) => type !== 'Flag');
   const revert = proposalFor(scope, rows, nowMs);
@@ -135,7 +135,7 @@ const takingBack = (
 };
 
 /** An alert may be pending for longer than a change stays a suspect, so a rule takes the last one before its trigger. */
-const proposeForRule = (problem: PlanInput, step: PlanStep): readonly Candidate[] => {
+const proposeForRule = (problem: PlanInput, step: PlanStep): readonly CandidatePlan[] => {
   const { changes: context } = problem;
   const evidence = context?.symptoms[0];
   if (!context || !evidence) return [];
@@ -167,7 +167,7 @@ export const proposal: Omit<Remedy, 'id'> = {
         ...plan,
         ranking: { isExclusive: true, needsNoVerdict: true },
       }));
-    const refused: Candidate[] = [];
+    const refused: CandidatePlan[] = [];
     for (const suspect of suspects) {
       // A change that came after a revert, such as a value that a deploy wrote again, has not been tried.
       // Nor has one whose revert was cut short by another deploy.

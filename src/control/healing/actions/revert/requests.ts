@@ -15,19 +15,19 @@ import { handBackRequest, probeHandBack } from '../../execute/shared/rollout/han
 import { evictedBy, probeEviction } from '../../execute/shared/writes.ts';
 import { isRevertibleWorkload, placeOf } from './adapters.ts';
 import {
-  type Edit,
   hasValues,
   isDeleted,
-  isOfTemplate,
   isRedeployed,
+  isTemplateField,
+  type ObjectEdit,
   patchOf,
   type Reversal,
 } from './edits.ts';
 import {
   editsOf,
-  type Facts,
   liveOf,
   mayPromote,
+  type RevertInput,
   replacesPods,
   restarts,
   templatesOf,
@@ -48,12 +48,12 @@ const targetOf = (object: ObjectName, raw: unknown): Pick<Intent, 'path' | 'prec
 const numbered = (all: readonly Omit<Intent, 'seq'>[]): readonly Intent[] =>
   all.map((each, seq) => ({ ...each, seq }));
 
-const ofObjects = (facts: Facts, verbs: readonly string[]) =>
+const ofObjects = (facts: RevertInput, verbs: readonly string[]) =>
   editsOf(facts).flatMap((edit) =>
     verbs.map((verb) => ({ verb, ...targetOf(edit.object, liveOf(facts, edit)) })),
   );
 
-const toWorkload = (verb: string, { workload, read }: Facts, body: unknown) => ({
+const toWorkload = (verb: string, { workload, read }: RevertInput, body: unknown) => ({
   verb,
   ...targetOf(workload.ref, at(read, 'workload')),
   body: JSON.stringify(body),
@@ -62,7 +62,7 @@ const toWorkload = (verb: string, { workload, read }: Facts, body: unknown) => (
 const imagesOf = (template: unknown): string => releaseTraits(null, template).images.join();
 
 /** Without a promotion, an Argo Rollout would wait at each pause while the bad pods serve. */
-const afterObjects = (facts: Facts) =>
+const afterObjects = (facts: RevertInput) =>
   workloadsOf(facts).flatMap((each) => [
     ...(restarts(each) ? [toWorkload('restart', each, facts.record.name)] : []),
     ...(each.workload.argo && replacesPods(each) && mayPromote(each)
@@ -70,18 +70,18 @@ const afterObjects = (facts: Facts) =>
       : []),
   ]);
 
-export const intents = (facts: Facts): readonly Intent[] =>
+export const intents = (facts: RevertInput): readonly Intent[] =>
   numbered([...ofObjects(facts, ['restore', 'handBack']), ...afterObjects(facts)]);
 
 /** They are sent from the last done write down. The pods must start after the values are back, so `restartAgain` comes last. */
-export const undoIntents = (facts: Facts): readonly Intent[] =>
+export const undoIntents = (facts: RevertInput): readonly Intent[] =>
   numbered([
     ...ofObjects(facts, ['handBack', 'reapply']),
     ...afterObjects(facts).map((each) => ({ ...each, verb: 'keep' })),
     ...(restarts(facts) ? [toWorkload('restartAgain', facts, facts.record.name)] : []),
   ]);
 
-export const writtenObjects = (facts: Facts): WrittenObject[] => {
+export const writtenObjects = (facts: RevertInput): WrittenObject[] => {
   const row = (object: ObjectName, isNew = false): WrittenObject => {
     const { group, resource, name } = placeOf(object);
     return { verb: isNew ? 'create' : 'patch', group, resource, name } as WrittenObject;
@@ -98,7 +98,7 @@ export const writtenObjects = (facts: Facts): WrittenObject[] => {
   ];
 };
 
-const withOwners = (intent: Intent, { object, owners: managers }: Edit): Intent => {
+const withOwners = (intent: Intent, { object, owners: managers }: ObjectEdit): Intent => {
   const paths = isRevertibleWorkload(object.kind)
     ? [['spec'], ['metadata', 'annotations', LAST_APPLIED]]
     : [[]];
@@ -117,7 +117,7 @@ const patch = (object: ObjectName, fields: object, { preconditions, dryRun }: Se
     body: { ...fields, metadata: { ...Object(at(fields, 'metadata')), ...preconditions } },
   }) as const;
 
-const requestFor = (intent: Intent, edit: Edit, sending: Sending) => {
+const requestFor = (intent: Intent, edit: ObjectEdit, sending: Sending) => {
   const { name, ...collection } = placeOf(edit.object);
   if (intent.verb === 'handBack') {
     const uid = edit.uid || textAt(sending.object, 'metadata', 'uid');
@@ -144,7 +144,7 @@ const probeRestart: Requests['probe'] = ({ verb, body = '""' }, workload) => {
 const probePromotion = (
   { body = '{}' }: Intent,
   rollout: unknown,
-  edit: Edit | undefined,
+  edit: ObjectEdit | undefined,
 ): ProbeResult => {
   const isOurs =
     imagesOf(at(rollout, 'spec', 'template')) === JSON.parse(body).images &&
@@ -158,12 +158,14 @@ const probePromotion = (
 };
 
 /** A restart adds an annotation to a template that may have had none. */
-const withoutAnnotations = (edit: Edit): Edit => ({
+const withoutAnnotations = (edit: ObjectEdit): ObjectEdit => ({
   ...edit,
-  fields: edit.fields.filter((each) => !isOfTemplate(each) || each.path.at(-1) !== 'annotations'),
+  fields: edit.fields.filter(
+    (each) => !isTemplateField(each) || each.path.at(-1) !== 'annotations',
+  ),
 });
 
-const probeValues = (intent: Intent, object: unknown, edit: Edit): ProbeResult => {
+const probeValues = (intent: Intent, object: unknown, edit: ObjectEdit): ProbeResult => {
   if (intent.verb === 'handBack') return probeHandBack(withOwners(intent, edit), object);
   // What someone has edited since the revert is theirs.
   if (intent.verb === 'reapply')
@@ -196,9 +198,9 @@ const workloadAt = ({ path }: Intent, namespace: string): ObjectName => {
   };
 };
 
-const OF_VALUES = ['restore', 'handBack', 'reapply'];
+const VALUE_VERBS = ['restore', 'handBack', 'reapply'];
 
-const editAt = (edits: readonly Edit[], { path }: Intent): Edit | undefined =>
+const editAt = (edits: readonly ObjectEdit[], { path }: Intent): ObjectEdit | undefined =>
   edits.find(({ object }) => targetOf(object, null).path === path);
 
 export const replacedBy =
@@ -215,12 +217,12 @@ export const replacedBy =
   };
 
 /** The intents name no values, so their requests are built from the edits. */
-export const requestsWith = (edits: readonly Edit[]): Requests => ({
+export const requestsWith = (edits: readonly ObjectEdit[]): Requests => ({
   request: (intent, { namespace, workload: own }, sending) => {
     if (intent.verb === 'evict') return eviction({ namespace, name: evictedBy(intent) }, sending);
-    const [edit, isOfValues] = [editAt(edits, intent), OF_VALUES.includes(intent.verb)];
-    if (edit && isOfValues) return { ...requestFor(intent, edit, sending), isConfidential: true };
-    const workload = isOfValues ? { ...own, namespace } : workloadAt(intent, namespace);
+    const [edit, writesValues] = [editAt(edits, intent), VALUE_VERBS.includes(intent.verb)];
+    if (edit && writesValues) return { ...requestFor(intent, edit, sending), isConfidential: true };
+    const workload = writesValues ? { ...own, namespace } : workloadAt(intent, namespace);
     if (intent.verb === 'promote')
       return {
         ...patch(workload, { status: { promoteFull: true } }, sending),
@@ -234,7 +236,8 @@ export const requestsWith = (edits: readonly Edit[]): Requests => ({
     if (intent.verb === 'evict') return probeEviction(intent, object);
     const edit = editAt(edits, intent);
     if (intent.verb === 'promote') return probePromotion(intent, object, edit);
-    if (edit === undefined || !OF_VALUES.includes(intent.verb)) return probeRestart(intent, object);
+    if (edit === undefined || !VALUE_VERBS.includes(intent.verb))
+      return probeRestart(intent, object);
     return probeValues(intent, object, edit);
   },
 });

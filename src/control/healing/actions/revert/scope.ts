@@ -14,11 +14,11 @@ import { AFTER_MS } from '../../../../base/domain/changes/timing.ts';
 import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
 import {
   alone,
+  changesSamePart,
   type Deploy,
   deploysIn,
   isDeployTool,
   isDuring,
-  isOfSamePart,
   isSameDeployer,
 } from '../../../../base/domain/deploy.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence.ts';
@@ -46,15 +46,17 @@ const isScaledBack = ({ kind, fields }: ObservedChange): boolean =>
   kind === 'Replicas' && fields[0]?.from === '0';
 
 export const isSame = (a: ObservedChange, b: ObservedChange): boolean =>
-  a.atMs === b.atMs && isOfSamePart(a, b);
+  a.atMs === b.atMs && changesSamePart(a, b);
 
-export const isOf = ({ object }: Pick<ObservedChange, 'object'>, { ref }: WorkloadFacts): boolean =>
-  keyOf(object) === keyOf(ref);
+export const changesOwnWorkload = (
+  { object }: Pick<ObservedChange, 'object'>,
+  { ref }: WorkloadFacts,
+): boolean => keyOf(object) === keyOf(ref);
 
 export const hasNewImage = ({ fields }: ObservedChange): boolean =>
   fields.some(({ path }) => path.endsWith('].image'));
 
-export const isOfRequests = ({ detector, classification }: Evidence): boolean =>
+export const showsInRequests = ({ detector, classification }: Evidence): boolean =>
   detector === 'RolloutRegression'
     ? ['errors', 'slow'].includes(classification)
     : ['ErrorRate', 'Latency'].includes(detector);
@@ -160,7 +162,7 @@ export class Scope {
       !this.log.some(
         (each) =>
           (isOwnChange(each) || isScaledBack(each)) &&
-          isOfSamePart(each, change) &&
+          changesSamePart(each, change) &&
           each.atMs > change.atMs,
       )
     );
@@ -184,7 +186,9 @@ export class Scope {
   #templatesSince(): readonly ObservedChange[] {
     return this.log.filter(
       (each) =>
-        each.kind === 'Template' && isOf(each, this.first) && each.atMs >= this.suspect.change.atMs,
+        each.kind === 'Template' &&
+        changesOwnWorkload(each, this.first) &&
+        each.atMs >= this.suspect.change.atMs,
     );
   }
 
@@ -220,7 +224,7 @@ export class Scope {
     for (const workload of this.#all()) {
       const isChanged = near.some(
         (each) =>
-          isOf(each, workload) ||
+          changesOwnWorkload(each, workload) ||
           (each.kind === 'ConfigMap' && this.reads(workload).includes(each.object.name)),
       );
       if (!isChanged) continue;
@@ -236,13 +240,15 @@ export class Scope {
   /** A callee that was deployed at the same moment may answer differently, and show no fault itself. */
   #mayBeCause(workload: WorkloadFacts): boolean {
     const { state, weighed } = this.context;
-    if (!this.context.symptoms.some(isOfRequests) || this.suspect.change.kind === 'Service')
+    if (!this.context.symptoms.some(showsInRequests) || this.suspect.change.kind === 'Service')
       return false;
     const [pod] = this.podsOf(workload);
     // A database is not downgraded on a guess.
     if (
       pod?.facts.writableVolume &&
-      this.log.some((each) => isOf(each, workload) && hasNewImage(each) && this.isDeployed(each))
+      this.log.some(
+        (each) => changesOwnWorkload(each, workload) && hasNewImage(each) && this.isDeployed(each),
+      )
     )
       return false;
     return (
@@ -264,7 +270,7 @@ export class Scope {
     // image may be recorded as healthy a moment before its settings, and must not stay without them.
     const isCovered = (change: ObservedChange): boolean =>
       own.every((each) => each.kind === 'ConfigMap' || !matters(each)) &&
-      this.changes.some((each) => isOfSamePart(each, change));
+      this.changes.some((each) => changesSamePart(each, change));
     return (
       fromMs >= this.suspected.fromMs - IN_A_ROW_MS &&
       own.some((each) => !isCovered(each) && this.isUnproven(each)) &&
@@ -278,7 +284,9 @@ export class Scope {
     return (
       symptoms.every((each) => beganAtMs(each) >= fromMs - AFTER_MS.clocks) &&
       changes.filter(matters).every((each) => versions.hasServed(each, fromMs)) &&
-      !this.changes.some((each) => matters(each) && changes.some((one) => isOfSamePart(each, one)))
+      !this.changes.some(
+        (each) => matters(each) && changes.some((one) => changesSamePart(each, one)),
+      )
     );
   }
 }

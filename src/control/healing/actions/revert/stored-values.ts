@@ -15,7 +15,7 @@ import type { ExecutionPorts } from '../../execute/executor-ports.ts';
 import type { DriverPorts } from '../../execute/protocol/driver.ts';
 import { iso, statusPatch } from '../../execute/protocol/state.ts';
 import type { HealingPorts } from '../../ports.ts';
-import { editsOf, type Facts } from './pods.ts';
+import { editsOf, type RevertInput } from './pods.ts';
 import { writtenObjects } from './requests.ts';
 import { MAX_JSON_BYTES, packed, type Slot, spaceForRequest } from './secret-shares.ts';
 import { DEPLOYS, KEPT_MS, type StoreOptions, ValueStore } from './value-store.ts';
@@ -31,7 +31,7 @@ const MAX_CONFLICTS = 3;
 
 type Ports = ReadPorts & Pick<ExecutionPorts, 'leadership'>;
 
-const refused = (facts: Facts, why: string): Refusal & { readonly remedy?: ManualRemedy } => {
+const refused = (facts: RevertInput, why: string): Refusal & { readonly remedy?: ManualRemedy } => {
   const step = stepOfOwner(facts);
   return {
     reason: 'NoWayBack',
@@ -46,7 +46,7 @@ const kibOf = (base64Length: number): string => `${((0.75 * base64Length) / 1024
 const uncheckedObjects = async (
   ports: Ports,
   { operatorNamespace }: StoreOptions,
-  facts: Facts,
+  facts: RevertInput,
 ): Promise<Refusal | null> => {
   const { length } = writtenObjects(facts);
   if (length <= FIRST_OBJECTS) return null;
@@ -65,7 +65,7 @@ const uncheckedObjects = async (
 const put = async (
   ports: Ports,
   options: StoreOptions,
-  facts: Facts,
+  facts: RevertInput,
   conflicts = 0,
 ): Promise<Refusal | null> => {
   if (facts.revert === undefined) return null;
@@ -98,7 +98,8 @@ export const storeValues = async (
   options: StoreOptions,
   facts: ActionFacts,
 ): Promise<Refusal | null> =>
-  (await uncheckedObjects(ports, options, facts as Facts)) ?? put(ports, options, facts as Facts);
+  (await uncheckedObjects(ports, options, facts as RevertInput)) ??
+  put(ports, options, facts as RevertInput);
 
 export const needsValues = ({ withValues }: Action, record: HealingAction): boolean =>
   withValues !== undefined && record.spec.mode !== 'DryRun' && phaseOf(record) !== 'Verifying';

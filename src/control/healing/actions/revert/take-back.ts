@@ -23,7 +23,7 @@ import { at, listAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { VerifyInput, VerifyResult } from '../../execute/action.ts';
 import type { PlanInput } from '../../plan/remedy.ts';
 import { placeOf } from './adapters.ts';
-import { type Edit, isDeleted, type Reversal } from './edits.ts';
+import { isDeleted, type ObjectEdit, type Reversal } from './edits.ts';
 import { matters } from './scope.ts';
 
 /** The time before the first write that is compared, the least time afterwards, and the most: a later rise is another fault. */
@@ -242,7 +242,7 @@ export const takeBackFor = ({
 };
 
 /** A restart has added an annotation to a template that may have had none. */
-const byAnnotation = (field: Edit['fields'][number]): Edit['fields'] =>
+const byAnnotation = (field: ObjectEdit['fields'][number]): ObjectEdit['fields'] =>
   field.path.join('.') === 'spec.template.metadata.annotations'
     ? Object.keys(field.healthy ?? field.changed ?? {}).map((key) => ({
         path: [...field.path, key],

@@ -9,9 +9,9 @@ import {
   changedInTemplates,
   type Setting,
 } from '../../execute/shared/deploy/settings.ts';
-import { editsOf, type Facts, templatesOf, workloadsOf } from './pods.ts';
+import { editsOf, type RevertInput, templatesOf, workloadsOf } from './pods.ts';
 
-const changedInConfigMaps = (facts: Facts): readonly Setting[] =>
+const changedInConfigMaps = (facts: RevertInput): readonly Setting[] =>
   editsOf(facts)
     .filter(({ object }) => object.kind === 'ConfigMap')
     .flatMap(({ object, fields }) =>
@@ -20,7 +20,7 @@ const changedInConfigMaps = (facts: Facts): readonly Setting[] =>
       ),
     );
 
-export const risksOfGoingBack = (facts: Facts): Clauses => {
+export const risksOfGoingBack = (facts: RevertInput): Clauses => {
   const workloads = workloadsOf(facts);
   const inTemplates = workloads.flatMap((each) =>
     changedInTemplates(templatesOf(each), each.dependencies),

@@ -6,7 +6,7 @@ import { DEFAULT_MIN_HEALTHY } from '../../../../api/safety.ts';
 import { isInverse } from '../../../../base/domain/changes/program-fit.ts';
 import { BEFORE_MS } from '../../../../base/domain/changes/timing.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { isOfSamePart } from '../../../../base/domain/deploy.ts';
+import { changesSamePart } from '../../../../base/domain/deploy.ts';
 import {
   beganAtMs,
   isReportedByCallers,
@@ -24,7 +24,7 @@ import { RECOVERY_LAG_MS } from '../../diagnose/faults/cases.ts';
 import type { PlanInput } from '../../plan/remedy.ts';
 import { MIN_CRASHES } from './approval.ts';
 import { revertStepOf } from './healthy-versions.ts';
-import { hasNewImage, isOf, isOfRequests, matters, type Scope } from './scope.ts';
+import { changesOwnWorkload, hasNewImage, matters, type Scope, showsInRequests } from './scope.ts';
 
 /** A poll of the ConfigMaps is due by then. */
 const POLL_MS = 90_000;
@@ -72,7 +72,8 @@ const outlasts = ({ context: { symptoms } }: Scope, sinceMs: UnixMs, nowMs: Unix
 const isRepeat = ({ log, deploys }: Scope): boolean => {
   const changes = (deploys.length > 1 && deploys.at(-1)?.changes) || [];
   const last = log.findLast((each) => changes.includes(each));
-  const before = last && log.findLast((each) => isOfSamePart(each, last) && each.atMs < last.atMs);
+  const before =
+    last && log.findLast((each) => changesSamePart(each, last) && each.atMs < last.atMs);
   if (!last || !before?.isUndo || !changes.every(({ isUndo }) => isUndo)) return false;
   return last.overwritesMs !== undefined || isInverse(before, last);
 };
@@ -98,12 +99,13 @@ const mayBeRolloutGap = (scope: Scope, onsetMs: UnixMs, nowMs: UnixMs): boolean 
     .filter(({ kind }) => kind === 'Template');
   return state.workloads(scope.first.ref.namespace).some((workload) => {
     const { ref } = workload;
-    if (!stopsFirst(workload) || !templates.some((each) => isOf(each, workload))) return false;
+    if (!stopsFirst(workload) || !templates.some((each) => changesOwnWorkload(each, workload)))
+      return false;
     const explainsAll = symptoms.every((each) =>
       subjectKey(each) === ref.uid
         ? isReportedByCallers(each) ||
           (each.outage !== undefined && each.outage.service === undefined)
-        : isOfRequests(each),
+        : showsInRequests(each),
     );
     const sinceMs = Math.min(...servingSinceMs(scope, workload, scope.suspected.fromMs, nowMs));
     return (
@@ -116,7 +118,7 @@ const mayBeRolloutGap = (scope: Scope, onsetMs: UnixMs, nowMs: UnixMs): boolean 
 
 /** A caller's failures may be reported only after the part of the deploy that caused them has been undone. */
 const mayBeUndone = (scope: Scope, nowMs: UnixMs): boolean =>
-  scope.context.symptoms.every(isOfRequests) &&
+  scope.context.symptoms.every(showsInRequests) &&
   scope.context.state.actions(scope.first.ref.namespace).some(({ spec, status }) => {
     const actedMs = Date.parse(status?.actedAt ?? '');
     const rolledOutMs = Date.parse(status?.verification?.startedAt ?? '') || Infinity;
@@ -203,7 +205,10 @@ export const isForRollback = (
     only.operation === 'Updated' &&
     others.length === 0 &&
     objects.every(
-      (each) => isOf(each, scope.first) && each.kinds.length === 1 && each.keptPaths.length === 0,
+      (each) =>
+        changesOwnWorkload(each, scope.first) &&
+        each.kinds.length === 1 &&
+        each.keptPaths.length === 0,
     ) &&
     ((mayBeRolledBack(scope) &&
       !scope.lacksHistory() &&
@@ -253,7 +258,7 @@ export const isStalled = (scope: Scope, { mode, releaseVerdict, nowMs }: PlanInp
   mode === 'Auto' &&
   (releaseVerdict ?? 'Pending') === 'Pending' &&
   scope.changes.some(
-    (each) => each.kind === 'Template' && isOf(each, scope.first) && matters(each),
+    (each) => each.kind === 'Template' && changesOwnWorkload(each, scope.first) && matters(each),
   ) &&
   !scope.changes.some(({ manager }) => GIT_MANAGERS.has(manager)) &&
   (cannotStart(scope) || (releaseVerdict === 'Pending' && failsWithSameImages(scope, nowMs)));
@@ -267,7 +272,7 @@ export const rulesOutRollback = (
   const { first, context } = scope;
   const hasSettings =
     objects.some(({ object, keptPaths }) => object.kind === 'ConfigMap' || keptPaths.length > 0) &&
-    scope.changes.some((each) => isOf(each, first) && matters(each));
+    scope.changes.some((each) => changesOwnWorkload(each, first) && matters(each));
   const isFailing = context.symptoms.some(({ detector }) => detector === 'ErrorRate');
   const isCrashing = scope
     .podsOf(first)

@@ -22,14 +22,14 @@ import { missingDependencies } from '../../execute/shared/deploy/dependencies.ts
 import { migrationOf } from '../../execute/shared/deploy/migration.ts';
 import { previousLimitSuffices } from '../../execute/shared/deploy/previous-limit.ts';
 import { refusedLogin } from '../../execute/shared/deploy/refused-login.ts';
-import { isOfTemplate } from './edits.ts';
+import { isTemplateField } from './edits.ts';
 import { moreThanRestart } from './only-restart.ts';
 import type { RevertParams } from './params.ts';
 import {
   editsOf,
-  type Facts,
   liveOf,
   neededByPrevious,
+  type RevertInput,
   restoresTemplate,
   undoOf,
   workloadsOf,
@@ -38,7 +38,7 @@ import { writtenObjects } from './requests.ts';
 
 type Check = Precondition<RevertParams>;
 
-export const stepOfOwner = ({ revert, workload, deploy }: Facts): ManualStep | undefined => {
+export const stepOfOwner = ({ revert, workload, deploy }: RevertInput): ManualStep | undefined => {
   const span = revert?.deploy;
   if (revert?.dependents?.length && !(span && revert.ownsDependents))
     return forwardStep(revert.dependents);
@@ -54,7 +54,7 @@ export const ofEachWorkload = ({ objection, manualStep, ...check }: Check): Chec
   manualStep: (facts) => manualStep?.(workloadsOf(facts).find(objection) ?? facts),
 });
 
-const migration = (facts: Facts): string | undefined => {
+const migration = (facts: RevertInput): string | undefined => {
   const { revert, deploy } = facts;
   if (revert?.refusal) return deploy?.migration && `Job ${deploy.migration}`;
   const undo = undoOf(facts);
@@ -62,14 +62,14 @@ const migration = (facts: Facts): string | undefined => {
 };
 
 /** The request may be older than the wait. The previous pods that still serve may have a fault of their own. */
-const unrelatedWait = (facts: Facts): string | null => {
+const unrelatedWait = (facts: RevertInput): string | null => {
   const wait = sharedWaitOf(workloadsOf(facts).flatMap(({ peers }) => peers));
   if (wait === null || facts.peers.some(({ ready }) => ready)) return null;
   const isExplained = editsOf(facts).some(
     ({ kinds, fields }) =>
       kinds.some((kind) => kind !== 'Template' && kind !== 'ConfigMap') ||
       fields.some(
-        (field) => isOfTemplate(field) && FIELDS_BEHIND[wait.for].test(field.path.join()),
+        (field) => isTemplateField(field) && FIELDS_BEHIND[wait.for].test(field.path.join()),
       ),
   );
   return isExplained
@@ -78,18 +78,18 @@ const unrelatedWait = (facts: Facts): string | null => {
 };
 
 /** A ConfigMap or a Service may lead to another server or user. */
-const onlyImages = (facts: Facts): string | null => {
-  const isOfTemplates = editsOf(facts).every(({ kinds }) => kinds.includes('Template'));
-  if (!isOfTemplates || !restoresTemplate(facts) || facts.revert?.takesBack) return null;
+const onlyImages = (facts: RevertInput): string | null => {
+  const editsOnlyTemplates = editsOf(facts).every(({ kinds }) => kinds.includes('Template'));
+  if (!editsOnlyTemplates || !restoresTemplate(facts) || facts.revert?.takesBack) return null;
   const clauses = workloadsOf(facts).map((each) => refusedLogin(undoOf(each), facts));
   return clauses.includes(null) ? null : `${workloadText(facts.workload.ref)} ${clauses[0]}`;
 };
 
-const immutable = (facts: Facts) =>
+const immutable = (facts: RevertInput) =>
   editsOf(facts).find((each) => at(liveOf(facts, each), 'immutable') === true)?.object;
 
 /** Every deploy tool fails on it as well, until it is deleted. */
-const replacing = (facts: Facts): ManualStep => {
+const replacing = (facts: RevertInput): ManualStep => {
   const { namespace, name } = immutable(facts) ?? facts.workload.ref;
   const [own, place] = [stepOfOwner(facts), `-n ${namespace}`];
   const restarts = workloadsOf(facts).map(({ workload: { ref } }) =>

@@ -61,7 +61,7 @@ const editedConfigMap = (plan: RollbackPlan, facts: Facts): string | undefined =
   const { changes = [], suspects = [] } = facts.deploy ?? {};
   const releases = releasesOf(plan, facts);
   const hasChecksum = changedChecksum(plan, 'ConfigMap') !== undefined;
-  const isOfDeploy = (edit: Write, withinMs: number): boolean =>
+  const belongsToDeploy = (edit: Write, withinMs: number): boolean =>
     releases.some((each) => isSameDeploy(each, edit, withinMs)) ||
     (hasChecksum && edit.atMs > plan.to.createdAtMs + DEPLOY_MS.usual);
   // A pipeline may apply the ConfigMap, and then run `kubectl set image`.
@@ -76,8 +76,8 @@ const editedConfigMap = (plan: RollbackPlan, facts: Facts): string | undefined =
       .filter((row) => keyOf(row) === keyOf(use) && row.operation !== 'Deleted')
       .map(writeOf);
     return [
-      ...logged.filter((each) => isOfDeploy(each, DEPLOY_MS.usual)),
-      ...suspected.filter((each) => isSimultaneous(each) || isOfDeploy(each, DEPLOY_MS.slow)),
+      ...logged.filter((each) => belongsToDeploy(each, DEPLOY_MS.usual)),
+      ...suspected.filter((each) => isSimultaneous(each) || belongsToDeploy(each, DEPLOY_MS.slow)),
     ].some(({ atMs }) => !own.some((each) => isOwnChange(each) && each.atMs >= atMs));
   });
   return found && `ConfigMap ${found.name}`;

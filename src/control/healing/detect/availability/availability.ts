@@ -18,7 +18,7 @@ import { type Outage, UNAVAILABLE } from '../../../../base/domain/outage.ts';
 import { isBatch } from '../../../../base/domain/workloads/batch.ts';
 import type { ControllerPorts } from '../../../../kubernetes/cache/ports.ts';
 import type { WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';
-import { OF_DELAY } from '../../../incidents/credit.ts';
+import { DELAY_DETECTORS } from '../../../incidents/credit.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
 import { nextStepOf } from '../../../incidents/text/advice.ts';
 import type { HealingPorts } from '../../ports.ts';
@@ -31,7 +31,7 @@ import { foldAlikeJobs } from './alike-jobs.ts';
 import type { EventsOf, Finding } from './finding.ts';
 import { Lookups } from './lookups.ts';
 import { withCount } from './replica-history.ts';
-import { type Recalled, type Verdict, WorkloadWatch } from './workload-watch.ts';
+import { type AvailabilityVerdict, type Recalled, WorkloadWatch } from './workload-watch.ts';
 
 const INTERVAL_MS = 5_000;
 /** Unchanged evidence is stored again after this time. */
@@ -119,7 +119,10 @@ const outageOf = (found: Finding, ready: number, workload: WorkloadFacts): Outag
   };
 };
 
-const stateText = ({ state, ready, finding, note }: Verdict, desiredReplicas: number): string => {
+const stateText = (
+  { state, ready, finding, note }: AvailabilityVerdict,
+  desiredReplicas: number,
+): string => {
   const count = `${ready} of ${desiredReplicas} replicas are Ready`;
   const wait =
     ready < desiredReplicas
@@ -132,7 +135,7 @@ const stateText = ({ state, ready, finding, note }: Verdict, desiredReplicas: nu
 const evidenceOf = (
   trigger: TriggerRef,
   workload: WorkloadFacts,
-  verdict: Verdict,
+  verdict: AvailabilityVerdict,
   nowMs: UnixMs,
 ): Evidence => {
   const { state, ready, finding, endedMs } = verdict;
@@ -169,14 +172,17 @@ const evidenceOf = (
   };
 };
 
-const FOLDED: Verdict = {
+const FOLDED: AvailabilityVerdict = {
   state: 'waiting',
   ready: 0,
   note: 'it is reported with a Job that has failed alike',
 };
 
 type Limits = Omit<ReturnType<typeof triggersOf>[number], 'trigger'> & { readonly nowMs: UnixMs };
-type Watches = Map<string, { readonly watch: WorkloadWatch; readonly verdict: Verdict }>;
+type Watches = Map<
+  string,
+  { readonly watch: WorkloadWatch; readonly verdict: AvailabilityVerdict }
+>;
 
 /** Runs on every replica, so that a new leader knows which Services have led to a workload. */
 export class Availability {
@@ -274,7 +280,7 @@ export class Availability {
     limits: Limits,
     before: Watches,
     symptoms: readonly Evidence[] = [],
-  ): Verdict {
+  ): AvailabilityVerdict {
     const { state } = this.#ports;
     const { nodes, failuresAt } = this.#lookups;
     const isWithheld = () => withholdsIn(state)(workload.ref);
@@ -287,7 +293,7 @@ export class Availability {
     const watch = before.get(key)?.watch ?? new WorkloadWatch(recalled, limits.nowMs);
     if (recalled && !before.has(key)) this.#stops.recall(workload.ref, recalled);
     // A stop may be meant, so it must not take the place of a fault that is not.
-    const isFailing = symptoms.some(({ detector }) => !OF_DELAY.includes(detector));
+    const isFailing = symptoms.some(({ detector }) => !DELAY_DETECTORS.includes(detector));
     const failingNodes = limits.platform ? this.#platform.failingNodes : undefined;
     const verdict = watch.look(
       {

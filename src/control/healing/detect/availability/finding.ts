@@ -26,11 +26,11 @@ export interface Finding
   /** The pods that have this reason; the message is about the first. */
   readonly pods?: readonly PodFacts[];
   readonly container?: string;
-  /** The admission webhook that could not be called. `isOfConnection`: a Ready backend ends that, unlike a bad certificate. */
+  /** The admission webhook that could not be called. `isConnectionError`: a Ready backend ends that, unlike a bad certificate. */
   readonly webhook?: {
     readonly name: string;
     readonly error: string;
-    readonly isOfConnection: boolean;
+    readonly isConnectionError: boolean;
   };
   /** Of a failed Job: the same for all that have failed in the same way. */
   readonly signature?: string;

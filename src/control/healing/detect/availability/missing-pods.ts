@@ -41,7 +41,7 @@ export const ofRefusal = (refusal: string, describe: string): Omit<Finding, 'sin
       ...said,
       fix: 'have the backend of that webhook repaired; the pod template is not at fault',
       command: describe,
-      webhook: { name, error, isOfConnection: !/x509|tls:/.test(error) },
+      webhook: { name, error, isConnectionError: !/x509|tls:/.test(error) },
     };
   const fix = 'change the pod template, or the admission rule that refuses it';
   return { reason: 'PodsNotCreated', ...said, fix, command: describe };

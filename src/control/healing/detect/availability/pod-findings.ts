@@ -9,7 +9,7 @@ import type { Port } from '../../../../kubernetes/objects/pod-ports.ts';
 import { crashingContainers } from './crashing-containers.ts';
 import { type Evaluation, type Finding, type ObjectEvent, obstacleIn, saying } from './finding.ts';
 import { schedulingFinding } from './scheduling.ts';
-import { isOfVolume, MISSING_CONFIG, startFailureIn, volumeHolder } from './start-failure.ts';
+import { isVolumeEvent, MISSING_CONFIG, startFailureIn, volumeHolder } from './start-failure.ts';
 
 /** What a start may take if neither a startup probe nor an earlier pod of the template says. */
 const UNKNOWN_START_MS = 240_000;
@@ -77,7 +77,7 @@ const ofStuck = ({ facts, obstacle }: ObservedPod): Reason | null => {
 };
 
 /** Istio and Consul point the probes at these ports of their proxies. */
-const isOfMesh = (port: Port): boolean =>
+const isMeshProbePort = (port: Port): boolean =>
   port === 15_020 || port === 15_021 || (Number(port) >= 20_300 && Number(port) < 20_600);
 
 /** Finds a probe on a port that the pod does not declare, unless something has answered there. */
@@ -96,7 +96,7 @@ const ofProbePort = (
       declared.length > 0 &&
       !declared.includes(port) &&
       !provenPorts.includes(port) &&
-      !isOfMesh(port),
+      !isMeshProbePort(port),
   );
   for (const { container, probe, port } of undeclared) {
     const kind = probe.replace('Probe', '');
@@ -172,7 +172,7 @@ const ofUnstarted = (
   const said = saying(`pod ${facts.name} has not started`, failure);
   if (MISSING_CONFIG.test(failure?.message ?? ''))
     return { reason: 'ConfigMissing', ...said, fix: CONFIG_FIX, ...obstacleIn(failure?.message) };
-  if (failure && isOfVolume(failure) && (isOverdue || BROKEN_VOLUME.test(failure.message)))
+  if (failure && isVolumeEvent(failure) && (isOverdue || BROKEN_VOLUME.test(failure.message)))
     return {
       reason: 'VolumeUnavailable',
       ...said,

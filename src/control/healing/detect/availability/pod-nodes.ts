@@ -9,7 +9,7 @@ import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { Evaluation, Finding } from './finding.ts';
 
 /** How an image for another platform fails. */
-const OF_IMAGES = ['Crashing', 'ImageUnavailable', 'ContainerNotCreated'];
+const WRONG_PLATFORM_REASONS = ['Crashing', 'ImageUnavailable', 'ContainerNotCreated'];
 
 /** A drain leaves the pods of DaemonSets and static pods, and some clouds keep the Node of a machine that they have stopped. */
 export const leftOnStoppedNodes = (
@@ -39,7 +39,7 @@ export const withNodes = (
   evaluation: Evaluation,
 ): Finding => {
   const { reason, pods = [] } = finding;
-  if (!OF_IMAGES.includes(reason)) return finding;
+  if (!WRONG_PLATFORM_REASONS.includes(reason)) return finding;
   const failing = nodesOf(pods);
   const working = nodesOf(
     peers.filter(

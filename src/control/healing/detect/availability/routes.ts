@@ -4,14 +4,14 @@ import { AT_ONCE_MS } from '../../../../base/domain/changes/timing.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import type { BrokenBackend } from '../../../../kubernetes/cache/route-index.ts';
 import type { Evaluation, Finding } from './finding.ts';
-import { isPartOf, type Served, stemOf } from './services.ts';
+import { isPartOf, type ServiceContext, stemOf } from './services.ts';
 import type { WithChanges } from './stopped.ts';
 
 /** ingress-nginx accepts that, and most other controllers do not. */
 const namesTargetPort = ({ kind, found, port }: BrokenBackend): boolean =>
   kind === 'Ingress' && found?.targetPorts.includes(port) === true;
 
-const isMeant = (backend: BrokenBackend, { workload, pods, recalled }: Served): boolean => {
+const isMeant = (backend: BrokenBackend, { workload, pods, recalled }: ServiceContext): boolean => {
   const { found, ledTo, service, name, isOnly } = backend;
   if (service === recalled) return true;
   if (namesTargetPort(backend) && ledTo === undefined) return false;
@@ -62,7 +62,7 @@ export class RouteWatch {
 
   /** Returns a backend that has stayed broken; `pending`: there is only a new one. */
   look(
-    served: Served & WithChanges,
+    served: ServiceContext & WithChanges,
     { nowMs, afterMs, afterChangeMs = Infinity, past }: Evaluation,
   ): Finding | 'pending' | null {
     const broken = served.state.routes

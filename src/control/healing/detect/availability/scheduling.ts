@@ -18,7 +18,7 @@ interface Obstacle {
 }
 
 /** The scheduler names the first filter that each node fails. A node that gets to these is one that the pod is meant for. */
-const OF_LATE_FILTERS: readonly Obstacle[] = [
+const LATE_FILTER_OBSTACLES: readonly Obstacle[] = [
   {
     reason: 'ClaimUnbound',
     pattern: /persistent ?volume/i,
@@ -45,7 +45,7 @@ const OF_LATE_FILTERS: readonly Obstacle[] = [
 
 /** The most telling first. */
 const OBSTACLES: readonly Obstacle[] = [
-  ...OF_LATE_FILTERS,
+  ...LATE_FILTER_OBSTACLES,
   {
     reason: 'NodesCordoned',
     pattern: /were unschedulable/,
@@ -115,7 +115,7 @@ const obstaclesIn = (message: string): readonly Obstacle[] =>
 /** The scheduler counts cordoned and tainted nodes even if the pod is not meant for them. `null`: Nodes are being read. */
 const obstaclesOf = (pod: PodFacts, message: string, { nodes }: Evaluation) => {
   const named = obstaclesIn(message);
-  const late = named.filter((each) => OF_LATE_FILTERS.includes(each));
+  const late = named.filter((each) => LATE_FILTER_OBSTACLES.includes(each));
   if (late.length > 0 || !/taint|were unschedulable/.test(message)) return named;
   const all = nodes();
   const found = all && obstaclesIn(verdictOn(all, pod));

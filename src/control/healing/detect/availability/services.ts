@@ -65,7 +65,7 @@ interface Match {
 }
 
 /** What a Service is compared with. */
-export interface Served {
+export interface ServiceContext {
   readonly state: Pick<ClusterState, 'services' | 'pods' | 'workloads' | 'routes'>;
   readonly workload: WorkloadFacts;
   /** Its Ready pods. */
@@ -86,7 +86,7 @@ export const selectedBy = (
   state.pods(namespace).filter(({ facts }) => !hasEnded(facts) && isPartOf(selector, facts.labels));
 
 /** It selects other pods, or those that another workload would have if it were not scaled to zero. */
-const leadsElsewhere = (service: ServiceFacts, served: Served): boolean =>
+const leadsElsewhere = (service: ServiceFacts, served: ServiceContext): boolean =>
   selectedBy(service, served).length > 0 ||
   served.state
     .workloads(service.namespace)
@@ -122,7 +122,7 @@ export class ServiceWatch {
   #brokenSinceMs = new Map<string, UnixMs>();
 
   /** Returns a mismatch that has lasted; `pending`: there is only a new one. */
-  look(served: Served, { nowMs, afterMs, past }: Evaluation): Finding | 'pending' | null {
+  look(served: ServiceContext, { nowMs, afterMs, past }: Evaluation): Finding | 'pending' | null {
     const [newest] = served.pods.toSorted((a, b) => b.facts.createdAtMs - a.facts.createdAtMs);
     if (newest === undefined) return null;
     const services = this.#candidates(served, newest);
@@ -142,7 +142,7 @@ export class ServiceWatch {
     return broken.find(({ sinceMs }) => nowMs - sinceMs >= afterMs) ?? 'pending';
   }
 
-  #candidates({ state, workload, recalled }: Served, { facts }: ObservedPod) {
+  #candidates({ state, workload, recalled }: ServiceContext, { facts }: ObservedPod) {
     const { named, alike, selecting } = indexOf(state.services());
     const { namespace, name } = workload.ref;
     const all = new Set([
@@ -155,7 +155,7 @@ export class ServiceWatch {
     return [...all].slice(0, MAX_SERVICES);
   }
 
-  #ofSelector(service: ServiceFacts, served: Served, pod: ObservedPod): Mismatch | null {
+  #ofSelector(service: ServiceFacts, served: ServiceContext, pod: ObservedPod): Mismatch | null {
     const { name, selector } = service;
     const before = this.#matches.get(name);
     // A label such as `role=replica` comes and goes without a change of the Service or the template.
@@ -176,7 +176,7 @@ export class ServiceWatch {
   /** Many containers leave out the protocol of a UDP port, so a change or a probe must show that it is for TCP. */
   #ofProtocol(
     { name, protocol, targetPorts = [] }: ServiceFacts,
-    served: Served,
+    served: ServiceContext,
     pod: ObservedPod,
   ): Mismatch | null {
     const port = targetPorts.find((each) => listensOn(pod, each));
@@ -191,7 +191,7 @@ export class ServiceWatch {
     };
   }
 
-  #ofPorts(service: ServiceFacts, served: Served, pod: ObservedPod): Mismatch | null {
+  #ofPorts(service: ServiceFacts, served: ServiceContext, pod: ObservedPod): Mismatch | null {
     const { name, selector, targetPorts = [] } = service;
     const { declared = [], probed = [] } = pod.ports ?? {};
     // Declaring a port is optional, so a number says nothing where none is declared.

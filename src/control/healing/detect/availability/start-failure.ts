@@ -20,7 +20,7 @@ export const startFailureIn = (events: readonly ObjectEvent[]): ObjectEvent | un
   return newest && START_FAILURES.includes(newest.reason) ? newest : undefined;
 };
 
-export const isOfVolume = ({ reason, message }: ObjectEvent): boolean =>
+export const isVolumeEvent = ({ reason, message }: ObjectEvent): boolean =>
   /Mount|Volume/.test(reason) && !MISSING_CONFIG.test(message);
 
 /** Finds the replica that keeps a volume on another node. A rolling update does not stop it before the new pod is Ready. */

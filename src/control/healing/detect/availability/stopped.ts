@@ -5,7 +5,7 @@ import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { DOWNSCALER_SAVED } from '../../../../base/domain/marks.ts';
 import type { StoppedRoute } from '../../../../base/domain/stopped-route.ts';
 import type { Evaluation, Finding } from './finding.ts';
-import { fitsLabels, type Served, selectedBy } from './services.ts';
+import { fitsLabels, type ServiceContext, selectedBy } from './services.ts';
 
 /** Requests that begin later are those of somebody who has found a stopped service. */
 const WATCHED_MS = 900_000;
@@ -14,7 +14,7 @@ const IN_FLIGHT_MS = 15_000;
 /** More than health checks and crawlers send. */
 const LEAST_FAILURES = 10;
 
-export interface WithChanges extends Omit<Served, 'pods'> {
+export interface WithChanges extends Omit<ServiceContext, 'pods'> {
   readonly changesSince?: (fromMs: UnixMs) => readonly WorkloadChange[];
   readonly stoppedRoutes?: () => readonly StoppedRoute[];
 }

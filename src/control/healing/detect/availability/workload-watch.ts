@@ -5,7 +5,7 @@ import { type IncidentOutage, OUTAGE_LIMITS } from '../../../../api/unavailable.
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
 import { getsTraffic } from '../../../../base/domain/healing.ts';
-import { isOfProgram } from '../../../../base/domain/outage.ts';
+import { isProgramFailure } from '../../../../base/domain/outage.ts';
 import { isOnEachNode, PROGRESS_DEADLINE_MS } from '../../../../base/domain/workload-kinds.ts';
 import { isBatch } from '../../../../base/domain/workloads/batch.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
@@ -31,10 +31,10 @@ const CONFIRMATION_MS = 10_000;
 /** A pod that took longer has probably lost its readiness in between. */
 const LONGEST_START_MS = 1_800_000;
 
-const OF_ROUTES: readonly unknown[] = ['RouteBackend', 'ScaledToZero', 'ResponsesStopped'];
+const ROUTE_REASONS: readonly unknown[] = ['RouteBackend', 'ScaledToZero', 'ResponsesStopped'];
 
 /** The result of one evaluation. */
-export interface Verdict {
+export interface AvailabilityVerdict {
   /** `waiting` neither begins nor ends an Incident. */
   readonly state: 'available' | 'waiting' | 'unavailable';
   readonly ready: number;
@@ -89,7 +89,8 @@ const blocksRollout = (
 ): boolean => {
   if (reason === 'VolumeUnavailable' || (reason === 'ConfigMissing' && container === undefined))
     return true;
-  const isNamed = reason === 'KilledByProbe' || (reason !== 'NodeLost' && !isOfProgram(reason));
+  const isNamed =
+    reason === 'KilledByProbe' || (reason !== 'NodeLost' && !isProgramFailure(reason));
   return isNamed && nowMs - sinceMs >= progressDeadlineMs;
 };
 
@@ -117,7 +118,7 @@ export class WorkloadWatch {
     this.#outage = recalled && { sinceMs: recalled.sinceMs, seenMs: nowMs };
   }
 
-  look(given: Given, evaluation: Evaluation): Verdict {
+  look(given: Given, evaluation: Evaluation): AvailabilityVerdict {
     const { state, workload } = given;
     if (evaluation.past) this.#overdueSinceMs = Number.NEGATIVE_INFINITY;
     if (isBatch(workload.ref))
@@ -147,7 +148,7 @@ export class WorkloadWatch {
     const isShort = Math.min(ready, counted) < workload.desiredReplicas;
     const route = this.#routes.look({ ...given, pods }, evaluation);
     // The Service that an Incident blames for its route is not thereby suspect itself.
-    const recalled = OF_ROUTES.includes(given.recalledReason) ? undefined : given.recalled;
+    const recalled = ROUTE_REASONS.includes(given.recalledReason) ? undefined : given.recalled;
     const service = this.#services.look({ ...given, recalled, pods: serving }, evaluation) ?? route;
     const isDown = ready === 0 || service !== null;
     const findings = [
@@ -185,7 +186,7 @@ export class WorkloadWatch {
     if (nowMs - outage.seenMs >= CALM_MS) this.#outage = undefined;
   }
 
-  #ofStopped(given: Given, evaluation: Evaluation): Omit<Verdict, 'ready'> {
+  #ofStopped(given: Given, evaluation: Evaluation): Omit<AvailabilityVerdict, 'ready'> {
     [this.#vacancy, this.#hasServed, this.#downSinceMs] = [undefined, false, undefined];
     const recalled = given.recalledReason === 'ScaledToZero' ? given.recalled : undefined;
     const finding = stoppedFinding({ ...given, recalled }, evaluation);
@@ -235,7 +236,7 @@ export class WorkloadWatch {
     });
   }
 
-  #ofRuns({ finding, isWell, note }: RunsResult, { nowMs }: Evaluation): Verdict {
+  #ofRuns({ finding, isWell, note }: RunsResult, { nowMs }: Evaluation): AvailabilityVerdict {
     // The Events behind a finding may not have been read yet.
     if (!finding && isWell && nowMs - (this.#outage?.seenMs ?? 0) >= CONFIRMATION_MS)
       this.#outage = undefined;
@@ -244,10 +245,16 @@ export class WorkloadWatch {
     return { ...this.#verdict(finding ? [finding] : [], isWell, nowMs), ready: 0, note };
   }
 
-  #verdict(findings: readonly Finding[], isWell: boolean, nowMs: UnixMs): Omit<Verdict, 'ready'> {
+  #verdict(
+    findings: readonly Finding[],
+    isWell: boolean,
+    nowMs: UnixMs,
+  ): Omit<AvailabilityVerdict, 'ready'> {
     const before = this.#outage?.finding;
     const rank = ({ reason, isLatent = false }: Finding): number =>
-      4 * Number(isLatent) + 2 * Number(isOfProgram(reason)) + Number(reason !== before?.reason);
+      4 * Number(isLatent) +
+      2 * Number(isProgramFailure(reason)) +
+      Number(reason !== before?.reason);
     const [first] = findings.toSorted((a, b) => rank(a) - rank(b));
     this.#overdueSinceMs = first && (this.#overdueSinceMs ?? nowMs);
     if (first === undefined) return { state: isWell && !this.#outage ? 'available' : 'waiting' };

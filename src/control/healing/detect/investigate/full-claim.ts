@@ -6,7 +6,7 @@ import type { Mount } from './settings.ts';
 /** The kernel gives the same error number for these limits. */
 const NO_DISK = /inotify|watcher|shared memory|semget|semaphore|shmget/i;
 /** A client repeats these for the disk of its database, which may be outside the cluster. */
-const OF_SERVER =
+const DATABASE_SERVER_ERROR =
   /SQL ?STATE|psycopg|asyncpg|\bpq:|PG::|PSQL|mysql|mongo|MISCONF|could not extend|table .* is full/i;
 
 export const fullClaim = (
@@ -26,7 +26,7 @@ export const fullClaim = (
     const above = mounts.filter((each) => `${path}/`.startsWith(`${each.path}/`));
     return clueOf(above.sort((a, b) => b.path.length - a.path.length)[0], 'Path');
   }
-  if (!isStore && OF_SERVER.test(text)) return [];
+  if (!isStore && DATABASE_SERVER_ERROR.test(text)) return [];
   const claims = mounts.filter(({ claim }) => claim !== '');
   return new Set(claims.map(({ claim }) => claim)).size === 1 ? clueOf(claims[0], 'OnlyClaim') : [];
 };

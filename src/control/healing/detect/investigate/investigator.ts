@@ -13,7 +13,7 @@ import type { CrashLineOf } from './dependencies.ts';
 import { type Baselines, investigate } from './investigate.ts';
 import { type LogSample, sampleOf } from './log-sample.ts';
 import { Peers } from './peers.ts';
-import { isOfProbe } from './probes.ts';
+import { isProbeEvent } from './probes.ts';
 import { ReadQueue } from './read-queue.ts';
 import type { Read, Reader } from './reader.ts';
 import { configMapHosts, podSettings } from './settings.ts';
@@ -207,7 +207,7 @@ export class Investigator {
           listAt(list, 'items')
             .filter((raw) => textAt(raw, 'involvedObject', 'uid') === uid)
             .map(eventOf)
-            .filter(isOfProbe)
+            .filter(isProbeEvent)
             .sort((a, b) => b.lastMs - a.lastMs)
             .slice(0, MAX_EVENTS),
         ),

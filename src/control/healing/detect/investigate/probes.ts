@@ -24,7 +24,7 @@ const RESULTS: readonly (readonly [ProbeClue['result'], RegExp])[] = [
   ],
 ];
 
-export const isOfProbe = ({ reason }: ObjectEvent): boolean =>
+export const isProbeEvent = ({ reason }: ObjectEvent): boolean =>
   reason === 'Unhealthy' || reason === 'ProbeWarning';
 
 const quoteOfOutput = (output: string): string =>
@@ -35,7 +35,7 @@ export const withQuotedOutput = <Event extends ObjectEvent>(
   event: Event,
   isWithheld: () => boolean,
 ): Event => {
-  const [, , how, output = ''] = (isOfProbe(event) && MESSAGE.exec(event.message)) || [];
+  const [, , how, output = ''] = (isProbeEvent(event) && MESSAGE.exec(event.message)) || [];
   const isFromKubelet =
     how === 'errored' ||
     RESULTS.some(([result, form]) => result !== 'Redirect' && form.test(output));
@@ -61,7 +61,7 @@ const resultOf = ({ message, lastMs }: ObjectEvent) => {
 };
 
 /** Probes fail during an ordinary start, and those of some programs are always redirected. */
-const isOfFault = (
+const indicatesFault = (
   { reason, lastMs, firstMs = lastMs }: ObjectEvent,
   { facts, readySinceMs }: ObservedPod,
   sinceMs: UnixMs,
@@ -83,7 +83,7 @@ export const probeClues = (
   const results = pods
     .flatMap(({ pod, events }) =>
       events
-        .filter((each) => isOfProbe(each) && isOfFault(each, pod, sinceMs))
+        .filter((each) => isProbeEvent(each) && indicatesFault(each, pod, sinceMs))
         .flatMap(resultOf)
         .map((found) => ({ pod, found })),
     )

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Decides whether what a workload shows is still due to a fault of the platform that has let go of it. Pure. */
 import type { UnixMs } from '../../../../base/domain/clock.ts';
-import type { Subject } from './finding.ts';
+import type { ExaminedWorkload } from './finding.ts';
 
 /** The kubelet waits up to five minutes before it restarts a container, and a crash counts for ten. */
 export const AFTERMATH_MS = 900_000;
@@ -17,7 +17,7 @@ export interface Harm {
 
 /** Its containers crashed in that time, and nothing since shows a fault of its own. */
 export const isAftermath = (
-  { pods, finding, symptomMs = 0 }: Subject,
+  { pods, finding, symptomMs = 0 }: ExaminedWorkload,
   { fromMs, untilMs }: Harm,
 ): boolean => {
   const crashedMs = pods

@@ -6,7 +6,7 @@ import { describe, type PlatformFinding, PROGRESS_MS, type View } from './findin
 
 type Holder = Pick<PlatformFinding, 'message' | 'fix' | 'inspect'> & { readonly isSlow?: boolean };
 
-const OF_FINALIZER =
+const FINALIZER_ADVICE =
   'repair the controller that owns the finalizer. Removing a finalizer by hand skips its clean-up, so volumes, load balancers or cloud resources may be left behind';
 
 const DRAINED_FIRST = ['Node', 'NodeClaim', 'Machine'];
@@ -23,7 +23,7 @@ const ofNamespace = ({ ref, deletion }: PlatformObject, { objects }: View): Hold
   ];
   return {
     message: parts.join('; ') || 'its contents are still being deleted',
-    fix: `repair the API that does not answer, or ${OF_FINALIZER}`,
+    fix: `repair the API that does not answer, or ${FINALIZER_ADVICE}`,
     inspect: held[0] && describe(held[0]),
     // Its pods may have a long grace period.
     isSlow: parts.length === 0,
@@ -53,7 +53,7 @@ const holderOf = (object: PlatformObject, view: View): Holder => {
     };
   return {
     message: `it waits for the finalizer ${someOf(deletion.finalizers)}${trouble ? `; ${trouble.text}` : ''}`,
-    fix: OF_FINALIZER,
+    fix: FINALIZER_ADVICE,
     isSlow: DRAINED_FIRST.includes(ref.kind) || trouble?.state === 'Progressing',
   };
 };
@@ -66,8 +66,9 @@ export const stuckDeletions = (view: View): readonly PlatformFinding[] => {
   return deleted.flatMap((object) => {
     const { ref, deletion, needs } = object;
     // The pods of a lost node stay until the node goes.
-    const isOfNode = ref.kind === 'Pod' && view.state.pod(ref.uid)?.trouble?.state === 'NodeLost';
-    if (namespaces.has(ref.namespace) || isOfNode) return [];
+    const isOnLostNode =
+      ref.kind === 'Pod' && view.state.pod(ref.uid)?.trouble?.state === 'NodeLost';
+    if (namespaces.has(ref.namespace) || isOnLostNode) return [];
     const { isSlow, ...holder } = holderOf(object, view);
     return {
       ...holder,

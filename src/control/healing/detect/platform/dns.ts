@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds that the cluster's DNS has no server. Pure. */
 
-import { isOfProgram } from '../../../../base/domain/outage.ts';
+import { isProgramFailure } from '../../../../base/domain/outage.ts';
 import { hasReplicas } from '../../../../base/domain/workload-kinds.ts';
 import { hasEnded } from '../availability/evictions.ts';
 import { absenceOf, backendOf } from './backends.ts';
@@ -80,7 +80,7 @@ const findingsAt = (
     const { reason, sinceMs } = finding;
     return (
       follows(sinceMs) &&
-      (reason === 'JobFailed' || (isOfProgram(reason) && reason !== 'OOMKilled'))
+      (reason === 'JobFailed' || (isProgramFailure(reason) && reason !== 'OOMKilled'))
     );
   });
   return [

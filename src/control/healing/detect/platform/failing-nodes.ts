@@ -4,10 +4,10 @@ import { counted } from '../../../../base/domain/format.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { quoted } from '../availability/finding.ts';
 import {
+  type ExaminedWorkload,
   namespacesOf,
   type PlatformFinding,
   SETTLE_MS,
-  type Subject,
   type View,
 } from './finding.ts';
 import { isMovable, leaving, type Node, nodesIn, type Placed, podsOn, victimOn } from './nodes.ts';
@@ -16,7 +16,7 @@ import { isMovable, leaving, type Node, nodesIn, type Placed, podsOn, victimOn }
 const LEAST = { witnesses: 2, others: 3 } as const;
 /** A network plugin may need a while to get addresses for a new node. */
 const SANDBOX_MS = 120_000;
-const OF_SANDBOX = /^(?:FailedCreatePodSandBox|NetworkNotReady|FailedCreatePodContainer)$/;
+const SANDBOX_FAILURE = /^(?:FailedCreatePodSandBox|NetworkNotReady|FailedCreatePodContainer)$/;
 
 interface Failure extends Placed {
   readonly sinceMs: number;
@@ -30,7 +30,10 @@ const isTroubled = ({ trouble, facts }: ObservedPod): boolean =>
   trouble !== undefined && !facts.deleting;
 
 /** A pod that lacks its settings or outgrows its limit would do so anywhere. */
-const hasOwnFault = ({ obstacle, facts }: ObservedPod, own?: Subject['finding']): boolean =>
+const hasOwnFault = (
+  { obstacle, facts }: ObservedPod,
+  own?: ExaminedWorkload['finding'],
+): boolean =>
   own?.reason === 'ConfigMissing' ||
   obstacle?.reason === 'CreateContainerConfigError' ||
   facts.containers.some(({ lastTermination }) => lastTermination?.reason === 'OOMKilled');
@@ -38,9 +41,9 @@ const hasOwnFault = ({ obstacle, facts }: ObservedPod, own?: Subject['finding'])
 const sandboxFailure = ({ facts, trouble }: ObservedPod, eventsOf: View['eventsOf']) => {
   if (trouble?.state !== 'Starting' || facts.phase !== 'Pending') return undefined;
   const last = eventsOf(facts)?.find(
-    ({ reason }) => /^(?:Pull|Started)/.test(reason) || OF_SANDBOX.test(reason),
+    ({ reason }) => /^(?:Pull|Started)/.test(reason) || SANDBOX_FAILURE.test(reason),
   );
-  return last && OF_SANDBOX.test(last.reason) ? last : undefined;
+  return last && SANDBOX_FAILURE.test(last.reason) ? last : undefined;
 };
 
 const failureOf = (placed: Placed, { nowMs, afterMs, eventsOf }: View): readonly Failure[] => {

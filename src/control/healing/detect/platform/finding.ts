@@ -14,7 +14,7 @@ import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { EventsOf, Finding } from '../availability/finding.ts';
 
 /** A workload, and what is wrong with it. */
-export interface Subject {
+export interface ExaminedWorkload {
   readonly workload: WorkloadFacts;
   readonly pods: readonly ObservedPod[];
   readonly ready: number;
@@ -35,7 +35,7 @@ export interface View {
   readonly settleMs: number;
   readonly nodeMs: number;
   readonly objects: readonly PlatformObject[];
-  readonly subjects: readonly Subject[];
+  readonly subjects: readonly ExaminedWorkload[];
   readonly namespaces: ReadonlySet<string>;
   readonly state: Pick<ClusterState, 'pod' | 'pods' | 'services' | 'workloads' | 'routes'>;
   readonly eventsOf: EventsOf;
@@ -55,7 +55,7 @@ export interface View {
   readonly isAbandoned?: (service: ServiceFacts, route: WorkloadRef) => boolean;
 }
 
-export interface Victim {
+export interface PlatformVictim {
   readonly workload: WorkloadRef;
   /** The cause accounts for its whole fault, and that does not rest on the word of one other namespace. */
   readonly isExplained: boolean;
@@ -83,7 +83,7 @@ export interface PlatformFinding {
   readonly waitMs: number;
   /** It may be intended, so `scan` only lists it under this heading. */
   readonly note?: string | undefined;
-  readonly victims?: readonly Victim[];
+  readonly victims?: readonly PlatformVictim[];
   /** What its victims are told. It names nothing of another namespace. */
   readonly forVictims?: string;
   /** The workloads that should serve it. */
@@ -106,10 +106,11 @@ export const targetOf = ({ apiVersion, kind, name }: WorkloadRef): string => {
 export const describe = (ref: WorkloadRef): string =>
   kubectl(['describe', targetOf(ref)], ref.namespace);
 
-export const explained = ({ workload }: Subject): Victim => ({
+export const explained = ({ workload }: ExaminedWorkload): PlatformVictim => ({
   workload: workload.ref,
   isExplained: true,
 });
 
-export const namespacesOf = (subjects: readonly Pick<Subject, 'workload'>[]): ReadonlySet<string> =>
-  new Set(subjects.map(({ workload }) => workload.ref.namespace));
+export const namespacesOf = (
+  subjects: readonly Pick<ExaminedWorkload, 'workload'>[],
+): ReadonlySet<string> => new Set(subjects.map(({ workload }) => workload.ref.namespace));

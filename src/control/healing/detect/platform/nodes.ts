@@ -13,11 +13,11 @@ import type {
 import { hasEnded } from '../availability/evictions.ts';
 import {
   describe,
+  type ExaminedWorkload,
   kubectl,
   type PlatformFinding,
+  type PlatformVictim,
   SETTLE_MS,
-  type Subject,
-  type Victim,
   type View,
 } from './finding.ts';
 
@@ -50,8 +50,8 @@ export const isMovable = ({ subject, pod }: Placed): boolean =>
 /** A workload that also fails elsewhere has a fault of its own. */
 export const victimOn = (
   nodes: readonly string[],
-  { workload, pods, finding }: Subject,
-): Victim => ({
+  { workload, pods, finding }: ExaminedWorkload,
+): PlatformVictim => ({
   workload: workload.ref,
   isExplained:
     finding?.service === undefined &&
@@ -82,7 +82,7 @@ export const leaving = (
   };
 };
 
-const isDown = ({ finding, ready, workload }: Subject): boolean =>
+const isDown = ({ finding, ready, workload }: ExaminedWorkload): boolean =>
   finding !== undefined &&
   ready === 0 &&
   workload.desiredReplicas > 0 &&

@@ -14,7 +14,13 @@ import type { Lookups } from '../availability/lookups.ts';
 import { FailingRoutes } from '../failing-routes/failing-routes.ts';
 import { AFTERMATH_MS, type Harm, isAftermath } from './aftermath.ts';
 import { DNS_HARMS_WITHIN_MS, DNS_LISTS } from './dns.ts';
-import { kubectl, type PlatformFinding, SETTLE_MS, type Subject, type View } from './finding.ts';
+import {
+  type ExaminedWorkload,
+  kubectl,
+  type PlatformFinding,
+  SETTLE_MS,
+  type View,
+} from './finding.ts';
 import { ObjectPoll } from './object-poll.ts';
 import { emptyRoutes } from './routes.ts';
 import { causesOfVictims, hasLasted, objectKey, platformFindings } from './rules.ts';
@@ -27,17 +33,17 @@ export const CALM_MS = 60_000;
 const AFTER_MS = durationMs(UNAVAILABLE_DEFAULTS.after);
 
 /** These follow from pods, which are watched. */
-const OF_PODS = ['NoBackend', 'DnsUnavailable', 'SlowCrashLoop', 'PodsFailOnNode'];
+const POD_BASED_REASONS = ['NoBackend', 'DnsUnavailable', 'SlowCrashLoop', 'PodsFailOnNode'];
 
 /** These follow from telemetry. */
-const OF_PROXIES = ['RouteFailing', 'ProxyFailing'];
+const PROXY_BASED_REASONS = ['RouteFailing', 'ProxyFailing'];
 
 /** A trigger `unavailable`, with the workloads of its policy. */
 export interface Watcher {
   readonly policy: HealingPolicy;
   readonly platform: boolean;
   readonly afterMs: number;
-  readonly subjects: readonly Subject[];
+  readonly subjects: readonly ExaminedWorkload[];
 }
 
 type Options = Pick<HealingOptions, 'operatorNamespace' | 'platformKinds'> & {
@@ -54,7 +60,7 @@ export const keyOfIncident = ({ spec }: Violation): string =>
 export const isShared = ({ object, reason }: PlatformFinding): boolean =>
   object.namespace === '' || reason === 'DnsUnavailable' || reason === 'ProxyFailing';
 
-const byUid = (watchers: readonly Watcher[]): ReadonlyMap<string, Subject> =>
+const byUid = (watchers: readonly Watcher[]): ReadonlyMap<string, ExaminedWorkload> =>
   new Map(
     watchers.flatMap(({ subjects }) =>
       subjects.map((each) => [each.workload.ref.uid, each] as const),
@@ -87,7 +93,7 @@ export class PlatformWatch {
     string,
     { readonly finding: DatedFinding; readonly seenMs: UnixMs; readonly isDue: boolean }
   >();
-  #subjects: ReadonlyMap<string, Subject> = new Map();
+  #subjects: ReadonlyMap<string, ExaminedWorkload> = new Map();
   #causes: ReadonlyMap<string, PlatformFinding> = new Map();
   /** By the uid of each recent victim. */
   readonly #harms = new Map<string, Harm>();
@@ -120,7 +126,7 @@ export class PlatformWatch {
     const keys = new Set(all.map(({ object }) => objectKey(object)));
     // What the objects show says more. Of several findings for one object, the last is remembered.
     const failing = this.routes
-      .findings({ open: this.#openKeys(OF_PROXIES), seesAllNamespaces })
+      .findings({ open: this.#openKeys(PROXY_BASED_REASONS), seesAllNamespaces })
       .filter(({ object }) => !keys.has(objectKey(object)));
     this.#remember([...all, ...failing.toReversed()], open, view.nowMs);
     this.#rememberVictims(view.nowMs);
@@ -148,7 +154,7 @@ export class PlatformWatch {
     );
   };
 
-  #formerCauseOf(subject: Subject | undefined): string | undefined {
+  #formerCauseOf(subject: ExaminedWorkload | undefined): string | undefined {
     const harm = subject && this.#harms.get(subject.workload.ref.uid);
     return harm && isAftermath(subject, harm)
       ? `it has not crashed since a fault of the platform (${harm.text})`
@@ -186,7 +192,7 @@ export class PlatformWatch {
 
   /** The policies that ask for the Incidents with a reason. */
   policiesFor(reason = ''): readonly HealingPolicy[] {
-    if (OF_PROXIES.includes(reason)) return this.routes.policies;
+    if (PROXY_BASED_REASONS.includes(reason)) return this.routes.policies;
     return this.watchers.flatMap(({ platform, policy }) =>
       platform || reason === 'NoBackend' ? policy : [],
     );
@@ -197,12 +203,12 @@ export class PlatformWatch {
     object: Parameters<ObjectPoll['readingOf']>[0],
     reason = '',
   ): ReturnType<ObjectPoll['readingOf']> {
-    if (OF_PROXIES.includes(reason))
+    if (PROXY_BASED_REASONS.includes(reason))
       return {
         state: this.routes.isKnown ? 'Read' : 'Unknown',
         readMs: this.#ports.clock.wallMs(),
       };
-    return OF_PODS.includes(reason)
+    return POD_BASED_REASONS.includes(reason)
       ? { state: 'Read', readMs: this.#ports.clock.wallMs() }
       : this.#poll.readingOf(object);
   }
@@ -248,7 +254,7 @@ export class PlatformWatch {
   }
 
   /** The cause should be known before its victims are reported. */
-  #read(subjects: readonly Subject[]): void {
+  #read(subjects: readonly ExaminedWorkload[]): void {
     const lost = subjects.filter(({ pods }) =>
       pods.some(({ trouble }) => trouble?.state === 'NodeLost'),
     ).length;

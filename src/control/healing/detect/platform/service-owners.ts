@@ -2,20 +2,20 @@
 import type { ServiceFacts } from '../../../../base/domain/entity.ts';
 import { isPartOf } from '../availability/services.ts';
 import { serviceOf } from './backends.ts';
-import type { Subject, View } from './finding.ts';
+import type { ExaminedWorkload, View } from './finding.ts';
 
 const keyOf = ({ namespace, name }: ServiceFacts): string => `${namespace}/${name}`;
 
 /** Remembers which workload last served each Service that a route leads to. */
 export class ServiceOwners {
-  #subjects: ReadonlyMap<string, Subject> = new Map();
+  #subjects: ReadonlyMap<string, ExaminedWorkload> = new Map();
   /** The uid of the workload. */
   #owners: ReadonlyMap<string, string> = new Map();
 
   follow(
     state: View['state'],
     namespaces: ReadonlySet<string>,
-    subjects: ReadonlyMap<string, Subject>,
+    subjects: ReadonlyMap<string, ExaminedWorkload>,
   ): void {
     this.#subjects = subjects;
     const services = new Set(

@@ -9,10 +9,10 @@ import type {
 import { backendOf } from './backends.ts';
 import {
   describe,
+  type ExaminedWorkload,
   explained,
   namespacesOf,
   type PlatformFinding,
-  type Subject,
   type View,
 } from './finding.ts';
 import { mayBeCalled } from './webhook-reach.ts';
@@ -23,13 +23,16 @@ const FIX =
   'repair its backend. Delete the configuration only if its product was uninstalled: without it, or with failurePolicy Ignore, objects are admitted without its checks and changes';
 
 /** A controller keeps its last refusal for up to 17 minutes after the backend has returned. */
-const isOutdated = ({ finding }: Subject, { pods }: ReturnType<typeof backendOf>): boolean =>
-  finding?.webhook?.isOfConnection === true &&
+const isOutdated = (
+  { finding }: ExaminedWorkload,
+  { pods }: ReturnType<typeof backendOf>,
+): boolean =>
+  finding?.webhook?.isConnectionError === true &&
   pods.some(({ readySinceMs }) => (readySinceMs ?? 0) > finding.sinceMs);
 
 /** Victims come one by one, and must not each raise the level of what already blocks all new pods. */
 const levelOf = (
-  refused: readonly Subject[],
+  refused: readonly ExaminedWorkload[],
   resources: readonly string[],
 ): PlatformFinding['level'] =>
   refused.length > 0 || resources.some((each) => /^(?:pods$|\*)/.test(each))
@@ -43,7 +46,7 @@ const noteOn = (all: readonly Webhook[]): string =>
 
 const findingOf = (
   all: readonly Configured[],
-  failing: readonly Subject[],
+  failing: readonly ExaminedWorkload[],
   view: View,
 ): readonly PlatformFinding[] => {
   const backend = backendOf(all[0]?.service, view);

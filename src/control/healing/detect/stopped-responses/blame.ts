@@ -46,7 +46,7 @@ const changesBefore = (
     .toSorted((a, b) => Number(isRestartOnly(a)) - Number(isRestartOnly(b)) || b.atMs - a.atMs);
 };
 
-export const isOfProgram = ({ kind }: WorkloadChange): boolean =>
+export const changesProgram = ({ kind }: WorkloadChange): boolean =>
   kind === 'Template' || kind === 'ConfigMap';
 
 const fitsWorkload = (
@@ -61,7 +61,7 @@ const fitsWorkload = (
       sinceMs - atMs <= latestMs - sinceMs &&
       (operation === 'Deleted' || touches(change, /^spec\.(rules|hostnames|defaultBackend)/))
     );
-  if (isOfProgram(change)) return sign === 'backend';
+  if (changesProgram(change)) return sign === 'backend';
   return kind === 'Route' || (kind === 'Service' && object.name === service);
 };
 
@@ -83,9 +83,11 @@ export const blameFor = (
   const own = changesBefore(state, workload, stop).find((each) => fitsWorkload(each, stop));
   const mayBeProxy = proxy && (isOfAllRoutes ? sign !== 'none' : sign === 'proxy');
   const ofProxy = mayBeProxy
-    ? changesBefore(state, proxy, stop).find((each) => isOfProgram(each) || each.kind === 'Service')
+    ? changesBefore(state, proxy, stop).find(
+        (each) => changesProgram(each) || each.kind === 'Service',
+      )
     : undefined;
-  if (own && !(ofProxy && isOfAllRoutes && (isOfProgram(own) || own.atMs < ofProxy.atMs)))
+  if (own && !(ofProxy && isOfAllRoutes && (changesProgram(own) || own.atMs < ofProxy.atMs)))
     return { stop, workload, change: own };
   if (!proxy || !ofProxy) return undefined;
   return isOfAllRoutes && isWatched(proxy.uid)

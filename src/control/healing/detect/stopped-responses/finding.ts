@@ -7,7 +7,7 @@ import type { StoppedRoute } from '../../../../base/domain/stopped-route.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { EventsOf, Finding } from '../availability/finding.ts';
 import { probeClues } from '../investigate/probes.ts';
-import { type Blame, isOfProgram } from './blame.ts';
+import { type Blame, changesProgram } from './blame.ts';
 
 const MAX_ADDRESS = 100;
 const MAX_PODS = 3;
@@ -36,19 +36,19 @@ const routeText = ({ address, service }: StoppedRoute): string =>
 
 /** The finding for a proxy names no route: those belong to other namespaces. */
 export const findingOf = ({ stop, workload, change }: Blame): Finding => {
-  const isOfProxy = workload.uid !== stop.workload.uid;
+  const blamesProxy = workload.uid !== stop.workload.uid;
   const after = change ? clauseOf(change) : 'its ingress controller or gateway was changed';
   return {
     reason: RESPONSES_STOPPED,
-    message: `good responses ${isOfProxy ? 'on most of its routes' : routeText(stop)} stopped after ${after}; ${signText(stop)}`,
+    message: `good responses ${blamesProxy ? 'on most of its routes' : routeText(stop)} stopped after ${after}; ${signText(stop)}`,
     ...UNDO,
     ...(!change && {
       fix: 'ask the owner of the ingress controller or gateway about that change, and check the route',
     }),
     sinceMs: Math.max(stop.sinceMs, Math.min(change?.atMs ?? 0, stop.latestMs)),
-    ...(!isOfProxy && { service: stop.service }),
+    ...(!blamesProxy && { service: stop.service }),
     ...(change && { object: { kind: change.object.kind, name: change.object.name } }),
-    ...(change && isOfProgram(change) && !isOfProxy && { status: stop.status }),
+    ...(change && changesProgram(change) && !blamesProxy && { status: stop.status }),
     followsChange: true,
   };
 };

@@ -111,9 +111,9 @@ const CALLER: Step = { check: 'find out what it fails to call, and check that' }
 /** Undoing a change helps, whatever it has done to the pods. */
 const CHANGES: readonly FaultKind[] = ['Rollout', 'Configuration', 'Scaling'];
 /** Faults about which the state of a single pod says more than telemetry does. */
-const OF_PODS: readonly FaultKind[] = ['Crash', 'Silent', 'Unavailable', 'Upstream'];
+const POD_STATE_FAULT_KINDS: readonly FaultKind[] = ['Crash', 'Silent', 'Unavailable', 'Upstream'];
 /** More replicas are no remedy while those that exist do not run. */
-const OF_CAPACITY: readonly FaultKind[] = ['Cpu', 'Surge'];
+const CAPACITY_FAULT_KINDS: readonly FaultKind[] = ['Cpu', 'Surge'];
 
 const podStep = ({ facts, trouble }: ObservedPod): Step => {
   const pod = `pod/${facts.name}`;
@@ -150,9 +150,9 @@ const decisivePod = (
     .filter(({ trouble }) => trouble !== undefined)
     .toSorted((a, b) => Number(b.facts.uid === podUid) - Number(a.facts.uid === podUid));
   const stuck = troubled.filter(({ trouble }) => trouble?.state !== 'Starting');
-  if (OF_CAPACITY.includes(kind) && pods.some(isRunning))
+  if (CAPACITY_FAULT_KINDS.includes(kind) && pods.some(isRunning))
     return stuck.find((each) => !isRunning(each));
-  if (!OF_PODS.includes(kind) && pods.some(isRunning)) return undefined;
+  if (!POD_STATE_FAULT_KINDS.includes(kind) && pods.some(isRunning)) return undefined;
   const restarted = pods.find(({ facts }) =>
     facts.containers.some((each) => each.restartCount > 0 && each.lastTermination !== null),
   );

@@ -9,7 +9,7 @@ import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
 import { restsOnLead } from '../../../../base/domain/cause.ts';
 import { isRefuted } from '../../../../base/domain/changes/verdict.ts';
-import { isOfChange, isShared } from '../../../../base/domain/fault.ts';
+import { isCausedByChange, isShared } from '../../../../base/domain/fault.ts';
 import { isOpen, isTrial } from '../../../../kubernetes/objects/healing-action.ts';
 import { isApplied } from '../../../incidents/text/action.ts';
 import { type ChangeLead, verdictsOnLeads } from '../changes/leads.ts';
@@ -85,7 +85,7 @@ const outweighsUnproven = (
   applied: readonly HealingAction[],
 ): boolean => {
   const { held } = facts;
-  const leadSaysWhy = restsOnLead(current.check) && !isOfChange(held.cause?.kind);
+  const leadSaysWhy = restsOnLead(current.check) && !isCausedByChange(held.cause?.kind);
   if (applied.length > 0) {
     const fixHasFailed = applied.some(({ status }) => status?.reason === 'Ineffective');
     return !provesCause(current) && !(fixHasFailed && leadSaysWhy);

@@ -9,7 +9,7 @@ import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
 import { isRootOf, isSure, type Suspect, visibleIn } from '../../../../base/domain/disturbance.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
 import { adviceFields } from '../../../incidents/text/advice.ts';
-import { isOfTrigger } from '../../../incidents/text/facts.ts';
+import { isOpenedByTrigger } from '../../../incidents/text/facts.ts';
 import { isReplicated } from '../../../incidents/text/replication.ts';
 import { isLeak } from '../faults/problems.ts';
 import type { IncidentCase, RankedFault } from '../model.ts';
@@ -86,6 +86,6 @@ export const addVictims = (
   cases: readonly IncidentCase[],
 ): VictimsPatch | undefined => {
   if (incident.status === undefined || !isUnresolved(incident)) return undefined;
-  if (!isOfTrigger(incident)) return addToQuorumGroup(incident, cases);
+  if (!isOpenedByTrigger(incident)) return addToQuorumGroup(incident, cases);
   return isLeak(incident) ? addToLeak(incident, cases) : undefined;
 };

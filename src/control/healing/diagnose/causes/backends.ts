@@ -7,10 +7,10 @@ import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { type Disturbance, isSure, type Suspect } from '../../../../base/domain/disturbance.ts';
 import type { WorkloadRef } from '../../../../base/domain/entity.ts';
 import { AFTERMATH_MS, beganAtMs, subjectKey } from '../../../../base/domain/evidence.ts';
-import { type FaultKind, isOfChange } from '../../../../base/domain/fault.ts';
-import { isOfProgram } from '../../../../base/domain/outage.ts';
+import { type FaultKind, isCausedByChange } from '../../../../base/domain/fault.ts';
+import { isProgramFailure } from '../../../../base/domain/outage.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
-import { isFinding, isLeaking, isOfRequests } from '../faults/cases.ts';
+import { detectsRequestFaults, isFinding, isLeaking } from '../faults/cases.ts';
 import type { Backend, Fault, Surroundings } from '../model.ts';
 import {
   clientOf,
@@ -29,7 +29,13 @@ const NEAR_MS = { before: 120_000, after: 75_000 } as const;
 const CHANGED_MS = 90_000;
 /** With more, a crash loop may be days old. */
 const MAX_NEW_RESTARTS = 6;
-const OF_CLIENTS = ['ErrorRate', 'Latency', 'CrashLoop', 'NewLogPattern', 'RolloutRegression'];
+const CLIENT_DETECTORS = [
+  'ErrorRate',
+  'Latency',
+  'CrashLoop',
+  'NewLogPattern',
+  'RolloutRegression',
+];
 
 export const isNear = (atMs: UnixMs, fault: Fault): boolean =>
   atMs >= onsetOf(fault) - NEAR_MS.before && atMs <= onsetOf(fault) + NEAR_MS.after;
@@ -51,17 +57,17 @@ const unexplainedClient = (fault: Fault, around: Surroundings): WorkloadRef | un
   const [{ disturbance, symptoms }, client] = [fault, clientOf(fault)];
   if (client === undefined || isFinding(fault) || isLeaking(fault)) return undefined;
   const { kind = 'Code', release, flag, podUid } = disturbance?.suspects[0] ?? {};
-  const isOfOnePod = livingPods(around, client.uid).some(
+  const hasOtherReadyPod = livingPods(around, client.uid).some(
     ({ facts }) => podUid && facts.uid !== podUid && facts.ready,
   );
   const isProven =
-    disturbance !== null && isSure(disturbance) && Boolean(release || flag || isOfOnePod);
+    disturbance !== null && isSure(disturbance) && Boolean(release || flag || hasOtherReadyPod);
   const mayBeVictim =
-    (isWithoutReason(kind) || isOfChange(kind)) &&
+    (isWithoutReason(kind) || isCausedByChange(kind)) &&
     symptoms.every(({ outage, detector }) =>
       outage
-        ? isOfProgram(outage.reason) && outage.reason !== 'OOMKilled'
-        : OF_CLIENTS.includes(detector),
+        ? isProgramFailure(outage.reason) && outage.reason !== 'OOMKilled'
+        : CLIENT_DETECTORS.includes(detector),
     );
   return mayBeVictim && !isProven && !wasJustChanged(client, fault, around) ? client : undefined;
 };
@@ -158,7 +164,7 @@ export const failsBeyondMs = (
         : (end?.finishedAtMs ?? 0),
     );
   const ofRequests = symptoms
-    .filter((each) => isOfRequests(each) && pods.some(({ ready }) => ready))
+    .filter((each) => detectsRequestFaults(each) && pods.some(({ ready }) => ready))
     .map(
       ({ symptom, newestSampleMs }) => symptom?.failingMs ?? symptom?.harmSeenMs ?? newestSampleMs,
     );

@@ -9,7 +9,7 @@ import { BEFORE_MS } from '../../../../base/domain/changes/timing.ts';
 import { type Disturbance, isRootOf } from '../../../../base/domain/disturbance.ts';
 import { subjectKey } from '../../../../base/domain/evidence.ts';
 import { blameChange } from '../changes/concluded.ts';
-import { isOfFailures, namespaceOf } from '../faults/cases.ts';
+import { detectsFailures, namespaceOf } from '../faults/cases.ts';
 import { outageCause, outagesIn } from '../faults/outages.ts';
 import type { Backend, Fault, IncidentCase, Leads, RankedFault, Surroundings } from '../model.ts';
 import { deploysBefore } from './after-deploy.ts';
@@ -27,7 +27,7 @@ import {
 } from './logged.ts';
 import {
   cpuLimit,
-  type Measured,
+  type MeasuredInput,
   overload,
   podsMissing,
   proxyPassesOn,
@@ -111,10 +111,10 @@ const firstResult = <Facts extends unknown[]>(
   return undefined;
 };
 
-export const checkIdentity = (fault: RankedFault, facts: Measured): RankedFault =>
+export const checkIdentity = (fault: RankedFault, facts: MeasuredInput): RankedFault =>
   firstResult(CHECKS.identity, fault, facts) ?? fault;
 
-export const checkMeasured = (fault: RankedFault, facts: Measured): RankedFault => {
+export const checkMeasured = (fault: RankedFault, facts: MeasuredInput): RankedFault => {
   const measured = firstResult(CHECKS.measured, fault, facts) ?? fault;
   return firstResult(CHECKS.unread, measured, facts) ?? measured;
 };
@@ -149,7 +149,8 @@ export const checkPlaces = (
 
 /** Returns whether the backend has failures of its own in a fault, or is already blamed for it. */
 const isFaultOfBackend = ({ disturbance, symptoms }: Fault, backendUid: string): boolean => {
-  if (symptoms.some((each) => subjectKey(each) === backendUid && isOfFailures(each))) return true;
+  if (symptoms.some((each) => subjectKey(each) === backendUid && detectsFailures(each)))
+    return true;
   return (
     disturbance !== null && blamesBackend(disturbance.check) && isRootOf(disturbance, backendUid)
   );

@@ -6,7 +6,7 @@ import { ERROR_TRAITS, type ErrorOrigin } from '../../../../base/domain/logs/err
 
 const EMBEDDED =
   /sqlite|no such (?:table|column)|has no column named|database (?:table )?is locked|readonly database|disk image|not a database|database or disk/i;
-const OF_DRIVERS =
+const DATABASE_DRIVER_ERROR =
   /SQL ?STATE|psycopg|asyncpg|\bpq:|PG::|PSQL|mysql|mariadb|redis|mongo|ReplyError|\bER_[A-Z]|ORA-\d|\b(?:NOPERM|WRONGTYPE|MISCONF|OOM command)|denied (?:for|to) |no permissions? to|must be owner|row-level|could not extend|wrong kind of value|lock (?:wait )?timeout|deadlock/i;
 
 /** `undefined`: the error has no class. */
@@ -19,18 +19,18 @@ export const originOf = (error: ErrorClue): Exclude<ErrorOrigin, 'Either'> | und
   if (EMBEDDED.test(logLine)) return 'Process';
   const isResponse =
     server !== undefined ||
-    OF_DRIVERS.test(logLine) ||
+    DATABASE_DRIVER_ERROR.test(logLine) ||
     classes.includes('ServerState') ||
     classes.includes('BadStatement');
   return isResponse ? 'Server' : 'Process';
 };
 
-const OF_STATEMENT =
+const STATEMENT_TIMEOUT =
   /canceling statement due to (?:user|statement)|execution was interrupted|(?:statement|execution)[ _]time\b.{0,20} exceeded|exceeded time limit/i;
 
 /** Returns whether a database has ended a statement that took too long, for its own limit or for its client. */
-export const isOfStatement = (error: ErrorClue): boolean =>
-  error.classes[0] === 'Timeout' && OF_STATEMENT.test(textOfError(error));
+export const isStatementTimeout = (error: ErrorClue): boolean =>
+  error.classes[0] === 'Timeout' && STATEMENT_TIMEOUT.test(textOfError(error));
 
 /** The client has waited for it in vain. A limit of the server may just be too low. */
 export const wasGivenUp = (error: ErrorClue): boolean =>

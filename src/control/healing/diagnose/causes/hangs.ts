@@ -3,7 +3,7 @@
 
 import type { CpuClue, ErrorClue } from '../../../../base/domain/clue.ts';
 import type { Leads } from '../model.ts';
-import { isOfStatement, originOf, wasGivenUp } from './error-meanings.ts';
+import { isStatementTimeout, originOf, wasGivenUp } from './error-meanings.ts';
 import {
   type Check,
   cluesAt,
@@ -58,15 +58,16 @@ const cancelledStatement = ({ errors, client, backends }: Leads): ErrorClue | un
         each.classes[0] !== 'TooManyConnections' &&
         each.classes[0] !== 'ProgramBug',
     );
-  return saysMore ? undefined : errors.findLast(isOfStatement);
+  return saysMore ? undefined : errors.findLast(isStatementTimeout);
 };
 
 /** A database that cancels a statement still runs. It was either working on it, or waiting. */
 export const statementsWait: Check = (leads) => {
   const { around, clues, client, hangs } = leads;
   const error = cancelledStatement(leads);
-  const isOfStore = error && error.workload.uid !== client.uid && isStore(around, error.workload);
-  const first = isOfStore ? error.workload : error && serverOf(leads, error);
+  const isLoggedByStore =
+    error && error.workload.uid !== client.uid && isStore(around, error.workload);
+  const first = isLoggedByStore ? error.workload : error && serverOf(leads, error);
   if (!error || !first) return undefined;
   const store = storeBehind(leads, first);
   const cpu = cluesAt(clues, 'Cpu', store).find(({ seenMs }) => seenMs >= error.firstMs);

@@ -15,7 +15,7 @@ import type { FaultKind } from '../../../../base/domain/fault.ts';
 import { rankOfClass } from '../../../../base/domain/logs/error-classes.ts';
 import { ERROR_TRAITS } from '../../../../base/domain/logs/error-traits.ts';
 import { isLeftOver } from '../../../incidents/text/diagnosis.ts';
-import { isOfDelay } from '../faults/cases.ts';
+import { detectsDelay } from '../faults/cases.ts';
 import type { Decision, Fault, Leads, Surroundings } from '../model.ts';
 import { failsBeyondMs } from './backends.ts';
 import { originOf } from './error-meanings.ts';
@@ -116,7 +116,7 @@ export const leadsOf = (
     .filter((each) => (each.continues || each.lastMs >= fromMs) && standsOut(each));
   const hangs =
     ['Silent', 'Slow'].includes(fault.disturbance?.suspects[0].kind ?? '') ||
-    fault.symptoms.some(isOfDelay) ||
+    fault.symptoms.some(detectsDelay) ||
     cluesAt(clues, 'Probe', client).some(({ result }) => result === 'Timeout');
   return {
     fault,

@@ -128,7 +128,7 @@ export const ownError: Check = (leads) => {
 
 export const backendSilent: Check = (leads) => {
   const { own, errors, backends } = leads;
-  const isOfCall = (error?: ErrorClue): error is ErrorClue =>
+  const isCallError = (error?: ErrorClue): error is ErrorClue =>
     error !== undefined && originOf(error) === 'Call' && error.classes[0] !== 'PoolExhausted';
   // A proxy that cannot reach its server says more than its client does.
   const error = [
@@ -137,7 +137,7 @@ export const backendSilent: Check = (leads) => {
       .filter(({ server }) => !own?.server || own.server.uid === server.uid)
       .map(({ server }) => tellingError(errors, server)),
   ]
-    .filter(isOfCall)
+    .filter(isCallError)
     .findLast((each) => serverOf(leads, each));
   const backend =
     error && backends.find(({ server }) => server.uid === serverOf(leads, error)?.uid);

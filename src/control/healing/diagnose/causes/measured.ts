@@ -6,14 +6,14 @@ import type { Disturbance } from '../../../../base/domain/disturbance.ts';
 import type { WorkloadRef } from '../../../../base/domain/entity.ts';
 import type { Surroundings } from '../model.ts';
 import { suspectAt, withFirst } from './surroundings.ts';
-export interface Measured {
+export interface MeasuredInput {
   readonly state: Surroundings['state'];
   /** Describes the container that metrics-server shows at its CPU limit. */
   readonly throttlingOf: (workload: WorkloadRef, sinceMs: UnixMs) => string | undefined;
   readonly hasUnreadSettings: (workloadUid: string) => boolean;
 }
 
-type Check = (fault: Disturbance, facts: Measured) => Disturbance | undefined;
+type Check = (fault: Disturbance, facts: MeasuredInput) => Disturbance | undefined;
 
 /** The analysis knows a callee by the pods that last answered, which belong to the predecessor of a recreated workload. */
 export const recreated: Check = (fault, { state }) => {

@@ -7,10 +7,10 @@
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import { beganWithPods, cameWith } from '../../../../base/domain/changes/timing.ts';
 import { isSure } from '../../../../base/domain/disturbance.ts';
-import { isOfChange } from '../../../../base/domain/fault.ts';
+import { isCausedByChange } from '../../../../base/domain/fault.ts';
 import type { CauseVerdict } from '../../../../base/domain/release.ts';
 import type { Weighing } from '../changes/weighing.ts';
-import { isOfFailures } from '../faults/cases.ts';
+import { detectsFailures } from '../faults/cases.ts';
 import { hasOwnReason } from '../faults/outages.ts';
 import type { Fault, Leads, Surroundings } from '../model.ts';
 import { leadsOf } from './leads.ts';
@@ -41,7 +41,7 @@ export const isReasonOpen = (fault: Fault, { weighing, verdict }: DecisionFacts)
   if (disturbance === null) return true;
   const [{ kind, isSlightDelay }] = disturbance.suspects;
   if (isWithoutReason(kind)) return true;
-  if (!isOfChange(kind)) return isSlightDelay === true && symptoms.some(isOfFailures);
+  if (!isCausedByChange(kind)) return isSlightDelay === true && symptoms.some(detectsFailures);
   if (isSure(disturbance) || verdict !== undefined) return false;
   return weighing !== undefined && noSuspectCameWithFault(weighing);
 };

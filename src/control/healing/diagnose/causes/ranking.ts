@@ -38,7 +38,7 @@ export const causeIn = (namespace: string, whole: Disturbance): Cause => {
 
 /** Returns the evidence that a workload still causes a fault, the strongest first; `undefined`: it causes none. */
 export const lastingEvidence = (
-  { disturbances }: Ranking,
+  { disturbances }: FaultRanking,
   namespace: string,
   uid: string,
 ): readonly string[] | undefined => {
@@ -48,13 +48,13 @@ export const lastingEvidence = (
   return fault && visibleIn(namespace, fault).suspects[0].signs.map(({ text }) => text);
 };
 
-export interface Ranking {
+export interface FaultRanking {
   readonly disturbances: readonly Disturbance[];
 }
 
 /** Finds the cause of the problem that a plan is for. */
 export const causeFor = (
-  { disturbances }: Ranking,
+  { disturbances }: FaultRanking,
   { target: { workload }, diagnosis }: Plan,
 ): Cause | null => {
   const fault = disturbanceOf(disturbances, workload.uid, beganAtMs(diagnosis.evidence));

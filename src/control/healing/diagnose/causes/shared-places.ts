@@ -11,7 +11,7 @@ import {
   type Victim,
 } from '../../../../base/domain/disturbance.ts';
 import type { WorkloadRef } from '../../../../base/domain/entity.ts';
-import { isOfChange, type Party } from '../../../../base/domain/fault.ts';
+import { isCausedByChange, type Party } from '../../../../base/domain/fault.ts';
 import { counted } from '../../../../base/domain/format.ts';
 import { stated } from '../../../../base/domain/observation.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
@@ -124,7 +124,7 @@ const confinedFaults = (
   const suspects = new Map(
     disturbances
       .flatMap(({ suspects }) => suspects)
-      .filter((each) => each.pods && !isOfChange(each.kind))
+      .filter((each) => each.pods && !isCausedByChange(each.kind))
       .map((each) => [each.party.workload?.uid, each]),
   );
   return workloads.flatMap(({ workload, pods }) => {
@@ -186,7 +186,8 @@ const isMember = (fault: Disturbance, place: Place): boolean => {
   const isThere = ({ party }: { readonly party: Party }): boolean =>
     place.victims.some(({ workload }) => workload.uid === party.workload?.uid);
   const [first] = fault.suspects;
-  if (isOfChange(first.kind) || Math.abs(fault.onsetMs - place.onsetMs) > TOGETHER_MS) return false;
+  if (isCausedByChange(first.kind) || Math.abs(fault.onsetMs - place.onsetMs) > TOGETHER_MS)
+    return false;
   return isThere(first) || (!isSure(fault) && [...fault.suspects, ...fault.victims].some(isThere));
 };
 

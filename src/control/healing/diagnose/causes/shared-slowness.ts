@@ -12,12 +12,12 @@ import { someOf } from '../../../../base/domain/platform.ts';
 import { isOnEachNode } from '../../../../base/domain/workload-kinds.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { unloggedErrorsIn } from '../changes/fault.ts';
-import { isOfFailures } from '../faults/cases.ts';
+import { detectsFailures } from '../faults/cases.ts';
 import { joined, TOGETHER_MS } from './shared-places.ts';
 
 /** No single tenant can explain another's fault away, and in a large cluster some namespaces are always slow. */
 const LEAST = { namespaces: 3, share: 1 / 4 } as const;
-const OF_DELAY: readonly FaultKind[] = ['Slow', 'Network', 'SlowQuery'];
+const DELAY_FAULT_KINDS: readonly FaultKind[] = ['Slow', 'Network', 'SlowQuery'];
 
 export interface SlownessFacts {
   readonly state: Pick<ClusterState, 'podsOf' | 'pods' | 'namespaces'>;
@@ -34,7 +34,7 @@ interface Delay {
 
 const delayOf = (fault: Disturbance, { state, firing }: SlownessFacts): Delay | [] => {
   const [first] = fault.suspects;
-  if (!OF_DELAY.includes(first.kind) || first.release?.kind === 'Contrast') return [];
+  if (!DELAY_FAULT_KINDS.includes(first.kind) || first.release?.kind === 'Contrast') return [];
   const workloads = [first, ...fault.victims].flatMap(
     ({ party }): WorkloadRef | [] => party.workload ?? [],
   );
@@ -60,7 +60,7 @@ const delayOf = (fault: Disturbance, { state, firing }: SlownessFacts): Delay | 
     ),
     isFailing:
       firing.some(
-        (each) => isOfFailures(each) && workloads.some(({ uid }) => uid === subjectKey(each)),
+        (each) => detectsFailures(each) && workloads.some(({ uid }) => uid === subjectKey(each)),
       ) && !(errors.length > 0 && errors.every((each) => each === 'Timeout')),
   };
 };

@@ -6,7 +6,7 @@
 
 import type { Disturbance, Suspect, Victim } from '../../../../base/domain/disturbance.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence.ts';
-import { isOfFailures } from '../faults/cases.ts';
+import { detectsFailures } from '../faults/cases.ts';
 import type { RankedFault, Surroundings } from '../model.ts';
 import { areLinked } from './surroundings.ts';
 
@@ -68,7 +68,9 @@ export const separateUnlinked = (
     if (!victim.isUnlinked) return false;
     if (!areLinked(around, uidOf(root), uidOf(victim))) return true;
     // A rise in a workload without a symptom explains no failed request.
-    return symptomsOf(firing, root).length === 0 && symptomsOf(firing, victim).some(isOfFailures);
+    return (
+      symptomsOf(firing, root).length === 0 && symptomsOf(firing, victim).some(detectsFailures)
+    );
   };
   const separate = fault.victims.filter(isSeparate);
   const remaining = { ...fault, victims: fault.victims.filter((each) => !separate.includes(each)) };

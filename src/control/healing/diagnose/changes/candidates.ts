@@ -55,7 +55,7 @@ const isInHealthyPod = (change: WorkloadChange, context: Context): boolean => {
   if (fault.outage?.reason === 'OOMKilled' || (cause?.ownKind ?? fault.kind) === 'Memory')
     return false;
   const ofRequests = fault.detectors?.some((each) => each === 'ErrorRate' || each === 'Latency');
-  if (!fault.isOfOnePod && (ofRequests || cause?.isFact !== true)) return false;
+  if (!fault.affectsOnePod && (ofRequests || cause?.isFact !== true)) return false;
   return startedWith(change, context).some(
     ({ facts, readySinceMs }) =>
       facts.uid !== cause?.podUid &&

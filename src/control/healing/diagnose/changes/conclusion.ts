@@ -79,9 +79,9 @@ const ofChange = (suspect: WeighedChange, fault: FaultFacts): Conclusion => {
 
 const ofSuspects = ({ suspects, fault }: Input): Conclusion => {
   const [first] = suspects;
-  const isOfRelease = fault.kind === 'Rollout' || fault.release !== undefined;
+  const blamesRelease = fault.kind === 'Rollout' || fault.release !== undefined;
   const isNamedByAnalysis = ({ change: { kind }, role }: WeighedChange): boolean =>
-    kind === 'Flag' || (kind === 'Template' && role === 'cause' && isOfRelease);
+    kind === 'Flag' || (kind === 'Template' && role === 'cause' && blamesRelease);
   if (first === undefined || suspects.some(isNamedByAnalysis)) return {};
   const job =
     ['SinceMigration', 'BadStatements'].includes(first.check) && migrationOf(first, fault);
@@ -98,7 +98,7 @@ const ofSuspects = ({ suspects, fault }: Input): Conclusion => {
     (each) => each.workload.name !== first.workload.name || isTemplate(each),
   );
   // What Kubernetes says is more exact than "a change of configuration".
-  if (first.verdict !== 'Possible' && !hasRival && (isOfRelease || !hasExactReason(fault)))
+  if (first.verdict !== 'Possible' && !hasRival && (blamesRelease || !hasExactReason(fault)))
     return ofChange(first, fault);
   // The callee that the analysis blames may be fine.
   const competes =

@@ -65,7 +65,7 @@ export const faultOf = (observed: Observed): FaultFacts => {
   const pods = observed.pods.filter(({ facts }) => !facts.deleting);
   const faulty = pods.find(({ facts }) => facts.uid === cause?.podUid)?.facts;
   const template = cause?.release?.template;
-  const isOfReadiness =
+  const failsReadiness =
     pods.every(({ facts }) => !facts.ready) ||
     symptoms.every(({ outage, classification }) =>
       outage ? outage.service === undefined : classification === 'never-ready',
@@ -80,14 +80,14 @@ export const faultOf = (observed: Observed): FaultFacts => {
     isRolledOut:
       template !== undefined && pods.every(({ facts }) => facts.templateHash === template),
     // The pod of a stuck release does not show that other replicas are well.
-    isOfOnePod:
+    affectsOnePod:
       faulty !== undefined &&
       pods.some(
         ({ facts }) =>
           facts !== faulty && (facts.ready || facts.templateHash === faulty.templateHash),
       ),
     hasLostPod: observed.pods.some(({ trouble }) => trouble?.state === 'NodeLost'),
-    waitsFor: isOfReadiness ? sharedWaitOf(pods.map(({ facts }) => facts))?.for : undefined,
+    waitsFor: failsReadiness ? sharedWaitOf(pods.map(({ facts }) => facts))?.for : undefined,
     isOutOfMemory:
       pods.length > 0 &&
       pods.every(({ facts }) =>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the Secrets that are worth a look. Homeostat reads none, so they get no verdict. No I/O. */
 import { isRestartOnly, type ObservedChange } from '../../../../base/domain/change.ts';
-import { hasError, isOfServer } from '../../../../base/domain/changes/call-fit.ts';
+import { hasError, isKnownOnlyByCalls } from '../../../../base/domain/changes/call-fit.ts';
 import type { FaultFacts } from '../../../../base/domain/changes/facts.ts';
 import { isJustBefore } from '../../../../base/domain/changes/timing.ts';
 import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
@@ -67,7 +67,7 @@ export const secretsToCheck = (
     Number(/cred|pass|auth|login|db|token/.test(name)) -
     Number(/tls|cert/.test(name));
   const client = involved
-    .filter(({ role }) => role === (isOfServer(fault) ? 'caller' : 'cause'))
+    .filter(({ role }) => role === (isKnownOnlyByCalls(fault) ? 'caller' : 'cause'))
     .find((each) => secretsOf(podsOf(each)).length > 0);
   return (
     client && {

@@ -25,7 +25,7 @@ import {
   isSameDeployer,
   type ServingHistory,
 } from '../../../../base/domain/deploy.ts';
-import { isOfChange } from '../../../../base/domain/fault.ts';
+import { isCausedByChange } from '../../../../base/domain/fault.ts';
 import type { Dependent } from '../../../../base/domain/revert.ts';
 import { candidatesOf, type LoggedState } from './candidates.ts';
 import { type Conclusion, conclusionOf } from './conclusion.ts';
@@ -171,7 +171,7 @@ export const weighingOf = (
       !isAfterOnset(change, fault) &&
       (isJustBefore(change, fault) || pods === 'ServedWell'),
   );
-  const mayBeMisblamed = isOfChange(fault.kind) && !fault.flag && fault.release !== 'Cause';
+  const mayBeMisblamed = isCausedByChange(fault.kind) && !fault.flag && fault.release !== 'Cause';
   const [one] = own;
   if (!one || !mayBeMisblamed || !hasBackend(involved) || own.some(competes)) return first;
   const isRestarted = own.some(
@@ -183,7 +183,7 @@ export const weighingOf = (
     release: undefined,
     isConfirmed: false,
     // Only the new pod has to connect again.
-    isOfOnePod: fault.isOfOnePod === true && !isRestarted,
+    affectsOnePod: fault.affectsOnePod === true && !isRestarted,
   });
   const { cause, suspect } = second.conclusion;
   if (cause && suspect?.role === 'other') return second;

@@ -11,7 +11,7 @@ import {
   isReportedByCallers,
   subjectKey,
 } from '../../../../base/domain/evidence.ts';
-import { isOfChange } from '../../../../base/domain/fault.ts';
+import { isCausedByChange } from '../../../../base/domain/fault.ts';
 import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
 import type { Fault } from '../model.ts';
 
@@ -71,15 +71,15 @@ export const mayBeOfCaller = (fault: Fault): boolean => {
 const UNSUPPORTED = 0.3;
 
 /** Returns whether a detector finds what a failing callee causes. */
-export const isOfRequests = ({ detector }: { readonly detector: string }): boolean =>
+export const detectsRequestFaults = ({ detector }: { readonly detector: string }): boolean =>
   detector === 'ErrorRate' || detector === 'Latency';
 
 /** Returns whether a detector finds slowness, and no failure. */
-export const isOfDelay = ({ detector }: { readonly detector: string }): boolean =>
+export const detectsDelay = ({ detector }: { readonly detector: string }): boolean =>
   detector === 'Latency' || detector === 'SlowQuery';
 
 /** Returns whether a detector finds requests or pods that fail. */
-export const isOfFailures = ({ detector }: { readonly detector: string }): boolean =>
+export const detectsFailures = ({ detector }: { readonly detector: string }): boolean =>
   ['ErrorRate', 'CrashLoop', UNAVAILABLE].includes(detector);
 
 /** Returns whether nothing says where symptoms come from. Request metrics alone do not say who calls whom. */
@@ -93,7 +93,7 @@ export const isUnexplained = (fault: Fault): boolean => {
   const isWeak = isRootOf(disturbance, workloadUidOf(fault))
     ? probability < UNSUPPORTED || mayWait
     : !isSure(disturbance) && symptoms.every(isRefusedToCallers);
-  return isWeak && !isOfChange(kind) && symptoms.every(isOfRequests);
+  return isWeak && !isCausedByChange(kind) && symptoms.every(detectsRequestFaults);
 };
 
 /** The workloads in which a concurrency finding is. They differ from the subject if that only waits. */

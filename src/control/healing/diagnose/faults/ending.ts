@@ -11,7 +11,7 @@ import {
   type WorkloadChange,
 } from '../../../../base/domain/change.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
-import { FROM_OUTSIDE, isOfChange } from '../../../../base/domain/fault.ts';
+import { FROM_OUTSIDE, isCausedByChange } from '../../../../base/domain/fault.ts';
 import type { PodFacts } from '../../../../base/domain/healing.ts';
 import { RESTARTED_BY } from '../../../../base/domain/marks.ts';
 import { isBatch } from '../../../../base/domain/workloads/batch.ts';
@@ -26,13 +26,13 @@ import {
 import { noCreditText, wasDeniedCredit, whyNoCredit } from '../../../incidents/credit.ts';
 import { symptomUidOf } from '../../../incidents/new-incident.ts';
 import { hasActed, hasRolledBack, occurredAtMs } from '../../../incidents/occurrences.ts';
-import { isOfRequests, RECOVERY_LAG_MS } from './cases.ts';
+import { detectsRequestFaults, RECOVERY_LAG_MS } from './cases.ts';
 import { manualFixesOf } from './manual-fixes.ts';
 import { isLeak, type Recovery } from './problems.ts';
 import { isConfirmed, type Tracked } from './tracked.ts';
 
 /** What has happened to one workload. */
-export interface WorkloadHistory {
+export interface RecoveryHistory {
   readonly uid: string;
   /** Those that are not being deleted. */
   readonly pods: readonly Pick<PodFacts, 'uid' | 'createdAtMs' | 'templateHash'>[];
@@ -72,9 +72,9 @@ const POD_DELAY_MS = 900_000;
 /** The onset is an estimate, and a change is logged a little after it is made. */
 const SLACK_MS = 15_000;
 /** What the kills and the full memory of a leak are diagnosed as. */
-const OF_LEAKS = ['Crash', 'Memory', 'Silent', 'Unavailable'];
+const LEAK_FAULT_KINDS = ['Crash', 'Memory', 'Silent', 'Unavailable'];
 /** The changes that can end a leak. */
-const OF_PROGRAM: readonly ChangeKind[] = ['Template', 'ConfigMap', 'Flag'];
+const PROGRAM_CHANGE_KINDS: readonly ChangeKind[] = ['Template', 'ConfigMap', 'Flag'];
 /** These outages cannot pass, and their fix may be an object that is never read, such as a Secret. */
 const LASTING = ['ConfigMissing', 'ServiceAccountMissing', 'ServiceSelector', 'ServicePort'];
 
@@ -87,17 +87,17 @@ const actedMs = ({ status }: HealingAction): UnixMs => Date.parse(status?.actedA
 const finishedMs = ({ status }: HealingAction): UnixMs => Date.parse(status?.finishedAt ?? '');
 
 /** The program needed a fix, and none of its pods is left. Restarts only gained time until then. */
-const isProgramReplaced = ({ status }: Incident, { pods }: WorkloadHistory): boolean =>
+const isProgramReplaced = ({ status }: Incident, { pods }: RecoveryHistory): boolean =>
   status?.needsCodeFixSince !== undefined &&
   pods.every(({ templateHash }) => templateHash !== status.occurrences?.template);
 
 /** Lists the pods that had a leak, and are still there. */
-const leakedIn = ({ status }: Incident, { pods }: WorkloadHistory) =>
+const leakedIn = ({ status }: Incident, { pods }: RecoveryHistory) =>
   (status?.occurrences?.containers ?? []).filter(
     ({ podUid, run }) => run !== undefined && pods.some(({ uid }) => uid === podUid),
   );
 
-const restoresImage = ({ spec }: HealingAction, { uid }: WorkloadHistory): boolean => {
+const restoresImage = ({ spec }: HealingAction, { uid }: RecoveryHistory): boolean => {
   const own = [spec, ...(spec.together ?? [])].find(({ workload }) => workload.uid === uid);
   return (
     spec.revert?.fields?.some(
@@ -107,7 +107,7 @@ const restoresImage = ({ spec }: HealingAction, { uid }: WorkloadHistory): boole
 };
 
 /** A leak is in single pods, so a restart ends it only if it takes the last one that leaks. */
-const mayCure = (incident: Incident, history: WorkloadHistory, record: HealingAction): boolean => {
+const mayCure = (incident: Incident, history: RecoveryHistory, record: HealingAction): boolean => {
   if (!hasActed(record) || isStopgapRecord(record)) return false;
   if (record.status?.trial?.stop?.putsBack && record.status.trial.verdict !== 'Better')
     return false;
@@ -146,18 +146,19 @@ const candidateOf = (tracked: Tracked, record: HealingAction, helped: boolean): 
   return { outcome: helped ? 'Healed' : undefined, cause: `the ${describeAction(record)} helped` };
 };
 
-const ours = (tracked: Tracked, history: WorkloadHistory, clearedMs: UnixMs): Candidate[] =>
+const ours = (tracked: Tracked, history: RecoveryHistory, clearedMs: UnixMs): Candidate[] =>
   history.actions
     .filter((each) => mayCure(tracked.incident, history, each))
     .flatMap((each): Candidate | [] => {
       const { spec } = tracked.incident;
       const isOwn = tracked.actions?.includes(each.metadata.name) === true;
-      const isOfCrashes = spec.detector === 'CrashLoop';
+      const isCrashLoop = spec.detector === 'CrashLoop';
       const isOutlasted =
-        (isOwn || isOfCrashes ? finishedMs(each) : actedMs(each)) < clearedMs - DELAY_MS;
+        (isOwn || isCrashLoop ? finishedMs(each) : actedMs(each)) < clearedMs - DELAY_MS;
       if (isOutlasted || finishedMs(each) < occurredAtMs(tracked.incident)) return [];
       // A restart for a leak is no reason why an unrelated fault has ended.
-      const fits = isOwn || isOfCrashes || OF_LEAKS.includes(tracked.diagnosis?.cause?.kind ?? '');
+      const fits =
+        isOwn || isCrashLoop || LEAK_FAULT_KINDS.includes(tracked.diagnosis?.cause?.kind ?? '');
       const helped =
         hasRolledBack(each) || (isLeak(tracked.incident) && restoresImage(each, history))
           ? each.status?.reason !== 'Ineffective'
@@ -168,7 +169,7 @@ const ours = (tracked: Tracked, history: WorkloadHistory, clearedMs: UnixMs): Ca
 /** A backlog takes a while to drain, but after too long the replicas may have had no part in it. */
 const scaled = (
   { incident }: Tracked,
-  { scaledUpMs = 0 }: WorkloadHistory,
+  { scaledUpMs = 0 }: RecoveryHistory,
   clearedMs: UnixMs,
 ): Candidate[] => {
   // The rule does not wait for the Incident.
@@ -179,7 +180,7 @@ const scaled = (
 
 const logged = (
   tracked: Tracked,
-  { actions, changes }: WorkloadHistory,
+  { actions, changes }: RecoveryHistory,
   clearedMs: UnixMs,
 ): Candidate[] => {
   const { incident, diagnosis, outage } = tracked;
@@ -190,7 +191,7 @@ const logged = (
   const isIrrelevant = (each: WorkloadChange): boolean =>
     isOwnChange(each) ||
     (each.fields.length === 1 && each.fields[0]?.path.endsWith(RESTARTED_BY)) ||
-    (isLeak(incident) && !OF_PROGRAM.includes(each.kind)) ||
+    (isLeak(incident) && !PROGRAM_CHANGE_KINDS.includes(each.kind)) ||
     (each.kind === 'Quota' && outage === undefined) ||
     (each.kind === 'Template' &&
       rollbacks.some((record) => Math.abs(actedMs(record) - each.atMs) <= SLACK_MS));
@@ -228,7 +229,7 @@ const logged = (
 /** The log has no deleted pods, and nothing from while the operator was away. */
 const unlogged = (
   { incident }: Tracked,
-  { uid, actions, pods }: WorkloadHistory,
+  { uid, actions, pods }: RecoveryHistory,
   clearedMs: UnixMs,
 ): Candidate[] => {
   const { current, occurrences } = incident.status ?? {};
@@ -247,7 +248,7 @@ const unlogged = (
 };
 
 /** The proof that a leak is over may take longer than HealingActions are kept, so its Incident records who removed its pods. */
-const recorded = ({ incident }: Tracked, history: WorkloadHistory): Candidate[] => {
+const recorded = ({ incident }: Tracked, history: RecoveryHistory): Candidate[] => {
   if (leakedIn(incident, history).length > 0) return [];
   return incident.status?.occurrences?.removedBy === 'Homeostat' &&
     !isProgramReplaced(incident, history)
@@ -258,7 +259,7 @@ const recorded = ({ incident }: Tracked, history: WorkloadHistory): Candidate[] 
 /** Finds the revert of a change that an Incident suspects, which may have been requested for another one. */
 const revertOfSuspect = (
   tracked: Tracked,
-  histories: readonly WorkloadHistory[],
+  histories: readonly RecoveryHistory[],
   clearedMs: UnixMs,
 ): Ending | undefined => {
   const reverts = histories
@@ -295,7 +296,8 @@ const fixAmong = (
   const { kind, workloadUid } = tracked.diagnosis?.cause ?? {};
   const isOutside =
     FROM_OUTSIDE.some((each) => each === kind) || tracked.outage?.reason === 'NodeLost';
-  const isTrusted = !isOutside && (isConfirmed(tracked) || !isOfRequests(spec) || isOfChange(kind));
+  const isTrusted =
+    !isOutside && (isConfirmed(tracked) || !detectsRequestFaults(spec) || isCausedByChange(kind));
   const isSuspect = (uid: string): boolean =>
     uid === spec.subject.workload.uid ||
     uid === workloadUid ||
@@ -327,7 +329,7 @@ const unobserved = (why: string): Ending => ({
 
 const withoutFix = (
   tracked: Tracked,
-  reach: readonly WorkloadHistory[],
+  reach: readonly RecoveryHistory[],
   clearedMs: UnixMs,
 ): Ending => {
   const fromMs = Math.max(occurredAtMs(tracked.incident) + SLACK_MS, clearedMs - DELAY_MS);
@@ -342,7 +344,7 @@ const withoutFix = (
 /** The next run may be a day after the fix. What else a Job depends on is not observed. */
 const endingOfRuns = (
   tracked: Tracked,
-  [own]: readonly WorkloadHistory[],
+  [own]: readonly RecoveryHistory[],
   clearedMs: UnixMs,
 ): Ending => {
   const failedMs = Date.parse(tracked.diagnosis?.since ?? '');
@@ -362,7 +364,7 @@ const isLocated = (tracked: Tracked): boolean => {
   );
   return isConfirmed(tracked)
     ? hasOwnSymptom && !['Silent', 'Network'].includes(cause?.kind ?? '')
-    : !isOfRequests(tracked.incident.spec);
+    : !detectsRequestFaults(tracked.incident.spec);
 };
 
 /**
@@ -371,7 +373,7 @@ const isLocated = (tracked: Tracked): boolean => {
  */
 const endingOfPods = (
   tracked: Tracked,
-  histories: readonly WorkloadHistory[],
+  histories: readonly RecoveryHistory[],
   clearedMs: UnixMs,
 ): Ending => {
   const { incident } = tracked;

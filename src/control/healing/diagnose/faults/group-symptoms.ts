@@ -17,16 +17,16 @@ import {
   type Evidence,
   subjectKey,
 } from '../../../../base/domain/evidence.ts';
-import { isOfChange } from '../../../../base/domain/fault.ts';
+import { isCausedByChange } from '../../../../base/domain/fault.ts';
 import type { Fault } from '../model.ts';
-import { blockersOf, isFinding, isOfFailures } from './cases.ts';
+import { blockersOf, detectsFailures, isFinding } from './cases.ts';
 import { isOutage, placeOf, withOutages } from './outages.ts';
 
 /** A slight delay that had lasted without failures does not explain those that begin later. */
 const isTooSlight = ({ onsetMs, suspects: [first] }: Disturbance, symptom: Evidence): boolean =>
   first.isSlightDelay === true &&
-  !isOfChange(first.kind) &&
-  isOfFailures(symptom) &&
+  !isCausedByChange(first.kind) &&
+  detectsFailures(symptom) &&
   beganAtMs(symptom) > onsetMs + AFTERMATH_MS;
 
 /** Returns the ranked fault that explains a symptom, or else a key that it shares with the symptoms of the same fault. */
@@ -99,7 +99,7 @@ export const doubtSlightDelay = (fault: Fault): Fault => {
   if (disturbance === null) return fault;
   const [{ kind, isSlightDelay }] = disturbance.suspects;
   // A few milliseconds in transit fail no request, whenever they began.
-  const isJitter = isSlightDelay && kind === 'Network' && symptoms.some(isOfFailures);
+  const isJitter = isSlightDelay && kind === 'Network' && symptoms.some(detectsFailures);
   if (!isJitter && !symptoms.some((each) => isTooSlight(disturbance, each))) return fault;
   const doubt = 'the delay is too short to explain the failures';
   return { symptoms, disturbance: { ...disturbance, doubt } };

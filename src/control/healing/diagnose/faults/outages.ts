@@ -9,8 +9,8 @@ import {
   isReportedByCallers,
   subjectKey,
 } from '../../../../base/domain/evidence.ts';
-import { type FaultKind, isOfChange } from '../../../../base/domain/fault.ts';
-import { isOfProgram, isTotal, type Outage } from '../../../../base/domain/outage.ts';
+import { type FaultKind, isCausedByChange } from '../../../../base/domain/fault.ts';
+import { isProgramFailure, isTotal, type Outage } from '../../../../base/domain/outage.ts';
 
 /** Symptoms of one fault, the first of which is at the workload that its Incident is about. */
 interface Group {
@@ -36,7 +36,7 @@ export const isOutage = (evidence: Evidence): evidence is OutageEvidence =>
 
 /** Returns whether Kubernetes gives a reason that no other Incident explains, even one that lists the workload. */
 export const hasOwnReason = ({ symptoms }: Group): boolean =>
-  symptoms.some((each) => isOutage(each) && !isOfProgram(each.outage.reason));
+  symptoms.some((each) => isOutage(each) && !isProgramFailure(each.outage.reason));
 
 const namespaceOf = ({ subject }: Evidence): string => subject.pod.namespace;
 
@@ -58,7 +58,7 @@ const settlesDoubt = ({ disturbance }: Group, each: OutageEvidence): boolean =>
   disturbance.suspects[0].party.workload?.namespace === namespaceOf(each) &&
   isTotal(each.outage) &&
   each.outage.doubt === undefined &&
-  !isOfProgram(each.outage.reason) &&
+  !isProgramFailure(each.outage.reason) &&
   disturbance.suspects
     .slice(1)
     .some(({ party, kind }) => kind === 'Silent' && party.workload?.uid === subjectKey(each));
@@ -85,7 +85,7 @@ const belongsTo = (group: Group, each: OutageEvidence): boolean => {
   const isRoot = isAtRoot(group, each);
   const laterMs = Math.min(...symptoms.map(beganAtMs)) - beganAtMs(each);
   const isTimely = Math.abs(laterMs) <= SAME_FAULT_MS;
-  if (isOfProgram(outage.reason)) return isRoot || hasSymptom || (isVictim && isTimely);
+  if (isProgramFailure(outage.reason)) return isRoot || hasSymptom || (isVictim && isTimely);
   if (outage.reason === 'NodeLost' && isVictim && isTimely) return true;
   if (isTimely && settlesDoubt(group, each)) return true;
   // No fault of a callee deletes an image or uses up a quota.
@@ -126,7 +126,7 @@ const disturbanceOfOutages = (
   };
 };
 
-const isOfPlace = ({ suspects: [{ kind }] }: Disturbance): boolean =>
+const blamesNodeOrZone = ({ suspects: [{ kind }] }: Disturbance): boolean =>
   kind === 'Node' || kind === 'Zone';
 
 /** Returns whether evidence is of an outage because of a lost node. */
@@ -137,7 +137,7 @@ export const placeOf = (each: Evidence, all: readonly Disturbance[]): Disturbanc
   isNodeLoss(each)
     ? all.find(
         (ranked) =>
-          isOfPlace(ranked) &&
+          blamesNodeOrZone(ranked) &&
           ranked.suspects[0].party.namespace === namespaceOf(each) &&
           ranked.victims.some(({ party }) => party.workload?.uid === subjectKey(each)),
       )
@@ -191,7 +191,10 @@ export const outagesIn = (namespace: string, { symptoms }: Group): readonly Outa
   symptoms
     .filter(isOutage)
     .filter((each) => namespaceOf(each) === namespace)
-    .sort((a, b) => Number(isOfProgram(a.outage.reason)) - Number(isOfProgram(b.outage.reason)));
+    .sort(
+      (a, b) =>
+        Number(isProgramFailure(a.outage.reason)) - Number(isProgramFailure(b.outage.reason)),
+    );
 
 /** Builds `status.outage`, which keeps what was found last. */
 export const outageStatus = (
@@ -226,16 +229,16 @@ export const outageCause = (group: Group, namespace: string): Disturbance | unde
   if (first === undefined) return undefined;
   const { disturbance, symptoms } = group;
   const { outage } = first;
-  if (disturbance !== null && isOfPlace(disturbance) && isNodeLoss(first)) return undefined;
+  if (disturbance !== null && blamesNodeOrZone(disturbance) && isNodeLoss(first)) return undefined;
   const isRoot = isAtRoot(group, first);
   const isConfirmed = disturbance !== null && isSure(disturbance);
   const kind = disturbance?.suspects[0].kind ?? '';
   const saysMore =
-    (isOfProgram(outage.reason)
+    (isProgramFailure(outage.reason)
       ? ['OOMKilled', 'KilledByProbe'].includes(outage.reason) && isRoot
       : isRoot || !isConfirmed) && !(isConfirmed && ['Rollout', 'Configuration'].includes(kind));
   const isAlone = symptoms.every(isOutage);
-  const isWorse = disturbance?.suspects[0].isSlightDelay && !isOfChange(kind);
+  const isWorse = disturbance?.suspects[0].isSlightDelay && !isCausedByChange(kind);
   if (![saysMore, isAlone, isWorse, awaitsVolume(group, first)].includes(true)) return undefined;
   // Callers that fail are the proof that the objects lack.
   const { doubt: _, ...proven } = outage;

@@ -4,7 +4,7 @@ import type { Incident, IncidentStatus } from '../../../../api/incident.ts';
 import type { IncidentProblem } from '../../../../api/incident-problems.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { symptomUidOf } from '../../../incidents/new-incident.ts';
-import { isOfDelay } from './cases.ts';
+import { detectsDelay } from './cases.ts';
 import { firstKeyOf, problemKey, problemsOf } from './problems.ts';
 
 export interface Tracked
@@ -39,7 +39,7 @@ export const recoveredAtMs = ({ incident, listed }: Tracked): UnixMs => {
 };
 
 /** Requests that fail at once are not slow, so an outage looks like the end of such an Incident. */
-export const isOnlySlow = ({ listed }: Tracked): boolean => listed.every(isOfDelay);
+export const isOnlySlow = ({ listed }: Tracked): boolean => listed.every(detectsDelay);
 
 /** Returns whether a workload is a victim, which it can be before a trigger fires there, and in another namespace. */
 export const isAffected = ({ diagnosis }: Pick<Tracked, 'diagnosis'>, uid: string): boolean =>

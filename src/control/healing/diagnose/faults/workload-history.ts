@@ -11,7 +11,7 @@ import { isBatch } from '../../../../base/domain/workloads/batch.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { alsoRestores } from '../../../../kubernetes/objects/healing-action.ts';
 import type { PodContainer } from '../../../incidents/occurrences.ts';
-import type { WorkloadHistory } from './ending.ts';
+import type { RecoveryHistory } from './ending.ts';
 import { ongoingOf, openedFor, problemKey } from './problems.ts';
 
 const byWorkload = oncePer(
@@ -49,7 +49,7 @@ export const historiesIn = (
   state: ClusterState,
   { metadata: { namespace }, spec: { subject, since } }: Incident,
   nowMs: UnixMs,
-): readonly WorkloadHistory[] =>
+): readonly RecoveryHistory[] =>
   (isBatch(subject.workload) || since === undefined
     ? [{ ref: { ...subject.workload, namespace } }]
     : state.workloads(namespace)

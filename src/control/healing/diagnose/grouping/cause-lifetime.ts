@@ -8,7 +8,7 @@ import type { Incident } from '../../../../api/incident.ts';
 import { isUndo } from '../../../../base/domain/action-traits.ts';
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { isShared } from '../../../../base/domain/fault.ts';
-import { isOfProgram, UNAVAILABLE } from '../../../../base/domain/outage.ts';
+import { isProgramFailure, UNAVAILABLE } from '../../../../base/domain/outage.ts';
 import {
   actionIdOf,
   hasNotLasted,
@@ -60,7 +60,7 @@ const fixBy = (action: HealingAction): Fix | undefined => {
 
 /** A missing image or a wrong selector does not pass by itself, so its end is somebody's fix. */
 const fixOfOutage = ({ outage, listed }: Tracked): Fix | undefined => {
-  if (!outage || isOfProgram(outage.reason) || outage.reason === 'NodeLost') return undefined;
+  if (!outage || isProgramFailure(outage.reason) || outage.reason === 'NodeLost') return undefined;
   const rows = listed.filter(({ detector }) => detector === UNAVAILABLE);
   const atMs = Math.max(...rows.map((each) => Date.parse(each.lastTransitionTime)));
   return rows.length > 0 && rows.every(({ state }) => state === 'Clear')

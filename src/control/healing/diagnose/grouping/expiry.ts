@@ -11,14 +11,14 @@ import {
   outlastedMs,
   subjectKey,
 } from '../../../../base/domain/evidence.ts';
-import { isOfChange } from '../../../../base/domain/fault.ts';
-import { isOfProgram, isTotal } from '../../../../base/domain/outage.ts';
+import { isCausedByChange } from '../../../../base/domain/fault.ts';
+import { isProgramFailure, isTotal } from '../../../../base/domain/outage.ts';
 import { isSuspending } from '../../../../kubernetes/objects/healing-action.ts';
 import { symptomUidOf } from '../../../incidents/new-incident.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
 import {
-  isOfDelay,
-  isOfFailures,
+  detectsDelay,
+  detectsFailures,
   namespaceOf,
   RECOVERY_LAG_MS,
   symptomsIn,
@@ -55,7 +55,7 @@ export const precedes = (fault: Fault, { incident, changes = [] }: CauseLifetime
   return (
     times.length > 0 &&
     ownSymptoms(fault)
-      .filter(isOfFailures)
+      .filter(detectsFailures)
       .some((each) => beganAtMs(each) + Math.max(each.sampleIntervalMs, AFTERMATH_MS) < changedMs)
   );
 };
@@ -76,7 +76,7 @@ export const outlastsDiagnosis = (fault: Fault, cause: CauseLifetime, nowMs: Uni
     failsAfter(fault, observedMs + (isPending ? RECOVERY_LAG_MS : 0)) ||
     (hasOtherRoot(fault, cause) && nowMs > observedMs + AFTERMATH_MS) ||
     ownSymptoms(fault).some(
-      (each) => isOfDelay(each) && problemOf(each).harmSeenMs > observedMs + WARM_UP_MS,
+      (each) => detectsDelay(each) && problemOf(each).harmSeenMs > observedMs + WARM_UP_MS,
     )
   );
 };
@@ -90,14 +90,14 @@ export const isWorseHarm = (
   const isCutOff =
     outage !== undefined &&
     isTotal(outage) &&
-    !isOfProgram(outage.reason) &&
+    !isProgramFailure(outage.reason) &&
     outage.reason !== 'NodeLost';
   const isLater = (disturbance?.onsetMs ?? 0) > Date.parse(diagnosis.since) + AFTERMATH_MS;
   return (
     (isCutOff && isLater && !hasAction) ||
-    (diagnosis.symptoms.every(isOfDelay) &&
-      symptoms.some(isOfFailures) &&
-      !isOfChange(diagnosis.cause?.kind))
+    (diagnosis.symptoms.every(detectsDelay) &&
+      symptoms.some(detectsFailures) &&
+      !isCausedByChange(diagnosis.cause?.kind))
   );
 };
 
@@ -108,7 +108,7 @@ const beganAfterGap: Test = (fault, cause, { nowMs }) => {
   const { incident, fix, listed } = cause;
   const recoveredMs = Math.max(fix?.atMs ?? 0, recoveredAtMs(cause));
   if (fix === undefined)
-    return recoveredMs < Infinity && isOnlySlow(cause) && !ownSymptoms(fault).some(isOfDelay);
+    return recoveredMs < Infinity && isOnlySlow(cause) && !ownSymptoms(fault).some(detectsDelay);
   if (!fix.removesCause && workloadUidOf(fault) === symptomUidOf(incident)) return false;
   const lasting = listed.filter(({ state }) => state !== 'Clear').map(problemKey);
   return ownSymptoms(fault).some((each) => {
@@ -123,7 +123,7 @@ const beganAfterGap: Test = (fault, cause, { nowMs }) => {
 
 const hasNewerOutage: Test = ({ symptoms: [first] }, { outage: known, fix }) => {
   const { outage, subject } = first;
-  if (fix === undefined || outage === undefined || isOfProgram(outage.reason)) return false;
+  if (fix === undefined || outage === undefined || isProgramFailure(outage.reason)) return false;
   return known
     ? known.reason !== outage.reason || known.workload !== subject.workload?.name
     : beganAtMs(first) > fix.atMs;
@@ -152,7 +152,7 @@ const hasNewerChange: Test = (
   const isBlamed =
     (isSure(disturbance) && disturbance.onsetMs > fix.atMs) ||
     (release?.kind === 'Contrast' && isOtherRelease) ||
-    (isOfChange(kind) && beganAtMs(symptoms[0]) > fix.atMs);
+    (isCausedByChange(kind) && beganAtMs(symptoms[0]) > fix.atMs);
   return (
     isBlamed &&
     party.workload?.namespace === incident.metadata.namespace &&
@@ -188,7 +188,8 @@ const hasOverlapped: Test = (fault, cause) => {
   const { atRoot, fix, endedMs } = cause;
   // A regression ends with its template, whatever caused it.
   const ended = atRoot.filter(
-    (each) => each.state === 'Clear' && each.detector !== 'RolloutRegression' && !isOfDelay(each),
+    (each) =>
+      each.state === 'Clear' && each.detector !== 'RolloutRegression' && !detectsDelay(each),
   );
   const uid = atRoot[0]?.workloadUid;
   const isStillBlamed =

@@ -17,7 +17,7 @@ import type { Fault, IncidentCase } from '../model.ts';
 import type { CauseLifetime } from './cause-lifetime.ts';
 import { outlasts, succeeds } from './expiry.ts';
 import type { Observations } from './observations.ts';
-import { isSameFault, RULES, type Rule } from './rules.ts';
+import { type GroupingRule, isSameFault, RULES } from './rules.ts';
 
 /** Without a rule, the fault is unexplained and gets an Incident. */
 export interface Explanation extends Pick<IncidentCase, 'incident' | 'causedBy'> {
@@ -54,15 +54,16 @@ const isGroup = (
     .replace(/^[^.]+-\d+\./, '')
     .split('.');
   // Charts for Redis and Valkey name the StatefulSet `cache-node` or `cache-server`, and its Service `cache`.
-  const isOfChart =
+  const matchesChartNaming =
     isReplicated(status?.quorum) &&
     service.replace(/-(headless|haproxy)$/, '') === group.name.replace(/-(node|server)$/, '');
   return (
-    namespace === metadata.namespace && (isOfChart || `${service}-`.startsWith(`${group.name}-`))
+    namespace === metadata.namespace &&
+    (matchesChartNaming || `${service}-`.startsWith(`${group.name}-`))
   );
 };
 
-const isOfGroup = (fault: Fault, incident: Violation): boolean => {
+const isExplainedByGroup = (fault: Fault, incident: Violation): boolean => {
   const { spec, status } = incident;
   const isFault = 'groupRef' in spec && GROUP_TRIGGERS.some(({ id }) => id === spec.detector);
   if (!isFault || status === undefined || HARMLESS.includes(status.quorum?.verdict)) return false;
@@ -89,7 +90,7 @@ const repeatsWork = ({ concurrency: [first] = [], measures }: Evidence): boolean
   (measures['databaseDeadlocks'] ?? 0) >= MANY_DEADLOCKS;
 
 /** No other trigger must restart a pod that only waits, or one side of a call cycle. */
-const isOfDeadlock = (fault: Fault, { symptoms: findings }: Fault): boolean => {
+const isExplainedByDeadlock = (fault: Fault, { symptoms: findings }: Fault): boolean => {
   const { disturbance, symptoms } = fault;
   const [{ deadlock, concurrency }] = findings;
   const isRedelivered = concurrency?.[0]?.kind === 'RepeatedMessage';
@@ -132,7 +133,7 @@ const candidatesFor = (
   fault: Fault,
   causes: readonly CauseLifetime[],
   seen: Observations,
-): Record<Rule['among'], readonly CauseLifetime[]> => {
+): Record<GroupingRule['among'], readonly CauseLifetime[]> => {
   // An Incident that was copied to another namespace keeps the uid of the original workload.
   const isLocal = ({ incident }: CauseLifetime): boolean =>
     incident.metadata.namespace === namespaceOf(fault);
@@ -165,9 +166,13 @@ const candidatesFor = (
 export const explain = (fault: Fault, causes: Causes, seen: Observations): Explanation => {
   const isLive = (endedMs: UnixMs): boolean =>
     beganAtMs(fault.symptoms[0]) <= endedMs && !outlasts(fault, endedMs);
-  const group = causes.groups.find((each) => isOfGroup(fault, each) && isLive(closedAtMs(each)));
+  const group = causes.groups.find(
+    (each) => isExplainedByGroup(fault, each) && isLive(closedAtMs(each)),
+  );
   if (group) return { rule: 'Group', incident: null, causedBy: group };
-  const finding = causes.findings.find((each) => isOfDeadlock(fault, each) && isLive(each.seenMs));
+  const finding = causes.findings.find(
+    (each) => isExplainedByDeadlock(fault, each) && isLive(each.seenMs),
+  );
   if (finding) return { rule: 'Deadlock', incident: null, causedBy: finding.incident };
   const candidates = candidatesFor(fault, causes.ofIncidents, seen);
   const own = candidates.Open.find(
@@ -175,7 +180,7 @@ export const explain = (fault: Fault, causes: Causes, seen: Observations): Expla
       subjectOf(each.incident) === workloadUidOf(fault) && isSameFault({ ...each, fault, seen }),
   );
   for (const rule of Object.keys(RULES) as (keyof typeof RULES)[]) {
-    const { among, holds, merges }: Rule = RULES[rule];
+    const { among, holds, merges }: GroupingRule = RULES[rule];
     const cause = candidates[among].find((each) => {
       const pair = { ...each, fault, own, seen };
       return each !== own && (own === undefined || merges?.(own, pair)) && holds(pair);

@@ -22,13 +22,13 @@ import type { Fault } from '../model.ts';
 const hasSameCause = ({ status }: Incident, { disturbance }: Fault): boolean => {
   const { cause, doubt } = status?.diagnosis ?? {};
   // A change that was taken back and is made again is a new event, with a revert of its own.
-  const isOfChange = cause?.kind === 'Rollout' || cause?.kind === 'Configuration';
-  if (isOfChange && (status?.outcome === 'Healed' || status?.outcome === 'FixedBySomeone'))
+  const wasCausedByChange = cause?.kind === 'Rollout' || cause?.kind === 'Configuration';
+  if (wasCausedByChange && (status?.outcome === 'Healed' || status?.outcome === 'FixedBySomeone'))
     return false;
   if (cause === undefined || doubt !== undefined || disturbance === null || !isSure(disturbance))
     return true;
   const [{ party, kind }] = disturbance.suspects;
-  return party.name === cause.name && (isOfChange || kind !== 'Rollout');
+  return party.name === cause.name && (wasCausedByChange || kind !== 'Rollout');
 };
 
 /** The template of a symptom says nothing about an Incident that was opened at its cause. */

@@ -12,8 +12,8 @@ import {
   isReportedByCallers,
   subjectKey,
 } from '../../../../base/domain/evidence.ts';
-import { isOfChange, isShared, SURE } from '../../../../base/domain/fault.ts';
-import { isOfProgram, UNAVAILABLE } from '../../../../base/domain/outage.ts';
+import { isCausedByChange, isShared, SURE } from '../../../../base/domain/fault.ts';
+import { isProgramFailure, UNAVAILABLE } from '../../../../base/domain/outage.ts';
 import { isBatch } from '../../../../base/domain/workloads/batch.ts';
 import { actionIdOf, isOpen } from '../../../../kubernetes/objects/healing-action.ts';
 import { symptomUidOf } from '../../../incidents/new-incident.ts';
@@ -21,8 +21,8 @@ import { hasActed, occurredAtMs, openedAtMs } from '../../../incidents/occurrenc
 import { isUnresolved } from '../../../incidents/status.ts';
 import { areLinked } from '../causes/surroundings.ts';
 import {
+  detectsRequestFaults,
   isAtCause,
-  isOfRequests,
   isUnexplained,
   namespaceOf,
   workloadUidOf,
@@ -51,8 +51,8 @@ const SAME_DEPLOY_MS = 15_000;
 /** A crash loop is reported until a container has run for ten minutes, after a back-off of up to five. */
 const CRASH_LOOP_MS = 900_000;
 /** What the analysis makes of a lost node until Kubernetes reports it, and of containers that are killed. */
-const OF_LOSS = ['Network', 'Silent', 'Unavailable'];
-const OF_KILLS = ['Crash', 'Rollout', 'Silent', 'Unavailable'];
+const LOSS_FAULT_KINDS = ['Network', 'Silent', 'Unavailable'];
+const KILL_FAULT_KINDS = ['Crash', 'Rollout', 'Silent', 'Unavailable'];
 const HURTS_CALLERS = [
   'ErrorRate',
   'Latency',
@@ -72,7 +72,7 @@ export interface Pair extends CauseLifetime {
   readonly seen: Observations;
 }
 
-export interface Rule {
+export interface GroupingRule {
   /**
    * The causes to which it applies.
    * - `Open`: those of the namespace's unresolved Incidents, except leaks. The fault itself shows that they are live.
@@ -104,9 +104,10 @@ const isOwnTelemetry = (each: Evidence): boolean => !isReportedByCallers(each) &
 const standsAlone = (fault: Fault): boolean => {
   const uid = workloadUidOf(fault);
   if (fault.disturbance === null || !isRootOf(fault.disturbance, uid)) return false;
-  const isLikely = isAtCause(fault) || isOfChange(kindOf(fault));
+  const isLikely = isAtCause(fault) || isCausedByChange(kindOf(fault));
   return fault.symptoms.some(
-    (each) => subjectKey(each) === uid && isOwnTelemetry(each) && (isLikely || !isOfRequests(each)),
+    (each) =>
+      subjectKey(each) === uid && isOwnTelemetry(each) && (isLikely || !detectsRequestFaults(each)),
   );
 };
 
@@ -164,8 +165,8 @@ export const beganWithLoss = (tracked: Tracked, uid: string, lostMs: UnixMs): bo
   const { kind = '', workloadUid } = diagnosis?.cause ?? {};
   const isConcerned = workloadUid === uid || isAffected(tracked, uid);
   const mayBeLoss = isConfirmed(tracked)
-    ? kind === 'Node' || kind === 'Zone' || (isConcerned && OF_LOSS.includes(kind))
-    : isOfRequests(incident.spec) && !isOfChange(kind);
+    ? kind === 'Node' || kind === 'Zone' || (isConcerned && LOSS_FAULT_KINDS.includes(kind))
+    : detectsRequestFaults(incident.spec) && !isCausedByChange(kind);
   const hasOtherCause = foldedInto || actions || (outage && outage.reason !== 'NodeLost');
   return mayBeLoss && !hasOtherCause && beganAt(tracked, lostMs);
 };
@@ -191,7 +192,7 @@ export const bySuitability = (a: Tracked, b: Tracked): number => {
   const rank = (each: Tracked): number =>
     4 * Number(each.actions !== undefined) +
     2 * Number(each.incident.spec.subject.workload.name === soleSuspectOf(each)?.workload) +
-    Number(isConfirmed(each) && isOfRequests(each.incident.spec));
+    Number(isConfirmed(each) && detectsRequestFaults(each.incident.spec));
   return (
     rank(b) - rank(a) ||
     openedAtMs(a.incident) - openedAtMs(b.incident) ||
@@ -264,7 +265,7 @@ export const RULES = {
         return true;
       return (
         (isRoot || subjectOf(incident) === workloadUidOf(fault)) &&
-        (!isSettled(fault) || (isRoot && OF_KILLS.includes(kindOf(fault)))) &&
+        (!isSettled(fault) || (isRoot && KILL_FAULT_KINDS.includes(kindOf(fault)))) &&
         seen.nowMs - killedAtMs(incident) < CRASH_LOOP_MS &&
         onsetOf(fault) < killedAtMs(incident) + SAME_TIME_MS &&
         !failsAfter(fault, endedMs)
@@ -274,7 +275,7 @@ export const RULES = {
     merges: ({ incident, diagnosis, outage, actions }) =>
       !actions &&
       (incident.spec.detector === 'CrashLoop' ||
-        isOfProgram(outage?.reason ?? '') ||
+        isProgramFailure(outage?.reason ?? '') ||
         ['Crash', 'Memory'].includes(diagnosis?.cause?.kind ?? '')),
   },
   /** A node, a zone or DNS, whose victims come and go. */
@@ -302,7 +303,7 @@ export const RULES = {
     merges: (own, pair) =>
       !own.actions &&
       !hasOwnReason(pair.fault) &&
-      !(standsAlone(pair.fault) && pair.fault.symptoms.some(isOfRequests)) &&
+      !(standsAlone(pair.fault) && pair.fault.symptoms.some(detectsRequestFaults)) &&
       (isFolded(own) || bySuitability(pair, own) < 0),
   },
   /** The analysis traces the fault to the workload of the Incident, or to the cause that it names. */
@@ -389,7 +390,7 @@ export const RULES = {
         ({ state, workloadUid }) => state === 'Active' && workloadUid === symptomUidOf(incident),
       );
       const isDown = active.length > 0 && active.every(({ detector }) => detector === UNAVAILABLE);
-      const isVague = !isAtCause(fault) || OF_LOSS.includes(kindOf(fault));
+      const isVague = !isAtCause(fault) || LOSS_FAULT_KINDS.includes(kindOf(fault));
       return wasEarlyVictim(pair) && (isDown || (isVague && isShared(pair.diagnosis?.cause?.kind)));
     },
   },
@@ -451,4 +452,4 @@ export const RULES = {
       pair.fault.symptoms.some((each) => lists(pair, each)),
     merges: isFolded,
   },
-} as const satisfies Record<string, Rule>;
+} as const satisfies Record<string, GroupingRule>;

@@ -11,8 +11,8 @@ import { isOpen, isSuspending } from '../../../../kubernetes/objects/healing-act
 import { symptomUidOf } from '../../../incidents/new-incident.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
 import {
+  detectsFailures,
   isAtCause,
-  isOfFailures,
   isUnexplained,
   namespaceOf,
   RECOVERY_LAG_MS,
@@ -38,7 +38,7 @@ import {
 } from '../faults/problems.ts';
 import { isAffected, isOnlySlow, recoveredAtMs, type Tracked } from '../faults/tracked.ts';
 import { actionsFor } from '../faults/workload-history.ts';
-import { type Leak, leakOf, recoveryOfLeak } from '../leaks/recovery.ts';
+import { type LeakState, leakOf, recoveryOfLeak } from '../leaks/recovery.ts';
 import type { Fault, IncidentCase } from '../model.ts';
 import type { CauseLifetime } from './cause-lifetime.ts';
 import { outlastsDiagnosis, succeeds } from './expiry.ts';
@@ -66,7 +66,7 @@ export interface Update {
   /** Counts while there is no fault. */
   readonly recovery: Recovery;
   /** Of a leak, which has container runs in place of a fault. */
-  readonly leak?: Leak;
+  readonly leak?: LeakState;
   /** The Incident that carries on the same problem. */
   readonly duplicateOf?: Incident | undefined;
 }
@@ -215,7 +215,7 @@ const superseded = (
 const weightIn = (incident: Incident, fault: Fault): number => {
   const isOwn = workloadUidOf(fault) === subjectOf(incident);
   return (
-    8 * Number(!isFading(fault.symptoms.filter(isOfFailures))) +
+    8 * Number(!isFading(fault.symptoms.filter(detectsFailures))) +
     4 * Number(isOwn && isAtCause(fault) && !fault.symptoms.every(isOutage)) +
     2 * Number(fault.symptoms.some(isOutage)) +
     Number(isOwn)

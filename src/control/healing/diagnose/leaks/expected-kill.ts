@@ -13,7 +13,7 @@ import {
 } from '../../../../kubernetes/objects/healing-action.ts';
 import { measuresOf } from '../../../incidents/evidence.ts';
 import { maxStalenessMs } from '../../../safety/evidence-age.ts';
-import { type FiringRun, isLiveFix, type Leak } from './recovery.ts';
+import { type FiringRun, isLiveFix, type LeakState } from './recovery.ts';
 
 type ExpectedKill = IncidentStatus['expectedKill'];
 
@@ -47,14 +47,14 @@ export const warningMs = ({
 const isOpenFix = (record: HealingAction): boolean => isLiveFix(record) && isOpen(record);
 
 /** Its replacement is Ready, and the pod is kept on purpose. */
-const isBesideSpare = ({ spec, status }: HealingAction, runs: Leak['runs']): boolean =>
+const isBesideSpare = ({ spec, status }: HealingAction, runs: LeakState['runs']): boolean =>
   spec.cause.measures['untested'] !== undefined &&
   !status?.steps?.some(({ seq, httpStatus = 0 }) => seq > 0 && httpStatus >= 400) &&
   runs.filter(({ pod }) => pod.ready).length > spec.predicted.desiredReplicas;
 
 const delayOf = (
   { pod, evidence }: FiringRun,
-  { actions, runs, nowMs }: Leak,
+  { actions, runs, nowMs }: LeakState,
   refusalOf: ExpectedRefusal,
 ): Delay | null => {
   const { workload } = evidence.subject;
@@ -79,7 +79,7 @@ const delayOf = (
   return { message, until, forMs: ageOf(request) };
 };
 
-const ofFiring = (run: FiringRun, leak: Leak, refusalOf: ExpectedRefusal): ExpectedKill => {
+const ofFiring = (run: FiringRun, leak: LeakState, refusalOf: ExpectedRefusal): ExpectedKill => {
   const { measures } = run.evidence;
   const { lower80TimeToOomMs: leftMs = Infinity, replacementMs = 0 } = measures;
   // An estimate wavers, which must not end and repeat the alert.
@@ -99,7 +99,7 @@ const ofFiring = (run: FiringRun, leak: Leak, refusalOf: ExpectedRefusal): Expec
 };
 
 /** Without its history or its samples nothing fires, but the Incident still has the last forecast. */
-const ofLastForecast = ({ status, runs, nowMs }: Leak): ExpectedKill => {
+const ofLastForecast = ({ status, runs, nowMs }: LeakState): ExpectedKill => {
   const [row] = status.evidence ?? [];
   const then = measuresOf(row?.measures ?? {});
   const {
@@ -134,7 +134,7 @@ const ofLastForecast = ({ status, runs, nowMs }: Leak): ExpectedKill => {
   return run && { pod: run.pod.name, time: timeText(nowMs - passedMs + soonestMs), message };
 };
 
-export const expectedKillOf = (leak: Leak, refusalOf: ExpectedRefusal): ExpectedKill =>
+export const expectedKillOf = (leak: LeakState, refusalOf: ExpectedRefusal): ExpectedKill =>
   leak.firing.length === 0
     ? ofLastForecast(leak)
     : leak.firing.map((run) => ofFiring(run, leak, refusalOf)).find(Boolean);

@@ -26,7 +26,7 @@ interface Run extends PodContainer {
 }
 
 /** The facts, sorted and counted. */
-export interface Leak {
+export interface LeakState {
   /** With the newest counts. */
   readonly status: IncidentStatus & { readonly occurrences: Occurrences };
   /** Those of pods that are not being deleted. */
@@ -67,7 +67,7 @@ const timeLeftMs = ({ evidence }: FiringRun): number =>
 export const lastTried = ({
   actions,
   status,
-}: Pick<Leak, 'actions' | 'status'>): HealingAction | undefined =>
+}: Pick<LeakState, 'actions' | 'status'>): HealingAction | undefined =>
   actions.findLast(
     (record) =>
       isLiveFix(record) &&
@@ -85,7 +85,7 @@ export const leakOf = (
   incident: Incident,
   { runs, actions, desiredReplicas }: LeakFacts,
   nowMs: UnixMs,
-): Leak => {
+): LeakState => {
   const { detector, subject } = incident.spec;
   const before = incident.status;
   const openedMs = openedAtMs(incident);
@@ -120,7 +120,7 @@ export const leakOf = (
             pod.createdAtMs >= openedMs - 1_000 &&
             containers?.some(({ podUid, run }) => podUid === pod.uid && run !== undefined),
         )));
-  const leak: Omit<Leak, 'cure'> = {
+  const leak: Omit<LeakState, 'cure'> = {
     firing,
     desiredReplicas,
     nowMs,
@@ -151,16 +151,16 @@ const isSilent = ({ evidence }: Run): boolean =>
   evidence === null || evidence.classification === 'unknown';
 
 /** Returns the restart count of the last run in which a pod leaked. */
-const leakedRunOf = ({ pod }: Run, { status }: Leak): number | undefined =>
+const leakedRunOf = ({ pod }: Run, { status }: LeakState): number | undefined =>
   status.occurrences.containers?.find(({ podUid }) => podUid === pod.uid)?.run;
 
-const isOldProgram = ({ pod }: Run, { status }: Leak): boolean =>
+const isOldProgram = ({ pod }: Run, { status }: LeakState): boolean =>
   pod.templateHash === status.occurrences.template;
 
 /** A smaller change of the memory baseline, as a share of the limit, may be noise. */
 const MEASURABLE_SHARE = 0.05;
 /** Windows move on by whole buckets, so even one process sees a trend become a little shorter. */
-const OF_TREND = 0.9;
+const MIN_TREND_SHARE = 0.9;
 
 /** The evidence of an Incident, or the cause of a HealingAction. */
 interface RecordedLeak {
@@ -183,16 +183,16 @@ const isLeakUnseen = (row: RecordedLeak | undefined, now: Evidence | null): bool
   const sinceMs = now.newestSampleMs - Date.parse(row.observedAt);
   // It has missed the recorded trend and sees the growth go on, but is not sure of it yet.
   const isRelearning =
-    ageMs < sinceMs + (1 - OF_TREND) * trendAgeMs &&
+    ageMs < sinceMs + (1 - MIN_TREND_SHARE) * trendAgeMs &&
     (LEAK_CLASSES as ReadonlySet<string>).has(now.classification);
-  if (ageMs >= OF_TREND * trendAgeMs && !isRelearning) return false;
+  if (ageMs >= MIN_TREND_SHARE * trendAgeMs && !isRelearning) return false;
   if (nowBytes === undefined || now.classification === 'unknown') return true;
   const [grown, measurable] = [nowBytes - floorBytes, MEASURABLE_SHARE * limitBytes];
   const expected = (slopeBytesPerSecond * sinceMs) / 1e3;
   return !(grown < expected / 2 && expected - grown > measurable);
 };
 
-const provesRecovery = (run: Run, leak: Leak): boolean => {
+const provesRecovery = (run: Run, leak: LeakState): boolean => {
   const { status, nowMs } = leak;
   const [row] = status.evidence ?? [];
   const { startedAtMs, restartCount } = run.container;
@@ -211,13 +211,13 @@ const provesRecovery = (run: Run, leak: Leak): boolean => {
 };
 
 /** A run that is too young for a verdict may have the leak, unless it is the replacement that was verified. */
-const mayLeak = (run: Run, { status, cure, nowMs }: Leak): boolean =>
+const mayLeak = (run: Run, { status, cure, nowMs }: LeakState): boolean =>
   mayGrowLike(status.evidence?.[0], run.evidence) ||
   (run.evidence?.classification === 'unknown' &&
     run.pod.uid !== cure?.status?.replacement?.uid &&
     ageMs(run, nowMs) < fillingMs(status.evidence?.[0]));
 
-const unconfirmed = (waiting: Run | undefined, leak: Leak): Recovery => {
+const unconfirmed = (waiting: Run | undefined, leak: LeakState): Recovery => {
   if (waiting === undefined) {
     const message = 'the leaking pod is gone, and its replacement has not started yet';
     return { state: 'Firing', message };
@@ -238,7 +238,7 @@ const unconfirmed = (waiting: Run | undefined, leak: Leak): Recovery => {
   return { state: 'Firing', message };
 };
 
-const provenBy = (witness: Run | undefined, leak: Leak): Recovery => {
+const provenBy = (witness: Run | undefined, leak: LeakState): Recovery => {
   const { status, runs, desiredReplicas, nowMs } = leak;
   if (witness === undefined) {
     if (runs.length < desiredReplicas) return unconfirmed(undefined, leak);
@@ -256,7 +256,7 @@ const provenBy = (witness: Run | undefined, leak: Leak): Recovery => {
 };
 
 /** Pods that never leaked prove nothing, unless they came after those that did. A rollout may start them earlier. */
-const successorOf = (leak: Leak): Run | undefined => {
+const successorOf = (leak: LeakState): Run | undefined => {
   const { status, runs, nowMs } = leak;
   const { template, lastOccurredAt = status.openedAt } = status.occurrences;
   const others = runs
@@ -269,7 +269,7 @@ const successorOf = (leak: Leak): Run | undefined => {
 };
 
 /** Returns what shows that the leak of a watched workload is over, or why that is not known. */
-export const recoveryOfLeak = (leak: Leak): Recovery => {
+export const recoveryOfLeak = (leak: LeakState): Recovery => {
   const { status, runs, firing, cure, nowMs } = leak;
   if (firing[0] !== undefined) return { state: 'Firing', message: firing[0].evidence.summary };
   const plateau = plateauIn(runs);

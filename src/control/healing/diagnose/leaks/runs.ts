@@ -21,7 +21,7 @@ export interface LeakingRun {
 }
 
 /** Evidence counts only once the API server reports the same container run. */
-const isOfRun = ({ measures }: Evidence, restartCount: number): boolean =>
+const matchesContainerRun = ({ measures }: Evidence, restartCount: number): boolean =>
   (measures['restartCount'] ?? restartCount) === restartCount;
 
 const findRuns = (store: EvidenceStore, { policy, targets }: WatchedPolicy): LeakingRun[] => {
@@ -38,7 +38,10 @@ const findRuns = (store: EvidenceStore, { policy, targets }: WatchedPolicy): Lea
     const { subject } = evidence;
     const pod = pods.get(subject.pod.uid);
     const container = pod?.containers.find(({ name }) => name === subject.container);
-    return pod && container && subject.workload && isOfRun(evidence, container.restartCount)
+    return pod &&
+      container &&
+      subject.workload &&
+      matchesContainerRun(evidence, container.restartCount)
       ? { evidence, pod }
       : [];
   });
@@ -94,7 +97,7 @@ export const leakFactsOf = (
       const key = containerKey(pod.uid, container.name);
       const ofRun = triggers
         .flatMap(({ policy, name }) => store.get(policy.metadata.uid, name, key) ?? [])
-        .filter((each) => isOfRun(each, container.restartCount));
+        .filter((each) => matchesContainerRun(each, container.restartCount));
       return {
         pod,
         container,

@@ -8,8 +8,8 @@ import { listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { amountText, limitOf, stepsIn } from './resources.ts';
 import {
   amountAt,
+  changesTemplate,
   inPod,
-  isOfTemplate,
   type LimitFacts,
   presentLimit,
   raisesRequest,
@@ -62,7 +62,8 @@ const isInScope = (quota: unknown, pod: unknown): boolean =>
 const ofQuota = (facts: LimitFacts, quota: unknown): readonly Bound[] => {
   const resource = resourceOf(facts);
   const ofRequests = raisesRequest(facts) ? [`requests.${resource}`, resource] : [];
-  const surges = isOfTemplate(facts) && unavailable(facts.workload, facts.read?.['workload']) === 0;
+  const surges =
+    changesTemplate(facts) && unavailable(facts.workload, facts.read?.['workload']) === 0;
   return [`limits.${resource}`, ...ofRequests].flatMap((key) => {
     const hard = amountAt(quota, 'spec', 'hard', key);
     if (hard === null || !isInScope(quota, facts.rawTarget)) return [];
@@ -78,9 +79,9 @@ const ofQuota = (facts: LimitFacts, quota: unknown): readonly Bound[] => {
 
 const ofRange = (facts: LimitFacts, range: unknown): readonly Bound[] =>
   listAt(range, 'spec', 'limits').flatMap((item) => {
-    const [resource, isOfPod] = [resourceOf(facts), textAt(item, 'type') === 'Pod'];
-    const others = isOfPod ? ofWholePod(facts, 'limits') - presentLimit(facts) : 0;
-    const request = isOfPod
+    const [resource, limitsWholePod] = [resourceOf(facts), textAt(item, 'type') === 'Pod'];
+    const others = limitsWholePod ? ofWholePod(facts, 'limits') - presentLimit(facts) : 0;
+    const request = limitsWholePod
       ? ofWholePod(facts, 'requests')
       : amountAt(inPod(facts)?.spec, 'resources', 'requests', resource);
     const ratio = raisesRequest(facts) ? null : amountAt(item, 'maxLimitRequestRatio', resource);

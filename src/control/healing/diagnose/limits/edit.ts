@@ -10,7 +10,7 @@ import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 
-export interface Edit extends Pick<ReachedLimit, 'type' | 'field' | 'container' | 'warning'> {
+export interface LimitEdit extends Pick<ReachedLimit, 'type' | 'field' | 'container' | 'warning'> {
   /** What shows that the limit is reached, as a clause. */
   readonly observed: string;
   readonly current: string | number;
@@ -40,7 +40,7 @@ export const editorOf = (object: unknown, field: string): ReturnType<typeof owne
 export const reachedLimit = (
   { kind, name, namespace }: Pick<WorkloadRef, 'kind' | 'name' | 'namespace'>,
   owner: ReturnType<typeof ownerOf>,
-  { observed, current, proposed, note, obstacle, warning, ...edit }: Edit,
+  { observed, current, proposed, note, obstacle, warning, ...edit }: LimitEdit,
   { type, body }: { readonly type: 'merge' | 'strategic' | 'json'; readonly body: unknown },
 ): ReachedLimit => {
   const patch = JSON.stringify(body);
@@ -139,7 +139,7 @@ const INJECTED = {
 export const containerLimit = (
   ref: WorkloadRef,
   workload: unknown,
-  edit: Edit & { readonly container: string },
+  edit: LimitEdit & { readonly container: string },
   others: readonly string[] = [],
 ): ReachedLimit => {
   const inTemplate = containerIn(templateOf(workload), edit.container);

@@ -16,7 +16,7 @@ import {
   isReportedByCallers,
   subjectKey,
 } from '../../../../base/domain/evidence.ts';
-import { isOfChange } from '../../../../base/domain/fault.ts';
+import { isCausedByChange } from '../../../../base/domain/fault.ts';
 import type { CpuReading } from '../../../../base/domain/telemetry.ts';
 import { collectionOf, isHealable } from '../../../../base/domain/workload-kinds.ts';
 import { workloadFacts } from '../../../../kubernetes/objects/pod-facts.ts';
@@ -48,15 +48,15 @@ const SAMPLE_MS = 60_000;
 /** The kubelet limits how often it repeats an Event. */
 const EVENT_SLACK_MS = 300_000;
 
-const OF_SLOWNESS = ['Slow', 'Cpu', 'Network', 'Upstream'];
+const SLOWNESS_FAULT_KINDS = ['Slow', 'Cpu', 'Network', 'Upstream'];
 
-const isOfProbe = ({ outage }: Evidence): boolean =>
+const isProbeOutage = ({ outage }: Evidence): boolean =>
   outage?.reason === 'NotReady' || outage?.reason === 'KilledByProbe';
 
 /** Too little CPU makes requests and probes late, but does not make them fail at once. */
 const isDelay = (each: Evidence): boolean =>
   each.detector === 'Latency' ||
-  isOfProbe(each) ||
+  isProbeOutage(each) ||
   (isReportedByCallers(each) && !isRefusedToCallers(each));
 
 const isVictim = (sure: Disturbance | undefined, { uid }: WorkloadRef): boolean =>
@@ -115,7 +115,7 @@ export class LimitFinder {
   #ofBursts({ metadata }: Incident, { disturbance, symptoms }: IncidentCase) {
     if (disturbance === null || !symptoms.some(isDelay)) return undefined;
     const [{ kind, party, podUid }] = disturbance.suspects;
-    if (!OF_SLOWNESS.includes(kind) || party.workload?.namespace !== metadata.namespace)
+    if (!SLOWNESS_FAULT_KINDS.includes(kind) || party.workload?.namespace !== metadata.namespace)
       return undefined;
     const { state, clock } = this.#ports;
     const pods = state.podsOf(party.workload.uid);
@@ -176,11 +176,11 @@ export class LimitFinder {
     if (known?.key === key && nowMs < known.untilMs)
       return { reached: known.reached, shortage, awaitsCpu };
     const all = await Promise.all([
-      isOfChange(kind) ? undefined : this.#replicas(ref, symptoms),
+      isCausedByChange(kind) ? undefined : this.#replicas(ref, symptoms),
       this.#volume(ref, symptoms, full),
       isHealable(ref.kind) &&
         (shortage
-          ? !isOfChange(kind) && this.#resource(ref, shortage)
+          ? !isCausedByChange(kind) && this.#resource(ref, shortage)
           : this.#probe(ref, symptoms)),
     ]);
     const reached = all.flatMap((each) => each || []);
@@ -188,14 +188,15 @@ export class LimitFinder {
     return { reached, shortage, awaitsCpu };
   }
 
-  async #shortage(ref: WorkloadRef, symptoms: readonly Evidence[], isOfLoad: boolean) {
+  async #shortage(ref: WorkloadRef, symptoms: readonly Evidence[], blamesLoad: boolean) {
     const { state, analysis, clock } = this.#ports;
     const [pods, sinceMs] = [state.podsOf(ref.uid), Math.min(...symptoms.map(beganAtMs))];
     const ofMemory = memoryShortage(pods, sinceMs);
     const podUids = pods.flatMap(({ facts }) =>
       facts.containers.some(({ cpuLimitCores }) => cpuLimitCores) ? facts.uid : [],
     );
-    if (ofMemory || podUids.length === 0 || !(isOfLoad || symptoms.some(isDelay))) return ofMemory;
+    if (ofMemory || podUids.length === 0 || !(blamesLoad || symptoms.some(isDelay)))
+      return ofMemory;
     const answer = await analysis
       .query({ kind: 'cpu', podUids, nowMs: clock.wallMs() })
       .catch(() => null);
@@ -278,7 +279,7 @@ export class LimitFinder {
   }
 
   async #probe(ref: WorkloadRef, symptoms: readonly Evidence[]) {
-    const evidence = symptoms.find(isOfProbe);
+    const evidence = symptoms.find(isProbeOutage);
     if (evidence === undefined) return undefined;
     const { pod, container } = evidence.subject;
     const place = { namespace: ref.namespace, fieldSelector: `involvedObject.uid=${pod.uid}` };

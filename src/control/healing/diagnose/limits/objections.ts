@@ -7,8 +7,8 @@ import { unavailable } from '../../../../kubernetes/objects/max-unavailable.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { autoscalerOf } from './autoscaler.ts';
 import {
+  changesTemplate,
   inPod,
-  isOfTemplate,
   type LimitFacts,
   presentLimit,
   raisesRequest,
@@ -58,7 +58,7 @@ export const misleadsHpa = (facts: LimitFacts): string | null => {
 /** Only the scheduler knows whether a node has room for a higher request. A pod that keeps being killed has little to lose. */
 export const mayNotBeScheduled = (facts: LimitFacts): string | null => {
   const stopsFirst =
-    isOfTemplate(facts) && unavailable(facts.workload, facts.read?.['workload']) > 0;
+    changesTemplate(facts) && unavailable(facts.workload, facts.read?.['workload']) > 0;
   const isServing = facts.peers.some(
     ({ ready, containers }) =>
       ready &&

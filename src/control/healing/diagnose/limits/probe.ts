@@ -2,13 +2,13 @@
 /** Finds a probe that gives a container too little time. The kubelet's Events have no field for why it failed. */
 import { at, countAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { eventOf } from '../../detect/availability/lookups.ts';
-import { containerIn, type Edit } from './edit.ts';
+import { containerIn, type LimitEdit } from './edit.ts';
 
 /** A program that misses these hangs or is broken, and more time will not help. */
 const AMPLE = { timeoutS: 5, startS: 300 } as const;
 const TIMED_OUT = /deadline exceeded|Client\.Timeout|i\/o timeout|timed out|timeout: /;
 
-const timeoutEdit = (name: string, probe: unknown): Edit | undefined => {
+const timeoutEdit = (name: string, probe: unknown): LimitEdit | undefined => {
   const current = countAt(probe, 1, 'timeoutSeconds');
   if (current >= AMPLE.timeoutS) return undefined;
   return {
@@ -21,7 +21,7 @@ const timeoutEdit = (name: string, probe: unknown): Edit | undefined => {
   };
 };
 
-const startEdit = (name: string, probe: unknown): Edit | undefined => {
+const startEdit = (name: string, probe: unknown): LimitEdit | undefined => {
   const [delayS, periodS, failures] = [
     countAt(probe, 0, 'initialDelaySeconds'),
     countAt(probe, 10, 'periodSeconds') || 10,
@@ -44,7 +44,7 @@ const startEdit = (name: string, probe: unknown): Edit | undefined => {
   };
 };
 
-const editFor = (name: string, container: unknown, message: string): Edit | undefined => {
+const editFor = (name: string, container: unknown, message: string): LimitEdit | undefined => {
   const probe = at(container, `${name}Probe`);
   if (probe === undefined || message.includes('statuscode')) return undefined;
   if (TIMED_OUT.test(message)) return timeoutEdit(name, probe);
@@ -57,7 +57,7 @@ export const probeEdit = (
   template: unknown,
   events: readonly unknown[],
   failure: { readonly container: string; readonly isKilled: boolean; readonly sinceMs: number },
-): (Edit & { readonly container: string }) | undefined => {
+): (LimitEdit & { readonly container: string }) | undefined => {
   const failures = events
     .map((raw) => ({
       ...eventOf(raw),

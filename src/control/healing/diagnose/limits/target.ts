@@ -75,7 +75,7 @@ export const inTemplate = ({ read, container }: LimitFacts) =>
 export const presentLimit = (facts: LimitFacts): number =>
   amountAt(inPod(facts)?.spec, 'resources', 'limits', resourceOf(facts)) ?? 0;
 
-export const isOfTemplate = ({ params }: LimitFacts): boolean => params.method === 'Template';
+export const changesTemplate = ({ params }: LimitFacts): boolean => params.method === 'Template';
 
 export const isGuaranteed = ({ rawTarget }: LimitFacts): boolean =>
   textAt(rawTarget, 'status', 'qosClass') === 'Guaranteed';
@@ -85,7 +85,7 @@ export const templateHasRequest = (facts: LimitFacts): boolean =>
 
 /** A pod keeps its QoS class, and a request that a template omits is as high as the limit. */
 export const raisesRequest = (facts: LimitFacts): boolean =>
-  isGuaranteed(facts) || (isOfTemplate(facts) && !templateHasRequest(facts));
+  isGuaranteed(facts) || (changesTemplate(facts) && !templateHasRequest(facts));
 
 /** How long the container ran before its last OOM kill, if it is memory that it lacks. */
 export const oomRunMs = (facts: LimitFacts): number | undefined =>

@@ -21,7 +21,7 @@ export interface ReleaseDecision {
   readonly text: string;
   /** The kubelet itself names what is wrong with the template, so no other change competes. */
   readonly isConclusive?: boolean;
-  readonly isOfRegistry?: boolean;
+  readonly blamesRegistry?: boolean;
 }
 
 const containersOf = (object: unknown): readonly unknown[] =>
@@ -72,7 +72,7 @@ const ofStuck = (plan: RollbackPlan, status: unknown, facts: VerdictFacts): Rele
     return {
       kind: 'ask',
       text: `${text}, but the registry has not said that the image does not exist: check the registry and its credentials, which the previous image may need too`,
-      isOfRegistry: true,
+      blamesRegistry: true,
     };
   const isExplained = isPull
     ? hasChanged(plan, name, ['image', 'imagePullPolicy'])

@@ -6,7 +6,7 @@ import { restoresTemplate } from '../../../../base/domain/action-traits.ts';
 import type { Fact } from '../../../../base/domain/fact.ts';
 import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
 import { ReadCache } from '../../../../base/domain/read-cache.ts';
-import type { CauseVerdict, Suspicion } from '../../../../base/domain/release.ts';
+import type { CauseVerdict, ReleaseSuspicion } from '../../../../base/domain/release.ts';
 import type { WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import {
@@ -44,7 +44,7 @@ const paramsOf = ({ ref }: WorkloadFacts, policies: Iterable<WatchedPolicy>) => 
 };
 
 /** The pod of the symptom if it is a new one; else one that cannot start, or the oldest new one. */
-const targetOf = ({ podUid, release }: Suspicion, pods: readonly ObservedPod[]) => {
+const targetOf = ({ podUid, release }: ReleaseSuspicion, pods: readonly ObservedPod[]) => {
   const own = pods
     .filter(({ facts }) => facts.templateHash === release.template && !facts.deleting)
     .sort((a, b) => a.facts.createdAtMs - b.facts.createdAtMs);
@@ -81,7 +81,7 @@ export class VerdictReader {
 
   /** Returns `undefined` without a suspicion, or for a kind of workload that is not watched. */
   async verdictOn(
-    suspicion: Suspicion | undefined,
+    suspicion: ReleaseSuspicion | undefined,
     policies: Iterable<WatchedPolicy>,
   ): Promise<CauseVerdict | undefined> {
     if (suspicion === undefined) return undefined;
@@ -101,7 +101,7 @@ export class VerdictReader {
   /** Returns the facts, or what could not be read. */
   async #gather(
     workload: WorkloadFacts,
-    suspicion: Suspicion,
+    suspicion: ReleaseSuspicion,
     params: VerdictFacts['params'],
   ): Promise<VerdictFacts | string> {
     const ports = this.#ports;

@@ -8,7 +8,7 @@ import type { Place } from '../../../gather/reads.ts';
 import type { ObjectEvent } from '../../detect/availability/finding.ts';
 import { eventOf } from '../../detect/availability/lookups.ts';
 import {
-  isOfVolume,
+  isVolumeEvent,
   startFailureIn,
   volumeHolder,
 } from '../../detect/availability/start-failure.ts';
@@ -21,7 +21,7 @@ const MAX_NODES = 8;
 /** A release whose pods have run this long has started well. */
 const STEADY_MS = 60_000;
 /** The fields of a pod that decide where it runs, and how its volumes are set up. */
-const OF_SETUP =
+const POD_SETUP_FIELD =
   /^\/(volumes|securityContext|serviceAccount|node|affinity|tolerations|topology|runtimeClass|hostUsers)/;
 
 const hasCrashed = ({ containers }: PodFacts): boolean =>
@@ -71,10 +71,12 @@ export const heldVolume = (facts: VerdictFacts): string | null => {
 /** Says that the kubelet cannot mount a volume of the new pod, although the release has changed nothing about that. */
 export const failedVolume = ({ from, to }: RollbackPlan, facts: VerdictFacts): string | null => {
   const failure = startFailureIn(podEvents(facts));
-  if (failure === undefined || !isOfVolume(failure) || facts.target?.templateHash !== from.hash)
+  if (failure === undefined || !isVolumeEvent(failure) || facts.target?.templateHash !== from.hash)
     return null;
   const changes = difference(at(to.template, 'spec'), at(from.template, 'spec'));
-  return changes.some(({ path }) => OF_SETUP.test(path) || /\/volume(Mounts|Devices)/.test(path))
+  return changes.some(
+    ({ path }) => POD_SETUP_FIELD.test(path) || /\/volume(Mounts|Devices)/.test(path),
+  )
     ? null
     : `pod ${facts.target.name} waits for a volume (${failure.reason}), which the changes of the template do not explain`;
 };

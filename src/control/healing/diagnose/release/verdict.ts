@@ -118,7 +118,7 @@ const CHECKS = [
   ],
   ['EvidenceDue', 'Pending', ({ own }) => own.kind === 'wait' && own.text],
   ['CannotStart', 'Cause', ({ own }) => own.isConclusive === true && own.text],
-  ['CannotPull', 'Suspect', ({ own }) => own.isOfRegistry === true && own.text],
+  ['CannotPull', 'Suspect', ({ own }) => own.blamesRegistry === true && own.text],
   [
     'OtherFault',
     'Contested',

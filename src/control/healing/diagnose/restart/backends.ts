@@ -24,7 +24,7 @@ import { errorOf, hadUselessTrial, hangs, hasNewProcessFailed } from './new-proc
 import { inOrder } from './pods.ts';
 import type { TrialProposal, TrialSubject } from './trial-context.ts';
 
-const OF_PODS = ['NotReady', 'KilledByProbe', 'Crashing'];
+const FAILING_POD_REASONS = ['NotReady', 'KilledByProbe', 'Crashing'];
 
 export const holdsData = ({ decision }: Input, { workload, pods }: TrialSubject): boolean =>
   decision?.leads ? isStore(decision.leads.around, workload.ref) : pods.some(whyStateful);
@@ -109,7 +109,7 @@ const possibleBackends = (input: Input, client: TrialSubject): readonly TrialSub
 /** A client without a Ready pod may report no requests any more. */
 const symptomOf = ({ workload, pods, symptoms }: TrialSubject): Evidence | undefined => {
   const own = symptoms.filter((each) => subjectKey(each) === workload.ref.uid);
-  const outage = own.find((each) => OF_PODS.includes(each.outage?.reason ?? ''));
+  const outage = own.find((each) => FAILING_POD_REASONS.includes(each.outage?.reason ?? ''));
   const errors = own.find(({ detector }) => detector === 'ErrorRate');
   const stop = own.find((each) => each.outage?.reason === RESPONSES_STOPPED);
   return (pods.some(({ ready }) => ready) ? (errors ?? outage) : (outage ?? errors)) ?? stop;

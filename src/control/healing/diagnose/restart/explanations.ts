@@ -14,7 +14,7 @@ import {
   outlastedMs,
   subjectKey,
 } from '../../../../base/domain/evidence.ts';
-import { isOfChange, isShared } from '../../../../base/domain/fault.ts';
+import { isCausedByChange, isShared } from '../../../../base/domain/fault.ts';
 import { errorHas } from '../../../../base/domain/logs/error-traits.ts';
 import { FAILS_ALL, FAILS_ALONE, isByRequests, NOT_BY_POD } from '../../../../base/domain/trial.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
@@ -73,11 +73,11 @@ const failsLessThan = (share: number, { proposal }: RestartLead): boolean =>
 
 const coincides = (input: Input): boolean => simultaneousIncidents(input).length > 0;
 
-export const isOfEnvironment = (kind: string | undefined): boolean =>
+export const isCausedByEnvironment = (kind: string | undefined): boolean =>
   isShared(kind) || kind === 'Surge';
 
 /** As such a fault ends, its symptom outlasts the measurement that has explained it. */
-export const isOfLimit = ({ shortage, history, workload, onsetMs }: Input): boolean =>
+export const isExplainedByLimit = ({ shortage, history, workload, onsetMs }: Input): boolean =>
   shortage !== undefined ||
   history.some(
     ({ workloadUid, trial, actedAtMs }) =>
@@ -136,18 +136,21 @@ const hasFailingCallee: Test = (input) =>
         ? []
         : (status?.diagnosis?.cause?.kind ?? []),
     )
-    .some((kind) => isOfChange(kind) || isOfEnvironment(kind) || FAILS_CALLERS.includes(kind));
+    .some(
+      (kind) =>
+        isCausedByChange(kind) || isCausedByEnvironment(kind) || FAILS_CALLERS.includes(kind),
+    );
 
 /** What is left where no log points to the process: the patterns after which a restart seldom helps. */
 const lacksLead: Test = (input, lead) => {
   const { disturbance, decision, symptoms, pods } = input;
   const place = decision?.fault?.suspects[0].party.workload;
-  const isOfProcess =
+  const blamesOwnProcess =
     restsOnLead(decision?.check) &&
     decision?.check !== 'NoSpace' &&
     place?.uid === lead.subject.workload.ref.uid;
   if (
-    isOfProcess ||
+    blamesOwnProcess ||
     decision?.leads?.own?.classes.some((each) => errorHas(each, 'mayComeFromClientState'))
   )
     return false;

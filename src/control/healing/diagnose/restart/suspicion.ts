@@ -24,14 +24,19 @@ import { originOf } from '../causes/error-meanings.ts';
 import { cluesAt, only } from '../causes/leads.ts';
 import { callersIn } from '../changes/fault.ts';
 import { backendTurn } from './backends.ts';
-import { isOfEnvironment, isOfLimit, objectionTo, type RestartLead } from './explanations.ts';
+import {
+  isCausedByEnvironment,
+  isExplainedByLimit,
+  objectionTo,
+  type RestartLead,
+} from './explanations.ts';
 import { failsBeyondOnePod, namedPodUid } from './named-pod.ts';
 import { DOUBT_MS, hasError, type Input, serverOf } from './neighbors.ts';
 import { errorOf, hadUselessTrial, hasNewProcessFailed, keepsFiles } from './new-process.ts';
 import { hasStoppedServing, inOrder, isCrashing, podBeforeCorrection } from './pods.ts';
 import type { TrialContext, TrialProposal, TrialSubject } from './trial-context.ts';
 
-export type Suspicion =
+export type RestartSuspicion =
   | 'StuckUpdate'
   | 'NotReady'
   | 'LoginRefused'
@@ -47,14 +52,20 @@ export type Suspicion =
   | 'Failing';
 
 type Proposals = readonly (TrialProposal & {
-  readonly suspicion: Suspicion;
+  readonly suspicion: RestartSuspicion;
   readonly objection?: RestartCheck | undefined;
 })[];
 
 /** Faults that may be the state of a process. Too little memory or CPU is not. */
-const OF_A_PROCESS: readonly FaultKind[] = ['Code', 'PoolExhausted', 'Silent', 'Slow'];
+const PROCESS_FAULT_KINDS: readonly FaultKind[] = ['Code', 'PoolExhausted', 'Silent', 'Slow'];
 /** What a server looks like to a client that calls its old address. */
-const OF_CALLS: readonly FaultKind[] = ['Database', 'Network', 'Silent', 'SlowQuery', 'Upstream'];
+const CALL_FAULT_KINDS: readonly FaultKind[] = [
+  'Database',
+  'Network',
+  'Silent',
+  'SlowQuery',
+  'Upstream',
+];
 
 /** The one replica that the cause names. A workload with one pod leaves no choice. */
 const namedReplica = ({ decision }: Input, { workload, pods }: TrialSubject): string | undefined =>
@@ -114,7 +125,7 @@ const singledOutBy = (
   return isFrozen && pods.length > 1 ? 'CpuTime' : undefined;
 };
 
-const trialOf = (input: Input, subject: TrialSubject, suspicion: Suspicion): Proposals => {
+const trialOf = (input: Input, subject: TrialSubject, suspicion: RestartSuspicion): Proposals => {
   const { workload, pods, symptoms } = subject;
   if (pods.some(({ ready }) => !ready)) return forUnready(input, subject);
   const errors = symptoms.find(({ detector }) => detector === 'ErrorRate');
@@ -215,14 +226,14 @@ const mayBeCutOff = (input: Input, { workload }: TrialSubject): boolean => {
   const failsToConnect = hasError(input, 'Unreachable', 'Timeout', 'ConnectionLost');
   return party?.workload?.uid === workload.ref.uid
     ? failsToConnect && kind !== 'Silent'
-    : failsToConnect || OF_CALLS.includes(kind);
+    : failsToConnect || CALL_FAULT_KINDS.includes(kind);
 };
 
 /** Calls or logins that fail in a way that points to the client. */
 const ofClients = (input: Input): Proposals =>
   clientsOf(input).flatMap((subject) => {
     const server = serverOf(input, subject);
-    const trial = (suspicion: Suspicion) =>
+    const trial = (suspicion: RestartSuspicion) =>
       checked(input, { subject }, trialOf(input, subject, suspicion));
     if (server === 'Down') return [];
     if (hasError(input, 'LoginRefused')) return trial('LoginRefused');
@@ -237,18 +248,21 @@ const ofClients = (input: Input): Proposals =>
 const ofOwnFault = (input: Input): Proposals => {
   const { disturbance, workload, pods } = input;
   const { kind = 'Code', podUid, party } = disturbance?.suspects[0] ?? {};
-  if (isOfLimit(input) || (party !== undefined && party.workload?.uid !== workload.ref.uid))
+  if (
+    isExplainedByLimit(input) ||
+    (party !== undefined && party.workload?.uid !== workload.ref.uid)
+  )
     return [];
   const lead = { subject: input };
   if (pods.some(({ ready }) => !ready))
     return checked(input, lead, [...forUnready(input, input), ...forCrashes(input)]);
   const isConfirmed = disturbance !== null && isSure(disturbance);
   // That is left to a `restart` step, which may need no approval.
-  const isOfOnePod = isConfirmed && Boolean(podUid) && pods.length > 1;
+  const blamesOnePod = isConfirmed && Boolean(podUid) && pods.length > 1;
   const error = input.decision?.check === 'OwnError' ? errorOf(input, input) : undefined;
   const isOwn = error !== undefined && error.classes[0] !== 'ProgramBug';
   const failsAlone = input.symptoms.some(({ measures }) => FAILS_ALONE in measures);
-  return OF_A_PROCESS.includes(kind) && (isConfirmed || kind !== 'Slow') && !isOfOnePod
+  return PROCESS_FAULT_KINDS.includes(kind) && (isConfirmed || kind !== 'Slow') && !blamesOnePod
     ? checked(input, lead, trialOf(input, input, isOwn && !failsAlone ? 'OwnError' : 'Failing'))
     : [];
 };
@@ -258,7 +272,7 @@ const ofConnections = (input: Input): Proposals => {
   const { kind = 'Code' } = input.disturbance?.suspects[0] ?? {};
   // A driver may keep using a session that its database has ended.
   const isLost = kind === 'Database' && hasError(input, 'ConnectionLost');
-  const isUnreached = isLost || (OF_CALLS.includes(kind) && hasError(input, 'Unreachable'));
+  const isUnreached = isLost || (CALL_FAULT_KINDS.includes(kind) && hasError(input, 'Unreachable'));
   const mayLeak = kind === 'Database' && !hasError(input, 'Unreachable', 'ServerState');
   return clientsOf(input).flatMap((subject) => {
     const server = serverOf(input, subject);
@@ -282,7 +296,7 @@ const hasKeptState = (input: Input, { symptoms }: TrialSubject): boolean =>
   symptoms.some(({ classification }) => classification === 'pool-exhausted');
 
 const ofBackends = (input: Input): Proposals => {
-  if (isOfLimit(input)) return [];
+  if (isExplainedByLimit(input)) return [];
   const isStale = ofClients(input).length > 0;
   const [turn] = [
     ...input.affected.filter(
@@ -307,7 +321,7 @@ const restartFor = (input: Input): Restart => {
     check,
     proposals,
   });
-  if (isOfEnvironment(disturbance?.suspects[0].kind)) return against('NoSuspicion');
+  if (isCausedByEnvironment(disturbance?.suspects[0].kind)) return against('NoSuspicion');
   const backends = ofBackends(input);
   const own = [
     ofStuckUpdate(input),
@@ -320,7 +334,7 @@ const restartFor = (input: Input): Restart => {
     ({ workload = input.workload }) => !hadUselessTrial(input, workload.ref.uid),
   );
   // The planner still takes these once the undo has failed.
-  if (input.isOfChange && !next?.followsFix) return against('SuspectChange', proposals);
+  if (input.isExplainedByChange && !next?.followsFix) return against('SuspectChange', proposals);
   if (next) return { verdict: 'MayHelp', check: next.suspicion, proposals };
   const otherwise = hasNewProcessFailed(input, input) ? 'NewProcessFails' : 'NoSuspicion';
   return against(

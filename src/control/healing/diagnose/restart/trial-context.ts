@@ -7,7 +7,7 @@ import type { WeighedChange } from '../../../../base/domain/changes/verdict.ts';
 import { type Disturbance, type Suspect, visibleIn } from '../../../../base/domain/disturbance.ts';
 import { containerKey, type WorkloadRef } from '../../../../base/domain/entity.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence.ts';
-import { isOfChange as isKindOfChange } from '../../../../base/domain/fault.ts';
+import { isCausedByChange as isKindOfChange } from '../../../../base/domain/fault.ts';
 import type { ActionSummary, PodFacts, WorkloadFacts } from '../../../../base/domain/healing.ts';
 import { comparesAfterwards, FAILS_ALL, type TrialSpec } from '../../../../base/domain/trial.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
@@ -35,7 +35,7 @@ export interface TrialContext extends TrialSubject, Shortages {
   /** Every workload with a symptom of the fault, the nearest to the cause first. */
   readonly affected: readonly TrialSubject[];
   /** A release, a setting or a flag probably explains the fault. */
-  readonly isOfChange: boolean;
+  readonly isExplainedByChange: boolean;
   /** Something that may reach it was edited just before, and nothing has ruled that out. */
   readonly followsEdit: boolean;
   /** The Incident names another cause, which it keeps while the evidence fades. */
@@ -58,7 +58,7 @@ const isOpenEdit = ({ verdict, change, isUnrelated }: WeighedChange): boolean =>
   verdict !== 'Cleared' && !isUnrelated && isEdit(change) && change.kind !== 'Replicas';
 
 /** Neither a trace nor a setting suggests that the failing workload calls the changed one. */
-const isOfNeighbor = ({ role, isAddressed, verdict, change }: WeighedChange): boolean =>
+const isUnrelatedNeighbor = ({ role, isAddressed, verdict, change }: WeighedChange): boolean =>
   role === 'other' && !isAddressed && verdict === 'Unproven' && change.kind !== 'NetworkPolicy';
 
 /** While nearly every request fails, waiting for a coincidence to be ruled out costs more than a trial. */
@@ -69,7 +69,7 @@ const followsEdit = ({ assessment }: AssessedCase, { symptoms }: TrialSubject): 
   return (
     suspectRows(assessment).length > 0 ||
     (assessment.weighing?.weighed ?? []).some(
-      (each) => isOpenEdit(each) && !isResponse(each) && !(failsAll && isOfNeighbor(each)),
+      (each) => isOpenEdit(each) && !isResponse(each) && !(failsAll && isUnrelatedNeighbor(each)),
     )
   );
 };
@@ -100,7 +100,7 @@ const followsOnset = (
     .some(({ atMs }) => atMs > Math.min(...symptoms.map(beganAtMs)));
 
 /** A restart loads new credentials, but explains no other error of a backend. */
-const isOfBackend = (decision: Decision | undefined, { workload }: TrialSubject): boolean => {
+const blamesBackend = (decision: Decision | undefined, { workload }: TrialSubject): boolean => {
   const { party, errorClass } = decision?.fault?.suspects[0] ?? {};
   return (
     restsOnLead(decision?.check) &&
@@ -110,7 +110,7 @@ const isOfBackend = (decision: Decision | undefined, { workload }: TrialSubject)
   );
 };
 
-const isOfChange = (
+const isExplainedByChange = (
   state: ClusterState,
   { assessment: { suspects, releaseVerdict, shortages, decision } }: AssessedCase,
   subject: TrialSubject,
@@ -119,7 +119,7 @@ const isOfChange = (
   if (cause?.flag !== undefined) return true;
   const strong = suspects.filter(isStrong);
   const hasOtherReason =
-    shortages.shortage?.resource === 'memory' || isOfBackend(decision, subject);
+    shortages.shortage?.resource === 'memory' || blamesBackend(decision, subject);
   if (hasOtherReason && wasOnlyRestarted(state, subject))
     return strong.some(({ change }) => !isRestartOnly(change));
   if (followsOnset(state, subject, symptoms)) return strong.length > 0;
@@ -175,7 +175,10 @@ export const trialContextOf = (
       suspected: assessedCase.assessment.shortages.suspected,
       awaitsCpu: assessedCase.assessment.shortages.awaitsCpu === true,
       affected: [...byWorkload.keys()].flatMap((uid) => subjectOf(uid) ?? []),
-      isOfChange: isOfChange(state, assessedCase, subject, { cause, symptoms: all }),
+      isExplainedByChange: isExplainedByChange(state, assessedCase, subject, {
+        cause,
+        symptoms: all,
+      }),
       followsEdit: followsEdit(assessedCase, subject),
       isShownAsVictim:
         shown?.cause !== undefined &&

@@ -7,7 +7,7 @@ import { isUndo } from '../../../../base/domain/action-traits.ts';
 import { durationMs } from '../../../../base/domain/duration.ts';
 import { beganAtMs } from '../../../../base/domain/evidence.ts';
 import { type Fact, known, unknown } from '../../../../base/domain/fact.ts';
-import type { Plan, Surroundings } from '../../../../base/domain/healing.ts';
+import type { Plan, PodSurroundings } from '../../../../base/domain/healing.ts';
 import { alsoRestores, summarise } from '../../../../kubernetes/objects/healing-action.ts';
 import {
   bothFacts,
@@ -57,7 +57,7 @@ const paramsOf = (
 interface CommonReads
   extends Pick<GatheredFacts, 'policy' | 'target' | 'workload' | 'peers' | 'cause'> {
   readonly records: Fact<readonly HealingAction[]>;
-  readonly surroundings: Fact<Surroundings>;
+  readonly surroundings: Fact<PodSurroundings>;
   readonly rawTarget: unknown;
   readonly nowMs: number;
 }

@@ -10,9 +10,9 @@ import { bothFacts, mapFact, type ReadPorts, readList, readObject } from '../../
 import type { GatheredFacts } from '../../../safety/gathered-facts.ts';
 import { autoscalerOf, placeOf } from '../../actions/revert/adapters.ts';
 import {
-  type Edit,
   editOf,
   isDeleted,
+  type ObjectEdit,
   type Reversal,
   type RevertFacts,
   type Side,
@@ -39,7 +39,7 @@ const editsFor = (
   changed: ChangedObject,
   live: unknown,
   autoscalers: readonly unknown[],
-): readonly Edit[] => {
+): readonly ObjectEdit[] => {
   if (changed.mayBePruned && live !== null) return [];
   const edit = editOf(
     {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { type Fact, known } from '../../../../base/domain/fact.ts';
-import type { PodFacts, Surroundings } from '../../../../base/domain/healing.ts';
+import type { PodFacts, PodSurroundings } from '../../../../base/domain/healing.ts';
 import { listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import {
   selectingBudget,
@@ -25,7 +25,7 @@ const COLLECTIONS = [
 export const gatherSurroundings = async (
   ports: ReadPorts,
   { namespace, claims }: PodFacts,
-): Promise<Fact<Surroundings>> => {
+): Promise<Fact<PodSurroundings>> => {
   const claimPlace = (name: string): Place => ({
     group: '',
     version: 'v1',

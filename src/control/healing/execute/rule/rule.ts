@@ -8,7 +8,7 @@ import { type Evidence, LOG_TEXT } from '../../../../base/domain/evidence.ts';
 import { UNAVAILABLE } from '../../../../base/domain/outage.ts';
 import { BACK_OFF_MS, keepsPods } from '../../../incidents/credit.ts';
 import { isCrashing } from '../../../incidents/no-recovery.ts';
-import { OF_KUBERNETES, signalDoubts } from '../../../safety/signal-trust.ts';
+import { API_SERVER_DETECTORS, signalDoubts } from '../../../safety/signal-trust.ts';
 import type { Action, VerifyInput, VerifyResult } from '../action.ts';
 import { unlessSuperseded, verdictSoFar } from '../shared/symptom-check.ts';
 import { RULE_GUARDS } from './guards.ts';
@@ -26,7 +26,7 @@ const overtimeMs = (check: VerifyInput, newest: Evidence | null): number => {
   const { record, nowMs, windowMs } = check;
   if (newest.detector === LOG_TEXT && (newest.measures['quietMs'] ?? 0) >= windowMs)
     return PENDING_MS;
-  const isRecovering = OF_KUBERNETES.includes(newest.detector) && !newest.firing;
+  const isRecovering = API_SERVER_DETECTORS.includes(newest.detector) && !newest.firing;
   if (keepsPods(record) && (isCrashing(newest) || isRecovering))
     return OVERTIME_MS + Math.max(0, BACK_OFF_MS + OVERTIME_MS - windowMs);
   const isUndecided =

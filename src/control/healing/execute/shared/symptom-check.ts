@@ -10,7 +10,7 @@ import { isWarmingUp, WARM_UP } from '../../../../base/domain/warm-up.ts';
 import { actionIdOf, RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { noCreditText, whyNoCredit } from '../../../incidents/credit.ts';
-import { lastingEvidence, type Ranking } from '../../diagnose/causes/ranking.ts';
+import { type FaultRanking, lastingEvidence } from '../../diagnose/causes/ranking.ts';
 import type { VerifyInput, VerifyResult } from '../action.ts';
 import { symptomUidOf, triggerOf } from '../protocol/plan-of-record.ts';
 
@@ -24,7 +24,7 @@ const inconclusive = (message: string): VerifyResult => ({
 const conclude = (
   { record: { metadata, spec, status } }: VerifyInput,
   evidence: Evidence,
-  ranking: Ranking,
+  ranking: FaultRanking,
 ): VerifyResult => {
   const { summary, newestSampleMs } = evidence;
   if (evidence.classification === 'unknown') return inconclusive(summary);

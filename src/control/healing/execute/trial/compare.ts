@@ -103,8 +103,8 @@ const requestsText = (
   { basis, trial, control }: RequestResult,
 ): string => {
   const how = spec.slowMs === undefined ? 'failed' : `failed or took over ${spec.slowMs} ms`;
-  const isOfAll = basis === 'Mixed' || comparesAfterwards(spec);
-  const whose = isOfAll
+  const comparesAllPods = basis === 'Mixed' || comparesAfterwards(spec);
+  const whose = comparesAllPods
     ? `requests${spec.client ? ` to ${spec.client.name}` : ''} since the start of pod`
     : 'requests to pod';
   const other = basis === 'Others' ? 'to the other pods' : 'before the trial';

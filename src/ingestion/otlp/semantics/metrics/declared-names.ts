@@ -8,11 +8,15 @@ import { compactKey, isKubernetesName, podKeyOf, type Source } from '../identity
 import { type MetricName, metricName } from './metric-names.ts';
 import { increment, level, type Quantity } from './names/quantity.ts';
 
-const OF_PROTOCOL = { http: 'http.server.request.duration', grpc: 'rpc.server.call.duration' };
+const METRIC_BY_PROTOCOL = {
+  http: 'http.server.request.duration',
+  grpc: 'rpc.server.call.duration',
+};
 
 const quantityOf = ({ name, type, requests, labels = [] }: Declaration): Quantity => {
   if (requests !== undefined)
-    return metricName(requests.backend ? PROXY_METRIC : OF_PROTOCOL[requests.protocol])!.quantity;
+    return metricName(requests.backend ? PROXY_METRIC : METRIC_BY_PROTOCOL[requests.protocol])!
+      .quantity;
   return (type === 'gauge' ? level : increment)(declaredQuantity(type, name), 'count', {
     scope: 'pod',
     isSigned: true,

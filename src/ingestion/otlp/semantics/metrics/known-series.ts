@@ -128,7 +128,7 @@ export class KnownSeries implements Stateful<SeriesState | undefined> {
     const applies = ({ where }: MetricName): boolean =>
       where === undefined || attributeOf(attributes, where[0]) === where[1];
     this.name = applies(metric.name) ? metric.name : (metric.name.otherwise ?? metric.name);
-    const read = this.name.isOfSpans ? asRequestAttributes(attributes) : attributes;
+    const read = this.name.isMadeFromSpans ? asRequestAttributes(attributes) : attributes;
     this.#attributes = labelled?.attributes ?? read ?? NO_ATTRIBUTES;
     const { wherePrefix } = this.name;
     const hasPrefix =
@@ -200,7 +200,7 @@ export class KnownSeries implements Stateful<SeriesState | undefined> {
     const via =
       source.claim.polled ??
       this.name.declared?.declaration.exporter ??
-      (this.name.isOfSpans && 'spanmetrics');
+      (this.name.isMadeFromSpans && 'spanmetrics');
     const kind = quantity.workload;
     const workload = kind === undefined ? undefined : source.names.get(WORKLOAD_NAMES[kind]!);
     return {

@@ -149,7 +149,7 @@ const NAMES = ((): ReadonlyMap<string, MetricName> => {
   const names = new Map<string, MetricName>();
   for (const { name, meaning } of entries) {
     const first = names.get(name);
-    if (first !== undefined && !(first.isOfSpans && meaning.isOfSpans))
+    if (first !== undefined && !(first.isMadeFromSpans && meaning.isMadeFromSpans))
       throw new Error(`the metric ${name} has two meanings`);
     names.set(name, first === undefined ? meaning : { ...first, otherwise: meaning });
   }

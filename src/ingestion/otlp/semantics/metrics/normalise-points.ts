@@ -12,9 +12,9 @@ import type { KnownSeries, MetricRow, SeriesState } from './known-series.ts';
 import { emitLeakGauge } from './leak-gauge.ts';
 import { readDistribution } from './point-distribution.ts';
 import {
+  comesFromOlderProcess,
   cumulativeStep,
   deltaStep,
-  isOfElder,
   type PointTimes,
   type SeriesStep,
 } from './series-step.ts';
@@ -125,9 +125,10 @@ const useLevel = (context: Context, found: Found): void => {
     return;
   }
   const isGauge = name.gauge !== undefined;
-  const isElder = isOfElder(found.known.state, found.times);
-  const isOfInstance = name.quantity.isOfInstance === true && metric.source.instance !== '';
-  const isLost = isNameless(metric.source) && !isOfInstance;
+  const isElder = comesFromOlderProcess(found.known.state, found.times);
+  const isKeyedByInstance =
+    name.quantity.isKeyedByInstance === true && metric.source.instance !== '';
+  const isLost = isNameless(metric.source) && !isKeyedByInstance;
   if (isGauge ? !metric.source.isIdentified : isLost) counters.unidentified += 1;
   else if (isGauge) emitLeakGauge(context, metric, { ...found, value, isElder });
   if (isLost) return;

@@ -49,7 +49,7 @@ const hasTrueStart = ({ startLo, startHi, timeLo, timeHi }: PointTimes): boolean
  * True when a newer value comes from a process that began before the one that spoke last: two processes
  * write one series, such as preforked workers, and this is not the youngest.
  */
-export const isOfElder = (last: LastPoint | undefined, point: PointTimes): boolean =>
+export const comesFromOlderProcess = (last: LastPoint | undefined, point: PointTimes): boolean =>
   last !== undefined &&
   (point.startLo | point.startHi) !== 0 &&
   isBefore(point.startLo, point.startHi, last.startLo, last.startHi) &&

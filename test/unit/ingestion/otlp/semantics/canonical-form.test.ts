@@ -90,7 +90,7 @@ describe('an old name', () => {
     const unit = old.unit ?? CANONICAL_UNIT[quantity.dimension];
     const scale = unit === 'ms' ? 1_000 : unit === 'ns' ? 1e9 : 1;
     // A span without a status has succeeded.
-    const implied = old.isOfSpans ? { 'otel.status_code': 'OK' } : (old.set ?? kept);
+    const implied = old.isMadeFromSpans ? { 'otel.status_code': 'OK' } : (old.set ?? kept);
     const expected = canonical(metricOf(quantity, quantity.name, { attributes: implied }));
     expect(expected).toHaveLength(1);
     // By the unit of the point, and by that of the name when the point has none.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Whether a replacement can start next to the pod that it replaces. */
 import type { Fact } from '../../../../../base/domain/fact.ts';
-import type { Surroundings } from '../../../../../base/domain/healing.ts';
+import type { PodSurroundings } from '../../../../../base/domain/healing.ts';
 import { selectorMatches } from '../../../../../base/domain/label-selector.ts';
 import { ARGO_HASH } from '../../../../../kubernetes/objects/argo-rollout.ts';
 import {
@@ -35,11 +35,14 @@ const identity = ({ target, workload }: ActionFacts): string | null =>
 
 const exclusive = ({ target }: ActionFacts): string | null => exclusiveResource(target);
 
-const claims = ({ target }: ActionFacts, known: Surroundings): string | null =>
+const claims = ({ target }: ActionFacts, known: PodSurroundings): string | null =>
   singleNodeClaim(target, known.claims);
 
 /** Kubernetes would add the replicas of the Rollout to those of its ReplicaSet, and then refuse the eviction. */
-const relativeBudget = ({ target, workload }: ActionFacts, known: Surroundings): string | null => {
+const relativeBudget = (
+  { target, workload }: ActionFacts,
+  known: PodSurroundings,
+): string | null => {
   const found = known.selecting.find(
     ({ isRelative, selector }) => isRelative && selectorMatches(selector, target.labels),
   );
@@ -48,7 +51,7 @@ const relativeBudget = ({ target, workload }: ActionFacts, known: Surroundings):
     : `PodDisruptionBudget ${found.name} would count the replicas of the Rollout twice, because it has no whole number as \`minAvailable\``;
 };
 
-const selectors = ({ workload }: ActionFacts, known: Surroundings): string | null => {
+const selectors = ({ workload }: ActionFacts, known: PodSurroundings): string | null => {
   if (workload.argo !== undefined) return null;
   const found = known.selecting.find(
     ({ selector: { matchLabels = {}, matchExpressions = [] } }) =>
@@ -80,7 +83,10 @@ const recentFailure = (facts: ActionFacts): string | null => {
 const WORKLOAD_CHECKS = [rollout, identity, exclusive, recentFailure] as const;
 const NAMESPACE_CHECKS = [claims, selectors, relativeBudget] as const;
 
-const withSurroundings = (facts: ActionFacts, surroundings: Fact<Surroundings>): string | null => {
+const withSurroundings = (
+  facts: ActionFacts,
+  surroundings: Fact<PodSurroundings>,
+): string | null => {
   if (surroundings.kind === 'unknown')
     return `the objects related to the pod could not be read: ${surroundings.missing}`;
   for (const blocker of NAMESPACE_CHECKS) {

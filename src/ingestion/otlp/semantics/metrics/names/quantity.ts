@@ -25,7 +25,7 @@ export interface OldName {
   /** The same by the start of a value. The attribute is kept. */
   readonly wherePrefix?: readonly [key: string, prefix: string];
   /** The spanmetrics connector makes it of spans. Such a name has one meaning for each `where`. */
-  readonly isOfSpans?: true;
+  readonly isMadeFromSpans?: true;
   /** A gauge whose value is a counter since an unknown start. */
   readonly isCounterGauge?: true;
   /** Another library's own name, not an older one of the conventions: nobody is told to change it. */
@@ -56,7 +56,7 @@ export interface QuantityOptions {
   /** The gauge of the leak detector that it is, and how it ranks among the names of that. */
   readonly gauge?: { readonly quantity: GaugeQuantity; readonly rank: number };
   /** A level that is of use with `service.instance.id` alone, which is all that its receiver sets. */
-  readonly isOfInstance?: true;
+  readonly isKeyedByInstance?: true;
   /** True when values below zero mean something. */
   readonly isSigned?: true;
   /** The canonical name's own gauge is a counter, see {@link OldName.isCounterGauge}. */
@@ -90,7 +90,7 @@ export const spanMetric = (kind: 'SERVER' | 'CONSUMER'): OldName => ({
   unit: 'ms',
   where: ['span.kind', `SPAN_KIND_${kind}`],
   isForeign: true,
-  isOfSpans: true,
+  isMadeFromSpans: true,
 });
 
 /** Defines a level: a gauge, or a sum that may fall. */

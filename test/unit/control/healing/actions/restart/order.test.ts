@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { known, unknown } from '../../../../../../src/base/domain/fact.ts';
-import type { Surroundings } from '../../../../../../src/base/domain/healing.ts';
+import type { PodSurroundings } from '../../../../../../src/base/domain/healing.ts';
 import {
   type RestartParams,
   resolveOrder,
@@ -16,7 +16,7 @@ type Facts = ActionFacts<RestartParams>;
 
 const { target, workload } = actFacts;
 const rollout = workload.rollout!;
-const around = (value: Partial<Surroundings>): Partial<Facts> => ({
+const around = (value: Partial<PodSurroundings>): Partial<Facts> => ({
   surroundings: known({ selecting: [], claims: {}, ...value }, NOW, 'test'),
 });
 const selecting = (kind: string, selector: object, isMet = true) =>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
 import { differencesOf } from '../../../../../../src/control/healing/actions/revert/difference.ts';
-import type { Edit } from '../../../../../../src/control/healing/actions/revert/edits.ts';
+import type { ObjectEdit } from '../../../../../../src/control/healing/actions/revert/edits.ts';
 
-const editOf = (name: string, more: Partial<Edit>): Edit => ({
+const editOf = (name: string, more: Partial<ObjectEdit>): ObjectEdit => ({
   object: { kind: 'ConfigMap', namespace: 'shop', name },
   kinds: ['ConfigMap'],
   manager: '',
@@ -15,7 +15,7 @@ const editOf = (name: string, more: Partial<Edit>): Edit => ({
 });
 const file = (count: number, word: string) =>
   Array.from({ length: count }, (_, line) => `${word} ${line}\n`).join('');
-const linesOf = async (more: Partial<Edit>) =>
+const linesOf = async (more: Partial<ObjectEdit>) =>
   (await differencesOf([editOf('web', more)], async () => true))[0]!.lines!;
 const path = ['data', 'app.conf'];
 
@@ -52,7 +52,7 @@ it('has no value of an object that the user may not read', async () => {
   expect(found[1]).toEqual({ kind: 'ConfigMap', name: 'closed', lines: null });
 });
 
-const fieldsOf = async (...fields: Edit['fields']) =>
+const fieldsOf = async (...fields: ObjectEdit['fields']) =>
   (await differencesOf([editOf('web', { fields })], async () => true))[0]!.fields;
 const container = (changed: object, healthy: object = {}) => ({
   path: ['containers'],

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import type { Facts } from '../../../../../../src/control/healing/actions/revert/pods.ts';
+import type { RevertInput } from '../../../../../../src/control/healing/actions/revert/pods.ts';
 import { wayBack } from '../../../../../../src/control/healing/actions/revert/way-back.ts';
 import { actFacts } from '../../../safety/valid-input.ts';
 
@@ -48,7 +48,7 @@ it.each<[string, Deploy, boolean]>([
     rawTarget: { spec: { containers: [{ ...container, ...deploy.added }, ...injected] } },
     read: { workload: { spec: { template } } },
     revert: { edits: [edit], live: [] },
-  } as unknown as Facts;
+  } as unknown as RevertInput;
   const refusal = wayBack.find(({ objection }) => objection(facts) !== null);
   expect(refusal?.reason).toBe(isRefused ? 'NoWayBack' : undefined);
   if (isRefused) expect(refusal?.manualStep?.(facts)?.purpose).toContain('uploads');
